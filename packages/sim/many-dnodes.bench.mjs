@@ -1,7 +1,8 @@
-// What a cluster costs its mnode's master: node many-dnodes.bench.mjs [dnodes] [vnodes of each]
+// Measures the mnode leader's load: node many-dnodes.bench.mjs [dnodes] [vnodes per dnode]
 //
-// Fake dnodes and virtual time: dnodes report every second, the mnode plans every second. Printed is how long the mnode works for a
-// second of the cluster's life: when nothing happens, when a host is lost and comes back, and while a new one fills.
+// It uses fake dnodes and virtual time; the dnodes report and the mnode plans once per second. It
+// prints the mnode's working time per simulated second while the cluster is idle, while a host
+// fails and returns, and while a new host is filled.
 import { fileURLToPath } from 'node:url';
 import { importSource } from './dist/import-source.js';
 

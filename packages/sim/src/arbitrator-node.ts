@@ -1,4 +1,3 @@
-/** The simulated host of the arbitrator: a disk and a process. */
 import { silentLogger, type Random } from '@tdnode/common';
 import { ARBITRATOR, Arbitrator, type HardState, type ReplicaId } from '@tdnode/sync';
 import { CrashError, FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
@@ -6,7 +5,7 @@ import type { HostServices } from './node.ts';
 
 const FOLDER = '/arbitrator';
 
-/** See the head of this file. */
+/** The arbitrator's simulated host: a disk and a process. */
 export class ArbitratorNode {
   readonly #random: Random;
   readonly #electionTicks: number;
@@ -14,7 +13,7 @@ export class ArbitratorNode {
   #disk = new MemoryFileSystem();
   #faulty = new FaultyFileSystem(this.#disk);
   #arbitrator: Arbitrator | undefined;
-  /** The term in which it was last seen to vote. */
+  /** The last term that `takeVoted` saw. */
   #votedIn = 0;
 
   constructor(random: Random, electionTicks: number, send: HostServices['send']) {
@@ -43,7 +42,7 @@ export class ArbitratorNode {
     });
   }
 
-  /** The process is killed, or its host loses its power. */
+  /** Kills the process or cuts the host's power, at random. */
   crash(): void {
     this.#arbitrator = undefined;
     if (this.#random.next() < 0.7)
@@ -51,19 +50,19 @@ export class ArbitratorNode {
     this.#faulty = new FaultyFileSystem(this.#disk);
   }
 
-  /** The process dies `operations` changes of the disk from now. */
+  /** Crashes the process after `operations` more disk operations. */
   crashAfter(operations: number): void {
     this.#faulty.stopAfter(operations);
   }
 
-  /** Its term and vote, as they are on its disk; undefined: it is down, or was never asked. */
+  /** Its stored term and vote. Undefined if it is down or knows no vgroup yet. */
   get vote(): HardState | undefined {
     const arbitrator = this.#arbitrator;
     const vgId = arbitrator?.vgroups[0];
     return vgId === undefined ? undefined : arbitrator!.state(vgId);
   }
 
-  /** Whether it has given a vote since the last time. */
+  /** Whether it has voted in a new term since the last call. */
   takeVoted(): boolean {
     const { term } = this.vote ?? { term: this.#votedIn };
     const hasVoted = term > this.#votedIn;

@@ -1,7 +1,8 @@
 /**
- * The simulation of the catalog: a real mnode and real vnodes with one or three replicas, under virtual time. Clients create, alter,
- * drop, undrop, split, back up, insert and delete at once, while messages are lost, late and repeated, and the mnode and the vnodes' hosts are killed or lose power.
- * Every tag value tells which table and tag it was meant for. CATALOG_SEEDS=<first>-<last> chooses the seeds.
+ * A simulation of the catalog: a real mnode and real vnodes with one or three replicas, in virtual
+ * time. Clients concurrently create, alter, drop, undrop, split, back up, insert and delete, while
+ * messages are lost, delayed and duplicated, and hosts are killed or lose power. Every tag value
+ * encodes the table and tag that it belongs to. CATALOG_SEEDS=<first>-<last> selects the seeds.
  */
 import {
   ColumnForm,
@@ -83,13 +84,21 @@ class World {
   fs = new MemoryFileSystem();
   mnode!: Mnode;
   hasFaults = true;
-  /** Tables whose creation was acknowledged and that nobody has tried to drop, with the tags that they were given. */
+  /**
+   * The tables whose creation was acknowledged and that no client has tried to drop, with their
+   * tags.
+   */
   readonly created = new Map<number, string[]>();
   readonly dropped = new Set<number>();
   readonly #tried = new Set<number>();
-  /** Whether the options promise that acknowledged rows and deletes survive every fault of a run. */
+  /**
+   * Whether the options guarantee that acknowledged rows and deletes survive every fault of a run.
+   */
   readonly isDurable: boolean;
-  /** Rows by their unique value: their table, and whether they must be there, must not, or may. */
+  /**
+   * Rows by their unique value: their table, and whether they must exist, must not, or (undefined)
+   * may.
+   */
   readonly rows = new Map<number, { table: number; isStored: boolean | undefined }>();
   /** Dropped tables that may be undropped, with their tags. */
   readonly #undoable = new Map<number, string[]>();
@@ -99,7 +108,7 @@ class World {
   /** The rows that were certainly stored when the last complete backup began, and those certainly deleted. */
   backedUp: Map<number, boolean> | undefined;
   readonly #firstTime = this.cluster.clock.now();
-  /** Messages that arrive late, or once more. */
+  /** Messages that will be delivered late or again. */
   #late: (() => Promise<unknown>)[] = [];
   #serial = 1;
   #mnodeRuns = 0;
@@ -133,7 +142,7 @@ class World {
     return asked;
   }
 
-  /** Asks the hosts in turn. One that dies meanwhile breaks the connection. */
+  /** Tries the hosts one after the other. If one dies during the call, the connection breaks. */
   async ask<T>(call: (service: Host) => Promise<T>, hosts = this.hosts): Promise<T> {
     let failure: unknown = new TaosError(11);
     for (const id of hosts) {
@@ -161,7 +170,10 @@ class World {
     for (const id of ids) await this.cluster.start(id);
   }
 
-  /** A stop in good order writes a checkpoint. The vnodes hear nothing more of the old mnode but what is on its way. */
+  /**
+   * A graceful stop writes a checkpoint. Afterwards, only the old mnode's messages in flight reach
+   * the vnodes.
+   */
   async restartMnode(isClean: boolean) {
     if (isClean) await this.until(this.mnode.close());
     this.fs = this.fs.crash({ data: 'drop', names: 'drop' });
@@ -212,11 +224,11 @@ class World {
       dnode: { id: 1, endPoint: 'h1:6030', cores: 2 },
       variables: () => [],
     });
-    this.mnode = await (run === 1 ? opening : this.until(opening)); // the first hashes a password, in real time
+    this.mnode = await (run === 1 ? opening : this.until(opening)); // the first run hashes a password, in real time
     if (run === 1) await this.#report();
   }
 
-  /** The first status report enables the present feature level. */
+  /** The first status report enables the current feature level. */
   async #report() {
     await this.mnode.onStatus({
       dnodeId: 1,
@@ -250,7 +262,7 @@ class World {
     });
   }
 
-  /** Starts a job and waits for it; whether it succeeded. */
+  /** Runs a job and returns whether it succeeded. */
   async job(text: string) {
     const { mnode, hasFaults } = this;
     const cell = async (sql: string, column: number) => {
@@ -295,7 +307,7 @@ class World {
     if (run === this.#mnodeRuns) this.created.set(table, names!);
   }
 
-  /** One client's statement. What an mnode answers after it was killed counts for nothing. */
+  /** Runs one client statement. Responses from an mnode that has since been killed are ignored. */
   async operate() {
     const { mnode } = this;
     const run = this.#mnodeRuns;
@@ -390,7 +402,10 @@ class World {
     return found;
   }
 
-  /** The last backup has what was stored before it and never deleted or dropped, and nothing that was deleted before it. */
+  /**
+   * Checks that the last backup has every row that was stored before it and never deleted or
+   * dropped, and none that was deleted before it.
+   */
   async checkBackup() {
     const found = await this.#valuesOf('e');
     if (!this.isDurable) return;

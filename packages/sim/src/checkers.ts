@@ -1,15 +1,3 @@
-/**
- * What must hold after every step, and at the end. Docs: docs/protocol/sync.md, "Safety".
- *
- *  - At most one master a term (`History.mastered`).
- *  - Logs match: an entry is known by version and term, and everything before it too.
- *  - Equal version and term: equal bytes.
- *  - What one replica knows to be committed, no other knows differently, unless all lose their power.
- *  - What is final, no other knows differently, ever; and only that is in files.
- *  - Nothing is applied above the commit, but on a master or where one was.
- *  - No acknowledged write is lost or doubled: at quorum 1 none is lost to a handover.
- *  - A master ends soon after another was elected, whatever held it up.
- */
 import { crc32 } from 'node:zlib';
 import { replicas, type Replica } from '@tdnode/sync';
 import { CheckError } from './check-error.ts';
@@ -19,40 +7,52 @@ import type { Contents, ReplicaStyle } from './process.ts';
 
 interface Seen {
   readonly term: number;
-  /** Checksum of the payload and the type. */
+  /** The checksum of the payload and the type. */
   readonly crc: number;
-  /** Term of the entry before. */
+  /** The term of the preceding entry. */
   readonly prevTerm: number;
   /**
-   * Written by this replica while it was alone, and seen by nobody else: it may lose it, with the power, as long as
-   * nobody was promised anything, and use the same term again. 0: not so.
+   * The replica that wrote the entry in a single-replica group, if no other has seen it, or else 0.
+   * That replica may lose an uncommitted entry in a power failure and reuse its version and term.
    */
   loneAuthor: number;
 }
 
 /**
- * How long a master may lead beside its successor, ms: an election timeout, and what an answer that counted for it was on
- * its way.
+ * How long a leader may overlap with its successor: an election timeout plus the delay of its last
+ * response.
  */
 const OVERLAP_MS = 500;
 
-/** See the head of this file. */
+/**
+ * Checks the group's invariants after every step and at the end. See "Safety" in
+ * docs/protocol/sync.md.
+ *
+ * - Each term has at most one leader (`History.recordElection`).
+ * - Log Matching: a version and term determine an entry's bytes and all entries before it.
+ * - Replicas agree on committed entries, unless all lose power.
+ * - Replicas always agree on final entries, and flush only those.
+ * - Only a current or former leader applies uncommitted entries.
+ * - No acknowledged write is lost or duplicated. At quorum 1, a failover may lose one, but a
+ *   leadership transfer may not.
+ * - A leader steps down soon after its successor is elected, even if it was paused.
+ */
 export class Checkers {
   readonly #history: History;
   readonly #style: ReplicaStyle;
-  /** By version: the entries that were seen there, of one term each. */
+  /** The entries seen at each version, one per term. */
   readonly #entries: (Seen[] | undefined)[] = [];
-  /** Version → the entry that was committed there. */
+  /** The committed entry at each version. */
   readonly #committed: (Seen | undefined)[] = [];
-  /** Version → the term of the entry that is final there. */
+  /** The term of the final entry at each version. */
   readonly #final: (number | undefined)[] = [];
-  /** How far each process's final version was looked at. */
+  /** Up to which final version each process was checked. */
   readonly #lookedFinal = new WeakMap<Replica, number>();
-  /** The newest term when all lost their power at once where answers do not wait for the disk. */
+  /** The latest term in which all hosts lost power with unsynced acknowledged writes. */
   #blackoutTerm = 0;
-  /** The newest term of which the master was read. */
+  /** The latest term whose leader was read. */
   #readTerm: number | undefined;
-  /** What was looked at already, per process: terms by version, and the commit. */
+  /** What was already checked per process: the terms by version, and the commit index. */
   readonly #looked = new WeakMap<
     Replica,
     { terms: Map<number, number>; commit: number; last: number }
@@ -63,21 +63,22 @@ export class Checkers {
     this.#style = style;
   }
 
-  /** The highest version that anybody knows to be committed. */
+  /** The highest version that any replica knows to be committed. */
   get committedVersion(): number {
     return this.#committed.length - 1;
   }
 
   /**
-   * All lost their power at once: what was committed may be gone, and done anew in another way. Who still has it
-   * takes it for committed and gives it to others, but until something is committed after it a majority may lack it.
+   * Records that all hosts lost power, so committed entries may be lost and overwritten. A replica
+   * that still has one treats it as committed and replicates it, but a majority may lack it until a
+   * later entry commits.
    */
   noteBlackout(): void {
     this.#committed.length = 0;
     this.#blackoutTerm = this.#history.masters.at(-1)?.term ?? 0;
   }
 
-  /** To be called after every step, with the host where it happened. */
+  /** Checks a host. Must be called after every step on it. */
   check(node: SimNode): void {
     const { process } = node;
     if (process === undefined) return;
@@ -178,7 +179,9 @@ export class Checkers {
     looked.commit = Math.max(looked.commit, replica.commit);
   }
 
-  /** At the end: all members have the same, and it is as clients were promised. */
+  /**
+   * Checks that all members have the same contents, and that these match what clients were told.
+   */
   checkEnd(members: readonly SimNode[]): void {
     const [first, ...others] = members;
     const contents = contentsOf(first!);
@@ -186,7 +189,7 @@ export class Checkers {
     this.#checkPromises(first!, contents);
   }
 
-  /** Who leads the newest term shows everything that was promised, at any time. */
+  /** Checks that the leader of the latest term serves every acknowledged write. */
   checkMaster(node: SimNode): void {
     const { process } = node;
     const { term } = this.#history.masters.at(-1) ?? {};
@@ -195,14 +198,14 @@ export class Checkers {
     this.#checkPromises(node, process.contents());
   }
 
-  /** The same, for the first turn in which it may be read. */
+  /** Runs `checkLeader` once for each new leader, as soon as it serves reads. */
   checkNewMaster(node: SimNode): void {
     if (this.#readTerm !== this.#history.masters.at(-1)?.term) this.checkMaster(node);
   }
 
   /**
-   * A client that has seen `version` acknowledged reads at a slave: it finds what it was promised up to there, and nothing
-   * that may still be undone.
+   * Checks a follower read by a client that has seen `version` acknowledged. It must contain the
+   * acknowledged writes up to there, and nothing that can be rolled back.
    */
   checkSlave(node: SimNode, version: number): void {
     const { process } = node;
@@ -214,7 +217,7 @@ export class Checkers {
     this.#checkPromises(node, process.contents(), version);
   }
 
-  /** What clients were promised is there once, what was refused is not. */
+  /** Checks that acknowledged writes are present exactly once, and refused ones are absent. */
   #checkPromises(node: SimNode, contents: Contents | undefined, upTo = Infinity): void {
     if (contents === undefined) return;
     const places = new Map<number, number>();
@@ -237,7 +240,7 @@ export class Checkers {
     }
   }
 
-  /** Quorum 1 promises nothing across a fail-over, but everything across a handover. */
+  /** Quorum 1 may lose writes in a failover, but not in a leadership transfer. */
   #mayBeLost(term: number): boolean {
     if (this.#style.quorum !== 1) return false;
     const { masters } = this.#history;
@@ -276,7 +279,9 @@ function checkSame(node: SimNode, contents: Contents, expected: Contents): void 
   if (contents.rest !== expected.rest) fail(node, `${contents.rest}, another has ${expected.rest}`);
 }
 
-/** Whether a value may have been taken away: its removal was not refused. */
+/**
+ * Returns a test for whether a value may have been removed, because its removal was not refused.
+ */
 function removals(operations: readonly Operation[]): (operation: Operation) => boolean {
   const values = new Set<number>();
   const places = new Set<number>();
@@ -288,7 +293,10 @@ function removals(operations: readonly Operation[]): (operation: Operation) => b
   return ({ value, place }) => values.has(value) || places.has(place);
 }
 
-/** What is wrong with a write, if its outcome is not what its client was told; `at`: where its value is. */
+/**
+ * Returns an error message if a write's outcome contradicts its response. `at` is where its value
+ * was found.
+ */
 function isBroken(
   operation: Operation,
   at: number | undefined,
@@ -301,7 +309,7 @@ function isBroken(
   return `value ${value}, acknowledged for ${place}, is at ${String(at)}`;
 }
 
-/** What is wrong with a removal: what it was to take away is there. */
+/** Returns an error message if the target of an acknowledged removal is still present. */
 function isLeft(
   { state, clearsPlace }: Operation,
   target: Operation,

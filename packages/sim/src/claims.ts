@@ -1,8 +1,4 @@
-/**
- * What docs/protocol/sync.md says of single steps ("Why it is safe"), held against every step of every replica. A bug shows
- * here as soon as it acts, before more bad luck has made it cost a row. What is wrong is kept until `check`: whoever is in
- * between may take an error for a disk's.
- */
+/** The default of `CoreOptions.electionTicks`. */
 import {
   ARBITRATOR,
   NOBODY,
@@ -22,10 +18,10 @@ import { CheckError } from './check-error.ts';
 import { changedCore } from './observed-core.ts';
 
 const ELECTION_TICKS = 10;
-/** A master may lead for so many ticks longer than the silence that it allows. */
+/** A leader may step down this many ticks after its election timeout. */
 const LATE_TICKS = 2;
 
-/** Whom a replica has heard, and when, in ticks of its own. */
+/** Tracks when a leader last received a message from each peer, in its own ticks. */
 class Hearing {
   readonly #heardAt = new Map<ReplicaId, number>();
   readonly #patience: number;
@@ -36,8 +32,8 @@ class Hearing {
   }
 
   /**
-   * Takes an event; whoever begins to lead has just heard everybody. Nobody takes the place of an only voter that was paused:
-   * then the silence was its own.
+   * Records an input. A new leader counts all peers as active. A sole voter's pause does not count
+   * as its peers' silence, because it cannot be replaced meanwhile.
    */
   note(input: Input | 'start', isLeading: boolean, { voters }: Config): void {
     if (input === 'start') return;
@@ -46,7 +42,10 @@ class Hearing {
     if (!isLeading) this.#heardAt.clear();
   }
 
-  /** Whether a majority of those who decide was heard lately; who joined counts from then on. */
+  /**
+   * Whether a majority of the electorate was recently active. A new member counts as active when it
+   * joins.
+   */
   hasMajority({ voters, arbitrator }: Config, self: ReplicaId): boolean {
     const deciding = arbitrator && voters.length === 2 ? [...voters, ARBITRATOR] : voters;
     const heard = deciding.filter((id) => {
@@ -61,12 +60,16 @@ function hasConfigs({ configs = [] }: Extract<Input, { readonly kind: 'appended'
   return configs.length > 0;
 }
 
-/** See the head of this file. */
+/**
+ * Checks the rules of "Safety" in docs/protocol/sync.md on every step of every core, so that a bug
+ * is caught when it acts and not only when it loses a row. A violation is kept until `check`,
+ * because the driver could mistake an exception for a disk error.
+ */
 export class Claims {
   readonly #replicaOf: (id: ReplicaId) => Replica | undefined;
-  /** By voter and term: whose vote it is. */
+  /** The candidate that got each vote, by voter and term. */
   readonly #votes = new Map<string, ReplicaId>();
-  /** By replica, over all its restarts: the highest version that it has synced, and that it knew to be final. */
+  /** The highest synced and final versions of each replica, across restarts. */
   readonly #marks = new Map<ReplicaId, { synced: number; final: number }>();
   #arbitratorTerm = 0;
   #broken: string | undefined;
@@ -75,14 +78,17 @@ export class Claims {
     this.#replicaOf = replicaOf;
   }
 
-  /** Throws what was found since the last time. */
+  /** Throws the first violation found since the last call. */
   check(): void {
     const what = this.#broken;
     this.#broken = undefined;
     if (what !== undefined) throw new CheckError(what);
   }
 
-  /** `voter` has this term and vote on its disk: one vote a term, whatever happens to its process. */
+  /**
+   * Records a persisted term and vote, and checks that `voter` votes once per term, even across
+   * restarts.
+   */
   noteVote(voter: ReplicaId, { term, votedFor }: HardState): void {
     if (voter === ARBITRATOR) {
       this.#claim(term >= this.#arbitratorTerm, voter, `forgot term ${this.#arbitratorTerm}`);
@@ -95,7 +101,7 @@ export class Claims {
     this.#claim(before === votedFor, voter, `votes for ${before} and ${votedFor} in term ${term}`);
   }
 
-  /** `core`, held to its word; `log` is the one that it reads. */
+  /** Wraps `core` so that each of its steps is checked. `log` is the log that it reads. */
   heldCore({ id, electionTicks }: CoreOptions, core: Core, log: CoreStart['log']): Core {
     let { commit, final } = core;
     const marks = this.#marks.get(id) ?? { synced: 0, final: 0 };
@@ -111,7 +117,8 @@ export class Claims {
         hearing.note(input, isMaster, config);
         if (isMaster) {
           this.#checkMaster(id, output, { commit, config, log });
-          // Members that waited for room on the disk may come when they are silent: the next tick notices.
+          // A config that waited for disk space may add members that are silent by now. The next
+          // tick notices that.
           if (input !== 'start' && input.kind === 'tick') areNew = false;
           else if (input !== 'start' && input.kind === 'appended') areNew ||= hasConfigs(input);
           if (!areNew)
@@ -135,7 +142,10 @@ export class Claims {
     );
   }
 
-  /** Safe is what an entry of the own term is upon; so are new members. Who decides alone needs none. */
+  /**
+   * A leader may commit or change membership only with an entry of its own term committed, unless
+   * it is the sole voter.
+   */
   #checkMaster(
     id: ReplicaId,
     output: Output,
@@ -148,7 +158,10 @@ export class Claims {
     this.#claim(before.log.termOf(commit) === term, id, what);
   }
 
-  /** Two voters may decide with the arbitrator instead of each other. */
+  /**
+   * Checks that a majority has synced a final version. Two voters are exempt, because the
+   * arbitrator may stand in for one.
+   */
   #checkFinal(id: ReplicaId, final: number, { voters }: Config): void {
     const synced = voters.filter((voter) => (this.#marks.get(voter)?.synced ?? 0) >= final);
     const isFinal = voters.length === 2 || synced.length > voters.length / 2;
@@ -163,7 +176,10 @@ export class Claims {
     this.#claim(config.version <= version, id, what);
   }
 
-  /** What is acknowledged is equal there, and an heir has everything. */
+  /**
+   * Checks that an acknowledged entry matches the leader's, and that a transfer target has the
+   * whole log.
+   */
   #checkMessage(id: ReplicaId, message: Message, log: CoreStart['log']): void {
     const isAck = message.kind === 'appendAck' && !message.isRefused;
     if (!isAck && message.kind !== 'timeoutNow') return;

@@ -1,7 +1,3 @@
-/**
- * A simulated vgroup: hosts, an arbitrator perhaps, the network between them, virtual time, clients. What happens
- * is decided by one seed; checkers look after every step. `faults.ts` says what goes wrong.
- */
 import { seededRandom, type Random } from '@tdnode/common';
 import { ARBITRATOR, replicas, type Config, type ConfigChange, type ReplicaId } from '@tdnode/sync';
 import { ArbitratorNode } from './arbitrator-node.ts';
@@ -17,39 +13,55 @@ import { SimNode, type End } from './node.ts';
 import { TICK_MS } from './process.ts';
 import type { Trace } from './trace.ts';
 
-/** Time between two clients' writes, ms: one of these a seed. Where little is written, more time passes. */
+/**
+ * The interval between client writes; each seed picks one. With fewer writes, a run covers more
+ * time.
+ */
 const WRITE_MS = [12, 30, 80] as const;
 const BATCH_MAX = 3;
-/** How many clients' writes take something away that is there. */
+/** The share of client writes that remove an existing value. */
 const REMOVAL_SHARE = 0.08;
-/** Promises that stand between an mnode's answer and its client. */
+/** The microtasks that an mnode's response needs to reach its client. */
 const ANSWER_TURNS = 6;
-/** Bytes of the values: half of the groups have few lengths, so that old bytes may look like records again. */
+/**
+ * Payload sizes. Half of the groups use few sizes, so that stale bytes may line up as records
+ * again.
+ */
 const VALUE_BYTES = [
   [8, 16],
   [8, 16, 40, 64, 96, 120],
 ] as const;
 
-/** Moments at which processes mostly go down, to come back at once: what they have just said must still hold. */
+/**
+ * Moments at which a process is likely to crash and restart immediately, to test that what it just
+ * sent was durable.
+ */
 export interface Dangers {
   /** After a vote. */
   readonly voting: boolean;
-  /** Soon after becoming master. */
+  /** Soon after becoming leader. */
   readonly leading: boolean;
 }
 
-/** Going down has nothing to do with elections. */
+/** No crashes are tied to elections. */
 export const NO_DANGERS: Dangers = { voting: false, leading: false };
-/** How long a master lives where that is dangerous, ms, and then stays away. */
+/**
+ * With `CrashPoints.leading`, the maximum time until a new leader crashes, and its maximum
+ * downtime.
+ */
 const REIGN_MS = 80;
 
-/** How a seed is run. */
+/** The options of `runSeed`. */
 export interface SeedOptions {
-  /** Hears what the cores are told and answer. */
+  /** Receives the cores' inputs and outputs. */
   readonly trace?: Trace | undefined;
 }
 
-/** See the head of this file. */
+/**
+ * A simulated vgroup in virtual time: hosts, an optional arbitrator, a network and clients. One
+ * seed determines the whole run, and the checkers run after every step. `faults.ts` injects the
+ * faults.
+ */
 export class Cluster {
   readonly random: Random;
   readonly queue = new EventQueue();
@@ -63,14 +75,14 @@ export class Cluster {
   /** Whether clients write. */
   isWriting = true;
   dangers = NO_DANGERS;
-  /** Whether the hosts are told of an arbitrator, once faults have stopped. */
+  /** Whether the hosts have an arbitrator configured once the faults have stopped. */
   readonly hasArbitrator: boolean;
-  /** Whether what hosts are told is the same at every start. */
+  /** Whether the arbitrator setting is the same at every start. */
   isConfigurationSteady: boolean;
   readonly #options: SeedOptions;
-  /** Members that were asked to go, whether or not they have gone yet. */
+  /** Members whose removal was requested, whether or not it has happened. */
   readonly leaving = new Set<ReplicaId>();
-  /** A file that has rotted and was not noticed yet. */
+  /** A corrupted WAL or state file that has not been detected yet. */
   rotten: { readonly node: SimNode; readonly isLeft: () => boolean } | undefined;
   readonly damage: FileDamage = new FileDamage(this);
   readonly #valueBytes: readonly number[];
@@ -103,7 +115,7 @@ export class Cluster {
     this.#write();
   }
 
-  /** A new host, with nothing on its disk but what the group was made with. */
+  /** Starts a new host whose disk has only the initial config. */
   addNode(id: ReplicaId, config: Config): SimNode {
     const { random, history, group } = this;
     const { trace } = this.#options;
@@ -126,12 +138,12 @@ export class Cluster {
     return node;
   }
 
-  /** Masters, as they see themselves. */
+  /** The hosts that consider themselves leader. */
   get masters(): SimNode[] {
     return [...this.nodes.values()].filter((node) => node.replica?.role === 'master');
   }
 
-  /** The master of the highest term. */
+  /** The leader with the highest term. */
   get master(): SimNode | undefined {
     let best: SimNode | undefined;
     for (const node of this.nodes.values()) {
@@ -142,8 +154,9 @@ export class Cluster {
   }
 
   /**
-   * Drops the replicas that are out of the group for good, as the mnode does: only those whose host is up. Others come
-   * back, know nothing of it, and are dropped later. A copy that is lost leaves the group, and another host gets one.
+   * Drops removed replicas as the mnode does: only if their host is up. The others restart unaware
+   * of their removal, and are dropped later. A lost replica is removed from the group and replaced
+   * on a new host.
    */
   sweep(): void {
     const { master } = this;
@@ -166,7 +179,7 @@ export class Cluster {
     this.addMember(master);
   }
 
-  /** A new host gets a copy. */
+  /** Adds a learner on a new host. */
   addMember(master: SimNode): void {
     const id = this.#nextId++;
     const { voters } = this.group.config;
@@ -175,15 +188,15 @@ export class Cluster {
     this.change(master, { kind: 'addLearner', id });
   }
 
-  /** Asks a master for other members; it may refuse. */
+  /** Requests a membership change, which the leader may refuse. */
   change(master: SimNode, change: ConfigChange): void {
     if (change.kind === 'remove') this.leaving.add(change.id);
     this.act(master, () => master.act((process) => process.change(change), true));
   }
 
   /**
-   * All hosts lose their power at once, and come back one after the other. Where answers do not wait for the disk, the newest
-   * are lost with it, and older ones are not.
+   * Cuts the power of all hosts at once, and restarts them at different times. With `written`
+   * durability, the latest acknowledged writes may be lost, but older ones may not.
    */
   blackout(downMs: number): void {
     const { history, group } = this;
@@ -199,18 +212,18 @@ export class Cluster {
       this.crash(node, downMs * (0.5 + this.random.next()), 'power');
   }
 
-  /** Any of them, by luck. */
+  /** Picks a random element. */
   pick<T>(from: readonly T[]): T | undefined {
     return from[Math.floor(this.random.next() * from.length)];
   }
 
-  /** A process or its host goes, and comes back after `downMs`. */
+  /** Crashes a process or its host, and restarts it after `downMs`. */
   crash(node: SimNode, downMs: number, end?: End): void {
     node.crash(end);
     this.#gone(node, downMs);
   }
 
-  /** A process closes what it has open and ends; it comes back after `downMs`. */
+  /** Stops a process gracefully, and restarts it after `downMs`. */
   stop(node: SimNode, downMs: number): void {
     node.stop();
     this.#gone(node, downMs);
@@ -222,14 +235,17 @@ export class Cluster {
     if (downMs < Infinity) this.queue.after(downMs, () => this.restart(node));
   }
 
-  /** The connection between two that live breaks: what is under way is lost, and each side hears of it. */
+  /**
+   * Breaks the connection between two live hosts. Frames in flight are lost, and both sides are
+   * notified.
+   */
   breakConnection(a: ReplicaId, b: ReplicaId): void {
     this.network.breakConnection(a, b);
     this.#tellLost(a, b);
     this.#tellLost(b, a);
   }
 
-  /** `to` hears soon that its connection to `lost` broke. */
+  /** Notifies `to`, after a short delay, that its connection to `lost` broke. */
   #tellLost(to: ReplicaId, lost: ReplicaId): void {
     this.queue.after(1 + this.random.next() * 5, () => {
       if (to === ARBITRATOR) {
@@ -242,13 +258,13 @@ export class Cluster {
     });
   }
 
-  /** Starts the process again, if it is still of the cluster and down. */
+  /** Restarts the process if it is down and still part of the cluster. */
   restart(node: SimNode): void {
     if (this.nodes.get(node.id) !== node || node.isUp || node.isLost) return;
     this.act(node, () => node.start());
   }
 
-  /** See `HostServices.tellLater`. */
+  /** See `HostServices.notifyLater`. */
   readonly #tellLater = (node: SimNode, delayMs: number, tell: () => void): void => {
     const { life } = node;
     this.queue.after(delayMs, () => {
@@ -257,7 +273,7 @@ export class Cluster {
     });
   };
 
-  /** Something happens on a host, as soon as its process has time; then it is checked. */
+  /** Runs `work` on a host as soon as its process is not busy, and then runs the checkers. */
   act(node: SimNode, work: () => void): void {
     if (node.busyMs > 0) {
       node.postponed.push(work);
@@ -275,7 +291,10 @@ export class Cluster {
       this.#endReign(node);
   }
 
-  /** A new master goes down soon; some of the others do not hear it until then, and its log has what theirs lack. */
+  /**
+   * Crashes a new leader soon, and cuts it off from some peers until then, so that its log has
+   * entries that theirs lack.
+   */
   #endReign(node: SimNode): void {
     const { network, random } = this;
     const deaf = [...this.nodes.keys()].filter((id) => id !== node.id && random.next() < 0.4);
@@ -299,13 +318,13 @@ export class Cluster {
     });
   }
 
-  /** Lets `ms` pass. */
+  /** Runs for `ms` of virtual time. */
   async run(ms: number): Promise<void> {
     const end = this.queue.now + ms;
     while (this.queue.now < end) await this.step();
   }
 
-  /** Lets the next thing happen, and whoever waited for it go on. */
+  /** Runs the next event and the promise continuations that it triggers. */
   async step(): Promise<void> {
     this.queue.step();
     if (this.group.kind !== 'mnode') return;
@@ -343,7 +362,10 @@ export class Cluster {
     else this.queue.after(1 + this.random.next() * 5, () => arbitrator.start());
   }
 
-  /** Ticks of one process. One that was busy or stopped takes one tick, however many it missed; before what waits for it, or after. */
+  /**
+   * Schedules a process's ticks. A busy or paused process gets one tick however many it missed,
+   * either before or after its postponed work.
+   */
   #tick(node: SimNode, afterMs = TICK_MS * (0.9 + 0.2 * this.random.next())): void {
     const { life } = node;
     this.queue.after(afterMs, () => {
@@ -365,7 +387,7 @@ export class Cluster {
     });
   }
 
-  /** Clients mostly know who is master. */
+  /** Schedules client writes, most of which go to a leader. */
   #write(): void {
     this.queue.after(this.#writeMs * (0.5 + this.random.next()), () => {
       if (this.isWriting) {
@@ -377,19 +399,19 @@ export class Cluster {
     });
   }
 
-  /** A client that has seen the last acknowledgement reads at a host that may be a slave. */
+  /** Reads at a random host, as a client that has seen the latest acknowledgement. */
   readAnywhere(): void {
     const node = this.pick([...this.nodes.values()]);
     const { seenVersion } = this.history;
     if (node === undefined) return;
     this.act(node, () => {
-      // As engines do: whoever was paused hears of it before it answers.
+      // Like an engine, catch up on missed ticks before serving a read.
       node.act((process) => process.replica.wake(), false);
       this.checkers.checkSlave(node, seenVersion);
     });
   }
 
-  /** A batch of writes at one host. */
+  /** Submits a batch of writes to one host. */
   write(node: SimNode, count: number): readonly Operation[] {
     const operations = Array.from({ length: count }, () =>
       this.history.begin(this.pick(this.#valueBytes)!, this.#removal()),
@@ -398,7 +420,9 @@ export class Cluster {
     return operations;
   }
 
-  /** What a write takes away: something that is surely there. Lists have nothing that could be taken away. */
+  /**
+   * Occasionally picks an acknowledged value for a write to remove. Lists do not support removal.
+   */
   #removal(): Removal | undefined {
     const { kind } = this.group;
     if (kind === 'list' || this.random.next() >= REMOVAL_SHARE) return undefined;

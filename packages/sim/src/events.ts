@@ -1,4 +1,4 @@
-/** Virtual time: things to come, by time and then by order of arrival. */
+/** Virtual time: scheduled events, ordered by time and then by insertion. */
 import { ManualClock } from '@tdnode/testkit';
 
 interface Event {
@@ -7,20 +7,20 @@ interface Event {
   readonly run: () => void;
 }
 
-/** A heap of events and the clock that they move. */
+/** A heap of events, and the clock that they advance. */
 export class EventQueue {
   readonly clock = new ManualClock();
   #heap: Event[] = [];
   #order = 0;
-  /** Events that have happened. */
+  /** The number of events run so far. */
   count = 0;
 
-  /** Ms since the beginning. */
+  /** Milliseconds since the start. */
   get now(): number {
     return this.clock.monotonic();
   }
 
-  /** Something happens after `delayMs`. */
+  /** Schedules `run` after `delayMs`. */
   after(delayMs: number, run: () => void): void {
     const event = { at: this.now + delayMs, order: this.#order++, run };
     let i = this.#heap.push(event) - 1;
@@ -33,7 +33,7 @@ export class EventQueue {
     this.#heap[i] = event;
   }
 
-  /** Lets the next event happen; false when there is none. */
+  /** Runs the next event. Returns false if there is none. */
   step(): boolean {
     const first = this.#heap[0];
     if (first === undefined) return false;

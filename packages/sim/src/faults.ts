@@ -1,47 +1,49 @@
-/**
- * What goes wrong, and when: every now and then one fault out of a table, most of which are repaired after a while. Each
- * seed draws which faults it has at all and how often: a bug that needs three of one kind in a row is found where the
- * others keep away.
- */
 import { ARBITRATOR, holders, type ReplicaId } from '@tdnode/sync';
 import { NO_DANGERS, type Cluster } from './cluster.ts';
 import { CALM } from './network.ts';
 import type { SimNode } from './node.ts';
 import { stopInOrder } from './planned-stop.ts';
 
-/** Between two faults, ms; by luck from a quarter to twice as much. */
+/** The base interval between faults. Each seed scales it by ¼ to 2. */
 const FAULT_MS = 120;
-/** How likely it is dangerous, in a whole seed, to vote or to become master; in restless groups. */
+/** The probability that a seed enables each crash point. It is higher in election-heavy groups. */
 const DANGER_SHARE = 0.1;
 const DANGER_SHARE_RESTLESS = 0.6;
-/** How likely a seed has a fault of a kind at all, and how likely it has little else. */
+/**
+ * The probability that a seed enables a kind of fault, and that it boosts that kind by
+ * `FOCUS_FACTOR`.
+ */
 const KIND_SHARE = 0.7;
 const FOCUS_SHARE = 0.15;
 const FOCUS_FACTOR = 10;
 const NODES_MAX = 5;
 const STORM_MS = 800;
-/** As long as an election timeout, nearly: votes of two campaigns meet. */
+/** Long enough for the votes of two campaigns to overlap. */
 const STORM_DELAY_MS = 90;
 const BAD_DELAY_MS = 40;
-/** Quorum 2 is a promise of groups of up to three. */
+/** Quorum 2 is simulated only in groups of up to three, where it is a majority. */
 const NODES_MAX_QUORUM_2 = 3;
-/** A peer that says nothing for so long is taken for lost, ms. */
+/** A peer that is silent for this long is considered disconnected. */
 const SILENCE_MS = 240;
 const PAUSE_MS_MAX = 300;
 const SYNC_MS_MAX = 150;
-/** Files that a full disk may hit: the log, or whatever is written next. */
+/** The paths that a full disk affects: WAL segments only, or all files. */
 const FULL_FOR = ['.log', ''] as const;
 const DAY_MS = 24 * 3600 * 1000;
-/** How far a wall clock may be off: a second, a day, a year. */
+/** The maximum wall clock errors: a second, a day, a year. */
 const SKEWS_MS = [1000, DAY_MS, 365 * DAY_MS] as const;
 
-/** A fault, and how often it comes. */
+/** A kind of fault and its relative frequency. */
 interface Kind {
   readonly weight: number;
   readonly run: (node: SimNode) => void;
 }
 
-/** Faults from now on, until `stop` is called. */
+/**
+ * Injects random faults from a table until `stop` is called; most are repaired after a while. Each
+ * seed draws which kinds it uses and how often (swarm testing), so that a bug that needs several
+ * faults of one kind in a row is not masked by the others.
+ */
 export class Faults {
   readonly #cluster: Cluster;
   readonly #kinds: readonly Kind[];
@@ -94,7 +96,7 @@ export class Faults {
     ];
   }
 
-  /** All is repaired, all hosts are up. */
+  /** Ends all faults and restarts all hosts that are down. */
   stop(): void {
     this.#isOn = false;
     this.#cluster.dangers = NO_DANGERS;
@@ -130,14 +132,17 @@ export class Faults {
     kind?.run(this.#victim());
   }
 
-  /** Half of the time what happens, happens to the master. */
+  /** Picks the host for a fault, preferring the leader half of the time. */
   #victim(): SimNode {
     const { random, nodes, master } = this.#cluster;
     if (master !== undefined && random.next() < 0.5) return master;
     return this.#cluster.pick([...nodes.values()])!;
   }
 
-  /** An election in which frames are slow and voters go down and come back at once: what they said must still hold. */
+  /**
+   * Forces an election with slow frames, in which voters crash and restart immediately after
+   * voting.
+   */
   #storm(): void {
     const { network, queue, master, group } = this.#cluster;
     const delayMs = group.isRestless ? BAD_DELAY_MS : STORM_DELAY_MS;
@@ -154,7 +159,7 @@ export class Faults {
     return 30 + this.#cluster.random.next() * 700;
   }
 
-  /** At one of the next writes or fsyncs. */
+  /** Crashes the process at one of its next writes or fsyncs. */
   #crashSoon(node: SimNode): void {
     const { queue, random } = this.#cluster;
     node.crashAfter(Math.floor(random.next() * 25));
@@ -164,7 +169,7 @@ export class Faults {
     });
   }
 
-  /** The process stands still and does not know it; others may hang up on it meanwhile. */
+  /** Pauses the process without its knowledge. Its peers may disconnect meanwhile. */
   #pause(node: SimNode): void {
     const { queue, random, nodes } = this.#cluster;
     const pauseMs = PAUSE_MS_MAX * random.next() ** 3;
@@ -188,7 +193,7 @@ export class Faults {
     }
     const luck = random.next();
     const isNoticed = random.next() < 0.5;
-    // Once a dead switch works again, all campaign at once.
+    // When a dead switch recovers, all replicas campaign at once.
     const isSwitchDead = random.next() < 0.25;
     for (const a of ids) {
       for (const b of ids) {
@@ -202,7 +207,7 @@ export class Faults {
     queue.after(this.#whileMs(), () => network.heal());
   }
 
-  /** Both ends live, and hear that the connection broke. */
+  /** Breaks one of a host's connections. Both ends stay up and are notified. */
   #breakConnection(id: ReplicaId): void {
     const { nodes, arbitrator } = this.#cluster;
     const others = [...nodes.keys(), ...(arbitrator === undefined ? [] : [ARBITRATOR])];
@@ -233,8 +238,9 @@ export class Faults {
   }
 
   /**
-   * A byte changes on a disk. Copies that are lost are made anew from the others: so one host at a time, where a majority of
-   * others has everything. Members that are not committed yet may have nothing.
+   * Corrupts a WAL segment or the state file. A lost replica is rebuilt from the others, so only
+   * one host is hit at a time, and only if a majority of the others has everything. Members of an
+   * uncommitted config may have nothing.
    */
   #rot(node: SimNode): void {
     const cluster = this.#cluster;
@@ -243,7 +249,10 @@ export class Faults {
     if (isLeft !== undefined) cluster.rotten = { node, isLeft };
   }
 
-  /** A file of the state machine is damaged. Often its replica restarts, or a new member needs a snapshot. */
+  /**
+   * Damages a file of the state machine, often followed by a restart or by a new member that needs
+   * a snapshot.
+   */
   #damageFile(node: SimNode): void {
     const { damage, master, random } = this.#cluster;
     this.#commitFiles(node);
@@ -271,7 +280,7 @@ export class Faults {
     this.#cluster.queue.after(this.#whileMs(), () => (node.isLavish = false));
   }
 
-  /** Somebody sets the wall clock, either way; it is right again after a while. */
+  /** Sets the wall clock forwards or backwards for a while. */
   #setClock(node: SimNode): void {
     const { queue, random } = this.#cluster;
     node.clock.skewMs = this.#cluster.pick(SKEWS_MS)! * (2 * random.next() - 1);
@@ -300,14 +309,17 @@ export class Faults {
     if (count < countMax && random.next() < 0.55) {
       this.#cluster.addMember(master);
     } else if (this.#cluster.rotten === undefined && !this.#cluster.damage.isOpen) {
-      // Where there were two, there stay two: somebody has to be able to take over.
+      // A group that started with several voters keeps at least two, so that one can take over.
       const goers = group.config.voters.length === 1 || voters.length > 2 ? voters : [];
       const id = this.#cluster.pick([...goers, ...learners].filter((one) => one !== master.id));
       if (id !== undefined) this.#remove(master, id);
     }
   }
 
-  /** A master that is busy hears of it later: by then another copy may have rotted, and all are needed. */
+  /**
+   * A busy leader gets the request later. By then another replica may be corrupt, so check again
+   * that a member can be spared.
+   */
   #remove(master: SimNode, id: ReplicaId): void {
     this.#cluster.act(master, () => {
       if (this.#cluster.rotten !== undefined || this.#cluster.damage.isOpen) return;

@@ -1,7 +1,7 @@
 /**
- * Damage to the files of state machines: segments, manifests, table metadata, mnode checkpoints, `config.json` and one copy
- * in `replica`. It comes in episodes,
- * each of which leaves a sound copy of every row in any majority, and must end with all files restored.
+ * Damage to the files of state machines: segments, manifests, table metadata, mnode checkpoints,
+ * `config.json` and one copy in `replica`. It is injected in episodes. Each leaves an intact copy
+ * of every row in any majority, and must end with all files restored.
  */
 import type { Random } from '@tdnode/common';
 import { CheckError } from './check-error.ts';
@@ -19,7 +19,7 @@ export const SNAPSHOT_KINDS: readonly RegExp[] = [
 
 const KINDS: readonly RegExp[] = [...SNAPSHOT_KINDS, /\/config\.json$/u, /\/replica$/u];
 
-/** The cluster, as far as damage concerns it. */
+/** The part of the cluster that `FileDamage` uses. */
 export interface DamagedCluster {
   readonly nodes: ReadonlyMap<number, SimNode>;
   readonly master: SimNode | undefined;
@@ -58,7 +58,10 @@ export class FileDamage {
     return isLeft;
   }
 
-  /** Damages a file of `node`, one of three or more voters, and perhaps one of a second voter. Returns those that were hit. */
+  /**
+   * Damages a file of `node`, one of three or more voters, and possibly one of a second voter.
+   * Returns the hosts that were hit.
+   */
   inject(node: SimNode, voters: readonly SimNode[], patterns = KINDS): SimNode[] {
     const cluster = this.#cluster;
     const paths = node.machineFiles();
@@ -85,7 +88,7 @@ export class FileDamage {
       cluster.act(master, () => master.act((process) => process.files?.helpOthers?.(), true));
   }
 
-  /** To be called after every step: only the victims may have damage. */
+  /** Checks that only the victims have damage. Must be called after every step. */
   check(node: SimNode): void {
     const files = node.process?.files;
     this.#hadDeletedHole ||= files?.hasDeletedHole?.() === true;

@@ -1,4 +1,4 @@
-/** What kind of group a seed simulates: its machine, its members, what its clients were promised. */
+/** The share of list groups that are election-heavy. */
 import type { Random } from '@tdnode/common';
 import type { Config } from '@tdnode/sync';
 import { ListProcess, foundList } from './list-process.ts';
@@ -7,27 +7,38 @@ import type { Machine, MachineKind, ReplicaStyle } from './process.ts';
 import { VnodeProcess, foundVnode } from './vnode-process.ts';
 
 const RESTLESS_SHARE = 0.4;
-/** The same where an arbitrator decides: its rules are this product's own. */
+/** The share is higher with an arbitrator, because its rules are not standard Raft. */
 const RESTLESS_SHARE_ARBITRATOR = 0.8;
-/** Times of a product's core, and the shortest: then most of what happens happens in elections. */
+/**
+ * The production timings, and the shortest valid ones, with which most events happen during
+ * elections.
+ */
 const TIMES = { heartbeatTicks: 2, electionTicks: 10, appendBytesMax: 512 } as const;
 const SHORT_TIMES = { heartbeatTicks: 1, electionTicks: 3, appendBytesMax: 64 } as const;
 
-/** Voters at the beginning; two and three are what people have. */
+/** The initial number of voters, weighted towards the common sizes two and three. */
 const SIZES = [1, 2, 2, 2, 3, 3, 3, 3, 4, 5, 5] as const;
 
 type Promises = Omit<ReplicaStyle, keyof typeof TIMES>;
 
-/** See the head of this file. */
+/**
+ * The kind of group that a seed simulates: its state machine, members and durability guarantees.
+ */
 export interface Group {
   readonly kind: MachineKind;
   readonly machine: Machine;
-  /** The members at the beginning. */
+  /** The initial membership. */
   readonly config: Config;
   readonly style: ReplicaStyle;
-  /** Whether hosts may be told of the arbitrator at one start and not at another, as configuration files change. */
+  /**
+   * Whether a host's arbitrator setting may differ between starts, as when configuration files
+   * change.
+   */
   readonly isArbitratorChanging: boolean;
-  /** Whether elections are all that happens: short terms, slow frames, masters and voters that go down at once. */
+  /**
+   * Whether the run is dominated by elections: short timeouts, slow frames, and leaders and voters
+   * that crash immediately.
+   */
   readonly isRestless: boolean;
 }
 
@@ -37,7 +48,7 @@ const MACHINES: Readonly<Record<MachineKind, Machine>> = {
   mnode: { found: foundMnode, open: (services) => new MnodeProcess(services) },
 };
 
-/** A group, by luck; most of them are lists, which are the fastest. */
+/** Draws a random group. Most use the list machine, which is the fastest. */
 export function drawGroup(random: Random): Group {
   const luck = random.next();
   const kind: MachineKind = luck < 0.7 ? 'list' : luck < 0.83 ? 'vnode' : 'mnode';
@@ -56,7 +67,10 @@ export function drawGroup(random: Random): Group {
   };
 }
 
-/** Quorum 2 is a promise of groups of up to three. */
+/**
+ * Draws the quorum, apply mode and durability. Quorums above 1 are used only in groups of up to
+ * three.
+ */
 function drawStyle(kind: MachineKind, size: number, random: Random): Promises {
   const durability = random.next() < 0.6 ? 'synced' : 'written';
   const luck = random.next();

@@ -1,51 +1,48 @@
-/**
- * What clients saw: every write, whether it was acknowledged and by whom, and who was master when.
- */
 import type { ReplicaId } from '@tdnode/sync';
 import { CheckError } from './check-error.ts';
 
 /** One write of one client. */
 export interface Operation {
-  /** Unique. */
+  /** Unique across all operations. */
   readonly value: number;
-  /** Bytes of its payload, where that can be chosen. */
+  /** The payload size, for machines that allow choosing it. */
   readonly size: number;
-  /** The value of an earlier operation that this one takes away; 0: it brings its own. */
+  /** The value of an earlier operation that this one removes, or 0 if it inserts its own. */
   readonly removes: number;
-  /** Whether it takes away everything that is in that value's place. */
+  /** Whether it removes all values in that value's place. */
   readonly clearsPlace: boolean;
   version: number;
-  /** Where a reader should find it, as its machine counts places. */
+  /** Where a reader should find the value. The meaning depends on the machine. */
   place: number;
-  /** `unknown`: written, but its client got no answer. */
+  /** `unknown` means that it may be written, but the client got no response. */
   state: 'new' | 'refused' | 'unknown' | 'acknowledged';
-  /** The term of the master that acknowledged it: perhaps one that does not know its successor yet. */
+  /** The term of the leader that acknowledged it, which may already have been deposed. */
   acknowledgedTerm: number;
-  /** When that was, ms. */
+  /** When it was acknowledged, in ms. */
   acknowledgedAt: number;
 }
 
-/** Somebody who became master. */
+/** The election of a leader. */
 export interface Mastership {
   readonly id: ReplicaId;
   readonly term: number;
-  /** Whether the master before handed over. */
+  /** Whether the previous leader transferred leadership. */
   readonly isHandover: boolean;
-  /** When it began, ms. */
+  /** The time of the election, in ms. */
   readonly at: number;
 }
 
-/** What an operation takes away. */
+/** What an operation removes. */
 export type Removal = Pick<Operation, 'removes' | 'clearsPlace'>;
 
 const NO_REMOVAL: Removal = { removes: 0, clearsPlace: false };
 
-/** See the head of this file. */
+/** The record of a run: every client write and its outcome, and the leader of each term. */
 export class History {
   readonly operations: Operation[] = [];
-  /** Who was master, one after the other. */
+  /** The leaders, in term order. */
   readonly masters: Mastership[] = [];
-  /** Crashes, files put in place of a replica's own, memories rolled back, changes of the members, reads at slaves, power cuts of all, lost copies, copies that took the seats of others. */
+  /** Event counts for the `SeedReport`. */
   readonly counts = {
     crashes: 0,
     installs: 0,
@@ -56,11 +53,11 @@ export class History {
     lost: 0,
     damagedFiles: 0,
   };
-  /** The version that a client has seen acknowledged last. */
+  /** The version that was last acknowledged to a client. */
   seenVersion = 0;
   #byTerm = new Map<number, ReplicaId>();
 
-  /** A new write. */
+  /** Records a new write. */
   begin(size: number, { removes, clearsPlace }: Removal = NO_REMOVAL): Operation {
     const operation: Operation = {
       value: this.operations.length + 1,
@@ -77,7 +74,7 @@ export class History {
     return operation;
   }
 
-  /** A client got its yes, from the master of a term. */
+  /** Records that the leader of `term` acknowledged a write. */
   acknowledged(operation: Operation, term: number, at: number): void {
     operation.state = 'acknowledged';
     operation.acknowledgedTerm = term;
@@ -85,14 +82,17 @@ export class History {
     this.seenVersion = operation.version;
   }
 
-  /** All hosts lost their power at once: what was acknowledged after `since` was on no disk perhaps. */
+  /**
+   * Marks writes acknowledged after `since` as unknown, because all hosts lost power before they
+   * were certain to be synced.
+   */
   forgive(since: number): void {
     for (const operation of this.operations)
       if (operation.state === 'acknowledged' && operation.acknowledgedAt > since)
         operation.state = 'unknown';
   }
 
-  /** Someone became master. */
+  /** Records a new leader. Throws CheckError if its term already has another. */
   mastered(mastership: Mastership): void {
     const { id, term } = mastership;
     const other = this.#byTerm.get(term);
@@ -103,7 +103,7 @@ export class History {
     if (last === undefined || last.term < term) this.masters.push(mastership);
   }
 
-  /** How often the mastership went from one replica to another. */
+  /** How often leadership moved to another replica. */
   get failOvers(): number {
     let count = 0;
     for (let i = 1; i < this.masters.length; i++)

@@ -1,15 +1,15 @@
-/**
- * A host's clocks. All hosts' monotonic clocks run alike; the wall clock is as wrong as somebody has set it. Time that
- * the process spends within one event (a slow disk) has passed for it, though the event happens at one moment.
- */
 import type { Clock } from '@tdnode/common';
 
-/** See the head of this file. */
+/**
+ * A host's clocks. The monotonic clocks of all hosts agree, but a wall clock may be skewed. Time
+ * that a process spends within one event, as on a slow disk, is visible to it although the event is
+ * instantaneous.
+ */
 export class HostClock implements Clock {
   readonly #world: Clock;
-  /** How far the wall clock is ahead, ms. */
+  /** How far the wall clock is ahead. */
   skewMs = 0;
-  /** What the event under way has taken so far, ms. */
+  /** The time spent in the current event so far. */
   spentMs = 0;
 
   constructor(world: Clock) {

@@ -1,8 +1,10 @@
-/** TypeScript that is not compiled (tests' own, or changed on the way), bundled in memory and loaded. */
 import { pathToFileURL } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 
-/** What the file `entry` exports; everything it imports is taken from the sources, too. */
+/**
+ * Bundles the TypeScript file `entry` and its imports from source, in memory, and returns its
+ * exports. Used for test code that is not compiled, and for sources that `plugins` modify.
+ */
 export async function importSource<T>(entry: string, plugins: Plugin[] = []): Promise<T> {
   const { outputFiles } = await build({
     entryPoints: [entry],

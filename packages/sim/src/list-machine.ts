@@ -1,13 +1,9 @@
-/**
- * The state machine of the simulation: it lists every payload with its version. Small, but with all that a vnode
- * has: memory made from records, immutable files with a manifest, and files that another replica copies.
- */
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, assert, type FileSystem, type TaosError } from '@tdnode/common';
 import type { Role, SnapshotFile, SnapshotSource, StagedFile, StateMachine } from '@tdnode/sync';
 import type { LogRecord } from '@tdnode/wal';
 
-/** What the machine tells the client's side. */
+/** The machine's notifications about proposals. */
 export interface ListEvents {
   acknowledge(upTo: number): void;
   reject(error: TaosError): void;
@@ -18,14 +14,17 @@ export const LIST_RECORD = 1;
 
 const MANIFEST = 'manifest';
 
-/** See the head of this file. */
+/**
+ * The simulation's minimal state machine, which lists every payload with its version. Like a vnode,
+ * it has in-memory state, immutable files with a manifest, and snapshots.
+ */
 export class ListMachine implements StateMachine {
   readonly #fs: FileSystem;
   readonly #folder: string;
   readonly #events: ListEvents;
   #files: SnapshotFile[] = [];
   #filesVersion = 0;
-  /** Version → payload, as a number. */
+  /** The payload of each version, as a number. */
   readonly values = new Map<number, number>();
 
   constructor(fs: FileSystem, folder: string, events: ListEvents) {
@@ -68,7 +67,7 @@ export class ListMachine implements StateMachine {
     this.#events.reject(error);
   }
 
-  /** Puts everything up to `version` into one more file. */
+  /** Flushes everything up to `version` into a new file. */
   commit(version: number): void {
     const writer = new ByteWriter(1024);
     for (const [at, value] of this.values) {
@@ -77,7 +76,7 @@ export class ListMachine implements StateMachine {
       writer.f64(value);
     }
     const bytes = writer.copy();
-    // A name stands for its content: a file that is in use is never written again.
+    // The name is derived from the content, so a file in use is never rewritten.
     const name = `files/${version}-${crc32(bytes).toString(16)}.list`;
     writeFile(this.#fs, `${this.#folder}/${name}`, bytes);
     this.#fs.syncFolder(`${this.#folder}/files`);
@@ -127,7 +126,7 @@ export class ListMachine implements StateMachine {
     this.#filesVersion = version;
   }
 
-  /** Memory as the files say. */
+  /** Rebuilds memory from the files. */
   #load(): void {
     this.values.clear();
     if (!this.#fs.exists(`${this.#folder}/${MANIFEST}`)) return;

@@ -1,4 +1,3 @@
-/** The smallest process: a replica that drives a list. */
 import { ByteWriter, TaosError, silentLogger, type FileSystem } from '@tdnode/common';
 import {
   Replica,
@@ -23,13 +22,13 @@ import {
 const FOLDER = '/list';
 const VG_ID = 2;
 
-/** The folder of a new member. */
+/** Creates the folder of a new member. */
 export function foundList(fs: FileSystem, first: FirstState): void {
   fs.makeFolder(`${FOLDER}/wal`);
   foundReplica(fs, FOLDER, first);
 }
 
-/** See the head of this file. */
+/** The smallest process: a replica that drives a `ListMachine`. */
 export class ListProcess implements SimProcess {
   readonly replica: Replica;
   readonly #machine: ListMachine;
@@ -53,7 +52,7 @@ export class ListProcess implements SimProcess {
         machine: this.#machine,
         send,
         createCore,
-        onSynced: () => {}, // a turn ends then anyway
+        onSynced: () => {}, // the simulation ends an iteration after each sync
       },
       {
         ...style,

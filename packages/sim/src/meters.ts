@@ -1,6 +1,7 @@
 /**
- * The database of the simulated vnodes: one stable with few child tables. A client's write is one row; its value
- * says which table and time it has, spread over some days so that files overlap.
+ * The database of the simulated vnodes: one supertable with a few child tables. Each client write
+ * is one row, whose value determines its table and timestamp. Timestamps are spread over several
+ * days, so that files overlap.
  */
 import {
   ColumnForm,
@@ -12,18 +13,18 @@ import {
 } from '@tdnode/common';
 import { encodeChanges, type VnodeConfig } from '@tdnode/contracts';
 
-/** uid of the stable. */
+/** The supertable's uid. */
 export const METERS = 1000;
-/** colId of the value. */
+/** The colId of the value column. */
 export const VALUE_COLUMN = 2;
-/** The newest of the rows' times, ms: where virtual time begins. */
+/** The start of virtual time, which is later than all rows. */
 export const BEGIN_MS = 1_600_000_000_000;
 
 const TABLES = 5;
-/** After so many values there are new tables. */
+/** New tables are used after this many values. */
 const VALUES = 60;
 const FIRST_UID = 2000;
-/** A prime: multiples of another number, modulo it, are all different. */
+/** A prime, so that the multiples of `TIME_STRIDE` are distinct modulo it. */
 const TIMES = 200_003;
 const TIME_STRIDE = 104_729;
 const ROW_MS = 1000;
@@ -54,7 +55,7 @@ const OPTIONS: DbOptions = {
   precision: 'ms',
 };
 
-/** The vnode's configuration, with some options of its own. */
+/** The vnode's configuration, with the `changed` options overridden. */
 export function metersConfig(
   changed: Partial<DbOptions>,
   replicas: VnodeConfig['replicas'],
@@ -62,22 +63,22 @@ export function metersConfig(
   return { vgId: 2 as VgId, db: 'power', options: { ...OPTIONS, ...changed }, replicas };
 }
 
-/** uid of the table that a value is written to. */
+/** The uid of the table that a value is written to. */
 export function uidOf(value: number): number {
   return FIRST_UID + TABLES * Math.floor(value / VALUES) + (value % TABLES);
 }
 
-/** Whether nobody will write to a value's table any more, now that the newest value is `newest`. */
+/** Whether a value's table gets no more writes, given that the latest value is `newest`. */
 export function isFull(value: number, newest: number): boolean {
   return Math.floor(value / VALUES) < Math.floor(newest / VALUES);
 }
 
-/** The row's time, different for every value. */
+/** The row's timestamp, which is unique per value. */
 export function timeOf(value: number): number {
   return BEGIN_MS - TIMES * ROW_MS + ((value * TIME_STRIDE) % TIMES) * ROW_MS;
 }
 
-/** The change that makes a table, and the stable if need be. */
+/** The change that creates a table, and the supertable if necessary. */
 export function createTable(uid: number): Uint8Array<ArrayBuffer> {
   return encodeChanges([
     { kind: 'putSchema', uid: METERS, name: 'meters', isStable: true, schema },

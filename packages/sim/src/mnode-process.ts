@@ -1,7 +1,3 @@
-/**
- * The metadata store of an mnode: log, state and checkpoints as they are. Clients make and drop users, one change each;
- * checkpoints come as on an mnode, with a record that says that vnodes know everything.
- */
 import { crc32 } from 'node:zlib';
 import { silentLogger, type FileSystem } from '@tdnode/common';
 import type { MemberChange, SdbRecord } from '@tdnode/contracts';
@@ -25,19 +21,22 @@ import {
 
 const FOLDER = '/mnode';
 
-/** The folder of a new member. */
+/** Creates the folder of a new member. */
 export function foundMnode(fs: FileSystem, first: FirstState): void {
   fs.makeFolder(`${FOLDER}/wal`);
   foundReplica(fs, FOLDER, first);
 }
 
-/** See the head of this file. */
+/**
+ * A process that runs the mnode's real metadata store, with its log and checkpoints. Clients create
+ * and drop users, one change each. Checkpoints are taken as on a real mnode.
+ */
 export class MnodeProcess implements SimProcess {
   readonly #sdb: Sdb;
   readonly #acknowledged: (operation: Operation) => void;
   unanswered = 0;
   #isTelling = false;
-  /** Ends of turns that are due. */
+  /** Work that is scheduled for the end of the iteration. */
   #due: (() => void)[] = [];
 
   constructor(services: ProcessServices) {
@@ -147,7 +146,7 @@ export class MnodeProcess implements SimProcess {
     return { entries: entries.toSorted((a, b) => a[0] - b[0]), rest };
   }
 
-  /** Metadata is read at the master, never at a slave. */
+  /** Metadata is read only on the leader. */
   isReadable(): boolean {
     return false;
   }

@@ -1,39 +1,39 @@
-/**
- * A network that delays, drops, repeats and reorders frames, and can be cut in one direction or both. What happens
- * to a frame is decided when it is sent; a cut loses what is under way, too.
- */
 import type { Random } from '@tdnode/common';
 import type { ReplicaId } from '@tdnode/sync';
 
-/** How bad the network is; probabilities in [0, 1). */
+/** The network's fault settings. Probabilities are in [0, 1). */
 export interface NetworkFaults {
   readonly drop: number;
   readonly repeat: number;
-  /** Longest time under way, ms; different times reorder frames, unless `isOrdered`. */
+  /** The maximum random delay. Different delays reorder frames, unless `isOrdered` is set. */
   readonly delayMs: number;
-  /** Whether frames of one to another arrive in order, as they do while a connection holds. */
+  /** Whether the frames of each link arrive in order, as they do on one connection. */
   readonly isOrdered: boolean;
 }
 
-/** No faults: frames arrive soon and in order. */
+/** No faults: frames arrive quickly and in order. */
 export const CALM: NetworkFaults = { drop: 0, repeat: 0, delayMs: 3, isOrdered: true };
 
 const DELAY_MIN_MS = 1;
 
-/** See the head of this file. */
+/**
+ * A network that delays, drops, duplicates and reorders frames, and whose links can be cut in
+ * either direction. A frame's fate is decided when it is sent, but a cut also drops frames in
+ * flight.
+ */
 export class SimNetwork {
   readonly #random: Random;
   readonly #now: () => number;
   readonly #schedule: (delayMs: number, deliver: () => void) => void;
   readonly #deliver: (to: ReplicaId, frame: Uint8Array<ArrayBuffer>, from: ReplicaId) => void;
-  /** Ways that are cut, as `wayOf` counts them. */
+  /** The links that are cut, by `linkKey`. */
   readonly #cuts = new Set<number>();
-  /** Connections that broke: the number of the last frame that was lost with each. */
+  /** For each link whose connection broke, the number of the last frame lost with it. */
   readonly #broken = new Map<number, number>();
   #sent = 0;
-  /** Number of the last frame that was lost because all hosts went down. */
+  /** The number of the last frame that was lost because all hosts went down. */
   #lost = 0;
-  /** When the last frame of each way arrives, ms. */
+  /** The arrival time of each link's last frame, in ms. */
   readonly #arrivals = new Map<number, number>();
   faults: NetworkFaults = CALM;
 
@@ -59,7 +59,7 @@ export class SimNetwork {
     for (let i = 0; i < copies; i++) {
       const delay = this.#delay(from, to, afterMs);
       this.#schedule(delay, () => {
-        // Receivers may keep and change what they get.
+        // Each delivery gets its own buffer, because receivers may retain and modify it.
         if (!this.#isCut(from, to) && !this.#isLost(from, to, number))
           this.#deliver(to, i === 0 ? frame : kept, from);
       });
@@ -76,28 +76,28 @@ export class SimNetwork {
     return at - now;
   }
 
-  /** Cuts the way from one to the other; frames the other way still pass. */
+  /** Cuts the link in one direction. */
   cut(from: ReplicaId, to: ReplicaId): void {
     this.#cuts.add(wayOf(from, to));
   }
 
-  /** Repairs the way from one to the other. */
+  /** Restores the link in one direction. */
   mend(from: ReplicaId, to: ReplicaId): void {
     this.#cuts.delete(wayOf(from, to));
   }
 
-  /** The connection of two breaks and is made anew at once: what was under way is lost. */
+  /** Breaks and immediately re-establishes a connection, losing the frames in flight. */
   breakConnection(a: ReplicaId, b: ReplicaId): void {
     this.#broken.set(wayOf(a, b), this.#sent);
     this.#broken.set(wayOf(b, a), this.#sent);
   }
 
-  /** No host is there any more: what was under way reaches nobody who comes later. */
+  /** Drops all frames in flight, as when all hosts go down. */
   loseAll(): void {
     this.#lost = this.#sent;
   }
 
-  /** Repairs all cuts. */
+  /** Restores all links. */
   heal(): void {
     this.#cuts.clear();
   }
@@ -112,12 +112,12 @@ export class SimNetwork {
   }
 }
 
-/** One number for the way from one to the other. */
+/** The map key of a directed link. */
 function wayOf(from: ReplicaId, to: ReplicaId): number {
   return from * 2 ** 26 + to;
 }
 
-/** One frame of its own: parts may be memory that the sender goes on with. */
+/** Copies the parts into a new buffer, because the sender may reuse them. */
 function concat(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   let length = 0;
   for (const part of parts) length += part.length;

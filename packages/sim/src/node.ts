@@ -1,8 +1,3 @@
-/**
- * One simulated host with one replica: its disk, its clocks and its process. A crash takes the process and, if the power
- * goes, what was not synced; a start makes a new process on what is left. What happens here while the process is busy or
- * stopped waits for it.
- */
 import { crc32 } from 'node:zlib';
 import { CorruptionError, TaosError, type Clock, type Random } from '@tdnode/common';
 import {
@@ -30,75 +25,86 @@ import {
 } from './process.ts';
 import { tracedCore, type Trace } from './trace.ts';
 
-/** What all hosts of a group have in common, and what they stand on. */
+/** The settings and dependencies that all hosts of a group share. */
 export interface HostServices {
   readonly clock: Clock;
   readonly random: Random;
   readonly history: History;
   readonly machine: Machine;
   readonly style: ReplicaStyle;
-  /** Sends one frame; it leaves `delayMs` from now. */
+  /** Sends a frame after `delayMs`. */
   readonly send: (
     from: ReplicaId,
     to: ReplicaId,
     parts: readonly Uint8Array[],
     delayMs: number,
   ) => void;
-  /** A process has begun, whoever began it: its ticks are to come. */
+  /** Called whenever a process has started, so that its ticks get scheduled. */
   readonly started: (node: SimNode) => void;
-  /** The system tells the process of a host something, `delayMs` from now, if it still lives then. */
+  /** Runs an OS callback in the host's process after `delayMs`, if that process is still alive. */
   readonly tellLater: (node: SimNode, delayMs: number, tell: () => void) => void;
-  /** Whether a process that starts now is told of an arbitrator. */
+  /** Whether a process that starts now has an arbitrator configured. */
   readonly hasArbitrator: () => boolean;
   readonly trace: Trace | undefined;
   readonly claims: Claims;
 }
 
-/** The longest that a sync in the background takes on a disk that is not slow, ms. */
+/** The maximum duration of a background sync on a healthy disk. */
 const SYNC_MS = 10;
 
-/** In so many of its newest files a log cannot tell damage from an end that was torn by a power cut. */
+/**
+ * In this many of its newest segments, a log may be unable to distinguish damage from a torn tail.
+ */
 const NEWEST_LOGS = 2;
 
-/** After so long what was late once is punctual again, ms. */
+/** A stalled process is assumed to have caught up after this long. */
 const CALM_MS = 300;
 
-/** How a process ends: `kill` takes nothing from the disk, `power` what was not synced, `luck` decides. */
+/**
+ * How a process crashes: `kill` leaves the disk intact, `power` loses unsynced data, and `luck`
+ * picks one at random.
+ */
 export type End = 'kill' | 'power' | 'luck';
 
-/** See the head of this file. */
+/**
+ * A simulated host with one replica: a disk, clocks and a process. A crash ends the process and, in
+ * a power failure, loses unsynced data; `start` runs a new process on what is left. Events wait
+ * while the process is busy or paused.
+ */
 export class SimNode {
   readonly id: ReplicaId;
   readonly clock: HostClock;
   readonly #services: HostServices;
   #disk = new MemoryFileSystem();
   #faulty = new FaultyFileSystem(this.#disk);
-  /** The process; undefined while it is down. */
+  /** Undefined while the process is down. */
   process: SimProcess | undefined;
-  /** Whether this process has been master. */
+  /** Whether the current process has been leader. */
   wasMaster = false;
   #busyUntil = 0;
-  /** How long it has been busy or stopped, in one go or nearly, ms. */
+  /** The total length of its recent consecutive stalls. */
   #lateMs = 0;
-  /** What has happened here and waits for the process. */
+  /** The events that are waiting for the stalled process. */
   postponed: (() => void)[] = [];
-  /** The longest that an fsync takes, ms. */
+  /** The maximum duration of an fsync on a slow disk; 0 otherwise. */
   syncMsMax = 0;
-  /** Whether it offers files to everybody, as master. */
+  /** Whether, as leader, it offers snapshots to followers that need none. */
   isLavish = false;
-  /** `syncedUntil` when the last process ended, unless another one has begun and synced what it found. */
+  /**
+   * `syncedUntil` when the last process ended. Reset once a new process has synced what it found.
+   */
   #leftUntil = Infinity;
-  /** Whether its copy is of no use any more: damaged, or the others went on without it. It needs another one. */
+  /** Whether its replica is corrupt and must be replaced. */
   isLost = false;
   #hasVoted = false;
-  /** A mastership whose first orders are being carried out. */
+  /** An election whose first output is being executed. */
   #elected: Mastership | undefined;
   /** A term and vote that are being written. */
   #vote: HardState | undefined;
-  /** Counted by how often it began; a process of an earlier one is dead. */
+  /** Incremented on every start and stop, to ignore the callbacks of dead processes. */
   #life = 0;
 
-  /** A new host; `config` is what it knows of its group. */
+  /** Creates a host whose replica starts with `config`. */
   constructor(id: ReplicaId, services: HostServices, config: Config) {
     this.id = id;
     this.#services = services;
@@ -112,7 +118,7 @@ export class SimNode {
     return this.process?.replica;
   }
 
-  /** Changes whenever a process begins or ends. */
+  /** Changes whenever a process starts or ends. */
   get life(): number {
     return this.#life;
   }
@@ -121,7 +127,7 @@ export class SimNode {
     return this.process !== undefined;
   }
 
-  /** Starts the process unless it runs; it may crash while it does. */
+  /** Starts the process unless it is running. It may crash during startup. */
   start(): void {
     if (this.isUp || this.isLost) return;
     const life = ++this.#life;
@@ -151,7 +157,7 @@ export class SimNode {
     this.#services.started(this);
   }
 
-  /** What was acknowledged here before is on the disk, ms. */
+  /** Writes that this host acknowledged before this time, in ms, are synced. */
   get syncedUntil(): number {
     const now = this.clock.monotonic();
     const lateMs = now < this.#busyUntil + CALM_MS ? this.#lateMs : 0;
@@ -161,14 +167,17 @@ export class SimNode {
     );
   }
 
-  /** Whether this replica has voted for another since the last time. */
+  /** Whether this replica has voted for another since the last call. */
   takeVoted(): boolean {
     const hasVoted = this.#hasVoted;
     this.#hasVoted = false;
     return hasVoted;
   }
 
-  /** Who dies before its term is on the disk was never master: nobody heard of it, and it does not know itself. */
+  /**
+   * Records a vote or election only after its output was executed. A replica that dies before its
+   * term is durable was never leader, to its peers or to itself.
+   */
   #noteCarriedOut(): void {
     const { history, claims } = this.#services;
     if (this.#vote !== undefined) claims.noteVote(this.id, this.#vote);
@@ -177,7 +186,10 @@ export class SimNode {
     this.#elected = undefined;
   }
 
-  /** A master that offers files to followers who need none, as after an answer that was long on its way. */
+  /**
+   * Makes a leader offer snapshots to followers that need none, as it would after a long-delayed
+   * response.
+   */
   #lavishCore(core: Core): Core {
     const { random } = this.#services;
     return changedCore(core, (output, input) => {
@@ -212,12 +224,15 @@ export class SimNode {
     );
   }
 
-  /** The process is killed, or its host loses its power. A process that is down is not killed. */
+  /** Kills the process or cuts the host's power. Killing a process that is down does nothing. */
   crash(end: End = 'luck'): void {
     if (this.process !== undefined || this.#faulty.crashed || end === 'power') this.#end(end);
   }
 
-  /** A byte of a file in the log that is not its newest changes on the disk. The result tells whether that is still so; undefined: no such file. */
+  /**
+   * Flips a bit in an older WAL segment. Returns a function that reports whether the damage may
+   * remain, or undefined if there is no such segment.
+   */
   rot(): (() => boolean) | undefined {
     const { random } = this.#services;
     const folder = `/${this.#disk.list('/')[0]!}/wal`;
@@ -232,7 +247,10 @@ export class SimNode {
     return () => !this.isUp || this.hasFile(path);
   }
 
-  /** As `rot`, for both copies of term and vote: a replica that starts with them is lost. */
+  /**
+   * Like `corruptLog`, but for both copies in the state file. A replica that starts with that file
+   * is lost.
+   */
   rotState(): () => boolean {
     const path = `/${this.#disk.list('/')[0]!}/replica`;
     this.#disk.damage(path, (bytes) => bytes.map((byte) => byte ^ 0x10));
@@ -249,12 +267,12 @@ export class SimNode {
       .flatMap((folder) => this.#disk.list(folder).map((name) => `${folder}/${name}`));
   }
 
-  /** Changes a file behind the process's back. */
+  /** Modifies a file without the process's knowledge. */
   damage(path: string, change: (bytes: Uint8Array) => Uint8Array): void {
     this.#disk.damage(path, change);
   }
 
-  /** Undefined: there is no such file. */
+  /** The file's checksum, or undefined if it does not exist. */
   crcOf(path: string): number | undefined {
     return this.hasFile(path) ? crc32(this.#disk.readFile(path)) : undefined;
   }
@@ -264,7 +282,7 @@ export class SimNode {
     return this.#disk.exists(path);
   }
 
-  /** The process ends in good order: it closes what it has open. */
+  /** Stops the process gracefully, and checks that it closes all its files. */
   stop(): void {
     this.#alive(() => this.process?.close());
     if (this.process !== undefined) this.#checkAllClosed();
@@ -278,7 +296,10 @@ export class SimNode {
       throw new CheckError(`replica ${this.id}: open after the end: ${left.join()}`);
   }
 
-  /** A replica has ended while its process lives on: that closes it and opens it anew, or ends as well. */
+  /**
+   * Called when a replica has failed in a live process. At random, the process closes it first or
+   * just dies.
+   */
   #closeEnded(process: SimProcess): void {
     if (this.#services.random.next() < 0.5) return;
     try {
@@ -290,7 +311,10 @@ export class SimNode {
     if (!this.#faulty.crashed) this.#checkAllClosed();
   }
 
-  /** What is not synced stays at the mercy of the next power cut when only the process ends. */
+  /**
+   * Ends the process. If it is only killed, unsynced data can still be lost in a later power
+   * failure.
+   */
   #end(end: End): void {
     const { random, history, trace, style } = this.#services;
     const luck = random.next();
@@ -303,7 +327,7 @@ export class SimNode {
     history.counts.crashes++;
   }
 
-  /** The copy is damaged, and of no use any more. */
+  /** Marks the replica as corrupt and lost. */
   #lose(): void {
     this.#end('kill');
     this.isLost = true;
@@ -323,7 +347,7 @@ export class SimNode {
     this.#life++;
   }
 
-  /** A slow disk takes its time, and what leaves the process after a sync that it waited for leaves later. */
+  /** Simulates sync latency. Frames sent after a blocking sync are delayed by its duration. */
   #listen(): void {
     const { random, tellLater } = this.#services;
     this.#disk.later = (work) =>
@@ -334,24 +358,24 @@ export class SimNode {
     };
   }
 
-  /** The process dies `operations` changes of the disk from now. */
+  /** Crashes the process after `operations` more disk operations. */
   crashAfter(operations: number): void {
     this.#faulty.stopAfter(operations);
   }
 
-  /** The disk is full for the next `times` writes of files whose path has `pathPart` in it. */
+  /** Fails the next `times` writes to paths that contain `pathPart` with ENOSPC. */
   fillDisk(times: number, pathPart: string): void {
     const fault = { code: 'ENOSPC', pathPart, times } as const;
     this.#faulty.fail({ ...fault, operation: 'write', shortBytes: 20 });
     if (pathPart === '') this.#faulty.fail({ ...fault, operation: 'create' });
   }
 
-  /** The next fsync of the log fails: what is on the disk then is anybody's guess. */
+  /** Fails the next WAL fsync, which leaves the contents on disk unknown. */
   failSync(): void {
     this.#faulty.fail({ operation: 'sync', code: 'EIO', pathPart: '.log' });
   }
 
-  /** All is well with the disk and the clocks, and the process runs. */
+  /** Ends all disk, clock and snapshot faults. */
   heal(): void {
     this.#faulty.heal();
     this.syncMsMax = 0;
@@ -359,20 +383,23 @@ export class SimNode {
     this.clock.skewMs = 0;
   }
 
-  /** The process does nothing for so long, and does not know it. */
+  /** Pauses the process for `ms` without its knowledge. */
   stall(ms: number): void {
     const now = this.#services.clock.monotonic();
     this.#lateMs = (now < this.#busyUntil + CALM_MS ? this.#lateMs : 0) + ms;
     this.#busyUntil = Math.max(this.#busyUntil, now + ms);
   }
 
-  /** How long the process still does nothing, ms; less than a thousandth is a matter of rounding. */
+  /** The remaining stall time. Less than a microsecond is a rounding error, and counts as 0. */
   get busyMs(): number {
     const ms = this.#busyUntil - this.#services.clock.monotonic();
     return ms > 0.001 ? ms : 0;
   }
 
-  /** Something happens in the process; afterwards its turn is over, or its next one is as well. */
+  /**
+   * Runs `work` in the process. Unless `endsIteration` is set, the next event shares its event loop
+   * iteration.
+   */
   act(work: (process: SimProcess) => void, endsTurn: boolean): void {
     this.#alive(() => {
       const { process } = this;
@@ -382,12 +409,14 @@ export class SimNode {
     });
   }
 
-  /** Clients' writes, one batch. */
+  /** Submits a batch of client writes. */
   write(operations: readonly Operation[]): void {
     this.act((process) => process.write(operations), this.#services.random.next() < 0.7);
   }
 
-  /** Runs `work`; a dead disk ends the process, refusals are the clients' business. */
+  /**
+   * Runs `work` in the process. A disk failure ends the process; refusals are left to the clients.
+   */
   #alive(work: () => void): void {
     const { clock } = this;
     try {
@@ -395,7 +424,7 @@ export class SimNode {
     } catch (error) {
       this.#services.trace?.(`${this.id} ${String(error)}`);
       const code = error instanceof Error && 'code' in error ? error.code : undefined;
-      // What was not synced then may be gone.
+      // Unsynced data may be lost after an I/O error.
       if (code === 'EIO')
         this.#end(this.#services.style.durability === 'synced' ? 'power' : 'kill');
       else if (error instanceof CrashError) this.#end('luck');

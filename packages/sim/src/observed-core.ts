@@ -1,4 +1,7 @@
-/** A core that is listened to. A class with a method each: the driver asks cores all the time. */
+/**
+ * Wrappers that observe or modify a core's outputs. They use a class with explicit methods, because
+ * the driver calls the core constantly.
+ */
 import type {
   ConfigAt,
   Core,
@@ -10,23 +13,23 @@ import type {
   ReplicaId,
 } from '@tdnode/sync';
 
-/** What is heard. */
+/** The events that `observedCore` reports. */
 export interface CoreEvents {
-  /** It gave another its vote. */
+  /** The core granted its vote to another replica. */
   voted(): void;
-  /** What it said last was carried out: a step follows. */
+  /** The previous output was executed, and another step follows. */
   carriedOut(): void;
-  /** This term and vote are to be written. */
+  /** This term and vote are about to be written. */
   votes(vote: HardState): void;
-  /** It says that it is master of `term`; `isHandover`: the master before asked it to. */
+  /** The core became leader of `term`. `isTransfer` means that the previous leader requested it. */
   isMaster(term: number, isHandover: boolean): void;
-  /** Its log is about to be cut after `version`. */
+  /** The log is about to be truncated after `version`. */
   cutTo(version: number): void;
-  /** Files of another replica took the place of its own. */
+  /** A snapshot was installed. */
   installed(): void;
 }
 
-/** `core`, heard by `events`. */
+/** Wraps `core` so that it reports to `events`. */
 export function observedCore(core: Core, events: CoreEvents): Core {
   let masterTerm = -1;
   let handoverTerm = -1;
@@ -46,7 +49,10 @@ export function observedCore(core: Core, events: CoreEvents): Core {
   });
 }
 
-/** `core` with something done to everything it says. `wantsFiles` hears of the files that it wants. */
+/**
+ * Wraps `core` so that `change` can replace each output. `onNeedsSnapshot` is called for each
+ * snapshot that it accepts.
+ */
 export function changedCore(
   core: Core,
   change: (output: Output, input: Input | 'start') => Output,

@@ -1,15 +1,17 @@
-/** A host that is stopped in good order, as taosd stops: it hands its mastership over first, and closes then. */
+/** Simulates a graceful stop as in taosd, which transfers leadership before it closes. */
 import { silentLogger } from '@tdnode/common';
 import { Handovers } from '@tdnode/vnode';
 import type { Cluster } from './cluster.ts';
 import type { SimNode } from './node.ts';
 
-/** For the log only. */
+/** Used only in log messages. */
 const VG_ID = 2;
-/** How often the end of the handover is looked for, ms. */
+/** The interval at which the transfer is polled. */
 const LOOK_MS = 10;
 
-/** Stops a host, and starts it again `downMs` later. A crash meanwhile is a crash. */
+/**
+ * Stops a host gracefully and restarts it `downMs` later. A crash in the meantime cancels the stop.
+ */
 export function stopInOrder(cluster: Cluster, node: SimNode, downMs: number): void {
   const { process } = node;
   if (process === undefined) return;
@@ -19,7 +21,7 @@ export function stopInOrder(cluster: Cluster, node: SimNode, downMs: number): vo
   const look = (): void => {
     cluster.act(node, () => {
       if (!isHere()) return;
-      // As engines do: whoever was paused hears of it first.
+      // Like an engine, catch up on missed ticks first.
       node.act((running) => running.replica.wake(), false);
       if (isHere()) node.act(() => handovers.settle(), false);
       if (isHere()) cluster.queue.after(LOOK_MS, look);

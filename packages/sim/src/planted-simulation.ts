@@ -1,4 +1,4 @@
-/** A simulation with a bug in it: the sources, one text of them changed, bundled in memory and loaded. */
+/** Builds the simulation from sources with one injected bug, in memory. */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +10,10 @@ import type { runSeed } from './run-seed.ts';
 const packages = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
 const entry = path.join(packages, 'sim/src/run-seed.ts');
 
-/** `runSeed` on a product with this bug. Throws when the text that it changes does not stand there exactly once. */
+/**
+ * Returns a `runSeed` whose product code has this bug. Throws unless the text to replace occurs
+ * exactly once.
+ */
 export async function plantedSimulation(plant: Plant): Promise<typeof runSeed> {
   const module = await importSource<{ readonly runSeed: typeof runSeed }>(entry, [
     changing(plantedChange(plant)),

@@ -1,11 +1,12 @@
 /**
- * Bugs that are planted to see the checkers find them. Each is one change of the product's text, made while a simulation
- * of its own is bundled: no product code knows of them, and none of them stands in the tree.
+ * Bugs that are injected to test that the checkers find them (mutation testing). Each is a text
+ * replacement in the product's source, applied while a separate simulation is bundled, so the
+ * product has no hooks for them.
  */
 
-/** One change of one file: `from` stands in it exactly once. */
+/** A replacement in one file, in which `from` must occur exactly once. */
 export interface PlantedChange {
-  /** From the project's `packages/`. */
+  /** Relative to `packages/`. */
   readonly file: string;
   readonly from: string;
   readonly to: string;
@@ -112,10 +113,10 @@ const PLANTED = {
 /** Name of a planted bug. */
 export type Plant = keyof typeof PLANTED;
 
-/** All of them. */
+/** The names of all planted bugs. */
 export const PLANTS = Object.keys(PLANTED) as readonly Plant[];
 
-/** Those that a few seeds find. */
+/** The bugs that a few seeds find. */
 export const QUICK_PLANTS: readonly Plant[] = [
   'acknowledge before sync',
   'no pre-vote',
@@ -126,13 +127,16 @@ export const QUICK_PLANTS: readonly Plant[] = [
   'a damaged copy is the source of a snapshot',
 ];
 
-/** Those that 200 seeds do not find: logs have to differ in ways that elections hardly ever leave. */
+/**
+ * The bugs that 200 seeds do not find, because they need a log divergence that elections rarely
+ * produce.
+ */
 const OPEN_PLANTS: readonly Plant[] = ['a slave acknowledges what it did not compare'];
 
-/** Those that 200 seeds find. */
+/** The bugs that 200 seeds find. */
 export const FOUND_PLANTS = PLANTS.filter((plant) => !OPEN_PLANTS.includes(plant));
 
-/** What the bug changes. */
+/** The source replacement that injects a bug. */
 export function plantedChange(plant: Plant): PlantedChange {
   return PLANTED[plant];
 }

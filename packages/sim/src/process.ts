@@ -1,48 +1,48 @@
 /**
- * What runs on a simulated host while it is up: one replica and the machine that it drives. There are three: a list
- * (`list-process`), a vnode (`vnode-process`), the metadata of an mnode (`mnode-process`).
+ * The interface of what runs on a simulated host: one replica and its state machine. The
+ * implementations are `list-process`, `vnode-process` and `mnode-process`.
  */
 import type { Clock, FileSystem, Random } from '@tdnode/common';
 import type { ConfigChange, Core, CoreOptions, CoreStart, FirstState, Replica } from '@tdnode/sync';
 import type { ReplicaId } from '@tdnode/sync';
 import type { Operation } from './history.ts';
 
-/** The machines there are. */
+/** The kinds of state machine. */
 export const MACHINES = ['list', 'vnode', 'mnode'] as const;
 
 export type MachineKind = (typeof MACHINES)[number];
 
-/** How a group's replicas work; the same for all of them. */
+/** The options that all replicas of a group share. */
 export interface ReplicaStyle {
   readonly quorum: number | 'majority';
   readonly applyOn: 'persisted' | 'committed';
   readonly durability: 'written' | 'synced';
-  /** As in `CoreOptions`; lists only. */
+  /** As in `CoreOptions`. Used only by the list machine. */
   readonly heartbeatTicks: number;
   readonly electionTicks: number;
   readonly appendBytesMax: number;
 }
 
-/** What a process stands on. */
+/** The dependencies of a process. */
 export interface ProcessServices {
   readonly id: ReplicaId;
   readonly fs: FileSystem;
   readonly clock: Clock;
   readonly random: Random;
   readonly style: ReplicaStyle;
-  /** Whether this host was told of an arbitrator. */
+  /** Whether this host has an arbitrator configured. */
   readonly hasArbitrator: boolean;
   readonly send: (to: ReplicaId, parts: readonly Uint8Array[]) => void;
   readonly createCore: (start: CoreStart, options: CoreOptions) => Core;
-  /** A client got its yes. Says nothing once the process is dead. */
+  /** Records an acknowledgement. Ignored once the process is dead. */
   readonly acknowledged: (operation: Operation) => void;
 }
 
-/** What a reader finds. */
+/** The contents of a state machine, as a reader sees them. */
 export interface Contents {
-  /** What clients wrote and where it is, in an order that is the same on all replicas. */
+  /** The clients' values and their places, in the same order on all replicas. */
   readonly entries: readonly (readonly [value: number, place: number])[];
-  /** All else that replicas have in common. */
+  /** Any other state that must be equal on all replicas. */
   readonly rest: string;
 }
 
@@ -54,61 +54,61 @@ export interface MachineFiles {
   isMetadataSound?(): boolean;
   /** Whether the files list a hole whose rows have all been deleted since. */
   hasDeletedHole?(): boolean;
-  /** Begins to verify all files. */
+  /** Starts verifying all files. */
   scrub(): void;
-  /** On a leader: what it does when it is told that another replica is damaged. */
+  /** On a leader, reacts to a report that another replica is damaged. */
   helpOthers?(): void;
 }
 
-/** See the head of this file. What is written, acknowledged and sent comes only from within calls to it. */
+/** A running process. It writes, acknowledges and sends only during calls to it. */
 export interface SimProcess {
-  /** To be looked at only. */
+  /** For inspection only. */
   readonly replica: Replica;
-  /** What the files hold. */
+  /** The flushed version. */
   readonly filesVersion: number;
-  /** Whether a client that reads here now, as from the master, is answered. */
+  /** Whether the process serves reads as leader. */
   readonly isServing: boolean;
-  /** Whether a client that may read at slaves is answered here, when it has seen version `atLeast`. */
+  /** Whether the process serves a follower read to a client that has seen version `atLeast`. */
   isReadable(atLeast: number): boolean;
   receive(frame: Uint8Array<ArrayBuffer>): void;
   tick(): void;
   peerLost(peer: ReplicaId): void;
   change(change: ConfigChange): void;
   transfer(to: ReplicaId): void;
-  /** Everything of this turn is brought to the disk, and answered. */
+  /** Ends the event loop iteration: persists and acknowledges its writes. */
   endTurn(): void;
   /**
-   * Clients' writes. Each gets `place` and `version` and becomes `unknown` when it may be in the log, `refused` when
-   * it surely is not.
+   * Submits client writes. Each gets its `place` and `version`, and becomes `unknown` if it may be
+   * in the log or `refused` if it certainly is not.
    */
   write(operations: readonly Operation[]): void;
-  /** Puts what is committed into files. */
+  /** Flushes the state machine. */
   commitFiles(): void;
-  /** Undefined: damaged files prevent the read. */
+  /** Undefined if damaged files prevent the read. */
   contents(): Contents | undefined;
-  /** Omitted: the machine's files are never damaged. */
+  /** Omitted if the machine's files are never damaged. */
   readonly files?: MachineFiles;
-  /** Writes whose clients have no answer yet. */
+  /** The number of writes that have no response yet. */
   readonly unanswered: number;
-  /** Ends in good order: all files are closed. */
+  /** Closes all files. */
   close(): void;
 }
 
-/** Makes the disk of a new member. */
+/** Initializes the disk of a new member. */
 export type FoundMember = (fs: FileSystem, first: FirstState) => void;
 
-/** One of the machines. */
+/** Creates and opens one kind of state machine. */
 export interface Machine {
   readonly found: FoundMember;
   readonly open: (services: ProcessServices) => SimProcess;
 }
 
-/** Who may be told to lead a new group at once. */
+/** The replica that may be designated as a new group's first leader. */
 export const FIRST_MASTER = 1;
 
-/** How long a core's tick is, ms. */
+/** The length of a core's tick. */
 export const TICK_MS = 20;
-/** Where an acknowledgement does not wait for the disk, the log is synced so long after it at the latest, ms. */
+/** With `written` durability, the WAL is synced at most this long after an acknowledgement. */
 export const SYNC_BEHIND_MS = 100;
-/** The log's segments are small, so that they are often cut. */
+/** Small, so that segments are rolled and dropped often. */
 export const SEGMENT_BYTES = 1024;

@@ -1,5 +1,6 @@
 /**
- * One seed: a group with faults, then without; in the end everything has to be there, once, everywhere.
+ * Runs one seed: first with faults, then without. In the end, every replica must have each
+ * acknowledged write exactly once.
  */
 import { holders, type Config } from '@tdnode/sync';
 import { Cluster, type SeedOptions } from './cluster.ts';
@@ -11,20 +12,20 @@ import type { Operation } from './history.ts';
 import type { SimNode } from './node.ts';
 import type { MachineKind } from './process.ts';
 
-/** Events with faults among them. */
+/** The number of events in the phase with faults. */
 const EVENTS = 2500;
-/** A client reads everything at the master, every so many events; another one at a slave. */
+/** The number of events between full reads on the leader, and between follower reads. */
 const READ_EVENTS = 250;
 const SLAVE_READ_EVENTS = 25;
 const CONVERGE_MS = 20_000;
-/** The longest that a write waits for its answer in good times, ms. */
+/** The maximum time that a write may wait for its response without faults. */
 const ANSWER_MS = 1000;
 /** After this long a leader keeps no log for a follower that is down. */
 const OFFLINE_MS = 12 * TICK_MS;
 const ISOLATED_MS = 45 * TICK_MS;
 const SURVIVED_MS = 120 * TICK_MS;
 
-/** What happened in one seed. */
+/** The statistics of one run. */
 export interface SeedReport {
   readonly seed: number;
   readonly machine: MachineKind;
@@ -32,24 +33,24 @@ export interface SeedReport {
   readonly failOvers: number;
   readonly crashes: number;
   readonly acknowledged: number;
-  /** Replicas that got files, memories that were rolled back, changes of the members, reads that slaves answered. */
+  /** Snapshot installs. The next three count rollbacks, membership changes and follower reads. */
   readonly installs: number;
   readonly rollbacks: number;
   readonly changes: number;
   readonly slaveReads: number;
-  /** Power cuts of all hosts at once; copies that were damaged, or that the others went on without. */
+  /** Power failures of all hosts. `lost` counts the replicas that had to be replaced. */
   readonly blackouts: number;
   readonly lost: number;
   /** Files that `FileDamage` has damaged. */
   readonly damagedFiles: number;
-  /** Voters at the beginning. */
+  /** The initial number of voters. */
   readonly replicas: number;
-  /** Whether there was an arbitrator that voted whenever there were two voters. */
+  /** Whether the run had an arbitrator host. */
   readonly hasArbitrator: boolean;
   readonly quorum: number | 'majority';
 }
 
-/** A seed that showed something wrong, with how to see it again. */
+/** A failed seed, with the command that reproduces it. */
 export class SeedError extends Error {
   override readonly name = 'SeedError';
   readonly seed: number;
@@ -94,7 +95,7 @@ function reportOf(seed: number, { queue, history, group, arbitrator }: Cluster):
   };
 }
 
-/** Until enough has happened. Clients read everything now and then. */
+/** Runs `EVENTS` events with faults and periodic reads. */
 async function withFaults(cluster: Cluster): Promise<void> {
   const faults = new Faults(cluster);
   const { queue } = cluster;
@@ -108,8 +109,8 @@ async function withFaults(cluster: Cluster): Promise<void> {
 }
 
 /**
- * Without faults all members catch up while clients go on writing. Then these stop, all members get the same, and one
- * write is answered though nothing comes after it. Returns the members.
+ * Waits, without faults, until all members catch up under writes. Then stops the writes, and checks
+ * that one last write is acknowledged and that all members agree. Returns the members.
  */
 async function converge(cluster: Cluster): Promise<SimNode[]> {
   const end = cluster.queue.now + CONVERGE_MS;
@@ -134,7 +135,7 @@ async function converge(cluster: Cluster): Promise<SimNode[]> {
     const { master } = cluster;
     if (master === undefined || (last === undefined && members === undefined)) continue;
     const { term } = master.replica!;
-    // Another master, or one that had to refuse, is asked again; a write that was taken is waited for.
+    // Retry after a leader change or a refusal, but wait for an accepted write.
     const isOpen = last?.term === term && last.operation.state === 'unknown';
     if (!isOpen) last = { operation: cluster.write(master, 1)[0]!, term, at: cluster.queue.now };
     else if (cluster.queue.now - last!.at > ANSWER_MS)
@@ -144,7 +145,7 @@ async function converge(cluster: Cluster): Promise<SimNode[]> {
   }
 }
 
-/** Whether all members follow the master closely, while clients write. */
+/** Whether all members are streaming from the leader. */
 function isCaughtUp({ master, nodes }: Cluster): boolean {
   const replica = master?.replica;
   if (replica === undefined) return false;
@@ -156,7 +157,7 @@ function isCaughtUp({ master, nodes }: Cluster): boolean {
   );
 }
 
-/** The members, once they all are at the end of the same log. */
+/** Returns the members once all have committed and applied the same log. */
 function settled(cluster: Cluster): SimNode[] | undefined {
   const { master } = cluster;
   if (master === undefined || cluster.damage.isOpen) return undefined;
@@ -203,7 +204,7 @@ async function checkHealed(cluster: Cluster, members: readonly SimNode[]): Promi
   await converge(cluster);
 }
 
-/** Everything goes into files; then all go down at once, and come back with what is on their disks. */
+/** Flushes all replicas, crashes them at once and restarts them from their disks. */
 async function checkRestarted(cluster: Cluster): Promise<void> {
   for (const node of cluster.nodes.values())
     cluster.act(node, () => node.act((process) => process.commitFiles(), true));
@@ -212,7 +213,10 @@ async function checkRestarted(cluster: Cluster): Promise<void> {
   await cluster.run(2 * TICK_MS);
 }
 
-/** How many replicas have to answer for a write to be acknowledged; the arbitrator makes a majority with one of two. */
+/**
+ * The number of responsive replicas that a write needs. With the arbitrator, one of two is a
+ * majority.
+ */
 function quorumOf({ group }: Cluster, { voters, standby, arbitrator }: Config): number {
   const { quorum } = group.style;
   if (quorum !== 'majority')
@@ -220,7 +224,7 @@ function quorumOf({ group }: Cluster, { voters, standby, arbitrator }: Config): 
   return arbitrator && voters.length === 2 ? 1 : Math.floor(voters.length / 2) + 1;
 }
 
-/** A replica that was cut off and comes back does not end a good master's term: pre-vote. */
+/** Checks pre-vote: a replica that rejoins after a partition must not disrupt the leader. */
 async function checkUndisturbed(cluster: Cluster, members: readonly SimNode[]): Promise<void> {
   const { master, network } = cluster;
   const others = members.filter((node) => node !== master);
@@ -243,8 +247,8 @@ async function checkUndisturbed(cluster: Cluster, members: readonly SimNode[]): 
 }
 
 /**
- * One goes down, and those who are left, with the arbitrator perhaps, go on: soon there is a master that takes writes. Of
- * two without an arbitrator the first may lose the second.
+ * Removes one host for good, and checks that the rest soon accept writes, or refuse them if too few
+ * remain for the quorum. Of a voter and its standby, only the standby is removed.
  */
 async function checkSurvived(cluster: Cluster, members: readonly SimNode[]): Promise<void> {
   if (members.length < 2) return;

@@ -1,6 +1,6 @@
 /**
- * Simulated clusters under faults, a seed each; and planted bugs, which have to be found. A seed that fails is
- * printed with the command that runs it again. TDNODE_FULL=1 runs more of them.
+ * Runs the simulation for many seeds, and checks that it finds planted bugs. A failing seed is
+ * printed with the command that reproduces it. TDNODE_FULL=1 runs more.
  */
 import { expect, test } from 'vitest';
 import { plantedSimulation } from './planted-simulation.ts';
@@ -11,9 +11,9 @@ import { SeedError, runSeed, type SeedReport } from './run-seed.ts';
 const isFull = process.env['TDNODE_FULL'] === '1';
 const SEEDS = isFull ? 2000 : 200;
 const SEEDS_PER_TEST = 100;
-/** A planted bug has to be found within so many seeds. */
+/** A planted bug must be found within this many seeds. */
 const PLANT_SEEDS = 200;
-/** For a machine that does much else; no test waits for time. */
+/** Generous, for a busy machine. No test waits for real time. */
 const TIMEOUT_MS = 600_000;
 
 const firstSeeds = Array.from({ length: SEEDS / SEEDS_PER_TEST }, (_, i) => 1 + i * SEEDS_PER_TEST);
@@ -48,7 +48,7 @@ test.each(firstSeeds)(
   },
 );
 
-test('a seed always runs the same way, whatever its machine is', async () => {
+test('a seed is deterministic, for every kind of state machine', async () => {
   const seen = new Set<string>();
   for (let seed = 7; seen.size < MACHINES.length; seed++) {
     const lines: string[][] = [];
@@ -71,7 +71,7 @@ test.each(isFull ? FOUND_PLANTS : QUICK_PLANTS)(
       try {
         await runPlanted(seed);
       } catch (error) {
-        // Of the planted bundle's own class.
+        // Compare by name, because the planted bundle has its own copy of the class.
         expect((error as Error).name).toBe(SeedError.name);
         return;
       }

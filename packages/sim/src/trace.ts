@@ -1,11 +1,11 @@
-/** What a core is told and what it answers, a line each: to read what led to a failure. */
+/** Logs a core's inputs and outputs, one per line, to debug a failed seed. */
 import type { Core, Input, Output } from '@tdnode/sync';
 import { changedCore } from './observed-core.ts';
 
-/** Takes one line. */
+/** Receives one line. */
 export type Trace = (line: string) => void;
 
-/** `core`, heard by `trace`. `head` begins each line. */
+/** Wraps `core` so that its steps are written to `trace`. `prefix` starts each line. */
 export function tracedCore(core: Core, head: () => string, trace: Trace): Core {
   let before = '';
   const say = (output: Output, input: Input | 'start'): Output => {

@@ -1,7 +1,3 @@
-/**
- * A vnode without its engine: log, tables, memory, files and compaction as they are, called in the engine's order, but
- * with virtual time. A read goes over all tables, as queries do.
- */
 import { CorruptionError, silentLogger, type FileSystem, type Random } from '@tdnode/common';
 import {
   foundReplica,
@@ -44,23 +40,26 @@ import {
 } from './process.ts';
 
 const FOLDER = '/vnode2';
-/** MiB of a block of memory: few rows fill it, or none ever do. */
+/** The `cache` sizes: either a few rows fill the memtable, or it never fills. */
 const CACHES_MIB = [0.002, 0.01, 16] as const;
-/** Steps of background work that writes wait for when memory is full. */
+/** The background steps that writes wait for when the memtable is full. */
 const RELIEF_STEPS = 100;
 
-/** The folder of a new member. */
+/** Creates the folder of a new member. */
 export function foundVnode(fs: FileSystem, first: FirstState): void {
   for (const name of ['wal', 'meta', 'tsdb']) fs.makeFolder(`${FOLDER}/${name}`);
   foundReplica(fs, FOLDER, first);
 }
 
-/** See the head of this file. */
+/**
+ * A process that runs a real vnode without its engine. It calls the vnode in the engine's order,
+ * but in virtual time. A read scans all tables, as a query does.
+ */
 export class VnodeProcess implements SimProcess {
   readonly #vnode: Vnode;
   readonly #random: Random;
   readonly #acknowledged: (operation: Operation) => void;
-  /** Writes under way, and whose they are. */
+  /** The pending writes and their operations. */
   readonly #operations = new Map<VnodeWrite, Operation>();
   readonly #now: () => number;
 
@@ -79,7 +78,8 @@ export class VnodeProcess implements SimProcess {
         : { walLevel: 1, fsync: SYNC_BEHIND_MS }),
     };
     const first = { dnodeId: FIRST_MASTER, endPoint: 'h1:6030' };
-    // As if the mnode had answered at once: a new vnode, and one with a corrupt config.json, gets its configuration.
+    // Simulate an immediate response from the mnode, which gives a new vnode, or one with a corrupt
+    // config.json, its configuration.
     const ofMnode = metersConfig(options, random.next() < 0.5 ? [first] : []);
     restoreConfig(fs, FOLDER, ofMnode);
     const config = readConfig(fs, FOLDER, ofMnode.vgId);
@@ -93,7 +93,7 @@ export class VnodeProcess implements SimProcess {
       tickMs: TICK_MS,
       onRole: () => {},
       onRebuilt: () => {},
-      onSynced: () => {}, // a turn ends then anyway
+      onSynced: () => {}, // the simulation ends an iteration after each sync
     };
     const logger = silentLogger;
     this.#vnode = Vnode.open(
@@ -233,7 +233,7 @@ export class VnodeProcess implements SimProcess {
     }
   }
 
-  /** The writes that operations need: a table that is not there is made first. */
+  /** Builds the writes for the operations, creating missing tables first. */
   #writesFor(operations: readonly Operation[]): VnodeWrite[] {
     const writes: VnodeWrite[] = [];
     const made = new Set<number>();
@@ -253,7 +253,10 @@ export class VnodeProcess implements SimProcess {
     return writes;
   }
 
-  /** As the engine does: full memory makes writes wait for files, and refuses them if that does not help. */
+  /**
+   * Like the engine, makes writes wait for a flush when the memtable is full, and refuses them if
+   * that does not help.
+   */
   #makeRoom(): boolean {
     const vnode = this.#vnode;
     if (vnode.isFull) this.#tolerant(() => vnode.tick());
@@ -262,7 +265,7 @@ export class VnodeProcess implements SimProcess {
     return !vnode.isOverfull;
   }
 
-  /** What is due, and a step or two of what goes on behind. */
+  /** Runs the vnode's timers and a few steps of background work. */
   #work(): void {
     const vnode = this.#vnode;
     this.#tolerant(() => vnode.tick());
@@ -270,7 +273,7 @@ export class VnodeProcess implements SimProcess {
       vnode.runSlice(this.#now());
   }
 
-  /** A disk that fails keeps the vnode from files, for a while; the engine logs that. */
+  /** Ignores disk errors, which only delay a flush. The engine would log them. */
   #tolerant(work: () => void): void {
     try {
       work();
@@ -291,7 +294,7 @@ export class VnodeProcess implements SimProcess {
   }
 }
 
-/** A payload as it stands in a vnode's mailbox. */
+/** Wraps a payload as a write in a vnode's mailbox. */
 function asWrite(kind: VnodeWrite['kind'], payload: Uint8Array): VnodeWrite {
   const bytes = new Uint8Array(recordBytes(payload.length));
   bytes.set(payload, RECORD_HEADER_BYTES);

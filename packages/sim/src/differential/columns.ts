@@ -1,4 +1,4 @@
-/** The columns of the samples as a stable has them, and as rows are packed for a vnode. */
+/** The schema of the samples' supertable, and the encoding of their rows for a vnode. */
 import {
   ColumnForm,
   SqlType,
@@ -23,7 +23,7 @@ const numbers =
   (values) =>
     array.from(values.map((value) => (value === null ? none : Number(value))));
 
-/** Behind the time column, in this order. */
+/** The columns after the timestamp, in order. */
 const COLUMNS: readonly SampleColumn[] = [
   { name: 'i', type: SqlType.INT, bytes: 4, pack: numbers(Int32Array, -(2 ** 31)) },
   { name: 'd', type: SqlType.DOUBLE, bytes: 8, pack: numbers(Float64Array, NaN) },
@@ -49,15 +49,15 @@ const COLUMNS: readonly SampleColumn[] = [
     name: 'w',
     type: SqlType.TIMESTAMP,
     bytes: 8,
-    // Ticks, unlike the rows' own times.
+    // Stored as ticks, unlike the primary timestamp.
     pack: wide,
   },
 ];
 
-/** Names of the columns behind the time. */
+/** The names of the columns after the timestamp. */
 export const NAMES = COLUMNS.map(({ name }) => name);
 
-/** The stable of every sample. */
+/** The supertable schema of every sample. */
 export const schema: Schema = {
   version: 1,
   columns: [
@@ -70,7 +70,7 @@ export const schema: Schema = {
   ],
 };
 
-/** A column as it stands in a submit. */
+/** A column of a submit payload. */
 interface PackedColumn {
   readonly colId: number;
   readonly type: SqlType;
@@ -78,7 +78,7 @@ interface PackedColumn {
   readonly data: readonly Uint8Array[];
 }
 
-/** The columns of some rows, the time first. */
+/** Encodes rows as columns, the timestamp first. */
 export function packRows(
   rows: readonly ({ readonly ts: bigint } & { readonly [name in keyof Values]: Written })[],
   precision: Precision,
@@ -104,7 +104,7 @@ function wide(values: readonly Written[]): BigInt64Array {
   return BigInt64Array.from(values, (value) => BigInt(value ?? -(2n ** 63n)));
 }
 
-/** Offsets, bits of NULLs, bytes. */
+/** Encodes a string column: offsets, NULL bitmap, bytes. */
 function strings(values: readonly Written[]): Uint8Array {
   const texts = values.map((value) => new TextEncoder().encode(String(value ?? '')));
   const offsets = new Uint32Array(values.length + 1);

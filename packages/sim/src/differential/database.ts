@@ -1,7 +1,3 @@
-/**
- * A sample in real vnodes, on disks in memory: written in several submits out of order, some rows twice, left in
- * memory, brought to files, or both; some deleted again; and SQL run over it as a coordinator would.
- */
 import {
   encodeSubmit,
   seededRandom,
@@ -38,7 +34,7 @@ import {
   type Table,
 } from './sample.ts';
 
-/** A value of an answer. */
+/** A value in a query result. */
 export type Value = null | number | bigint | string;
 
 const STABLE = 1000;
@@ -61,7 +57,11 @@ function optionsOf({ precision }: Sample, update: number): DbOptions {
   };
 }
 
-/** See the head of this file. */
+/**
+ * A sample loaded into real vnodes on in-memory disks, and queried as a coordinator would. Rows are
+ * written out of order in several submits, some twice, and some are deleted again. They end up in
+ * memory, in files, or both.
+ */
 export class Database {
   readonly #sample: Sample;
   readonly #vnodes = new Map<number, Vnode>();
@@ -78,7 +78,7 @@ export class Database {
     for (const vnode of this.#vnodes.values()) vnode.close();
   }
 
-  /** The rows that a SELECT answers. */
+  /** Runs a SELECT and returns its rows. */
   async query(sql: string): Promise<Value[][]> {
     const statement = parseStatement(sql);
     if (statement.kind !== 'select') throw new Error('a select is wanted');
@@ -157,10 +157,13 @@ function openVnode(sample: Sample, vgId: number, random: Random): Vnode {
   return vnode;
 }
 
-/** A row as it is written: what is NULL may come with another write. */
+/** A row as it is written. Another write may fill in its NULLs. */
 type Written = Omit<Row, 'k'> & { readonly k: number | null };
 
-/** The tables' rows in up to four portions, each ascending; some take two writes, which `update` makes one row of. */
+/**
+ * Splits the tables' rows into up to four ascending batches. Some rows take two writes, which
+ * `update` merges.
+ */
 function portions(
   sample: Sample,
   tables: readonly Table[],
@@ -183,7 +186,10 @@ function portions(
   return parts;
 }
 
-/** Two writes that leave just this row: under `update` 0 the first counts, 1: the last, 2: the last value of each column. */
+/**
+ * Two writes that merge into this row. With `update` 0 the first wins, with 1 the last, and with 2
+ * each column's last non-NULL value.
+ */
 function writesOf(row: Row, update: number, random: Random): readonly [Written, Written] {
   const other: Written = {
     ...row,

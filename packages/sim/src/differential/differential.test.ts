@@ -1,6 +1,7 @@
 /**
- * 10,000 random SELECTs over random databases in real vnodes, in memory and in files, in milli-, micro- and
- * nanoseconds, under four zones, `update` 0, 1 and 2, against an evaluator over plain rows. A failure names the seed of its database and its number there.
+ * Compares 10,000 random SELECTs on real vnodes with a reference evaluator over plain rows. The
+ * random databases cover memory and files, all precisions, four time zones, and `update` 0, 1 and
+ * 2. A failure reports the database's seed and the statement's number.
  */
 import { seededRandom } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -12,15 +13,18 @@ import type { Case } from './source.ts';
 const FIRST_SEED = Number(process.env['TDNODE_SEED'] ?? 20_210_801);
 const DATABASES = process.env['TDNODE_FULL'] === '1' ? 4000 : 400;
 const CASES = 25;
-/** Milliseconds that a part may take on a busy machine. */
+/** The timeout of one part, generous enough for a busy machine. */
 const PATIENCE = 600_000;
-/** Databases a test, so that none runs for long. */
+/** Databases per test, so that no test runs for long. */
 const SHARE = DATABASES / 8;
 
-/** Moves doubles off the middle between two roundings, where many sums of quarters lie. */
+/** Moves doubles away from rounding ties, on which many sums of quarters lie. */
 const OFF_THE_MIDDLE = 1 + 1e-11 * Math.PI;
 
-/** Doubles agree in nine digits, small ones to a millionth; integers and times in all. */
+/**
+ * Doubles are compared to nine digits, and small ones to a millionth. Integers and timestamps are
+ * compared exactly.
+ */
 function canonical(value: Value): string {
   if (typeof value !== 'number')
     return typeof value === 'bigint' ? String(value) : JSON.stringify(value);
@@ -50,7 +54,7 @@ async function checkDatabase(seed: number): Promise<void> {
 }
 
 test.each([0, 1, 2, 3, 4, 5, 6, 7])(
-  'part %i: every answer is what the text means',
+  'part %i: every result matches the reference evaluator',
   async (part) => {
     for (let n = 0; n < SHARE; n++) await checkDatabase(FIRST_SEED + part * SHARE + n);
   },

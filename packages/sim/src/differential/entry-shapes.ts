@@ -1,11 +1,11 @@
-/** Random SELECTs of functions that answer with several rows, or with the time between rows, each with the answer that its text means. */
+/** Random SELECTs of multi-row functions and `elapsed`, each with its expected result. */
 import { whereOf } from './filter.ts';
 import { below, oneOf, type Row } from './sample.ts';
 import { sorted, sourceOf, ticks, type Case, type Subject } from './source.ts';
 
 const EDGES = [-20, -3.5, 0, 7, 20];
 
-/** `histogram`: a value that is an edge belongs to the bin below it. */
+/** `histogram`. A value on an edge belongs to the bin below it. */
 export function counted(subject: Subject): Case {
   const { name, filter, rows } = sourceOf(subject);
   const values = rows.flatMap(({ i }) => i ?? []);
@@ -38,7 +38,7 @@ export function elapsing(subject: Subject): Case {
 
 type Entry = readonly [ts: bigint, value: number | null];
 
-/** `tail`, `unique`, and `sample` of no fewer rows than there are. */
+/** `tail`, `unique`, and a `sample` large enough to return all rows. */
 export function someRows(subject: Subject): Case {
   const { random } = subject;
   const { name, filter, rows } = sourceOf(subject, true);

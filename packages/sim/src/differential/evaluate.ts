@@ -1,8 +1,11 @@
-/** Functions over plain lists of rows: slow, and meant to be seen to be right. */
+/**
+ * Reference implementations of SQL functions over plain row lists, written for clarity and not
+ * speed.
+ */
 import type { Value } from './database.ts';
 import type { Row } from './sample.ts';
 
-/** A function call: as SQL, and as a function of the rows, ascending in time. */
+/** A function call, as SQL and as a function of rows in time order. */
 export interface Call {
   readonly sql: string;
   readonly of: (rows: readonly Row[]) => Value;
@@ -44,7 +47,7 @@ function stddev(values: readonly number[]): number {
   return Math.sqrt(sum(values.map((value) => (value - mean) ** 2)) / values.length);
 }
 
-/** Functions whose result does not depend on the order of rows that have the same time. */
+/** Functions whose result does not depend on the order of rows with equal timestamps. */
 export const CALLS: readonly Call[] = [
   { sql: 'count(*)', of: (rows) => rows.length },
   { sql: 'count(i)', of: (rows) => present(rows, i).length },
@@ -99,13 +102,13 @@ export const CALLS: readonly Call[] = [
   { sql: 'mode(k)', of: (rows) => mostOften(rows.map(({ k }) => k)) },
 ];
 
-/** Of several the least. */
+/** The most frequent value; the smallest one in a tie. */
 function mostOften(values: readonly number[]): number {
   const count = (value: number): number => values.filter((one) => one === value).length;
   return [...new Set(values)].sort((a, b) => count(b) - count(a) || a - b)[0]!;
 }
 
-/** Functions of one table's rows. */
+/** Order-dependent functions, for the rows of a single table. */
 export const TABLE_CALLS: readonly Call[] = [
   overValues('first(i)', i, (values) => values[0]!),
   overValues('last(d)', d, (values) => values.at(-1)!),
@@ -133,7 +136,7 @@ export const TABLE_CALLS: readonly Call[] = [
   ),
 ];
 
-/** The mean weighted by time. */
+/** The time-weighted average. */
 export function twa(rows: readonly Row[]): number | null {
   const points = rows.filter((row) => row.i !== null);
   if (points.length < 2) return points[0]?.i ?? null;
@@ -145,7 +148,7 @@ export function twa(rows: readonly Row[]): number | null {
   return area / Number(points.at(-1)!.ts - points[0]!.ts);
 }
 
-/** Growth between the last two values, a second. */
+/** The per-second increase between the last two values. */
 export function irate(rows: readonly Row[], ticksPerSecond: number): number | null {
   const points = rows.filter((row) => row.d !== null);
   const [before, last] = points.slice(-2);
@@ -155,7 +158,7 @@ export function irate(rows: readonly Row[], ticksPerSecond: number): number | nu
   return growth / (Number(last.ts - before.ts) / ticksPerSecond);
 }
 
-/** Exact quantile, between two values on the line. */
+/** The exact percentile, with linear interpolation. */
 export function percentile(rows: readonly Row[], percent: number): number | null {
   const values = present(rows, i).sort((x, y) => x - y);
   if (values.length === 0) return null;
@@ -164,7 +167,7 @@ export function percentile(rows: readonly Row[], percent: number): number | null
   return low + (high - low) * (place - Math.floor(place));
 }
 
-/** Rows by a key, keys in order of appearance. */
+/** Groups rows by key, in order of first appearance. */
 export function groupsOf<K>(rows: readonly Row[], key: (row: Row) => K): [K, Row[]][] {
   const found = new Map<K, Row[]>();
   for (const row of rows) {
@@ -176,7 +179,7 @@ export function groupsOf<K>(rows: readonly Row[], key: (row: Row) => K): [K, Row
   return [...found];
 }
 
-/** Rows cut where `isNew` says so. */
+/** Splits the rows before each one for which `isNew` is true. */
 export function cut(rows: readonly Row[], isNew: (row: Row, before: Row) => boolean): Row[][] {
   const parts: Row[][] = [];
   rows.forEach((row, n) => {

@@ -1,10 +1,10 @@
-/** Random conditions: as SQL, and as a function of a row. */
+/** Random WHERE conditions, as SQL and as predicates on a row. */
 import { formatTimestamp, timeZone, type Random } from '@tdnode/common';
 import { BEGIN_MS, PLACES, TICKS_PER_MS, below, oneOf, type Row, type Sample } from './sample.ts';
 
 /** A condition. */
 export interface Filter {
-  /** Without `where`; empty: everything passes. */
+  /** Without the `where` keyword. Empty if every row passes. */
   readonly sql: string;
   readonly passes: (row: Row) => boolean;
 }
@@ -21,16 +21,16 @@ const comparisons: Readonly<Record<string, (a: number | bigint, b: number | bigi
 const OPERATORS = Object.keys(comparisons);
 const EVERYTHING: Filter = { sql: '', passes: () => true };
 
-/** What a filter may speak of. */
+/** What a filter may refer to. */
 export interface FilterSubjects {
-  /** Tags and names too. */
+  /** Tags and table names. */
   readonly tags: boolean;
   readonly times: boolean;
-  /** Stands before every name, with its dot. */
+  /** The qualifier of every column name, including its dot. */
   readonly prefix: string;
 }
 
-/** A condition of up to three parts. */
+/** Generates a conjunction of up to four random conditions. */
 export function makeFilter(random: Random, sample: Sample, subjects: FilterSubjects): Filter {
   const parts: Filter[] = [];
   if (subjects.times && below(random, 2) === 0) parts.push(timeRange(random, sample, subjects));
@@ -40,7 +40,7 @@ export function makeFilter(random: Random, sample: Sample, subjects: FilterSubje
   return allOf(parts);
 }
 
-/** All of several. */
+/** The conjunction of `filters`. */
 export function allOf(filters: readonly Filter[]): Filter {
   const parts = filters.filter(({ sql }) => sql !== '');
   if (parts.length === 0) return EVERYTHING;
@@ -50,12 +50,12 @@ export function allOf(filters: readonly Filter[]): Filter {
   };
 }
 
-/** The condition as a clause. */
+/** The filter as a WHERE clause, or an empty string. */
 export function whereOf({ sql }: Filter): string {
   return sql === '' ? '' : ` where ${sql}`;
 }
 
-/** Ticks as a literal: the number, or a text by the clock of the zone, where that means one time only. */
+/** Formats a timestamp as an integer or, if that is unambiguous, as a local time string. */
 export function timeLiteral(random: Random, { precision, zone }: Sample, ticks: bigint): string {
   if (below(random, 2) === 0) return String(ticks);
   const textOf = (time: bigint): string =>
@@ -66,7 +66,7 @@ export function timeLiteral(random: Random, { precision, zone }: Sample, ticks: 
   return isTwice ? String(ticks) : `'${text}'`;
 }
 
-/** A place that rows may stand at, or a tick beside it. */
+/** A random timestamp on the sample's grid, or one tick off it. */
 export function someTime(random: Random, { base, step }: Sample): bigint {
   return base + BigInt(below(random, PLACES)) * step + BigInt(below(random, 3) - 1);
 }
@@ -86,7 +86,7 @@ function timeRange(random: Random, sample: Sample, { prefix }: FilterSubjects): 
   return allOf(parts);
 }
 
-/** A column of times that is not the rows' own. */
+/** A condition on the timestamp column that is not the primary key. */
 function ofOtherTime(random: Random, sample: Sample, prefix: string): Filter {
   const op = oneOf(random, OPERATORS);
   const compare = comparisons[op]!;
@@ -97,7 +97,7 @@ function ofOtherTime(random: Random, sample: Sample, prefix: string): Filter {
   };
 }
 
-/** `now` of the statement is the samples' beginning. */
+/** A condition relative to `now`, which is `BEGIN_MS` in these tests. */
 function sinceNow(random: Random, { precision }: Sample, prefix: string): Filter {
   const perMs = TICKS_PER_MS[precision];
   const ms = below(random, 100_000);
@@ -197,7 +197,7 @@ function ofString(random: Random, prefix: string): Filter {
   };
 }
 
-/** `like` knows no case. */
+/** `like` is case-insensitive. */
 function ofPattern(random: Random, prefix: string): Filter {
   const pattern = oneOf(random, ['%', 'a%', '%B', '_', '%a_', '_%b%']);
   const name = oneOf(random, ['s', 'n'] as const);
@@ -219,7 +219,7 @@ function ofTags(random: Random, { tables }: Sample): Filter {
   }
   const op = oneOf(random, OPERATORS);
   const bound = below(random, 4);
-  // A tag that is NULL is different from every value: TDengine's answer.
+  // As in TDengine, a NULL tag is unequal to every value.
   return {
     sql: `g ${op} ${bound}`,
     passes: ({ table: { g } }) => (g === null ? op === '<>' : comparisons[op]!(g, bound)),

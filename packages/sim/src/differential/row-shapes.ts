@@ -1,4 +1,6 @@
-/** Random SELECTs that make a row of each row, or of its neighbours, each with the answer that its text means. */
+/**
+ * Random SELECTs that compute a row from each row or its neighbours, each with its expected result.
+ */
 import { someTime, timeLiteral, whereOf } from './filter.ts';
 import { TICKS_PER_MS, below, oneOf, type Row } from './sample.ts';
 import { sourceOf, type Case, type Subject } from './source.ts';
@@ -48,7 +50,7 @@ export function neighbours(subject: Subject): Case {
   };
 }
 
-/** Functions of single values, and `case`. */
+/** Scalar functions and `case`. */
 export function scalars(subject: Subject): Case {
   const { name, filter, rows } = sourceOf(subject, true);
   return {
@@ -64,7 +66,7 @@ export function scalars(subject: Subject): Case {
   };
 }
 
-/** Functions of times, by the clock of the zone. */
+/** Time functions, in the sample's time zone. */
 export function clocks(subject: Subject): Case {
   const { random, sample } = subject;
   const { name, filter, rows } = sourceOf(subject, true);
@@ -85,7 +87,7 @@ export function clocks(subject: Subject): Case {
   };
 }
 
-/** Several keys, NULL before all else; and rows of which there is one each. */
+/** `order by` with several keys, where NULL is the smallest value, and `distinct`. */
 export function arranged(subject: Subject): Case {
   const { random } = subject;
   const { name, filter, rows } = sourceOf(subject);

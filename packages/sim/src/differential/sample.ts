@@ -1,6 +1,6 @@
 /**
- * Small random databases for the differential test: a few child tables of one stable, on two vgroups, with rows that
- * cluster in time, in milli-, micro- or nanoseconds.
+ * Small random databases for the differential test: a few child tables of one supertable on two
+ * vgroups, with rows clustered in time, at millisecond, microsecond or nanosecond precision.
  */
 import type { Precision, Random } from '@tdnode/common';
 
@@ -10,7 +10,7 @@ export interface Values {
   readonly d: number | null;
   readonly b: bigint | null;
   readonly s: string | null;
-  /** Never NULL: what states are made of. */
+  /** Never NULL; used for `state_window`. */
   readonly k: number;
   /** 0 or 1. */
   readonly o: number | null;
@@ -38,23 +38,23 @@ export interface Table {
   readonly p: string | null;
 }
 
-/** A database and its rows; of each table they ascend in time. */
+/** A database and its rows. Each table's rows are in time order. */
 export interface Sample {
   readonly precision: Precision;
-  /** Of the statements: days begin by its clock, and texts of times are read by it. */
+  /** The statements' time zone, for day boundaries and time strings. */
   readonly zone: string;
-  /** Ticks between two places where rows may stand. */
+  /** The spacing of the grid on which rows lie, in ticks. */
   readonly step: bigint;
-  /** The first such place. */
+  /** The first timestamp of the grid. */
   readonly base: bigint;
   readonly tables: readonly Table[];
   readonly rows: readonly Row[];
-  /** Rows that are written and deleted again, and by what. */
+  /** The rows that are written and then removed by `deletes`. */
   readonly deleted: readonly Row[];
   readonly deletes: readonly Deletion[];
 }
 
-/** A stretch of a table, both ends included. */
+/** An inclusive time range of a table. */
 export interface Deletion {
   readonly table: Table;
   readonly from: bigint;
@@ -63,25 +63,28 @@ export interface Deletion {
 
 /** Milliseconds since 1970 around which all rows lie. */
 export const BEGIN_MS = 1_600_000_000_000;
-/** Rows stand at the first so many places. */
+/** The number of points on the grid. */
 export const PLACES = 60;
 
-/** The clocks of the last three change within 60 days after the beginning, on three days. */
+/**
+ * The last three have a daylight saving change within 60 days of `BEGIN_MS`, each on a different
+ * day.
+ */
 const ZONES = ['UTC', 'America/New_York', 'Europe/Berlin', 'Australia/Sydney'] as const;
 
-/** Ticks of a millisecond. */
+/** Ticks per millisecond. */
 export const TICKS_PER_MS: Readonly<Record<Precision, bigint>> = {
   ms: 1n,
   us: 1000n,
   ns: 1_000_000n,
 };
 
-/** A whole number in [0, n). */
+/** A random integer in [0, n). */
 export function below(random: Random, n: number): number {
   return Math.floor(random.next() * n);
 }
 
-/** One of a list. */
+/** A random element of `list`. */
 export function oneOf<V>(random: Random, list: readonly V[]): V {
   return list[below(random, list.length)]!;
 }
@@ -91,7 +94,10 @@ function maybe<V>(random: Random, make: () => V): V | null {
   return below(random, 5) === 0 ? null : make();
 }
 
-/** A database of a random shape. A fleet has so many tables, with so few rows, that they are scanned in batches. */
+/**
+ * Generates a random database. A fleet has so many tables, with so few rows each, that they are
+ * scanned in batches.
+ */
 export function makeSample(random: Random, isFleet = false): Sample {
   const precision = oneOf<Precision>(random, ['ms', 'us', 'ns']);
   const zone = oneOf(random, ZONES);
@@ -156,7 +162,7 @@ function rowsOf(
     }));
 }
 
-/** Mostly around ±2⁵³, where doubles end. */
+/** A 64-bit integer, mostly around or beyond ±2⁵³, where doubles lose precision. */
 function wide(random: Random): bigint {
   const centre = oneOf(random, [0n, 2n ** 53n, -(2n ** 53n), 2n ** 62n]);
   return centre + BigInt(below(random, 7) - 3);

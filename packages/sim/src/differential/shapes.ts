@@ -1,4 +1,4 @@
-/** Random SELECTs of every shape, each with the answer that its text means. */
+/** Random SELECTs of every shape, each with its expected result. */
 import { NAMES } from './columns.ts';
 import { CALLS, groupsOf, irate, percentile, twa } from './evaluate.ts';
 import { makeFilter, someTime, timeLiteral, whereOf } from './filter.ts';
@@ -45,7 +45,8 @@ function ordered(subject: Subject): Case {
   const { name, table, filter, rows } = sourceOf(subject);
   const isDescending = below(random, 2) === 0;
   const limit = limitOf(random);
-  // Rows of one time come in any order where there are several tables: only their times are compared.
+  // Across tables, rows with equal timestamps may come in any order, so only timestamps are
+  // compared.
   const heads = table === undefined ? 'ts' : 'ts, i, b';
   const all = sorted(rows);
   const list = limit.of(isDescending ? all.reverse() : all);
@@ -103,7 +104,7 @@ function grouped(subject: Subject): Case {
   };
 }
 
-/** Tables and tags, whether there are rows or not. */
+/** Queries on tables and tags, whose results do not depend on rows. */
 function ofTables({ random, sample: { tables } }: Subject): Case {
   if (below(random, 2) === 0) {
     const known = tables.flatMap(({ g }) => (g === null ? [] : [g]));
@@ -200,7 +201,7 @@ function overTime(subject: Subject): Case {
   };
 }
 
-/** The value at a time: of the row there, or on the line between its neighbours. */
+/** `interp`: the value of the row at a time, or the linear interpolation between its neighbours. */
 function interpolation({ random, sample }: Subject): Case {
   const table = oneOf(random, sample.tables);
   const rows = sample.rows.filter((row) => row.table === table && row.d !== null);
@@ -244,7 +245,7 @@ function joined({ random, sample }: Subject): Case {
   };
 }
 
-/** Rows of inner selects, many of one time, and what `on` and `where` may ask of both sides. */
+/** A join of subqueries with many equal timestamps, and conditions on both sides. */
 function joinedRows({ random, sample }: Subject): Case {
   const bound = below(random, 8) - 4;
   const value = below(random, 3);
@@ -351,7 +352,7 @@ const shapes: readonly ((subject: Subject) => Case)[] = [
   someRows,
 ];
 
-/** A random statement. */
+/** Generates a statement of a random shape. */
 export function makeCase(subject: Subject): Case {
   return oneOf(subject.random, shapes)(subject);
 }

@@ -1,24 +1,24 @@
-/** What the random statements are made of: subjects, sources of rows with filters, calls, limits. */
+/** Building blocks of the random statements: sources, filters, calls and limits. */
 import type { Random } from '@tdnode/common';
 import type { Value } from './database.ts';
 import { CALLS, TABLE_CALLS, type Call } from './evaluate.ts';
 import { makeFilter, type Filter } from './filter.ts';
 import { below, oneOf, type Row, type Sample, type Table } from './sample.ts';
 
-/** A statement and its answer; `isOrdered`: in just this order. */
+/** A statement and its expected result. `isOrdered` means that the row order must match too. */
 export interface Case {
   readonly sql: string;
   readonly rows: readonly (readonly Value[])[];
   readonly isOrdered: boolean;
 }
 
-/** What a shape is made of. */
+/** The inputs from which a statement is generated. */
 export interface Subject {
   readonly random: Random;
   readonly sample: Sample;
 }
 
-/** Rows that a statement reads: of the stable, or of one table; ascending in time for one table. */
+/** The rows that a statement reads, from the supertable or, in time order, from one table. */
 export interface Source {
   readonly name: string;
   readonly table: Table | undefined;
@@ -26,7 +26,10 @@ export interface Source {
   readonly rows: readonly Row[];
 }
 
-/** The stable or a table, with a random filter; `times`: the filter may speak of times. */
+/**
+ * Picks the supertable or a table, with a random filter. `times` allows conditions on the
+ * timestamp.
+ */
 export function sourceOf(
   { random, sample }: Subject,
   isTable = below(random, 2) === 0,
@@ -40,10 +43,10 @@ export function sourceOf(
   return { name: table?.name ?? 'st', table, filter, rows };
 }
 
-/** Some functions that a list of rows can be asked for. */
+/** Picks a few random aggregate calls. */
 export function callsOf(random: Random, isTable: boolean): readonly Call[] {
   const all = isTable ? [...CALLS, ...TABLE_CALLS] : CALLS;
-  // Rows without any result are dropped: there is always one here.
+  // A row without any value is dropped, so always include `count(*)`.
   return [CALLS[0]!, ...Array.from({ length: 1 + below(random, 4) }, () => oneOf(random, all))];
 }
 
@@ -53,18 +56,18 @@ export const sqlOf = (calls: readonly Call[]): string => calls.map(({ sql }) => 
 export const evaluate = (calls: readonly Call[], rows: readonly Row[]): Value[] =>
   calls.map((call) => call.of(rows));
 const byTime = (a: Row, b: Row): number => (a.ts < b.ts ? -1 : a.ts > b.ts ? 1 : 0);
-/** The rows by time. */
+/** Sorts a copy of the rows by time. */
 export const sorted = (rows: readonly Row[]): Row[] => [...rows].sort(byTime);
 
-/** A unit that is one tick. */
+/** The duration unit of one tick at each precision. */
 const TICK_UNITS = { ms: 'a', us: 'u', ns: 'b' } as const;
 
-/** A duration of so many ticks. */
+/** Formats `amount` ticks as a duration literal. */
 export function ticks({ precision }: Sample, amount: bigint): string {
   return `${amount}${TICK_UNITS[precision]}`;
 }
 
-/** A limit clause, or none, and what it leaves. */
+/** An optional random `limit` clause, and the function that applies it. */
 export function limitOf(random: Random): {
   readonly sql: string;
   of<V>(rows: readonly V[]): readonly V[];
@@ -77,7 +80,7 @@ export function limitOf(random: Random): {
   };
 }
 
-/** `slimit`, or none, and which groups it leaves. */
+/** An optional random `slimit` clause, and the function that applies it to groups. */
 export function groupLimitOf(random: Random): ReturnType<typeof limitOf> {
   if (below(random, 2) === 0) return { sql: '', of: (groups) => groups };
   const [limit, offset] = [1 + below(random, 3), below(random, 2)];

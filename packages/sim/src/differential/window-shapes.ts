@@ -1,4 +1,4 @@
-/** Random SELECTs with windows, each with the answer that its text means. */
+/** Random SELECTs with windows, each with its expected result. */
 import type { Value } from './database.ts';
 import { CALLS, cut, groupsOf, windowStart } from './evaluate.ts';
 import { allOf, someTime, timeLiteral, whereOf } from './filter.ts';
@@ -16,13 +16,13 @@ import {
 } from './source.ts';
 import { startOf } from './zone-clock.ts';
 
-/** A window clause: its text, and the starts of the windows that hold a time. */
+/** A window clause: its SQL, and the starts of the windows that contain a timestamp. */
 export interface Windows {
   readonly sql: string;
   readonly startsOf: (ts: bigint) => bigint[];
 }
 
-/** Windows of fixed length, perhaps with an offset, perhaps overlapping. */
+/** Fixed-length windows, optionally with an offset or overlapping. */
 export function fixedWindows({ random, sample }: Subject): Windows {
   const width = sample.step * BigInt(10 + below(random, 20));
   const offset = below(random, 2) === 0 ? 0n : (width * BigInt(below(random, 10))) / 11n;
@@ -53,7 +53,7 @@ function calendarWindows({ random, sample }: Subject): Windows {
   };
 }
 
-/** The rows of each window that has any, by start. */
+/** The rows of each non-empty window, sorted by window start. */
 export function inWindows(rows: readonly Row[], windows: Windows): [bigint, Row[]][] {
   const found = new Map<bigint, Row[]>();
   for (const row of rows) {
@@ -66,7 +66,7 @@ export function inWindows(rows: readonly Row[], windows: Windows): [bigint, Row[
   return [...found].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** `interval`, whole or by table, both directions, limits. */
+/** `interval`, over all rows or by table, in both directions and with limits. */
 export function interval(subject: Subject): Case {
   const { random } = subject;
   const { name, table, filter, rows } = sourceOf(subject);
@@ -96,7 +96,7 @@ export function interval(subject: Subject): Case {
   };
 }
 
-/** Windows of groups that the answer does not name by itself. */
+/** Windows with `partition by`, whose key is not added to the result implicitly. */
 export function partitioned(subject: Subject): Case {
   const { filter, rows } = sourceOf(subject, false);
   const calls = callsOf(subject.random, false);
@@ -156,7 +156,7 @@ export function filled(subject: Subject): Case {
   };
 }
 
-/** `session`. */
+/** Generates a `session` query. */
 export function sessions(subject: Subject): Case {
   const { random, sample } = subject;
   const { name, filter, rows } = sourceOf(subject, true);
@@ -172,7 +172,7 @@ export function sessions(subject: Subject): Case {
   };
 }
 
-/** `state_window`. */
+/** Generates a `state_window` query. */
 export function states(subject: Subject): Case {
   const { name, filter, rows } = sourceOf(subject, true);
   return {

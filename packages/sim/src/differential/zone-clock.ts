@@ -1,10 +1,13 @@
-/** Where days, months and years begin on the clock of a zone, read from its calendar and nothing else: slow, and seen to be right. */
+/**
+ * A reference implementation of day, month and year boundaries in a time zone. It uses only `Intl`,
+ * and is written for clarity and not speed.
+ */
 const QUARTER_MS = 15 * 60_000;
 
 const calendars = new Map<string, Intl.DateTimeFormat>();
 const starts = new Map<string, number>();
 
-/** Year, month and day of a time, ms since 1970. */
+/** The local year, month and day at `ms` since 1970. */
 function dateOf(ms: number, zone: string): readonly [year: number, month: number, day: number] {
   let calendar = calendars.get(zone);
   if (calendar === undefined) {
@@ -20,7 +23,7 @@ function dateOf(ms: number, zone: string): readonly [year: number, month: number
   return [year!, month!, day!];
 }
 
-/** When the day, month or year began that holds a time, ms since 1970. */
+/** The start of the day, month or year that contains `ms`, in ms since 1970. */
 export function startOf(unit: 'd' | 'n' | 'y', ms: number, zone: string): number {
   const [year, ofYear, ofMonth] = dateOf(ms, zone);
   const month = unit === 'y' ? 1 : ofYear;
