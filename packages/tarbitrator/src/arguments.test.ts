@@ -1,12 +1,14 @@
-/** Aim: 2.1.2's options are taken, glued or apart; what is wrong is named. Method: example words. */
+/**
+ * Checks that the options of TDengine 2.1.2 are accepted, and that errors name the bad argument.
+ */
 import { expect, test } from 'vitest';
 import { parseArguments } from './arguments.ts';
 
-test('without options the defaults of 2.1.2 rule', () => {
+test('uses the defaults of TDengine 2.1.2', () => {
   expect(parseArguments([])).toMatchObject({ kind: 'run', port: 6042, logDir: '/var/log/taos' });
 });
 
-test('options come glued or apart', () => {
+test('accepts option values attached or separate', () => {
   expect(parseArguments(['-p7042', '-g', '/l', '-d', '135', '-D', '/v', '-c', '/c'])).toEqual({
     kind: 'run',
     port: 7042,

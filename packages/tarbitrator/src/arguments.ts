@@ -21,7 +21,7 @@ export const program = {
   },
 } as const satisfies Program;
 
-/** What the command line asks for. */
+/** The parsed command line. */
 export type Command =
   | {
       readonly kind: 'run';

@@ -1,4 +1,4 @@
-/** The program `tarbitrator`: runs until a signal. Exit status 0: as asked; 1: not, and why is on stderr and in the log. */
+/** The default location of taos.cfg. */
 import fs from 'node:fs';
 import path from 'node:path';
 import { helpText } from '@tdnode/cli';
@@ -18,10 +18,13 @@ import { parseArguments, program, type Command } from './arguments.ts';
 import { startArbitrator } from './service.ts';
 
 const DEFAULT_CONFIG = '/etc/taos';
-/** Files 640, folders 750: votes and logs are nobody else's. */
+/** Files get mode 640 and folders 750, so that other users cannot read votes and logs. */
 const PRIVATE_MASK = 0o027;
 
-/** Runs the program with the words behind its name; resolves with the exit status. */
+/**
+ * Runs `tarbitrator` with the given arguments until a signal arrives. Resolves with the exit
+ * status: 0 on success, or 1 after an error, which is written to stderr and the log.
+ */
 export async function main(words: readonly string[]): Promise<number> {
   process.umask(PRIVATE_MASK);
   let logger: FileLogger | undefined;
@@ -87,7 +90,7 @@ async function run(command: Run, config: Config, logger: FileLogger): Promise<vo
   await arbitrator.close();
 }
 
-/** taos.cfg, and what the command line says instead of it. */
+/** Reads taos.cfg and applies the command line's overrides. */
 function configOf({ configPath, logDir, debugFlag }: Run): Config {
   const place = configPath ?? DEFAULT_CONFIG;
   const isFile = fs.statSync(place, { throwIfNoEntry: false })?.isFile() === true;

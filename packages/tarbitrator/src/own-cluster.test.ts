@@ -1,4 +1,4 @@
-/** One arbitrator, one cluster: also after a restart. */
+/** An arbitrator serves one cluster, even after a restart. */
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { OwnCluster } from './own-cluster.ts';
@@ -6,7 +6,7 @@ import { OwnCluster } from './own-cluster.ts';
 const first = { endPoint: 'hadoop1:6030', clusterId: 'a1' };
 const other = { endPoint: 'hadoop7:6030', clusterId: 'b2' };
 
-test('the first cluster that asks is the only one, and the refusal names both', () => {
+test('binds to the first cluster, and names both when it refuses another', () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/votes');
   fs.syncFolder('/');

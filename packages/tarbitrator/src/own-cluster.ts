@@ -1,16 +1,16 @@
-/**
- * The one cluster that an arbitrator votes for. Ids of dnodes and vgroups count from 1 in every cluster, so votes of two would
- * fall into the same files. The first dnode that proves the secret names it; `cluster` in the folder of votes keeps it.
- */
 import { replaceFile, type FileSystem } from '@tdnode/common';
 
-/** Who asks: a dnode by its end point, and its cluster. */
+/** The dnode that is connecting, and its cluster. */
 export interface Asking {
   readonly endPoint: string;
   readonly clusterId: string;
 }
 
-/** See the head of this file. */
+/**
+ * Binds an arbitrator to one cluster. Dnode and vgroup ids start at 1 in every cluster, so the
+ * votes of two clusters would share files. The first authenticated dnode determines the cluster,
+ * whose id is stored in the file `cluster` in the data folder.
+ */
 export class OwnCluster {
   readonly #fs: FileSystem;
   readonly #folder: string;
@@ -23,12 +23,15 @@ export class OwnCluster {
     if (fs.exists(file)) this.#id = new TextDecoder().decode(fs.readFile(file)).trim();
   }
 
-  /** Undefined: nobody has asked yet. */
+  /** Undefined until the first dnode has connected. */
   get id(): string | undefined {
     return this.#id;
   }
 
-  /** Why this dnode gets no vote, in a sentence; undefined: it does, and its cluster is the one from now on. */
+  /**
+   * Returns why an authenticated dnode is refused, or undefined to accept it. The first call binds
+   * the arbitrator to that dnode's cluster.
+   */
   refusal(asking: Asking): string | undefined {
     const { clusterId } = asking;
     if (this.#id === undefined) {
@@ -39,7 +42,7 @@ export class OwnCluster {
     return this.mismatch(asking);
   }
 
-  /** As `refusal`, of one who has proved nothing: it chooses no cluster. */
+  /** Like `refusal`, but never binds a cluster, so it is safe for unauthenticated callers. */
   mismatch({ endPoint, clusterId }: Asking): string | undefined {
     if (this.#id === undefined || clusterId === this.#id) return undefined;
     return `${endPoint} belongs to cluster ${clusterId}, and this arbitrator to cluster ${this.#id}: run one tarbitrator per cluster, each with its own port and folder (-p, -D); if cluster ${this.#id} no longer exists, empty ${this.#folder}`;

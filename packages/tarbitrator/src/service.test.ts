@@ -1,6 +1,7 @@
 /**
- * An arbitrator that nobody has given a secret. Aim: it takes that of the first cluster that dials it, opens its votes to that one, and names
- * both clusters to another. Method: the calls and the transport of a dnode on real sockets.
+ * Tests an arbitrator that starts without a secret, using a dnode's calls and transport over real
+ * sockets. It must accept the secret of the first cluster that connects, vote for that cluster, and
+ * refuse any other.
  */
 import { silentLogger, systemClock, systemRandom, type Logger } from '@tdnode/common';
 import { entrust, greet } from '@tdnode/contracts';
@@ -17,7 +18,10 @@ import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { startArbitrator } from './service.ts';
 
-/** A dnode's transport that dials the arbitrator; resolves with `up` or with the first warning of its log. */
+/**
+ * Dials the arbitrator with a dnode's transport. Resolves with `up` or with the first logged
+ * warning.
+ */
 async function dial(port: number, clusterId: string, secret: string): Promise<string> {
   const { transport: key } = deriveClusterKeys(secret);
   let transport: Transport | undefined;
@@ -41,7 +45,7 @@ async function dial(port: number, clusterId: string, secret: string): Promise<st
   return outcome;
 }
 
-/** Brings a new arbitrator the secret of cluster `a1`, as a dnode does. */
+/** Sends a new arbitrator the secret of cluster `a1`, as a dnode does. */
 async function bring(port: number): Promise<void> {
   const me = { endPoint: 'h1:6030', clusterId: 'a1' };
   const auth = new Authenticator(() => [], { ...me, clusterId: () => '' }, systemClock);
@@ -52,7 +56,7 @@ async function bring(port: number): Promise<void> {
   await client.close();
 }
 
-/** An arbitrator on `fs`, whose folder is /votes. */
+/** Starts an arbitrator on `fs`, with the data folder /votes. */
 function startOn(fs: MemoryFileSystem): ReturnType<typeof startArbitrator> {
   return startArbitrator({
     electionTimeoutMs: 1000,
@@ -67,14 +71,14 @@ function startOn(fs: MemoryFileSystem): ReturnType<typeof startArbitrator> {
   });
 }
 
-test('the first cluster that dials a new arbitrator brings its secret; another one is refused by name', async () => {
+test('accepts the secret of the first cluster that connects, and refuses another by name', async () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/votes');
   const arbitrator = await startOn(fs);
   const { port } = arbitrator;
   await bring(port);
   let outcome = '';
-  while (outcome !== 'up') outcome = await dial(port, 'a1', 'plum-lantern'); // the port is opened anew
+  while (outcome !== 'up') outcome = await dial(port, 'a1', 'plum-lantern'); // the port is reopened
   expect(await dial(port, 'b2', 'another')).toContain(
     'b2:6030 belongs to cluster b2, and this arbitrator to cluster a1',
   );
@@ -84,11 +88,11 @@ test('the first cluster that dials a new arbitrator brings its secret; another o
   await again.close();
 });
 
-test('one that cannot begin to vote says so to its program, which ends', async () => {
+test('rejects `lost` if it cannot start voting after the secret arrives', async () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/votes');
   const arbitrator = await startOn(fs);
-  fs.open('/votes/vgroup2', 'create').close(); // not what an arbitrator writes
+  fs.open('/votes/vgroup2', 'create').close(); // a corrupt state file
   await Promise.all([
     bring(arbitrator.port),
     expect(arbitrator.lost).rejects.toThrow('could not reopen the port'),

@@ -1,4 +1,4 @@
-/** The arbitrator behind its transport: dnodes dial it, it never dials. */
+/** Connects the arbitrator to its transport. Dnodes dial it; it never dials. */
 import {
   electionTicksOf,
   systemClock,
@@ -12,17 +12,17 @@ import { ARBITRATOR, Arbitrator, Transport, transportTiming } from '@tdnode/sync
 import { OwnCluster } from './own-cluster.ts';
 import { openWaitingDoor } from './waiting-door.ts';
 
-/** Length of a tick of the arbitrator's elections, as the replicas have it. */
+/** The tick length, which matches that of the replicas. */
 const TICK_MS = 100;
 
-/** What an arbitrator is started with. */
+/** The options of `startArbitrator`. */
 export interface ArbitratorOptions {
   readonly fs: FileSystem;
-  /** Folder of its votes; made when it is missing. */
+  /** The folder for its votes. It is created if missing. */
   readonly dataDir: string;
   readonly endPoint: string;
   readonly port: number;
-  /** Of the cluster; while it is missing, the first cluster that dials brings its own. */
+  /** The cluster secret. If it is missing, the first cluster that connects provides it. */
   readonly secret: ClusterSecret;
   readonly version: string;
   readonly electionTimeoutMs: number;
@@ -31,22 +31,28 @@ export interface ArbitratorOptions {
   readonly clock?: Clock;
 }
 
-/** An arbitrator that listens. */
+/** An arbitrator that is listening. */
 export interface RunningArbitrator {
   readonly port: number;
   close(): Promise<void>;
 }
 
-/** One that may have opened its port as yet for a secret only. */
+/** An arbitrator that may still be waiting for its secret. */
 export interface StartedArbitrator extends RunningArbitrator {
-  /** Rejects when the port could not be opened again for votes: nobody reaches this process any more. */
+  /**
+   * Rejects if the port cannot be reopened for votes after the secret arrives, which leaves the
+   * process unreachable.
+   */
   readonly lost: Promise<never>;
 }
 
-/** Of one whose port stays open. */
+/** `lost` for an arbitrator that never reopens its port. */
 const NEVER = new Promise<never>(() => {});
 
-/** Opens the votes and the port; throws CorruptionError when votes are damaged, Error when the port is taken. */
+/**
+ * Loads the votes and starts listening. Throws CorruptionError if a state file is corrupt, and
+ * Error if the port is in use.
+ */
 export async function startArbitrator(options: ArbitratorOptions): Promise<StartedArbitrator> {
   const { fs, dataDir, secret, clock = systemClock } = options;
   fs.makeFolder(dataDir);
@@ -115,7 +121,7 @@ async function openVotes(
   };
 }
 
-/** A frame begins with its vgroup's id. */
+/** Reads the vgroup id at the start of a frame. */
 function vgroupOf({ buffer, byteOffset }: Uint8Array): number {
   return new DataView(buffer, byteOffset).getUint32(0, true);
 }

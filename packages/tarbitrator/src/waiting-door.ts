@@ -1,7 +1,3 @@
-/**
- * The port of an arbitrator that has no secret yet. It takes one from the first cluster that dials it, and is that cluster's from
- * then on: `arbitrator` in the taos.cfg of the dnodes is the permission.
- */
 import { ErrorCode, TaosError, type Clock, type Logger } from '@tdnode/common';
 import { entrust, greet } from '@tdnode/contracts';
 import {
@@ -15,7 +11,7 @@ import {
 } from '@tdnode/rpc';
 import type { OwnCluster } from './own-cluster.ts';
 
-/** What the door stands on. */
+/** The dependencies and options of `openSecretListener`. */
 export interface WaitingDoorOptions {
   readonly secret: ClusterSecret;
   readonly cluster: OwnCluster;
@@ -25,11 +21,15 @@ export interface WaitingDoorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tls: TlsOptions | undefined;
-  /** The secret is on disk, and its sender has the answer or soon will. */
+  /** Called once the secret is stored and its sender has, or is about to get, the response. */
   readonly onTaken: () => void;
 }
 
-/** Opens the port; see the head of this file. */
+/**
+ * Listens on the port of an arbitrator that has no secret yet. It accepts the secret of the first
+ * cluster that connects, and is bound to that cluster from then on. The `arbitrator` parameter in
+ * the dnodes' taos.cfg is what authorizes them to send it.
+ */
 export async function openWaitingDoor(
   options: WaitingDoorOptions,
 ): Promise<{ readonly port: number; close(): Promise<void> }> {
