@@ -220,30 +220,33 @@ describe('balance 0', () => {
     (['source', 'target', 'mnode'] as const).flatMap((victim) =>
       moments.map((afterMs) => ({ victim, afterMs })),
     ),
-  )('a move completes although the $victim is killed $afterMs ms after it starts', async (scene) => {
-    const { dnodes, first } = cluster;
-    const alive = async (): Promise<boolean> => (await mnodes(first)).length === 3;
-    await until(() => alive().catch(() => false));
-    const [master] = await mnodes(first);
-    const [vgroup] = await vgroups(first, 'd');
-    const source = vgroup!.replicas[0]![0];
-    const target = [1, 2, 3].find((id) => id !== source && id !== master)!;
-    writer = new Writer(dnodes, 'd', 16, written);
-    await writer.goesOn();
-    await move(vgroup!.vgId, source, target);
-    const id = { source, target, mnode: master! }[scene.victim];
-    await pause(scene.afterMs);
-    await dnodes[id - 1]!.stop('SIGKILL');
-    await dnodes[id - 1]!.start();
-    // A target that misses three reports, as on a busy machine, is abandoned, so the move must be
-    // requested again.
-    if (scene.victim === 'target') await orderAgain(vgroup!.vgId, source, target);
-    await untilOn(vgroup!.vgId, target);
-    await writer.goesOn();
-    await writer.stop();
-    written = writer.rows;
-    for (const dnode of dnodes) await expectAllRows(dnode);
-  });
+  )(
+    'a move completes although the $victim is killed $afterMs ms after it starts',
+    async (scene) => {
+      const { dnodes, first } = cluster;
+      const alive = async (): Promise<boolean> => (await mnodes(first)).length === 3;
+      await until(() => alive().catch(() => false));
+      const [master] = await mnodes(first);
+      const [vgroup] = await vgroups(first, 'd');
+      const source = vgroup!.replicas[0]![0];
+      const target = [1, 2, 3].find((id) => id !== source && id !== master)!;
+      writer = new Writer(dnodes, 'd', 16, written);
+      await writer.goesOn();
+      await move(vgroup!.vgId, source, target);
+      const id = { source, target, mnode: master! }[scene.victim];
+      await pause(scene.afterMs);
+      await dnodes[id - 1]!.stop('SIGKILL');
+      await dnodes[id - 1]!.start();
+      // A target that misses three reports, as on a busy machine, is abandoned, so the move must be
+      // requested again.
+      if (scene.victim === 'target') await orderAgain(vgroup!.vgId, source, target);
+      await untilOn(vgroup!.vgId, target);
+      await writer.goesOn();
+      await writer.stop();
+      written = writer.rows;
+      for (const dnode of dnodes) await expectAllRows(dnode);
+    },
+  );
 });
 
 describe('balance 1', () => {

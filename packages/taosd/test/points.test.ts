@@ -147,15 +147,18 @@ describe('schema growth', () => {
     [`m,a=1 ${many(1023, (i) => `f${i}=1`).join()}`, 'at most 1023 fields and tags'],
     [`m,${many(129, (i) => `t${i}=1`).join()} v=1`, 'at most 128 tags'],
     [`${long(193)} v=1`, 'longer than 192 bytes'],
-  ])('%.30s… is refused, changes nothing and does not affect the other lines', async (line, text) => {
-    await sql('drop table if exists d.m');
-    for (const time of [T, T + 1])
-      expect(await write(`m,a=0 v=1 ${time}`, line, `m,a=2 v=3 ${time}`)).toEqual([
-        reason(2, text),
-      ]);
-    expect((await sql('describe d.m')).map(([name]) => name)).toEqual(['ts', 'v', 'a']);
-    expect(await sql('select count(*) from d.m')).toEqual([[4]]);
-  });
+  ])(
+    '%.30s… is refused, changes nothing and does not affect the other lines',
+    async (line, text) => {
+      await sql('drop table if exists d.m');
+      for (const time of [T, T + 1])
+        expect(await write(`m,a=0 v=1 ${time}`, line, `m,a=2 v=3 ${time}`)).toEqual([
+          reason(2, text),
+        ]);
+      expect((await sql('describe d.m')).map(([name]) => name)).toEqual(['ts', 'v', 'a']);
+      expect(await sql('select count(*) from d.m')).toEqual([[4]]);
+    },
+  );
 
   test('strings that fit a row are stored, together or one after the other', async () => {
     expect(

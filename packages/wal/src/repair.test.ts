@@ -121,15 +121,18 @@ test.each([0, 4])('handles any flipped bit, with versions up to %i flushed', (co
   }
 });
 
-test.each([0, 4])('handles truncation at any length, with versions up to %i flushed', (committed) => {
-  for (const file of files) {
-    for (let at = 0; at < disk.readFile(file).length; at++) {
-      const fs = copyOf(disk);
-      fs.damage(file, (bytes) => bytes.slice(0, at));
-      expectOutcome(fs, committed, `${file}, cut at ${at}`);
+test.each([0, 4])(
+  'handles truncation at any length, with versions up to %i flushed',
+  (committed) => {
+    for (const file of files) {
+      for (let at = 0; at < disk.readFile(file).length; at++) {
+        const fs = copyOf(disk);
+        fs.damage(file, (bytes) => bytes.slice(0, at));
+        expectOutcome(fs, committed, `${file}, cut at ${at}`);
+      }
     }
-  }
-});
+  },
+);
 
 test.each([0, 4])(
   'handles any missing segment but the last, with versions up to %i flushed',

@@ -53,7 +53,9 @@ test.each([
   [1.23456e-7, '1.23456e-7'],
   [12345678901.25, '12345678901.25'],
   [Number.NaN, 'null'],
-])('computed DOUBLE %d is %s', (value, expected) => expect(text(putReckoned, value)).toBe(expected));
+])('computed DOUBLE %d is %s', (value, expected) =>
+  expect(text(putReckoned, value)).toBe(expected),
+);
 
 test('a FLOAT round-trips', () => {
   const value = fc.oneof(

@@ -76,17 +76,14 @@ test('the examples cover all kinds', () => {
   expect(MESSAGES.map(({ kind }) => kind).sort()).toEqual(Object.keys(MESSAGE_KINDS).sort());
 });
 
-test.each(MESSAGES)(
-  '$kind: round-trips, and is rejected if truncated',
-  (message) => {
-    const bytes = bytesOf(message);
-    const reader = new ByteReader(bytes);
-    expect(decodeMessage(reader)).toEqual({ vgId: 17, message });
-    expect(reader.remaining).toBe(0);
-    for (let length = 0; length < bytes.length; length++)
-      expect(decodeMessage(new ByteReader(bytes.subarray(0, length)))).toBeUndefined();
-  },
-);
+test.each(MESSAGES)('$kind: round-trips, and is rejected if truncated', (message) => {
+  const bytes = bytesOf(message);
+  const reader = new ByteReader(bytes);
+  expect(decodeMessage(reader)).toEqual({ vgId: 17, message });
+  expect(reader.remaining).toBe(0);
+  for (let length = 0; length < bytes.length; length++)
+    expect(decodeMessage(new ByteReader(bytes.subarray(0, length)))).toBeUndefined();
+});
 
 test.each([0, 10, 63, 64, 255])('rejects unknown kind %i', (kind) => {
   const bytes = bytesOf({ ...envelope, kind: 'timeoutNow' });

@@ -1,6 +1,6 @@
 /**
- * The form of the code: imports go downwards only, a package is entered by its face, pure folders stay
- * pure, files say what they are.
+ * Structural rules for the source: imports go downwards and through a package's index, pure folders
+ * do no I/O, and files and exports are documented.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -35,7 +35,7 @@ function readSource(file: string): SourceFile {
   return { path: file, package: file.split('/')[1]!, text, isTest, imports };
 }
 
-/** Tests, what only they import, and the simulator may stand on testkit. */
+/** Tests, what only they import, and the simulator may import testkit. */
 function isForTests(file: SourceFile): boolean {
   return file.isTest || file.package === 'sim' || /\/(testing|fixtures)\//.test(file.path);
 }
@@ -47,13 +47,13 @@ test('every package has its layer', () => {
   expect(readdirSync(path.join(root, 'packages')).sort()).toEqual(Object.keys(LAYERS).sort());
 });
 
-test('imports between packages go to a lower layer, by the package face', () => {
+test('imports between packages go to a lower layer, through its index', () => {
   const wrong: string[] = [];
   for (const file of sources) {
     for (const name of file.imports) {
       const target = /^@tdnode\/([^/]+)(\/.*)?$/.exec(name);
       if (target === null) continue;
-      if (target[2] !== undefined) wrong.push(`${file.path}: ${name} goes past the face`);
+      if (target[2] !== undefined) wrong.push(`${file.path}: ${name} bypasses the index`);
       const isDown = LAYERS[target[1]!]! < LAYERS[file.package]!;
       const isAllowed = target[1] === 'testkit' ? isForTests(file) : isDown;
       if (!isAllowed) wrong.push(`${file.path}: ${name} is not below ${file.package}`);
@@ -62,7 +62,7 @@ test('imports between packages go to a lower layer, by the package face', () => 
   expect(wrong).toEqual([]);
 });
 
-test('inside a package the file is imported, never the own face', () => {
+test('a package does not import its own index', () => {
   const wrong = productive.filter((file) =>
     file.imports.some(
       (name) => /^\.\.?\/(.*\/)?index\.ts$/.test(name) && !file.path.endsWith('index.ts'),
@@ -71,7 +71,7 @@ test('inside a package the file is imported, never the own face', () => {
   expect(wrong.map((file) => file.path)).toEqual([]);
 });
 
-test('pure folders know no disk, clock, luck, socket or timer', () => {
+test('pure folders use no disk, clock, randomness, socket or timer', () => {
   const banned =
     /\bDate\.now\b|\bMath\.random\b|\bsetTimeout\b|\bsetInterval\b|'node:(?!zlib|crypto|assert)[^']*'|'(ws|undici|fastify|pino)'/;
   const wrong: string[] = [];
@@ -94,7 +94,7 @@ test('a switch over statements or types has no default, so the lint finds a case
   expect(wrong).toEqual([]);
 });
 
-test('no JSON between parser and disk', () => {
+test('the write path from parser to disk uses no JSON', () => {
   const wrong = productive.filter(
     (file) =>
       /^packages\/(tsdb|wal)\/|^packages\/sql\/src\/insert\//.test(file.path) &&
@@ -103,14 +103,15 @@ test('no JSON between parser and disk', () => {
   expect(wrong.map((file) => file.path)).toEqual([]);
 });
 
-test('every file opens with what it is', () => {
+test('every file has a header comment or a documented export', () => {
+  const described = /^(#!.*\n)?\/[*/]|\*\/\nexport /;
   const wrong = productive.filter(
-    (file) => !/^(#!.*\n)?\/[*/]/.test(file.text) && !file.path.endsWith('/index.ts'),
+    (file) => !described.test(file.text) && !file.path.endsWith('/index.ts'),
   );
   expect(wrong.map((file) => file.path)).toEqual([]);
 });
 
-test('every export says what it is', () => {
+test('every export has a docstring', () => {
   // A type that is derived from a declaration is described there.
   const bare =
     /(?<!\*\/)\nexport (?:abstract |async )*(?:function\*?|const|class|interface|type) \w+\b(?! = (?:TypeOf|ObjectOf|Member|RequestOf|Service)<)/g;

@@ -117,26 +117,22 @@ test.each(FORMATS.flatMap((format) => ([0, 1, 2] as const).map((comp) => [format
   },
 );
 
-test.each([0, 1, 2] as const)(
-  'a byte search finds the strings in a block of comp %i',
-  (comp) => {
-    const reader = SegmentReader.open(segmentOf(exampleBlocks(), comp), PATH);
-    let texts = 0;
-    for (const block of blocksOf(reader))
-      for (const column of columnsOf(block)) {
-        const vector = block.readColumn(column, new ColumnScratch());
-        const lacks = (text: string): boolean =>
-          block.lacksText(column, Buffer.from(text, 'latin1'));
-        expect(lacks('no such text')).toBe(vector.kind === 'str');
-        for (const value of valuesOf(vector, block.rows)) {
-          if (typeof value !== 'string') continue;
-          texts++;
-          expect(lacks(value), value).toBe(false);
-        }
+test.each([0, 1, 2] as const)('a byte search finds the strings in a block of comp %i', (comp) => {
+  const reader = SegmentReader.open(segmentOf(exampleBlocks(), comp), PATH);
+  let texts = 0;
+  for (const block of blocksOf(reader))
+    for (const column of columnsOf(block)) {
+      const vector = block.readColumn(column, new ColumnScratch());
+      const lacks = (text: string): boolean => block.lacksText(column, Buffer.from(text, 'latin1'));
+      expect(lacks('no such text')).toBe(vector.kind === 'str');
+      for (const value of valuesOf(vector, block.rows)) {
+        if (typeof value !== 'string') continue;
+        texts++;
+        expect(lacks(value), value).toBe(false);
       }
-    expect(texts).toBeGreaterThan(50);
-  },
-);
+    }
+  expect(texts).toBeGreaterThan(50);
+});
 
 test.each([0, 1, 2] as const)(
   'a string filter marks the same rows as decoding, comp %i',
@@ -288,15 +284,18 @@ test('out-of-order blocks are rejected, and an aborted file is removed', () => {
   expect(fs.openPaths).toEqual([]);
 });
 
-test.each(FORMATS)('a segment of format %i that is truncated at any byte is reported as corrupt', (format) => {
-  const fs = segmentOf(exampleBlocks(), 2, format);
-  const whole = fs.readFile(PATH);
-  for (let size = 0; size < whole.length; size++) {
-    fs.damage(PATH, () => whole.slice(0, size));
-    expect(() => SegmentReader.open(fs, PATH)).toThrow(CorruptionError);
-  }
-  expect(fs.openPaths).toEqual([]);
-});
+test.each(FORMATS)(
+  'a segment of format %i that is truncated at any byte is reported as corrupt',
+  (format) => {
+    const fs = segmentOf(exampleBlocks(), 2, format);
+    const whole = fs.readFile(PATH);
+    for (let size = 0; size < whole.length; size++) {
+      fs.damage(PATH, () => whole.slice(0, size));
+      expect(() => SegmentReader.open(fs, PATH)).toThrow(CorruptionError);
+    }
+    expect(fs.openPaths).toEqual([]);
+  },
+);
 
 test.each(FORMATS)(
   'a segment of format %i with a bit flipped in any byte is reported as corrupt',

@@ -39,20 +39,25 @@ async function oldCluster(): Promise<TestCluster> {
   return cluster;
 }
 
-test.each([2, 3, 4])('vgroup %i: all rows are readable, and new ones survive a restart', async (id) => {
-  const vgId = id as VgId;
-  const cluster = await oldCluster();
-  const master = await cluster.master(vgId);
-  expect((await cluster.values(master, vgId)).toSorted((a, b) => a - b)).toEqual(ROWS);
-  const rows = [[cluster.clock.now() - 500, 10]] as const;
-  await cluster.wait(master.client.vnodes.write(vgId, 'submit', submitMeters([{ uid: 9, rows }])));
-  await cluster.wait(master.client.flush(vgId));
-  for (const dnodeId of [1, 2, 3]) cluster.kill(dnodeId);
-  for (const dnodeId of [1, 2, 3]) await cluster.start(dnodeId);
-  const again = await cluster.master(vgId);
-  const values = await cluster.values(again, vgId);
-  expect(values.toSorted((a, b) => a - b)).toEqual([...ROWS, 10]);
-});
+test.each([2, 3, 4])(
+  'vgroup %i: all rows are readable, and new ones survive a restart',
+  async (id) => {
+    const vgId = id as VgId;
+    const cluster = await oldCluster();
+    const master = await cluster.master(vgId);
+    expect((await cluster.values(master, vgId)).toSorted((a, b) => a - b)).toEqual(ROWS);
+    const rows = [[cluster.clock.now() - 500, 10]] as const;
+    await cluster.wait(
+      master.client.vnodes.write(vgId, 'submit', submitMeters([{ uid: 9, rows }])),
+    );
+    await cluster.wait(master.client.flush(vgId));
+    for (const dnodeId of [1, 2, 3]) cluster.kill(dnodeId);
+    for (const dnodeId of [1, 2, 3]) await cluster.start(dnodeId);
+    const again = await cluster.master(vgId);
+    const values = await cluster.values(again, vgId);
+    expect(values.toSorted((a, b) => a - b)).toEqual([...ROWS, 10]);
+  },
+);
 
 test('a replica can be added to a vnode that has no state file', async () => {
   const vgId = 2 as VgId;
