@@ -1,15 +1,3 @@
-/**
- * One replica of one shard of one database: log, tables, store. An actor without a thread of its own: whoever holds it
- * calls it from one thread and gives it time (`runSlice`). Writing is in run-writes.ts, reading in
- * vnode-read.ts; both work on the state that is declared here.
- *
- * Invariants: store.committedVersion ≤ meta.version ≤ replica.lastVersion when nothing is under way; everything
- * in (store.committedVersion, appliedVersion] is in the log; the log is cut only up to what both the store
- * and the meta folder have on disk. docs/durability.md says what a restart finds.
- *
- * What is written may be undone until a majority has synced it, so files wait for that. A group of one
- * does not wait. DESIGN.md.
- */
 import {
   dnodeOf,
   type Clock,
@@ -26,6 +14,7 @@ import type { LogRecord } from '@tdnode/wal';
 import { ReadViews } from './digest/read-views.ts';
 import { RetainedLog } from './feed/retained-log.ts';
 import { WrittenTimesCache } from './feed/written-times.ts';
+import { Flusher } from './flusher.ts';
 import { closeVnodeFiles, openVnodeFiles, type VnodeFiles } from './heal/open-files.ts';
 import { VnodeHealer } from './heal/vnode-healer.ts';
 import { ImagePins } from './image/pins.ts';
@@ -38,22 +27,22 @@ import { replicationStats } from './replication/stats.ts';
 import { WaitingWrites } from './replication/waiting-writes.ts';
 import { Retention } from './retention/retention.ts';
 
-/** What a vnode stands on. */
+/** The dependencies of a vnode. */
 export interface VnodeServices {
   readonly fs: FileSystem;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Bytes of one log segment; left out: the log's own default. */
+  /** Size of a WAL segment; omitted: the WAL's default. */
   readonly segmentBytes?: number;
-  /** What bounds the open files of this thread's vnodes; left out: each has its own. */
+  /** Limits the open files of this thread's vnodes; omitted: each has its own limit. */
   readonly openFiles?: OpenFiles;
   /** Index pages and decoded blocks of this thread's vnodes; omitted: each has its own. */
   readonly cache?: PageCache;
-  /** Free space below which nothing that was removed is kept; 0. */
+  /** Free disk space below which removed files are deleted instead of kept. Default 0. */
   readonly reserveBytes?: number;
-  /** Whether the dnodes that are online agree with this one's clock; left out: there are no others. */
+  /** Whether the online dnodes agree with this one's clock; omitted: there are no others. */
   readonly othersAgree?: () => boolean;
-  /** Counts, modulo 256, the mnode's confirmations that the vnodes of this dnode have their options. Left out: there is no mnode. */
+  /** Counts, modulo 256, the mnode's confirmations that this dnode's vnodes have the current options. Omitted: there is no mnode. */
   readonly confirmations?: () => number;
   /** The cluster's feature level; omitted: that of this build. */
   readonly featureLevel?: () => number;
@@ -62,37 +51,45 @@ export interface VnodeServices {
   readonly replication: ReplicationServices;
 }
 
-const COMMIT_RETRY_MS = 1000;
-/** Syncs behind the acknowledgements come at multiples of that, or of a shorter `fsync`: many vnodes share a timer. */
+/** Background syncs are aligned to multiples of this, or of a shorter `fsync`, so that vnodes share a timer. */
 const SYNC_STEP_MS = 1000;
-/** `fsync` 0 asks for a sync before each acknowledgement, which only walLevel 2 gives; behind them, this is soon. */
+/** The delay of background syncs with `fsync` 0. Only `walLevel` 2 syncs before each acknowledgement. */
 const SYNC_BEHIND_MS = 1000;
 
-/** Folders of a vnode, below its own. */
+/** The subfolders of a vnode's folder. */
 export const VNODE_FOLDERS = ['wal', 'meta', 'tsdb'] as const;
 
-/** See the head of this file. */
+/**
+ * One replica of one shard of a database: its WAL, table metadata and store. It has no thread of
+ * its own; the engine calls it from one thread and gives it time through `runSlice`. The write path
+ * is in run-writes.ts, the read path in vnode-read.ts, and flushing in flusher.ts.
+ *
+ * Invariants (docs/durability.md describes what a restart finds):
+ * - Between operations, the store's flushed version ≤ `meta.version` ≤ `replica.lastVersion`.
+ * - The WAL has every record after the store's flushed version, up to `appliedVersion`.
+ * - The WAL is trimmed only up to a version that both the store and the metadata have on disk.
+ */
 export class Vnode {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Both are others after a rollback or after files of another replica were installed. */
+  /** `metaStore` and `store` are replaced after a rollback and when a snapshot is installed. */
   metaStore: MetaStore;
   store: Store;
-  /** Why both are empty placeholders, with which it only keeps its log and votes; undefined: they are not. */
+  /** Set if the files could not be opened. Both are then empty, and the vnode only keeps its WAL and votes. */
   unopened: CorruptionError | undefined;
   readonly healer: VnodeHealer;
   readonly replica: Replica;
-  /** What is too old, and what may be written. */
+  /** Decides which rows have expired and which timestamps may be written. */
   readonly retention: Retention;
-  /** Writes that are logged and not answered. */
+  /** Writes that are in the WAL but not yet acknowledged. */
   readonly waiting = new WaitingWrites();
-  /** What `check database` reads. */
+  /** The fixed views that `check database` reads. */
   readonly readViews: ReadViews;
-  /** What backups and splits read. */
+  /** The pinned files that backups and splits read. */
   readonly pins: ImagePins;
   /** The WAL as the change feed and the archive read it. */
   readonly log: RetainedLog;
-  /** What continuous queries have read of it lately. */
+  /** Caches the time ranges of WAL records that continuous queries have read recently. */
   readonly writtenTimes = new WrittenTimesCache();
   readonly #services: VnodeServices;
   readonly #folder: string;
@@ -103,18 +100,10 @@ export class Vnode {
   lastDropVersion = 0;
   /** Whether `runSlice` may have something to do. */
   hasWork = true;
-  #commitVersion = 0;
-  /** The highest version that `flush database` waits for. */
-  #flushWanted = 0;
+  readonly #flusher = new Flusher(this);
   #syncDue = Infinity;
-  /** The flush for which a sync of the log was started last. */
-  #syncedFor = 0;
-  /** No commit is begun before, monotonic ms: the last one could not be. */
-  #retryAt = -Infinity;
-  /** A commit has ended since the log was cut: `tick` is to be called. */
-  hasOldLog = false;
 
-  /** Opens the vnode in `folder` and replays its log. Throws CorruptionError, or what the disk throws. */
+  /** Opens the vnode in `folder` and replays its WAL. Throws CorruptionError or a disk error. */
   static open(services: VnodeServices, folder: string, config: VnodeConfig): Vnode {
     const vnode = new Vnode({ services, folder, config });
     try {
@@ -152,15 +141,15 @@ export class Vnode {
   }
 
   #start(): void {
-    // Elsewhere the log has on the disk what the meta folder knows.
+    // Only a sole replica saves metadata before its WAL is synced, so only its metadata can be ahead.
     if (this.replica.isAlone) {
-      this.#services.fs.removeFolder(stagingFolder(this.#folder)); // nobody is there to send the rest
+      this.#services.fs.removeFolder(stagingFolder(this.#folder)); // no replica can finish the transfer
       const { lastVersion } = this.replica;
       const tables = this.metaStore.rewind(lastVersion);
       if (tables === 'cut') this.reopenFiles(() => {});
       if (tables === 'ahead') this.metaStore.goOnFrom(lastVersion);
     }
-    this.store.commitLimit = this.#restingLimit;
+    this.#flusher.resetLimit();
     this.replica.start();
   }
 
@@ -176,7 +165,7 @@ export class Vnode {
     return this.metaStore.meta;
   }
 
-  /** Takes changed options of the database. */
+  /** Applies changed database options. */
   setConfig(config: VnodeConfig): void {
     this.#config = config;
     this.store.setOptions(config.options);
@@ -187,7 +176,7 @@ export class Vnode {
     });
   }
 
-  /** Takes one record of the log into memory. */
+  /** Applies one WAL record to memory. */
   replay(record: Omit<LogRecord, 'term'>): void {
     if (this.unopened !== undefined) return;
     const { version, payload } = record;
@@ -203,18 +192,18 @@ export class Vnode {
     this.lastDropVersion = version;
   }
 
-  /** Takes rows of a record of the log into memory; `tids[i]` is the table of segment i, 0: there is none any more. */
+  /** Adds a WAL record's rows to the memtable. `tids[i]` is the table of segment i, or 0 if it was dropped. */
   append(version: number, group: SubmitGroup, tids: Uint32Array): void {
     this.store.append(version, group, tids);
   }
 
-  /** Whether writes have to wait until a commit has freed memory. */
+  /** Whether writes have to wait until a flush has freed memory. */
   get isFull(): boolean {
     const { cache, blocks } = this.options;
     return this.store.memoryBytes > cache * blocks * 1024 * 1024;
   }
 
-  /** Whether writes are refused, which go on beyond `isFull` while flushes fail. */
+  /** Whether writes are refused. While flushes fail, writes continue past `isFull` up to this limit. */
   get isOverfull(): boolean {
     const { cache, blocks } = this.options;
     return this.store.memoryBytes > 2 * cache * blocks * 1024 * 1024;
@@ -236,20 +225,22 @@ export class Vnode {
     return this.store.isRewriting;
   }
 
-  /** Whether `flushUpTo` would begin a flush: none is under way or requested. */
+  /** Whether `flushUpTo` would start a flush. */
   get canFlush(): boolean {
-    const isIdle = this.#commitVersion === 0 && this.#flushWanted <= this.store.committedVersion;
-    const hasNews = this.appliedVersion > this.store.committedVersion;
-    return isIdle && hasNews && this.replica.failure === undefined;
+    return this.#flusher.canStart;
   }
 
   /** Whether a flush is being written: it neither waits for other replicas nor has failed. */
   get isFlushing(): boolean {
-    const { commitNeeds, commitLimit, flushError } = this.store;
-    return this.#commitVersion > 0 && commitNeeds <= commitLimit && flushError === undefined;
+    return this.#flusher.state === 'writing' && this.store.flushError === undefined;
   }
 
-  /** Notes that the log has records that are to be synced within the database's `fsync` time. */
+  /** Whether a flush has completed and `tick` should be called to trim the WAL. */
+  get hasOldLog(): boolean {
+    return this.#flusher.needsWalTrim;
+  }
+
+  /** Schedules a sync of the WAL within the database's `fsync` time. */
   syncSoon(): void {
     if (this.#syncDue !== Infinity) return;
     const wait = this.options.fsync || SYNC_BEHIND_MS;
@@ -257,19 +248,19 @@ export class Vnode {
     this.#syncDue = Math.floor((this.clock.monotonic() + wait) / step) * step;
   }
 
-  /** When `tick` has something to sync, monotonic ms. */
+  /** When `tick` must sync the WAL, in monotonic ms; Infinity if no sync is scheduled. */
   get syncDue(): number {
     return this.#syncDue;
   }
 
-  /** Why writes are refused before they are looked at: another replica is the master. */
+  /** The error for any write if this replica has failed, is not the leader or has unreadable files. */
   writeRefusal(): unknown {
     const { replica } = this;
     if (replica.failure !== undefined) return replica.failure;
     return replica.refusal()?.reason === 'notMaster' ? this.redirect() : this.unopened;
   }
 
-  /** Says who should be asked instead. */
+  /** An error that names the leader's endpoint, if it is known. */
   redirect(): RedirectError {
     const master = dnodeOf(this.replica.master);
     const place = this.#config.replicas.find(({ dnodeId }) => dnodeId === master);
@@ -278,8 +269,8 @@ export class Vnode {
   }
 
   /**
-   * Whether reads may be answered here. `atLeast`: a slave is good enough that has applied this version; left
-   * out: only the master is. 'soon': the slave is on its way there.
+   * Whether this replica may serve a read. A follower may once it has applied `atLeast`; without
+   * `atLeast`, only the leader may. 'soon' means that this follower is still catching up.
    */
   readiness(atLeast: number | undefined): 'ready' | 'soon' | 'no' {
     const { replica } = this;
@@ -304,16 +295,15 @@ export class Vnode {
     return this.#services.confirmations?.();
   }
 
-  /** Told by the machine behind the replica. */
+  /** Called by the replica's state machine. */
   roleChanged(role: Role, term: number): void {
     this.#services.replication.onRole(this.#config.vgId, role, term);
   }
 
-  /** Closes meta and store, has `between` work on their files, and opens them: memory is what the files say. */
+  /** Closes the metadata and the store, lets `between` change their files, and opens them again. Unflushed state is discarded. */
   reopenFiles(between: () => void): void {
     this.#services.replication.onRebuilt(this.#config.vgId);
-    this.#commitVersion = 0;
-    this.#flushWanted = 0;
+    this.#flusher.cancel();
     this.readViews.clear();
     this.pins.clear();
     this.healer.stop();
@@ -324,149 +314,57 @@ export class Vnode {
     this.metaStore = metaStore;
     this.store = store;
     this.unopened = unopened;
-    store.commitLimit = this.#restingLimit;
+    this.#flusher.resetLimit();
     this.hasWork = true;
   }
 
-  /** While no commit is under way: in a group of one nothing is undone, and the store need not expect it. */
-  get #restingLimit(): number {
-    return this.replica.isAlone ? Infinity : this.store.committedVersion;
-  }
-
-  /**
-   * Whether the log has failed and nobody else has what it held. Memory still has it: reads go on, and all of it goes into
-   * files before the vnode may be opened anew.
-   */
-  get #hasLostLog(): boolean {
-    return this.replica.isAlone && this.replica.logFailure !== undefined;
-  }
-
-  /** Whether a vnode whose replica has ended finds on the disk what it has now. */
+  /** Whether the vnode can be reopened after its replica has failed without losing records. */
   get mayReopen(): boolean {
-    const isInFiles = !this.hasOldLog && this.store.committedVersion >= this.appliedVersion;
-    return !this.#hasLostLog || isInFiles;
+    return !this.#flusher.holdsOnlyCopy;
   }
 
-  /** Does what is due: a sync, the beginning of a commit. Called now and then, and after writes. */
+  /** Starts whatever is due, such as a sync or a flush. Called periodically and after writes. */
   tick(): void {
     const now = this.clock.monotonic();
     if (now >= this.#syncDue) {
       this.#syncDue = Infinity;
       this.replica.syncLater();
     }
-    // Others have joined.
-    if (!this.replica.isAlone && this.store.commitLimit === Infinity)
-      this.store.commitLimit = this.#restingLimit;
+    // Other replicas have joined, so records can now be rolled back.
+    if (!this.replica.isAlone && this.store.commitLimit === Infinity) this.#flusher.resetLimit();
     this.readViews.expire(now);
     this.pins.expire(now);
     this.healer.tick();
     if (this.unopened !== undefined) return;
     this.retention.tick();
-    if (now < this.#retryAt) return;
-    if (this.hasOldLog || this.log.isReviewDue(now, this.store.committedVersion)) this.#dropLog();
-    if (this.#commitVersion > 0) {
-      if (this.store.commitNeeds > this.store.commitLimit) this.#releaseCommit();
-    } else if (this.#wantsCommit) {
-      this.#beginCommit();
-    }
+    this.#flusher.tick(now);
   }
 
-  /** Whether the files cover this version. If not, a flush in the background is started. Throws what the disk throws. */
+  /** Whether the files cover this version. If not, starts a background flush. Throws disk errors. */
   flushUpTo(version: number): boolean {
-    this.#flushWanted = Math.max(this.#flushWanted, Math.min(version, this.appliedVersion));
+    this.#flusher.request(version);
     this.tick();
     return this.store.committedVersion >= version;
   }
 
-  /** Memory is full, has what the log lost, or is to be flushed on request. */
-  get #wantsCommit(): boolean {
-    const isNeeded = !this.mayReopen || this.replica.isDamaged || this.healer.needsFlush;
-    const isRequested = this.store.committedVersion < this.#flushWanted;
-    return isNeeded || isRequested || this.store.wantsCommit() || this.metaStore.wantsSave;
-  }
-
-  /** Background work until `deadline` (monotonic): commit, compaction, retention. A commit's end asks for a `tick`. */
+  /** Runs flushes, compaction, retention and repairs until the monotonic `deadline`. */
   runSlice(deadline: number, mayRewrite = true): 'idle' | 'more' {
     const isBusy = this.store.runSlice(deadline, mayRewrite) === 'more';
     const isHealing = this.healer.runSlice(deadline);
     this.hasWork = isBusy || isHealing;
-    if (this.#commitVersion > 0 && this.store.committedVersion >= this.#commitVersion)
-      this.#endCommit();
+    this.#flusher.afterSlice();
     return this.hasWork ? 'more' : 'idle';
   }
 
-  /** Freezes what is in memory. */
-  #beginCommit(): void {
-    this.store.commitLimit = this.store.committedVersion;
-    // Changes without rows are committed like rows: by a manifest that covers them.
-    if (!this.store.beginCommit(this.appliedVersion)) return this.#endCommit();
-    this.#commitVersion = this.appliedVersion;
-    this.#releaseCommit();
-  }
-
-  /** What is frozen goes to the disk once nobody can undo it, nor what was taken out of it since. */
-  #releaseCommit(): void {
-    const needs = this.store.commitNeeds;
-    if (this.replica.flushLimit < needs) return this.replica.requestFinal(needs);
-    if (this.#waitsForLog && this.#syncedFor !== this.#commitVersion) {
-      this.#syncedFor = this.#commitVersion;
-      this.replica.syncLater();
-    }
-    if (this.#waitsForLog) return;
-    this.#retryAt = this.clock.monotonic() + COMMIT_RETRY_MS;
-    this.replica.noteFiles(this.#commitVersion);
-    this.metaStore.save(this.#commitVersion);
-    this.#retryAt = -Infinity;
-    this.store.commitLimit = needs;
-    this.hasWork = true;
-  }
-
-  /** Files ahead of the synced log would make a restart after a power failure begin a new log, without the records kept for the feed. */
-  get #waitsForLog(): boolean {
-    const isKept = this.#config.feedKeep !== undefined && !this.#hasLostLog;
-    return isKept && this.replica.isAlone && this.replica.syncedVersion < this.#commitVersion;
-  }
-
-  /** The next commit has to be released anew. */
-  #endCommit(): void {
-    this.#commitVersion = 0;
-    this.store.commitLimit = this.#restingLimit;
-    this.hasOldLog = true;
-  }
-
-  #dropLog(): void {
-    this.#retryAt = this.clock.monotonic() + COMMIT_RETRY_MS;
-    this.replica.dropLog();
-    this.log.dropEarlier();
-    this.#retryAt = -Infinity;
-    this.hasOldLog = false;
-  }
-
-  /** Makes the log reach the disk, whatever `walLevel` says. Throws what the disk throws. */
+  /** Syncs the WAL now, regardless of `walLevel`. Throws disk errors. */
   sync(): void {
     this.#syncDue = Infinity;
     this.replica.sync();
   }
 
-  /** Puts all that is in memory, and may be, into files and cuts the log. Throws what the disk throws. */
+  /** Flushes synchronously, as far as the records are final, and trims the WAL. Throws disk errors. */
   flush(): void {
-    if (this.unopened !== undefined) return;
-    if (this.replica.failure !== undefined && !this.#hasLostLog) return;
-    if (this.#commitVersion > 0) this.#finishCommit();
-    if (this.#commitVersion === 0) {
-      this.#beginCommit();
-      if (this.#commitVersion > 0) this.#finishCommit();
-    }
-    if (this.hasOldLog) this.#dropLog();
-  }
-
-  /** Finishes the commit that has begun, unless it may yet be undone. */
-  #finishCommit(): void {
-    if (this.#waitsForLog) this.replica.sync();
-    if (this.store.commitNeeds > this.store.commitLimit) this.#releaseCommit();
-    if (this.store.commitNeeds > this.store.commitLimit) return;
-    this.store.finishCommit();
-    this.#endCommit();
+    if (this.unopened === undefined) this.#flusher.flushNow();
   }
 
   stats(): VnodeStats {
@@ -491,7 +389,7 @@ export class Vnode {
     };
   }
 
-  /** Closes all files; what is in memory only stays in the log. */
+  /** Closes all files without flushing; unflushed rows remain in the WAL. */
   close(): void {
     try {
       this.replica.close();
@@ -504,14 +402,13 @@ export class Vnode {
   }
 }
 
-/** What is being opened. */
 interface Opening {
   readonly services: VnodeServices;
   readonly folder: string;
   readonly config: VnodeConfig;
 }
 
-/** Opens meta and store; nothing stays open when it throws. */
+/** Opens the metadata and the store. Leaves nothing open if it throws. */
 function openFiles({ services, folder, config }: Opening): VnodeFiles {
   const { fs, clock, logger, openFiles, cache, reserveBytes } = services;
   finishInstall(fs, folder);

@@ -1,0 +1,224 @@
+import type { Clock } from '@tdnode/common';
+import type { VnodeConfig } from '@tdnode/contracts';
+import type { Replica } from '@tdnode/sync';
+import type { Store } from '@tdnode/tsdb';
+import type { RetainedLog } from './feed/retained-log.ts';
+import type { VnodeHealer } from './heal/vnode-healer.ts';
+import type { MetaStore } from './meta/meta-store.ts';
+
+/** How long `tick` does nothing after a disk error. */
+const RETRY_MS = 1000;
+
+/** The parts of a vnode that a flush uses. `store` and `metaStore` are replaced on a reopen. */
+export interface FlushHost {
+  readonly clock: Clock;
+  readonly config: VnodeConfig;
+  readonly store: Store;
+  readonly metaStore: MetaStore;
+  readonly replica: Replica;
+  readonly log: RetainedLog;
+  readonly healer: VnodeHealer;
+  readonly appliedVersion: number;
+  hasWork: boolean;
+}
+
+/**
+ * - `idle`: no memtable is frozen.
+ * - `waiting`: a memtable is frozen, but the store may not write it yet.
+ * - `writing`: the store writes the frozen memtable in its time slices.
+ */
+export type FlushState = 'idle' | 'waiting' | 'writing';
+
+/**
+ * The state machine that moves a vnode's memtable into segment files and then trims the WAL.
+ *
+ *     idle ──freeze──▶ waiting ──release──▶ writing ──complete──▶ idle
+ *                         ▲                    │
+ *                         └── delete or drop ──┘
+ *
+ * Segment files cannot be rolled back, but a new leader can replace WAL records until a majority
+ * has synced them. So a frozen memtable waits until all of its records are final. A delete or a
+ * drop that removes rows from the frozen memtable would become permanent with its files, so it
+ * makes the flush wait again. A sole replica never rolls back and does not wait for a majority.
+ *
+ * The table metadata is saved before the store is released, and the WAL is trimmed only after the
+ * store has finished. A crash at any point therefore leaves every record in the files or in the WAL.
+ */
+export class Flusher {
+  readonly #host: FlushHost;
+  /** The version that the current flush covers; 0 while idle. */
+  #version = 0;
+  /** Whether the current flush has started its background sync of the WAL. */
+  #hasStartedSync = false;
+  /** The highest version that a caller of `request` waits for. */
+  #requestedVersion = 0;
+  /** Monotonic ms before which `tick` does nothing. */
+  #retryAt = -Infinity;
+  #needsWalTrim = false;
+
+  constructor(host: FlushHost) {
+    this.#host = host;
+  }
+
+  /** Derived from the store, since a delete or a drop moves `writing` to `waiting` there. */
+  get state(): FlushState {
+    if (this.#version === 0) return 'idle';
+    const { store } = this.#host;
+    return store.commitNeeds > store.commitLimit ? 'waiting' : 'writing';
+  }
+
+  /** Whether a flush has completed since the WAL was last trimmed. The next `tick` trims it. */
+  get needsWalTrim(): boolean {
+    return this.#needsWalTrim;
+  }
+
+  /** Whether `request` would start a flush: there are new records, and none is running or requested. */
+  get canStart(): boolean {
+    const { store, appliedVersion, replica } = this.#host;
+    const isIdle = this.state === 'idle' && this.#requestedVersion <= store.committedVersion;
+    return isIdle && appliedVersion > store.committedVersion && replica.failure === undefined;
+  }
+
+  /** Whether memory holds the only copy of some records, so that a reopen would lose them. */
+  get holdsOnlyCopy(): boolean {
+    const { store, appliedVersion } = this.#host;
+    return this.#hasLostWal && (this.#needsWalTrim || store.committedVersion < appliedVersion);
+  }
+
+  /** Forgets the current flush and all requests, because the store is about to be closed. */
+  cancel(): void {
+    this.#version = 0;
+    this.#requestedVersion = 0;
+  }
+
+  /**
+   * Sets the store's limit for the `idle` state, so that the next flush needs its own release. A
+   * sole replica has no limit, which tells the store that nothing will be rolled back.
+   */
+  resetLimit(): void {
+    const { store, replica } = this.#host;
+    store.commitLimit = replica.isAlone ? Infinity : store.committedVersion;
+  }
+
+  /** Makes `tick` flush until the files cover `version`, or the applied version if that is lower. */
+  request(version: number): void {
+    const reachable = Math.min(version, this.#host.appliedVersion);
+    this.#requestedVersion = Math.max(this.#requestedVersion, reachable);
+  }
+
+  /** Trims the WAL if that is due, and takes the next transition. Throws disk errors. */
+  tick(now: number): void {
+    if (now < this.#retryAt) return;
+    const { log, store } = this.#host;
+    if (this.#needsWalTrim || log.isReviewDue(now, store.committedVersion)) this.#trimWal();
+    switch (this.state) {
+      case 'idle':
+        if (this.#isDue) this.#freeze();
+        return;
+      case 'waiting':
+        return this.#tryRelease();
+      case 'writing':
+        return; // ends in `afterSlice`
+    }
+  }
+
+  /** Called after each time slice of the store, which may have finished the flush. */
+  afterSlice(): void {
+    if (this.state !== 'idle' && this.#host.store.committedVersion >= this.#version)
+      this.#complete();
+  }
+
+  /** Flushes synchronously, as far as the records are final, and trims the WAL. Throws disk errors. */
+  flushNow(): void {
+    if (this.#host.replica.failure !== undefined && !this.#hasLostWal) return;
+    this.#tryFinish();
+    if (this.state === 'idle') {
+      this.#freeze();
+      this.#tryFinish();
+    }
+    if (this.#needsWalTrim) this.#trimWal();
+  }
+
+  get #isDue(): boolean {
+    const { store, metaStore, replica, healer } = this.#host;
+    const isForRepair = this.holdsOnlyCopy || replica.isDamaged || healer.needsFlush;
+    const isRequested = store.committedVersion < this.#requestedVersion;
+    return isForRepair || isRequested || store.wantsCommit() || metaStore.wantsSave;
+  }
+
+  /** Whether the WAL of a sole replica has failed. Reads continue from memory until it is flushed. */
+  get #hasLostWal(): boolean {
+    const { replica } = this.#host;
+    return replica.isAlone && replica.logFailure !== undefined;
+  }
+
+  /**
+   * Whether a sole replica must sync its WAL before the flush. If the files were ahead of the WAL
+   * after a power failure, the restart would begin a new WAL and lose what the change feed keeps.
+   */
+  get #needsWalSync(): boolean {
+    const { config, replica } = this.#host;
+    const isRetained = config.feedKeep !== undefined && !this.#hasLostWal;
+    return isRetained && replica.isAlone && replica.syncedVersion < this.#version;
+  }
+
+  /** From `idle` to `waiting`. Records without rows are flushed too, by a manifest that covers them. */
+  #freeze(): void {
+    const { store, appliedVersion } = this.#host;
+    store.commitLimit = store.committedVersion;
+    if (!store.beginCommit(appliedVersion)) return this.#complete();
+    this.#version = appliedVersion;
+    this.#hasStartedSync = false;
+    this.#tryRelease();
+  }
+
+  /** From `waiting` to `writing` if the records are final; otherwise requests what is missing. */
+  #tryRelease(): void {
+    const { store, metaStore, replica } = this.#host;
+    const required = store.commitNeeds;
+    if (replica.flushLimit < required) return replica.requestFinal(required);
+    if (this.#needsWalSync && !this.#hasStartedSync) {
+      this.#hasStartedSync = true;
+      replica.syncLater();
+    }
+    if (this.#needsWalSync) return;
+    this.#delayTicksOnError(() => {
+      replica.noteFiles(this.#version);
+      metaStore.save(this.#version);
+    });
+    store.commitLimit = required;
+    this.#host.hasWork = true;
+  }
+
+  /** Runs the current flush to its end, unless its records can still be rolled back. */
+  #tryFinish(): void {
+    if (this.#version === 0) return;
+    if (this.#needsWalSync) this.#host.replica.sync();
+    if (this.state === 'waiting') this.#tryRelease();
+    if (this.state === 'waiting') return;
+    this.#host.store.finishCommit();
+    this.#complete();
+  }
+
+  /** Back to `idle`. */
+  #complete(): void {
+    this.#version = 0;
+    this.resetLimit();
+    this.#needsWalTrim = true;
+  }
+
+  #trimWal(): void {
+    this.#delayTicksOnError(() => {
+      this.#host.replica.dropLog();
+      this.#host.log.dropEarlier();
+    });
+    this.#needsWalTrim = false;
+  }
+
+  /** If `write` throws, the delay stays set, so that a failing disk is not retried on every tick. */
+  #delayTicksOnError(write: () => void): void {
+    this.#retryAt = this.#host.clock.monotonic() + RETRY_MS;
+    write();
+    this.#retryAt = -Infinity;
+  }
+}
