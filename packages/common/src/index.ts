@@ -1,4 +1,7 @@
 export { assert } from './errors/assert.ts';
+export { BoundedCache } from './cache/bounded-cache.ts';
+export { backoffMs, withJitter, type Backoff } from './retry/backoff.ts';
+export { sleep } from './retry/sleep.ts';
 export { ErrorCode, errorHttpStatus } from './errors/codes.ts';
 export type { ErrorSymbol } from './errors/codes.ts';
 export {

@@ -1,4 +1,4 @@
-import type { Clock } from '@tdnode/common';
+import { BoundedCache, type Clock } from '@tdnode/common';
 
 /** How long a lagging replica is skipped. */
 const BEHIND_MS = 3_000;
@@ -41,7 +41,7 @@ interface Floor {
  */
 export class SlaveReads {
   readonly #options: SlaveReadsOptions;
-  readonly #floors = new Map<number, Floor>();
+  readonly #floors = new BoundedCache<number, Floor>(MAX_VGROUPS);
   /** Until when a lagging replica is skipped, by `vgId:dnodeId`. */
   readonly #behindUntil = new Map<string, number>();
   #turn = 0;
@@ -98,7 +98,6 @@ export class SlaveReads {
    */
   async #learn(vgId: number): Promise<void> {
     const floor: Floor = { version: 0, isKnown: false };
-    if (this.#floors.size >= MAX_VGROUPS) this.#floors.clear();
     this.#floors.set(vgId, floor);
     const version = await this.#options.askVersion(vgId).catch(() => undefined); // retried later
     if (version !== undefined) {

@@ -1,6 +1,6 @@
 /** Authentication of HTTP requests. Every request passes this check before its handler runs. */
 import type { IncomingMessage } from 'node:http';
-import { ErrorCode, TaosError, loginAs, tokenOwner } from '@tdnode/common';
+import { BoundedCache, ErrorCode, TaosError, loginAs, tokenOwner } from '@tdnode/common';
 import { loginOf, readAuthorization, type Authorization, type Login } from '@tdnode/rpc';
 import type { SqlService } from '@tdnode/taosc';
 import { isForeignForm } from './browser.ts';
@@ -50,7 +50,7 @@ interface Header extends Authorization {
 /** Verifies logins, and caches parsed `Authorization` headers. */
 export class Authenticator {
   readonly #options: AuthOptions;
-  readonly #headers = new Map<string, Header>();
+  readonly #headers = new BoundedCache<string, Header>(MAX_REMEMBERED);
 
   constructor(options: AuthOptions) {
     this.#options = options;
@@ -109,7 +109,6 @@ export class Authenticator {
     if (header === undefined) {
       const authorization = readAuthorization(text);
       header = { ...authorization, restCode: restCodeOf(text, authorization.login) };
-      if (this.#headers.size >= MAX_REMEMBERED) this.#headers.clear();
       this.#headers.set(text, header);
     }
     return header;

@@ -1,4 +1,4 @@
-import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
+import { BoundedCache, ErrorCode, TaosError, type Clock } from '@tdnode/common';
 
 /** How long a crash is remembered and its statement refused. */
 const REFUSED_MS = 10 * 60_000;
@@ -23,7 +23,7 @@ interface Death {
 export class FatalStatements {
   readonly #clock: Clock;
   /** By fingerprint, oldest first. */
-  readonly #deaths = new Map<string, Death>();
+  readonly #deaths = new BoundedCache<string, Death>(MOST_REMEMBERED);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -34,10 +34,7 @@ export class FatalStatements {
     if (!(error instanceof TaosError) || error.code !== ErrorCode.VND_MSG_NOT_PROCESSED) return;
     const shape = shapeOf(text);
     const isRefused = ranMs >= SUSPECT_MS || this.#death(shape) !== undefined;
-    this.#deaths.delete(shape);
     this.#deaths.set(shape, { at: this.#clock.monotonic(), isRefused });
-    const [oldest] = this.#deaths.keys();
-    if (this.#deaths.size > MOST_REMEMBERED) this.#deaths.delete(oldest!);
   }
 
   /** How much longer a statement is refused, or 0 if it is allowed. */

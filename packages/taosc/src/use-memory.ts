@@ -1,4 +1,4 @@
-import type { Clock } from '@tdnode/common';
+import { BoundedCache, type Clock } from '@tdnode/common';
 
 /** The default limits: one hour idle, and 10,000 entries. */
 const IDLE_MS = 3_600_000;
@@ -32,9 +32,8 @@ interface Entry {
 export class UseMemory {
   readonly #clock: Clock;
   readonly #idleMs: number;
-  readonly #maxEntries: number;
   /** Least recently used first, as a Map keeps insertion order. */
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries: BoundedCache<string, Entry>;
   /** The most recently used key. */
   #latest: string | undefined;
   #tell: ((choice: UseChoice) => Promise<void>) | undefined;
@@ -43,7 +42,7 @@ export class UseMemory {
   constructor(clock: Clock, idleMs = IDLE_MS, maxEntries = MAX_ENTRIES) {
     this.#clock = clock;
     this.#idleMs = idleMs;
-    this.#maxEntries = maxEntries;
+    this.#entries = new BoundedCache(maxEntries);
   }
 
   /** The database that this login last selected on this socket, or else on any socket. */
@@ -93,15 +92,9 @@ export class UseMemory {
   learn({ user, password, db }: UseChoice): void {
     const key = keyOf(user, password);
     this.#putLast(key, { db, usedAt: this.#clock.monotonic() });
-    if (this.#entries.size <= this.#maxEntries) return;
-    for (const oldest of this.#entries.keys()) {
-      this.#entries.delete(oldest);
-      return;
-    }
   }
 
   #putLast(key: string, entry: Entry): void {
-    this.#entries.delete(key);
     this.#entries.set(key, entry);
     this.#latest = key;
   }

@@ -3,6 +3,7 @@
  * sent as one string, which the engine deserializes once and caches. Cloning it as an object tree
  * would cost more than many short queries do.
  */
+import { BoundedCache } from '@tdnode/common';
 import { deserialize, serialize } from 'node:v8';
 import type { Member } from '@tdnode/codec';
 import type { Fragment, RunnableFragment, TimeRange } from '@tdnode/contracts';
@@ -40,7 +41,7 @@ export function packFragment(fragment: RunnableFragment): RunnableFragment | Pac
 
 /** Capacity of the cache of deserialized fragments, which is cleared when it is full. */
 const MOST_READ = 1024;
-const read = new Map<string, ShapedFragment>();
+const read = new BoundedCache<string, ShapedFragment>(MOST_READ);
 
 /** The inverse of `packFragment`. */
 export function unpackFragment(fragment: RunnableFragment | PackedFragment): RunnableFragment {
@@ -48,7 +49,6 @@ export function unpackFragment(fragment: RunnableFragment | PackedFragment): Run
   const { common, tables, filter, from, to } = fragment;
   let known = read.get(common);
   if (known === undefined) {
-    if (read.size === MOST_READ) read.clear();
     known = deserialize(Buffer.from(common, 'latin1')) as ShapedFragment;
     read.set(common, known);
   }

@@ -1,11 +1,11 @@
 /** When rules are evaluated, and when failed notifications are repeated. */
+import { backoffMs, type Backoff } from '@tdnode/common';
 import type { AlertRule } from '@tdnode/contracts';
 
 /** An evaluation that begins within this time of its slot counts as punctual. */
 const TOLERANCE_MS = 500;
 
-const FIRST_RETRY_MS = 1000;
-const LAST_RETRY_MS = 60_000;
+const BACKOFF: Backoff = { firstMs: 1000, maxMs: 60_000 };
 
 /** The latest scheduled time up to `now`. Slots count from the rule's creation, so all leaders agree and rules are spread out. */
 export function slotOf(
@@ -22,5 +22,5 @@ export function evaluationTime(slot: number, now: number): number {
 
 /** Returns the delay after `failures` consecutive failures, counted from 1. */
 export function retryDelayMs(failures: number): number {
-  return Math.min(LAST_RETRY_MS, FIRST_RETRY_MS * 2 ** (failures - 1));
+  return backoffMs(BACKOFF, failures);
 }

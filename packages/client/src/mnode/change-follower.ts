@@ -1,4 +1,4 @@
-import type { Random } from '@tdnode/common';
+import { backoffMs, sleep, withJitter, type Backoff, type Random } from '@tdnode/common';
 import {
   catalogCalls,
   type CatalogChange,
@@ -7,8 +7,7 @@ import {
 } from '@tdnode/contracts';
 import type { MasterFinder } from './master-finder.ts';
 
-const FIRST_PAUSE_MS = 100;
-const LAST_PAUSE_MS = 2_000;
+const BACKOFF: Backoff = { firstMs: 100, maxMs: 2_000 };
 
 /** Callbacks for the watcher's owner. */
 export interface FollowerEvents {
@@ -88,31 +87,18 @@ export class ChangeFollower {
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    let pauseMs = FIRST_PAUSE_MS;
+    let failures = 0;
     while (!signal.aborted) {
       try {
         this.take(await this.#finder.call(catalogCalls.changes, this.#place, { signal }));
         if (!signal.aborted) this.#events.onHeard();
-        pauseMs = FIRST_PAUSE_MS;
+        failures = 0;
       } catch {
         // There is no leader at the moment, which callers that need one will log. The next poll
         // returns the missed changes.
         if (signal.aborted) return;
-        await pause(pauseMs * (0.5 + this.#random.next() / 2), signal);
-        pauseMs = Math.min(pauseMs * 2, LAST_PAUSE_MS);
+        await sleep(withJitter(backoffMs(BACKOFF, ++failures), this.#random), signal);
       }
     }
   }
-}
-
-function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = setTimeout(done, ms);
-    signal.addEventListener('abort', done, { once: true });
-  });
 }

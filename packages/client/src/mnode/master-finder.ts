@@ -1,4 +1,14 @@
-import { ErrorCode, TaosError, masterSearchMs, type Clock, type Random } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  backoffMs,
+  masterSearchMs,
+  sleep,
+  withJitter,
+  type Backoff,
+  type Clock,
+  type Random,
+} from '@tdnode/common';
 import {
   NetworkError,
   RedirectError,
@@ -8,8 +18,7 @@ import {
 } from '@tdnode/contracts';
 
 /** Backoff between rounds, doubling from the first value to the maximum. */
-const FIRST_PAUSE_MS = 50;
-const LAST_PAUSE_MS = 500;
+const BACKOFF: Backoff = { firstMs: 50, maxMs: 500 };
 
 /** Dependencies of `LeaderFinder`. */
 export interface MasterFinderOptions {
@@ -56,14 +65,13 @@ export class MasterFinder {
     } = this.#options;
     const begin = clock.monotonic();
     const end = begin + searchMs;
-    let pauseMs = FIRST_PAUSE_MS;
-    for (;;) {
+    for (let round = 1; ; round++) {
       const isEarly = clock.monotonic() < begin + searchMs / 2;
       const failure = await this.#round(call, request, { ...limits, isEarly });
       if ('value' in failure) return failure.value;
+      const pauseMs = backoffMs(BACKOFF, round);
       if (limits.signal?.aborted === true || clock.monotonic() + pauseMs > end) throw failure.error;
-      await this.#pause(pauseMs, limits.signal);
-      pauseMs = Math.min(pauseMs * 2, LAST_PAUSE_MS);
+      await sleep(withJitter(pauseMs, this.#options.random), limits.signal);
     }
   }
 
@@ -106,18 +114,6 @@ export class MasterFinder {
       }
     }
     return { error: last };
-  }
-
-  #pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
-    return new Promise((resolve) => {
-      const done = (): void => {
-        clearTimeout(timer);
-        signal?.removeEventListener('abort', done);
-        resolve();
-      };
-      const timer = setTimeout(done, ms * (0.5 + this.#options.random.next() / 2));
-      signal?.addEventListener('abort', done, { once: true });
-    });
   }
 }
 

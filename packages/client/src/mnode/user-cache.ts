@@ -1,4 +1,4 @@
-import type { Clock } from '@tdnode/common';
+import { BoundedCache, type Clock } from '@tdnode/common';
 import { CHANGE_WAIT_MS, type UserMeta } from '@tdnode/contracts';
 import { VerifiedCredentials } from '@tdnode/rpc';
 
@@ -16,7 +16,7 @@ const MAX_USERS = 10_000;
 export class UserCache {
   readonly #clock: Clock;
   readonly #passwords: VerifiedCredentials;
-  readonly #users = new Map<string, UserMeta>();
+  readonly #users = new BoundedCache<string, UserMeta>(MAX_USERS);
   /** Incremented by each invalidation, so that a response requested before it is not cached. */
   #generation = 0;
   /** The time of the last successful poll, on the monotonic clock. */
@@ -65,7 +65,6 @@ export class UserCache {
   /** Caches a response, unless there was an invalidation since it was requested in `generation`. */
   remember(generation: number, user: UserMeta, password?: string): void {
     if (generation !== this.#generation) return;
-    if (this.#users.size >= MAX_USERS) this.#users.clear();
     this.#users.set(user.name, user);
     if (password !== undefined) this.#passwords.remember(user.name, password, user.passwordId);
   }

@@ -6,6 +6,7 @@
  * offsets at its start and end, and the instant of the transition between them. No zone changes
  * twice within twelve days.
  */
+import { BoundedCache } from '../cache/bounded-cache.ts';
 import { invalidOperation } from '../errors/taos-error.ts';
 import { MS_PER_DAY } from './civil.ts';
 import type { TimeZone } from './time-zone.ts';
@@ -16,9 +17,9 @@ const MAX_SLOTS = 4096;
 /** Intl refuses instants beyond this (ECMA-262, Time Range). */
 const MAX_INTL_MS = 8.64e15;
 
-const zones = new Map<string, TimeZone>();
 /** Names come from requests, so the cache is bounded. */
 const MAX_ZONES = 1000;
+const zones = new BoundedCache<string, TimeZone>(MAX_ZONES);
 
 /** Returns the zone with that name; throws TaosError if there is none. */
 export function timeZone(name: string): TimeZone {
@@ -26,7 +27,6 @@ export function timeZone(name: string): TimeZone {
   if (known !== undefined) return known;
   const token = name.trim().split(/[\s(]/, 1)[0]!;
   const zone = posixZone(token) ?? ianaZone(token);
-  if (zones.size >= MAX_ZONES) zones.clear();
   zones.set(name, zone);
   return zone;
 }
@@ -97,7 +97,7 @@ interface Slot {
 class IntlZone implements TimeZone {
   readonly name: string;
   readonly #format: Intl.DateTimeFormat;
-  readonly #slots = new Map<number, Slot>();
+  readonly #slots = new BoundedCache<number, Slot>(MAX_SLOTS);
   #last: Slot = { start: NaN, change: NaN, before: 0, after: 0 };
 
   constructor(name: string, format: Intl.DateTimeFormat) {
@@ -129,7 +129,6 @@ class IntlZone implements TimeZone {
       else high = middle;
     }
     const slot: Slot = { start, change: high, before, after };
-    if (this.#slots.size >= MAX_SLOTS) this.#slots.clear();
     this.#slots.set(index, slot);
     return slot;
   }

@@ -1,4 +1,5 @@
 /** Follows `GET /events`, reconnecting with backoff. */
+import { backoffMs, sleep, type Backoff } from '@tdnode/common';
 import type { Message } from '../model/cluster-state.ts';
 import { isLoginOver, sentenceOf } from './failure.ts';
 import { readLines } from './lines.ts';
@@ -13,8 +14,7 @@ export interface EventListener {
   refused(): void;
 }
 
-const FIRST_PAUSE_MS = 500;
-const LAST_PAUSE_MS = 5000;
+const BACKOFF: Backoff = { firstMs: 500, maxMs: 5000 };
 
 /** Follows the stream until `signal` is aborted or the login is rejected. Never rejects. */
 export async function followEvents(
@@ -22,12 +22,12 @@ export async function followEvents(
   listener: EventListener,
   signal: AbortSignal,
 ): Promise<void> {
-  let pauseMs = FIRST_PAUSE_MS;
+  let failures = 0;
   while (!signal.aborted) {
     try {
       const headers = { Authorization: session.authorization };
       await readLines('/events', { headers, signal }, (line) => {
-        pauseMs = FIRST_PAUSE_MS;
+        failures = 0;
         listener.message(JSON.parse(line) as Message);
       });
       if (!signal.aborted) listener.lost('');
@@ -39,7 +39,6 @@ export async function followEvents(
       }
       listener.lost(sentenceOf(error));
     }
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
-    pauseMs = Math.min(pauseMs * 2, LAST_PAUSE_MS);
+    await sleep(backoffMs(BACKOFF, ++failures));
   }
 }

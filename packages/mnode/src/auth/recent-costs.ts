@@ -1,4 +1,4 @@
-import type { Clock } from '@tdnode/common';
+import { BoundedCache, type Clock } from '@tdnode/common';
 
 const HALF_LIFE_MS = 10_000;
 /** More keys than can be charged before a charge has decayed. */
@@ -10,7 +10,9 @@ const KEYS_MAX = 10_000;
  */
 export class RecentCosts {
   readonly #clock: Clock;
-  readonly #costs = new Map<string, { readonly weight: number; readonly at: number }>();
+  readonly #costs = new BoundedCache<string, { readonly weight: number; readonly at: number }>(
+    KEYS_MAX,
+  );
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -20,12 +22,7 @@ export class RecentCosts {
   note(keys: readonly string[]): void {
     for (const key of keys) {
       const weight = this.#weigh(key) + 1;
-      this.#costs.delete(key);
       this.#costs.set(key, { weight, at: this.#clock.monotonic() });
-    }
-    for (const oldest of this.#costs.keys()) {
-      if (this.#costs.size <= KEYS_MAX) return;
-      this.#costs.delete(oldest);
     }
   }
 

@@ -3,7 +3,7 @@
  * mnodes in their desired state. Reports are kept in memory; everything persistent is in the sdb. A
  * new leader starts without reports and receives them within one `statusInterval`.
  */
-import { nextLife, sentenceOf } from '@tdnode/common';
+import { BoundedCache, nextLife, sentenceOf } from '@tdnode/common';
 import {
   streamsHash,
   type DnodeState,
@@ -37,7 +37,7 @@ export class Cluster implements ClusterView {
   readonly #levelGate: LevelGate;
   readonly #prober: Prober | undefined;
   /** The last message logged per endpoint, to suppress repeats. */
-  readonly #said = new Map<string, string>();
+  readonly #said = new BoundedCache<string, string>(SAID_MAX);
   /** For each dnode that reports but has no replication connection, since when. */
   readonly #cutOffSince = new Map<number, number>();
   /** Expired dnodes that are dropped as soon as another dnode can take their vnodes. */
@@ -344,7 +344,6 @@ export class Cluster implements ClusterView {
 
   #say(endPoint: string, text: string, level: 'info' | 'warn' = 'warn'): void {
     if (this.#said.get(endPoint) === text) return;
-    if (this.#said.size > SAID_MAX) this.#said.clear();
     this.#said.set(endPoint, text);
     this.#context.logger[level]('MND', text);
   }

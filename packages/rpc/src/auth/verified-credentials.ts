@@ -1,4 +1,4 @@
-import { systemClock, tokenOwner, type Clock } from '@tdnode/common';
+import { BoundedCache, systemClock, tokenOwner, type Clock } from '@tdnode/common';
 
 const ENTRIES_MAX = 10_000;
 /** Tokens are verified again after this time, because their expiry produces no catalog change. */
@@ -21,7 +21,7 @@ interface Verified {
  */
 export class VerifiedCredentials {
   /** By user and password. Insertion order makes the oldest entry the first to be evicted. */
-  readonly #entries = new Map<string, Verified>();
+  readonly #entries = new BoundedCache<string, Verified>(ENTRIES_MAX);
   readonly #clock: Pick<Clock, 'monotonic'>;
 
   constructor(clock: Pick<Clock, 'monotonic'> = systemClock) {
@@ -40,9 +40,6 @@ export class VerifiedCredentials {
     const isToken = tokenOwner(password) !== undefined;
     const until = isToken ? this.#clock.monotonic() + TOKEN_MS : Infinity;
     this.#entries.set(keyOf(user, password), { passwordId, until });
-    if (this.#entries.size <= ENTRIES_MAX) return;
-    const oldest = this.#entries.keys().next();
-    if (!oldest.done) this.#entries.delete(oldest.value);
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Random } from '@tdnode/common';
+import { backoffMs, type Random } from '@tdnode/common';
 import { replaces } from './duplicates.ts';
 import type { HandshakeStep } from './handshake.ts';
 import type { TransportTiming } from './limits.ts';
@@ -132,8 +132,8 @@ export class Peer {
     const { timing, random, selfId } = this.#options;
     const luck = 0.5 + random.next() / 2;
     const isFirst = selfId < this.dnodeId || this.#address!.neverDials === true;
-    const backOff = timing.dialPauseMs * 2 ** Math.min(this.#failures, 16);
-    const pause = Math.min(backOff, timing.dialPauseMaxMs);
+    const backoff = { firstMs: timing.dialPauseMs, maxMs: timing.dialPauseMaxMs };
+    const pause = backoffMs(backoff, this.#failures + 1);
     if (isFirst) return this.#failures === 0 ? 0 : pause * luck;
     return Math.max(pause, timing.standbyMs) * (0.5 + luck);
   }

@@ -1,8 +1,9 @@
+import { backoffMs, type Backoff } from '@tdnode/common';
+
 /** An engine that ran for less than this counts as crash-looping. */
 const SHORT_LIFE_MS = 60_000;
 /** The delay after the second consecutive crash. Each further one doubles it. */
-const FIRST_PAUSE_MS = 1000;
-const LONGEST_PAUSE_MS = 60_000;
+const BACKOFF: Backoff = { firstMs: 1000, maxMs: 60_000 };
 
 /** Exponential backoff for restarting an engine that keeps crashing. */
 export class RestartPause {
@@ -13,8 +14,8 @@ export class RestartPause {
    */
   next(livedMs: number): number {
     if (livedMs >= SHORT_LIFE_MS) this.#shortLives = 0;
-    const pause = this.#shortLives === 0 ? 0 : FIRST_PAUSE_MS * 2 ** (this.#shortLives - 1);
+    const pause = this.#shortLives === 0 ? 0 : backoffMs(BACKOFF, this.#shortLives);
     this.#shortLives++;
-    return Math.min(pause, LONGEST_PAUSE_MS);
+    return pause;
   }
 }
