@@ -1,0 +1,108 @@
+import { ErrorCode, TaosError } from '@tdnode/common';
+import { NetworkError, RedirectError } from '@tdnode/contracts';
+
+/** A failed call to one replica of a vgroup, with everything that decides about a retry. */
+export interface FailedAttempt {
+  readonly error: unknown;
+  /** The dnode that was called. */
+  readonly dnodeId: number;
+  /** The other dnode that a redirect names as leader, if this dnode knows its endpoint. */
+  readonly redirectTo: number | undefined;
+  /** Whether executing the call twice has the same effect as executing it once. */
+  readonly isIdempotent: boolean;
+  /** Whether this dnode is shutting down. */
+  readonly isClosed: boolean;
+  /** Whether the cluster has no other dnode, so that no other replica can exist. */
+  readonly isOnlyDnode: boolean;
+  /** Whether the next backoff delay would end after the call's deadline. */
+  readonly isExpired: boolean;
+  /** The dnodes of the vgroup's replicas; undefined if the metadata has no such vgroup. */
+  readonly replicas: readonly number[] | undefined;
+  /** Whether `replicas` was reloaded from the mnode after this failure, or the reload failed. */
+  readonly placement: 'cached' | 'refreshed' | 'unavailable';
+  /** The dnodes that have failed since the last backoff. */
+  readonly failed: ReadonlySet<number>;
+  /** False for a dnode that is known to be unreachable. */
+  readonly mayAnswer: (dnodeId: number) => boolean;
+}
+
+/**
+ * - `fail`: pass the error on to the caller.
+ * - `lost`: report that the vnode is missing from the only dnode that should have it.
+ * - `timeout`: report that no replica served the call in time.
+ * - `refresh`: reload the vgroup's placement, and decide again.
+ * - `redirect`: call `redirectTo` now.
+ * - `next`: call another replica now.
+ * - `backoff`: wait, then start again with all replicas.
+ */
+export type RetryDecision =
+  | 'fail'
+  | 'lost'
+  | 'timeout'
+  | 'refresh'
+  | 'redirect'
+  | 'next'
+  | 'backoff';
+
+/** Errors after which the call is known not to have been executed. */
+const NOT_EXECUTED: ReadonlySet<number> = new Set([
+  ErrorCode.VND_INVALID_VGROUP_ID,
+  ErrorCode.VND_IS_BALANCING,
+  ErrorCode.VND_IS_FLOWCTRL,
+  // The replica's dnode has just joined; the next status response brings its endpoint.
+  ErrorCode.RPC_NETWORK_UNAVAIL,
+]);
+
+/** Errors that interrupt a running call, because the vnode is moving or installing a snapshot. */
+const INTERRUPTED: ReadonlySet<number> = new Set([
+  ErrorCode.VND_NOT_SYNCED,
+  ErrorCode.VND_IS_DROPPING,
+  ErrorCode.VND_IS_CLOSING,
+]);
+
+/**
+ * Decides how a call to a vgroup continues after a failure. A call that may have been executed is
+ * retried only if it is idempotent.
+ */
+export function decideRetry(attempt: FailedAttempt): RetryDecision {
+  const { error, dnodeId, redirectTo, replicas, placement, failed } = attempt;
+  const isMissing = isMissingVnode(error);
+  if (attempt.isOnlyDnode) return isMissing ? 'lost' : 'fail';
+  if (attempt.isClosed || !isRetryable(attempt)) return 'fail';
+  if (attempt.isExpired) return 'timeout';
+  if (redirectTo !== undefined && !failed.has(redirectTo)) return 'redirect';
+  if (isMissing) {
+    if (placement === 'cached') return 'refresh';
+    if (replicas === undefined) return 'fail';
+    // The only replica does not have the vnode, so a retry cannot succeed.
+    if (placement === 'refreshed' && replicas.every((id) => id === dnodeId)) return 'lost';
+  }
+  // Unreachable replicas are skipped: one that responded may become leader before they time out.
+  const isUntried = (id: number): boolean => id !== dnodeId && !failed.has(id);
+  return replicas?.some((id) => isUntried(id) && attempt.mayAnswer(id)) ? 'next' : 'backoff';
+}
+
+function isRetryable({ error, isIdempotent, replicas }: FailedAttempt): boolean {
+  if (isDamagedCopy(error, replicas) || error instanceof RedirectError) return true;
+  if (error instanceof NetworkError) return isIdempotent || !error.wasSent;
+  if (!(error instanceof TaosError)) return false;
+  return NOT_EXECUTED.has(error.code) || (isIdempotent && INTERRUPTED.has(error.code));
+}
+
+/** Whether the dnode that was called has no vnode of that vgroup. */
+export function isMissingVnode(error: unknown): boolean {
+  return error instanceof TaosError && error.code === ErrorCode.VND_INVALID_VGROUP_ID;
+}
+
+/** Whether a replica refused because its files are damaged. A write refused so is not in the WAL. */
+export function isDamage(error: unknown): error is TaosError {
+  return error instanceof TaosError && error.code === ErrorCode.TDB_FILE_CORRUPTED;
+}
+
+/** Whether a replica's files are damaged, and the vgroup has another replica to serve the call. */
+export function isDamagedCopy(
+  error: unknown,
+  replicas: readonly number[] | undefined,
+): error is TaosError {
+  return isDamage(error) && (replicas?.length ?? 0) > 1;
+}
