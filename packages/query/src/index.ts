@@ -13,7 +13,7 @@ export { TABLE_NAME } from './scan.ts';
 export { spellingsOf } from './dialect/dialect-2-conditions.ts';
 export { KnownPlans } from './plan/known-plans.ts';
 export { planInSteps, planSelect } from './plan/plan-select.ts';
-export type { Listing, PlanColumn, PlanEnvironment, PlanTable } from './plan/metadata.ts';
+export type { Listing, PlanColumn, PlanEnvironment, PlanTable } from './types/metadata.ts';
 export { isPassedThrough, partsOfPlan, targetsOfPlan } from './physical/nodes.ts';
 export type { PlanTarget, QueryPlan } from './physical/nodes.ts';
 export { runFragment, type RunFragment } from './exec/run-fragment.ts';

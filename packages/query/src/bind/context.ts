@@ -2,7 +2,7 @@
 import type { Expression, SelectStatement } from '@tdnode/sql';
 import type { Expr, Exprs, Field } from '../logical/expr.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
-import type { PlanEnvironment } from '../plan/metadata.ts';
+import type { PlanEnvironment } from '../types/metadata.ts';
 import type { Dialect, Visibility } from './explicit-select.ts';
 import type { Scope } from './scope.ts';
 

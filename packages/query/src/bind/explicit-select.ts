@@ -4,7 +4,7 @@
  */
 import { invalidOperation } from '@tdnode/common';
 import type { Expression, LimitClause, OrderItem, SelectBranch, SelectItem } from '@tdnode/sql';
-import type { RowLimit } from '../plan/metadata.ts';
+import type { RowLimit } from '../types/metadata.ts';
 import type { Scope } from './scope.ts';
 
 /**

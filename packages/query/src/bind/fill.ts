@@ -23,8 +23,8 @@ import {
 import type { AggregateNode, FillNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { narrowed } from '../logical/ranges.ts';
-import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
-import type { FillRange } from '../plan/metadata.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
+import type { FillRange } from '../types/metadata.ts';
 import { varbinaryLiteral } from '../scalar/cast.ts';
 import { foldNumber } from './constant.ts';
 

@@ -4,7 +4,7 @@ import type { FromItem, FromSelect, FromTable } from '@tdnode/sql';
 import { newField } from '../logical/expr.ts';
 import type { Expr } from '../logical/expr.ts';
 import type { LogicalNode, ScanNode, Source } from '../logical/nodes.ts';
-import type { Listing, PlanEnvironment, PlanTable } from '../plan/metadata.ts';
+import type { Listing, PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import type { BindContext, ResultField } from './context.ts';
 import { Scope } from './scope.ts';
 import type { ScopeColumn, ScopeMember } from './scope.ts';

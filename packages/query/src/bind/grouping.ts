@@ -8,7 +8,7 @@ import type { AggregateNode, LogicalNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import type { TimeSplit } from '../logical/ranges.ts';
 import { hasFixedPlaces } from '../operators/window.ts';
-import type { AggregateOrder } from '../plan/metadata.ts';
+import type { AggregateOrder } from '../types/metadata.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import { Aggregation } from './aggregation.ts';
 import type { BindContext } from './context.ts';

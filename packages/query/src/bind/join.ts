@@ -7,7 +7,7 @@ import { filtered, joined } from '../logical/nodes.ts';
 import type { JoinNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { MIRRORED } from '../logical/ranges.ts';
-import type { TimeMatch } from '../plan/metadata.ts';
+import type { TimeMatch } from '../types/metadata.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import { plainSite } from './context.ts';
 import type { BindContext } from './context.ts';

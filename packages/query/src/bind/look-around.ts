@@ -14,7 +14,7 @@ import type {
 import { separatesTables } from '../logical/properties.ts';
 import { storedOf } from '../logical/ranges.ts';
 import { hasFixedPlaces } from '../operators/window.ts';
-import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
 import { constantBeside, literalBeside } from './comparison.ts';
 import { plainSite, type BindContext } from './context.ts';

@@ -6,7 +6,7 @@ import type { Expression } from '@tdnode/sql';
 import type { FunctionDefinition, ParameterKind } from '../functions/aggregator.ts';
 import { STATE_OPERATORS } from '../functions/state-series.ts';
 import { foldNumber } from './constant.ts';
-import type { PlanEnvironment } from '../plan/metadata.ts';
+import type { PlanEnvironment } from '../types/metadata.ts';
 
 /**
  * The most entries that `top` and similar functions return or skip, and the most rows of a moving

@@ -4,7 +4,7 @@ import type { SelectBranch, SelectStatement, SetOperator } from '@tdnode/sql';
 import { Exprs, newField } from '../logical/expr.ts';
 import type { Expr } from '../logical/expr.ts';
 import { aggregated, limited, sorted } from '../logical/nodes.ts';
-import type { PlanEnvironment } from '../plan/metadata.ts';
+import type { PlanEnvironment } from '../types/metadata.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
 import { commonType, isNullLiteral } from '../scalar/value-types.ts';
 import { plainSite } from './context.ts';

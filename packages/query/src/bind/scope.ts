@@ -3,7 +3,7 @@ import { invalidOperation } from '@tdnode/common';
 import { printName, type ColumnReference, type Expression, type Span } from '@tdnode/sql';
 import type { Expr } from '../logical/expr.ts';
 import type { Source } from '../logical/nodes.ts';
-import type { PlanTable } from '../plan/metadata.ts';
+import type { PlanTable } from '../types/metadata.ts';
 
 /** A column as a select sees it. The `time` of a subquery is its first timestamp column. */
 export interface ScopeColumn {

@@ -5,7 +5,7 @@ import { findFunction } from '../functions/table.ts';
 import type { Expr } from '../logical/expr.ts';
 import type { SortKey } from '../logical/nodes.ts';
 import { timeConstant } from '../logical/ranges.ts';
-import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import { BOOL, TIMESTAMP } from '../scalar/value-types.ts';
 import { bindAggregateCall } from './aggregate-call.ts';
 import type { Aggregation } from './aggregation.ts';

@@ -3,7 +3,7 @@ import { addMonths, durationTicks, invalidOperation, ticksOfStored } from '@tdno
 import type { Expression } from '@tdnode/sql';
 import { ticksOfText } from '../scalar/times.ts';
 import { foldNumber } from './constant.ts';
-import type { PlanEnvironment } from '../plan/metadata.ts';
+import type { PlanEnvironment } from '../types/metadata.ts';
 import { bareInvalid } from './refuse.ts';
 
 /**

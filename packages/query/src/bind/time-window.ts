@@ -12,7 +12,7 @@ import type { IntervalWindow } from '@tdnode/contracts';
 import type { DurationLiteral, Expression, SelectBranch, WindowClause } from '@tdnode/sql';
 import type { Expr } from '../logical/expr.ts';
 import type { WindowShape } from '../logical/nodes.ts';
-import type { PlanEnvironment } from '../plan/metadata.ts';
+import type { PlanEnvironment } from '../types/metadata.ts';
 import type { BindContext, Site } from './context.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
 

@@ -9,7 +9,7 @@ import { isOnNumberLine } from '../functions/types.ts';
 import { newField } from '../logical/expr.ts';
 import type { Expr, Exprs, Field } from '../logical/expr.ts';
 import type { LogicalNode, SortKey, WindowCall } from '../logical/nodes.ts';
-import type { Frame } from '../plan/metadata.ts';
+import type { Frame } from '../types/metadata.ts';
 import { findScalar } from '../scalar/table.ts';
 import { findWindowFunction } from '../window/functions.ts';
 import { bindAggregateCall } from './aggregate-call.ts';

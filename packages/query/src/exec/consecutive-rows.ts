@@ -14,10 +14,10 @@ import type { AggregateFragment, FunctionCall, LookBackRange } from '@tdnode/con
 import { isNull, valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
 import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
-import { MIN_TIME } from '../plan/all-time.ts';
+import { MIN_TIME } from '../types/all-time.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
 import { inputOf, type AggregateRun } from './aggregate-run.ts';
 import { BLOCK_UNITS, type Slice } from './slice.ts';

@@ -18,11 +18,11 @@ import {
 import { WINDOWS_MAX } from '../bind/fill.ts';
 import { isNull, valueOf } from '../functions/cells.ts';
 import { isOnNumberLine } from '../functions/types.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import { NO_ROW, concatBatches, isSameRow, takeRows } from '../operators/vectors.ts';
 import { windowCutter } from '../operators/window.ts';
 import type { Fill, FillRole } from '../physical/nodes.ts';
-import { MIN_TIME } from '../plan/all-time.ts';
+import { MIN_TIME } from '../types/all-time.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { ticksOf } from './ticks-of-answer.ts';
 import { timesOf } from './time-order.ts';

@@ -2,6 +2,7 @@ import { isNullString } from '@tdnode/common';
 import type { TagValue, Vector } from '@tdnode/common';
 import { isNull, wideValue } from '../functions/cells.ts';
 import { Dictionary } from '../operators/dictionary.ts';
+import { compareKeys } from '../sort/row-order.ts';
 
 const MAX_EXACT = 2 ** 53;
 /**
@@ -94,11 +95,4 @@ export class KeyColumn {
     }
     return code;
   }
-}
-
-/** Compares two key values: NULL first, numbers numerically, strings bytewise. */
-export function compareKeys(a: TagValue, b: TagValue): number {
-  if (a === null || b === null) return a === b ? 0 : a === null ? -1 : 1;
-  if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b);
-  return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -1,6 +1,6 @@
 import type { Batch } from '@tdnode/common';
 import { sliceBatch } from '../operators/vectors.ts';
-import type { RowLimit } from '../plan/metadata.ts';
+import type { RowLimit } from '../types/metadata.ts';
 
 /** Applies limit and offset to a sequence of batches. */
 export class LimitCut {

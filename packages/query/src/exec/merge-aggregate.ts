@@ -6,7 +6,7 @@ import { valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
 import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { AggregateMerge, AggregateShape } from '../physical/nodes.ts';
-import type { PlanColumn } from '../plan/metadata.ts';
+import type { PlanColumn } from '../types/metadata.ts';
 import { Groups } from './groups.ts';
 import type { GroupedSlots } from './groups.ts';
 import type { MemoryClaim, QueryMemory } from './query-memory.ts';

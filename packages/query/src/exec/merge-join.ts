@@ -9,7 +9,7 @@ import { grownInts } from '../functions/aggregator.ts';
 import { isNull } from '../functions/cells.ts';
 import { batchBytes, concatBatches, NO_ROW, sliceBatch, takeRows } from '../operators/vectors.ts';
 import type { MergeJoin } from '../physical/nodes.ts';
-import type { PlanColumn } from '../plan/metadata.ts';
+import type { PlanColumn } from '../types/metadata.ts';
 import { Groups } from './groups.ts';
 import type { RunningHost } from './plan-host.ts';
 import type { MemoryClaim } from './query-memory.ts';

@@ -1,10 +1,10 @@
 import { SqlType, batchRows, decodeBatch } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
 import type { OrderedMerge } from '../physical/nodes.ts';
-import type { PlanColumn } from '../plan/metadata.ts';
+import type { PlanColumn } from '../types/metadata.ts';
 import { mergeInOrder } from '../sort/merge-in-order.ts';
 import { RowOrder } from '../sort/row-order.ts';
-import { sortRows } from '../sort/sort-rows.ts';
+import { sortRows } from './sort-rows.ts';
 import type { RunningHost } from './plan-host.ts';
 import { saysUnordered } from './unordered.ts';
 

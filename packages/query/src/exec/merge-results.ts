@@ -1,9 +1,9 @@
 /** Turns the output of fragments into result rows. */
 import { batchRows, decodeOwnBatch } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import type { AggregateMerge, Gather, Values } from '../physical/nodes.ts';
-import type { PlanColumn } from '../plan/metadata.ts';
+import type { PlanColumn } from '../types/metadata.ts';
 import { AggregateMerger, STEP } from './merge-aggregate.ts';
 import { mergeOrdered } from './merge-ordered.ts';
 import { answerOfOne } from './one-batch.ts';

@@ -5,7 +5,7 @@ import { findFunction } from '../functions/table.ts';
 import { sameRowsEnd, takeBatch } from '../operators/vectors.ts';
 import { hasFixedPlaces } from '../operators/window.ts';
 import type { AggregateMerge } from '../physical/nodes.ts';
-import { compareKeys } from './key-column.ts';
+import { compareKeys } from '../sort/row-order.ts';
 
 /** The most groups that are sorted without a pause. */
 const MAX_GROUPS = 1024;

@@ -2,14 +2,14 @@ import type { TagValue, Vector } from '@tdnode/common';
 import type { Window } from '@tdnode/contracts';
 import type { Aggregator } from '../functions/aggregator.ts';
 import { valueOf } from '../functions/cells.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import { takeRows } from '../operators/vectors.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { AggregateOutput } from '../physical/nodes.ts';
-import type { AggregateOrder, PlanColumn } from '../plan/metadata.ts';
+import type { AggregateOrder, PlanColumn } from '../types/metadata.ts';
 import type { Groups } from './groups.ts';
-import { compareKeys } from './key-column.ts';
+import { compareKeys } from '../sort/row-order.ts';
 import { NULL_TIME } from './time-order.ts';
 
 /** The starts and ends of data-dependent windows, by slot. */

@@ -1,6 +1,6 @@
 import { SqlType, batchRows, encodeBatch, type TagValue, type Vector } from '@tdnode/common';
 import type { GroupKey } from '@tdnode/contracts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import { sliceVector } from '../operators/vectors.ts';
 import { hasFixedPlaces } from '../operators/window.ts';
 import type { AggregateRun } from './aggregate-run.ts';

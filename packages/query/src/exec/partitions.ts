@@ -15,10 +15,10 @@ import {
   takeRows,
 } from '../operators/vectors.ts';
 import type { Partitioning } from '../physical/nodes.ts';
-import type { PlanColumn } from '../plan/metadata.ts';
+import type { PlanColumn } from '../types/metadata.ts';
 import { RowOrder } from '../sort/row-order.ts';
 import { sortInTurns } from '../sort/sort-in-turns.ts';
-import { sortRows } from '../sort/sort-rows.ts';
+import { sortRows } from './sort-rows.ts';
 import { Groups } from './groups.ts';
 import type { RunningHost } from './plan-host.ts';
 import type { MemoryClaim } from './query-memory.ts';

@@ -15,7 +15,7 @@ import {
 import { valueOf } from '../functions/cells.ts';
 import { isOnNumberLine } from '../functions/types.ts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { Scan, ScanBlock } from '../scan.ts';

@@ -1,8 +1,8 @@
 import type { Batch, Precision } from '@tdnode/common';
 import { batchBytes } from '../operators/vectors.ts';
 import type { Fill, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
-import { sortRows } from '../sort/sort-rows.ts';
-import { runWindowFunctions } from '../window/run-window.ts';
+import { sortRows } from './sort-rows.ts';
+import { runWindowFunctions } from './run-window.ts';
 import { fillRows } from './fill.ts';
 import { hashJoin } from './hash-join.ts';
 import { localPartials } from './local-aggregate.ts';

@@ -4,7 +4,7 @@
  */
 import { NULL_BIGINT, SqlType, ticksOfStored } from '@tdnode/common';
 import type { Batch, I64Vector, Vector } from '@tdnode/common';
-import type { PlanColumn } from '../plan/metadata.ts';
+import type { PlanColumn } from '../types/metadata.ts';
 
 /**
  * The batch with its timestamps as ticks. Columns that are already 64-bit integers are unchanged.

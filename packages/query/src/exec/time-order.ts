@@ -8,7 +8,7 @@ import {
   type Precision,
   type Vector,
 } from '@tdnode/common';
-import { MIN_TIME } from '../plan/all-time.ts';
+import { MIN_TIME } from '../types/all-time.ts';
 
 /** Stands for NULL, which sorts before all times. */
 export const NULL_TIME = MIN_TIME;

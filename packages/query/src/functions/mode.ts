@@ -4,7 +4,7 @@
  */
 import type { SqlType, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { stringVector, valueOf } from './cells.ts';
 import { keyBytes, keyOf, readKey, valueOfKey, writtenKey, type Key } from './value-key.ts';

@@ -5,7 +5,7 @@
  */
 import type { SqlType, TagValue, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { valueOf } from './cells.ts';
 import { keyOf, type Key } from './value-key.ts';

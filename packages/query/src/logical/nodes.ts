@@ -20,7 +20,7 @@ import type {
   PlanTable,
   RowLimit,
   TimeMatch,
-} from '../plan/metadata.ts';
+} from '../types/metadata.ts';
 import type { Expr, Exprs, Field, Named } from './expr.ts';
 
 export type LogicalNode =

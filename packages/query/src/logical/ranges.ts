@@ -4,7 +4,7 @@
  */
 import { isFloatType, storedNanoseconds, ticksOfStored, type Precision } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
-import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
 import { conjunctsOf, isJunction, notNullOperand, type Expr, type Exprs } from './expr.ts';
 

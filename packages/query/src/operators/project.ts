@@ -10,7 +10,7 @@ import {
 import type { RowOutput, ScanColumn } from '@tdnode/contracts';
 import { valueOfTable as computedOfTable } from '../scalar/evaluate.ts';
 import type { ScanBlock, ScanTable } from '../scan.ts';
-import { ColumnBuilder } from './column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 
 const encoder = new TextEncoder();
 

@@ -1,6 +1,6 @@
 /** A plan as lines of text, for `explain`: one operator per line, with its inputs indented below it. */
 import type { FillMode, Program } from '@tdnode/contracts';
-import type { Frame, RowLimit, TimeMatch } from '../plan/metadata.ts';
+import type { Frame, RowLimit, TimeMatch } from '../types/metadata.ts';
 import { FragmentText } from './fragment-text.ts';
 import {
   inputsOf,

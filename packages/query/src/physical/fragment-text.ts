@@ -13,8 +13,8 @@ import {
   type TimeRange,
   type Window,
 } from '@tdnode/contracts';
-import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
-import type { PlanTable } from '../plan/metadata.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
+import type { PlanTable } from '../types/metadata.ts';
 import { programText } from './program-text.ts';
 
 type NameOf = (source: { readonly kind: 'column' | 'tag'; readonly colId: number }) => string;

@@ -5,7 +5,7 @@ import type { Expr } from '../logical/expr.ts';
 import { filtered, type AggregateNode, type Source } from '../logical/nodes.ts';
 import { isNeverNull, separatesTables } from '../logical/properties.ts';
 import { ALL_TIME, withinRange } from '../logical/ranges.ts';
-import { MIN_TIME } from '../plan/all-time.ts';
+import { MIN_TIME } from '../types/all-time.ts';
 import { aggregateMergeOf, neededCalls, needsWholeGroups } from './aggregate-shape.ts';
 import { FragmentColumns } from './fragment-columns.ts';
 import { Layout, columnsOf, partitioningOf, type Lowering } from './lowering.ts';

@@ -18,7 +18,7 @@ import type {
   ValuesNode,
   WindowNode,
 } from '../logical/nodes.ts';
-import type { PlanEnvironment } from '../plan/metadata.ts';
+import type { PlanEnvironment } from '../types/metadata.ts';
 import { canInline } from '../rules/lift-projection.ts';
 import { lowerAggregate } from './lower-aggregate.ts';
 import { lowerJoin } from './lower-join.ts';

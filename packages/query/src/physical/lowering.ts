@@ -3,7 +3,7 @@ import type { Fragment, Program, TableSelector } from '@tdnode/contracts';
 import { fieldsIn, type Expr, type Exprs } from '../logical/expr.ts';
 import type { LogicalNode, ScanNode, SortKey } from '../logical/nodes.ts';
 import { orderOf } from '../logical/properties.ts';
-import type { PlanColumn, PlanEnvironment, PlanTable } from '../plan/metadata.ts';
+import type { PlanColumn, PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import type { Gather, Partitioning, PhysicalNode, PlanTarget, SortColumn } from './nodes.ts';
 
 /** The context of one statement's physical planning. */

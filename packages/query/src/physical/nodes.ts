@@ -19,7 +19,7 @@ import type {
   PlanTable,
   RowLimit,
   TimeMatch,
-} from '../plan/metadata.ts';
+} from '../types/metadata.ts';
 
 /** A planned query. */
 export interface QueryPlan {

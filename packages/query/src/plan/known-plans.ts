@@ -27,7 +27,7 @@ import { FragmentColumns } from '../physical/fragment-columns.ts';
 import { selectorOf, targetsOf } from '../physical/lowering.ts';
 import type { Gather, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { scanFilterOf } from '../physical/scan-filter.ts';
-import type { PlanEnvironment, PlanTable } from './metadata.ts';
+import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 
 interface KnownPlan {
   readonly plan: QueryPlan;

@@ -8,7 +8,7 @@ import { bindTable, type Relation } from '../bind/from.ts';
 import { bindContext } from '../bind/query.ts';
 import { DIALECTS } from '../dialect/dialects.ts';
 import { splitByTime, type TimeSplit } from '../logical/ranges.ts';
-import type { PlanEnvironment, PlanTable } from './metadata.ts';
+import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 
 export interface DeletePlan extends TimeRange {
   readonly table: PlanTable;

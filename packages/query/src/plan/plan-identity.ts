@@ -8,7 +8,7 @@ import { DIALECTS } from '../dialect/dialects.ts';
 import { fieldsIn, isVolatile, type Expr, type Named } from '../logical/expr.ts';
 import { mapInputs, type AggregateNode, type LogicalNode } from '../logical/nodes.ts';
 import { isText } from '../scalar/value-types.ts';
-import type { PlanEnvironment } from './metadata.ts';
+import type { PlanEnvironment } from '../types/metadata.ts';
 
 /** One result column. */
 export interface ColumnIdentity {

@@ -6,7 +6,7 @@ import { DIALECTS } from '../dialect/dialects.ts';
 import { loweringOf, lowerSetInput } from '../physical/lower.ts';
 import type { PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { rewriter } from '../rules/rewriter.ts';
-import type { PlanColumn, PlanEnvironment } from './metadata.ts';
+import type { PlanColumn, PlanEnvironment } from '../types/metadata.ts';
 
 /** Plans a SELECT. Throws TaosError if it is invalid. */
 export function planSelect(select: SelectStatement, environment: PlanEnvironment): QueryPlan {

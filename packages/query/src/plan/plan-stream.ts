@@ -13,8 +13,8 @@ import type { Scope } from '../bind/scope.ts';
 import { callsOf, columnNamed, windowPartOf } from '../bind/syntax.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
-import { MAX_TIME, MIN_TIME } from './all-time.ts';
-import type { PlanColumn, PlanEnvironment } from './metadata.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
+import type { PlanColumn, PlanEnvironment } from '../types/metadata.ts';
 import { timeRangeOf } from './plan-delete.ts';
 import { planSelect } from './plan-select.ts';
 

@@ -9,8 +9,8 @@ import {
   type SelectStatement,
 } from '@tdnode/sql';
 import type { PhysicalNode, QueryPlan } from '../physical/nodes.ts';
-import { MAX_TIME, MIN_TIME } from './all-time.ts';
-import type { PlanEnvironment } from './metadata.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
+import type { PlanEnvironment } from '../types/metadata.ts';
 import { planSelect } from './plan-select.ts';
 
 /** `plan` has one target, whose fragment each vnode runs over its feed. */

@@ -6,7 +6,7 @@ import { joinKeysOf } from '../logical/join-keys.ts';
 import { aggregated, filtered, type JoinNode, type LogicalNode } from '../logical/nodes.ts';
 import { fieldOfScan, fieldsOf } from '../logical/properties.ts';
 import { ALL_TIME, splitByTime, timeConstant, withinRange } from '../logical/ranges.ts';
-import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import type { Rule } from './rule.ts';
 
 export const boundTimeJoin: Rule = (node, exprs) => {

@@ -4,7 +4,7 @@
  */
 import { findFunction } from '../functions/table.ts';
 import type { AggregateNode, SortKey } from '../logical/nodes.ts';
-import type { AggregateOrder } from '../plan/metadata.ts';
+import type { AggregateOrder } from '../types/metadata.ts';
 import { belowFilters } from './rule.ts';
 import type { Rule } from './rule.ts';
 

@@ -22,7 +22,7 @@ import {
 import type { TagValue, Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
 import { isIntegral } from '../functions/types.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import { jsonValueOf } from './json-value.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { TextBuilder, mapTexts } from './text-builder.ts';

@@ -2,7 +2,7 @@
 import type { Vector } from '@tdnode/common';
 import { isFloatType, isNullString, isStringType } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
 import { commonType, isBool, isNumber } from './value-types.ts';

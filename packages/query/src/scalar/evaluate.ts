@@ -9,7 +9,7 @@ import {
 } from '@tdnode/common';
 import type { Program, Step } from '@tdnode/contracts';
 import { valueOf } from '../functions/cells.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import type { Argument } from './scalar-function.ts';
 import { findScalar } from './table.ts';
 

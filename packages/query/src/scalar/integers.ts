@@ -5,7 +5,7 @@
 import { invalidOperation, isUnsignedType, SqlType, sqlTypes, typeName } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { valueAt } from '../functions/extreme.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import type { Argument, ArgumentType, Evaluation, ScalarFunction } from './scalar-function.ts';
 import { areUnsigned, BIGINT, isInteger, UBIGINT } from './value-types.ts';
 

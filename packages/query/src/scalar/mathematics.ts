@@ -6,7 +6,7 @@ import type { Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { isIntegral } from '../functions/types.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import { integerRemainder } from './integers.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { DOUBLE, isNumber, typeOf } from './value-types.ts';

@@ -5,7 +5,7 @@
  */
 import { SqlType } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
-import { loops } from '../operators/arithmetic.ts';
+import { loops } from './arithmetic.ts';
 import type { ScalarFunction, ValueType } from './scalar-function.ts';
 import { combineWhole } from './times.ts';
 import { BIGINT, DOUBLE, isNullLiteral, isNumber, TIMESTAMP } from './value-types.ts';

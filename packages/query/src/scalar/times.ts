@@ -14,7 +14,7 @@ import {
 } from '@tdnode/common';
 import type { Precision, TimeZone, Vector } from '@tdnode/common';
 import { isNull, valueOf } from '../functions/cells.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import { literalChoice, literalOf } from './literals.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';

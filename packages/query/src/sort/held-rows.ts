@@ -1,6 +1,6 @@
 import { BATCH_BYTES, decodeBatch, encodeBatch } from '@tdnode/common';
 import type { Batch, SqlType } from '@tdnode/common';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import type { SortColumn } from '../physical/nodes.ts';
 import { compareCells, compareDoubles } from './row-order.ts';
 import { sortInTurns } from './sort-in-turns.ts';

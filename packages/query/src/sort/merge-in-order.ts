@@ -1,6 +1,6 @@
 import { BATCH_BYTES, isStringType } from '@tdnode/common';
 import type { Batch, SqlType } from '@tdnode/common';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import { Heap } from '../operators/heap.ts';
 import type { RowOrder } from './row-order.ts';
 

@@ -1,6 +1,5 @@
-import { isNullString } from '@tdnode/common';
+import { isNullString, type TagValue } from '@tdnode/common';
 import type { Batch, StrVector, Vector } from '@tdnode/common';
-import { compareKeys } from '../exec/key-column.ts';
 import { valueOf } from '../functions/cells.ts';
 import type { SortColumn } from '../physical/nodes.ts';
 
@@ -108,4 +107,11 @@ function compareStrings(a: StrVector, i: number, b: StrVector, j: number): numbe
     if (difference !== 0) return difference;
   }
   return to - from - (otherTo - otherFrom);
+}
+
+/** Compares two key values: NULL first, numbers numerically, strings bytewise. */
+export function compareKeys(a: TagValue, b: TagValue): number {
+  if (a === null || b === null) return a === b ? 0 : a === null ? -1 : 1;
+  if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b);
+  return a < b ? -1 : a > b ? 1 : 0;
 }

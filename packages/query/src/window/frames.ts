@@ -3,7 +3,7 @@ import type { Batch, Vector } from '@tdnode/common';
 import { isNull } from '../functions/cells.ts';
 import { isSameRow } from '../operators/vectors.ts';
 import type { SortColumn } from '../physical/nodes.ts';
-import type { Frame } from '../plan/metadata.ts';
+import type { Frame } from '../types/metadata.ts';
 
 /** The frame of row `i` is the rows `[from[i], to[i])`, with `from[i] <= to[i]`. Neither ever decreases from one row to the next. */
 export interface Frames {

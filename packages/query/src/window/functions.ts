@@ -3,13 +3,13 @@ import { isFloatType } from '@tdnode/common';
 import type { SqlType, TagValue, Vector } from '@tdnode/common';
 import { isNull } from '../functions/cells.ts';
 import { isNumeric } from '../functions/types.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import { NO_ROW, takeRows } from '../operators/vectors.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
 import { BIGINT, commonType, DOUBLE } from '../scalar/value-types.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import type { WindowRows } from './frames.ts';
-import type { Frame } from '../plan/metadata.ts';
+import type { Frame } from '../types/metadata.ts';
 
 type Argument = ValueType & { readonly value?: TagValue };
 

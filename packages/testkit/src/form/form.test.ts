@@ -71,6 +71,27 @@ test('a package does not import its own index', () => {
   expect(wrong.map((file) => file.path)).toEqual([]);
 });
 
+test('the folders of the query engine import each other without cycles', () => {
+  const folderOf = (file: string): string => file.split('/')[3]!;
+  const edges = productive
+    .filter((file) => file.path.startsWith('packages/query/src/'))
+    .flatMap((file) =>
+      file.imports
+        .filter((name) => name.startsWith('.'))
+        .map((name) => path.posix.join(path.posix.dirname(file.path), name))
+        .map((target) => ({ from: folderOf(file.path), to: folderOf(target) })),
+    );
+  // Removes imports of folders that import nothing, until only cycles and their users remain.
+  let rest = edges.filter(({ from, to }) => from !== to);
+  expect(rest.length).toBeGreaterThan(0);
+  for (let before = Infinity; rest.length < before;) {
+    before = rest.length;
+    const importers = new Set(rest.map(({ from }) => from));
+    rest = rest.filter(({ to }) => importers.has(to));
+  }
+  expect([...new Set(rest.map(({ from, to }) => `${from} -> ${to}`))]).toEqual([]);
+});
+
 test('pure folders use no disk, clock, randomness, socket or timer', () => {
   const banned =
     /\bDate\.now\b|\bMath\.random\b|\bsetTimeout\b|\bsetInterval\b|'node:(?!zlib|crypto|assert)[^']*'|'(ws|undici|fastify|pino)'/;

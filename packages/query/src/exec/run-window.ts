@@ -8,17 +8,17 @@ import {
   type Vector,
 } from '@tdnode/common';
 import { NO_INPUT, type FunctionCall } from '@tdnode/contracts';
-import { PIECE_ROWS, partitionsOf } from '../exec/partitions.ts';
-import type { RunningHost } from '../exec/plan-host.ts';
-import { timesOf } from '../exec/time-order.ts';
+import { PIECE_ROWS, partitionsOf } from './partitions.ts';
+import type { RunningHost } from './plan-host.ts';
+import { timesOf } from './time-order.ts';
 import { valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { ColumnBuilder } from '../column-builder.ts';
 import { batchBytes, sliceBatch } from '../operators/vectors.ts';
 import type { WindowFunctions } from '../physical/nodes.ts';
-import { framedAggregate } from './framed-aggregate.ts';
-import { WindowRows } from './frames.ts';
-import { findWindowFunction } from './functions.ts';
+import { framedAggregate } from '../window/framed-aggregate.ts';
+import { WindowRows } from '../window/frames.ts';
+import { findWindowFunction } from '../window/functions.ts';
 
 export async function* runWindowFunctions(
   node: WindowFunctions,

@@ -12,7 +12,7 @@ import {
 import { MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { QueryMemory } from '../exec/query-memory.ts';
+import { QueryMemory } from './query-memory.ts';
 import { stringVector } from '../functions/cells.ts';
 import { sortRows, type Sorting } from './sort-rows.ts';
 

@@ -1,9 +1,9 @@
 import { batchRows, MAX_BATCH_ROWS } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
-import { LimitCut } from '../exec/limit-cut.ts';
-import type { RunningHost } from '../exec/plan-host.ts';
-import { HeldRows, type RowShape } from './held-rows.ts';
-import { SortedRuns } from './sorted-runs.ts';
+import { LimitCut } from './limit-cut.ts';
+import type { RunningHost } from './plan-host.ts';
+import { HeldRows, type RowShape } from '../sort/held-rows.ts';
+import { SortedRuns } from '../sort/sorted-runs.ts';
 
 /** Rows buffered beyond the limit before the excess is discarded. */
 const SPARE_ROWS = 16 * MAX_BATCH_ROWS;
