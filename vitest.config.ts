@@ -35,7 +35,7 @@ const LONG = [
   'rpc/src/auth/cluster-secret',
   'sim/src/differential/differential',
   'sim/src/sim',
-  'sql/src/known/known-selects',
+  'sql/src/parse-cache/parse-cache',
   'sync/src/core/simulation',
   'tsdb/src/store/store.crash',
   'tsdb/src/store/store.property',
@@ -60,7 +60,7 @@ const ISOLATED = readdirSync(`${root}/packages`)
   .filter((file) => NEEDS_ISOLATION.test(readFileSync(`${root}/${file}`, 'utf8')));
 
 /** The end-to-end tests of `npm test`. They need no privileges and no other program. */
-const SMOKE = ofTaosd('smoke statements doors points websocket shell-door');
+const SMOKE = ofTaosd('smoke statements protocols points websocket sql-client');
 
 /** Tests of development tools, which only `npm run test:full` runs. */
 const TOOLS = ofTaosd('bench');

@@ -35,7 +35,7 @@ const entries = {
   // Named like the modules that `threadEntry` is called with.
   'threads/engine-thread': compiled('vnode/dist/engine/engine-thread.js'),
   'threads/merge-thread': compiled('taosc/dist/merge/merge-thread.js'),
-  'threads/door-thread': compiled('taosd/dist/door-threads/door-thread.js'),
+  'threads/worker-thread': compiled('taosd/dist/http-workers/worker-thread.js'),
 };
 
 const common = {

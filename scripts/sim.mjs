@@ -48,7 +48,7 @@ const sums = {
   installs: 0,
   rollbacks: 0,
   changes: 0,
-  slaveReads: 0,
+  followerReads: 0,
   blackouts: 0,
   lost: 0,
   damagedFiles: 0,
@@ -76,7 +76,7 @@ function shares(counts) {
 }
 
 const begin = Date.now();
-let said = begin;
+let reportedAt = begin;
 for (let seed = from; seed < from + count; seed++) {
   const lines = [];
   try {
@@ -88,9 +88,9 @@ for (let seed = from; seed < from + count; seed++) {
     console.error(error.message);
     if (count === 1) console.error(error.cause?.stack);
   }
-  if (Date.now() - said < PROGRESS_MS) continue;
-  said = Date.now();
-  const perSecond = ((1000 * (seed - from + 1)) / (said - begin)).toFixed(1);
+  if (Date.now() - reportedAt < PROGRESS_MS) continue;
+  reportedAt = Date.now();
+  const perSecond = ((1000 * (seed - from + 1)) / (reportedAt - begin)).toFixed(1);
   console.log(
     `${seed - from + 1} of ${count} seeds, ${perSecond} a second, ${failed.length} failed`,
   );
@@ -103,7 +103,7 @@ console.log(
 console.log(
   `${count} seeds in ${seconds.toFixed(1)} s: ${sums.events} events, ${sums.failOvers} fail-overs, ${sums.crashes} crashes, ` +
     `${sums.acknowledged} acknowledged writes, ${sums.installs} times files, ${sums.rollbacks} rollbacks, ` +
-    `${sums.changes} changes of members, ${sums.slaveReads} reads at slaves, ${sums.blackouts} power cuts of all, ${sums.lost} lost copies, ${failed.length} failed${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`,
+    `${sums.changes} changes of members, ${sums.followerReads} follower reads, ${sums.blackouts} power cuts of all, ${sums.lost} lost copies, ${failed.length} failed${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`,
 );
 if (notes !== undefined) {
   appendFileSync(notes, `${JSON.stringify({ commit, from, count, seconds, failed })}\n`);

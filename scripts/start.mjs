@@ -12,12 +12,12 @@ for (const folder of ['var/data', 'var/log']) mkdirSync(folder, { recursive: tru
 const port =
   /^\s*serverPort\s+(\d+)/im.exec(readFileSync('configs/taos.cfg', 'utf8'))?.[1] ?? '6030';
 const rest = `http://localhost:${Number(port) + 11}`;
-const isAnswered = (path) =>
+const responds = (path) =>
   fetch(rest + path, { signal: AbortSignal.timeout(2000) }).then(
     (answer) => answer.ok || path === '/',
     () => false,
   );
-if (await isAnswered('/')) {
+if (await responds('/')) {
   console.error(
     `another server answers at ${rest}: stop it, or set serverPort in configs/taos.cfg`,
   );
@@ -31,11 +31,11 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => taosd.kill(
 process.on('SIGHUP', () => taosd.kill('SIGTERM')); // the terminal is gone; taosd would only reload
 taosd.on('exit', (code) => process.exit(code ?? 1));
 
-while (taosd.exitCode === null && !(await isAnswered('/-/ready')))
+while (taosd.exitCode === null && !(await responds('/-/ready')))
   await new Promise((resolve) => setTimeout(resolve, 50));
 if (taosd.exitCode === null) {
-  const isNew = await isAnswered('/rest/login/root/taosdata');
-  const who = isNew ? 'user root, password taosdata' : 'user root, with your password';
-  console.log(`TDnode answers SQL at ${rest}/rest/sql (${who}). Try:\n`);
+  const isNew = await responds('/rest/login/root/taosdata');
+  const credentials = isNew ? 'user root, password taosdata' : 'user root, with your password';
+  console.log(`TDnode answers SQL at ${rest}/rest/sql (${credentials}). Try:\n`);
   console.log(`  curl -u root${isNew ? ':taosdata' : ''} -d 'show databases' ${rest}/rest/sql\n`);
 }

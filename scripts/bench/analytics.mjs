@@ -96,7 +96,7 @@ async function alternate(servers, duckdb, name, expected, turns) {
   return { own, other };
 }
 
-export async function run(servers, { scale, turns, print, tell }) {
+export async function run(servers, { scale, turns, print, showProgress }) {
   const rows = Math.ceil((ROWS * scale) / DEVICES);
   const tables = {
     flow: generate(1, rows * DEVICES, 1),
@@ -105,15 +105,15 @@ export async function run(servers, { scale, turns, print, tell }) {
     pressures: generate(DEVICES, rows, 7),
   };
   for (const server of servers) {
-    tell(`analytics: loading ${server.name}`);
+    showProgress(`analytics: loading ${server.name}`);
     await server.refill(statementsOf(tables));
   }
-  tell('analytics: loading DuckDB');
+  showProgress('analytics: loading DuckDB');
   const duckdb = await DuckDb.open();
   try {
     for (const [table, devices] of Object.entries(tables)) await duckdb.load(table, devices);
     for (const [name, query] of Object.entries(queries)) {
-      tell(`analytics: ${name}`);
+      showProgress(`analytics: ${name}`);
       const expected = query.expected(tables);
       await alternate(servers, duckdb, name, expected, WARM_UP_TURNS);
       const { own, other } = await alternate(servers, duckdb, name, expected, turns);

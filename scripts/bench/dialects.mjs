@@ -1,6 +1,6 @@
 // Adapters for writing to and querying servers: TDengine's REST API, and the InfluxDB 1 API, which
 // TDnode, InfluxDB and (for writes) VictoriaMetrics support.
-import { questions, timeOf } from './workloads.mjs';
+import { queries, timeOf } from './workloads.mjs';
 
 /** The default credentials of a new server. */
 export const DEFAULT_LOGIN = 'root:taosdata';
@@ -16,7 +16,7 @@ function valuesOf({ columns }, device, row) {
 /** TDengine's SQL over REST. */
 const taos = (db) => ({
   path: '/rest/sql',
-  questions: Object.fromEntries(Object.entries(questions).map(([name, { sql }]) => [name, sql])),
+  questions: Object.fromEntries(Object.entries(queries).map(([name, { sql }]) => [name, sql])),
   setUp({ columns }) {
     const list = Object.entries(columns).map(([name, { type }]) => `${name} ${type}`);
     return [
@@ -50,7 +50,7 @@ const taos = (db) => ({
 const influx = (db) => ({
   path: '/query',
   questions: Object.fromEntries(
-    Object.entries(questions).map(([name, { influxql }]) => [name, influxql]),
+    Object.entries(queries).map(([name, { influxql }]) => [name, influxql]),
   ),
   setUp: () => [`drop database ${db}`, `create database ${db}`],
   write(workload, parts) {

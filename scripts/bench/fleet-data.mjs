@@ -15,20 +15,20 @@ const MAX_SITES = 100;
 /** `burst`: consecutive rows of one device in a request. */
 export const shapes = {
   years: {
-    says: 'a row a day for three years',
+    description: 'a row a day for three years',
     devices: 20_000,
     ticks: 1100,
     stepMs: DAY_MS,
     burst: 10,
   },
   wide: {
-    says: 'very many devices, one row each per request',
+    description: 'very many devices, one row each per request',
     devices: 100_000,
     ticks: 200,
     stepMs: 10_000,
     burst: 1,
   },
-  dense: { says: 'a row a second', devices: 1000, ticks: 100_000, stepMs: 1000, burst: 500 },
+  dense: { description: 'a row a second', devices: 1000, ticks: 100_000, stepMs: 1000, burst: 500 },
 };
 
 /** Devices replay one recording of slowly drifting sensors, each from its own offset, so that generating rows costs the driver little. */

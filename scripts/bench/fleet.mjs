@@ -9,7 +9,7 @@ import { concurrently, writeCell } from './writes.mjs';
 const QUERY_BUDGET_MS = 30_000;
 
 /** Creates the tables, and measures writing the rows. The flush counts, on servers that have that statement. */
-async function load(server, fleet, tell) {
+async function load(server, fleet, showProgress) {
   const engine = await server.inDialect2();
   await server.recreate();
   for (const sql of fleet.createStatements()) await engine.rows(sql);
@@ -20,7 +20,7 @@ async function load(server, fleet, tell) {
       const [[affected]] = await engine.rows(sql);
       if (affected !== rows) throw new Error(`${server.name} wrote ${affected} of ${rows} rows`);
       written += rows;
-      tell(`loading ${server.name}: ${Math.floor((100 * written) / fleet.rows)} %`);
+      showProgress(`loading ${server.name}: ${Math.floor((100 * written) / fleet.rows)} %`);
     });
     if (canFlush) await engine.rows(`flush database ${server.db}`);
   });
@@ -52,23 +52,23 @@ async function measure(name, { fleet, engines, duckdb }, { turns, print }) {
 /** The suite of one of `shapes`. */
 export function fleetSuite(shape) {
   async function run(servers, options) {
-    const { scale, print, tell } = options;
+    const { scale, print, showProgress } = options;
     const fleet = new Fleet(shapes[shape], scale);
     const cells = [];
-    for (const server of servers) cells.push(await load(server, fleet, tell));
+    for (const server of servers) cells.push(await load(server, fleet, showProgress));
     print(`write ${fleet.devices} devices x ${fleet.ticks} rows`, cells);
     const engines = await Promise.all(servers.map((server) => server.inDialect2()));
-    tell('loading DuckDB');
+    showProgress('loading DuckDB');
     const duckdb = await DuckDb.open();
     try {
       for (const sql of fleet.duckDbStatements()) await duckdb.rows(sql);
       for (const name of Object.keys(fleetQueries)) {
-        tell(name);
+        showProgress(name);
         await measure(name, { fleet, engines, duckdb }, options);
       }
     } finally {
       duckdb.close();
     }
   }
-  return { says: shapes[shape].says, run };
+  return { description: shapes[shape].description, run };
 }

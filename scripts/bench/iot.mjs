@@ -5,14 +5,14 @@ import { iotQueries, PLACES } from './iot-queries.mjs';
 
 export const says = 'the twelve IoT queries of TSBS';
 
-export async function run(servers, { scale, turns, print, tell }) {
+export async function run(servers, { scale, turns, print, showProgress }) {
   const trucks = generateFleet(scale);
   for (const server of servers) {
-    tell(`iot: loading ${server.name}`);
+    showProgress(`iot: loading ${server.name}`);
     await server.refill(statementsOf(trucks));
   }
   for (const [name, query] of Object.entries(iotQueries)) {
-    tell(`iot: ${name}`);
+    showProgress(`iot: ${name}`);
     // Queries over the whole fleet are the same for all parameters.
     const results = new Map();
     for (const place of PLACES)

@@ -5,7 +5,7 @@
 import { parseArgs } from 'node:util';
 import { median } from './checked-query.mjs';
 import { Server } from './server.mjs';
-import { loads, placeOf, questions, scaled, workloads } from './workloads.mjs';
+import { loads, queryParameters, queries, scaled, workloads } from './workloads.mjs';
 import { concurrently, writeCell, WRITERS } from './writes.mjs';
 
 const ofDialect3 = (file) => ({
@@ -56,7 +56,7 @@ if (values.help === true || positionals.length === 0) {
 const WIDTH = 22;
 
 /** Shows progress on one line that is overwritten. */
-const tell = (text) => process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`);
+const showProgress = (text) => process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`);
 
 /** Writes a workload's rows and returns a cell with the rate and the CPU cost. */
 function load(server, workload, requestsOf) {
@@ -67,14 +67,14 @@ function load(server, workload, requestsOf) {
 }
 
 /** Runs one query repeatedly and returns a cell with its median time and CPU cost. */
-async function ask(server, workload, name) {
-  const question = server.dialect.questions[name];
-  if (question === undefined) return undefined;
-  const wanted = questions[name].expect(workload);
+async function measureQuery(server, workload, name) {
+  const query = server.dialect.questions[name];
+  if (query === undefined) return undefined;
+  const wanted = queries[name].expect(workload);
   const took = [];
   const cpuMs = server.cpuMs;
   for (let turn = 0; turn < Number(values.turns); turn++) {
-    const request = server.dialect.ask(question(placeOf(workload, turn)));
+    const request = server.dialect.ask(query(queryParameters(workload, turn)));
     const from = performance.now();
     const rows = await server.send(request);
     took.push(performance.now() - from);
@@ -91,7 +91,7 @@ function print(name, cells) {
   const ratio =
     first?.value && second?.value ? (first.value / second.value).toFixed(2).padStart(7) : '';
   const texts = cells.map((cell) => (cell?.text ?? '–').padStart(WIDTH));
-  tell('');
+  showProgress('');
   console.log(`  ${name.padEnd(36)}${texts.join('')}${ratio}`);
 }
 
@@ -104,12 +104,12 @@ async function runSuite(name, servers) {
     console.log(`${name}: skipped, because no server has ${needs}`);
     return;
   }
-  const { says, run } = await loadSuite();
-  console.log(`${name}: ${says}`);
+  const { description, run } = await loadSuite();
+  console.log(`${name}: ${description}`);
   await run(able, {
     scale: Number(values.scale),
     turns: Number(values.turns),
-    tell,
+    showProgress,
     print: (title, cells) =>
       print(
         title,
@@ -130,25 +130,25 @@ for (const name of values.only.split(',')) {
     continue;
   }
   const workload = scaled(workloads[name], Number(values.scale));
-  console.log(`${name}: ${workload.says}`);
+  console.log(`${name}: ${workload.description}`);
   for (const server of servers)
     for (const statement of server.dialect.setUp(workload))
       await server.send({ ...server.dialect.ask(statement), path: server.dialect.path });
   for (const [way, requestsOf] of Object.entries(loads)) {
     const cells = [];
     for (const server of servers) {
-      tell(`${name}: ${way}, ${server.name}`);
+      showProgress(`${name}: ${way}, ${server.name}`);
       cells.push(await load(server, workload, requestsOf));
     }
     print(way, cells);
   }
-  for (const question of Object.keys(questions)) {
+  for (const query of Object.keys(queries)) {
     const cells = [];
     for (const server of servers) {
-      tell(`${name}: ${question}, ${server.name}`);
-      cells.push(await ask(server, workload, question));
+      showProgress(`${name}: ${query}, ${server.name}`);
+      cells.push(await measureQuery(server, workload, query));
     }
-    print(question, cells);
+    print(query, cells);
   }
 }
 for (const server of servers) await server.close();

@@ -47,28 +47,28 @@ const columns = (count, column, name = 'c') =>
  */
 export const workloads = {
   meters: {
-    says: 'three numbers a row',
+    description: 'three numbers a row',
     devices: 100,
     rows: 5000,
     stepMs: 10_000,
     columns: { c0: decimal(0, 20), voltage: whole(210, 230), phase: decimal(0, 1) },
   },
   servers: {
-    says: 'ten whole numbers a row',
+    description: 'ten integers a row',
     devices: 100,
     rows: 3000,
     stepMs: 10_000,
     columns: columns(10, whole(0, 100)),
   },
   wide: {
-    says: 'a hundred numbers a row',
+    description: 'a hundred numbers a row',
     devices: 20,
     rows: 1500,
     stepMs: 10_000,
     columns: columns(100, decimal(0, 100)),
   },
   machines: {
-    says: 'a number, texts, and values that are mostly missing',
+    description: 'a number, strings, and values that are mostly missing',
     devices: 100,
     rows: 3000,
     stepMs: 10_000,
@@ -129,7 +129,7 @@ const windowsOfHour = (workload) =>
  * depends on the values. Each takes `{ device, from, to, end }`: a device, an hour within the data,
  * and the time after the last row.
  */
-export const questions = {
+export const queries = {
   'one device, an hour by the minute': {
     sql: ({ device, from, to }) =>
       `select max(c0) from b where device = 'd${device}' and ts >= ${from} and ts < ${to} interval(1m)`,
@@ -175,7 +175,7 @@ export const questions = {
 };
 
 /** Returns the parameters for the `turn`-th run of a query, deterministically. */
-export function placeOf(workload, turn) {
+export function queryParameters(workload, turn) {
   const { devices, rows, stepMs } = workload;
   const hours = Math.max(1, Math.floor((rows * stepMs) / HOUR) - 1);
   const from = START + Math.floor(noise(turn, 1, 7) * hours) * HOUR;

@@ -1,9 +1,9 @@
 /** Runs the queries of the rules that are due, and stores the transitions of their series. One for each mnode leadership. */
-import { assert, invalidOperation, sentenceOf, type Clock, type Logger } from '@tdnode/common';
+import { assert, invalidOperation, errorMessageOf, type Clock, type Logger } from '@tdnode/common';
 import type { AlertRule } from '@tdnode/contracts';
 import { alertKey, type AlertStore } from '@tdnode/mnode';
 import { parseStatement, type CreateAlert } from '@tdnode/sql';
-import { Stop, type Coordinator } from '@tdnode/taosc';
+import { StopController, type Coordinator } from '@tdnode/taosc';
 import { activeSeries } from './core/active-series.ts';
 import { evaluationTime, slotOf } from './core/schedule.ts';
 import { transitionsOf } from './core/transitions.ts';
@@ -21,7 +21,7 @@ export interface EvaluatorOptions {
 
 /** An evaluation that has not ended. */
 interface Running {
-  readonly stop: Stop;
+  readonly stop: StopController;
   readonly rule: AlertRule;
   readonly at: number;
   /** In monotonic time; infinite once the query has returned its result. */
@@ -82,7 +82,7 @@ export class Evaluator {
       store
         .save(origin, transitionsOf(series, nothing, store.runs.get(key)?.values))
         .catch((error: unknown) => {
-          const delay = `resolving the series of dropped alerts is delayed: ${sentenceOf(error)}`;
+          const delay = `resolving the series of dropped alerts is delayed: ${errorMessageOf(error)}`;
           if (delay !== this.#lastDelay) logger.warn('MND', delay);
           this.#lastDelay = delay;
         });
@@ -101,7 +101,12 @@ export class Evaluator {
     const key = alertKey(rule);
     const slot = slotOf(rule, now);
     const deadline = clock.monotonic() + queryTimeoutMs;
-    const running: Running = { stop: new Stop(), rule, at: evaluationTime(slot, now), deadline };
+    const running: Running = {
+      stop: new StopController(),
+      rule,
+      at: evaluationTime(slot, now),
+      deadline,
+    };
     this.#slots.set(key, slot);
     this.#running.set(key, running);
     try {
@@ -109,7 +114,7 @@ export class Evaluator {
     } catch (error) {
       // If it was aborted, the caller of `abort` has already handled the cause.
       if (!running.stop.aborted && !this.#store.signal.aborted)
-        this.#noteFailure(running, sentenceOf(error));
+        this.#noteFailure(running, errorMessageOf(error));
     } finally {
       this.#running.delete(key);
       setImmediate(() => this.tick()); // starts rules that wait for a free slot

@@ -1,5 +1,5 @@
 /** Reads a backup back from the target and compares every object with its checksum. */
-import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import type { DatabaseBackup, ObjectRef } from './manifest.ts';
 import { objectsOf } from './prune.ts';
 import type { Repository } from './repository.ts';
@@ -17,7 +17,7 @@ export async function verifyBackup(
   const problems: string[] = [];
   const note = (error: unknown): void => {
     if (!(error instanceof TaosError) || error.code !== ErrorCode.COM_FILE_CORRUPTED) throw error;
-    problems.push(sentenceOf(error));
+    problems.push(errorMessageOf(error));
   };
   const verify = async (object: ObjectRef): Promise<void> => {
     for await (const piece of repository.read(object)) onRead(piece.length);

@@ -1,7 +1,11 @@
-export { MasterFinder, isBetweenMasters, type MasterFinderOptions } from './mnode/master-finder.ts';
+export {
+  LeaderFinder,
+  isLeaderChangeError,
+  type LeaderFinderOptions,
+} from './mnode/leader-finder.ts';
 export { MnodeClient } from './mnode/mnode-client.ts';
 export { isRepeatable } from './mnode/repeatable.ts';
-export { answerRows, type AnswerRows, type AnswerValue } from './sql/answer-rows.ts';
+export { collectRows, type CollectedRows, type CellValue } from './sql/collect-rows.ts';
 export { ClusterClient } from './sql/cluster-client.ts';
 export type { ClusterClientOptions, ClusterSettings } from './sql/cluster-client.ts';
 export { SqlClient, type SqlClientOptions, type SqlSettings } from './sql/sql-client.ts';

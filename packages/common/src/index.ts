@@ -8,7 +8,7 @@ export {
   TaosError,
   invalidOperation,
   notSupportedYet,
-  sentenceOf,
+  errorMessageOf,
   syntaxError,
 } from './errors/taos-error.ts';
 export type { TaosErrorOptions } from './errors/taos-error.ts';
@@ -20,7 +20,13 @@ export { unsupportedType } from './types/unsupported-types.ts';
 export { INVALID_HEX, stringText, varbinaryOf, varbinaryText } from './types/varbinary.ts';
 export type { Column, Precision, Schema, TableKind, TagValue } from './types/schema.ts';
 export type { Term, TableUid, Tid, Version, VgId } from './types/ids.ts';
-export { dnodeOf, isLaterLife, lifeOf, nextLife, replicaIdOf } from './types/replica-id.ts';
+export {
+  dnodeOf,
+  isLaterIncarnation,
+  incarnationOf,
+  nextIncarnation,
+  replicaIdOf,
+} from './types/replica-id.ts';
 export {
   BATCH_BYTES,
   MAX_BATCH_ROWS,
@@ -133,13 +139,18 @@ export { openFileLogger } from './log/file-logger.ts';
 export type { FileLogger, FileLoggerOptions } from './log/file-logger.ts';
 export { configPage, errorsPage } from './reference/pages.ts';
 export { SharedPool } from './threads/shared-pool.ts';
-export type { PoolPlace } from './threads/shared-pool.ts';
-export { isHeapFull } from './threads/heap-room.ts';
-export { collectAtRest, collectWhenTight } from './threads/idle-garbage.ts';
-export { HELD_MS, ThreadWatch, nameOfWork, threadWatch } from './threads/thread-watch.ts';
-export type { HeldThread } from './threads/thread-watch.ts';
-export { timeOutside } from './threads/thread-time.ts';
-export { LONG_STATEMENT_BYTES, TURNS_OF_SHORT, isTurnOver, nextTurn } from './threads/next-turn.ts';
+export type { PoolSlot } from './threads/shared-pool.ts';
+export { isHeapFull } from './threads/heap-limit.ts';
+export { collectWhenIdle, collectWhenTight } from './threads/idle-garbage.ts';
+export { STALL_MS, ThreadWatch, nameOfWork, threadWatch } from './threads/thread-watch.ts';
+export type { ThreadStall } from './threads/thread-watch.ts';
+export { offCpuTimer } from './threads/thread-time.ts';
+export {
+  LONG_STATEMENT_BYTES,
+  SHORT_STATEMENT_ITERATIONS,
+  isTimeSliceOver,
+  yieldToEventLoop,
+} from './threads/time-slices.ts';
 export { systemResources } from './resources/resources.ts';
 export { MemoryLedger } from './resources/memory-ledger.ts';
 export type { EngineLimits, EngineUse } from './resources/memory-ledger.ts';
@@ -150,5 +161,5 @@ export { release, releaseName } from './launch/release.ts';
 export { threadEntry } from './launch/thread-entry.ts';
 export { readDiskSpace } from './fs/disk-space.ts';
 export type { DataDirLine } from './config/load.ts';
-export { electionTicksOf, masterSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';
+export { electionTicksOf, leaderSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';
 export { exactText } from './text/exact-text.ts';

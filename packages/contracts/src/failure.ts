@@ -6,7 +6,7 @@ import { count, list, optional, struct, text, type TypeOf } from '@tdnode/codec'
 import { ErrorCode, TaosError } from '@tdnode/common';
 
 const MAX_TEXT_BYTES = 4096;
-const MAX_PLACES = 16;
+const MAX_REDIRECT_ENDPOINTS = 16;
 
 /** The receiver is not the leader. A handler throws it, and the caller receives the same error. */
 export class RedirectError extends TaosError {
@@ -40,7 +40,7 @@ export const failureShape = struct({
   detail: optional(text(MAX_TEXT_BYTES)),
   position: optional(count),
   /** Only in a redirect. */
-  where: optional(list(text(256), MAX_PLACES)),
+  where: optional(list(text(256), MAX_REDIRECT_ENDPOINTS)),
 });
 export type Failure = TypeOf<typeof failureShape>;
 
@@ -51,15 +51,17 @@ export function failureOf(error: unknown): Failure {
     return {
       code: ErrorCode.RPC_APP_ERROR,
       text: 'Unexpected generic error in RPC',
-      detail: short(detail),
+      detail: truncate(detail),
     };
   }
   return {
     code: error.code,
-    text: short(error.message),
-    ...(error.detail === undefined ? {} : { detail: short(error.detail) }),
+    text: truncate(error.message),
+    ...(error.detail === undefined ? {} : { detail: truncate(error.detail) }),
     ...(error.position === undefined ? {} : { position: error.position }),
-    ...(error instanceof RedirectError ? { where: error.where.slice(0, MAX_PLACES) } : {}),
+    ...(error instanceof RedirectError
+      ? { where: error.where.slice(0, MAX_REDIRECT_ENDPOINTS) }
+      : {}),
   };
 }
 
@@ -73,6 +75,6 @@ export function errorOf({ code, text: message, detail, position, where }: Failur
 }
 
 /** Truncates a message so that its UTF-8 never exceeds MAX_TEXT_BYTES. */
-function short(message: string): string {
+function truncate(message: string): string {
   return message.length * 3 <= MAX_TEXT_BYTES ? message : message.slice(0, MAX_TEXT_BYTES / 3);
 }

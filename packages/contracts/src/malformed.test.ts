@@ -13,7 +13,7 @@ import { catalogCalls } from './services/catalog.ts';
 
 const session = { user: 'root', db: 'r', timezone: 'UTC', dialect: 2 };
 const place = { epoch: '', sequence: 0 };
-const sound = [
+const validBodies = [
   encode(catalogCalls.execute.request, { sql: 'show databases', session, place }),
   encode(catalogCalls.tables.request, { db: 'r', names: ['t1', 'm'] }),
   encode(catalogCalls.ensureChildTables.request, {
@@ -30,7 +30,7 @@ const bodies = fc.oneof(
   fc.uint8Array({ maxLength: 200 }),
   fc
     .record({
-      body: fc.constantFrom(...sound),
+      body: fc.constantFrom(...validBodies),
       changes: fc.array(fc.tuple(fc.nat(200), fc.constantFrom(0, 1, 127, 128, 255)), {
         maxLength: 6,
       }),

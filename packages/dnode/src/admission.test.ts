@@ -9,10 +9,10 @@ import { entrust, greet, ping, renewSecret } from '@tdnode/contracts';
 import {
   Authenticator,
   ClusterSecret,
-  LetterBox,
+  SecretRecipient,
   RpcClient,
   RpcServer,
-  letterPurpose,
+  secretContext,
 } from '@tdnode/rpc';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
@@ -34,7 +34,7 @@ interface Node {
 
 async function node(
   clusterId: string,
-  { isMember = false, doors = [] as readonly string[], preset = '' } = {},
+  { isMember = false, seedNodes = [] as readonly string[], preset = '' } = {},
 ): Promise<Node> {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/d');
@@ -54,15 +54,15 @@ async function node(
     clusterId: () => clusterId,
     dnodeId: () => 0,
     client,
-    doors,
+    seedNodes,
     clock: systemClock,
     logger: silentLogger,
     tls: undefined,
-    onTaken: () => taken++,
+    onSecretReceived: () => taken++,
   });
   server.handleUnsigned(greet, async () => admission.greet());
-  server.handleUnsigned(entrust, (letter) => admission.take(letter));
-  server.handle(renewSecret, async (renewal) => admission.renewed(renewal));
+  server.handleUnsigned(entrust, (sealedSecret) => admission.receiveSecret(sealedSecret));
+  server.handle(renewSecret, async (renewal) => admission.receiveRenewal(renewal));
   server.handle(ping, () => admission.greet());
   closing.push(async () => {
     await client.close();
@@ -72,36 +72,36 @@ async function node(
 }
 
 test("a joining dnode receives the secret of its seed node's cluster, once", async () => {
-  const master = await node('c1');
-  master.secret.found();
-  const joiner = await node('', { doors: [master.endPoint] });
-  await master.admission.entrust(joiner.endPoint);
-  expect([joiner.secret.forMembers, joiner.taken()]).toEqual([master.secret.forMembers, 1]);
-  expect(await joiner.client.call(master.endPoint, ping, undefined)).toMatchObject({
+  const leader = await node('c1');
+  leader.secret.ensureOwnSecret();
+  const joiner = await node('', { seedNodes: [leader.endPoint] });
+  await leader.admission.entrust(joiner.endPoint);
+  expect([joiner.secret.forMembers, joiner.taken()]).toEqual([leader.secret.forMembers, 1]);
+  expect(await joiner.client.call(leader.endPoint, ping, undefined)).toMatchObject({
     clusterId: 'c1',
   });
-  await expect(master.admission.entrust(joiner.endPoint)).rejects.toMatchObject({
+  await expect(leader.admission.entrust(joiner.endPoint)).rejects.toMatchObject({
     detail: `${joiner.endPoint} already has a different secret`,
   });
 });
 
 test('a foreign cluster cannot capture a joining dnode', async () => {
-  const [master, thief] = [await node('c1'), await node('c2')];
-  master.secret.found();
-  thief.secret.found();
-  const joiner = await node('', { doors: [master.endPoint] });
-  await expect(thief.admission.entrust(joiner.endPoint)).rejects.toMatchObject({
+  const [leader, impostor] = [await node('c1'), await node('c2')];
+  leader.secret.ensureOwnSecret();
+  impostor.secret.ensureOwnSecret();
+  const joiner = await node('', { seedNodes: [leader.endPoint] });
+  await expect(impostor.admission.entrust(joiner.endPoint)).rejects.toMatchObject({
     detail: expect.stringContaining('has that secret'),
   });
   expect([joiner.secret.isMissing, joiner.taken()]).toEqual([true, 0]);
 });
 
 test('a secret configured in taos.cfg is never sent', async () => {
-  const master = await node('c1', { preset: 'plum-lantern' });
-  const joiner = await node('', { doors: [master.endPoint] });
+  const leader = await node('c1', { preset: 'plum-lantern' });
+  const joiner = await node('', { seedNodes: [leader.endPoint] });
   for (const brought of [
-    master.admission.entrust(joiner.endPoint),
-    master.admission.entrustArbitrator(joiner.endPoint),
+    leader.admission.entrust(joiner.endPoint),
+    leader.admission.entrustArbitrator(joiner.endPoint),
   ])
     await expect(brought).rejects.toMatchObject({
       detail: expect.stringContaining(`set clusterSecret on ${joiner.endPoint} too`),
@@ -116,15 +116,15 @@ test('the public secret is replaced on all members, even after an interrupted at
     await node('c1', { isMember: true }),
   ];
   const endPoints = members.map(({ endPoint }) => endPoint);
-  const [master, second, third] = members as [Node, Node, Node];
-  await expect(master.admission.renew([...endPoints, '127.0.0.1:1'])).rejects.toThrow();
+  const [leader, second, third] = members as [Node, Node, Node];
+  await expect(leader.admission.renew([...endPoints, '127.0.0.1:1'])).rejects.toThrow();
   expect(members.map(({ secret }) => secret.isPublic)).toEqual([true, true, true]);
   for (const { client } of members)
     for (const to of endPoints) await client.call(to, ping, undefined);
   await second.admission.renew(endPoints); // a new leader
   expect(members.map(({ secret }) => secret.isPublic)).toEqual([false, false, false]);
   expect(new Set(members.map(({ secret }) => secret.forMembers)).size).toBe(1);
-  await third.client.call(master.endPoint, ping, undefined);
+  await third.client.call(leader.endPoint, ping, undefined);
 });
 
 test('a new leader completes a renewal that was interrupted in the last stage', async () => {
@@ -133,31 +133,31 @@ test('a new leader completes a renewal that was interrupted in the last stage', 
     await node('c1', { isMember: true }),
     await node('c1', { isMember: true }),
   ];
-  for (const { secret } of members) secret.take('new', 'offered');
-  for (const { secret } of members) secret.take('new', 'used');
-  members[1]!.secret.take('new', 'only');
+  for (const { secret } of members) secret.store('new', 'offered');
+  for (const { secret } of members) secret.store('new', 'used');
+  members[1]!.secret.store('new', 'only');
   await members[1]!.admission.renew(members.map(({ endPoint }) => endPoint));
   expect(members.map(({ secret }) => secret.isPublic)).toEqual([false, false, false]);
 });
 
 test("a new leader does not send the secret to an impostor at a member's address", async () => {
-  const master = await node('c1', { isMember: true });
-  master.secret.found();
-  const box = new LetterBox();
+  const leader = await node('c1', { isMember: true });
+  leader.secret.ensureOwnSecret();
+  const recipient = new SecretRecipient();
   const auth = new Authenticator(() => [], { clusterId: () => 'c1', endPoint: '' }, systemClock);
-  const thief = new RpcServer({ auth, clock: systemClock, logger: silentLogger });
+  const impostor = new RpcServer({ auth, clock: systemClock, logger: silentLogger });
   const stolen: string[] = [];
-  thief.handleUnsigned(greet, async () => {
-    const letterBox = box.address;
+  impostor.handleUnsigned(greet, async () => {
+    const letterBox = recipient.publicKey;
     return { dnodeId: 2, endPoint: 'h2:6030', clusterId: 'c1', version: 'v', letterBox };
   });
-  thief.handleRaw('/rpc/dnode.renewSecret', async (request, response) => {
-    const letter = decode(renewSecret.request, new Uint8Array(await buffer(request)));
-    stolen.push(box.open(letter, letterPurpose('c1', endPoint)));
+  impostor.handleRaw('/rpc/dnode.renewSecret', async (request, response) => {
+    const sealedSecret = decode(renewSecret.request, new Uint8Array(await buffer(request)));
+    stolen.push(recipient.open(sealedSecret, secretContext('c1', endPoint)));
     response.end();
   });
-  closing.push(() => thief.close());
-  const endPoint = `127.0.0.1:${await thief.listen({ host: '127.0.0.1', port: 0 })}`;
-  await expect(master.admission.renew([master.endPoint, endPoint])).rejects.toThrow();
+  closing.push(() => impostor.close());
+  const endPoint = `127.0.0.1:${await impostor.listen({ host: '127.0.0.1', port: 0 })}`;
+  await expect(leader.admission.renew([leader.endPoint, endPoint])).rejects.toThrow();
   expect(stolen).toEqual([]);
 });

@@ -1,23 +1,23 @@
-import { ErrorCode, TaosError, sentenceOf, type Clock, type Logger } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, type Clock, type Logger } from '@tdnode/common';
 import {
   entrust,
   greet,
   ping,
   renewSecret,
-  type Entrusting,
-  type GreetAnswer,
-  type PingAnswer,
+  type EntrustRequest,
+  type GreetResponse,
+  type PingResponse,
   type Renewal,
 } from '@tdnode/contracts';
 import {
   Authenticator,
-  LetterBox,
+  SecretRecipient,
   RpcClient,
   SECRET_STAGES,
   deriveClusterKeys,
   fingerprintOf,
-  letterPurpose,
-  sealLetter,
+  secretContext,
+  sealSecret,
   type ClusterSecret,
   type SecretStage,
   type TlsOptions,
@@ -33,12 +33,12 @@ export interface AdmissionOptions {
   readonly dnodeId: () => number;
   readonly client: RpcClient;
   /** firstEp and secondEp from taos.cfg, excluding this dnode. */
-  readonly doors: readonly string[];
+  readonly seedNodes: readonly string[];
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tls: TlsOptions | undefined;
   /** Called after this dnode has received and stored the secret. */
-  readonly onTaken: () => void;
+  readonly onSecretReceived: () => void;
 }
 
 /**
@@ -53,8 +53,8 @@ export interface AdmissionOptions {
 export class Admission {
   readonly #options: AdmissionOptions;
   /** Created on first use, since most dnodes already have a secret. */
-  #box: LetterBox | undefined;
-  #isTaking = false;
+  #cachedRecipient: SecretRecipient | undefined;
+  #isReceiving = false;
 
   constructor(options: AdmissionOptions) {
     this.#options = options;
@@ -64,10 +64,10 @@ export class Admission {
    * Describes this dnode, also to unauthenticated callers. The public key is included only while
    * the secret is missing or public.
    */
-  greet(): GreetAnswer {
+  greet(): GreetResponse {
     const { endPoint, clusterId, dnodeId, version, secret } = this.#options;
     const wants = secret.isMissing || secret.isPublic;
-    const letterBox = wants ? this.#letterBox().address : '';
+    const letterBox = wants ? this.#recipient().publicKey : '';
     return { endPoint, clusterId: clusterId(), dnodeId: dnodeId(), version, letterBox };
   }
 
@@ -76,36 +76,40 @@ export class Admission {
    * that waits for a secret or belongs to another cluster; any other must prove that it knows the
    * secret.
    */
-  async askWho(asked: string): Promise<PingAnswer> {
-    const who = await this.#ask(asked);
-    const isForeign = who.clusterId !== '' && who.clusterId !== this.#options.clusterId();
-    const isStranger = who.letterBox !== '' || isForeign;
-    return isStranger ? who : this.#options.client.call(asked, ping, undefined);
+  async identify(asked: string): Promise<PingResponse> {
+    const greeting = await this.#greetPeer(asked);
+    const isForeign = greeting.clusterId !== '' && greeting.clusterId !== this.#options.clusterId();
+    const isOutsider = greeting.letterBox !== '' || isForeign;
+    return isOutsider ? greeting : this.#options.client.call(asked, ping, undefined);
   }
 
   /**
    * Decrypts and stores the secret. Rejects with TaosError if this dnode is not waiting for one, or
    * if no seed node knows it.
    */
-  async take({ endPoint: from, clusterId, ...letter }: Entrusting): Promise<void> {
-    const { secret, endPoint, logger, onTaken } = this.#options;
-    if (!secret.isMissing || this.#isTaking)
+  async receiveSecret({
+    endPoint: from,
+    clusterId,
+    ...sealedSecret
+  }: EntrustRequest): Promise<void> {
+    const { secret, endPoint, logger, onSecretReceived } = this.#options;
+    if (!secret.isMissing || this.#isReceiving)
       throw refusal(`${endPoint} is not waiting for a secret`);
-    this.#isTaking = true;
+    this.#isReceiving = true;
     try {
-      const box = this.#letterBox();
-      const text = box.open(letter, letterPurpose(clusterId, endPoint));
-      await this.#confirm(text);
-      secret.take(text);
-      const print = fingerprintOf(box.address);
+      const recipient = this.#recipient();
+      const text = recipient.open(sealedSecret, secretContext(clusterId, endPoint));
+      await this.#verifyWithSeedNodes(text);
+      secret.store(text);
+      const fingerprint = fingerprintOf(recipient.publicKey);
       logger.info(
         'DND',
-        `received the secret of cluster ${clusterId} from ${printable(from)}, encrypted for this dnode's key ${print}`,
+        `received the secret of cluster ${clusterId} from ${printable(from)}, encrypted for this dnode's key ${fingerprint}`,
       );
     } finally {
-      this.#isTaking = false;
+      this.#isReceiving = false;
     }
-    onTaken();
+    onSecretReceived();
   }
 
   get isPublic(): boolean {
@@ -123,10 +127,10 @@ export class Admission {
     const wasPublic = secret.isPublic;
     const text = secret.replacement();
     for (const stage of SECRET_STAGES) {
-      if (stage !== 'only') secret.take(text, stage);
+      if (stage !== 'only') secret.store(text, stage);
       for (const to of members) await this.#renewAt(to, text, stage);
     }
-    secret.take(text, 'only');
+    secret.store(text, 'only');
     if (wasPublic)
       logger.info('DND', `cluster ${this.#options.clusterId()} now has its own secret`);
   }
@@ -139,24 +143,24 @@ export class Admission {
     // obtain the secret of a cluster that has long had its own.
     const { letterBox } = await client.call(to, ping, undefined);
     if (letterBox === '') return; // already in the last stage
-    const letter = sealLetter(text, letterBox, letterPurpose(clusterId, to));
-    await client.call(to, renewSecret, { endPoint, clusterId, ...letter, stage });
+    const sealedSecret = sealSecret(text, letterBox, secretContext(clusterId, to));
+    await client.call(to, renewSecret, { endPoint, clusterId, ...sealedSecret, stage });
   }
 
   /** Stores one stage of the secret that replaces the public one. */
-  renewed({ clusterId, stage, ...letter }: Renewal): void {
+  receiveRenewal({ clusterId, stage, ...sealedSecret }: Renewal): void {
     const { secret, endPoint } = this.#options;
     if (!secret.isPublic) throw refusal(`${endPoint} already has a secret`);
-    secret.take(this.#letterBox().open(letter, letterPurpose(clusterId, endPoint)), stage);
+    secret.store(this.#recipient().open(sealedSecret, secretContext(clusterId, endPoint)), stage);
   }
 
   /** Dials a dnode that was added by `create dnode` and sends it the secret. */
   async entrust(to: string): Promise<void> {
-    const there = await this.#ask(to);
-    if (there.endPoint.toLowerCase() !== to.toLowerCase())
-      throw refusal(`${to} resolves to a dnode that calls itself ${there.endPoint}`);
-    if (there.letterBox === '') throw refusal(`${to} already has a different secret`);
-    await this.#bring(to, there);
+    const peer = await this.#greetPeer(to);
+    if (peer.endPoint.toLowerCase() !== to.toLowerCase())
+      throw refusal(`${to} resolves to a dnode that calls itself ${peer.endPoint}`);
+    if (peer.letterBox === '') throw refusal(`${to} already has a different secret`);
+    await this.#sendSecret(to, peer);
   }
 
   /**
@@ -164,16 +168,16 @@ export class Admission {
    * arbitrator reports is not checked.
    */
   async entrustArbitrator(to: string): Promise<void> {
-    const there = await this.#ask(to);
-    if (there.letterBox !== '') await this.#bring(to, there);
+    const peer = await this.#greetPeer(to);
+    if (peer.letterBox !== '') await this.#sendSecret(to, peer);
   }
 
-  #ask(to: string): Promise<GreetAnswer> {
+  #greetPeer(to: string): Promise<GreetResponse> {
     const { client, endPoint, clusterId } = this.#options;
     return client.call(to, greet, { endPoint, clusterId: clusterId() });
   }
 
-  async #bring(to: string, there: GreetAnswer): Promise<void> {
+  async #sendSecret(to: string, peer: GreetResponse): Promise<void> {
     const { client, secret, endPoint, logger } = this.#options;
     const clusterId = this.#options.clusterId();
     // A configured secret disables trust on first use.
@@ -184,44 +188,46 @@ export class Admission {
     const text = secret.forMembers;
     if (text === undefined)
       throw refusal('this cluster has no secret of its own until all its dnodes have been online');
-    const letter = sealLetter(text, there.letterBox, letterPurpose(clusterId, there.endPoint));
-    await client.call(to, entrust, { endPoint, clusterId, ...letter });
-    const print = fingerprintOf(there.letterBox);
-    logger.info('DND', `${to} received the cluster secret, encrypted for its key ${print}`);
+    const sealedSecret = sealSecret(text, peer.letterBox, secretContext(clusterId, peer.endPoint));
+    await client.call(to, entrust, { endPoint, clusterId, ...sealedSecret });
+    const fingerprint = fingerprintOf(peer.letterBox);
+    logger.info('DND', `${to} received the cluster secret, encrypted for its key ${fingerprint}`);
   }
 
-  #letterBox(): LetterBox {
-    if (this.#box === undefined) {
-      this.#box = new LetterBox();
-      const print = fingerprintOf(this.#box.address);
+  #recipient(): SecretRecipient {
+    if (this.#cachedRecipient === undefined) {
+      this.#cachedRecipient = new SecretRecipient();
+      const fingerprint = fingerprintOf(this.#cachedRecipient.publicKey);
       this.#options.logger.info(
         'DND',
-        `this dnode is waiting for a cluster secret; its key is ${print}`,
+        `this dnode is waiting for a cluster secret; its key is ${fingerprint}`,
       );
     }
-    return this.#box;
+    return this.#cachedRecipient;
   }
 
   /** Verifies a received secret by pinging the seed nodes with it; throws if none accepts it. */
-  async #confirm(text: string): Promise<void> {
-    const { endPoint, clock, tls, doors } = this.#options;
+  async #verifyWithSeedNodes(text: string): Promise<void> {
+    const { endPoint, clock, tls, seedNodes } = this.#options;
     const { rpc } = deriveClusterKeys(text);
     const auth = new Authenticator(() => [rpc], { clusterId: () => '', endPoint }, clock);
     const client = new RpcClient({ auth, clock, tls });
     let last = 'taos.cfg names no other dnode';
     try {
-      for (const door of doors) {
+      for (const seedNode of seedNodes) {
         try {
-          await client.call(door, ping, undefined);
+          await client.call(seedNode, ping, undefined);
           return;
         } catch (error) {
-          last = sentenceOf(error);
+          last = errorMessageOf(error);
         }
       }
     } finally {
       await client.close();
     }
-    throw refusal(`no seed node in its taos.cfg (${doors.join(', ')}) has that secret: ${last}`);
+    throw refusal(
+      `no seed node in its taos.cfg (${seedNodes.join(', ')}) has that secret: ${last}`,
+    );
   }
 }
 

@@ -1,5 +1,5 @@
 /** The cluster's feature level as this dnode knows it. */
-import { sentenceOf, type Logger } from '@tdnode/common';
+import { errorMessageOf, type Logger } from '@tdnode/common';
 import { sharedLevel } from '@tdnode/contracts';
 import type { IdentityFiles } from './identity.ts';
 
@@ -25,7 +25,7 @@ export class FeatureLevel {
     } catch (error) {
       logger.warn(
         'DND',
-        `the feature level is unknown until the mnode responds: ${sentenceOf(error)}`,
+        `the feature level is unknown until the mnode responds: ${errorMessageOf(error)}`,
       );
     }
   }
@@ -37,7 +37,7 @@ export class FeatureLevel {
     try {
       this.#file.writeFeatureLevel(level);
     } catch (error) {
-      this.#logger.warn('DND', `feature level ${level} was not saved: ${sentenceOf(error)}`);
+      this.#logger.warn('DND', `feature level ${level} was not saved: ${errorMessageOf(error)}`);
     }
   }
 }

@@ -1,7 +1,7 @@
 import { ErrorCode, TaosError, silentLogger } from '@tdnode/common';
 import type { RpcClient } from '@tdnode/rpc';
 import { expect, test } from 'vitest';
-import { isFounded } from './founding.ts';
+import { clusterExists } from './founding.ts';
 
 /**
  * A client that times out `late` times and then reports `clusterId`, or is unreachable if that is
@@ -20,7 +20,7 @@ function answering(clusterId: string | undefined, late = 0): Pick<RpcClient, 'ca
 const onLocalhost = {
   endPoint: 'h1:6030',
   logger: silentLogger,
-  firstCaller: () => expect.unreachable(),
+  waitForCaller: () => expect.unreachable(),
 };
 
 test.each([
@@ -31,7 +31,7 @@ test.each([
 ])('%s', async (_, secondEp, clusterId, wanted) => {
   const client = answering(clusterId);
   const config = { secondEp, fqdn: 'localhost' };
-  expect(await isFounded({ ...onLocalhost, config, client })).toBe(wanted);
+  expect(await clusterExists({ ...onLocalhost, config, client })).toBe(wanted);
 });
 
 test.each([
@@ -40,7 +40,7 @@ test.each([
 ])('a secondEp that times out %s', async (_, late, wanted) => {
   const client = answering('c', late);
   const config = { secondEp: 'h2:6030', fqdn: 'localhost' };
-  expect(await isFounded({ ...onLocalhost, config, client })).toBe(wanted);
+  expect(await clusterExists({ ...onLocalhost, config, client })).toBe(wanted);
 });
 
 test.each([
@@ -49,13 +49,13 @@ test.each([
   ['nobody is there', undefined, undefined, false],
 ])('with a name that other hosts can reach: %s', async (_, callerOf, secondOf, wanted) => {
   let client = answering(undefined);
-  const firstCaller = async () => {
+  const waitForCaller = async () => {
     client = answering(secondOf);
     return callerOf === undefined ? undefined : { endPoint: 'h3:6030', clusterId: callerOf };
   };
   const call = ((...words: Parameters<RpcClient['call']>) =>
     client.call(...words)) as RpcClient['call'];
   const config = { secondEp: 'h2:6030', fqdn: '192.0.2.1' };
-  const host = { endPoint: '192.0.2.1:6030', logger: silentLogger, firstCaller };
-  expect(await isFounded({ ...host, config, client: { call } })).toBe(wanted);
+  const host = { endPoint: '192.0.2.1:6030', logger: silentLogger, waitForCaller };
+  expect(await clusterExists({ ...host, config, client: { call } })).toBe(wanted);
 });

@@ -8,23 +8,23 @@
  * host must be able to start alone, so in that case it founds a cluster and logs it.
  */
 import { lookup } from 'node:dns/promises';
-import { ErrorCode, TaosError, sentenceOf, type Config, type Logger } from '@tdnode/common';
-import { greet, type GreetAnswer, type Stranger } from '@tdnode/contracts';
+import { ErrorCode, TaosError, errorMessageOf, type Config, type Logger } from '@tdnode/common';
+import { greet, type GreetResponse, type JoinCaller } from '@tdnode/contracts';
 import type { RpcClient } from '@tdnode/rpc';
 
 /** Attempts, of 3 s each, to reach a secondEp that accepts the request but responds too slowly. */
-const TRIES = 10;
+const MAX_ATTEMPTS = 10;
 /** Longer than the 5 s interval at which the mnode leader probes an offline dnode. */
 const LISTEN_MS = 6000;
 
 /** Dependencies of `clusterExists`. */
-export interface Founding {
+export interface FoundingOptions {
   readonly config: Pick<Config, 'secondEp' | 'fqdn'>;
   /** This dnode's `fqdn:port`. */
   readonly endPoint: string;
   readonly client: Pick<RpcClient, 'call'>;
   /** Resolves with a cluster member that contacts this dnode within `waitMs`, or with undefined. */
-  readonly firstCaller: (waitMs: number) => Promise<Stranger | undefined>;
+  readonly waitForCaller: (waitMs: number) => Promise<JoinCaller | undefined>;
   readonly logger: Logger;
 }
 
@@ -32,12 +32,12 @@ export interface Founding {
  * Whether this host must join an existing cluster instead of founding one: secondEp belongs to a
  * cluster, or a member of one calls.
  */
-export async function isFounded(founding: Founding): Promise<boolean> {
-  const { config, endPoint, firstCaller, logger } = founding;
-  if (await isSecondMember(founding)) return true;
+export async function clusterExists(founding: FoundingOptions): Promise<boolean> {
+  const { config, endPoint, waitForCaller, logger } = founding;
+  if (await isSecondEpMember(founding)) return true;
   if (await isLoopback(config.fqdn)) return false; // no other host can use this name
-  const caller = await firstCaller(LISTEN_MS);
-  if (caller === undefined) return isSecondMember(founding); // it may have started meanwhile
+  const caller = await waitForCaller(LISTEN_MS);
+  if (caller === undefined) return isSecondEpMember(founding); // it may have started meanwhile
   const [from, clusterId] = [caller.endPoint, caller.clusterId].map((word) =>
     word.replaceAll(/[^\w.:-]/g, '?'),
   );
@@ -49,11 +49,16 @@ export async function isFounded(founding: Founding): Promise<boolean> {
 }
 
 /** Whether secondEp belongs to a cluster. */
-async function isSecondMember({ config, endPoint, client, logger }: Founding): Promise<boolean> {
+async function isSecondEpMember({
+  config,
+  endPoint,
+  client,
+  logger,
+}: FoundingOptions): Promise<boolean> {
   const { secondEp } = config;
   if (secondEp.toLowerCase() === endPoint.toLowerCase()) return false;
   try {
-    const { clusterId } = await patiently(() =>
+    const { clusterId } = await retryOnTimeout(() =>
       client.call(secondEp, greet, { endPoint, clusterId: '' }),
     );
     if (clusterId === '') return false;
@@ -64,7 +69,7 @@ async function isSecondMember({ config, endPoint, client, logger }: Founding): P
     return true;
   } catch (error) {
     if (!(error instanceof TaosError)) throw error;
-    logger.info('DND', `secondEp knows of no cluster: ${sentenceOf(error)}`);
+    logger.info('DND', `secondEp knows of no cluster: ${errorMessageOf(error)}`);
     return false;
   }
 }
@@ -72,8 +77,8 @@ async function isSecondMember({ config, endPoint, client, logger }: Founding): P
 /**
  * Retries after timeouts: a host that accepts the request but is slow may well belong to a cluster.
  */
-async function patiently(ask: () => Promise<GreetAnswer>): Promise<GreetAnswer> {
-  for (let left = TRIES - 1; ; left--) {
+async function retryOnTimeout(ask: () => Promise<GreetResponse>): Promise<GreetResponse> {
+  for (let left = MAX_ATTEMPTS - 1; ; left--) {
     try {
       return await ask();
     } catch (error) {

@@ -9,11 +9,11 @@ test('the secret is not sent again to a verified arbitrator, even after a restar
   const start = (): KnownArbitrator =>
     new KnownArbitrator(new IdentityFiles(fs, '/data'), silentLogger, new ManualClock());
   const known = start();
-  expect(known.mayBeGiven('arb:6042')).toBe(true);
-  known.proved('arb:6042');
-  expect(known.mayBeGiven('arb:6042')).toBe(false);
-  expect(start().mayBeGiven('arb:6042')).toBe(false);
-  expect(start().mayBeGiven('other:6042')).toBe(true);
+  expect(known.maySendSecret('arb:6042')).toBe(true);
+  known.markVerified('arb:6042');
+  expect(known.maySendSecret('arb:6042')).toBe(false);
+  expect(start().maySendSecret('arb:6042')).toBe(false);
+  expect(start().maySendSecret('other:6042')).toBe(true);
   fs.unlink('/data/dnode/arbitrator.json');
-  expect(known.mayBeGiven('arb:6042')).toBe(true);
+  expect(known.maySendSecret('arb:6042')).toBe(true);
 });

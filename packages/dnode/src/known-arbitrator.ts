@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@tdnode/common';
-import { RareLog } from '@tdnode/rpc';
+import { RateLimitedLog } from '@tdnode/rpc';
 import type { IdentityFiles } from './identity.ts';
 
 /**
@@ -9,7 +9,7 @@ import type { IdentityFiles } from './identity.ts';
  */
 export class KnownArbitrator {
   readonly #files: Pick<IdentityFiles, 'readArbitrator' | 'writeArbitrator'>;
-  readonly #log: RareLog;
+  readonly #log: RateLimitedLog;
   #written = '';
 
   constructor(
@@ -18,20 +18,20 @@ export class KnownArbitrator {
     clock: Clock,
   ) {
     this.#files = files;
-    this.#log = new RareLog(logger, 'SYN', clock);
+    this.#log = new RateLimitedLog(logger, 'SYN', clock);
   }
 
   /**
    * Records that the arbitrator at `host:port` is connected, which proves that it has the secret.
    */
-  proved(address: string): void {
+  markVerified(address: string): void {
     if (this.#written === address) return;
     if (this.#files.readArbitrator() !== address) this.#files.writeArbitrator(address);
     this.#written = address;
   }
 
   /** Whether the secret may be sent to `host:port`. Logs a warning if not. */
-  mayBeGiven(address: string): boolean {
+  maySendSecret(address: string): boolean {
     if (this.#files.readArbitrator() !== address) return true;
     this.#log.warn(
       address,

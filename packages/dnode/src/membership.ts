@@ -1,13 +1,13 @@
-import type { MasterFinder } from '@tdnode/client';
-import { ErrorCode, TaosError, sentenceOf, type Clock, type Logger } from '@tdnode/common';
+import type { LeaderFinder } from '@tdnode/client';
+import { ErrorCode, TaosError, errorMessageOf, type Clock, type Logger } from '@tdnode/common';
 import {
-  knock,
+  requestJoin,
   status,
   streamsHash,
   type ClusterParameters,
   type DnodeRole,
   type HostLoad,
-  type StatusAnswer,
+  type StatusResponse,
   type StatusReport,
   type StreamDefinition,
   type StreamProgress,
@@ -19,7 +19,7 @@ import type { ClusterMap } from './cluster-map.ts';
 import type { DnodeIdentity, IdentityFiles } from './identity.ts';
 
 /** Interval at which an unchanged warning is logged again. */
-const SAY_AGAIN_MS = 60_000;
+const REPEAT_WARNING_MS = 60_000;
 
 /** The part of a status report that is constant while the dnode runs. */
 export interface SelfDescription {
@@ -40,13 +40,13 @@ export interface MembershipOptions {
   readonly vnodes: {
     reports(): Promise<VnodeReport[]>;
     /** Executes one command of a status response. */
-    obey(command: VnodeCommand): Promise<void>;
+    applyCommand(command: VnodeCommand): Promise<void>;
   };
   /** Progress of the continuous queries that run here, by uid. */
   readonly streamRuns: ReadonlyMap<number, StreamProgress>;
   readonly load: { read(): Promise<HostLoad> };
   /** Finds the mnode leader among `candidates()`. */
-  readonly finder: MasterFinder;
+  readonly finder: LeaderFinder;
   /** Returns the local mnode while it is the leader. */
   readonly localMnode: () => Mnode | undefined;
   /** Whether reports can be signed. Without a secret this dnode can only send join requests. */
@@ -54,13 +54,13 @@ export interface MembershipOptions {
   /** Returns false for a dnode that is known to be unreachable, which is then tried last. */
   readonly mayAnswer: (dnodeId: number) => boolean;
   /** firstEp and secondEp. */
-  readonly doors: readonly string[];
+  readonly seedNodes: readonly string[];
   readonly clock: Clock;
   readonly logger: Logger;
   /** Called when this dnode has joined a cluster. */
   readonly onJoined: (identity: DnodeIdentity) => void;
   /** Called when the mnode starts or stops accepting this dnode's reports. */
-  readonly onHeard: (isHeard: boolean) => void;
+  readonly onOnlineChange: (isOnline: boolean) => void;
   /**
    * Called after each accepted report, once the local vnodes have applied the commands and options
    * of the response.
@@ -71,17 +71,21 @@ export interface MembershipOptions {
   /** Called with the replica id of the mnode that this dnode should host, or 0 for none. */
   readonly onMnode: (replicaId: number) => void;
   /** Called when this dnode was dropped from its cluster and must exit. */
-  readonly onDropped: (sentence: string) => void;
+  readonly onDropped: (message: string) => void;
 }
 
 /**
  * Explains why a dnode has not joined. `seedNodes` is empty if taos.cfg names only this dnode, but
  * an existing cluster kept it from founding one.
  */
-export function whyOutside(endPoint: string, doors: readonly string[], reason: string): string {
-  if (doors.length === 0)
+export function notJoinedMessage(
+  endPoint: string,
+  seedNodes: readonly string[],
+  reason: string,
+): string {
+  if (seedNodes.length === 0)
     return `${endPoint} has not joined a cluster and is not serving: firstEp in its taos.cfg names itself; set firstEp or secondEp to a dnode of the cluster and restart taosd`;
-  return `${endPoint} has not joined a cluster and is not serving; it contacted ${doors.join(', ')}: ${reason}`;
+  return `${endPoint} has not joined a cluster and is not serving; it contacted ${seedNodes.join(', ')}: ${reason}`;
 }
 
 /**
@@ -95,15 +99,15 @@ export function whyOutside(endPoint: string, doors: readonly string[], reason: s
 export class Membership {
   readonly #options: MembershipOptions;
   #identity: DnodeIdentity | undefined;
-  #why = 'this dnode has not joined a cluster yet';
-  #said = { text: '', at: 0 };
+  #notReadyReason = 'this dnode has not joined a cluster yet';
+  #lastWarning = { text: '', at: 0 };
   #running: Promise<void> | undefined;
   #queued: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
   /** Whether changes are reported immediately instead of at the next `statusInterval`. */
   #isAnnouncing = false;
   #isClosed = false;
-  #isHeard = false;
+  #isOnline = false;
   #streams: readonly StreamDefinition[] = [];
 
   constructor(options: MembershipOptions, identity: DnodeIdentity | undefined) {
@@ -125,7 +129,7 @@ export class Membership {
    * The continuous queries assigned to this dnode; undefined while its reports are not accepted.
    */
   get streams(): readonly StreamDefinition[] | undefined {
-    return this.#isHeard ? this.#streams : undefined;
+    return this.#isOnline ? this.#streams : undefined;
   }
 
   /**
@@ -134,17 +138,17 @@ export class Membership {
    */
   notReady(): TaosError | undefined {
     if (this.#identity !== undefined) return undefined;
-    return new TaosError(ErrorCode.MND_NOT_READY, undefined, { detail: this.#why });
+    return new TaosError(ErrorCode.MND_NOT_READY, undefined, { detail: this.#notReadyReason });
   }
 
   /** Returns the endpoints at which to look for the mnode leader, best first. */
   candidates(): readonly string[] {
-    const { map, doors, self, mayAnswer } = this.#options;
-    if (this.#identity === undefined) return doors;
+    const { map, seedNodes, self, mayAnswer } = this.#options;
+    if (this.#identity === undefined) return seedNodes;
     const known = [...map.mnodes, ...map.dnodes];
-    const there = known.filter(({ dnodeId }) => mayAnswer(dnodeId));
+    const reachable = known.filter(({ dnodeId }) => mayAnswer(dnodeId));
     // Seed nodes come last, in case all known endpoints have changed.
-    return [...[...there, ...known].map(({ endPoint }) => endPoint), ...doors].filter(
+    return [...[...reachable, ...known].map(({ endPoint }) => endPoint), ...seedNodes].filter(
       (endPoint) => endPoint.toLowerCase() !== self.endPoint.toLowerCase(),
     );
   }
@@ -164,11 +168,11 @@ export class Membership {
 
   /** Reports immediately, because a local replica has changed its role. */
   announce(): void {
-    if (this.#isAnnouncing) void this.beat();
+    if (this.#isAnnouncing) void this.heartbeat();
   }
 
   /** Stops immediate reports before a shutdown, whose leadership transfers would each cause one. */
-  endsSoon(): void {
+  stopAnnouncing(): void {
     this.#isAnnouncing = false;
   }
 
@@ -176,8 +180,8 @@ export class Membership {
    * Sends a report after the one in progress; concurrent calls share it. Resolves when that report
    * has been answered or has failed.
    */
-  beat(): Promise<void> {
-    this.#queued ??= this.#beatAfter(this.#running);
+  heartbeat(): Promise<void> {
+    this.#queued ??= this.#heartbeatAfter(this.#running);
     return this.#queued;
   }
 
@@ -189,13 +193,13 @@ export class Membership {
   }
 
   async #loop(): Promise<void> {
-    await this.beat();
+    await this.heartbeat();
     if (this.#isClosed) return;
     const { statusInterval } = this.#options.self.parameters;
     this.#timer = setTimeout(() => void this.#loop(), statusInterval * 1000);
   }
 
-  async #beatAfter(before: Promise<void> | undefined): Promise<void> {
+  async #heartbeatAfter(before: Promise<void> | undefined): Promise<void> {
     await before;
     this.#running = this.#queued;
     this.#queued = undefined;
@@ -207,23 +211,25 @@ export class Membership {
     try {
       if (!hasSecret()) {
         const { endPoint } = self;
-        const { detail } = await finder.call(knock, { endPoint, clusterId: this.clusterId });
-        this.#say(this.#waiting(detail));
+        const { detail } = await finder.call(requestJoin, { endPoint, clusterId: this.clusterId });
+        this.#warn(this.#notJoinedMessage(detail));
         return;
       }
-      const report = await this.#describe();
+      const report = await this.#buildReport();
       const mnode = localMnode();
       const answer =
         mnode === undefined ? await finder.call(status, report) : await mnode.onStatus(report);
-      this.#take(answer);
+      this.#handleResponse(answer);
     } catch (error) {
-      const reason = sentenceOf(error);
-      this.#setHeard(false);
-      this.#say(this.#identity === undefined ? this.#waiting(reason) : `no answer: ${reason}`);
+      const reason = errorMessageOf(error);
+      this.#setOnline(false);
+      this.#warn(
+        this.#identity === undefined ? this.#notJoinedMessage(reason) : `no answer: ${reason}`,
+      );
     }
   }
 
-  async #describe(): Promise<StatusReport> {
+  async #buildReport(): Promise<StatusReport> {
     const { self, vnodes, load, streamRuns } = this.#options;
     const runs = Array.from(streamRuns, ([uid, progress]) => ({ uid, ...progress }));
     return {
@@ -236,18 +242,18 @@ export class Membership {
     };
   }
 
-  #take(answer: StatusAnswer): void {
+  #handleResponse(answer: StatusResponse): void {
     if (this.#isClosed) return;
     switch (answer.kind) {
       case 'welcome':
-        this.#welcome(answer);
+        this.#handleWelcome(answer);
         return;
       case 'unknown':
-        this.#say(this.#waiting(answer.detail));
+        this.#warn(this.#notJoinedMessage(answer.detail));
         return;
       case 'refused':
-        this.#setHeard(false);
-        this.#say(`this dnode is offline in its cluster (${answer.reason}): ${answer.detail}`);
+        this.#setOnline(false);
+        this.#warn(`this dnode is offline in its cluster (${answer.reason}): ${answer.detail}`);
         return;
       case 'dropped':
         this.#isClosed = true;
@@ -257,50 +263,50 @@ export class Membership {
     }
   }
 
-  #welcome(answer: Extract<StatusAnswer, { readonly kind: 'welcome' }>): void {
+  #handleWelcome(answer: Extract<StatusResponse, { readonly kind: 'welcome' }>): void {
     const { map, self, logger } = this.#options;
     const { dnodeId, clusterId } = answer;
     if (dnodeId !== this.dnodeId || clusterId !== this.clusterId) {
       this.join({ dnodeId, clusterId });
       logger.info('DND', `${self.endPoint} joined cluster ${clusterId} as dnode ${dnodeId}`);
-      void this.beat(); // confirms the id to the mnode
+      void this.heartbeat(); // confirms the id to the mnode
     }
     if (answer.featureLevel !== undefined) this.#options.onFeatureLevel(answer.featureLevel);
     map.update(answer.dnodes, answer.mnodes);
     this.#options.onMnode(answer.mnodeId);
-    if (!this.#isHeard && this.#said.text !== '')
+    if (!this.#isOnline && this.#lastWarning.text !== '')
       logger.info('DND', `dnode ${dnodeId} is online in its cluster`);
     if (answer.streams !== undefined) this.#streams = answer.streams;
-    this.#setHeard(true);
-    this.#said = { text: '', at: 0 };
-    const obeyed = answer.commands.map((command) => {
+    this.#setOnline(true);
+    this.#lastWarning = { text: '', at: 0 };
+    const applied = answer.commands.map((command) => {
       const vgId = command.kind === 'drop' ? command.vgId : command.config.vgId;
-      return this.#options.vnodes.obey(command).then(
+      return this.#options.vnodes.applyCommand(command).then(
         () => logger.info('DND', `vgId:${vgId} ${command.kind} requested by a status response`),
         (error: unknown) =>
           logger.error('DND', `vgId:${vgId} ${command.kind} failed: ${String(error)}`),
       );
     });
-    void Promise.all(obeyed).then(() => this.#options.onConfirmed());
+    void Promise.all(applied).then(() => this.#options.onConfirmed());
   }
 
-  #setHeard(isHeard: boolean): void {
-    if (isHeard !== this.#isHeard) this.#options.onHeard(isHeard);
-    this.#isHeard = isHeard;
+  #setOnline(isOnline: boolean): void {
+    if (isOnline !== this.#isOnline) this.#options.onOnlineChange(isOnline);
+    this.#isOnline = isOnline;
   }
 
-  #waiting(reason: string): string {
-    const { doors, self } = this.#options;
-    return whyOutside(self.endPoint, doors, reason);
+  #notJoinedMessage(reason: string): string {
+    const { seedNodes, self } = this.#options;
+    return notJoinedMessage(self.endPoint, seedNodes, reason);
   }
 
   /** Records the reason for `notReady` and logs it, at most once a minute while it is unchanged. */
-  #say(text: string): void {
+  #warn(text: string): void {
     const { clock, logger } = this.#options;
     const now = clock.monotonic();
-    this.#why = text;
-    if (text === this.#said.text && now - this.#said.at < SAY_AGAIN_MS) return;
-    this.#said = { text, at: now };
+    this.#notReadyReason = text;
+    if (text === this.#lastWarning.text && now - this.#lastWarning.at < REPEAT_WARNING_MS) return;
+    this.#lastWarning = { text, at: now };
     logger.warn('DND', text);
   }
 }

@@ -37,7 +37,7 @@ export interface MnodeHostOptions {
   ) => Omit<MnodeOptions, 'fs' | 'dir' | 'logger' | 'openJobs' | 'replication'>;
   readonly send: MnodeReplication['send'];
   /** Called with the local mnode when it becomes the leader, and with undefined when it is not. */
-  readonly onMaster: (mnode: Mnode | undefined) => void;
+  readonly onLeader: (mnode: Mnode | undefined) => void;
   /**
    * Called when the local mnode was created or removed, or changed its role. The cluster waits for
    * a report of that.
@@ -59,15 +59,15 @@ export class MnodeHost {
   readonly #options: MnodeHostOptions;
   #mnode: Mnode | undefined;
   /** The open or close operation in progress; only one runs at a time. */
-  #turn: Promise<void> = Promise.resolve();
-  #isTurning = false;
+  #transition: Promise<void> = Promise.resolve();
+  #isInTransition = false;
   #timer: NodeJS.Timeout | undefined;
   #ticks = 0;
   /**
    * The last report of a failed mnode. It is repeated during the reopen, so that the replica is not
    * considered lost.
    */
-  #failed: VnodeReport | undefined;
+  #reportBeforeFailure: VnodeReport | undefined;
   /** Whether the files on disk are damaged and await replacement. */
   #isDamaged = false;
   #isClosed = false;
@@ -86,7 +86,7 @@ export class MnodeHost {
    * founds a cluster if that is omitted. Throws CorruptionError if the files are damaged.
    */
   async open(dnodeId: number, replicaId?: number): Promise<Mnode> {
-    const { fs, dir, logger, mnodes, send, onMaster, onChange } = this.#options;
+    const { fs, dir, logger, mnodes, send, onLeader, onChange } = this.#options;
     const options = this.#options.open(dnodeId);
     const mnode = await openMnode({
       ...options,
@@ -100,12 +100,12 @@ export class MnodeHost {
         electionTimeoutMs: this.#options.electionTimeoutMs,
         hasArbitrator: options.config.cluster.arbitrator !== '',
         ...(replicaId === undefined ? {} : { join: { replicaId, dnodeIds: mnodes() } }),
-        onMaster: (isMaster) => onMaster(isMaster ? this.#mnode : undefined),
+        onLeader: (isLeader) => onLeader(isLeader ? this.#mnode : undefined),
         onRole: onChange,
       },
     });
     this.#mnode = mnode;
-    onMaster(mnode.isMaster ? mnode : undefined);
+    onLeader(mnode.isLeader ? mnode : undefined);
     this.#timer ??= setInterval(() => this.#tick(), MNODE_TICK_MS);
     return mnode;
   }
@@ -127,10 +127,10 @@ export class MnodeHost {
    * Makes the local mnode the replica that the leader has assigned, or removes it if `replicaId` is
    * 0. Calls are ignored while a transition is in progress.
    */
-  obey(replicaId: number): void {
+  applyAssignment(replicaId: number): void {
     const present = this.#mnode?.report().replicaId ?? 0;
-    if (present === replicaId || this.#isTurning || this.#isClosed) return;
-    this.#inTurn(replicaId === 0 ? 'ends' : 'begins', async () => {
+    if (present === replicaId || this.#isInTransition || this.#isClosed) return;
+    this.#runTransition(replicaId === 0 ? 'ends' : 'begins', async () => {
       if (present !== 0) await this.#remove();
       if (this.#isDamaged) this.#moveAside();
       if (replicaId !== 0) await this.open(this.#options.dnodeId(), replicaId);
@@ -150,7 +150,7 @@ export class MnodeHost {
 
   /** Returns the mnode's entry for the status report, if there is one. */
   reports(): readonly VnodeReport[] {
-    const report = this.#mnode?.report() ?? this.#failed;
+    const report = this.#mnode?.report() ?? this.#reportBeforeFailure;
     return report === undefined ? [] : [report];
   }
 
@@ -173,15 +173,15 @@ export class MnodeHost {
   async close(): Promise<void> {
     this.#isClosed = true;
     clearInterval(this.#timer);
-    await this.#turn;
+    await this.#transition;
     await this.#mnode?.close();
   }
 
   async #remove(): Promise<void> {
-    const { fs, dir, onMaster } = this.#options;
+    const { fs, dir, onLeader } = this.#options;
     const mnode = this.#mnode;
     this.#mnode = undefined;
-    onMaster(undefined);
+    onLeader(undefined);
     await mnode?.close();
     fs.removeFolder(dir);
   }
@@ -191,7 +191,7 @@ export class MnodeHost {
     if (mnode === undefined) return;
     mnode.tickReplica();
     if (++this.#ticks % WORK_TICKS === 0) void mnode.tick();
-    if (mnode.failure === undefined || this.#isTurning) return;
+    if (mnode.failure === undefined || this.#isInTransition) return;
     if (mnode.isSuperseded) this.#setAside(mnode);
     else this.#reopen(mnode);
   }
@@ -201,11 +201,11 @@ export class MnodeHost {
    * status response may assign a new one.
    */
   #setAside(mnode: Mnode): void {
-    const { dir, logger, onMaster } = this.#options;
+    const { dir, logger, onLeader } = this.#options;
     logger.error('MND', `${String(mnode.failure)}: its copy is kept in ${dir}_bak`);
-    this.#inTurn('is set aside', async () => {
+    this.#runTransition('is set aside', async () => {
       this.#mnode = undefined;
-      onMaster(undefined);
+      onLeader(undefined);
       await mnode.close().catch(() => undefined); // it has already failed
       this.#moveAside();
     });
@@ -227,7 +227,7 @@ export class MnodeHost {
 
   #noteDamage(error: unknown): void {
     this.#isDamaged = true;
-    this.#failed = undefined;
+    this.#reportBeforeFailure = undefined;
     this.#options.logger.error(
       'MND',
       `the mnode is out of service: ${String(error)}; it will be resynchronized from the other mnodes. If they have no master, stop taosd and try taosd --repair`,
@@ -235,17 +235,17 @@ export class MnodeHost {
   }
 
   #reopen(mnode: Mnode): void {
-    const { logger, onMaster, dnodeId } = this.#options;
+    const { logger, onLeader, dnodeId } = this.#options;
     logger.error('MND', `reopening the mnode: ${String(mnode.failure)}`);
-    this.#failed = mnode.report();
-    this.#inTurn('is reopened', async () => {
+    this.#reportBeforeFailure = mnode.report();
+    this.#runTransition('is reopened', async () => {
       this.#mnode = undefined;
-      onMaster(undefined);
+      onLeader(undefined);
       await mnode.close().catch(() => undefined); // it has already failed
       while (!this.#isClosed) {
         try {
           await this.open(dnodeId());
-          this.#failed = undefined;
+          this.#reportBeforeFailure = undefined;
           return;
         } catch (error) {
           if (this.#isReplaceable(error)) return this.#noteDamage(error);
@@ -256,12 +256,12 @@ export class MnodeHost {
     });
   }
 
-  #inTurn(what: string, work: () => Promise<void>): void {
+  #runTransition(what: string, work: () => Promise<void>): void {
     const { logger } = this.#options;
-    this.#isTurning = true;
-    this.#turn = work()
+    this.#isInTransition = true;
+    this.#transition = work()
       .then(() => logger.info('MND', `the mnode of this dnode ${what}`))
       .catch((error: unknown) => logger.error('MND', `the mnode ${what}: ${String(error)}`))
-      .finally(() => (this.#isTurning = false));
+      .finally(() => (this.#isInTransition = false));
   }
 }

@@ -5,7 +5,7 @@ import { RedirectError, type AdminResult } from '@tdnode/contracts';
 import type { Mnode } from '@tdnode/mnode';
 import { expect, test } from 'vitest';
 import { MnodeRouter } from './mnode-router.ts';
-import { ownLeader } from './serve/serve-mnode.ts';
+import { localLeaderSource } from './serve/serve-mnode.ts';
 
 const session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
 const affected: AdminResult = { kind: 'affected', rows: 0 };
@@ -15,7 +15,7 @@ const rows: AdminResult = { kind: 'rows', columns: [], batches: [] };
 function routerOf(answer: AdminResult = affected): {
   readonly router: MnodeRouter;
   readonly asked: string[];
-  readonly master: (error?: Error) => void;
+  readonly leader: (error?: Error) => void;
 } {
   const asked: string[] = [];
   const remote = {
@@ -29,7 +29,7 @@ function routerOf(answer: AdminResult = affected): {
     onRemoteStatement: () => asked.push('changed'),
     areWritesInOrder: () => true,
   });
-  const master = (error?: Error): void => {
+  const leader = (error?: Error): void => {
     const local = {
       execute: async (sql: string) => {
         asked.push(`local ${sql}`);
@@ -40,13 +40,13 @@ function routerOf(answer: AdminResult = affected): {
     } as unknown as Mnode;
     router.setLocal(local);
   };
-  return { router, asked, master };
+  return { router, asked, leader };
 }
 
 test('calls go to the local mnode while it is the leader', async () => {
-  const { router, asked, master } = routerOf();
+  const { router, asked, leader } = routerOf();
   await router.execute('a', session);
-  master();
+  leader();
   await router.execute('b', session);
   router.setLocal(undefined);
   await router.execute('c', session);
@@ -63,15 +63,15 @@ test.each([
   new RedirectError(['h2:6030']),
   new TaosError(ErrorCode.MND_NOT_READY, undefined, { detail: 'no master at the moment' }),
 ])('a call that a deposed leader fails with $code is retried remotely', async (error) => {
-  const { router, asked, master } = routerOf();
-  master(error);
+  const { router, asked, leader } = routerOf();
+  leader(error);
   expect(await router.execute('a', session)).toEqual(affected);
   expect(asked).toEqual(['local a', 'remote a', 'changed']);
 });
 
 test('a statement that may have been applied is retried only if it is idempotent', async () => {
-  const { router, asked, master } = routerOf();
-  master(new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS));
+  const { router, asked, leader } = routerOf();
+  leader(new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS));
   await expect(router.execute('create database d', session)).rejects.toMatchObject({
     code: ErrorCode.MND_ACTION_IN_PROGRESS,
   });
@@ -85,24 +85,24 @@ test('a statement that may have been applied is retried only if it is idempotent
 });
 
 test('a call from another dnode is never forwarded', async () => {
-  const { router, asked, master } = routerOf();
+  const { router, asked, leader } = routerOf();
   const execute = async (sql: string) =>
-    ownLeader(router, () => {})
+    localLeaderSource(router, () => {})
       .current()
       .execute(sql, session);
   await expect(execute('a')).rejects.toMatchObject({ code: ErrorCode.MND_NOT_READY });
-  master(new TaosError(ErrorCode.MND_NOT_READY));
+  leader(new TaosError(ErrorCode.MND_NOT_READY));
   await expect(execute('b')).rejects.toMatchObject({ code: ErrorCode.MND_NOT_READY });
   expect(asked).toEqual(['local b']);
 });
 
 test('other errors reach the client, and a closed router does not retry', async () => {
-  const { router, asked, master } = routerOf();
-  master(new TaosError(ErrorCode.MND_DB_ALREADY_EXIST));
+  const { router, asked, leader } = routerOf();
+  leader(new TaosError(ErrorCode.MND_DB_ALREADY_EXIST));
   await expect(router.execute('a', session)).rejects.toMatchObject({
     code: ErrorCode.MND_DB_ALREADY_EXIST,
   });
-  master(new RedirectError(['h2:6030']));
+  leader(new RedirectError(['h2:6030']));
   router.close();
   await expect(router.execute('b', session)).rejects.toThrow(RedirectError);
   expect(asked).toEqual(['local a', 'local b']);

@@ -1,4 +1,4 @@
-import { isBetweenMasters, isRepeatable, type MnodeClient } from '@tdnode/client';
+import { isLeaderChangeError, isRepeatable, type MnodeClient } from '@tdnode/client';
 import type { TagValue, TaosError } from '@tdnode/common';
 import {
   feedCalls,
@@ -11,7 +11,7 @@ import {
   type MnodeService,
   type Session,
   type TableMeta,
-  type TaggedStable,
+  type TaggedSupertable,
   type UserMeta,
 } from '@tdnode/contracts';
 import type { Mnode } from '@tdnode/mnode';
@@ -31,7 +31,7 @@ export interface MnodeRouterOptions {
   readonly areWritesInOrder: () => boolean;
 }
 
-interface Place {
+interface Placement {
   readonly db: string;
   readonly keepsFirst: boolean;
   readonly replicas: readonly number[];
@@ -48,7 +48,7 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
   readonly #options: MnodeRouterOptions;
   readonly #listeners = new Set<(change: CatalogChange) => void>();
   /** Vgroup placements from database metadata; used only while the leader is remote. */
-  readonly #places = new Map<number, Place>();
+  readonly #placements = new Map<number, Placement>();
   /** Catalog changes that other threads have not yet applied to their caches. */
   readonly #deliveries = new Set<Promise<void>>();
   #local: Mnode | undefined;
@@ -71,23 +71,23 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
   setLocal(mnode: Mnode | undefined): void {
     if (mnode === this.#local) return;
     this.#local = mnode;
-    this.#places.clear();
+    this.#placements.clear();
     this.#listen();
-    this.#tell({ db: '', table: undefined });
+    this.#notify({ db: '', table: undefined });
   }
 
   async execute(sql: string, session: Session, statement?: object): Promise<AdminResult> {
     let answer: AdminResult | undefined;
-    let isElsewhere = false;
+    let isRemote = false;
     try {
-      answer = await this.#ask((service) => {
-        isElsewhere = service === this.#options.remote;
+      answer = await this.#callLeader((service) => {
+        isRemote = service === this.#options.remote;
         return service.execute(sql, session, statement);
       }, isRepeatable(sql));
       return answer;
     } finally {
       // Only `show` and `describe` return rows, and they change nothing.
-      if (isElsewhere && answer?.kind !== 'rows') this.#options.onRemoteStatement();
+      if (isRemote && answer?.kind !== 'rows') this.#options.onRemoteStatement();
       await this.changesDelivered();
     }
   }
@@ -104,7 +104,7 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
   }
 
   authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta> {
-    return this.#ask((service) => service.authenticate(user, password, client));
+    return this.#callLeader((service) => service.authenticate(user, password, client));
   }
 
   peekUser(name: string, password?: string): UserMeta | undefined {
@@ -113,17 +113,17 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
   }
 
   user(name: string): Promise<UserMeta> {
-    return this.#ask((service) => service.user(name));
+    return this.#callLeader((service) => service.user(name));
   }
 
   async database(name: string): Promise<DbMeta | undefined> {
-    const meta = await this.#ask((service) => service.database(name));
-    if (this.#local === undefined) this.#learn(name, meta);
+    const meta = await this.#callLeader((service) => service.database(name));
+    if (this.#local === undefined) this.#recordPlacements(name, meta);
     return meta;
   }
 
   async tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]> {
-    return this.#placed(db, await this.#ask((service) => service.tables(db, names)));
+    return this.#withPlacements(db, await this.#callLeader((service) => service.tables(db, names)));
   }
 
   peekTable(db: string, name: string): TableMeta | undefined {
@@ -132,20 +132,20 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
 
   async ensureChildTables(
     db: string,
-    stable: TaggedStable,
+    supertable: TaggedSupertable,
     tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[],
     session: Session,
     rowsFollow = false,
   ): Promise<TableMeta[]> {
     const areInOrder = rowsFollow && this.#options.areWritesInOrder();
-    const metas = await this.#ask((service) =>
-      service.ensureChildTables(db, stable, tables, session, areInOrder),
+    const metas = await this.#callLeader((service) =>
+      service.ensureChildTables(db, supertable, tables, session, areInOrder),
     );
-    return this.#placed(db, metas);
+    return this.#withPlacements(db, metas);
   }
 
   readonly feed: FeedService = routed(feedCalls, (invoke) =>
-    this.#ask(async (service) => invoke(service.feed)),
+    this.#callLeader(async (service) => invoke(service.feed)),
   );
 
   onChange(listener: (change: CatalogChange) => void): () => void {
@@ -157,17 +157,17 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
 
   replicasOf(vgId: number): readonly number[] | undefined {
     if (this.#local !== undefined) return this.#local.replicasOf(vgId);
-    return this.#places.get(vgId)?.replicas;
+    return this.#placements.get(vgId)?.replicas;
   }
 
   keepsFirst(vgId: number): boolean {
     if (this.#local !== undefined) return this.#local.keepsFirst(vgId);
-    return this.#places.get(vgId)?.keepsFirst === true;
+    return this.#placements.get(vgId)?.keepsFirst === true;
   }
 
   async refresh(vgId: number): Promise<void> {
-    const place = this.#places.get(vgId);
-    if (this.#local === undefined && place !== undefined) await this.database(place.db);
+    const placement = this.#placements.get(vgId);
+    if (this.#local === undefined && placement !== undefined) await this.database(placement.db);
   }
 
   /** Unsubscribes from changes and closes the remote client. */
@@ -183,37 +183,44 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
    * fails because it has just gained or lost the role, the call is retried through the remote
    * client until its deadline.
    */
-  async #ask<T>(ask: (service: MnodeService) => Promise<T>, isIdempotent = true): Promise<T> {
+  async #callLeader<T>(
+    request: (service: MnodeService) => Promise<T>,
+    isIdempotent = true,
+  ): Promise<T> {
     const { remote, notReady } = this.#options;
     if (this.#local !== undefined) {
       try {
-        return await ask(this.#local);
+        return await request(this.#local);
       } catch (error) {
-        if (this.#isClosed || !isBetweenMasters(error, isIdempotent)) throw error;
+        if (this.#isClosed || !isLeaderChangeError(error, isIdempotent)) throw error;
       }
     }
     const reason = notReady();
     if (reason !== undefined) throw reason;
-    return ask(remote);
+    return request(remote);
   }
 
   /**
    * Returns `tables`, after fetching the database's placements if a table is in an unknown vgroup.
    */
-  async #placed<T extends readonly (TableMeta | undefined)[]>(db: string, tables: T): Promise<T> {
+  async #withPlacements<T extends readonly (TableMeta | undefined)[]>(
+    db: string,
+    tables: T,
+  ): Promise<T> {
     if (this.#local !== undefined) return tables;
     const isUnknown = tables.some(
-      (table) => table !== undefined && table.vgId !== 0 && !this.#places.has(table.vgId),
+      (table) => table !== undefined && table.vgId !== 0 && !this.#placements.has(table.vgId),
     );
     if (isUnknown) await this.database(db);
     return tables;
   }
 
-  #learn(db: string, meta: DbMeta | undefined): void {
-    for (const [vgId, place] of this.#places) if (place.db === db) this.#places.delete(vgId);
+  #recordPlacements(db: string, meta: DbMeta | undefined): void {
+    for (const [vgId, placement] of this.#placements)
+      if (placement.db === db) this.#placements.delete(vgId);
     const keepsFirst = meta?.options.update === 0;
     for (const { vgId, replicas } of meta?.vgroups ?? [])
-      this.#places.set(vgId, { db, keepsFirst, replicas });
+      this.#placements.set(vgId, { db, keepsFirst, replicas });
   }
 
   #listen(): void {
@@ -221,10 +228,10 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
     this.#stopListening = undefined;
     if (this.#listeners.size === 0) return;
     const source: MnodeService = this.#local ?? this.#options.remote;
-    this.#stopListening = source.onChange((change) => this.#tell(change));
+    this.#stopListening = source.onChange((change) => this.#notify(change));
   }
 
-  #tell(change: CatalogChange): void {
+  #notify(change: CatalogChange): void {
     for (const listener of this.#listeners) listener(change);
   }
 }

@@ -7,7 +7,7 @@ export function endPointOf({ fqdn, serverPort }: Config): string {
 }
 
 /** The dnodes to contact for joining a cluster: firstEp and secondEp, excluding this dnode. */
-export function doorsOf(config: Config): readonly string[] {
+export function seedNodesOf(config: Config): readonly string[] {
   const own = endPointOf(config);
   return [...new Set([config.firstEp, config.secondEp])].filter((one) => one !== own);
 }

@@ -1,28 +1,31 @@
 /** A component's name and a probe that resolves while the component is healthy. */
-export interface Part {
+export interface ReadinessCheck {
   readonly name: string;
-  readonly ask: () => Promise<void>;
+  readonly probe: () => Promise<void>;
 }
 
 /** Shorter than the timeout of a load balancer's health check. */
-const ANSWER_MS = 1_500;
+const PROBE_TIMEOUT_MS = 1_500;
 
 /**
  * Probes all components concurrently, so that healthy ones cannot mask a dead one. Rejects with the
  * first failure, or with an error that names the components that did not respond in time.
  */
-export async function askParts(parts: readonly Part[], answerMs = ANSWER_MS): Promise<void> {
-  const silent = new Set(parts);
+export async function checkReadiness(
+  checks: readonly ReadinessCheck[],
+  timeoutMs = PROBE_TIMEOUT_MS,
+): Promise<void> {
+  const pending = new Set(checks);
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_resolve, reject) => {
     timer = setTimeout(() => {
-      const names = [...silent].map(({ name }) => name).join(', ');
+      const names = [...pending].map(({ name }) => name).join(', ');
       reject(new Error(`no answer from ${names}`));
-    }, answerMs);
+    }, timeoutMs);
   });
-  const answers = parts.map(async (part) => {
-    await part.ask();
-    silent.delete(part);
+  const answers = checks.map(async (check) => {
+    await check.probe();
+    pending.delete(check);
   });
   try {
     await Promise.race([Promise.all(answers), late]);

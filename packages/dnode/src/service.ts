@@ -1,4 +1,4 @@
-import { MasterFinder, MnodeClient, type MasterFinderOptions } from '@tdnode/client';
+import { LeaderFinder, MnodeClient, type LeaderFinderOptions } from '@tdnode/client';
 import {
   ErrorCode,
   TaosError,
@@ -32,19 +32,19 @@ import { EarlyCheckpoint, MNODE_VGID, type AlertStore, type BackupAge } from '@t
 import { VerifiedCredentials, type TlsOptions } from '@tdnode/rpc';
 import { startEngineThreads, type EngineClient } from '@tdnode/vnode';
 import { ClusterMap } from './cluster-map.ts';
-import { Door } from './door.ts';
-import { EngineVisits } from './engine-visits.ts';
+import { ClusterRpc } from './cluster-rpc.ts';
+import { DirectEngineAccess } from './direct-engine-access.ts';
 import { FeatureLevel } from './feature-level.ts';
-import { isFounded } from './founding.ts';
+import { clusterExists } from './founding.ts';
 import { LoadMeter } from './host-load.ts';
 import { IdentityFiles, type DnodeIdentity } from './identity.ts';
 import { Membership } from './membership.ts';
 import { mnodeConfig, mnodeFolder } from './mnode-config.ts';
 import { MnodeHost } from './mnode-host.ts';
 import { MnodeRouter } from './mnode-router.ts';
-import { doorsOf, endPointOf } from './own-end-point.ts';
-import { askParts, type Part } from './readiness.ts';
-import { ReplicationWires } from './replication-wires.ts';
+import { seedNodesOf, endPointOf } from './own-end-point.ts';
+import { checkReadiness, type ReadinessCheck } from './readiness.ts';
+import { ReplicationNetwork } from './replication-network.ts';
 import type { SqlBackend } from './serve/serve-sql.ts';
 import { VnodeExecutor, type VnodeState } from './vnode-executor.ts';
 import { VnodeRouter } from './vnode-router.ts';
@@ -74,7 +74,7 @@ export interface DnodeOptions {
    * Called when this dnode was dropped from its cluster. The process must exit and not be
    * restarted.
    */
-  readonly onDropped?: (sentence: string) => void;
+  readonly onDropped?: (message: string) => void;
   /**
    * Called when a component has died and cannot be restarted. The process must exit and be
    * restarted.
@@ -93,7 +93,7 @@ const ROOT = 'root';
 const FIRST_DNODE_ID = 1;
 
 /** How long a command waits for the status report that announces its effect. */
-const HEARD_MS = 1_000;
+const REPORT_WAIT_MS = 1_000;
 
 /** How long one heartbeat searches for the mnode leader; the next one searches again. */
 const SEARCH_MS = 500;
@@ -110,13 +110,13 @@ const SEARCH_MS = 500;
 export class Dnode {
   readonly #options: DnodeOptions;
   readonly #engines: EngineClient;
-  readonly #door: Door;
+  readonly #rpc: ClusterRpc;
   readonly #map: ClusterMap;
   readonly #executor: VnodeExecutor;
   readonly #membership: Membership;
   readonly #mnodes: MnodeRouter;
   readonly #vnodes: VnodeRouter;
-  readonly #wires: ReplicationWires;
+  readonly #replication: ReplicationNetwork;
   readonly #host: MnodeHost;
   /**
    * Verified client passwords. The cache is shared by the local mnode and the remote client, so it
@@ -127,7 +127,7 @@ export class Dnode {
    * Shared with the engines. Byte 0 is 1 while the mnode accepts this dnode's reports; byte 1
    * counts the responses that were applied.
    */
-  readonly #heard: Uint8Array<SharedArrayBuffer>;
+  readonly #clusterState: Uint8Array<SharedArrayBuffer>;
 
   /** Opens everything under `dataDir`; throws TaosError or CorruptionError when metadata cannot be read. */
   static async open(options: DnodeOptions): Promise<Dnode> {
@@ -135,7 +135,7 @@ export class Dnode {
     const files = new IdentityFiles(fs, config.dataDir);
     const identity = files.readIdentity();
     const map = new ClusterMap(files);
-    const heard = new SharedArrayBuffer(2);
+    const clusterState = new SharedArrayBuffer(2);
     const features = new FeatureLevel(files, logger);
     const starting = startEngineThreads({
       dataDir: config.dataDir,
@@ -147,7 +147,7 @@ export class Dnode {
       scrubRate: config.scrubRate * MIB,
       dropGraceMs: config.dropGrace * 1000,
       archiveBytes: config.backupWal * config.backupWalMaxSize * MIB,
-      heard,
+      clusterState,
       featureLevel: features.shared,
       logger,
       electionTimeoutMs: config.electionTimeout,
@@ -164,8 +164,17 @@ export class Dnode {
         logger.error('DND', `vnode ${vnode.vgId} is out of service: ${detail ?? text} (${code})`);
       }
     }
-    const dnode = new Dnode(options, { files, identity, map, engines, heard, early, features });
-    if (hasMnode(options, identity, map) && !(await dnode.#isFounded())) await dnode.#openMnode();
+    const dnode = new Dnode(options, {
+      files,
+      identity,
+      map,
+      engines,
+      clusterState,
+      early,
+      features,
+    });
+    if (hasMnode(options, identity, map) && !(await dnode.#clusterExists()))
+      await dnode.#openMnode();
     early.take(); // discard it if unused: it would become stale
     return dnode;
   }
@@ -177,7 +186,7 @@ export class Dnode {
       readonly identity: DnodeIdentity | undefined;
       readonly map: ClusterMap;
       readonly engines: EngineClient;
-      readonly heard: SharedArrayBuffer;
+      readonly clusterState: SharedArrayBuffer;
       readonly early: EarlyCheckpoint;
       readonly features: FeatureLevel;
     },
@@ -186,17 +195,17 @@ export class Dnode {
     const { files, identity, map, engines } = parts;
     this.#options = options;
     this.features = parts.features;
-    this.#heard = new Uint8Array(parts.heard);
+    this.#clusterState = new Uint8Array(parts.clusterState);
     this.#engines = engines;
     this.#map = map;
     this.#executor = new VnodeExecutor(engines, logger);
-    this.#door = this.#newDoor(identity !== undefined);
-    this.visits = new EngineVisits(engines, map);
-    const { client } = this.#door;
+    this.#rpc = this.#newRpc(identity !== undefined);
+    this.directEngineAccess = new DirectEngineAccess(engines, map);
+    const { client } = this.#rpc;
     this.#mnodes = new MnodeRouter({
       remote: this.#remoteMnode(),
       notReady: () => this.#membership.notReady(),
-      onRemoteStatement: () => this.#vnodes.changedUnseen(),
+      onRemoteStatement: () => this.#vnodes.forgetVersions(),
       areWritesInOrder: () => this.#vnodes.areWritesInOrder,
     });
     this.#vnodes = new VnodeRouter({
@@ -204,10 +213,10 @@ export class Dnode {
       local: engines.vnodes,
       hasLocal: (vgId) => this.#executor.has(vgId),
       places: this.#mnodes,
-      mayAnswer: (dnodeId) => this.#wires.mayAnswer(dnodeId),
-      writesTo: (dnodeId) => this.#wires.writesTo(dnodeId),
+      mayAnswer: (dnodeId) => this.#replication.mayAnswer(dnodeId),
+      writesTo: (dnodeId) => this.#replication.writesTo(dnodeId),
       map,
-      client: this.#door.calls,
+      client: this.#rpc.calls,
       clock,
       electionTimeoutMs: config.electionTimeout,
       slaveQuery: config.slaveQuery === 1,
@@ -215,12 +224,12 @@ export class Dnode {
     this.#membership = this.#newMembership(files, identity);
     engines.onRole(() => this.#membership.announce());
     this.#host = this.#newHost(parts.early);
-    this.#wires = new ReplicationWires({
+    this.#replication = new ReplicationNetwork({
       config,
       engines,
       mnode: this.#host,
       map,
-      door: this.#door,
+      rpc: this.#rpc,
       files,
       clock,
       logger,
@@ -238,7 +247,7 @@ export class Dnode {
   readonly features: FeatureLevel;
 
   /** Direct access to the engines for the HTTP workers. */
-  readonly visits: EngineVisits;
+  readonly directEngineAccess: DirectEngineAccess;
 
   /** Every vnode of the cluster. */
   get vnodes(): VnodeService {
@@ -267,16 +276,16 @@ export class Dnode {
    * Resolves when all components of this dnode, and `others`, have responded. Rejects with an error
    * that names the one that has not.
    */
-  ready(others: readonly Part[] = []): Promise<void> {
+  ready(others: readonly ReadinessCheck[] = []): Promise<void> {
     const engines = Array.from({ length: this.#engines.size }, (_, i) => ({
       name: `engine ${i}`,
-      ask: () => this.#engines.ping(i),
+      probe: () => this.#engines.ping(i),
     }));
-    const replication = async (): Promise<void> => this.#wires.demandOpen();
-    return askParts([
+    const replication = async (): Promise<void> => this.#replication.requireOpen();
+    return checkReadiness([
       ...engines,
-      { name: 'the mnode', ask: async () => void (await this.#mnodes.user(ROOT)) },
-      { name: 'replication', ask: replication },
+      { name: 'the mnode', probe: async () => void (await this.#mnodes.user(ROOT)) },
+      { name: 'replication', probe: replication },
       ...others,
     ]);
   }
@@ -312,18 +321,18 @@ export class Dnode {
    */
   async join(sql: SqlBackend): Promise<void> {
     const { config, logger } = this.#options;
-    await this.#door.open({
+    await this.#rpc.open({
       vnodes: this.#engines.vnodes,
       mnodes: this.#mnodes,
       commands: this.#commands(),
       images: this.#images(),
       operations: this.#options.operations,
       sql,
-      demandMaster: () => this.#demandMaster(),
-      learn: (dnodes, mnodes) => this.#map.update(dnodes, mnodes),
+      requireLeader: () => this.#requireLeader(),
+      updateClusterMap: (dnodes, mnodes) => this.#map.update(dnodes, mnodes),
     });
     logger.info('DND', `RPC server listening on port ${config.serverPort}`);
-    this.#wires.follow();
+    this.#replication.updatePeers();
     this.#membership.start();
   }
 
@@ -332,17 +341,17 @@ export class Dnode {
    * afterwards.
    */
   async close(): Promise<void> {
-    this.#membership.endsSoon();
+    this.#membership.stopAnnouncing();
     await Promise.all([this.#engines.handOver(), this.#host.handOver()]);
     this.#mnodes.close();
     this.#vnodes.close();
-    await this.#door.close();
+    await this.#rpc.close();
     await this.#membership.close();
     try {
       await this.#host.close();
     } finally {
-      await this.#door.closeClient();
-      await this.#wires.close();
+      await this.#rpc.closeClient();
+      await this.#replication.close();
       await this.#engines.close();
     }
   }
@@ -361,23 +370,23 @@ export class Dnode {
   }
 
   /** Throws RedirectError unless this dnode hosts the mnode leader. */
-  #demandMaster(): void {
+  #requireLeader(): void {
     const { mnode } = this.#host;
-    if (mnode !== undefined) return mnode.demandMaster();
+    if (mnode !== undefined) return mnode.requireLeader();
     const own = endPointOf(this.#options.config);
     const others = this.#map.mnodes.map(({ endPoint }) => endPoint).filter((one) => one !== own);
     throw new RedirectError(others, `${own} has no mnode`);
   }
 
   /** Whether a cluster to join already exists, although this dnode names itself as firstEp. */
-  async #isFounded(): Promise<boolean> {
+  async #clusterExists(): Promise<boolean> {
     const { config, fs, logger } = this.#options;
     if (this.#membership.dnodeId !== 0 || fs.exists(mnodeFolder(config))) return false;
-    return isFounded({
+    return clusterExists({
       config,
       endPoint: endPointOf(config),
-      client: this.#door.client,
-      firstCaller: (waitMs) => this.#door.firstCaller(waitMs),
+      client: this.#rpc.client,
+      waitForCaller: (waitMs) => this.#rpc.waitForCaller(waitMs),
       logger,
     });
   }
@@ -387,7 +396,7 @@ export class Dnode {
     const isFounder = this.#membership.dnodeId === 0;
     const dnodeId = isFounder ? FIRST_DNODE_ID : this.#membership.dnodeId;
     const endPoint = endPointOf(config);
-    if (isFounder || this.#map.isAlone) this.#door.secret.found();
+    if (isFounder || this.#map.isAlone) this.#rpc.secret.ensureOwnSecret();
     if (isFounder) {
       const mnode = await this.#host.open(dnodeId);
       this.#membership.join({ dnodeId, clusterId: mnode.clusterId });
@@ -407,14 +416,14 @@ export class Dnode {
     }
   }
 
-  #newDoor(isMember: boolean): Door {
-    return new Door({
+  #newRpc(isMember: boolean): ClusterRpc {
+    return new ClusterRpc({
       ...this.#options,
       clusterId: () => this.#membership.clusterId,
       dnodeId: () => this.#membership.dnodeId,
       isMember,
-      doors: doorsOf(this.#options.config),
-      onSecret: () => void this.#membership.beat(),
+      seedNodes: seedNodesOf(this.#options.config),
+      onSecret: () => void this.#membership.heartbeat(),
       featureLevel: this.features.current,
     });
   }
@@ -439,26 +448,26 @@ export class Dnode {
         map: this.#map,
         vnodes: {
           reports: async () => [...this.#host.reports(), ...(await this.#executor.reports())],
-          obey: (command) => this.#executor.obey(command),
+          applyCommand: (command) => this.#executor.applyCommand(command),
         },
         streamRuns,
         load: new LoadMeter([config.dataDir, ...secondaryDirs], config.minimalDataDirGB * GIB),
-        finder: new MasterFinder({ ...this.#search(), searchMs: SEARCH_MS }),
-        hasSecret: () => !this.#door.secret.isMissing,
-        mayAnswer: (dnodeId) => this.#wires.mayAnswer(dnodeId),
+        finder: new LeaderFinder({ ...this.#leaderFinderOptions(), searchMs: SEARCH_MS }),
+        hasSecret: () => !this.#rpc.secret.isMissing,
+        mayAnswer: (dnodeId) => this.#replication.mayAnswer(dnodeId),
         localMnode: () => this.#mnodes.local,
-        doors: doorsOf(config),
+        seedNodes: seedNodesOf(config),
         clock,
         logger,
         onJoined: (joined) => {
           this.#options.onJoined(joined);
           this.#engines.identify(joined.dnodeId);
         },
-        onHeard: (isHeard) => void Atomics.store(this.#heard, 0, isHeard ? 1 : 0),
-        onConfirmed: () => void Atomics.add(this.#heard, 1, 1),
+        onOnlineChange: (isOnline) => void Atomics.store(this.#clusterState, 0, isOnline ? 1 : 0),
+        onConfirmed: () => void Atomics.add(this.#clusterState, 1, 1),
         onFeatureLevel: (level) => features.raise(level),
-        onMnode: (replicaId) => this.#host.obey(replicaId),
-        onDropped: (sentence) => this.#options.onDropped?.(sentence),
+        onMnode: (replicaId) => this.#host.applyAssignment(replicaId),
+        onDropped: (message) => this.#options.onDropped?.(message),
       },
       identity,
     );
@@ -468,25 +477,25 @@ export class Dnode {
    * The candidates for the mnode leader. The local mnode is included and called by RPC too, because
    * it may be elected while the others are unreachable.
    */
-  #mnodeDoors(): readonly string[] {
+  #mnodeCandidates(): readonly string[] {
     if (this.#membership.dnodeId === 0) return [];
     const others = this.#membership.candidates();
     return this.#host.mnode === undefined ? others : [endPointOf(this.#options.config), ...others];
   }
 
   #remoteMnode(): MnodeClient {
-    const mnodes = (): readonly string[] => this.#mnodeDoors();
-    return new MnodeClient({ ...this.#search(), verified: this.#verified, mnodes });
+    const mnodes = (): readonly string[] => this.#mnodeCandidates();
+    return new MnodeClient({ ...this.#leaderFinderOptions(), verified: this.#verified, mnodes });
   }
 
   /** Options for finding the mnode leader. */
-  #search(): MasterFinderOptions {
+  #leaderFinderOptions(): LeaderFinderOptions {
     return {
-      client: this.#door.calls,
+      client: this.#rpc.calls,
       mnodes: () => this.#membership.candidates(),
       mayAnswer: (endPoint) => {
         const dnodeId = this.#map.idOf(endPoint);
-        return dnodeId === undefined || this.#wires.mayAnswer(dnodeId);
+        return dnodeId === undefined || this.#replication.mayAnswer(dnodeId);
       },
       clock: this.#options.clock,
       random: systemRandom,
@@ -511,17 +520,17 @@ export class Dnode {
         config: mnodeConfig(config),
         dnode: { id: dnodeId, endPoint: endPointOf(config), cores },
         variables,
-        arbitratorSince: () => this.#wires.arbitratorSince,
-        isConnected: (asked) => this.#wires.mayAnswer(asked),
-        askWho: (asked) => this.#door.admission.askWho(asked),
-        courier: this.#door.admission,
+        arbitratorSince: () => this.#replication.arbitratorSince,
+        isConnected: (asked) => this.#replication.mayAnswer(asked),
+        ping: (asked) => this.#rpc.admission.identify(asked),
+        courier: this.#rpc.admission,
         commands: this.#byDnode(commandCalls, dnodeId, this.#commands()),
         images: this.#byDnode(imageCalls, dnodeId, this.#images()),
         operations: this.#byDnode(operationCalls, dnodeId, this.#options.operations),
         ...(streamRuns === undefined ? {} : { streamRuns }),
       }),
-      send: (dnodeId, parts, lane) => void this.#wires.send(dnodeId, MNODE_VGID, parts, lane),
-      onMaster: (mnode) => this.#mnodes.setLocal(mnode),
+      send: (dnodeId, parts, lane) => void this.#replication.send(dnodeId, MNODE_VGID, parts, lane),
+      onLeader: (mnode) => this.#mnodes.setLocal(mnode),
       onChange: () => this.#membership.announce(),
     });
   }
@@ -537,7 +546,7 @@ export class Dnode {
     return (dnodeId) =>
       dnodeId === self
         ? own
-        : clientOf(calls, this.#door.calls, () => this.#map.endPointOf(dnodeId));
+        : clientOf(calls, this.#rpc.calls, () => this.#map.endPointOf(dnodeId));
   }
 
   /**
@@ -580,8 +589,8 @@ export class Dnode {
   }
 
   async #reportNow(): Promise<void> {
-    const late = new Promise<void>((resolve) => setTimeout(resolve, HEARD_MS).unref());
-    await Promise.race([this.#membership.beat(), late]);
+    const late = new Promise<void>((resolve) => setTimeout(resolve, REPORT_WAIT_MS).unref());
+    await Promise.race([this.#membership.heartbeat(), late]);
   }
 }
 

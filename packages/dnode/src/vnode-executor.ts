@@ -1,4 +1,11 @@
-import { ErrorCode, TaosError, isLaterLife, lifeOf, type Logger, type VgId } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  isLaterIncarnation,
+  incarnationOf,
+  type Logger,
+  type VgId,
+} from '@tdnode/common';
 import {
   optionsHash,
   type DnodeCommands,
@@ -11,14 +18,19 @@ import {
 import type { EngineClient } from '@tdnode/vnode';
 
 /** The cached configuration of a local vnode. */
-interface Known {
+interface VnodeSummary {
   /** Both fields are undefined if the configuration cannot be read. */
   readonly db: string | undefined;
   readonly optionsHash: number | undefined;
 }
 
-function knownOf({ db, options, stableKeeps, feedKeep }: VnodeConfig): Known {
-  return { db, optionsHash: optionsHash(options, stableKeeps, feedKeep) };
+function summaryOf({
+  db,
+  options,
+  stableKeeps: supertableKeeps,
+  feedKeep,
+}: VnodeConfig): VnodeSummary {
+  return { db, optionsHash: optionsHash(options, supertableKeeps, feedKeep) };
 }
 
 /** A vnode of this dnode, for metrics. */
@@ -45,50 +57,50 @@ export class VnodeExecutor {
   readonly images: ImageService;
   readonly #engines: EngineClient;
   readonly #logger: Logger;
-  readonly #known = new Map<number, Known>();
+  readonly #vnodes = new Map<number, VnodeSummary>();
   /** The last queued command of each vnode. */
-  readonly #turns = new Map<number, Promise<unknown>>();
+  readonly #queues = new Map<number, Promise<unknown>>();
 
   constructor(engines: EngineClient, logger: Logger) {
     this.#engines = engines;
     this.#logger = logger;
-    for (const one of engines.opened) this.#known.set(one.vgId, one);
+    for (const one of engines.opened) this.#vnodes.set(one.vgId, one);
     const { images } = engines;
     // Calls that open or remove a vnode wait for its other commands.
     this.images = {
       ...images,
       attach: (request) =>
-        this.#inTurn(request.vgId, async () => {
+        this.#serialize(request.vgId, async () => {
           const isAttached = await images.attach(request);
           if (isAttached) this.#noteOpened(request.config, 'vnode_bak');
           return isAttached;
         }),
       finishSeed: (request) =>
-        this.#inTurn(request.vgId, async () => {
+        this.#serialize(request.vgId, async () => {
           const finished = await images.finishSeed(request);
           this.#noteOpened(request.config, 'a snapshot');
           return finished;
         }),
-      purge: (request) => this.#inTurn(request.vgId, () => images.purge(request)),
+      purge: (request) => this.#serialize(request.vgId, () => images.purge(request)),
     };
   }
 
   /** Whether this dnode has the vnode. */
   has(vgId: number): boolean {
-    return this.#known.has(vgId);
+    return this.#vnodes.has(vgId);
   }
 
-  #create(config: VnodeConfig, life: number): Promise<void> {
+  #create(config: VnodeConfig, incarnation: number): Promise<void> {
     const { vgId } = config;
-    return this.#inTurn(vgId, async () => {
-      if (this.#known.has(vgId)) {
-        if (!(await this.#isOver(vgId, life))) return;
+    return this.#serialize(vgId, async () => {
+      if (this.#vnodes.has(vgId)) {
+        if (!(await this.#isObsolete(vgId, incarnation))) return;
         await this.#engines.drop(vgId);
-        this.#known.delete(vgId);
+        this.#vnodes.delete(vgId);
       }
-      await this.#engines.create(config, life);
-      this.#known.set(vgId, knownOf(config));
-      const origin = life > 0 ? ', to be synchronized from the other replicas' : '';
+      await this.#engines.create(config, incarnation);
+      this.#vnodes.set(vgId, summaryOf(config));
+      const origin = incarnation > 0 ? ', to be synchronized from the other replicas' : '';
       this.#logger.info('VND', `vgId:${vgId} is created here${origin}`);
     });
   }
@@ -97,44 +109,47 @@ export class VnodeExecutor {
    * Whether the local vnode must be replaced, because it is damaged or from an earlier incarnation
    * than the one requested.
    */
-  async #isOver(vgId: VgId, life: number): Promise<boolean> {
+  async #isObsolete(vgId: VgId, incarnation: number): Promise<boolean> {
     const report = await this.#report(vgId);
-    if (report === undefined || life === 0) return false;
-    return report.damage !== undefined || isLaterLife(life, lifeOf(report.replicaId));
+    if (report === undefined || incarnation === 0) return false;
+    return (
+      report.damage !== undefined ||
+      isLaterIncarnation(incarnation, incarnationOf(report.replicaId))
+    );
   }
 
   #alter(config: VnodeConfig): Promise<void> {
     const { vgId } = config;
-    return this.#inTurn(vgId, async () => {
+    return this.#serialize(vgId, async () => {
       await this.#engines.alter(config);
-      this.#known.set(vgId, knownOf(config));
+      this.#vnodes.set(vgId, summaryOf(config));
     });
   }
 
   #drop(vgId: VgId): Promise<void> {
-    return this.#inTurn(vgId, async () => {
-      if (!this.#known.has(vgId)) return;
+    return this.#serialize(vgId, async () => {
+      if (!this.#vnodes.has(vgId)) return;
       await this.#engines.drop(vgId);
-      this.#known.delete(vgId);
+      this.#vnodes.delete(vgId);
       this.#logger.info('VND', `vgId:${vgId} is removed here`);
     });
   }
 
   #noteOpened(config: VnodeConfig, origin: string): void {
-    if (this.#known.has(config.vgId)) return;
-    this.#known.set(config.vgId, knownOf(config));
+    if (this.#vnodes.has(config.vgId)) return;
+    this.#vnodes.set(config.vgId, summaryOf(config));
     this.#logger.info('VND', `vgId:${config.vgId} is created here from ${origin}`);
   }
 
   async #report(vgId: VgId): Promise<VnodeReport | undefined> {
-    const known = this.#known.get(vgId);
+    const known = this.#vnodes.get(vgId);
     if (known === undefined) return undefined;
     const hash = known.optionsHash === undefined ? {} : { optionsHash: known.optionsHash };
     try {
       return { ...describe(vgId, await this.#engines.vnodes.stats({ vgId })), ...hash };
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
-      if (!this.#known.has(vgId)) return undefined; // dropped meanwhile
+      if (!this.#vnodes.has(vgId)) return undefined; // dropped meanwhile
       const nothing = { term: 0, version: 0, tables: 0, rows: 0, points: 0, storage: 0 };
       const isDamaged = error.code === ErrorCode.TDB_FILE_CORRUPTED;
       const damage = isDamaged ? { damage: error.detail ?? error.message } : {};
@@ -144,14 +159,14 @@ export class VnodeExecutor {
 
   /** Returns a status report entry for each local vnode. */
   async reports(): Promise<VnodeReport[]> {
-    const vgIds = [...this.#known.keys()] as VgId[];
+    const vgIds = [...this.#vnodes.keys()] as VgId[];
     const reports = await Promise.all(vgIds.map((vgId) => this.#report(vgId)));
     return reports.filter((report) => report !== undefined);
   }
 
   /** Returns the state of the local vnodes that are open or quarantined. */
   async stats(): Promise<VnodeState[]> {
-    const asked = Array.from(this.#known, async ([vgId, { db = '' }]): Promise<VnodeState[]> => {
+    const asked = Array.from(this.#vnodes, async ([vgId, { db = '' }]): Promise<VnodeState[]> => {
       try {
         return [{ vgId, db, stats: await this.#engines.vnodes.stats({ vgId: vgId as VgId }) }];
       } catch (error) {
@@ -163,7 +178,7 @@ export class VnodeExecutor {
   }
 
   /** Executes one command of a status response. */
-  obey(command: VnodeCommand): Promise<void> {
+  applyCommand(command: VnodeCommand): Promise<void> {
     switch (command.kind) {
       case 'create':
         return this.#create(command.config, command.life);
@@ -174,15 +189,15 @@ export class VnodeExecutor {
     }
   }
 
-  #inTurn<T>(vgId: number, work: () => Promise<T>): Promise<T> {
-    const before = this.#turns.get(vgId) ?? Promise.resolve();
-    const turn = before.catch(() => undefined).then(work);
-    this.#turns.set(vgId, turn);
+  #serialize<T>(vgId: number, work: () => Promise<T>): Promise<T> {
+    const before = this.#queues.get(vgId) ?? Promise.resolve();
+    const result = before.catch(() => undefined).then(work);
+    this.#queues.set(vgId, result);
     const forget = (): void => {
-      if (this.#turns.get(vgId) === turn) this.#turns.delete(vgId);
+      if (this.#queues.get(vgId) === result) this.#queues.delete(vgId);
     };
-    turn.then(forget, forget);
-    return turn;
+    result.then(forget, forget);
+    return result;
   }
 }
 

@@ -154,7 +154,7 @@ function readers(): { readonly router: VnodeRouter; readonly asked: string[] } {
   });
   const stats = async (id: number): Promise<object> => ({
     version: 6,
-    replication: { role: id === 2 ? 'master' : 'slave', master: 2, lastVersion: 7 },
+    replication: { role: id === 2 ? 'master' : 'slave', leader: 2, lastVersion: 7 },
   });
   const call = async (at: string, { name }: { readonly name: string }): Promise<object> =>
     name === 'vnode.stats' ? stats(map.idOf(at)!) : { version: 11 };
@@ -193,7 +193,7 @@ test("reads rotate over the replicas and require this dnode's writes; a lagging 
   await router.vnodes.write(VG, 'submit', new Uint8Array(8));
   for (let i = 0; i < 4; i++) await read();
   expect(asked.splice(0)).toEqual(['2:11', '3:11', '2:undefined', '2:11', '1:11']);
-  router.changedUnseen();
+  router.forgetVersions();
   await read();
   expect(asked).toEqual(['2:undefined']);
 });

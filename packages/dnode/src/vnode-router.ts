@@ -3,8 +3,8 @@ import {
   TaosError,
   assert,
   backoffMs,
-  masterSearchMs,
-  sentenceOf,
+  leaderSearchMs,
+  errorMessageOf,
   sleep,
   type Backoff,
   type Clock,
@@ -34,7 +34,7 @@ import {
   type FailedAttempt,
 } from './retry-policy.ts';
 import { RoutedStream } from './routed-stream.ts';
-import { SlaveReads, type SlaveRead } from './slave-reads.ts';
+import { FollowerReads, type FollowerRead } from './follower-reads.ts';
 
 /** The placement of vgroups, from the cached metadata. */
 export interface VgroupPlaces {
@@ -69,7 +69,7 @@ export interface VnodeRouterOptions {
 const SEARCH_MS = 8_000;
 const BACKOFF: Backoff = { firstMs: 10, maxMs: 200 };
 /** The leader is one hop from any replica that knows it. */
-const MASTER_HOPS = 2;
+const LEADER_HOPS = 2;
 
 /** The retry state of one call. */
 interface Search {
@@ -107,20 +107,20 @@ export class VnodeRouter {
   readonly #options: VnodeRouterOptions;
   readonly #remotes = new Map<number, VnodeService>();
   /** The leader of each vgroup, as named by the last redirect. */
-  readonly #masters = new Map<number, number>();
+  readonly #leaders = new Map<number, number>();
   /** The last pending metadata change of each vgroup. */
   readonly #changes = new Map<number, Promise<unknown>>();
-  readonly #slaveReads: SlaveReads;
+  readonly #followerReads: FollowerReads;
   #isClosed = false;
 
   constructor(options: VnodeRouterOptions) {
     this.#options = options;
     const { slaveQuery, clock } = options;
-    this.#slaveReads = new SlaveReads({
+    this.#followerReads = new FollowerReads({
       isOn: slaveQuery,
       clock,
       mayAnswer: (dnodeId) => this.#mayAnswer(dnodeId),
-      askVersion: (vgId) => this.#masterVersion(vgId as VgId),
+      askVersion: (vgId) => this.#leaderVersion(vgId as VgId),
     });
   }
 
@@ -150,21 +150,21 @@ export class VnodeRouter {
     if (map.isAlone && hasLocal(vgId)) return open(local, request);
     const search = this.#newSearch(vgId, true);
     const replicas = this.#options.places.replicasOf(vgId) ?? [];
-    let slave = isSpread ? this.#slaveReads.next(vgId, replicas) : undefined;
+    let follower = isSpread ? this.#followerReads.next(vgId, replicas) : undefined;
     return new RoutedStream({
       ...(replicas.length > 1 ? { isResumable: isDamage } : {}),
       open: () => {
-        search.dnodeId = slave?.dnodeId ?? this.#choose(search);
+        search.dnodeId = follower?.dnodeId ?? this.#choose(search);
         const service = this.#service(search.dnodeId);
-        if (slave === undefined) return open(service, request);
-        return open(service, { ...request, atLeast: Math.max(slave.atLeast, atLeast) });
+        if (follower === undefined) return open(service, request);
+        return open(service, { ...request, atLeast: Math.max(follower.atLeast, atLeast) });
       },
       retry: async (error) => {
-        if (slave !== undefined && (error instanceof RedirectError || isDamage(error)))
-          this.#slaveReads.behind(vgId, slave.dnodeId);
-        slave = undefined;
+        if (follower !== undefined && (error instanceof RedirectError || isDamage(error)))
+          this.#followerReads.behind(vgId, follower.dnodeId);
+        follower = undefined;
         await this.#prepareRetry(search, error);
-        if (search.damage !== undefined) slave = await this.#anyReplica(search);
+        if (search.damage !== undefined) follower = await this.#anyReplica(search);
       },
     });
   }
@@ -173,15 +173,15 @@ export class VnodeRouter {
    * The damaged replica may be the leader, so a follower may answer in its place, even with `slaveQuery 0`, once it has
    * applied all that the leader has logged. Returns undefined while there is no leader.
    */
-  async #anyReplica(search: Search): Promise<SlaveRead | undefined> {
+  async #anyReplica(search: Search): Promise<FollowerRead | undefined> {
     // If this call fails, so does the read that follows, and that failure is handled.
-    const atLeast = await this.#masterVersion(search.vgId).catch(() => undefined);
+    const atLeast = await this.#leaderVersion(search.vgId).catch(() => undefined);
     return atLeast === undefined ? undefined : { dnodeId: this.#choose(search), atLeast };
   }
 
   /** Called when the mnode may have written to vnodes for a client of this dnode, at versions that are unknown here. */
-  changedUnseen(): void {
-    this.#slaveReads.forget();
+  forgetVersions(): void {
+    this.#followerReads.forget();
   }
 
   /** Stops all retries, because this dnode is shutting down. */
@@ -200,7 +200,7 @@ export class VnodeRouter {
     const { self, hasLocal, places } = this.#options;
     const own = self();
     const likely = [
-      this.#masters.get(vgId),
+      this.#leaders.get(vgId),
       hasLocal(vgId) ? own : undefined,
       ...(places.replicasOf(vgId) ?? []),
     ].filter((id) => id !== undefined);
@@ -263,9 +263,9 @@ export class VnodeRouter {
 
   /** A new leader may have acknowledged writes that this dnode has not seen, so followers wait again. */
   #noteLeader(vgId: VgId, leader: number | undefined): void {
-    if (leader === undefined) return void this.#masters.delete(vgId);
-    if (this.#masters.get(vgId) !== leader) this.#slaveReads.forget(vgId);
-    this.#masters.set(vgId, leader);
+    if (leader === undefined) return void this.#leaders.delete(vgId);
+    if (this.#leaders.get(vgId) !== leader) this.#followerReads.forget(vgId);
+    this.#leaders.set(vgId, leader);
   }
 
   #refresh(vgId: VgId): Promise<FailedAttempt['placement']> {
@@ -277,13 +277,13 @@ export class VnodeRouter {
 
   /** The error at the deadline. It names the vgroup and the hosts that should have it. */
   #timeoutError(vgId: VgId, error: unknown): unknown {
-    if (error instanceof RedirectError) return noMaster(vgId, this.#searchMs);
+    if (error instanceof RedirectError) return noLeader(vgId, this.#searchMs);
     if (isMissingVnode(error)) return this.#lostError(vgId) ?? error;
     if (!(error instanceof NetworkError)) return error;
     const { places, map } = this.#options;
     const hosts = places.replicasOf(vgId)?.map((id) => map.endPointOf(id)) ?? [];
     const where = hosts.length === 0 ? '' : ` on ${hosts.join(', ')}`;
-    const detail = `vgroup ${vgId}${where} cannot be reached: ${sentenceOf(error)}`;
+    const detail = `vgroup ${vgId}${where} cannot be reached: ${errorMessageOf(error)}`;
     return new NetworkError(error.code, error.wasSent, detail, error);
   }
 
@@ -305,15 +305,15 @@ export class VnodeRouter {
     const result = await this.#call(vgId, isIdempotent, (vnode) =>
       vnode.write(vgId, kind, payload),
     );
-    this.#slaveReads.acknowledged(vgId, result.version);
+    this.#followerReads.acknowledged(vgId, result.version);
     return result;
   }
 
   /** The last version in the leader's WAL; undefined while there is no leader. */
-  async #masterVersion(vgId: VgId): Promise<number | undefined> {
+  async #leaderVersion(vgId: VgId): Promise<number | undefined> {
     const search = this.#newSearch(vgId, true);
     let dnodeId = this.#choose(search);
-    for (let hops = 0; hops < MASTER_HOPS; hops++) {
+    for (let hops = 0; hops < LEADER_HOPS; hops++) {
       const { version, replication } = await this.#service(dnodeId).stats({ vgId });
       if (replication === undefined) return version;
       if (replication.role === 'master') return replication.lastVersion;
@@ -367,7 +367,7 @@ export class VnodeRouter {
   }
 
   get #searchMs(): number {
-    return masterSearchMs(SEARCH_MS, this.#options.electionTimeoutMs);
+    return leaderSearchMs(SEARCH_MS, this.#options.electionTimeoutMs);
   }
 
   #idOf(where: readonly string[]): number | undefined {
@@ -380,7 +380,7 @@ export class VnodeRouter {
 }
 
 /** The error at the deadline if every reachable replica has redirected the call. */
-function noMaster(vgId: number, searchMs: number): TaosError {
+function noLeader(vgId: number, searchMs: number): TaosError {
   return new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, {
     detail: `vgroup ${vgId} has had no master for ${searchMs / 1000} s: too few of its replicas reach each other, see show vgroups`,
   });

@@ -14,7 +14,7 @@ const FrameKind = { write: 1, written: 2, failed: 3 } as const;
 const KINDS: readonly WriteKind[] = ['submit', 'change', 'digest'];
 
 /** Size of a write frame's header; a multiple of 8, to keep the payload aligned. */
-const WRITE_HEAD_BYTES = 16;
+const WRITE_HEADER_BYTES = 16;
 
 /** A decoded frame. */
 export type WriteFrame =
@@ -30,8 +30,8 @@ export type WriteFrame =
   | { readonly kind: 'failed'; readonly request: number; readonly error: Error };
 
 /** Encodes the header that precedes a write's payload. */
-export function writeHead(request: number, vgId: VgId, type: WriteKind): Uint8Array {
-  const writer = new ByteWriter(WRITE_HEAD_BYTES);
+export function writeFrameHeader(request: number, vgId: VgId, type: WriteKind): Uint8Array {
+  const writer = new ByteWriter(WRITE_HEADER_BYTES);
   writer.u8(FrameKind.write);
   writer.u8(KINDS.indexOf(type));
   writer.u16(0);
@@ -75,7 +75,7 @@ export function readWriteFrame(frame: Uint8Array): WriteFrame | undefined {
   switch (kind) {
     case FrameKind.write:
       if (type === undefined) return undefined;
-      return { kind: 'write', request, vgId, type, payload: frame.subarray(WRITE_HEAD_BYTES) };
+      return { kind: 'write', request, vgId, type, payload: frame.subarray(WRITE_HEADER_BYTES) };
     case FrameKind.written: {
       const version = reader.f64();
       return reader.error === undefined ? { kind: 'written', request, version } : undefined;

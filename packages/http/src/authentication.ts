@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { BoundedCache, ErrorCode, TaosError, loginAs, tokenOwner } from '@tdnode/common';
 import { loginOf, readAuthorization, type Authorization, type Login } from '@tdnode/rpc';
 import type { SqlService } from '@tdnode/taosc';
-import { isForeignForm } from './browser.ts';
+import { isCrossSiteForm } from './browser.ts';
 import { refuseDefaultPassword } from './default-password.ts';
 import { isLocal } from './local-client.ts';
 import type { WebRequest } from './web-request.ts';
@@ -36,7 +36,7 @@ export class MissingLoginError extends TaosError {
 /** Bytes of the longest user name and password that 2.1.2 takes. */
 const MAX_NAME_BYTES = 23;
 /** Capacity of the cache of parsed headers, which is cleared when full. */
-const MAX_REMEMBERED = 1000;
+const MAX_CACHED_HEADERS = 1000;
 /** Maximum bytes read from a client before its password is verified. */
 const UNAUTHENTICATED_BYTES = 64 * 1024;
 /** With another scheme, such as a proxy's, the `protocol` scheme looks at the URL. */
@@ -50,7 +50,7 @@ interface Header extends Authorization {
 /** Verifies logins, and caches parsed `Authorization` headers. */
 export class Authenticator {
   readonly #options: AuthOptions;
-  readonly #headers = new BoundedCache<string, Header>(MAX_REMEMBERED);
+  readonly #headers = new BoundedCache<string, Header>(MAX_CACHED_HEADERS);
 
   constructor(options: AuthOptions) {
     this.#options = options;
@@ -116,7 +116,7 @@ export class Authenticator {
 
   #check(request: IncomingMessage, login: Login): Promise<void> | undefined {
     const { service, takesDefaultPassword } = this.#options;
-    if (isForeignForm(request.headers)) throw crossSiteRequest(request);
+    if (isCrossSiteForm(request.headers)) throw crossSiteRequest(request);
     if (takesDefaultPassword === false) refuseDefaultPassword(request, login);
     if (service.isKnown?.(login.user, login.password) === true) return undefined;
     return service.authenticate(login.user, login.password, loginOf(request)).then(() => undefined);

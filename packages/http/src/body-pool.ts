@@ -1,6 +1,6 @@
 /** Range of pooled buffer sizes. */
-const LEAST_BYTES = 128 * 1024;
-const MOST_BYTES = 1024 * 1024;
+const MIN_BYTES = 128 * 1024;
+const MAX_BYTES = 1024 * 1024;
 /** Bounds the pool at 8 MiB. */
 const MAX_IDLE = 8;
 
@@ -27,15 +27,15 @@ export class BodyPool {
 
   /** Returns a result of `join` to the pool. */
   give({ buffer }: Buffer): void {
-    if (buffer.byteLength <= MOST_BYTES && this.#idle.length < MAX_IDLE)
+    if (buffer.byteLength <= MAX_BYTES && this.#idle.length < MAX_IDLE)
       this.#idle.push(Buffer.from(buffer));
   }
 
   #take(bytes: number): Buffer {
-    const place = this.#idle.findIndex(({ length }) => length >= bytes);
-    if (place >= 0) return this.#idle.splice(place, 1)[0]!;
-    let length = LEAST_BYTES;
+    const index = this.#idle.findIndex(({ length }) => length >= bytes);
+    if (index >= 0) return this.#idle.splice(index, 1)[0]!;
+    let length = MIN_BYTES;
     while (length < bytes) length *= 2;
-    return Buffer.allocUnsafeSlow(length > MOST_BYTES ? bytes : length);
+    return Buffer.allocUnsafeSlow(length > MAX_BYTES ? bytes : length);
   }
 }

@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import { gunzip } from 'node:zlib';
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { freeBuffers } from './spent-memory.ts';
+import { freeBuffers } from './free-buffers.ts';
 
 /** Applies before and after decompression. */
 const MAX_BODY_BYTES = 8 * 1024 * 1024;
@@ -65,14 +65,14 @@ export function discardBody(request: IncomingMessage): void {
 }
 
 /** Decompresses a body with `Content-Encoding: gzip`. Fails for other encodings. */
-export function unpackBody(request: IncomingMessage, body: Buffer): Buffer | Promise<Buffer> {
+export function decompressBody(request: IncomingMessage, body: Buffer): Buffer | Promise<Buffer> {
   const encoding = request.headers['content-encoding'];
   if (encoding === undefined || encoding === 'identity') return body;
   if (!/^(x-)?gzip$/iu.test(encoding))
     throw unreadable(`Content-Encoding ${encoding} is not supported`);
   return new Promise((resolve, reject) => {
-    gunzip(body, { maxOutputLength: MAX_BODY_BYTES }, (error, unpacked) => {
-      if (error === null) resolve(unpacked);
+    gunzip(body, { maxOutputLength: MAX_BODY_BYTES }, (error, decompressed) => {
+      if (error === null) resolve(decompressed);
       else if ('code' in error && error.code === 'ERR_BUFFER_TOO_LARGE') reject(tooLarge());
       else reject(unreadable('the gzip body is truncated or corrupt'));
     });

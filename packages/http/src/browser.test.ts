@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isForeignForm, isFromBrowser } from './browser.ts';
+import { isCrossSiteForm, isFromBrowser } from './browser.ts';
 
 const page = 'text/html,application/xhtml+xml;q=0.9,*/*;q=0.8';
 const host = 'hadoop1:6041';
@@ -37,5 +37,5 @@ test.each([
     false,
   ],
 ])('%s', (_, headers, fromBrowser, foreignForm) => {
-  expect([isFromBrowser(headers), isForeignForm(headers)]).toEqual([fromBrowser, foreignForm]);
+  expect([isFromBrowser(headers), isCrossSiteForm(headers)]).toEqual([fromBrowser, foreignForm]);
 });

@@ -20,7 +20,7 @@ export function isFromBrowser(headers: IncomingHttpHeaders): boolean {
  * Whether this is a cross-site request on which a script could not have set `Authorization`: a
  * form, an image, or a `no-cors` fetch.
  */
-export function isForeignForm(headers: IncomingHttpHeaders): boolean {
+export function isCrossSiteForm(headers: IncomingHttpHeaders): boolean {
   const mode = headers['sec-fetch-mode'];
   if (mode === 'cors' || mode === 'websocket') return false;
   const site = headers['sec-fetch-site'];

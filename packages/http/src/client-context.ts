@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import type { SqlDialect, TimeZone } from '@tdnode/common';
 import { hostOf, type Login } from '@tdnode/rpc';
-import { Stop, type RequestContext, type StopSignal } from '@tdnode/taosc';
+import { StopController, type RequestContext, type StopSignal } from '@tdnode/taosc';
 
 /** Settings that affect how a request's statements are interpreted. */
 export interface StatementSettings<Dialect extends SqlDialect | undefined> {
@@ -24,7 +24,7 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
   readonly dialect: Dialect;
   readonly timezone: string | undefined;
   readonly #response: ServerResponse;
-  #stop: Stop | undefined;
+  #stop: StopController | undefined;
 
   constructor(
     credentials: Login,
@@ -42,7 +42,7 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
   /** Aborted if the client disconnects before the response is complete. */
   get signal(): StopSignal {
     if (this.#stop !== undefined) return this.#stop;
-    const stop = new Stop();
+    const stop = new StopController();
     const response = this.#response;
     const gone = (): void => {
       if (!response.writableFinished) stop.abort(new Error('the client disconnected'));
@@ -52,7 +52,7 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
     return (this.#stop = stop);
   }
 
-  get wire(): object {
+  get socket(): object {
     return this.#response.req.socket;
   }
 

@@ -9,7 +9,7 @@ import type { WebResponse, WebRoute } from './web-route.ts';
 export type ReadyProbe = () => Promise<void>;
 
 /** A probe that takes longer reports "not ready". */
-const PROBE_LIMIT_MS = 2000;
+const PROBE_TIMEOUT_MS = 2000;
 
 const HEALTHY = ['/-/healthy', '/-/ping', '/health'] as const;
 const READY = ['/-/ready', '/ready'] as const;
@@ -18,22 +18,22 @@ const READY = ['/-/ready', '/ready'] as const;
 export function healthRoutes(isReady: ReadyProbe): WebRoute[] {
   const ready = async (): Promise<WebResponse> => {
     const reason = await reasonNotReady(isReady);
-    return reason === undefined ? say(200, 'ready') : say(503, reason);
+    return reason === undefined ? textResponse(200, 'ready') : textResponse(503, reason);
   };
   const methods = ['GET', 'HEAD'];
   return [
-    { methods, paths: HEALTHY, auth: 'none', handle: async () => say(200, 'healthy') },
+    { methods, paths: HEALTHY, auth: 'none', handle: async () => textResponse(200, 'healthy') },
     { methods, paths: READY, auth: 'none', handle: ready },
   ];
 }
 
 async function reasonNotReady(isReady: ReadyProbe): Promise<string | undefined> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_resolve, reject) => {
-    timer = setTimeout(() => reject(new Error('no answer from the mnode')), PROBE_LIMIT_MS);
+  const timeout = new Promise<never>((_resolve, reject) => {
+    timer = setTimeout(() => reject(new Error('no answer from the mnode')), PROBE_TIMEOUT_MS);
   });
   try {
-    await Promise.race([isReady(), late]);
+    await Promise.race([isReady(), timeout]);
     return undefined;
   } catch (error) {
     return `not ready: ${error instanceof Error ? error.message : String(error)}`;
@@ -42,6 +42,6 @@ async function reasonNotReady(isReady: ReadyProbe): Promise<string | undefined> 
   }
 }
 
-function say(status: number, text: string): WebResponse {
+function textResponse(status: number, text: string): WebResponse {
   return { status, headers: { 'Content-Type': 'text/plain; charset=utf-8' }, body: `${text}\n` };
 }

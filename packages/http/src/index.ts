@@ -16,4 +16,4 @@ export { siteRoutes } from './site-routes.ts';
 export type { SiteFile } from './site-routes.ts';
 export type { ReadyProbe } from './health.ts';
 export type { MetricsSource } from './metrics-route.ts';
-export type { DialectChoice } from './dialect.ts';
+export type { ResponseFormatChoice } from './response-format.ts';

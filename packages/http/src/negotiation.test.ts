@@ -1,8 +1,8 @@
 /** Format selection for request headers recorded from real clients. */
 import { tableFromIPC } from 'apache-arrow';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { dialectOf } from './dialect.ts';
-import { ask, basic, listen, type Answer } from './testing/rest-harness.ts';
+import { responseFormatOf } from './response-format.ts';
+import { sendRequest, basic, listen, type TestResponse } from './testing/rest-harness.ts';
 
 let close: () => Promise<void>;
 beforeAll(async () => {
@@ -22,12 +22,12 @@ const jdbc3 = {
 
 test('drivers that send req_id get the TDengine 3 format', () => {
   const headers = { 'user-agent': 'Go-http-client/1.1', 'accept-encoding': 'gzip' };
-  expect(dialectOf({ headers, url: '/rest/sql/power?app=x&req_id=72058' })).toBe(3);
-  expect(dialectOf({ headers, url: '/rest/sql/power' })).toBe(2);
+  expect(responseFormatOf({ headers, url: '/rest/sql/power?app=x&req_id=72058' })).toBe(3);
+  expect(responseFormatOf({ headers, url: '/rest/sql/power' })).toBe(2);
 });
 
-async function inPlain(sql: string, headers: Record<string, string>): Promise<Answer> {
-  const answer = await ask(sql, {
+async function inPlain(sql: string, headers: Record<string, string>): Promise<TestResponse> {
+  const answer = await sendRequest(sql, {
     headers: { ...headers, 'Accept-Encoding': headers['Accept-Encoding']! },
   });
   const { gunzipSync } = await import('node:zlib');
@@ -50,8 +50,11 @@ test("TDengine 3's JDBC driver gets type names, and errors with status 200", asy
     code: 534,
     desc: expect.stringContaining('near "nonsense'),
   });
-  const stranger = await inPlain('rows 1', { ...jdbc3, Authorization: `Basic ${btoa('root:x')}` });
-  expect([stranger.status, JSON.parse(stranger.body.toString())]).toMatchObject([401, { code: 3 }]);
+  const anonymous = await inPlain('rows 1', { ...jdbc3, Authorization: `Basic ${btoa('root:x')}` });
+  expect([anonymous.status, JSON.parse(anonymous.body.toString())]).toMatchObject([
+    401,
+    { code: 3 },
+  ]);
 });
 
 test('the 2.x JDBC driver gets the 2.1 format', async () => {
@@ -63,14 +66,14 @@ test('the 2.x JDBC driver gets the 2.1 format', async () => {
 
 test('CSV and Arrow are exempt from the row limit', async () => {
   const headers = { Authorization: basic };
-  const json = await ask('rows 100001', { headers });
+  const json = await sendRequest('rows 100001', { headers });
   expect(json.body.toString().endsWith('"rows":100000,"truncated":true}')).toBe(true);
-  const csv = await ask('rows 100001', { headers: { ...headers, Accept: 'text/csv' } });
+  const csv = await sendRequest('rows 100001', { headers: { ...headers, Accept: 'text/csv' } });
   expect(csv.headers['content-type']).toBe('text/csv;charset=utf-8');
   const lines = csv.body.toString().split('\r\n');
   expect([lines[0], lines[1], lines.at(-2), lines.length]).toEqual(['n', '0', '100000', 100_003]);
   const Accept = 'application/vnd.apache.arrow.stream';
-  const arrow = await ask('rows 100001', { headers: { ...headers, Accept } });
+  const arrow = await sendRequest('rows 100001', { headers: { ...headers, Accept } });
   expect(arrow.headers['content-type']).toBe(Accept);
   const table = tableFromIPC(arrow.body);
   expect([table.numRows, String(table.schema.fields[0])]).toEqual([100_001, 'n: Int32']);

@@ -7,7 +7,7 @@ import type { IncomingMessage, Server } from 'node:http';
 import type { Duplex } from 'node:stream';
 
 /** Headers that make up the offer. */
-const OFFERS: ReadonlySet<string> = new Set(['upgrade', 'http2-settings', 'connection']);
+const UPGRADE_HEADERS: ReadonlySet<string> = new Set(['upgrade', 'http2-settings', 'connection']);
 
 /** Whether a request wants a WebSocket. */
 export function wantsWebSocket({ headers }: IncomingMessage): boolean {
@@ -17,7 +17,7 @@ export function wantsWebSocket({ headers }: IncomingMessage): boolean {
 /**
  * Returns the connection to the HTTP server and replays the request without its upgrade headers.
  */
-export function passOverUpgrade(
+export function ignoreUpgrade(
   server: Server,
   request: IncomingMessage,
   socket: Duplex,
@@ -26,7 +26,7 @@ export function passOverUpgrade(
   const { method, url, httpVersion, rawHeaders } = request;
   const lines = [`${method} ${url} HTTP/${httpVersion}`];
   for (let i = 0; i < rawHeaders.length; i += 2)
-    if (!OFFERS.has(rawHeaders[i]!.toLowerCase()))
+    if (!UPGRADE_HEADERS.has(rawHeaders[i]!.toLowerCase()))
       lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}`);
   const head = Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1');
   server.emit('connection', socket);

@@ -4,9 +4,9 @@
  */
 import type { Socket } from 'node:net';
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { hostOf, type RareLog } from '@tdnode/rpc';
-import { commonHeaders } from './answer.ts';
-import { errorAnswer } from './json/envelope.ts';
+import { hostOf, type RateLimitedLog } from '@tdnode/rpc';
+import { commonHeaders } from './responses.ts';
+import { errorResponse } from './json/envelope.ts';
 
 /** Responses by the error code of Node's HTTP parser. */
 const refusals: Readonly<Record<string, readonly [status: string, code: number, why: string]>> = {
@@ -38,7 +38,7 @@ function refusalOf(error: NodeJS.ErrnoException): (typeof refusals)[string] {
 }
 
 /** Responds to invalid HTTP or a timeout, logs it, and closes the connection. */
-export function refuse(error: NodeJS.ErrnoException, socket: Socket, log: RareLog): void {
+export function refuse(error: NodeJS.ErrnoException, socket: Socket, log: RateLimitedLog): void {
   if (error.code === 'ECONNRESET' || !socket.writable) {
     socket.destroy();
     return;
@@ -47,16 +47,20 @@ export function refuse(error: NodeJS.ErrnoException, socket: Socket, log: RareLo
 }
 
 /** Rejects a plaintext connection under `restfulTls require`, without parsing its content. */
-export function refusePlain(socket: Socket, log: RareLog): void {
+export function refusePlain(socket: Socket, log: RateLimitedLog): void {
   socket.on('error', () => socket.destroy());
   socket.resume();
   const why = 'this port requires TLS (restfulTls require): use https instead of http';
   end(socket, ['426 Upgrade Required', ErrorCode.HTTP_PARSE_ERROR_STATE, why], log);
 }
 
-function end(socket: Socket, [status, code, why]: (typeof refusals)[string], log: RareLog): void {
+function end(
+  socket: Socket,
+  [status, code, why]: (typeof refusals)[string],
+  log: RateLimitedLog,
+): void {
   log.warn(`refused ${code}`, `${hostOf(socket) || 'a client'}: ${why}`);
-  const text = errorAnswer(new TaosError(code, why));
+  const text = errorResponse(new TaosError(code, why));
   const lines = [`HTTP/1.1 ${status}`, 'Connection: close'];
   for (let i = 0; i < commonHeaders.length; i += 2)
     lines.push(`${commonHeaders[i]!}: ${commonHeaders[i + 1]!}`);

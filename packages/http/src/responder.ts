@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { ErrorCode, type Logger } from '@tdnode/common';
-import { asTaosError, sendError } from './answer.ts';
+import { asTaosError, sendError } from './responses.ts';
 import { discardBody } from './body.ts';
 import type { WebRequest } from './web-request.ts';
 import type { WebResponse, WebRoute } from './web-route.ts';

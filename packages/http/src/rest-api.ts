@@ -11,14 +11,14 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 import { encodeToken } from '@tdnode/rpc';
-import { namedAsVersion3, recordedText, type SqlService } from '@tdnode/taosc';
-import { asTaosError, sendError3, sendText } from './answer.ts';
+import { applyTdengine3Names, recordedText, type SqlService } from '@tdnode/taosc';
+import { asTaosError, sendError3, sendText } from './responses.ts';
 import type { Authenticator } from './authentication.ts';
 import { BufferPool } from './buffer-pool.ts';
-import { dialectOf, type DialectChoice } from './dialect.ts';
-import { HEARTBEAT, answerPanelQueries, readPanelQueries } from './grafana/panel-queries.ts';
-import { affectedAnswer, affectedAnswer3, noticeAnswer } from './json/envelope.ts';
-import { formatOf, type WantedTimes } from './negotiation.ts';
+import { responseFormatOf, type ResponseFormatChoice } from './response-format.ts';
+import { HEARTBEAT, runPanelQueries, readPanelQueries } from './grafana/panel-queries.ts';
+import { affectedResponse, affectedResponse3, noticeResponse } from './json/envelope.ts';
+import { rowFormatOf, type TimePreferences } from './negotiation.ts';
 import { argumentsOf } from './path-arguments.ts';
 import { describeError } from './responder.ts';
 import type { RowsResult, TimeForm } from './row-format.ts';
@@ -37,7 +37,7 @@ export interface RestApiOptions {
   /** restfulRowLimit. */
   readonly rowLimit: number;
   /** restfulDialect. Default: auto. */
-  readonly dialect?: DialectChoice;
+  readonly responseFormat?: ResponseFormatChoice;
   /** maxSQLLength, bytes. */
   readonly maxSqlLength: number;
   /** httpEnableRecordSql: statements go to the log. */
@@ -93,27 +93,27 @@ export class RestApi {
     ];
     this.fallback = route([], 'none', async ({ method, response }) => {
       if (method !== 'OPTIONS') throw new TaosError(ErrorCode.HTTP_UNSUPPORT_URL);
-      sendText(response, 200, noticeAnswer('process options request success'));
+      sendText(response, 200, noticeResponse('process options request success'));
       return undefined;
     });
   }
 
   async #runSql(request: WebRequest, form: TimeForm): Promise<undefined> {
-    const { service, dialect: choice, recordSql } = this.#options;
+    const { service, responseFormat: choice, recordSql } = this.#options;
     const { raw, response } = request;
     const db = raw.url === '/rest/sql' ? undefined : argumentsOf(request, 1)[0];
     const sql = await request.body();
     this.#checkLength(sql);
     if (recordSql === true) this.#record(request.user, sql);
     refuseSubscribe(sql);
-    const { dialect: sqlDialect, zone } = sqlParametersOf(raw.url);
-    const context = request.context({ db, dialect: sqlDialect, zone });
-    const dialect = dialectOf(raw, choice);
+    const { dialect, zone } = sqlParametersOf(raw.url);
+    const context = request.context({ db, dialect, zone });
+    const responseFormat = responseFormatOf(raw, choice);
     const executed = await service.execute(sql, context);
-    const result = dialect === 3 ? namedAsVersion3(executed) : executed;
+    const result = responseFormat === 3 ? applyTdengine3Names(executed) : executed;
     if (result.kind === 'rows') await this.#sendRows(request, { form, zone }, result);
-    else if (dialect === 3) sendText(response, 200, affectedAnswer3(result.rows));
-    else sendText(response, 200, affectedAnswer(result.rows, result.columns));
+    else if (responseFormat === 3) sendText(response, 200, affectedResponse3(result.rows));
+    else sendText(response, 200, affectedResponse(result.rows, result.columns));
     return undefined;
   }
 
@@ -123,7 +123,7 @@ export class RestApi {
     sendText(
       request.response,
       200,
-      await answerPanelQueries(
+      await runPanelQueries(
         queries,
         service,
         request.context(sqlParametersOf(request.raw.url)),
@@ -149,14 +149,27 @@ export class RestApi {
 
   async #sendRows(
     { raw, response }: WebRequest,
-    times: Pick<WantedTimes, 'form' | 'zone'>,
+    times: Pick<TimePreferences, 'form' | 'zone'>,
     result: RowsResult,
   ): Promise<void> {
-    const { zone, rowLimit, dialect, logger, stallTimeoutMs = STALL_TIMEOUT_MS } = this.#options;
+    const {
+      zone,
+      rowLimit,
+      responseFormat: defaultFormat,
+      logger,
+      stallTimeoutMs = STALL_TIMEOUT_MS,
+    } = this.#options;
     const gzip = wantsGzip(raw.headers['accept-encoding']);
-    const wanted = { accept: raw.headers.accept, dialect: dialectOf(raw, dialect) };
-    const { format, isWhole } = await formatOf(result, { ...times, serverZone: zone }, wanted);
-    const how = { rowLimit: isWhole ? Infinity : rowLimit, gzip, stallTimeoutMs };
+    const wanted = {
+      accept: raw.headers.accept,
+      responseFormat: responseFormatOf(raw, defaultFormat),
+    };
+    const { format, isUnlimited } = await rowFormatOf(
+      result,
+      { ...times, serverZone: zone },
+      wanted,
+    );
+    const how = { rowLimit: isUnlimited ? Infinity : rowLimit, gzip, stallTimeoutMs };
     const stream = new RowStream(response, this.#pool, how);
     try {
       await stream.send(result, format);
@@ -187,7 +200,7 @@ export class RestApi {
     sendText(
       request.response,
       200,
-      noticeAnswer(isToken ? login.password : encodeToken(login.user, login.password)),
+      noticeResponse(isToken ? login.password : encodeToken(login.user, login.password)),
     );
     return undefined;
   }
@@ -197,7 +210,8 @@ export class RestApi {
    * handling.
    */
   #fail(error: unknown, { raw, response }: WebRequest): undefined {
-    if (dialectOf(raw, this.#options.dialect) === 3) sendError3(response, asTaosError(error));
+    if (responseFormatOf(raw, this.#options.responseFormat) === 3)
+      sendError3(response, asTaosError(error));
     return undefined;
   }
 

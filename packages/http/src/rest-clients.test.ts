@@ -9,10 +9,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { RestServer } from './rest-server.ts';
 import {
-  ask,
+  sendRequest,
   basic,
   connect,
-  drawn,
+  consumed,
   listen,
   options,
   post,
@@ -32,10 +32,10 @@ afterAll(() => close());
 test('a cross-site form cannot use a password that the browser attaches', async () => {
   const form = { Authorization: basic, Accept: 'text/html,*/*' };
   const from = async (origin: string): Promise<number> =>
-    (await ask('insert', { headers: { ...form, Host: 'h:6041', Origin: origin } })).status;
+    (await sendRequest('insert', { headers: { ...form, Host: 'h:6041', Origin: origin } })).status;
   expect([await from('http://elsewhere'), await from('http://h:6041')]).toEqual([400, 200]);
   const script = { Authorization: basic, Accept: '*/*', Origin: 'http://elsewhere' };
-  expect((await ask('insert', { headers: script })).status).toBe(200);
+  expect((await sendRequest('insert', { headers: script })).status).toBe(200);
 });
 
 test('pipelined requests on one connection run in order', async () => {
@@ -122,10 +122,10 @@ async function slowServer(): Promise<{
 
 test('close lets a running statement finish and accepts no new connections', async () => {
   const other = await slowServer();
-  const answer = ask('insert', { port: other.port });
+  const answer = sendRequest('insert', { port: other.port });
   await other.isReached;
   const closed = other.server.close();
-  await expect(ask('insert', { port: other.port })).rejects.toThrow('ECONNREFUSED');
+  await expect(sendRequest('insert', { port: other.port })).rejects.toThrow('ECONNREFUSED');
   other.release();
   expect((await answer).headers.connection).toBe('close');
   await closed;
@@ -134,7 +134,7 @@ test('close lets a running statement finish and accepts no new connections', asy
 test('close does not wait for keep-alive clients', async () => {
   const other = await slowServer();
   const agent = new http.Agent({ keepAlive: true });
-  const answer = ask('insert', { port: other.port, agent });
+  const answer = sendRequest('insert', { port: other.port, agent });
   await other.isReached;
   const closed = other.server.close();
   other.release();
@@ -149,9 +149,9 @@ test('a connection beyond maxConnections is closed, and the others from its addr
   const small = new RestServer({ ...options, logger, maxConnections: 2 });
   const smallPort = await small.listen();
   const agent = new http.Agent({ keepAlive: true, maxSockets: 2 });
-  await Promise.all([1, 2].map((i) => ask(`insert ${i}`, { port: smallPort, agent })));
-  await expect(ask('insert 3', { port: smallPort })).rejects.toThrow();
-  expect((await ask('insert 4', { port: smallPort, agent })).status).toBe(200);
+  await Promise.all([1, 2].map((i) => sendRequest(`insert ${i}`, { port: smallPort, agent })));
+  await expect(sendRequest('insert 3', { port: smallPort })).rejects.toThrow();
+  expect((await sendRequest('insert 4', { port: smallPort, agent })).status).toBe(200);
   expect(warnings).toEqual(['all 2 connections are taken, most by 127.0.0.1']);
   agent.destroy();
   await small.close();
@@ -173,7 +173,7 @@ test('many sockets from one address neither lock out other addresses nor abort r
   };
   const small = new RestServer({ ...options, service: slow, maxConnections: 10 });
   const smallPort = await small.listen();
-  const working = ask('insert held', { port: smallPort });
+  const working = sendRequest('insert held', { port: smallPort });
   await isReached;
   const crowd = Array.from({ length: 9 }, () => net.connect(smallPort, '127.0.0.1'));
   for (const [i, socket] of crowd.entries()) {
@@ -183,7 +183,7 @@ test('many sockets from one address neither lock out other addresses nor abort r
   }
   const agent = new http.Agent({ keepAlive: true, localAddress: '127.0.0.2' });
   const others = Array.from({ length: 4 }, (_, i) =>
-    ask(`insert ${i}`, { port: smallPort, agent, localAddress: '127.0.0.2' }),
+    sendRequest(`insert ${i}`, { port: smallPort, agent, localAddress: '127.0.0.2' }),
   );
   expect((await Promise.all(others)).map(({ status }) => status)).toEqual([200, 200, 200, 200]);
   release();
@@ -241,23 +241,25 @@ test('input that is not HTTP gets 400 and the connection is closed', async () =>
 test('a query pauses when its client stops reading, and ends when it disconnects', async () => {
   const socket = await connect();
   socket.pause();
-  drawn.batches = 0;
+  consumed.batches = 0;
   socket.write(post('endless'));
   const settled = async (before: number): Promise<number> => {
     for (let i = 0; i < 200; i++) await new Promise((resolve) => setImmediate(resolve));
-    return drawn.batches === before && drawn.batches > 0 ? drawn.batches : settled(drawn.batches);
+    return consumed.batches === before && consumed.batches > 0
+      ? consumed.batches
+      : settled(consumed.batches);
   };
   expect(await settled(0)).toBeLessThan(25); // the row limit would be reached at 25
   socket.destroy();
 });
 
 test('WebSockets: an unknown path is rejected, and close does not wait for connected clients', async () => {
-  const heard: string[] = [];
+  const received: string[] = [];
   const hearing: WebSocketRoute = {
     path: '/ws',
     accept: (peer) => ({
       message: (data) => peer.send(`${data.toString()}!`),
-      closed: () => heard.push('closed'),
+      closed: () => received.push('closed'),
     }),
   };
   const other = new RestServer({ ...options, sockets: [hearing] });
@@ -272,18 +274,18 @@ test('WebSockets: an unknown path is rejected, and close does not wait for conne
   const closed = once(client, 'close');
   await other.close();
   expect((await closed)[0]).toBe(1001);
-  await until(() => expect(heard).toEqual(['closed']));
+  await until(() => expect(received).toEqual(['closed']));
 });
 
 test('reading pauses for a WebSocket client that sends faster than it is served', async () => {
   const MESSAGES = 100;
   const waiting: (() => void)[] = [];
-  let heard = 0;
+  let received = 0;
   const slow: WebSocketRoute = {
     path: '/ws',
     accept: () => ({
       message: () => {
-        heard++;
+        received++;
         return new Promise((resolve) => waiting.push(resolve));
       },
       closed: () => {},
@@ -293,11 +295,11 @@ test('reading pauses for a WebSocket client that sends faster than it is served'
   const client = new WebSocket(`ws://127.0.0.1:${await other.listen()}/ws`);
   await once(client, 'open');
   for (let i = 0; i < MESSAGES; i++) client.send(Buffer.alloc(256 * 1024));
-  await until(() => expect(heard).toBeGreaterThan(3)); // the limit is 1 MiB
+  await until(() => expect(received).toBeGreaterThan(3)); // the limit is 1 MiB
   for (let i = 0; i < 200; i++) await new Promise((resolve) => setImmediate(resolve));
-  expect(heard).toBeLessThan(10);
+  expect(received).toBeLessThan(10);
   const answer = setInterval(() => waiting.splice(0).forEach((done) => done()), 1);
-  await until(() => expect(heard).toBe(MESSAGES));
+  await until(() => expect(received).toBe(MESSAGES));
   clearInterval(answer);
   client.terminate();
   await other.close();

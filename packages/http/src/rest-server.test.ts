@@ -9,14 +9,14 @@ import type net from 'node:net';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
-  ask,
+  sendRequest,
   basic,
   listen,
   options,
   ownBatch,
   recordedSql,
   seen,
-  type Answer,
+  type TestResponse,
 } from './testing/rest-harness.ts';
 
 let close: () => Promise<void>;
@@ -61,7 +61,7 @@ test.each(recorded.map((r) => [r.id, r] as const))('%s', async (_id, r) => {
   const authorization = r.auth === undefined ? basic : r.auth?.header;
   if (authorization !== undefined) headers['Authorization'] = authorization;
   const request = { headers, path: r.url ?? '/rest/sql', method: r.method ?? 'POST' };
-  const answer = await ask(sql, request, r.chunked);
+  const answer = await sendRequest(sql, request, r.chunked);
   expect(answer.status).toBe(r.httpStatus);
   for (const [name, value] of Object.entries(r.httpHeaders)) {
     expect(answer.headers[name] ?? null, name).toBe(value);
@@ -75,7 +75,7 @@ test.each(recorded.map((r) => [r.id, r] as const))('%s', async (_id, r) => {
 });
 
 test('an acknowledgement is one short response with Content-Length', async () => {
-  const { status, headers, body } = await ask('insert');
+  const { status, headers, body } = await sendRequest('insert');
   expect(status).toBe(200);
   expect(headers['content-length']).toBe(String(body.length));
   expect(body.toString()).toBe(
@@ -84,7 +84,7 @@ test('an acknowledgement is one short response with Content-Length', async () =>
 });
 
 test("an error's detail is sent as a sanitized header", async () => {
-  const { status, headers } = await ask('nonsense');
+  const { status, headers } = await sendRequest('nonsense');
   expect(status).toBe(400);
   expect(headers['x-taos-detail']).toBe('near "nonsense?" \\u00fc... (at 7)');
 });
@@ -94,31 +94,31 @@ test('the connection stays open after an error', async () => {
   const ports = new Set<number | undefined>();
   agent.on('free', (socket: net.Socket) => ports.add(socket.localPort));
   for (const sql of ['nonsense', 'insert', 'x'.repeat(1_048_577), 'bug', 'insert']) {
-    await ask(sql, { agent });
+    await sendRequest(sql, { agent });
   }
-  await ask('insert', { agent, headers: {} });
-  expect((await ask('insert', { agent })).status).toBe(200);
+  await sendRequest('insert', { agent, headers: {} });
+  expect((await sendRequest('insert', { agent })).status).toBe(200);
   expect(ports.size).toBe(1);
   agent.destroy();
 });
 
 test('recorded statements show no password and are bounded', async () => {
-  await ask(`create user u PASS 'secret' ${'x'.repeat(9000)}`);
+  await sendRequest(`create user u PASS 'secret' ${'x'.repeat(9000)}`);
   expect(recordedSql.at(-1)).toMatch(/^user:root sql:create user \(/u);
-  await ask(`insert ${'x'.repeat(9000)}`);
+  await sendRequest(`insert ${'x'.repeat(9000)}`);
   expect(recordedSql.at(-1)).toMatch(/^user:root sql:insert x{4089}$/u);
 });
 
 test('401 names the scheme, and a bug is 500', async () => {
-  expect((await ask('insert', { headers: {} })).headers['www-authenticate']).toBe('Basic');
-  const browser = await ask('insert', { headers: { Accept: 'text/html,*/*' } });
+  expect((await sendRequest('insert', { headers: {} })).headers['www-authenticate']).toBe('Basic');
+  const browser = await sendRequest('insert', { headers: { Accept: 'text/html,*/*' } });
   expect([browser.status, browser.headers['www-authenticate']]).toEqual([401, undefined]);
-  expect((await ask('bug')).status).toBe(500);
+  expect((await sendRequest('bug')).status).toBe(500);
 });
 
 test('the database of the path reaches the service, the query string does not', async () => {
-  await ask('insert 1', { path: '/rest/sql/my%64b/more?x=1' });
-  await ask('insert 2', { path: '/rest/sqlt/?x=/a' });
+  await sendRequest('insert 1', { path: '/rest/sql/my%64b/more?x=1' });
+  await sendRequest('insert 2', { path: '/rest/sqlt/?x=/a' });
   expect(seen.slice(-2)).toEqual([
     { sql: 'insert 1', db: 'mydb' },
     { sql: 'insert 2', db: undefined },
@@ -128,57 +128,59 @@ test('the database of the path reaches the service, the query string does not', 
 test('gzip bodies are decompressed; corrupt, truncated and other encodings are rejected', async () => {
   const headers = { Authorization: basic, 'Content-Encoding': 'gzip' };
   const packed = gzipSync('insert packed');
-  expect((await ask(packed, { headers })).status).toBe(200);
+  expect((await sendRequest(packed, { headers })).status).toBe(200);
   expect(seen.at(-1)?.sql).toBe('insert packed');
-  const cut = await ask(packed.subarray(0, 20), { headers });
+  const cut = await sendRequest(packed.subarray(0, 20), { headers });
   expect([cut.status, JSON.parse(cut.body.toString()).code]).toEqual([406, 0x1131]);
   const foreign = { ...headers, 'Content-Encoding': 'br' };
-  expect((await ask(packed, { headers: foreign })).status).toBe(406);
+  expect((await sendRequest(packed, { headers: foreign })).status).toBe(406);
 });
 
 test('a body over 8 MiB gets 413, whether declared, chunked or decompressed', async () => {
   const large = Buffer.alloc(8 * 1024 * 1024 + 1, 32);
-  const code = async (answer: Promise<Answer>) => {
+  const code = async (answer: Promise<TestResponse>) => {
     const { status, body } = await answer;
     return [status, JSON.parse(body.toString()).code];
   };
   const headers = { Authorization: basic, 'Content-Encoding': 'gzip' };
-  expect(await code(ask(gzipSync(large), { headers }))).toEqual([413, 4356]);
-  expect(await code(ask(large))).toEqual([413, 4356]);
-  expect(await code(ask(large, {}, true))).toEqual([413, 4356]);
+  expect(await code(sendRequest(gzipSync(large), { headers }))).toEqual([413, 4356]);
+  expect(await code(sendRequest(large))).toEqual([413, 4356]);
+  expect(await code(sendRequest(large, {}, true))).toEqual([413, 4356]);
 });
 
 test('rows beyond the limit are dropped and the response is marked as truncated', async () => {
-  const { body } = await ask('rows 100001');
+  const { body } = await sendRequest('rows 100001');
   const { data, rows, truncated } = JSON.parse(body.toString());
   expect([data.length, rows, truncated]).toEqual([100_000, 100_000, true]);
-  const whole = JSON.parse((await ask('rows 100000')).body.toString());
+  const whole = JSON.parse((await sendRequest('rows 100000')).body.toString());
   expect([whole.data.at(-1), whole.rows, whole.truncated]).toEqual([[99_999], 100_000, undefined]);
 });
 
 test('a batch that owns its memory is freed once it is written', async () => {
   expect(ownBatch.memory!.length).toBeGreaterThan(8000);
-  const { data } = JSON.parse((await ask('own memory')).body.toString());
+  const { data } = JSON.parse((await sendRequest('own memory')).body.toString());
   expect(data).toEqual(Array.from({ length: 1000 }, (_, i) => [i]));
   expect(ownBatch.memory!.length).toBe(0);
 });
 
 test('long responses are compressed on request', async () => {
   const headers = { Authorization: basic, 'Accept-Encoding': 'deflate, gzip;q=0.5' };
-  const answer = await ask('rows 50000', { headers });
+  const answer = await sendRequest('rows 50000', { headers });
   expect(answer.headers['content-encoding']).toBe('gzip');
   expect(JSON.parse(gunzipSync(answer.body).toString()).rows).toBe(50_000);
   const refused = { Authorization: basic, 'Accept-Encoding': 'gzip;q=0' };
-  expect((await ask('rows 1', { headers: refused })).headers['content-encoding']).toBeUndefined();
+  expect(
+    (await sendRequest('rows 1', { headers: refused })).headers['content-encoding'],
+  ).toBeUndefined();
 });
 
 test('an error in mid-stream aborts the response', async () => {
-  await expect(ask('breaking')).rejects.toThrow();
+  await expect(sendRequest('breaking')).rejects.toThrow();
 });
 
 test('a statement beyond maxSQLLength is 537, one of that length is not', async () => {
-  const long = await ask('x'.repeat(options.maxSqlLength + 1));
+  const long = await sendRequest('x'.repeat(options.maxSqlLength + 1));
   expect([long.status, JSON.parse(long.body.toString()).code]).toEqual([400, 537]);
-  const fitting = await ask('x'.repeat(options.maxSqlLength));
+  const fitting = await sendRequest('x'.repeat(options.maxSqlLength));
   expect(JSON.parse(fitting.body.toString()).code).toBe(534);
 });

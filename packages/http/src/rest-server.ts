@@ -2,19 +2,19 @@ import { createServer } from 'node:http';
 import type { Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { systemClock } from '@tdnode/common';
-import { RareLog, SocketShares } from '@tdnode/rpc';
+import { RateLimitedLog, ConnectionLimiter } from '@tdnode/rpc';
 import { Authenticator, type AuthOptions } from './authentication.ts';
 import { healthRoutes, type ReadyProbe } from './health.ts';
 import { metricsRoute, type MetricsSource } from './metrics-route.ts';
-import { passOverUpgrade, wantsWebSocket } from './other-upgrades.ts';
+import { ignoreUpgrade, wantsWebSocket } from './other-upgrades.ts';
 import { refuse, refusePlain } from './refusal.ts';
 import { RestApi, type RestApiOptions } from './rest-api.ts';
 import { Router } from './router.ts';
-import { Sockets } from './sockets.ts';
-import { standBefore } from './stand-before.ts';
+import { WebSockets } from './web-sockets.ts';
+import { interceptConnections } from './intercept-connections.ts';
 import { SubscribeApi, type SubscribeOptions } from './subscribe/subscribe-api.ts';
 import { TlsGate, type RestTls } from './tls-gate.ts';
-import { Turns } from './turns.ts';
+import { RequestSerializer } from './request-serializer.ts';
 import type { WebRoute, WebSocketRoute } from './web-route.ts';
 
 /** The address, limits and optional features of a `RestServer`. */
@@ -27,7 +27,7 @@ export interface RestOptions extends RestApiOptions, Omit<AuthOptions, 'service'
   /** Budget for large request bodies; see `BodyLimit`. Default: unlimited. */
   readonly bodyBytes?: number;
   /** Time limit for receiving a request's headers. */
-  readonly headTimeoutMs?: number;
+  readonly headersTimeoutMs?: number;
   /** Time limit for receiving a whole request. */
   readonly requestTimeoutMs?: number;
   /** Default: ready as soon as the port is open. */
@@ -45,10 +45,10 @@ export interface RestOptions extends RestApiOptions, Omit<AuthOptions, 'service'
   /**
    * Offered each new connection. Returns true if it has handed the connection to another server.
    */
-  readonly passOn?: (socket: Socket) => boolean;
+  readonly handOff?: (socket: Socket) => boolean;
 }
 
-const HEAD_TIMEOUT_MS = 20_000;
+const HEADERS_TIMEOUT_MS = 20_000;
 const REQUEST_TIMEOUT_MS = 120_000;
 const KEEP_ALIVE_MS = 75_000;
 /** How long running statements may continue after `close`. */
@@ -61,17 +61,19 @@ const CLOSE_GRACE_MS = 10_000;
 export class RestServer {
   readonly #options: RestOptions;
   readonly #router: Router;
-  readonly #sockets: Sockets;
+  readonly #sockets: WebSockets;
   readonly #subscribe: SubscribeApi | undefined;
-  readonly #turns: Turns;
-  readonly #connections: SocketShares;
+  readonly #requests: RequestSerializer;
+  readonly #connections: ConnectionLimiter;
   readonly #server: Server;
   readonly #gate: TlsGate | undefined;
 
   constructor(options: RestOptions) {
     this.#options = options;
-    this.#turns = new Turns((request, response) => this.#router.dispatch(request, response));
-    const headersTimeout = options.headTimeoutMs ?? HEAD_TIMEOUT_MS;
+    this.#requests = new RequestSerializer((request, response) =>
+      this.#router.dispatch(request, response),
+    );
+    const headersTimeout = options.headersTimeoutMs ?? HEADERS_TIMEOUT_MS;
     const requestTimeout = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
     this.#server = createServer(
       {
@@ -83,7 +85,7 @@ export class RestServer {
         // Modems and microcontrollers often omit it, and nothing here needs it.
         requireHostHeader: false,
       },
-      (request, response) => this.#turns.enter(request, response),
+      (request, response) => this.#requests.enter(request, response),
     );
     const authenticator = new Authenticator(options);
     const { subscriptions, routes = [] } = options;
@@ -92,12 +94,12 @@ export class RestServer {
       ...options,
       routes: this.#subscribe === undefined ? routes : [this.#subscribe.route, ...routes],
     });
-    this.#sockets = new Sockets(options.sockets ?? [], authenticator);
+    this.#sockets = new WebSockets(options.sockets ?? [], authenticator);
     this.#server.on('upgrade', (request, socket, head) => {
       if (wantsWebSocket(request)) this.#sockets.upgrade(request, socket, head);
-      else passOverUpgrade(this.#server, request, socket, head);
+      else ignoreUpgrade(this.#server, request, socket, head);
     });
-    const log = new RareLog(options.logger, 'HTP', systemClock);
+    const log = new RateLimitedLog(options.logger, 'HTP', systemClock);
     this.#server.on('clientError', (error, socket) => refuse(error, socket as Socket, log));
     const { tls } = options;
     if (tls !== undefined)
@@ -106,17 +108,17 @@ export class RestServer {
         timeoutMs: headersTimeout,
         refusePlain: (socket) => refusePlain(socket, log),
       });
-    this.#connections = new SocketShares({
+    this.#connections = new ConnectionLimiter({
       max: options.maxConnections,
-      isWorking: (socket) => this.#turns.isWorking(this.#gate?.speaker(socket) ?? socket),
+      isWorking: (socket) => this.#requests.isWorking(this.#gate?.httpSocketOf(socket) ?? socket),
       onFull: (address) =>
         log.warn('full', `all ${options.maxConnections} connections are taken, most by ${address}`),
     });
     this.#server.on('connection', (socket: Socket) => this.#connections.enter(socket));
-    const { passOn } = options;
-    if (passOn === undefined) return;
-    const serve = standBefore(this.#server, (socket) => {
-      if (!passOn(socket)) serve(socket);
+    const { handOff } = options;
+    if (handOff === undefined) return;
+    const serve = interceptConnections(this.#server, (socket) => {
+      if (!handOff(socket)) serve(socket);
     });
   }
 
@@ -139,7 +141,7 @@ export class RestServer {
   }
 
   /** Serves a connection that another server has handed off. */
-  take(socket: Socket): void {
+  adopt(socket: Socket): void {
     this.#server.emit('connection', socket);
   }
 
@@ -150,7 +152,7 @@ export class RestServer {
 
   /** Refuses new connections, lets running requests finish, then closes everything. */
   async close(): Promise<void> {
-    this.#turns.end();
+    this.#requests.end();
     const closed = new Promise<void>((resolve) => {
       this.#server.close(() => resolve());
     });

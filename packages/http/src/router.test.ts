@@ -3,7 +3,7 @@ import { ErrorCode, TaosError, tokenText } from '@tdnode/common';
 import { encodeToken } from '@tdnode/rpc';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { RestServer } from './rest-server.ts';
-import { ask, basic, options, seen, service } from './testing/rest-harness.ts';
+import { sendRequest, basic, options, seen, service } from './testing/rest-harness.ts';
 
 const KIB = 1024;
 const token = tokenText('root', new Uint8Array(24));
@@ -23,7 +23,7 @@ const echo = (path) => ({
 const server = new RestServer({
   ...options,
   requestTimeoutMs: 60_000,
-  headTimeoutMs: 60_000,
+  headersTimeoutMs: 60_000,
   routes: [echo('/echo')],
   service: {
     ...service,
@@ -35,7 +35,7 @@ const server = new RestServer({
       return { name, privilege: 'super', passwordId: '1' };
     },
   },
-  passOn: (socket) => {
+  handOff: (socket) => {
     current = socket;
     return false;
   },
@@ -45,7 +45,7 @@ beforeAll(async () => void (port = await server.listen()));
 afterAll(() => server.close());
 
 async function send(method, path, body = 'insert', headers = { Authorization: basic }) {
-  const { status, body: text } = await ask(body, { port, method, path, headers });
+  const { status, body: text } = await sendRequest(body, { port, method, path, headers });
   return { status, text: text.toString() };
 }
 

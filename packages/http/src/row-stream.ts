@@ -2,11 +2,11 @@ import type { ServerResponse } from 'node:http';
 import type { Writable } from 'node:stream';
 import { promisify } from 'node:util';
 import { createGzip, gzip } from 'node:zlib';
-import { isTurnOver, nextTurn, systemClock, type Batch } from '@tdnode/common';
-import { headersOf } from './answer.ts';
+import { isTimeSliceOver, yieldToEventLoop, systemClock, type Batch } from '@tdnode/common';
+import { headersOf } from './responses.ts';
 import type { BufferPool } from './buffer-pool.ts';
 import type { RowFormat, RowsResult } from './row-format.ts';
-import { freeBuffers } from './spent-memory.ts';
+import { freeBuffers } from './free-buffers.ts';
 
 /** Cells encoded between checks of the time slice. */
 const STEP_CELLS = 1024;
@@ -67,7 +67,7 @@ export class RowStream {
       if (truncated || this.#response.destroyed) break;
       if (batch.memory !== undefined) freeBuffers([batch.memory]);
     }
-    if (this.#room() < SUFFIX_BYTES) await this.#flush();
+    if (this.#freeBytes() < SUFFIX_BYTES) await this.#writeOut();
     this.#put(format.suffix(sent, truncated));
     await this.#end();
   }
@@ -81,22 +81,22 @@ export class RowStream {
       if (!format.hasMore(rows)) return;
       if (!format.hasMore(to)) {
         to = Math.min(rows, to + step);
-        if (isTurnOver(systemClock.monotonic())) await nextTurn();
+        if (isTimeSliceOver(systemClock.monotonic())) await yieldToEventLoop();
         continue;
       }
-      await this.#flush();
+      await this.#writeOut();
       const need = format.nextRowBytes();
       if (need > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(need);
     }
   }
 
-  #room(): number {
+  #freeBytes(): number {
     return this.#buffer.length - this.#used;
   }
 
   #put(part: string | Uint8Array): void {
     const need = Buffer.byteLength(part);
-    if (need > this.#room()) {
+    if (need > this.#freeBytes()) {
       const larger = Buffer.allocUnsafeSlow(this.#used + need + SUFFIX_BYTES);
       this.#buffer.copy(larger, 0, 0, this.#used);
       this.#buffer = larger;
@@ -107,14 +107,16 @@ export class RowStream {
   }
 
   /** Writes the buffer out and takes an empty one. Waits if the client is behind. */
-  async #flush(): Promise<void> {
+  async #writeOut(): Promise<void> {
     if (this.#used === 0) return;
     this.#sink ??= this.#open();
     const full = this.#buffer;
-    const isTaken = this.#sink.write(full.subarray(0, this.#used), () => this.#pool.give(full));
+    const canWriteMore = this.#sink.write(full.subarray(0, this.#used), () =>
+      this.#pool.give(full),
+    );
     this.#buffer = this.#pool.take();
     this.#used = 0;
-    if (!isTaken) await this.#drained(this.#sink);
+    if (!canWriteMore) await this.#drained(this.#sink);
   }
 
   /** Sends the headers of a chunked response and returns the stream for its body. */
@@ -125,11 +127,11 @@ export class RowStream {
       return response;
     }
     response.writeHead(200, [...this.#headers, 'Content-Encoding', 'gzip']);
-    const packer = createGzip(gzipOptions);
-    packer.on('error', () => response.destroy());
-    response.on('close', () => packer.destroy());
-    packer.pipe(response);
-    return packer;
+    const compressor = createGzip(gzipOptions);
+    compressor.on('error', () => response.destroy());
+    response.on('close', () => compressor.destroy());
+    compressor.pipe(response);
+    return compressor;
   }
 
   /**
@@ -159,10 +161,10 @@ export class RowStream {
       this.#sink.end(bytes, release);
       return;
     }
-    const packed = this.#options.gzip ? await gzipWhole(bytes, gzipOptions) : bytes;
-    const headers = [...this.#headers, 'Content-Length', String(packed.length)];
+    const body = this.#options.gzip ? await gzipWhole(bytes, gzipOptions) : bytes;
+    const headers = [...this.#headers, 'Content-Length', String(body.length)];
     if (this.#options.gzip) headers.push('Content-Encoding', 'gzip');
     this.#response.writeHead(200, headers);
-    this.#response.end(packed, release);
+    this.#response.end(body, release);
   }
 }

@@ -82,8 +82,8 @@ test('a non-browser client gets the usual error', async () => {
 });
 
 test('a stream requires a login, arrives incrementally, and ends when its client disconnects', async () => {
-  const stranger = await fetch(`${url}/stream`);
-  expect([stranger.status, await stranger.json()]).toMatchObject([401, { code: 4357 }]);
+  const anonymous = await fetch(`${url}/stream`);
+  expect([anonymous.status, await anonymous.json()]).toMatchObject([401, { code: 4357 }]);
   const leaving = new AbortController();
   const hasEnded = new Promise<void>((resolve) => (ended = resolve));
   const headers = { Authorization: `Basic ${btoa('a:b')}` };

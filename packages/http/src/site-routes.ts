@@ -45,7 +45,7 @@ export function siteRoutes(load: () => Promise<readonly SiteFile[]>): WebRoute[]
     files ??= load().then((list) => new Map(list.map((file) => [file.path, file])));
     const file = (await files).get(request.path);
     if (file === undefined) throw new TaosError(ErrorCode.HTTP_UNSUPPORT_URL);
-    return answerWith(file, request);
+    return fileResponse(file, request);
   };
   return [{ methods: ['GET', 'HEAD'], paths: ['/', '/console/*'], auth: 'none', handle }];
 }
@@ -54,17 +54,17 @@ export function siteRoutes(load: () => Promise<readonly SiteFile[]>): WebRoute[]
  * The page is revalidated on every load. Assets have content-hashed names and are cached for a
  * year.
  */
-function answerWith({ path, type, gzip }: SiteFile, { headers }: WebRequest): WebResponse {
-  const packed = Buffer.from(gzip, 'base64');
-  const takesGzip = /\bgzip\b/u.test(String(headers['accept-encoding']));
+function fileResponse({ path, type, gzip }: SiteFile, { headers }: WebRequest): WebResponse {
+  const compressed = Buffer.from(gzip, 'base64');
+  const acceptsGzip = /\bgzip\b/u.test(String(headers['accept-encoding']));
   return {
     status: 200,
     headers: {
       ...commonHeaders,
       'Content-Type': type,
       'Cache-Control': path === '/' ? 'no-cache' : 'public, max-age=31536000, immutable',
-      ...(takesGzip ? { 'Content-Encoding': 'gzip' } : {}),
+      ...(acceptsGzip ? { 'Content-Encoding': 'gzip' } : {}),
     },
-    body: takesGzip ? packed : gunzipSync(packed),
+    body: acceptsGzip ? compressed : gunzipSync(compressed),
   };
 }

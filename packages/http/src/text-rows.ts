@@ -1,21 +1,21 @@
 import type { Batch } from '@tdnode/common';
-import { csvHead } from './json/csv-format.ts';
-import { JSON_TYPE, answerPrefix, answerPrefix3, answerSuffix } from './json/envelope.ts';
+import { csvHeader } from './json/csv-format.ts';
+import { JSON_TYPE, resultPrefix, resultPrefix3, resultSuffix } from './json/envelope.ts';
 import { RowEncoder, type RowSyntax } from './json/row-encoder.ts';
 import type { RowFormat, RowsResult, TimeOptions } from './row-format.ts';
 
 /**
  * A small cache of result prefixes, keyed by identity: a repeated query has the same column array.
  */
-const MOST_HEADS = 16;
-const heads: { readonly columns: RowsResult['columns']; readonly text: string }[] = [];
-let nextHead = 0;
+const MAX_CACHED_PREFIXES = 16;
+const cachedPrefixes: { readonly columns: RowsResult['columns']; readonly text: string }[] = [];
+let nextSlot = 0;
 
-function headOf(columns: RowsResult['columns']): string {
-  for (const head of heads) if (head.columns === columns) return head.text;
-  const text = answerPrefix(columns);
-  heads[nextHead] = { columns, text };
-  nextHead = (nextHead + 1) % MOST_HEADS;
+function cachedPrefixOf(columns: RowsResult['columns']): string {
+  for (const entry of cachedPrefixes) if (entry.columns === columns) return entry.text;
+  const text = resultPrefix(columns);
+  cachedPrefixes[nextSlot] = { columns, text };
+  nextSlot = (nextSlot + 1) % MAX_CACHED_PREFIXES;
   return text;
 }
 
@@ -30,8 +30,8 @@ export class TextRows implements RowFormat {
     this.#encoder = new RowEncoder(columns, precision, times, syntax);
     this.#isCsv = syntax === 'csv';
     this.contentType = this.#isCsv ? 'text/csv;charset=utf-8' : JSON_TYPE;
-    if (this.#isCsv) this.prefix = csvHead(columns.map(({ name }) => name));
-    else this.prefix = syntax === 'json3' ? answerPrefix3(columns) : headOf(columns);
+    if (this.#isCsv) this.prefix = csvHeader(columns.map(({ name }) => name));
+    else this.prefix = syntax === 'json3' ? resultPrefix3(columns) : cachedPrefixOf(columns);
   }
 
   begin(batch: Batch): void {
@@ -51,6 +51,6 @@ export class TextRows implements RowFormat {
   }
 
   suffix(rows: number, truncated: boolean): string {
-    return this.#isCsv ? '' : answerSuffix(rows, truncated);
+    return this.#isCsv ? '' : resultSuffix(rows, truncated);
   }
 }

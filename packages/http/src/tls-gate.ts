@@ -2,7 +2,7 @@ import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
 import { followCertificate, secureContextOptions, type TlsOptions } from '@tdnode/rpc';
-import { standBefore } from './stand-before.ts';
+import { interceptConnections } from './intercept-connections.ts';
 
 /** The TLS settings of the REST port. */
 export interface RestTls {
@@ -39,21 +39,21 @@ export class TlsGate {
   /** Intercepts connections ahead of the server's current listeners. */
   constructor(server: Server, options: TlsGateOptions) {
     this.#options = options;
-    this.#serve = standBefore(server, (socket) => this.#meet(socket));
+    this.#serve = interceptConnections(server, (socket) => this.#sniff(socket));
     const { certificate, timeoutMs } = options;
-    const how = {
+    const tlsOptions = {
       ...secureContextOptions(certificate),
       handshakeTimeout: timeoutMs,
       ALPNProtocols: ['http/1.1'],
     };
-    this.#tls = createServer(how, (socket) => this.#secure(socket));
+    this.#tls = createServer(tlsOptions, (socket) => this.#secure(socket));
     followCertificate(this.#tls, certificate);
     this.#tls.on('tlsClientError', (_error, socket) => socket.destroy());
   }
 
   /** Returns the socket that carries HTTP for a TCP connection: its TLS socket, or else itself. */
-  speaker(socket: Socket): Socket {
-    return this.#secured.get(nameOf(socket)) ?? socket;
+  httpSocketOf(socket: Socket): Socket {
+    return this.#secured.get(connectionKey(socket)) ?? socket;
   }
 
   /** Closes the connections that have not reached the HTTP server. */
@@ -62,9 +62,9 @@ export class TlsGate {
     for (const socket of this.#waiting.values()) socket.destroy();
   }
 
-  #meet(socket: Socket): void {
-    const name = nameOf(socket);
-    this.#waiting.set(name, socket);
+  #sniff(socket: Socket): void {
+    const key = connectionKey(socket);
+    this.#waiting.set(key, socket);
     const giveUp = (): void => void socket.destroy();
     const timer = setTimeout(giveUp, this.#options.timeoutMs);
     const onByte = (): void => {
@@ -78,7 +78,7 @@ export class TlsGate {
     socket.on('readable', onByte).on('end', giveUp).on('error', giveUp);
     socket.once('close', () => {
       clearTimeout(timer);
-      this.#waiting.delete(name);
+      this.#waiting.delete(key);
     });
   }
 
@@ -87,21 +87,21 @@ export class TlsGate {
       this.#tls.emit('connection', socket);
       return;
     }
-    this.#waiting.delete(nameOf(socket));
+    this.#waiting.delete(connectionKey(socket));
     if (this.#options.isRequired) this.#options.refusePlain(socket);
     else this.#serve(socket);
   }
 
   #secure(socket: TLSSocket): void {
-    const name = nameOf(socket);
-    this.#secured.set(name, socket);
-    socket.once('close', () => this.#secured.delete(name));
-    this.#waiting.delete(name);
+    const key = connectionKey(socket);
+    this.#secured.set(key, socket);
+    socket.once('close', () => this.#secured.delete(key));
+    this.#waiting.delete(key);
     this.#serve(socket);
   }
 }
 
 /** Unique among open connections. */
-function nameOf({ remoteAddress, remotePort }: Socket): string {
+function connectionKey({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }

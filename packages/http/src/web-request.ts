@@ -4,10 +4,10 @@ import type { Login } from '@tdnode/rpc';
 import type { RequestContext } from '@tdnode/taosc';
 import { SMALL_BODY_BYTES, type BodyLimit } from './body-limit.ts';
 import type { BodyPool } from './body-pool.ts';
-import { readBody, unpackBody } from './body.ts';
+import { readBody, decompressBody } from './body.ts';
 import { ClientContext, type StatementSettings } from './client-context.ts';
-import { abortedWithClient } from './client-gone.ts';
-import { freeBuffers } from './spent-memory.ts';
+import { disconnectSignal } from './disconnect-signal.ts';
+import { freeBuffers } from './free-buffers.ts';
 
 /** What the requests of one thread share for their bodies. */
 export interface BodyMemory {
@@ -28,7 +28,7 @@ export class WebRequest {
   readonly #ownEncodings: readonly string[] | undefined;
   #reading: Promise<Buffer> | undefined;
   /** The body before decompression, and whether it belongs to the pool. */
-  #packed: Buffer | undefined;
+  #rawBody: Buffer | undefined;
   #isPooled = false;
   #releaseLimit: (() => void) | undefined;
   #signal: AbortSignal | undefined;
@@ -68,7 +68,7 @@ export class WebRequest {
 
   /** Aborted if the client disconnects before the response is complete. */
   get signal(): AbortSignal {
-    return (this.#signal ??= abortedWithClient(this.response));
+    return (this.#signal ??= disconnectSignal(this.response));
   }
 
   /** The authenticated user. */
@@ -87,11 +87,11 @@ export class WebRequest {
 
   /** The whole body, decompressed and at most 8 MiB; throws TaosError. Valid until the response has been sent. */
   async body(): Promise<Buffer> {
-    const packed = await (this.#reading ?? this.#read());
-    this.#packed = packed;
+    const rawBody = await (this.#reading ?? this.#read());
+    this.#rawBody = rawBody;
     const encoding = this.raw.headers['content-encoding'];
-    if (encoding === undefined || this.#ownEncodings?.includes(encoding) === true) return packed;
-    return unpackBody(this.raw, packed);
+    if (encoding === undefined || this.#ownEncodings?.includes(encoding) === true) return rawBody;
+    return decompressBody(this.raw, rawBody);
   }
 
   /** Begins to collect the body before `body` is called. */
@@ -103,11 +103,11 @@ export class WebRequest {
   /** Releases the body's memory. */
   end(): void {
     this.#releaseLimit?.();
-    const packed = this.#packed;
-    if (packed === undefined) return;
-    this.#packed = undefined;
-    if (this.#isPooled) this.#bodies.pool.give(packed);
-    else freeBuffers([packed]);
+    const rawBody = this.#rawBody;
+    if (rawBody === undefined) return;
+    this.#rawBody = undefined;
+    if (this.#isPooled) this.#bodies.pool.give(rawBody);
+    else freeBuffers([rawBody]);
   }
 
   #read(): Promise<Buffer> {

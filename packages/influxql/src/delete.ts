@@ -1,6 +1,6 @@
 /** Runs `delete` and `drop series`. */
 import { printTableName } from '@tdnode/sql';
-import { firstTexts } from '@tdnode/taosc';
+import { firstColumnStrings } from '@tdnode/taosc';
 import { allOf, NEVER, whereClause } from './compile/condition.ts';
 import { rangeSql, tickOf } from './compile/timeline.ts';
 import { measurementsOf } from './measurements.ts';
@@ -40,7 +40,7 @@ export async function runDelete(
     const chosen = `from ${printTableName(table)}${whereClause(conditions[i]!)}`;
     if (kind === 'delete' || table.schema.tags.length === 0) await execute(`delete ${chosen}`);
     else
-      for (const name of await firstTexts(
+      for (const name of await firstColumnStrings(
         await data.query(`select tags tbname ${chosen}`, context),
       ))
         await execute(`drop table if exists ${printTableName({ db: table.db, name })}`);

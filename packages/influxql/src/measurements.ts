@@ -1,7 +1,7 @@
 /** Databases and measurements by name or pattern. */
 import type { DbMeta, TableMeta } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
-import { firstTexts } from '@tdnode/taosc';
+import { firstColumnStrings } from '@tdnode/taosc';
 import { patternOf } from './expand.ts';
 import { InfluxQueryError } from './query-error.ts';
 import type { QuerySession } from './session.ts';
@@ -45,7 +45,11 @@ export async function measurementsOf(
     const names =
       source.kind === 'measurement'
         ? [source.name]
-        : (await firstTexts(await data.query(`show ${printName(database.name)}.stables`, context)))
+        : (
+            await firstColumnStrings(
+              await data.query(`show ${printName(database.name)}.stables`, context),
+            )
+          )
             .filter((name) => patternOf(source).test(name))
             .sort();
     for (const table of await data.catalog(context.user).tables(database.name, names))

@@ -1,5 +1,5 @@
 /** Runs the statements of a `/query` request. Each produces one element of `results`. */
-import { TaosError, sentenceOf } from '@tdnode/common';
+import { TaosError, errorMessageOf } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
 import { POINT_DATABASE_KEEP, POINT_DATABASE_OPTIONS } from '@tdnode/taosc';
 import { runDelete } from './delete.ts';
@@ -23,7 +23,7 @@ export async function* runStatement(
   try {
     yield* run(statement, session);
   } catch (error) {
-    if (error instanceof TaosError) yield { error: sentenceOf(error) };
+    if (error instanceof TaosError) yield { error: errorMessageOf(error) };
     else if (error instanceof InfluxQueryError) yield { error: error.message };
     else throw error;
   }

@@ -1,6 +1,6 @@
 /** Runs `show …` statements, which list metadata of databases and measurements. */
 import { printName, printTableName } from '@tdnode/sql';
-import { firstTexts, writeSeriesKey } from '@tdnode/taosc';
+import { firstColumnStrings, writeSeriesKey } from '@tdnode/taosc';
 import { NEVER, whereClause } from './compile/condition.ts';
 import { patternOf } from './expand.ts';
 import {
@@ -50,13 +50,13 @@ function namedSources({ sources }: Show): NamedSource[] {
 /** All counts are exact, also those that InfluxDB estimates. */
 async function cardinalities(statement: Show, session: QuerySession): Promise<readonly Listing[]> {
   const { what, cardinality, sources, where } = statement;
-  const ask = { statement, session };
+  const request = { statement, session };
   const counts: (readonly [name: string, count: number])[] = [];
   for (const one of await measurementsOf(namedSources(statement), session)) {
-    let count = Number(await hasSeries(one, ask));
-    if (count > 0 && what === 'series') count = (await seriesKeys(one, ask)).length;
+    let count = Number(await hasSeries(one, request));
+    if (count > 0 && what === 'series') count = (await seriesKeys(one, request)).length;
     else if (count > 0 && Object.hasOwn(heads, what))
-      count = (await rowsOf(what as keyof typeof heads, one, ask)).length;
+      count = (await rowsOf(what as keyof typeof heads, one, request)).length;
     if (count > 0) counts.push([one.table.name, count]);
   }
   const total = [[counts.reduce((sum, [, count]) => sum + count, 0)]];
@@ -73,7 +73,9 @@ async function listings(statement: Show, session: QuerySession): Promise<readonl
   const listed = (name: string | undefined, columns: readonly string[], rows: Rows): Listing[] =>
     rows.length === 0 ? [] : [listing(name, columns, page(rows, statement))];
   if (what === 'databases') {
-    const names = await firstTexts(await session.data.query('show databases', session.context));
+    const names = await firstColumnStrings(
+      await session.data.query('show databases', session.context),
+    );
     return [listing('databases', ['name'], page(oneColumn(names), statement))];
   }
   if (what === 'retention policies') {
@@ -86,21 +88,21 @@ async function listings(statement: Show, session: QuerySession): Promise<readonl
     ];
   }
   const measurements = await measurementsOf(namedSources(statement), session);
-  const ask = { statement, session };
+  const request = { statement, session };
   if (what === 'measurements') {
     const names: string[] = [];
-    for (const one of measurements) if (await hasSeries(one, ask)) names.push(one.table.name);
+    for (const one of measurements) if (await hasSeries(one, request)) names.push(one.table.name);
     return listed('measurements', ['name'], oneColumn(names));
   }
   if (what === 'series') {
     const keys: (readonly string[])[] = [];
-    for (const one of measurements) keys.push(await seriesKeys(one, ask));
+    for (const one of measurements) keys.push(await seriesKeys(one, request));
     return listed(undefined, ['key'], oneColumn([...new Set(keys.flat())].sort()));
   }
   const series: Listing[] = [];
   for (const one of measurements)
-    if (what !== 'tag keys' || (await hasSeries(one, ask)))
-      series.push(...listed(one.table.name, heads[what], await rowsOf(what, one, ask)));
+    if (what !== 'tag keys' || (await hasSeries(one, request)))
+      series.push(...listed(one.table.name, heads[what], await rowsOf(what, one, request)));
   return series;
 }
 
@@ -126,7 +128,7 @@ function page<T>(rows: readonly T[], { offset, limit }: Show): readonly T[] {
   return rows.slice(offset, limit === undefined ? undefined : offset + limit);
 }
 
-interface Ask {
+interface ShowRequest {
   readonly statement: Show;
   readonly session: QuerySession;
 }
@@ -136,11 +138,17 @@ function tagsOf({ table }: Measurement): string[] {
 }
 
 /** Whether a measurement has a series that meets the condition. */
-async function hasSeries(measurement: Measurement, ask: Ask): Promise<boolean> {
-  return ask.statement.where === undefined || (await tagRows([], measurement, ask)).length > 0;
+async function hasSeries(measurement: Measurement, request: ShowRequest): Promise<boolean> {
+  return (
+    request.statement.where === undefined || (await tagRows([], measurement, request)).length > 0
+  );
 }
 
-async function rowsOf(what: keyof typeof heads, measurement: Measurement, ask: Ask): Promise<Rows> {
+async function rowsOf(
+  what: keyof typeof heads,
+  measurement: Measurement,
+  request: ShowRequest,
+): Promise<Rows> {
   const tags = tagsOf(measurement);
   if (what === 'tag keys') return oneColumn(tags.map(shownName));
   if (what === 'field keys')
@@ -148,21 +156,24 @@ async function rowsOf(what: keyof typeof heads, measurement: Measurement, ask: A
       shownName(name),
       kind,
     ]).sort(([a], [b]) => (a! < b! ? -1 : 1));
-  const { keys } = ask.statement;
-  const isAsked = (name: string): boolean =>
+  const { keys } = request.statement;
+  const isRequested = (name: string): boolean =>
     keys.some((key) => (typeof key === 'string' ? key === name : patternOf(key).test(name)));
   const rows: string[][] = [];
-  for (const tag of tags.filter((one) => isAsked(shownName(one)))) {
-    const values = (await tagRows([tag], measurement, ask)).flatMap(([value]) => value ?? []);
+  for (const tag of tags.filter((one) => isRequested(shownName(one)))) {
+    const values = (await tagRows([tag], measurement, request)).flatMap(([value]) => value ?? []);
     for (const value of new Set(values.sort())) rows.push([shownName(tag), value]);
   }
   return rows;
 }
 
 /** The keys of all series: one per child table. */
-async function seriesKeys(measurement: Measurement, ask: Ask): Promise<readonly string[]> {
+async function seriesKeys(
+  measurement: Measurement,
+  request: ShowRequest,
+): Promise<readonly string[]> {
   const tags = tagsOf(measurement);
-  return (await tagRows(tags, measurement, ask)).map((values) => {
+  return (await tagRows(tags, measurement, request)).map((values) => {
     const given = tags.flatMap((tag, i): [string, string][] =>
       values[i] === undefined ? [] : [[shownName(tag), values[i]]],
     );
@@ -174,7 +185,7 @@ async function seriesKeys(measurement: Measurement, ask: Ask): Promise<readonly 
 async function tagRows(
   tags: readonly string[],
   measurement: Measurement,
-  { statement, session }: Ask,
+  { statement, session }: ShowRequest,
 ): Promise<readonly (readonly (string | undefined)[])[]> {
   const { table } = measurement;
   const { schema } = table;

@@ -24,7 +24,7 @@ import { restoreJob } from './backup/restore.ts';
 import { Jobs, type ListedJob, type NewJob } from './jobs.ts';
 import { Loads } from './vgroups/loads.ts';
 import { balanceDatabase, explainBalance, splitUntil } from './vgroups/rebalance.ts';
-import { giveUpSplits, requireSplittable, splitVgroup } from './vgroups/split.ts';
+import { abandonSplits, requireSplittable, splitVgroup } from './vgroups/split.ts';
 
 const JOB_COLUMNS = [
   bigint('job_id'),
@@ -115,7 +115,7 @@ class LeaderJobs implements JobService {
   }
 
   abandonSplits(): Promise<void> {
-    return giveUpSplits(this.#context);
+    return abandonSplits(this.#context);
   }
 
   tick(): void {

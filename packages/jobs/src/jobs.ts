@@ -4,7 +4,7 @@
  * wherever it is interrupted.
  */
 import { once } from 'node:events';
-import { ErrorCode, TaosError, sentenceOf, type Clock, type Logger } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, type Clock, type Logger } from '@tdnode/common';
 
 /** Finished jobs that `show jobs` still lists. */
 const FINISHED_KEPT = 100;
@@ -122,7 +122,7 @@ export class Jobs {
       job.state = 'done';
     } catch (error) {
       job.state = 'failed';
-      job.message = sentenceOf(error);
+      job.message = errorMessageOf(error);
       job.code = error instanceof TaosError ? error.code : ErrorCode.MND_APP_ERROR;
     }
     const line = `job ${job.id} (${job.statement}) ${job.state}: ${job.message}`;

@@ -35,7 +35,7 @@ export interface Context extends ClusterContext {
    * The outcome of the running statement. `isCommitted` is true if its latest proposal is
    * committed.
    */
-  readonly outcome?: { isAgreed: boolean };
+  readonly outcome?: { isCommitted: boolean };
 }
 
 /**
@@ -51,9 +51,9 @@ export async function commit(
   rowsFollow = false,
 ): Promise<readonly unknown[]> {
   const { sender, outcome } = context;
-  if (outcome !== undefined) outcome.isAgreed = false;
+  if (outcome !== undefined) outcome.isCommitted = false;
   const reasons = await sender.commit(records, commands, rowsFollow);
-  if (outcome !== undefined) outcome.isAgreed = true;
+  if (outcome !== undefined) outcome.isCommitted = true;
   return reasons;
 }
 

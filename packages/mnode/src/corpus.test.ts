@@ -7,7 +7,7 @@ import type { Session } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { compare, readJsonl, sqlOf } from '../../../conformance/lib.mjs';
 import { defaultMnodeConfig, type MnodeConfig } from './config.ts';
-import { answerOf, ensureChildren, openHarness, type Answer } from './testing/harness.ts';
+import { responseOf, ensureChildren, openHarness, type RestResponse } from './testing/harness.ts';
 // @ts-expect-error plain JavaScript without types
 
 interface GoldenStatement {
@@ -70,7 +70,7 @@ function definitionOf(statement: GoldenStatement): string | undefined {
 }
 
 /** Returns how the response differs from the recorded one, or undefined if it matches. */
-function difference(statement: GoldenStatement, answer: Answer): string | undefined {
+function difference(statement: GoldenStatement, answer: RestResponse): string | undefined {
   const { raw: _raw, httpStatus: _status, ...plain } = statement;
   const body = Buffer.from(JSON.stringify(answer));
   const verdict = compare(plain, { status: 200, headers: {}, body }) as {
@@ -100,12 +100,14 @@ test.each(areas.filter((area) => !rowDependent.has(area)))('%s', async (file) =>
     };
     const made = autocreate.exec(sql);
     if (made !== null) {
-      const [, name, stable, tag] = made as unknown as [string, string, string, string];
+      const [, name, supertable, tag] = made as unknown as [string, string, string, string];
       if (db !== undefined)
-        await ensureChildren(mnode, [db, stable], [{ name, tags: [Number(tag)] }]).catch(() => {});
+        await ensureChildren(mnode, [db, supertable], [{ name, tags: [Number(tag)] }]).catch(
+          () => {},
+        );
       continue;
     }
-    const answer = await answerOf(mnode, sql, session);
+    const answer = await responseOf(mnode, sql, session);
     const used = /^\s*use\s+['"]?(\w+)/i.exec(sql);
     if (used !== null && answer.status === 'succ') db = used[1]!.toLowerCase();
     const why = difference(statement, answer);

@@ -12,7 +12,7 @@ import {
 import { CrashError, FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { FakeVnodes } from './testing/fake-vnodes.ts';
-import { answerOf, ensureChildren, openHarness, rootSession } from './testing/harness.ts';
+import { responseOf, ensureChildren, openHarness, rootSession } from './testing/harness.ts';
 import { expectAgreement, visible } from './testing/visible.ts';
 import { defaultMnodeConfig } from './config.ts';
 import { readCheckpoint } from './sdb/checkpoint.ts';
@@ -37,23 +37,23 @@ function pick<T>(random: Random, items: readonly T[]): T {
 function randomStatement(random: Random): string {
   const db = pick(random, ['d1', 'd1', 'd1', 'd2']);
   const table = () => `${db}.${pick(random, ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'])}`;
-  const stable = `${db}.${pick(random, ['s1', 's2'])}`;
+  const supertable = `${db}.${pick(random, ['s1', 's2'])}`;
   const kinds: (() => string)[] = [
     () => `create database if not exists ${db}`,
-    () => `create stable ${stable} (ts timestamp, v int) tags (t int, n binary(8))`,
+    () => `create stable ${supertable} (ts timestamp, v int) tags (t int, n binary(8))`,
     () => `create table ${table()} (ts timestamp, v int)`,
-    () => `create table ${table()} using ${stable} tags (1, 'x')`,
+    () => `create table ${table()} using ${supertable} tags (1, 'x')`,
     () =>
-      `create table ${table()} using ${stable} tags (1, 'x') ${table()} using ${stable} tags (2, null)`,
+      `create table ${table()} using ${supertable} tags (1, 'x') ${table()} using ${supertable} tags (2, null)`,
     () => `drop table ${table()}`,
-    () => `alter table ${stable} add column ${pick(random, ['x', 'y', 'z'])} int`,
-    () => `alter table ${stable} drop column ${pick(random, ['x', 'y', 'z'])}`,
+    () => `alter table ${supertable} add column ${pick(random, ['x', 'y', 'z'])} int`,
+    () => `alter table ${supertable} drop column ${pick(random, ['x', 'y', 'z'])}`,
     () => `alter table ${table()} set tag t = ${Math.floor(random.next() * 100)}`,
     () => `alter database ${db} blocks ${3 + Math.floor(random.next() * 9)}`,
   ];
   const rare = random.next();
   if (rare < 0.02) return `drop database ${db}`;
-  if (rare < 0.05) return `drop stable ${stable}`;
+  if (rare < 0.05) return `drop stable ${supertable}`;
   return pick(random, kinds)();
 }
 
@@ -63,7 +63,7 @@ test.each([1, 2, 3, 4, 5, 6])('a restart preserves the state (seed %i)', async (
   const vnodes = new FakeVnodes();
   let { mnode } = await openHarness({ fs, vnodes, config });
   for (let i = 0; i < 150; i++) {
-    await answerOf(mnode, randomStatement(random), session);
+    await responseOf(mnode, randomStatement(random), session);
     if (random.next() > 0.05) continue;
     const before = await visible(mnode);
     const clean = random.next() < 0.5;
@@ -94,7 +94,7 @@ async function statesUntilCrash(
   try {
     let { mnode } = await openHarness({ fs, vnodes, config });
     for (let i = 0; i < 60; i++) {
-      await answerOf(mnode, randomStatement(random), session);
+      await responseOf(mnode, randomStatement(random), session);
       if (fs.crashed) break;
       states.push(await visible(mnode));
       if (i % 20 !== 12) continue;
@@ -171,39 +171,39 @@ test('a failed delivery is retried by the next lookup, or after a restart', asyn
   const fs: FileSystem = new MemoryFileSystem();
   const vnodes = new FakeVnodes();
   const { mnode } = await openHarness({ fs, vnodes, config });
-  await answerOf(mnode, 'create database d1');
-  await answerOf(mnode, 'create table s (ts timestamp, v int) tags (t int)', session);
+  await responseOf(mnode, 'create database d1');
+  await responseOf(mnode, 'create table s (ts timestamp, v int) tags (t int)', session);
   vnodes.failure = new TaosError(1285);
-  expect(await answerOf(mnode, 'create table a using s tags (7)', session)).toMatchObject({
+  expect(await responseOf(mnode, 'create table a using s tags (7)', session)).toMatchObject({
     status: 'succ',
   });
   const again = 'create table a using s tags (7)';
-  expect(await answerOf(mnode, again, session)).toMatchObject({ code: 864 });
+  expect(await responseOf(mnode, again, session)).toMatchObject({ code: 864 });
   vnodes.failure = undefined;
   expect((await mnode.tables('d1', ['a']))[0]).toMatchObject({ name: 'a', stableName: 's' });
   await expectAgreement(mnode, vnodes);
 
   vnodes.failure = new TaosError(1285);
-  await answerOf(mnode, 'create table b using s tags (8)', session);
+  await responseOf(mnode, 'create table b using s tags (8)', session);
   await mnode.close();
   vnodes.failure = undefined;
   const reopened = await openHarness({ fs, vnodes, config });
   await expectAgreement(reopened.mnode, vnodes);
-  expect((await answerOf(reopened.mnode, 'show create table b', session)).data).toEqual([
+  expect((await responseOf(reopened.mnode, 'show create table b', session)).data).toEqual([
     ['b', 'CREATE TABLE b USING s TAGS (8)'],
   ]);
 });
 
 test('a set tag that the vnode refuses fails and blocks nothing', async () => {
   const { mnode, vnodes } = await openHarness();
-  await answerOf(mnode, 'create database d1');
-  await answerOf(mnode, 'create table s (ts timestamp, v int) tags (t int)', session);
-  await answerOf(mnode, 'create table a using s tags (7)', session);
+  await responseOf(mnode, 'create database d1');
+  await responseOf(mnode, 'create table s (ts timestamp, v int) tags (t int)', session);
+  await responseOf(mnode, 'create table a using s tags (7)', session);
   vnodes.failure = new TaosError(1285);
   const setTag = 'alter table a set tag t = 8';
-  expect(await answerOf(mnode, setTag, session)).toMatchObject({ code: 1285 });
+  expect(await responseOf(mnode, setTag, session)).toMatchObject({ code: 1285 });
   vnodes.failure = undefined;
-  expect((await answerOf(mnode, 'show create table a', session)).data).toEqual([
+  expect((await responseOf(mnode, 'show create table a', session)).data).toEqual([
     ['a', 'CREATE TABLE a USING s TAGS (7)'],
   ]);
 });
@@ -212,30 +212,30 @@ test('with vnodes out of service, the mnode starts, lists their tables and can d
   const fs = new MemoryFileSystem();
   const vnodes = new FakeVnodes();
   const first = await openHarness({ fs, vnodes });
-  await answerOf(first.mnode, 'create database d1');
-  await answerOf(first.mnode, 'create table a (ts timestamp, v int)', session);
+  await responseOf(first.mnode, 'create database d1');
+  await responseOf(first.mnode, 'create table a (ts timestamp, v int)', session);
   vnodes.damaged = true;
   const { mnode } = await openHarness({
     fs: fs.crash({ data: 'keep', names: 'keep' }),
     vnodes,
   });
-  expect((await answerOf(mnode, 'show tables', session)).data).toHaveLength(1);
-  expect(await answerOf(mnode, 'alter table a add column x int', session)).toMatchObject({
+  expect((await responseOf(mnode, 'show tables', session)).data).toHaveLength(1);
+  expect(await responseOf(mnode, 'alter table a add column x int', session)).toMatchObject({
     status: 'succ',
   });
   expect((await mnode.tables('d1', ['a']))[0]!.schema.columns).toHaveLength(3);
-  await answerOf(mnode, 'create database d2');
+  await responseOf(mnode, 'create database d2');
   expect(await mnode.database('d2')).toBeDefined();
-  expect(await answerOf(mnode, 'drop database d1')).toMatchObject({ status: 'succ' });
+  expect(await responseOf(mnode, 'drop database d1')).toMatchObject({ status: 'succ' });
   expect(vnodes.vnodes.size).toBe(0);
 });
 
 test('a statement fails on a full disk and changes nothing', async () => {
   const fs = new FaultyFileSystem(new MemoryFileSystem());
   const { mnode } = await openHarness({ fs });
-  await answerOf(mnode, 'create database d1');
+  await responseOf(mnode, 'create database d1');
   fs.fail({ operation: 'write', code: 'ENOSPC' });
-  expect((await answerOf(mnode, 'create database d2')).status).toBe('error');
+  expect((await responseOf(mnode, 'create database d2')).status).toBe('error');
   expect(await mnode.database('d2')).toBeUndefined();
   expect(await mnode.database('d1')).toBeDefined();
 });
@@ -246,11 +246,11 @@ test('dropped objects do not make the checkpoint grow', async () => {
   let sizes: number[] = [];
   for (let round = 0; round < 3; round++) {
     const { mnode } = await openHarness({ fs, vnodes });
-    await answerOf(mnode, 'create database d1');
-    await answerOf(mnode, 'create table s (ts timestamp, v int) tags (t int)', session);
+    await responseOf(mnode, 'create database d1');
+    await responseOf(mnode, 'create table s (ts timestamp, v int) tags (t int)', session);
     const many = Array.from({ length: 500 }, (_, i) => `t${i} using s tags (${i})`).join(' ');
-    await answerOf(mnode, `create table ${many}`, session);
-    await answerOf(mnode, 'drop database d1');
+    await responseOf(mnode, `create table ${many}`, session);
+    await responseOf(mnode, 'drop database d1');
     await mnode.close();
     sizes = [...sizes, readCheckpoint(fs, '/data/mnode').bytes];
   }
@@ -271,18 +271,18 @@ test('statements that arrive together share one fsync', async () => {
 test('concurrent child table requests share one change, and an invalid one fails alone', async () => {
   const fs = new FaultyFileSystem(new MemoryFileSystem());
   const { mnode, vnodes } = await openHarness({ fs });
-  await answerOf(mnode, 'create database d1');
-  const stables = Array.from({ length: 5 }, (_, i) => `s${i}`);
-  for (const name of stables)
-    await answerOf(mnode, `create table ${name} (ts timestamp, v int) tags (t int)`, session);
+  await responseOf(mnode, 'create database d1');
+  const supertables = Array.from({ length: 5 }, (_, i) => `s${i}`);
+  for (const name of supertables)
+    await responseOf(mnode, `create table ${name} (ts timestamp, v int) tags (t int)`, session);
   await ensureChildren(mnode, ['d1', 's0'], [{ name: 'a', tags: [1] }]);
-  const metas = await mnode.tables('d1', stables);
+  const metas = await mnode.tables('d1', supertables);
   const before = fs.operations;
   const made = await Promise.allSettled(
-    [...stables, 'none', 's0'].map((stable, i) =>
+    [...supertables, 'none', 's0'].map((supertable, i) =>
       mnode.ensureChildTables(
         'd1',
-        { name: stable, uid: metas[i % 6]?.uid ?? 0, tagIds: [1] },
+        { name: supertable, uid: metas[i % 6]?.uid ?? 0, tagIds: [1] },
         [{ name: `t${i % 6}`, tags: [i] }],
         session,
       ),
@@ -290,12 +290,15 @@ test('concurrent child table requests share one change, and an invalid one fails
   );
   expect(fs.operations - before).toBe(1 + 1);
   expect(made.map(({ status }) => status)).toEqual([
-    ...stables.map(() => 'fulfilled'),
+    ...supertables.map(() => 'fulfilled'),
     'rejected',
     'fulfilled',
   ]);
   const tables = made.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
-  expect(tables.map(({ stableName }) => stableName)).toEqual([...stables, 's0']);
+  expect(tables.map(({ stableName: supertableName }) => supertableName)).toEqual([
+    ...supertables,
+    's0',
+  ]);
   const known = [...vnodes.vnodes.values()].flatMap((vnode) => [...vnode.tables.keys()]);
   expect(known).toEqual(expect.arrayContaining(tables.map(({ uid }) => uid)));
 });
@@ -304,15 +307,15 @@ test('an unreachable vgroup does not block checkpoints, which preserve its pendi
   const fs = new MemoryFileSystem();
   const first = await openHarness({ fs });
   const { vnodes } = first;
-  await answerOf(first.mnode, 'create database d1');
-  await answerOf(first.mnode, 'create table s (ts timestamp, v int) tags (t int)', session);
-  await answerOf(first.mnode, 'create table a using s tags (1)', session);
+  await responseOf(first.mnode, 'create database d1');
+  await responseOf(first.mnode, 'create table s (ts timestamp, v int) tags (t int)', session);
+  await responseOf(first.mnode, 'create table a using s tags (1)', session);
   vnodes.failure = new Error('its host is away');
-  await answerOf(first.mnode, 'create table b using s tags (2)', session);
+  await responseOf(first.mnode, 'create table b using s tags (2)', session);
   await first.mnode.close();
   const second = await openHarness({ fs, vnodes });
-  await answerOf(second.mnode, 'drop table a', session);
-  await answerOf(second.mnode, 'create database d2');
+  await responseOf(second.mnode, 'drop table a', session);
+  await responseOf(second.mnode, 'create database d2');
   await second.mnode.close();
   expect(fs.list('/data/mnode/wal')).toHaveLength(1);
   expect(readCheckpoint(fs, '/data/mnode').state.dbs.size).toBe(2);

@@ -8,7 +8,7 @@ import { createChildTables } from './catalog/child-tables.ts';
 import { dropDnode } from './catalog/drop-dnode.ts';
 import { dropVgroup } from './catalog/drop-vgroup.ts';
 import { grantRights, revokeRights } from './catalog/grants.ts';
-import { createStable, createTable, dropTable } from './catalog/tables.ts';
+import { createSupertable, createTable, dropTable } from './catalog/tables.ts';
 import { requireUser, type Context } from './context.ts';
 import { purgeObjects } from './dropped/purge.ts';
 import { undropObject } from './dropped/undrop.ts';
@@ -26,11 +26,11 @@ import * as tokens from './catalog/tokens.ts';
 import * as users from './catalog/users.ts';
 
 /** Additional dependencies of some handlers. */
-export interface ExecutionAids {
+export interface HandlerServices {
   /** The statement's text, for messages that quote it. */
   readonly sql: string;
   /** Invalidates a user's cached credentials. */
-  readonly forgetUser: (name: string) => void;
+  readonly invalidateUser: (name: string) => void;
   readonly leadership: Leadership;
 }
 
@@ -40,7 +40,7 @@ type Handler<S> = (
   context: Context,
   statement: S,
   session: Session,
-  aids: ExecutionAids,
+  services: HandlerServices,
 ) => Promise<AdminResult> | AdminResult;
 
 /** Runs one statement; rejects with TaosError. */
@@ -48,10 +48,10 @@ export async function executeStatement(
   context: Context,
   statement: Statement,
   session: Session,
-  aids: ExecutionAids,
+  services: HandlerServices,
 ): Promise<AdminResult> {
   requireAccess(requireUser(context, session.user), accessesOf(statement, session.db));
-  return handlerOf(statement.kind)(context, statement, session, aids);
+  return handlerOf(statement.kind)(context, statement, session, services);
 }
 
 function handlerOf<K extends keyof ByKind>(kind: K): Handler<ByKind[K]> {
@@ -76,12 +76,12 @@ function changingUser<S>(
   run: Handler<S>,
   userOf: (statement: S, context: Context) => string | undefined,
 ): Handler<S> {
-  return async (context, statement, session, aids) => {
+  return async (context, statement, session, services) => {
     const user = userOf(statement, context);
     try {
-      return await run(context, statement, session, aids);
+      return await run(context, statement, session, services);
     } finally {
-      if (user !== undefined) aids.forgetUser(user);
+      if (user !== undefined) services.invalidateUser(user);
     }
   };
 }
@@ -114,7 +114,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   dropDatabase: databases.dropDatabase,
   use: databases.useDatabase,
   syncDatabase: databases.syncDatabase,
-  createStable: (context, statement, session) => createStable(context, statement, session),
+  createStable: (context, statement, session) => createSupertable(context, statement, session),
   createTable: (context, statement, session) => createTable(context, statement, session),
   createChildTables: withSql(createChildTables),
   dropTable,
@@ -148,7 +148,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   dropVgroup,
   alterDnode: cluster.alterDnode,
   alterLocal: cluster.alterLocal,
-  resetQueryCache: () => cluster.nothing,
+  resetQueryCache: () => cluster.emptyResult,
   kill,
 
   createStream: withSql(streams.createStream),

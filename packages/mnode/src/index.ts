@@ -1,5 +1,5 @@
 export { openMnode } from './mnode.ts';
-export type { Mnode, MnodeOptions } from './mnode-face.ts';
+export type { Mnode, MnodeOptions } from './mnode-api.ts';
 export { MNODE_TICK_MS, MNODE_VGID } from './sdb/replication.ts';
 export type { MnodeReplication } from './sdb/replication.ts';
 export type { DnodeInfo } from './cluster/cluster-context.ts';
@@ -25,12 +25,18 @@ export { alertKey, sizeOfAlert } from './sdb/alert-state.ts';
 
 // For package jobs, which works on the leader's state.
 export { chooseReplicas } from './allocate/replicas.ts';
-export { hasRoom, lastingScore } from './balance/score.ts';
+export { hasDiskSpace, placementScore } from './balance/score.ts';
 export { alterDatabase, dbByName, done, requireFreeDbName } from './catalog/databases.ts';
 export { placeableDnodes } from './catalog/place.ts';
 export { checkTableName, nameTaken } from './catalog/tables.ts';
 export { vnodeConfig } from './cluster/cluster-context.ts';
-export { allVgroups, askOrder, findVgroup, masterOf, type ClusterView } from './cluster/view.ts';
+export {
+  allVgroups,
+  replicasLeaderFirst,
+  findVgroup,
+  leaderOf,
+  type ClusterView,
+} from './cluster/view.ts';
 export { commit, requireSuperRight, requireUser, stateOf, type Context } from './context.ts';
 export { LogHolds } from './delivery/log-holds.ts';
 export { changeRecord, marksRecord } from './delivery/marks.ts';
@@ -43,7 +49,7 @@ export {
   NO_MARKS,
   newMove,
   schemaOfTable,
-  stableKeepsOf,
+  supertableKeepsOf,
   type DbState,
   type SchemaState,
   type VgroupState,

@@ -1,4 +1,4 @@
-import { sentenceOf } from '@tdnode/common';
+import { errorMessageOf } from '@tdnode/common';
 import { AlertStore } from './alerts/alert-store.ts';
 import type { Context } from './context.ts';
 import { Cleanup } from './dropped/cleanup.ts';
@@ -73,7 +73,7 @@ export class Leadership {
     this.#running.add(what);
     void work()
       .catch((error: unknown) => {
-        const problem = sentenceOf(error);
+        const problem = errorMessageOf(error);
         if (problem !== this.#problems.get(what) && !this.#stop.signal.aborted)
           this.#context.logger.warn('MND', `${what} is delayed: ${problem}`);
         this.#problems.set(what, problem);

@@ -8,9 +8,9 @@ import {
   ErrorCode,
   LONG_STATEMENT_BYTES,
   ROOT_USER,
-  TURNS_OF_SHORT,
+  SHORT_STATEMENT_ITERATIONS,
   TaosError,
-  nextTurn,
+  yieldToEventLoop,
   tokenOwner,
   type TagValue,
   type VgId,
@@ -23,16 +23,16 @@ import {
   type DbMeta,
   type DnodeState,
   type FeedService,
-  type KnockAnswer,
+  type JoinResponse,
   type LoginClient,
   type MemberChange,
   type Session,
-  type StatusAnswer,
+  type StatusResponse,
   type StatusReport,
-  type Stranger,
+  type JoinCaller,
   type StreamDefinition,
   type TableMeta,
-  type TaggedStable,
+  type TaggedSupertable,
   type UserMeta,
   type UserState,
   type VnodeReport,
@@ -43,26 +43,31 @@ import type { AlertStore } from './alerts/alert-store.ts';
 import { Logins } from './auth/logins.ts';
 import { isValidToken } from './auth/tokens.ts';
 import { userMetaOf } from './auth/user-meta.ts';
-import { tableMeta, toldOf } from './catalog/tables.ts';
+import { tableMeta, awaitDelivery } from './catalog/tables.ts';
 import { firstUsers } from './catalog/users.ts';
-import { ChildTableCalls } from './catalog/wanted-children.ts';
+import { ChildTableBatcher } from './catalog/child-table-batcher.ts';
 import { vnodeConfig, type DnodeInfo } from './cluster/cluster-context.ts';
-import { ClusterWork, nothingRuns } from './cluster/cluster-work.ts';
+import { ClusterWork, noOperations } from './cluster/cluster-work.ts';
 import { Cluster } from './cluster/cluster.ts';
 import { noStreamRuns } from './cluster/stream-runs.ts';
-import { absenceOf, askOrder, findVgroup, hasCorruptCheckpoint } from './cluster/view.ts';
+import {
+  unavailabilityOf,
+  replicasLeaderFirst,
+  findVgroup,
+  hasCorruptCheckpoint,
+} from './cluster/view.ts';
 import { requireDb, requireUser, type Context } from './context.ts';
 import { ChangeSender } from './delivery/change-sender.ts';
 import { executeStatement } from './execute.ts';
 import type { BackupAge, OpenJobs } from './job-service.ts';
 import { Leadership } from './leadership.ts';
-import type { Mnode, MnodeOptions } from './mnode-face.ts';
+import type { Mnode, MnodeOptions } from './mnode-api.ts';
 import { UndecidedError, notReady } from './sdb/refusals.ts';
 import { MNODE_VGID, type MnodeReplication } from './sdb/replication.ts';
 import { Sdb } from './sdb/sdb.ts';
 import { idsToSkip } from './sdb/skipped-ids.ts';
 
-export type { Mnode, MnodeOptions } from './mnode-face.ts';
+export type { Mnode, MnodeOptions } from './mnode-api.ts';
 
 /** Errors that can be caused by too few dnodes: for a new vgroup, or for the `replica` option. */
 const TOO_FEW: ReadonlySet<number> = new Set([
@@ -79,11 +84,11 @@ const RETRY_MS = 1000;
  * With `backupWal 1`, every mnode retains this much WAL in case it becomes the leader. The leader
  * retains up to four times as much.
  */
-const HELD_BYTES = 64 * 1024 * 1024;
+const RETAINED_BYTES = 64 * 1024 * 1024;
 
 function heldFrom(logBytes: number, archivedFrom = Infinity): number {
-  if (logBytes < HELD_BYTES) return 0;
-  return logBytes < 4 * HELD_BYTES ? archivedFrom : Infinity;
+  if (logBytes < RETAINED_BYTES) return 0;
+  return logBytes < 4 * RETAINED_BYTES ? archivedFrom : Infinity;
 }
 
 /** Opens the mnode. Throws CorruptionError if its files are damaged. */
@@ -111,7 +116,7 @@ class LocalMnode implements Mnode {
   readonly #listeners = new Set<(change: CatalogChange) => void>();
   readonly #verified: VerifiedCredentials;
   readonly #logins: Logins;
-  readonly #childTables: ChildTableCalls;
+  readonly #childTables: ChildTableBatcher;
   readonly #replication: MnodeReplication | undefined;
   readonly #openJobs: OpenJobs;
   #leadership: Leadership;
@@ -127,7 +132,7 @@ class LocalMnode implements Mnode {
     const notify = (change: CatalogChange): void => {
       for (const listener of this.#listeners) listener(change);
     };
-    const { askWho, courier, isConnected = () => true } = options;
+    const { ping, courier, isConnected = () => true } = options;
     const cluster = new Cluster({
       sdb,
       config,
@@ -136,13 +141,13 @@ class LocalMnode implements Mnode {
       dnode,
       notify,
       commands,
-      askWho,
+      ping,
       courier,
       isConnected,
       fillLogs: async (vgId) => (await this.#leadership.feeds.filler.fill(vgId)).isDone,
     });
     const isOnline = (dnodeId: number): boolean => cluster.liveness.isOnline(dnodeId);
-    const operations = options.operations ?? (() => nothingRuns);
+    const operations = options.operations ?? (() => noOperations);
     const sender = new ChangeSender({
       sdb,
       vnodes,
@@ -150,7 +155,8 @@ class LocalMnode implements Mnode {
       logger,
       isOnline,
       configOf: ({ db, vgroup }) => vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas),
-      absence: (place) => (cluster.isGathering ? undefined : absenceOf(cluster, place)),
+      unavailability: (place) =>
+        cluster.isGathering ? undefined : unavailabilityOf(cluster, place),
       noteBegun: (vgId) => cluster.noteBegun(vgId),
     });
     this.#context = {
@@ -164,7 +170,7 @@ class LocalMnode implements Mnode {
       variables,
       notify,
       commands,
-      askWho,
+      ping,
       courier,
       isConnected,
       cluster,
@@ -176,15 +182,15 @@ class LocalMnode implements Mnode {
       archiveNow: (db) => this.#leadership.jobs.archiveNow(db),
     };
     this.#leadership = new Leadership(this.#context, this.#openJobs);
-    this.#childTables = new ChildTableCalls(this.#context);
+    this.#childTables = new ChildTableBatcher(this.#context);
   }
 
   get clusterId(): string {
     return this.#context.sdb.state.clusterId;
   }
 
-  get isMaster(): boolean {
-    return this.#context.sdb.isMaster;
+  get isLeader(): boolean {
+    return this.#context.sdb.isLeader;
   }
 
   get failure(): unknown {
@@ -202,20 +208,20 @@ class LocalMnode implements Mnode {
 
   /** The first version of this mnode's WAL that the archive lacks. */
   get archivedFrom(): number {
-    return this.isMaster ? this.#leadership.jobs.catalogFrom : Infinity;
+    return this.isLeader ? this.#leadership.jobs.catalogFrom : Infinity;
   }
 
   get alerts(): AlertStore | undefined {
     const { alerts } = this.#leadership;
-    return this.isMaster && !alerts.signal.aborted ? alerts : undefined;
+    return this.isLeader && !alerts.signal.aborted ? alerts : undefined;
   }
 
   backupAges(): readonly BackupAge[] {
-    return this.isMaster ? this.#leadership.jobs.backupAges() : [];
+    return this.isLeader ? this.#leadership.jobs.backupAges() : [];
   }
 
-  demandMaster(): void {
-    this.#context.sdb.demandMaster();
+  requireLeader(): void {
+    this.#context.sdb.requireLeader();
   }
 
   /**
@@ -224,18 +230,18 @@ class LocalMnode implements Mnode {
    */
   async start(): Promise<void> {
     const { sdb } = this.#context;
-    sdb.onMaster = (isMaster) => this.#onMaster(isMaster);
-    if (sdb.isMaster) await this.#lead();
+    sdb.onLeader = (isLeader) => this.#onLeader(isLeader);
+    if (sdb.isLeader) await this.#lead();
   }
 
-  #onMaster(isMaster: boolean): void {
+  #onLeader(isLeader: boolean): void {
     const { logger, sender } = this.#context;
     logger.info(
       'MND',
-      isMaster ? 'this mnode is the master now' : 'another mnode is becoming master',
+      isLeader ? 'this mnode is the master now' : 'another mnode is becoming master',
     );
     this.#leadership.stop();
-    if (isMaster) {
+    if (isLeader) {
       this.#leadership = new Leadership(this.#context, this.#openJobs);
       void this.#lead().catch((error: unknown) =>
         logger.error('MND', `pending work of the previous master is delayed: ${String(error)}`),
@@ -243,7 +249,7 @@ class LocalMnode implements Mnode {
     } else {
       sender.abandon();
     }
-    this.#replication?.onMaster?.(isMaster);
+    this.#replication?.onLeader?.(isLeader);
     this.#context.notify({ db: '', table: undefined });
   }
 
@@ -256,7 +262,7 @@ class LocalMnode implements Mnode {
     const skipped = idsToSkip(sdb.state, sdb.epoch);
     if (skipped !== undefined) await sdb.propose([{ kind: 'skipIds', ids: skipped }]);
     cluster.begin();
-    if (sdb.state.clusterId === '') await this.#found();
+    if (sdb.state.clusterId === '') await this.#createCluster();
     const known = sdb.state.dnodes.get(dnode.id);
     if (known !== undefined && known.endPoint !== dnode.endPoint)
       await sdb.propose([{ kind: 'putDnode', dnode: { ...known, endPoint: dnode.endPoint } }]);
@@ -271,7 +277,7 @@ class LocalMnode implements Mnode {
     await this.#context.sender.catchUp(own.map(({ vgroup }) => vgroup));
   }
 
-  async #found(): Promise<void> {
+  async #createCluster(): Promise<void> {
     const { sdb, clock, dnode, logger } = this.#context;
     const created = clock.now();
     const users = await firstUsers(created);
@@ -286,32 +292,32 @@ class LocalMnode implements Mnode {
 
   async execute(sql: string, session: Session, parsed?: Statement): Promise<AdminResult> {
     const { sdb } = this.#context;
-    sdb.demandMaster();
-    const outcome = { isAgreed: false };
+    sdb.requireLeader();
+    const outcome = { isCommitted: false };
     let isUnknown = false;
     try {
       const statement = parsed ?? parseStatement(sql, { dialect: session.dialect });
       if (parsed === undefined && sql.length >= LONG_STATEMENT_BYTES)
-        await nextTurn(TURNS_OF_SHORT);
+        await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
       return await executeStatement({ outcome, ...this.#context }, statement, session, {
         sql,
         leadership: this.#leadership,
-        forgetUser: (name) => this.#context.notify({ db: '', table: undefined, user: name }),
+        invalidateUser: (name) => this.#context.notify({ db: '', table: undefined, user: name }),
       });
     } catch (error) {
-      outcome.isAgreed = false;
+      outcome.isCommitted = false;
       isUnknown = error instanceof UndecidedError;
       throw this.#hasTooFew(error) ? notReady(GATHERING) : error;
     } finally {
       // No response, not even an error, may reflect state that could be rolled back. A committed
       // change is reported as done even if leadership was lost, because a retry at the new leader
       // would fail with "already exists".
-      if (!outcome.isAgreed && !isUnknown) await sdb.settled();
+      if (!outcome.isCommitted && !isUnknown) await sdb.settled();
     }
   }
 
   async authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta> {
-    this.demandMaster();
+    this.requireLeader();
     const { users } = this.#context.sdb.state;
     const known = users.get(user);
     if (tokenOwner(password) !== undefined) return this.#checkToken(known, user, password);
@@ -319,9 +325,9 @@ class LocalMnode implements Mnode {
     // names exist.
     const { salt, hash } = known ?? requireUser(this.#context, ROOT_USER);
     const passwordId = known === undefined ? 'none' : userMetaOf(known).passwordId;
-    const asked = { name: user, salt, hash, passwordId };
-    const isRight = await this.#logins.isRight(asked, password, client);
-    if (!isRight || known === undefined || users.get(user)?.hash !== known.hash)
+    const loginUser = { name: user, salt, hash, passwordId };
+    const isCorrect = await this.#logins.isCorrect(loginUser, password, client);
+    if (!isCorrect || known === undefined || users.get(user)?.hash !== known.hash)
       throw wrongLogin(user, 'password');
     return this.user(user);
   }
@@ -336,12 +342,12 @@ class LocalMnode implements Mnode {
   }
 
   async user(name: string): Promise<UserMeta> {
-    this.demandMaster();
+    this.requireLeader();
     return userMetaOf(requireUser(this.#context, name));
   }
 
   peekUser(name: string, password?: string): UserMeta | undefined {
-    const state = this.isMaster ? this.#context.sdb.state.users.get(name) : undefined;
+    const state = this.isLeader ? this.#context.sdb.state.users.get(name) : undefined;
     if (state === undefined) return undefined;
     const user = userMetaOf(state);
     const isKnown = password === undefined || this.#verified.has(name, password, user.passwordId);
@@ -359,22 +365,22 @@ class LocalMnode implements Mnode {
     if (db === undefined) return undefined;
     const vgroups = db.vgroups.map((vgroup) => ({
       vgId: vgroup.vgId as VgId,
-      replicas: askOrder(this.#context.cluster, vgroup),
+      replicas: replicasLeaderFirst(this.#context.cluster, vgroup),
       ...(vgroup.marks.lastSplit === 0 ? {} : { lastSplit: vgroup.marks.lastSplit }),
     }));
     return { name, options: db.options, vgroups };
   }
 
   async tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]> {
-    this.demandMaster();
+    this.requireLeader();
     const state = requireDb(this.#context, db, internal);
-    await toldOf(this.#context, state, names);
+    await awaitDelivery(this.#context, state, names);
     return names.map((name) => tableMeta(state, name));
   }
 
   peekTable(db: string, name: string): TableMeta | undefined {
     const state = this.#context.sdb.state.dbs.get(db);
-    if (state === undefined || !this.isMaster) return undefined;
+    if (state === undefined || !this.isLeader) return undefined;
     const { sender } = this.#context;
     const meta = tableMeta(state, name);
     const isConcerned = (vgId: number): boolean => meta?.kind === 'stable' || meta?.vgId === vgId;
@@ -385,20 +391,20 @@ class LocalMnode implements Mnode {
 
   async ensureChildTables(
     db: string,
-    stable: TaggedStable,
+    supertable: TaggedSupertable,
     tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[],
     session: Session,
     rowsFollow = false,
   ): Promise<TableMeta[]> {
     try {
-      return await this.#childTables.ensure({ db, stable, tables, session, rowsFollow });
+      return await this.#childTables.ensure({ db, supertable, tables, session, rowsFollow });
     } catch (error) {
       throw this.#hasTooFew(error) ? notReady(GATHERING) : error;
     }
   }
 
   readonly feed: FeedService = routed(feedCalls, async (invoke) => {
-    this.demandMaster();
+    this.requireLeader();
     try {
       return await invoke(this.#leadership.feeds.service);
     } finally {
@@ -408,7 +414,9 @@ class LocalMnode implements Mnode {
 
   replicasOf(vgId: number): readonly number[] | undefined {
     const place = findVgroup(this.#context.sdb.state, vgId);
-    return place === undefined ? undefined : askOrder(this.#context.cluster, place.vgroup);
+    return place === undefined
+      ? undefined
+      : replicasLeaderFirst(this.#context.cluster, place.vgroup);
   }
 
   keepsFirst(vgId: number): boolean {
@@ -421,18 +429,18 @@ class LocalMnode implements Mnode {
     return isRefusal && this.#context.cluster.isGathering;
   }
 
-  async onStatus(report: StatusReport): Promise<StatusAnswer> {
-    this.demandMaster();
-    const answer = await this.#context.cluster.onStatus(report);
-    if (answer.kind !== 'welcome') return answer;
+  async onStatus(report: StatusReport): Promise<StatusResponse> {
+    this.requireLeader();
+    const response = await this.#context.cluster.onStatus(report);
+    if (response.kind !== 'welcome') return response;
     for (const { vgId, lastChange } of report.vnodes)
       if (lastChange !== undefined) this.#context.sender.noteReport(vgId, lastChange);
-    return answer;
+    return response;
   }
 
-  onKnock(stranger: Stranger): KnockAnswer {
-    this.demandMaster();
-    return this.#context.cluster.doorkeeper.knock(stranger);
+  onJoinRequest(request: JoinCaller): JoinResponse {
+    this.requireLeader();
+    return this.#context.cluster.admission.handleJoinRequest(request);
   }
 
   receiveFrame(frame: Uint8Array<ArrayBuffer>): void {
@@ -466,7 +474,7 @@ class LocalMnode implements Mnode {
   }
 
   async tick(): Promise<void> {
-    if (!this.isMaster) return;
+    if (!this.isLeader) return;
     const { cluster, dnode, clock } = this.#context;
     if (this.#replication !== undefined)
       cluster.liveness.putVnode(dnode.id, MNODE_VGID, this.report());
@@ -487,7 +495,7 @@ class LocalMnode implements Mnode {
     const { sdb, cluster } = this.#context;
     this.#leadership.stop();
     await cluster.close();
-    if (this.isMaster) await this.#retry();
+    if (this.isLeader) await this.#retry();
     if (sdb.isAlone) {
       sdb.verifyCheckpoint();
       await this.#checkpoint();
@@ -497,7 +505,7 @@ class LocalMnode implements Mnode {
 
   #checkpointIfDue(): void {
     const { sdb, cluster } = this.#context;
-    if (!sdb.isMaster || this.#isCheckpointing) return;
+    if (!sdb.isLeader || this.#isCheckpointing) return;
     if (hasCorruptCheckpoint(cluster)) sdb.requestCheckpoint();
     if (!sdb.checkpointDue) return;
     this.#isCheckpointing = true;

@@ -7,10 +7,10 @@
 import { ErrorCode, silentLogger, type TaosError } from '@tdnode/common';
 import { RedirectError } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
-import { Log, OWN_TYPES, beginLog, visitSound } from '@tdnode/wal';
+import { Log, FIRST_INTERNAL_TYPE, createEmptyLog, visitIntactRecords } from '@tdnode/wal';
 import { expect, test } from 'vitest';
 import { readCheckpoint } from './sdb/checkpoint.ts';
-import { answerOf, openHarness, rootSession } from './testing/harness.ts';
+import { responseOf, openHarness, rootSession } from './testing/harness.ts';
 import { MnodeGroup } from './testing/mnode-group.ts';
 import { expectAgreement, visible } from './testing/visible.ts';
 
@@ -26,22 +26,22 @@ const UNDONE_OR_UNKNOWN: readonly number[] = [
 
 /** Returns the visible state, excluding what depends on status reports. */
 async function metadata(group: MnodeGroup): Promise<string> {
-  const seen = (await group.waitFor(visible(group.master!.mnode!))) ?? 'no answer';
+  const seen = (await group.waitFor(visible(group.leader!.mnode!))) ?? 'no answer';
   return seen.replace(/^d vgroups.*\n/gm, '');
 }
 
 /** Makes each mnode the leader in turn, and asserts that all show the same state. */
 async function expectEqual(group: MnodeGroup): Promise<void> {
-  await group.until(() => group.master !== undefined);
+  await group.until(() => group.leader !== undefined);
   const seen: string[] = [];
   for (const id of group.voters) {
-    await group.until(() => group.master !== undefined);
-    if (group.master!.id !== id) {
-      const { mnode } = group.master!;
+    await group.until(() => group.leader !== undefined);
+    if (group.leader!.id !== id) {
+      const { mnode } = group.leader!;
       await group.waitFor(
         mnode!.changeMembers({ kind: 'transfer', replicaId: group.replicaId(id) }),
       );
-      await group.until(() => group.host(id).mnode?.isMaster === true);
+      await group.until(() => group.host(id).mnode?.isLeader === true);
     }
     seen.push(await metadata(group));
   }
@@ -72,28 +72,33 @@ test('three dnodes get mnodes automatically, and show mnodes lists their roles',
     [2, 'slave'],
     [3, 'slave'],
   ]);
-  const slave = group.host(2).mnode!;
-  expect(() => slave.demandMaster()).toThrow(RedirectError);
+  const follower = group.host(2).mnode!;
+  expect(() => follower.requireLeader()).toThrow(RedirectError);
   await expect(
-    slave.execute('show databases', { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 }),
+    follower.execute('show databases', {
+      user: 'root',
+      db: undefined,
+      timezone: 'UTC',
+      dialect: 2,
+    }),
   ).rejects.toMatchObject({ where: ['h1:6030'] });
 });
 
 test('a committed change succeeds even if leadership ends before vnodes have received it', async () => {
   const group = await MnodeGroup.of(3, 1);
   await group.sql('create database d');
-  const master = group.master!;
-  let isTelling = false;
+  const leader = group.leader!;
+  let isDelivering = false;
   group.vnodes.write = () => {
-    isTelling = true;
+    isDelivering = true;
     return new Promise(() => {});
   };
   const session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
-  const created = master.mnode!.execute('create table d.t (ts timestamp, v int)', session);
-  await group.until(() => isTelling);
-  group.cut(master.id);
+  const created = leader.mnode!.execute('create table d.t (ts timestamp, v int)', session);
+  await group.until(() => isDelivering);
+  group.cut(leader.id);
   expect(await group.waitFor(created)).toEqual({ kind: 'affected', rows: 0 });
-  expect(master.mnode!.isMaster).toBe(false);
+  expect(leader.mnode!.isLeader).toBe(false);
 });
 
 test('when the leader dies, another is elected without loss, and the old one returns as a follower', async () => {
@@ -103,15 +108,15 @@ test('when the leader dies, another is elected without loss, and the old one ret
   await group.sql('create table a using s tags (1)', 'd');
   const before = await metadata(group);
   group.kill(1);
-  const ms = await group.until(() => group.master !== undefined);
+  const ms = await group.until(() => group.leader !== undefined);
   expect(ms).toBeLessThan(2000);
   expect(await metadata(group)).toBe(before);
   expect(await group.sql('create table b using s tags (2)', 'd')).toMatchObject({ status: 'succ' });
   await group.restart(1);
   await group.until(() => group.host(1).mnode?.report().role === 'slave');
-  expect(group.master!.id).not.toBe(1);
+  expect(group.leader!.id).not.toBe(1);
   await expectEqual(group);
-  await expectAgreement(group.master!.mnode!, group.vnodes);
+  await expectAgreement(group.leader!.mnode!, group.vnodes);
 });
 
 test('a new leader does not refuse statements for lack of dnodes that have yet to report', async () => {
@@ -123,7 +128,7 @@ test('a new leader does not refuse statements for lack of dnodes that have yet t
 test('a partitioned leader rolls back its uncommitted change and returns a retryable error', async () => {
   const group = await MnodeGroup.of(3, 3);
   await group.sql('create database d');
-  const old = group.master!.mnode!;
+  const old = group.leader!.mnode!;
   group.cut(1);
   const lost = old.execute('create database lost', rootSession);
   expect(await group.sql('create database kept')).toMatchObject({ status: 'succ' });
@@ -138,25 +143,25 @@ test('a partitioned leader rolls back its uncommitted change and returns a retry
 test('a leader that stops receiving later learns that its last change was committed, and reports success', async () => {
   const group = await MnodeGroup.of(3, 3);
   await group.sql('create database d');
-  const old = group.master!;
-  group.deafen(old.id);
+  const old = group.leader!;
+  group.dropIncoming(old.id);
   const created = old.mnode!.execute('create table d.t (ts timestamp, v int)', rootSession);
-  await group.until(() => group.master !== undefined && group.master !== old);
+  await group.until(() => group.leader !== undefined && group.leader !== old);
   group.heal();
   expect(await group.waitFor(created)).toEqual({ kind: 'affected', rows: 0 });
-  expect(group.master).not.toBe(old);
+  expect(group.leader).not.toBe(old);
   for (let i = 0; i < 60; i++) await group.step();
-  await expectAgreement(group.master!.mnode!, group.vnodes);
+  await expectAgreement(group.leader!.mnode!, group.vnodes);
 });
 
 test('a leader that stays partitioned reports an unknown outcome instead of a retryable error', async () => {
   const group = await MnodeGroup.of(3, 3);
-  const old = group.master!.mnode!;
+  const old = group.leader!.mnode!;
   group.cut(1);
-  const heard: unknown[] = [];
-  old.execute('create database d', rootSession).catch((error: unknown) => heard.push(error));
-  await group.until(() => heard.length > 0);
-  expect(heard).toMatchObject([{ code: ErrorCode.MND_ACTION_IN_PROGRESS }]);
+  const errors: unknown[] = [];
+  old.execute('create database d', rootSession).catch((error: unknown) => errors.push(error));
+  await group.until(() => errors.length > 0);
+  expect(errors).toMatchObject([{ code: ErrorCode.MND_ACTION_IN_PROGRESS }]);
 });
 
 test('a new leader keeps undelivered changes while it is still querying the vgroups', async () => {
@@ -173,27 +178,27 @@ test('a new leader keeps undelivered changes while it is still querying the vgro
   await steps(60);
   const stats = vnodes.stats.bind(vnodes);
   vnodes.stats = () => new Promise(() => {});
-  const first = group.master!.id;
+  const first = group.leader!.id;
   group.kill(first);
-  await group.until(() => group.master !== undefined);
+  await group.until(() => group.leader !== undefined);
   await steps(60);
   await group.restart(first);
   await steps(20);
-  group.kill(group.master!.id);
+  group.kill(group.leader!.id);
   vnodes.stats = stats;
   vnodes.failure = undefined;
-  await group.until(() => group.master !== undefined);
+  await group.until(() => group.leader !== undefined);
   await steps(100);
-  await expectAgreement(group.master!.mnode!, vnodes);
+  await expectAgreement(group.leader!.mnode!, vnodes);
 });
 
 test('one of three mnodes cannot lead and returns 828, but two can', async () => {
   const group = await MnodeGroup.of(3, 4);
   group.kill(2);
   group.kill(3);
-  const alone = group.master!.mnode!;
-  expect(await group.waitFor(answerOf(alone, 'create database d'))).toMatchObject({ code: 828 });
-  await group.until(() => group.master === undefined);
+  const alone = group.leader!.mnode!;
+  expect(await group.waitFor(responseOf(alone, 'create database d'))).toMatchObject({ code: 828 });
+  await group.until(() => group.leader === undefined);
   await expect(alone.user('root')).rejects.toMatchObject({ code: 828 });
   await group.restart(3);
   expect(await group.sql('create database d2')).toMatchObject({ status: 'succ' });
@@ -205,7 +210,7 @@ test('the next leader delivers the changes that the dead leader had not', async 
   await group.sql('create table s (ts timestamp, v int) tags (g int)', 'd');
   await group.sql('create table a using s tags (1)', 'd');
   group.vnodes.failure = new Error('no way');
-  const statement = group.master!.mnode!.execute('create table b using s tags (2)', {
+  const statement = group.leader!.mnode!.execute('create table b using s tags (2)', {
     user: 'root',
     db: 'd',
     timezone: 'UTC',
@@ -214,9 +219,9 @@ test('the next leader delivers the changes that the dead leader had not', async 
   await group.waitFor(statement);
   group.kill(1);
   group.vnodes.failure = undefined;
-  await group.until(() => group.master !== undefined);
+  await group.until(() => group.leader !== undefined);
   for (let i = 0; i < 60; i++) await group.step();
-  await expectAgreement(group.master!.mnode!, group.vnodes);
+  await expectAgreement(group.leader!.mnode!, group.vnodes);
 });
 
 test('a late joiner gets a checkpoint, then the WAL', async () => {
@@ -246,7 +251,7 @@ test('a corrupt checkpoint is rewritten from memory before it is sent, and on a 
   await group.join('h2:6030');
   await group.until(() => group.voters.length === 2);
   await expectEqual(group);
-  const follower = group.master!.id === 1 ? 2 : 1;
+  const follower = group.leader!.id === 1 ? 2 : 1;
   corrupt(follower);
   const { fs } = group.host(follower);
   const damaged = fs.readFile(path).join();
@@ -273,7 +278,7 @@ test.each(['corrupt', 'missing'])(
     const reports = () => [1, 2].map((id) => group.host(id).mnode!.report());
     await group.until(() => reports().some(({ role }) => role === 'master'));
     for (let i = 0; i < 100; i++) await group.step();
-    expect(group.master).toBeUndefined();
+    expect(group.leader).toBeUndefined();
     expect(reports().map(({ damaged }) => damaged?.files)).toEqual([
       ['checkpoint'],
       ['checkpoint'],
@@ -304,9 +309,9 @@ test('a leader that is being dropped transfers leadership and is removed', async
   const group = await MnodeGroup.of(4, 9);
   expect(await group.sql('drop dnode 1')).toMatchObject({ code: 819 });
   await group.waitFor(
-    group.master!.mnode!.changeMembers({ kind: 'transfer', replicaId: group.replicaId(2) }),
+    group.leader!.mnode!.changeMembers({ kind: 'transfer', replicaId: group.replicaId(2) }),
   );
-  await group.until(() => group.host(2).mnode!.isMaster);
+  await group.until(() => group.host(2).mnode!.isLeader);
   expect(await group.sql('drop dnode 2')).toMatchObject({ status: 'succ' });
   await group.until(() => !group.host(2).isUp);
   await group.until(() => group.voters.join() === '1,3,4');
@@ -314,20 +319,20 @@ test('a leader that is being dropped transfers leadership and is removed', async
 
 test('a planned shutdown transfers leadership immediately', async () => {
   const group = await MnodeGroup.of(3, 8);
-  await group.waitFor(group.master!.mnode!.handOver());
-  expect(group.host(1).mnode!.isMaster).toBe(false);
-  expect(await group.until(() => group.master !== undefined)).toBeLessThanOrEqual(200);
+  await group.waitFor(group.leader!.mnode!.handOver());
+  expect(group.host(1).mnode!.isLeader).toBe(false);
+  expect(await group.until(() => group.leader !== undefined)).toBeLessThanOrEqual(200);
 });
 
 test('opens a folder in the format from before mnode replication, and lets others join', async () => {
   const fs = new MemoryFileSystem();
   const { mnode, vnodes } = await openHarness({ fs });
   for (const sql of ['create database d', 'create table d.a (ts timestamp, v int)'])
-    await answerOf(mnode, sql);
+    await responseOf(mnode, sql);
   await mnode.close();
   const again = (await openHarness({ fs, vnodes })).mnode;
-  await answerOf(again, 'create database e');
-  const group = await MnodeGroup.found(10, {}, asBefore(fs));
+  await responseOf(again, 'create database e');
+  const group = await MnodeGroup.found(10, {}, toUnreplicatedFormat(fs));
   await group.join('h2:6030');
   await group.until(() => group.voters.length === 2);
   const names = (await group.sql('show databases')).data!.map(([name]) => name);
@@ -336,16 +341,16 @@ test('opens a folder in the format from before mnode replication, and lets other
 });
 
 /** Rewrites the metadata in the unreplicated format, without terms or replica state. */
-function asBefore(fs: MemoryFileSystem): MemoryFileSystem {
+function toUnreplicatedFormat(fs: MemoryFileSystem): MemoryFileSystem {
   const before = new MemoryFileSystem();
   before.makeFolder('/data/mnode/wal');
   const { version } = readCheckpoint(fs, '/data/mnode');
   copyFile(fs, before, '/data/mnode/checkpoint');
   const { clock, logger } = { clock: new ManualClock(), logger: silentLogger };
-  beginLog(before, '/data/mnode/wal', version);
-  const log = Log.open(before, '/data/mnode/wal', { clock, logger, committedVersion: version });
-  visitSound(fs, '/data/mnode/wal', ({ type, payload, version: at }) => {
-    if (type < OWN_TYPES && at > version) log.append(type, payload);
+  createEmptyLog(before, '/data/mnode/wal', version);
+  const log = Log.open(before, '/data/mnode/wal', { clock, logger, flushedVersion: version });
+  visitIntactRecords(fs, '/data/mnode/wal', ({ type, payload, version: at }) => {
+    if (type < FIRST_INTERNAL_TYPE && at > version) log.append(type, payload);
   });
   log.close();
   before.syncAll();
@@ -385,7 +390,7 @@ test.each(seeds)(
       if (has(0.3)) group.heal();
       if (has(0.1) && !group.isCut) {
         const { mnode } = group.host(1 + Math.floor(random.next() * 3));
-        const asked = mnode?.isMaster === true ? mnode : undefined;
+        const asked = mnode?.isLeader === true ? mnode : undefined;
         group.cut(group.hosts.find((host) => host.mnode === mnode)!.id);
         // A leader that has not noticed the partition gets one more statement, which may or may not
         // survive.
@@ -422,6 +427,6 @@ test.each(seeds)(
     for (const { fs } of 'checkpointBytes' in sizes ? group.hosts : [])
       expect(readCheckpoint(fs, '/data/mnode').version).toBeGreaterThan(50);
     await expectEqual(group);
-    await expectAgreement(group.master!.mnode!, group.vnodes);
+    await expectAgreement(group.leader!.mnode!, group.vnodes);
   },
 );

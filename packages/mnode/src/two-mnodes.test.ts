@@ -14,7 +14,7 @@ async function wait(group: MnodeGroup, steps = LONG_STEPS): Promise<void> {
 
 test('the first mnode continues without the second, but the second waits for the first', async () => {
   const group = await MnodeGroup.of(2, 21);
-  expect(group.master!.id).toBe(1);
+  expect(group.leader!.id).toBe(1);
   group.kill(2);
   expect(await group.sql('create database d1')).toMatchObject({ status: 'succ' });
   await wait(group);
@@ -26,7 +26,7 @@ test('the first mnode continues without the second, but the second waits for the
   await group.until(() => group.host(2).mnode!.report().role === 'slave');
   group.kill(1);
   await wait(group);
-  expect(group.master).toBeUndefined();
+  expect(group.leader).toBeUndefined();
   await group.restart(1);
   expect((await group.sql('show databases')).data).toHaveLength(1);
 });
@@ -37,11 +37,11 @@ test('a planned shutdown of the first mnode transfers leadership, which it regai
   await group.waitFor(group.host(1).mnode!.handOver());
   group.kill(1);
   expect(await group.sql('create database d2')).toMatchObject({ status: 'succ' });
-  expect(group.master!.id).toBe(2);
+  expect(group.leader!.id).toBe(2);
   await group.restart(1);
   await group.until(() => group.host(1).mnode!.report().role === 'slave');
-  expect(group.master!.id).toBe(2);
-  await group.until(() => group.master?.id === 1);
+  expect(group.leader!.id).toBe(2);
+  await group.until(() => group.leader?.id === 1);
   group.kill(2);
   expect(await group.sql('create database d3')).toMatchObject({ status: 'succ' });
   expect((await group.sql('show databases')).data).toHaveLength(3);
@@ -69,12 +69,12 @@ test('a planned stop of the only voter hands over to an mnode that is still join
   await group.waitFor(group.host(1).mnode!.handOver());
   group.kill(1);
   expect(await group.sql('create database d')).toMatchObject({ status: 'succ' });
-  expect(group.master!.id).toBe(2);
+  expect(group.leader!.id).toBe(2);
 });
 
 test('a planned stop does not wait forever for an mnode that cannot join', async () => {
   const group = await withJoiningMnode(25);
-  group.deafen(2);
+  group.dropIncoming(2);
   let hasEnded = false;
   void group
     .host(1)

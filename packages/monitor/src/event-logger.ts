@@ -9,15 +9,16 @@ const INFORMATION = 4;
 /**
  * The modules whose info lines are cluster events: dnodes joining and leaving, roles, databases.
  */
-const TELLING: ReadonlySet<LogModule> = new Set<LogModule>(['MND', 'DND']);
+const EVENT_MODULES: ReadonlySet<LogModule> = new Set<LogModule>(['MND', 'DND']);
 
 /** The monitor's own lines are not recorded, or a failing insert would feed itself. */
-const SILENT: LogModule = 'MON';
+const EXCLUDED_MODULE: LogModule = 'MON';
 
 /** Wraps a logger so that errors, warnings and cluster events are also queued for `log.log`. */
 export function eventLogger(logger: Logger, events: BoundedQueue<LogEvent>, clock: Clock): Logger {
   const note = (level: number, module: LogModule, text: string): void => {
-    if (module !== SILENT) events.add({ atMs: clock.now(), level, text: `${module} ${text}` });
+    if (module !== EXCLUDED_MODULE)
+      events.add({ atMs: clock.now(), level, text: `${module} ${text}` });
   };
   return {
     error: (module, text, thread) => {
@@ -30,7 +31,7 @@ export function eventLogger(logger: Logger, events: BoundedQueue<LogEvent>, cloc
     },
     info: (module, text, thread) => {
       logger.info(module, text, thread);
-      if (TELLING.has(module)) note(INFORMATION, module, text);
+      if (EVENT_MODULES.has(module)) note(INFORMATION, module, text);
     },
     debug: (module, text, thread) => logger.debug(module, text, thread),
   };

@@ -9,7 +9,7 @@ export type { MemoryReport } from './memory-report.ts';
 export { scraper } from './scrape.ts';
 export { ClusterWatch } from './events/cluster-watch.ts';
 export type { ClusterWatchOptions } from './events/cluster-watch.ts';
-export { demandRoom, eventRoute } from './events/event-route.ts';
+export { requireConsoleCapacity, eventRoute } from './events/event-route.ts';
 export type { EventSource } from './events/event-route.ts';
 export { SLOW_MS } from './slow-queries.ts';
 export { StatementMeter } from './statement-meter.ts';

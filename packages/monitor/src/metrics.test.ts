@@ -3,7 +3,7 @@ import { silentLogger, type Logger } from '@tdnode/common';
 import type { VnodeStats } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { HeldMeter } from './held-meter.ts';
+import { StallMeter } from './stall-meter.ts';
 import { metricsPage } from './metrics.ts';
 import { StatementMeter } from './statement-meter.ts';
 
@@ -33,12 +33,12 @@ const stats: VnodeStats = {
 function page(
   vnodes: readonly { vgId: number; stats: VnodeStats | undefined }[],
   meter = new StatementMeter(),
-  held = new HeldMeter(silentLogger, new ManualClock()),
+  stalls = new StallMeter(silentLogger, new ManualClock()),
 ) {
   return metricsPage({
     version: '2.1.2.0',
     meter,
-    held,
+    stalls,
     dnodeId: () => 4,
     memory: () => ({
       limitBytes: 1000,
@@ -55,8 +55,8 @@ function page(
     }),
     certificates: () => [{ parameter: 'tlsCert', notBefore: 0, notAfter: 5000 }],
     refusedLogins: () => 7,
-    doorConnections: () => [3, 2],
-    doors: () => ({ points: 11, refusedPoints: 12, refusedSeries: 13, unstoredItems: 14 }),
+    workerConnections: () => [3, 2],
+    protocolCounts: () => ({ points: 11, refusedPoints: 12, refusedSeries: 13, unstoredItems: 14 }),
     featureLevel: () => 36,
     mnodeDamagedFiles: () => 1,
     vnodes: async () => vnodes.map((vnode) => ({ ...vnode, db: 'd' })),
@@ -130,11 +130,11 @@ test('statements: a histogram whose count is its last bucket', async () => {
 test('a stall is counted, and logged without passwords', async () => {
   const lines: string[] = [];
   const logger: Logger = { ...silentLogger, warn: (_module, text) => void lines.push(text) };
-  const held = new HeldMeter(logger, new ManualClock());
-  held.note({ thread: 'main', ms: 30, by: 'select 1' });
-  held.note({ thread: 'main', ms: 300, by: "create user u pass 'secret'" });
-  held.note({ thread: 'engine', ms: 60, by: '(background work)' });
-  const { text } = await page([], undefined, held)();
+  const stalls = new StallMeter(logger, new ManualClock());
+  stalls.note({ thread: 'main', ms: 30, by: 'select 1' });
+  stalls.note({ thread: 'main', ms: 300, by: "create user u pass 'secret'" });
+  stalls.note({ thread: 'engine', ms: 60, by: '(background work)' });
+  const { text } = await page([], undefined, stalls)();
   for (const line of [
     'tdnode_thread_held_seconds_bucket{thread="main",le="0.05"} 1',
     'tdnode_thread_held_seconds_bucket{thread="main",le="+Inf"} 2',

@@ -14,7 +14,7 @@ import {
   type MetricValueWithName,
 } from 'prom-client';
 import { registerAlerts, type AlertFigures } from './alert-metrics.ts';
-import { heldBounds, type HeldMeter } from './held-meter.ts';
+import { stallBounds, type StallMeter } from './stall-meter.ts';
 import { registerMemory } from './memory-metrics.ts';
 import type { MemoryReport } from './memory-report.ts';
 import { latencyBounds, type StatementMeter } from './statement-meter.ts';
@@ -46,7 +46,7 @@ export interface BackupGauges {
 export interface MetricsSources {
   readonly version: string;
   readonly meter: StatementMeter;
-  readonly held: HeldMeter;
+  readonly stalls: StallMeter;
   dnodeId(): number;
   featureLevel(): number;
   memory(): MemoryReport;
@@ -65,7 +65,7 @@ export interface MetricsSources {
   /** Since startup. */
   refusedLogins(): number;
   /** Counters of the schemaless protocols, since startup. */
-  doors(): {
+  protocolCounts(): {
     readonly points: number;
     readonly refusedPoints: number;
     readonly refusedSeries: number;
@@ -74,7 +74,7 @@ export interface MetricsSources {
   /**
    * Open REST connections per HTTP worker, the main thread first; empty if that is the only one.
    */
-  doorConnections(): readonly number[];
+  workerConnections(): readonly number[];
   /**
    * The recently active clients, the running queries, and the memory and disk space that those use.
    */
@@ -142,14 +142,14 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   registerMnode(registry, sources);
   registerLogins(registry, sources);
   registerCertificates(registry, sources);
-  registerDoors(registry, sources);
-  registerDoorThreads(registry, sources);
+  registerProtocols(registry, sources);
+  registerHttpWorkers(registry, sources);
   registerStatements(registry, sources.meter);
   registry.registerMetric(
     histogram('tdnode_thread_held_seconds', 'Tasks that blocked a thread for 25 ms or more', () =>
-      sources.held
+      sources.stalls
         .counts()
-        .map((one) => ({ ...one, label: { thread: one.thread }, bounds: heldBounds })),
+        .map((one) => ({ ...one, label: { thread: one.thread }, bounds: stallBounds })),
     ),
   );
   const fillVnodes = registerVnodes(registry);
@@ -308,7 +308,7 @@ function registerCertificates(registry: Registry, sources: MetricsSources): void
   );
 }
 
-function registerDoorThreads(registry: Registry, sources: MetricsSources): void {
+function registerHttpWorkers(registry: Registry, sources: MetricsSources): void {
   registry.registerMetric(
     new Gauge({
       name: 'tdnode_door_connections',
@@ -317,14 +317,16 @@ function registerDoorThreads(registry: Registry, sources: MetricsSources): void 
       registers: [],
       collect() {
         this.reset();
-        sources.doorConnections().forEach((open, door) => this.set({ door: String(door) }, open));
+        sources
+          .workerConnections()
+          .forEach((open, worker) => this.set({ door: String(worker) }, open));
       },
     }),
   );
 }
 
 /** Each counter's name after `tdnode_`, its help text, and its field. */
-const doorCounters = [
+const protocolCounters = [
   ['points_total', 'Points stored by line protocol and the other schemaless protocols', 'points'],
   ['points_refused_total', 'Points rejected by the schemaless protocols', 'refusedPoints'],
   ['series_refused_total', 'New series rejected by smlMaxSeries', 'refusedSeries'],
@@ -335,8 +337,8 @@ const doorCounters = [
   ],
 ] as const;
 
-function registerDoors(registry: Registry, sources: MetricsSources): void {
-  for (const [name, help, which] of doorCounters)
+function registerProtocols(registry: Registry, sources: MetricsSources): void {
+  for (const [name, help, which] of protocolCounters)
     registry.registerMetric(
       new Counter({
         name: `tdnode_${name}`,
@@ -344,7 +346,7 @@ function registerDoors(registry: Registry, sources: MetricsSources): void {
         registers: [],
         collect() {
           this.reset();
-          this.inc(sources.doors()[which]);
+          this.inc(sources.protocolCounts()[which]);
         },
       }),
     );

@@ -137,11 +137,11 @@ test('a stuck statement is reported until it completes', async () => {
   bench.hanging = new Promise((resolve) => (answer = resolve));
   const writing = bench.interval();
   bench.clock.advance(60_000);
-  bench.monitor.demandAnswers();
+  bench.monitor.requireResponsive();
   bench.clock.advance(60_000);
-  expect(() => bench.monitor.demandAnswers()).toThrow('no answer for 120 s');
+  expect(() => bench.monitor.requireResponsive()).toThrow('no answer for 120 s');
   answer();
   await writing;
-  bench.monitor.demandAnswers();
+  bench.monitor.requireResponsive();
   await bench.monitor.close();
 });

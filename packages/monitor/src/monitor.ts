@@ -1,4 +1,4 @@
-import { sentenceOf, type Clock, type Logger } from '@tdnode/common';
+import { errorMessageOf, type Clock, type Logger } from '@tdnode/common';
 import type { SqlService, StatementEvent } from '@tdnode/taosc';
 import { BoundedQueue } from './bounded-queue.ts';
 import { eventLogger } from './event-logger.ts';
@@ -13,7 +13,7 @@ import {
   type Writer,
 } from './log-tables.ts';
 import { sampleOf } from './sample.ts';
-import { HeldMeter } from './held-meter.ts';
+import { StallMeter } from './stall-meter.ts';
 import { noteSlow } from './slow-queries.ts';
 import { StatementMeter } from './statement-meter.ts';
 
@@ -25,10 +25,10 @@ const MS_PER_SECOND = 1000;
  * The interval until the first row is written, so that it appears soon after the monitor is
  * enabled.
  */
-const LOOK_MS = 300;
+const FIRST_ROW_MS = 300;
 
 /** Longer than any timeout on a statement's path, so a statement that takes this long is stuck. */
-const HANGS_MS = 120_000;
+const STUCK_MS = 120_000;
 /** The characters of a stuck statement that are logged. */
 const NAMED_CHARACTERS = 100;
 
@@ -60,7 +60,7 @@ export interface MonitorTarget {
  */
 export class Monitor {
   readonly meter = new StatementMeter();
-  readonly held: HeldMeter;
+  readonly stalls: StallMeter;
   /** A logger that also records events; all other components should log through it. */
   readonly logger: Logger;
   readonly #options: MonitorOptions;
@@ -71,7 +71,7 @@ export class Monitor {
   #before: { readonly counters: HostCounters; readonly at: number } | undefined;
   #counted = { http: 0, select: 0, insert: 0 };
   #hasSchema = false;
-  #complained = '';
+  #lastFailure = '';
   #running: Promise<void> | undefined;
   #isClosed = false;
   /** True if no row has been written since the monitor was last off. */
@@ -81,7 +81,7 @@ export class Monitor {
 
   constructor(options: MonitorOptions) {
     this.#options = options;
-    this.held = new HeldMeter(options.logger, options.clock);
+    this.stalls = new StallMeter(options.logger, options.clock);
     this.logger = eventLogger(options.logger, this.#events, options.clock);
   }
 
@@ -114,9 +114,9 @@ export class Monitor {
    * Throws while one of the monitor's statements is stuck, which suggests that other writes are
    * stuck too.
    */
-  demandAnswers(): void {
+  requireResponsive(): void {
     const waitedMs = this.#options.clock.monotonic() - (this.#waitsSince ?? Infinity);
-    if (waitedMs >= HANGS_MS)
+    if (waitedMs >= STUCK_MS)
       throw new Error(`the monitor has had no answer for ${Math.round(waitedMs / 1000)} s`);
   }
 
@@ -126,14 +126,14 @@ export class Monitor {
     if (writer === undefined) return;
     try {
       await this.#writeAll(writer);
-      this.#complained = '';
+      this.#lastFailure = '';
     } catch (error) {
       this.#hasSchema = false;
-      const reason = sentenceOf(error);
-      if (reason !== this.#complained) {
+      const reason = errorMessageOf(error);
+      if (reason !== this.#lastFailure) {
         this.#options.logger.warn('MON', `the log database cannot be written: ${reason}`);
       }
-      this.#complained = reason;
+      this.#lastFailure = reason;
     }
   }
 
@@ -141,7 +141,7 @@ export class Monitor {
     if (this.#isClosed) return;
     const { writer, intervalSeconds } = this.#target!;
     if (writer() === undefined) this.#isNew = true;
-    const ms = this.#isNew ? LOOK_MS : intervalSeconds() * MS_PER_SECOND;
+    const ms = this.#isNew ? FIRST_ROW_MS : intervalSeconds() * MS_PER_SECOND;
     this.#timer = setTimeout(() => {
       this.#running = this.write().then(() => this.#schedule());
     }, ms).unref();
@@ -197,9 +197,9 @@ export class Monitor {
     const { clock, logger } = this.#options;
     const { service } = this.#target!;
     this.#waitsSince = clock.monotonic();
-    const complaint = setTimeout(() => {
+    const stuckTimer = setTimeout(() => {
       logger.error('MON', `the monitor is stalled on: ${sql.slice(0, NAMED_CHARACTERS)}`);
-    }, HANGS_MS).unref();
+    }, STUCK_MS).unref();
     try {
       await service.execute(Buffer.from(sql), {
         user: 'root',
@@ -210,7 +210,7 @@ export class Monitor {
         clientAddress: 'monitor',
       });
     } finally {
-      clearTimeout(complaint);
+      clearTimeout(stuckTimer);
       this.#waitsSince = undefined;
     }
   }

@@ -84,7 +84,7 @@ function addRow(batch: PointBatch, point: Point, line: number): string | undefin
   for (const [name, value] of point.fields) {
     const reason = setField(rows, row, name, value);
     if (reason === undefined) continue;
-    rows.takeBack();
+    rows.removeLast();
     return reason;
   }
   return undefined;

@@ -9,12 +9,12 @@ import type { WebRequest } from '@tdnode/http';
 export function databaseOf(
   { path, query }: Pick<WebRequest, 'path' | 'query'>,
   prefix: string,
-  standard?: string,
+  defaultDb?: string,
 ): string {
   const named = path.startsWith(prefix) ? decodedSegment(path.slice(prefix.length)) : '';
   const db = named === '' ? query.get('db') : named;
   if (db !== null && db !== '') return db;
-  if (standard !== undefined) return standard;
+  if (defaultDb !== undefined) return defaultDb;
   const detail = `no database is named: ${prefix}<database>, or db= in the URL`;
   throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, undefined, { detail });
 }

@@ -2,7 +2,7 @@
  * Maps errors to HTTP statuses for other tools' protocols. Senders discard their data after a 4xx
  * and retry after a 503, so a 4xx is used only where a retry cannot succeed.
  */
-import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import { isFromBrowser, type WebRequest, type WebResponse } from '@tdnode/http';
 import { isPermanent } from '@tdnode/taosc';
 
@@ -32,7 +32,7 @@ export function failureOf(error: unknown, { headers }: WebRequest): Failure | un
   if (error instanceof BadRequestError) return { status: 400, headers: {}, message: error.message };
   if (!(error instanceof TaosError)) return undefined;
   const status = statuses.get(error.code) ?? (isPermanent(error) ? 400 : 503);
-  const message = sentenceOf(error);
+  const message = errorMessageOf(error);
   if (status === 503) return { status, headers: { 'Retry-After': '1' }, message };
   // collectd and others send their password only after a challenge. A browser never gets one.
   const isChallenged = status === 401 && !isFromBrowser(headers);

@@ -1,7 +1,7 @@
 /** All protocol adapters of one thread: routes for the REST port, and listeners on ports of their own. */
 import { ROOT_USER, type Clock, type Logger } from '@tdnode/common';
 import type { WebRoute } from '@tdnode/http';
-import { RareLog } from '@tdnode/rpc';
+import { RateLimitedLog } from '@tdnode/rpc';
 import type { Coordinator, PointCounts } from '@tdnode/taosc';
 import { pingRoutes } from './influx/ping-routes.ts';
 import { queryRoute } from './influx/query-routes.ts';
@@ -40,7 +40,7 @@ export class Protocols {
   #unstoredItems = 0;
 
   constructor(coordinator: Coordinator, clock: Clock, logger: Logger) {
-    const log = new RareLog(logger, 'HTP', clock);
+    const log = new RateLimitedLog(logger, 'HTP', clock);
     const noteUnstored = (what: string, count: number): void => {
       if (count === 0) return;
       this.#unstoredItems += count;

@@ -146,9 +146,9 @@ export interface Scan {
    * The child tables of a supertable, ascending by tid. Those that fail one of the tests may be
    * omitted.
    */
-  childTables(stableUid: number, tests?: readonly TagTest[]): Iterable<ScanTable>;
+  childTables(supertableUid: number, tests?: readonly TagTest[]): Iterable<ScanTable>;
   /** The number of child tables that a supertable has in this vnode. */
-  childTableCount(stableUid: number): number;
+  childTableCount(supertableUid: number): number;
   open(table: ScanTable, spec: ScanSpec): BlockCursor;
   /**
    * Reads child tables of one supertable together and in no particular order; `tids` ascend. It

@@ -53,14 +53,14 @@ export class ArrayScan implements Scan {
     return at < 0 ? undefined : scanTable(this.#tables[at]!, at + 1);
   }
 
-  childTables(stableUid: number): ScanTable[] {
+  childTables(supertableUid: number): ScanTable[] {
     return this.#tables.flatMap((table, i) =>
-      table.stableUid === stableUid ? [scanTable(table, i + 1)] : [],
+      table.stableUid === supertableUid ? [scanTable(table, i + 1)] : [],
     );
   }
 
-  childTableCount(stableUid: number): number {
-    return this.childTables(stableUid).length;
+  childTableCount(supertableUid: number): number {
+    return this.childTables(supertableUid).length;
   }
 
   open(table: ScanTable, spec: ScanSpec): BlockCursor {

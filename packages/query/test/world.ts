@@ -5,12 +5,12 @@
 import { decode, encode } from '@tdnode/codec';
 import { vectorValue, type Column, type SqlType, type TagValue } from '@tdnode/common';
 import { BUILD_LEVEL, fragmentShape, type Fragment } from '@tdnode/contracts';
-import { KnownSelects, parseStatement, type SelectStatement } from '@tdnode/sql';
+import { ParseCache, parseStatement, type SelectStatement } from '@tdnode/sql';
 import { expect } from 'vitest';
 import {
-  KnownPlans,
-  mayMergeAtOnce,
-  mergeAtOnce,
+  PlanCache,
+  canMergeSynchronously,
+  mergeSynchronously,
   planSelect,
   runFragment,
   runPlan,
@@ -23,7 +23,7 @@ import {
 } from '../src/index.ts';
 import { ArrayScan, type ArrayRow, type ArrayScanOptions, type ArrayTable } from './array-scan.ts';
 
-export const STABLE_UID = 1;
+export const SUPERTABLE_UID = 1;
 export const NOW = 1_700_000_000_000;
 
 export interface WorldTable {
@@ -44,7 +44,7 @@ export interface World {
 
 export type Value = null | number | bigint | string;
 
-export interface Answer {
+export interface QueryResult {
   readonly columns: readonly PlanColumn[];
   readonly rows: readonly Value[][];
   /** By vgroup id. */
@@ -62,7 +62,7 @@ export function environmentOf(world: World): PlanEnvironment {
   const find = (name: string): PlanTable | undefined => {
     // `st2` is an alias of the same supertable, for self-joins.
     if (name === 'st' || name === 'st2') {
-      return { uid: STABLE_UID, db: 'd', name, kind: 'stable', vgId: 0, schema };
+      return { uid: SUPERTABLE_UID, db: 'd', name, kind: 'stable', vgId: 0, schema };
     }
     const at = world.tables.findIndex((table) => table.name === name);
     const table = world.tables[at];
@@ -97,7 +97,7 @@ export function scanOf(world: World, vgId: number): ArrayScan {
           {
             uid: i + 2,
             name: table.name,
-            stableUid: STABLE_UID,
+            stableUid: SUPERTABLE_UID,
             tags: table.tags,
             columns: world.columns,
             rows: table.rows,
@@ -109,14 +109,18 @@ export function scanOf(world: World, vgId: number): ArrayScan {
 }
 
 /** Runs a SELECT as coordinator and vnodes would. */
-export async function query(sql: string, world: World): Promise<Answer> {
+export async function query(sql: string, world: World): Promise<QueryResult> {
   const answer = await queryAt(BUILD_LEVEL, sql, world);
-  await expectSameAtOnce(sql, world, answer.rows);
+  await expectSameOnFastPath(sql, world, answer.rows);
   return answer;
 }
 
 /** Runs a SELECT in a cluster at the given feature level. */
-export async function queryAt(featureLevel: number, sql: string, world: World): Promise<Answer> {
+export async function queryAt(
+  featureLevel: number,
+  sql: string,
+  world: World,
+): Promise<QueryResult> {
   const statement = parseStatement(sql);
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   // Plans go to other threads, and fragments to other dnodes.
@@ -141,19 +145,19 @@ export async function queryAt(featureLevel: number, sql: string, world: World): 
  * Checks that the coordinator's fast path gives the same rows: a plan cached from a select with
  * other literals, and a synchronous merge. Does nothing if the query does not qualify.
  */
-async function expectSameAtOnce(
+async function expectSameOnFastPath(
   sql: string,
   world: World,
   rows: readonly Value[][],
 ): Promise<void> {
-  const plan = planAgain(sql, world);
-  if (plan === undefined || !mayMergeAtOnce(plan)) return;
+  const plan = planFromCache(sql, world);
+  if (plan === undefined || !canMergeSynchronously(plan)) return;
   const parts = targetsOfPlan(plan).map(({ vgId, fragment }) =>
     [...runFragment(structuredClone(fragment), scanOf(world, vgId))].filter(
       (bytes) => bytes !== undefined,
     ),
   );
-  const batches = mergeAtOnce(plan, parts);
+  const batches = mergeSynchronously(plan, parts);
   const same = batches?.flatMap((batch) =>
     Array.from({ length: batch.rows }, (_, row) =>
       batch.columns.map((vector) => plain(vectorValue(vector, row))),
@@ -163,9 +167,9 @@ async function expectSameAtOnce(
 }
 
 /** Plans through `ParseCache` and `PlanCache`. Undefined if they do not cache such selects. */
-function planAgain(sql: string, world: World): QueryPlan | undefined {
-  const selects = new KnownSelects();
-  const plans = new KnownPlans();
+function planFromCache(sql: string, world: World): QueryPlan | undefined {
+  const selects = new ParseCache();
+  const plans = new PlanCache();
   const environment = environmentOf(world);
   const where = sql.toLowerCase().indexOf('where');
   const other = sql.replaceAll(/\d/g, (digit, at: number) =>
@@ -177,7 +181,7 @@ function planAgain(sql: string, world: World): QueryPlan | undefined {
     const known = plans.find(select, environment);
     if (known !== undefined && text === sql) return known;
     try {
-      plans.keep(select, environment, planSelect(select, environment));
+      plans.add(select, environment, planSelect(select, environment));
     } catch (error) {
       if (text === sql) throw error;
     }

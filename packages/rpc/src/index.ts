@@ -1,10 +1,10 @@
-export { Authenticator, hashOf, proofOf, sameText } from './auth/authenticator.ts';
+export { Authenticator, hashOf, proofOf, constantTimeEquals } from './auth/authenticator.ts';
 export type {
   Caller,
   NodeIdentity,
   Signature,
   SignedRequest,
-  WireKeys,
+  SigningKeys,
 } from './auth/authenticator.ts';
 export { readAuthorization, type Authorization, type Login } from './auth/authorization.ts';
 export type { CertificateValidity } from './auth/certificate-checks.ts';
@@ -13,8 +13,8 @@ export { deriveClusterKeys, type ClusterKeys } from './auth/cluster-key.ts';
 export { ClusterSecret, SECRET_STAGES, type SecretStage } from './auth/cluster-secret.ts';
 export { MessageTags, TAG_BYTES } from './auth/message-tags.ts';
 export { ReloadableTls, followCertificate, secureContextOptions } from './auth/reloadable-tls.ts';
-export { LetterBox, fingerprintOf, letterPurpose, sealLetter } from './auth/secret-letter.ts';
-export type { SecretLetter } from './auth/secret-letter.ts';
+export { SecretRecipient, fingerprintOf, secretContext, sealSecret } from './auth/sealed-secret.ts';
+export type { SealedSecret } from './auth/sealed-secret.ts';
 export { encodeToken } from './auth/taosd-token.ts';
 export { watchTls } from './auth/tls-mismatch.ts';
 export { loadClientTls } from './auth/tls.ts';
@@ -25,14 +25,14 @@ export { networkFailure } from './client/network-failure.ts';
 export { framesOf } from './client/remote-stream.ts';
 export { RpcClient, type RpcClientOptions } from './client/rpc-client.ts';
 export { openFilesMax, socketsWithin } from './limits/open-files.ts';
-export { RareLog } from './limits/rare-log.ts';
-export { SocketShares } from './limits/socket-shares.ts';
-export { sendStream } from './server/answer-stream.ts';
+export { RateLimitedLog } from './limits/rate-limited-log.ts';
+export { ConnectionLimiter } from './limits/connection-limiter.ts';
+export { sendStream } from './server/send-stream.ts';
 export { addressOf, hostOf, loginOf } from './server/client-address.ts';
 export { watchLogin } from './server/login-watch.ts';
 export { readBody } from './server/request-body.ts';
 export { RpcServer } from './server/rpc-server.ts';
-export type { CallContext, RawDoor, RpcServerOptions } from './server/rpc-server.ts';
-export { ThreadCalls, type Parcel, type ThreadPort } from './threads/thread-calls.ts';
+export type { CallContext, RawHandler, RpcServerOptions } from './server/rpc-server.ts';
+export { ThreadCalls, type ThreadMessage, type ThreadPort } from './threads/thread-calls.ts';
 export { FrameKind, type Frame } from './wire/stream-frame.ts';
 export { PROTOCOL_VERSION } from './wire/version.ts';

@@ -31,7 +31,7 @@ export class ArbitratorNode {
 
   start(): void {
     if (this.isUp) return;
-    this.#alive(() => {
+    this.#guard(() => {
       this.#arbitrator = new Arbitrator({
         fs: this.#faulty,
         logger: silentLogger,
@@ -71,18 +71,18 @@ export class ArbitratorNode {
   }
 
   receive(frame: Uint8Array<ArrayBuffer>): void {
-    this.#alive(() => this.#arbitrator?.receive(frame));
+    this.#guard(() => this.#arbitrator?.receive(frame));
   }
 
   peerLost(peer: ReplicaId): void {
-    this.#alive(() => this.#arbitrator?.peerLost(peer));
+    this.#guard(() => this.#arbitrator?.peerLost(peer));
   }
 
   tick(): void {
-    this.#alive(() => this.#arbitrator?.tick());
+    this.#guard(() => this.#arbitrator?.tick());
   }
 
-  #alive(work: () => void): void {
+  #guard(work: () => void): void {
     try {
       work();
     } catch (error) {

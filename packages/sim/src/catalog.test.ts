@@ -20,7 +20,7 @@ import {
   encodeChanges,
   imageCalls,
   implement,
-  taggedStable,
+  taggedSupertable,
   versionWithLevel,
   type ImageService,
   type SeedEnd,
@@ -146,8 +146,8 @@ class World {
   async ask<T>(call: (service: Host) => Promise<T>, hosts = this.hosts): Promise<T> {
     let failure: unknown = new TaosError(11);
     for (const id of hosts) {
-      const { client, life } = this.cluster.node(id);
-      if (life.isOver) continue;
+      const { client, incarnation: life } = this.cluster.node(id);
+      if (life.isKilled) continue;
       const broken = new Promise<never>((_, reject) => this.#onDeath.push([id, reject]));
       try {
         return await Promise.race([call(client), broken]);
@@ -180,11 +180,11 @@ class World {
     const run = ++this.#mnodeRuns;
     const reach = async <T>(call: (service: EngineClient) => Promise<T>): Promise<T> => {
       if (run !== this.#mnodeRuns) throw new TaosError(11);
-      const luck = this.hasFaults ? this.random.next() : 1;
-      if (luck < 0.15) this.#late.push(() => this.ask(call));
-      if (luck < 0.1) throw new TaosError(11);
+      const roll = this.hasFaults ? this.random.next() : 1;
+      if (roll < 0.15) this.#late.push(() => this.ask(call));
+      if (roll < 0.1) throw new TaosError(11);
       const answer = await this.ask(call);
-      if (luck < 0.2) throw new TaosError(11);
+      if (roll < 0.2) throw new TaosError(11);
       return answer;
     };
     const replicas = this.hosts.map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
@@ -312,23 +312,23 @@ class World {
     const { mnode } = this;
     const run = this.#mnodeRuns;
     const sql = (text: string) => mnode.execute(text, session);
-    const [stable] = await mnode.tables('d', ['s']);
-    const names = stable!.schema.tags.map(({ name }) => name);
+    const [supertable] = await mnode.tables('d', ['s']);
+    const names = supertable!.schema.tags.map(({ name }) => name);
     const table = this.pick([...this.created.keys()]) ?? 0;
     const serial = ++this.#serial;
-    const luck = this.random.next();
-    if (luck < 0.45) {
+    const roll = this.random.next();
+    if (roll < 0.45) {
       // The values are read before the tags change, and arrive after it.
-      if (luck < 0.2) await new Promise<void>((resolve) => this.#late.push(async () => resolve()));
-      const tagged = taggedStable('s', stable!.uid, stable!.schema);
+      if (roll < 0.2) await new Promise<void>((resolve) => this.#late.push(async () => resolve()));
+      const tagged = taggedSupertable('s', supertable!.uid, supertable!.schema);
       const tags = names.map((name) => valueOf(serial, name));
       await mnode.ensureChildTables('d', tagged, [{ name: `t${serial}`, tags }], session);
       if (run === this.#mnodeRuns && !this.#tried.has(serial)) this.created.set(serial, names);
-    } else if (luck < 0.6) await sql(`alter table s add tag g${serial} int`);
-    else if (luck < 0.75) await sql(`alter table s drop tag ${this.pick(names)}`);
-    else if (luck < 0.82) await sql(`alter table s add column c${serial} int`);
-    else if (luck < 0.87) await sql(`alter stable s keep ${serial}`);
-    else if (luck < 0.9) await sql(`create table n${serial} (ts timestamp, v int)`);
+    } else if (roll < 0.6) await sql(`alter table s add tag g${serial} int`);
+    else if (roll < 0.75) await sql(`alter table s drop tag ${this.pick(names)}`);
+    else if (roll < 0.82) await sql(`alter table s add column c${serial} int`);
+    else if (roll < 0.87) await sql(`alter stable s keep ${serial}`);
+    else if (roll < 0.9) await sql(`create table n${serial} (ts timestamp, v int)`);
     else {
       const given = this.created.get(table);
       this.#tried.add(table);
@@ -342,8 +342,8 @@ class World {
 
   async createTable() {
     const serial = ++this.#serial;
-    const [stable] = await this.mnode.tables('d', ['s']);
-    const names = stable!.schema.tags.map(({ name }) => name);
+    const [supertable] = await this.mnode.tables('d', ['s']);
+    const names = supertable!.schema.tags.map(({ name }) => name);
     const tags = names.map((name) => valueOf(serial, name));
     await this.mnode.execute(`create table t${serial} using s tags (${tags.join(', ')})`, session);
     this.created.set(serial, names);
@@ -352,9 +352,9 @@ class World {
   /** One client's insert, delete or flush. Each row has its own time, so a delete can name it. */
   async write() {
     const serial = ++this.#serial;
-    const luck = this.random.next();
+    const roll = this.random.next();
     const doomed =
-      luck < 0.25 ? this.pick([...this.rows].filter(([, row]) => row.isStored)) : undefined;
+      roll < 0.25 ? this.pick([...this.rows].filter(([, row]) => row.isStored)) : undefined;
     const table = doomed?.[1].table ?? this.pick([...this.created.keys()]) ?? 0;
     const [meta] = await this.mnode.tables('d', [`t${table}`]);
     if (meta === undefined) return;
@@ -368,7 +368,7 @@ class World {
       row.isStored = undefined;
       await this.ask((service) => service.vnodes.write(vgId, 'change', payload));
       row.isStored = false;
-    } else if (luck < 0.9) {
+    } else if (roll < 0.9) {
       const row = { table, isStored: undefined as boolean | undefined };
       this.rows.set(serial, row);
       await this.ask((service) =>
@@ -379,14 +379,14 @@ class World {
   }
 
   async #valuesOf(db: string) {
-    const [stable] = await this.mnode.tables(db, ['s']);
+    const [supertable] = await this.mnode.tables(db, ['s']);
     const found: number[] = [];
     for (const { vgId, lastSplit } of (await this.mnode.database(db))!.vgroups) {
       const read = async (service: EngineClient, atLeast?: number) => {
         const values: number[] = [];
         for await (const raw of service.vnodes.query({
           vgId,
-          fragment: { stableUid: stable!.uid },
+          fragment: { stableUid: supertable!.uid },
           lastSplit,
           atLeast,
         }))
@@ -480,10 +480,10 @@ test.each(seeds)(
       if (random.next() < 0.06) void world.split().catch(ignoreRefusal);
       if (random.next() < 0.04) void world.backUp().catch(ignoreRefusal);
       await world.step();
-      const luck = random.next();
-      if (luck < 0.02) await world.restartHosts(hosts);
-      else if (luck < 0.05) await world.restartHosts([world.pick(hosts)]);
-      else if (luck < 0.09) await world.restartMnode(luck < 0.07);
+      const roll = random.next();
+      if (roll < 0.02) await world.restartHosts(hosts);
+      else if (roll < 0.05) await world.restartHosts([world.pick(hosts)]);
+      else if (roll < 0.09) await world.restartMnode(roll < 0.07);
     }
     world.hasFaults = false;
     for (let step = 0; step < 100; step++) await world.step();

@@ -47,13 +47,13 @@ export class Checkers {
   /** The term of the final entry at each version. */
   readonly #final: (number | undefined)[] = [];
   /** Up to which final version each process was checked. */
-  readonly #lookedFinal = new WeakMap<Replica, number>();
+  readonly #checkedFinal = new WeakMap<Replica, number>();
   /** The latest term in which all hosts lost power with unsynced acknowledged writes. */
   #blackoutTerm = 0;
   /** The latest term whose leader was read. */
   #readTerm: number | undefined;
   /** What was already checked per process: the terms by version, and the commit index. */
-  readonly #looked = new WeakMap<
+  readonly #checked = new WeakMap<
     Replica,
     { terms: Map<number, number>; commit: number; last: number }
   >();
@@ -75,7 +75,7 @@ export class Checkers {
    */
   noteBlackout(): void {
     this.#committed.length = 0;
-    this.#blackoutTerm = this.#history.masters.at(-1)?.term ?? 0;
+    this.#blackoutTerm = this.#history.leaders.at(-1)?.term ?? 0;
   }
 
   /** Checks a host. Must be called after every step on it. */
@@ -83,19 +83,19 @@ export class Checkers {
     const { process } = node;
     if (process === undefined) return;
     const { replica, filesVersion } = process;
-    let looked = this.#looked.get(replica);
-    if (looked === undefined) {
-      looked = {
+    let checked = this.#checked.get(replica);
+    if (checked === undefined) {
+      checked = {
         terms: new Map(),
         commit: replica.firstVersion - 1,
         last: replica.firstVersion - 1,
       };
-      this.#looked.set(replica, looked);
+      this.#checked.set(replica, checked);
     }
-    this.#checkMastership(node, replica);
-    this.#checkLog(node, replica, looked);
-    this.#checkCommit(node, replica, looked);
-    if (!node.wasMaster && replica.applied > replica.commit)
+    this.#checkLeadership(node, replica);
+    this.#checkLog(node, replica, checked);
+    this.#checkCommit(node, replica, checked);
+    if (!node.wasLeader && replica.applied > replica.commit)
       fail(node, `applied ${replica.applied}, committed ${replica.commit}`);
     this.#checkFinal(node, replica);
     if (filesVersion > replica.flushLimit && !isOnlyVoter(replica))
@@ -104,37 +104,37 @@ export class Checkers {
 
   #checkFinal(node: SimNode, replica: Replica): void {
     const { firstVersion, finalVersion } = replica;
-    const from = Math.max(firstVersion, (this.#lookedFinal.get(replica) ?? 0) + 1);
+    const from = Math.max(firstVersion, (this.#checkedFinal.get(replica) ?? 0) + 1);
     for (let version = from; version <= finalVersion; version++) {
       const term = replica.termOf(version);
       const known = (this.#final[version] ??= term);
       if (known !== term) fail(node, `final ${version} of term ${term}, others have term ${known}`);
     }
-    this.#lookedFinal.set(replica, finalVersion);
+    this.#checkedFinal.set(replica, finalVersion);
   }
 
-  #checkMastership({ id, clock }: SimNode, { role, term }: Replica): void {
+  #checkLeadership({ id, clock }: SimNode, { role, term }: Replica): void {
     if (role !== 'master') return;
-    const { masters } = this.#history;
-    const successor = masters.at(-1);
+    const { leaders } = this.#history;
+    const successor = leaders.at(-1);
     if (successor === undefined || successor.term <= term) return;
-    const next = masters.find((one) => one.term > term)!;
+    const next = leaders.find((one) => one.term > term)!;
     const overlapMs = clock.monotonic() - next.at;
     if (overlapMs > OVERLAP_MS)
       throw new CheckError(
-        `replica ${id} is still master of term ${term}, ${Math.round(overlapMs)} ms after ${next.id} was elected`,
+        `replica ${id} is still leader of term ${term}, ${Math.round(overlapMs)} ms after ${next.id} was elected`,
       );
   }
 
   #checkLog(
     node: SimNode,
     replica: Replica,
-    looked: { terms: Map<number, number>; last: number },
+    checked: { terms: Map<number, number>; last: number },
   ): void {
-    let same = Math.min(looked.last, replica.lastVersion);
-    while (same >= replica.firstVersion && looked.terms.get(same) !== replica.termOf(same)) same--;
+    let same = Math.min(checked.last, replica.lastVersion);
+    while (same >= replica.firstVersion && checked.terms.get(same) !== replica.termOf(same)) same--;
     same = Math.max(same, replica.firstVersion - 1);
-    looked.last = replica.lastVersion;
+    checked.last = replica.lastVersion;
     if (same >= replica.lastVersion) return;
     let prevTerm = replica.termOf(same);
     for (const { version, term, type, payload } of replica.records(same + 1, replica.lastVersion)) {
@@ -153,7 +153,7 @@ export class Checkers {
       } else if (seen.loneAuthor !== node.id) {
         seen.loneAuthor = 0;
       }
-      looked.terms.set(version, term);
+      checked.terms.set(version, term);
       prevTerm = term;
     }
   }
@@ -161,12 +161,12 @@ export class Checkers {
   #checkCommit(
     node: SimNode,
     replica: Replica,
-    looked: { terms: Map<number, number>; commit: number },
+    checked: { terms: Map<number, number>; commit: number },
   ): void {
-    const from = Math.max(looked.commit + 1, replica.firstVersion);
+    const from = Math.max(checked.commit + 1, replica.firstVersion);
     if (this.#blackoutTerm > 0 && replica.termOf(replica.commit) <= this.#blackoutTerm) return;
     for (let version = from; version <= replica.commit; version++) {
-      const term = looked.terms.get(version)!;
+      const term = checked.terms.get(version)!;
       const entry = this.#entries[version]!.find((one) => one.term === term)!;
       const known = this.#committed[version];
       if (known === undefined) {
@@ -176,7 +176,7 @@ export class Checkers {
       if (known !== undefined && (known.term !== term || known.crc !== entry.crc))
         fail(node, `committed ${version} of term ${term}, others have term ${known.term}`);
     }
-    looked.commit = Math.max(looked.commit, replica.commit);
+    checked.commit = Math.max(checked.commit, replica.commit);
   }
 
   /**
@@ -186,39 +186,39 @@ export class Checkers {
     const [first, ...others] = members;
     const contents = contentsOf(first!);
     for (const other of others) checkSame(other, contentsOf(other), contents);
-    this.#checkPromises(first!, contents);
+    this.#checkAcknowledged(first!, contents);
   }
 
   /** Checks that the leader of the latest term serves every acknowledged write. */
-  checkMaster(node: SimNode): void {
+  checkLeader(node: SimNode): void {
     const { process } = node;
-    const { term } = this.#history.masters.at(-1) ?? {};
+    const { term } = this.#history.leaders.at(-1) ?? {};
     if (process?.isServing !== true || process.replica.term !== term) return;
     this.#readTerm = term;
-    this.#checkPromises(node, process.contents());
+    this.#checkAcknowledged(node, process.contents());
   }
 
   /** Runs `checkLeader` once for each new leader, as soon as it serves reads. */
-  checkNewMaster(node: SimNode): void {
-    if (this.#readTerm !== this.#history.masters.at(-1)?.term) this.checkMaster(node);
+  checkNewLeader(node: SimNode): void {
+    if (this.#readTerm !== this.#history.leaders.at(-1)?.term) this.checkLeader(node);
   }
 
   /**
    * Checks a follower read by a client that has seen `version` acknowledged. It must contain the
    * acknowledged writes up to there, and nothing that can be rolled back.
    */
-  checkSlave(node: SimNode, version: number): void {
+  checkFollower(node: SimNode, version: number): void {
     const { process } = node;
     if (process === undefined || process.replica.role === 'master' || !process.isReadable(version))
       return;
     const { applied, commit } = process.replica;
-    if (applied > commit) fail(node, `a slave shows version ${applied}, committed ${commit}`);
-    this.#history.counts.slaveReads++;
-    this.#checkPromises(node, process.contents(), version);
+    if (applied > commit) fail(node, `a follower serves version ${applied}, committed ${commit}`);
+    this.#history.counts.followerReads++;
+    this.#checkAcknowledged(node, process.contents(), version);
   }
 
   /** Checks that acknowledged writes are present exactly once, and refused ones are absent. */
-  #checkPromises(node: SimNode, contents: Contents | undefined, upTo = Infinity): void {
+  #checkAcknowledged(node: SimNode, contents: Contents | undefined, upTo = Infinity): void {
     if (contents === undefined) return;
     const places = new Map<number, number>();
     for (const [value, place] of contents.entries) {
@@ -231,8 +231,8 @@ export class Checkers {
       if (operation.version > upTo) continue;
       const what =
         operation.removes === 0
-          ? isBroken(operation, places.get(operation.value), isRemoved)
-          : isLeft(operation, operations[operation.removes - 1]!, places);
+          ? writeViolation(operation, places.get(operation.value), isRemoved)
+          : removalViolation(operation, operations[operation.removes - 1]!, places);
       if (what === undefined) continue;
       if (operation.state === 'acknowledged' && this.#mayBeLost(operation.acknowledgedTerm))
         continue;
@@ -243,12 +243,12 @@ export class Checkers {
   /** Quorum 1 may lose writes in a failover, but not in a leadership transfer. */
   #mayBeLost(term: number): boolean {
     if (this.#style.quorum !== 1) return false;
-    const { masters } = this.#history;
-    let last = masters.find((master) => master.term === term)?.id;
-    for (const master of masters) {
-      if (master.term <= term) continue;
-      if (master.id !== last && !master.isHandover) return true;
-      last = master.id;
+    const { leaders } = this.#history;
+    let last = leaders.find((leader) => leader.term === term)?.id;
+    for (const leader of leaders) {
+      if (leader.term <= term) continue;
+      if (leader.id !== last && !leader.isTransfer) return true;
+      last = leader.id;
     }
     return false;
   }
@@ -297,7 +297,7 @@ function removals(operations: readonly Operation[]): (operation: Operation) => b
  * Returns an error message if a write's outcome contradicts its response. `at` is where its value
  * was found.
  */
-function isBroken(
+function writeViolation(
   operation: Operation,
   at: number | undefined,
   isRemoved: (operation: Operation) => boolean,
@@ -310,7 +310,7 @@ function isBroken(
 }
 
 /** Returns an error message if the target of an acknowledged removal is still present. */
-function isLeft(
+function removalViolation(
   { state, clearsPlace }: Operation,
   target: Operation,
   places: ReadonlyMap<number, number>,

@@ -2,14 +2,14 @@ import { seededRandom, type Random } from '@tdnode/common';
 import { ARBITRATOR, replicas, type Config, type ConfigChange, type ReplicaId } from '@tdnode/sync';
 import { ArbitratorNode } from './arbitrator-node.ts';
 import { Checkers } from './checkers.ts';
-import { Claims } from './claims.ts';
+import { StepInvariants } from './step-invariants.ts';
 import { EventQueue } from './events.ts';
 import { FileDamage } from './file-damage.ts';
 import { History, type Operation, type Removal } from './history.ts';
 import { isFull } from './meters.ts';
 import { drawGroup, type Group } from './group.ts';
 import { SimNetwork } from './network.ts';
-import { SimNode, type End } from './node.ts';
+import { SimNode, type CrashKind } from './node.ts';
 import { TICK_MS } from './process.ts';
 import type { Trace } from './trace.ts';
 
@@ -22,7 +22,7 @@ const BATCH_MAX = 3;
 /** The share of client writes that remove an existing value. */
 const REMOVAL_SHARE = 0.08;
 /** The microtasks that an mnode's response needs to reach its client. */
-const ANSWER_TURNS = 6;
+const RESPONSE_MICROTASKS = 6;
 /**
  * Payload sizes. Half of the groups use few sizes, so that stale bytes may line up as records
  * again.
@@ -36,7 +36,7 @@ const VALUE_BYTES = [
  * Moments at which a process is likely to crash and restart immediately, to test that what it just
  * sent was durable.
  */
-export interface Dangers {
+export interface CrashPoints {
   /** After a vote. */
   readonly voting: boolean;
   /** Soon after becoming leader. */
@@ -44,12 +44,12 @@ export interface Dangers {
 }
 
 /** No crashes are tied to elections. */
-export const NO_DANGERS: Dangers = { voting: false, leading: false };
+export const NO_CRASH_POINTS: CrashPoints = { voting: false, leading: false };
 /**
  * With `CrashPoints.leading`, the maximum time until a new leader crashes, and its maximum
  * downtime.
  */
-const REIGN_MS = 80;
+const SHORT_TERM_MS = 80;
 
 /** The options of `runSeed`. */
 export interface SeedOptions {
@@ -69,12 +69,12 @@ export class Cluster {
   readonly group: Group;
   readonly network: SimNetwork;
   readonly checkers: Checkers;
-  readonly claims = new Claims((id) => this.nodes.get(id)?.replica);
+  readonly invariants = new StepInvariants((id) => this.nodes.get(id)?.replica);
   readonly nodes = new Map<ReplicaId, SimNode>();
   readonly arbitrator: ArbitratorNode | undefined;
   /** Whether clients write. */
   isWriting = true;
-  dangers = NO_DANGERS;
+  crashPoints = NO_CRASH_POINTS;
   /** Whether the hosts have an arbitrator configured once the faults have stopped. */
   readonly hasArbitrator: boolean;
   /** Whether the arbitrator setting is the same at every start. */
@@ -83,7 +83,7 @@ export class Cluster {
   /** Members whose removal was requested, whether or not it has happened. */
   readonly leaving = new Set<ReplicaId>();
   /** A corrupted WAL or state file that has not been detected yet. */
-  rotten: { readonly node: SimNode; readonly isLeft: () => boolean } | undefined;
+  corrupted: { readonly node: SimNode; readonly isLeft: () => boolean } | undefined;
   readonly damage: FileDamage = new FileDamage(this);
   readonly #valueBytes: readonly number[];
   readonly #writeMs: number;
@@ -94,7 +94,7 @@ export class Cluster {
     this.random = seededRandom(seed);
     this.group = drawGroup(this.random);
     this.#valueBytes = VALUE_BYTES[Math.floor(this.random.next() * 2)]!;
-    this.#writeMs = this.group.isRestless ? WRITE_MS[0] : this.pick(WRITE_MS)!;
+    this.#writeMs = this.group.isElectionHeavy ? WRITE_MS[0] : this.pick(WRITE_MS)!;
     this.network = new SimNetwork(
       this.random,
       () => this.queue.now,
@@ -127,10 +127,10 @@ export class Cluster {
       style: group.style,
       send: this.#send,
       started: (begun: SimNode) => this.#tick(begun),
-      tellLater: this.#tellLater,
-      hasArbitrator: () => this.#tellsArbitrator(),
+      notifyLater: this.#notifyLater,
+      hasArbitrator: () => this.#drawArbitratorSetting(),
       trace,
-      claims: this.claims,
+      invariants: this.invariants,
     };
     const node = new SimNode(id, services, config);
     this.nodes.set(id, node);
@@ -139,12 +139,12 @@ export class Cluster {
   }
 
   /** The hosts that consider themselves leader. */
-  get masters(): SimNode[] {
+  get leaders(): SimNode[] {
     return [...this.nodes.values()].filter((node) => node.replica?.role === 'master');
   }
 
   /** The leader with the highest term. */
-  get master(): SimNode | undefined {
+  get leader(): SimNode | undefined {
     let best: SimNode | undefined;
     for (const node of this.nodes.values()) {
       const { replica } = node;
@@ -159,9 +159,9 @@ export class Cluster {
    * on a new host.
    */
   sweep(): void {
-    const { master } = this;
-    const replica = master?.replica;
-    if (replica === undefined || replica.term !== this.history.masters.at(-1)?.term) return;
+    const { leader } = this;
+    const replica = leader?.replica;
+    if (replica === undefined || replica.term !== this.history.leaders.at(-1)?.term) return;
     const { version, config } = replica.config;
     if (replica.commit < version || replica.termOf(replica.commit) !== replica.term) return;
     const members = replicas(config);
@@ -169,29 +169,29 @@ export class Cluster {
     for (const [id, { isUp }] of this.nodes)
       if (isUp && !members.includes(id)) this.nodes.delete(id);
     for (const { id } of lost) {
-      if (members.includes(id)) this.change(master!, { kind: 'remove', id });
-      else this.#replace(master!, id);
+      if (members.includes(id)) this.change(leader!, { kind: 'remove', id });
+      else this.#replace(leader!, id);
     }
   }
 
-  #replace(master: SimNode, lost: ReplicaId): void {
+  #replace(leader: SimNode, lost: ReplicaId): void {
     this.nodes.delete(lost);
-    this.addMember(master);
+    this.addMember(leader);
   }
 
   /** Adds a learner on a new host. */
-  addMember(master: SimNode): void {
+  addMember(leader: SimNode): void {
     const id = this.#nextId++;
     const { voters } = this.group.config;
-    const { arbitrator } = master.replica!.config.config;
+    const { arbitrator } = leader.replica!.config.config;
     this.addNode(id, { voters, learners: [id], arbitrator });
-    this.change(master, { kind: 'addLearner', id });
+    this.change(leader, { kind: 'addLearner', id });
   }
 
   /** Requests a membership change, which the leader may refuse. */
-  change(master: SimNode, change: ConfigChange): void {
+  change(leader: SimNode, change: ConfigChange): void {
     if (change.kind === 'remove') this.leaving.add(change.id);
-    this.act(master, () => master.act((process) => process.change(change), true));
+    this.act(leader, () => leader.act((process) => process.change(change), true));
   }
 
   /**
@@ -201,7 +201,9 @@ export class Cluster {
   blackout(downMs: number): void {
     const { history, group } = this;
     if (group.style.durability === 'written') {
-      history.forgive(Math.min(...[...this.nodes.values()].map((node) => node.syncedUntil)));
+      history.markUnknownSince(
+        Math.min(...[...this.nodes.values()].map((node) => node.syncedUntil)),
+      );
       this.checkers.noteBlackout();
     }
     history.counts.blackouts++;
@@ -218,20 +220,20 @@ export class Cluster {
   }
 
   /** Crashes a process or its host, and restarts it after `downMs`. */
-  crash(node: SimNode, downMs: number, end?: End): void {
+  crash(node: SimNode, downMs: number, end?: CrashKind): void {
     node.crash(end);
-    this.#gone(node, downMs);
+    this.#onDown(node, downMs);
   }
 
   /** Stops a process gracefully, and restarts it after `downMs`. */
   stop(node: SimNode, downMs: number): void {
     node.stop();
-    this.#gone(node, downMs);
+    this.#onDown(node, downMs);
   }
 
-  #gone(node: SimNode, downMs: number): void {
+  #onDown(node: SimNode, downMs: number): void {
     for (const other of this.nodes.values())
-      if (other !== node && this.random.next() < 0.5) this.#tellLost(other.id, node.id);
+      if (other !== node && this.random.next() < 0.5) this.#notifyPeerLost(other.id, node.id);
     if (downMs < Infinity) this.queue.after(downMs, () => this.restart(node));
   }
 
@@ -241,12 +243,12 @@ export class Cluster {
    */
   breakConnection(a: ReplicaId, b: ReplicaId): void {
     this.network.breakConnection(a, b);
-    this.#tellLost(a, b);
-    this.#tellLost(b, a);
+    this.#notifyPeerLost(a, b);
+    this.#notifyPeerLost(b, a);
   }
 
   /** Notifies `to`, after a short delay, that its connection to `lost` broke. */
-  #tellLost(to: ReplicaId, lost: ReplicaId): void {
+  #notifyPeerLost(to: ReplicaId, lost: ReplicaId): void {
     this.queue.after(1 + this.random.next() * 5, () => {
       if (to === ARBITRATOR) {
         this.arbitrator?.peerLost(lost);
@@ -265,11 +267,11 @@ export class Cluster {
   }
 
   /** See `HostServices.notifyLater`. */
-  readonly #tellLater = (node: SimNode, delayMs: number, tell: () => void): void => {
-    const { life } = node;
+  readonly #notifyLater = (node: SimNode, delayMs: number, notify: () => void): void => {
+    const { generation } = node;
     this.queue.after(delayMs, () => {
-      if (this.nodes.get(node.id) === node && node.life === life)
-        this.act(node, () => node.act(tell, true));
+      if (this.nodes.get(node.id) === node && node.generation === generation)
+        this.act(node, () => node.act(notify, true));
     });
   };
 
@@ -280,28 +282,32 @@ export class Cluster {
       if (node.postponed.length === 1) this.#resumeLater(node);
       return;
     }
-    const { length } = this.history.masters;
+    const { length } = this.history.leaders;
     work();
-    this.claims.check();
+    this.invariants.check();
     this.checkers.check(node);
     this.damage.check(node);
-    if (node.takeVoted() && this.dangers.voting && this.random.next() < 0.7)
+    if (node.takeVoted() && this.crashPoints.voting && this.random.next() < 0.7)
       this.crash(node, 1 + this.random.next() * 5);
-    if (this.dangers.leading && this.history.masters.length > length && this.random.next() < 0.7)
-      this.#endReign(node);
+    if (
+      this.crashPoints.leading &&
+      this.history.leaders.length > length &&
+      this.random.next() < 0.7
+    )
+      this.#crashNewLeader(node);
   }
 
   /**
    * Crashes a new leader soon, and cuts it off from some peers until then, so that its log has
    * entries that theirs lack.
    */
-  #endReign(node: SimNode): void {
+  #crashNewLeader(node: SimNode): void {
     const { network, random } = this;
-    const deaf = [...this.nodes.keys()].filter((id) => id !== node.id && random.next() < 0.4);
-    for (const id of deaf) network.cut(node.id, id);
-    this.queue.after(REIGN_MS * random.next() ** 2, () => {
-      for (const id of deaf) network.mend(node.id, id);
-      this.crash(node, REIGN_MS * random.next());
+    const cutOff = [...this.nodes.keys()].filter((id) => id !== node.id && random.next() < 0.4);
+    for (const id of cutOff) network.cut(node.id, id);
+    this.queue.after(SHORT_TERM_MS * random.next() ** 2, () => {
+      for (const id of cutOff) network.mend(node.id, id);
+      this.crash(node, SHORT_TERM_MS * random.next());
     });
   }
 
@@ -328,7 +334,7 @@ export class Cluster {
   async step(): Promise<void> {
     this.queue.step();
     if (this.group.kind !== 'mnode') return;
-    for (let i = 0; i < ANSWER_TURNS; i++) await Promise.resolve();
+    for (let i = 0; i < RESPONSE_MICROTASKS; i++) await Promise.resolve();
   }
 
   readonly #send = (
@@ -340,23 +346,23 @@ export class Cluster {
 
   #deliver(to: ReplicaId, frame: Uint8Array<ArrayBuffer>): void {
     if (to === ARBITRATOR) {
-      this.#tellArbitrator(frame);
+      this.#deliverToArbitrator(frame);
       return;
     }
     const node = this.nodes.get(to);
     if (node === undefined) return;
-    const endsTurn = this.random.next() < 0.7;
-    this.act(node, () => node.act((process) => process.receive(frame), endsTurn));
+    const endsIteration = this.random.next() < 0.7;
+    this.act(node, () => node.act((process) => process.receive(frame), endsIteration));
   }
 
-  #tellArbitrator(frame: Uint8Array<ArrayBuffer>): void {
+  #deliverToArbitrator(frame: Uint8Array<ArrayBuffer>): void {
     const { arbitrator } = this;
     if (arbitrator === undefined) return;
     arbitrator.receive(frame);
     const { vote } = arbitrator;
-    if (vote !== undefined) this.claims.noteVote(ARBITRATOR, vote);
-    this.claims.check();
-    if (!this.dangers.voting || !arbitrator.takeVoted() || this.random.next() < 0.3) return;
+    if (vote !== undefined) this.invariants.noteVote(ARBITRATOR, vote);
+    this.invariants.check();
+    if (!this.crashPoints.voting || !arbitrator.takeVoted() || this.random.next() < 0.3) return;
     arbitrator.crash();
     if (this.random.next() < 0.5) arbitrator.start();
     else this.queue.after(1 + this.random.next() * 5, () => arbitrator.start());
@@ -367,16 +373,16 @@ export class Cluster {
    * either before or after its postponed work.
    */
   #tick(node: SimNode, afterMs = TICK_MS * (0.9 + 0.2 * this.random.next())): void {
-    const { life } = node;
+    const { generation } = node;
     this.queue.after(afterMs, () => {
-      if (this.nodes.get(node.id) !== node || node.life !== life) return;
+      if (this.nodes.get(node.id) !== node || node.generation !== generation) return;
       if (node.busyMs > 0) {
         this.#tick(node, node.busyMs + (this.random.next() < 0.5 ? 0 : 1));
         return;
       }
       this.act(node, () => node.act((process) => process.tick(), true));
-      this.checkers.checkNewMaster(node);
-      if (node.life === life || !node.isUp) this.#tick(node);
+      this.checkers.checkNewLeader(node);
+      if (node.generation === generation || !node.isUp) this.#tick(node);
     });
   }
 
@@ -392,7 +398,7 @@ export class Cluster {
     this.queue.after(this.#writeMs * (0.5 + this.random.next()), () => {
       if (this.isWriting) {
         const all = [...this.nodes.values()];
-        const node = this.random.next() < 0.9 ? this.pick(this.masters) : this.pick(all);
+        const node = this.random.next() < 0.9 ? this.pick(this.leaders) : this.pick(all);
         if (node !== undefined) this.write(node, 1 + Math.floor(this.random.next() * BATCH_MAX));
       }
       this.#write();
@@ -407,7 +413,7 @@ export class Cluster {
     this.act(node, () => {
       // Like an engine, catch up on missed ticks before serving a read.
       node.act((process) => process.replica.wake(), false);
-      this.checkers.checkSlave(node, seenVersion);
+      this.checkers.checkFollower(node, seenVersion);
     });
   }
 
@@ -433,7 +439,7 @@ export class Cluster {
     return { removes: one.value, clearsPlace: clearsPlace && this.random.next() < 0.5 };
   }
 
-  #tellsArbitrator(): boolean {
+  #drawArbitratorSetting(): boolean {
     return this.isConfigurationSteady ? this.hasArbitrator : this.random.next() < 0.5;
   }
 }

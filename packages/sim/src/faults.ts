@@ -1,14 +1,14 @@
-import { ARBITRATOR, holders, type ReplicaId } from '@tdnode/sync';
-import { NO_DANGERS, type Cluster } from './cluster.ts';
-import { CALM } from './network.ts';
+import { ARBITRATOR, votersAndStandby, type ReplicaId } from '@tdnode/sync';
+import { NO_CRASH_POINTS, type Cluster } from './cluster.ts';
+import { NO_NETWORK_FAULTS } from './network.ts';
 import type { SimNode } from './node.ts';
-import { stopInOrder } from './planned-stop.ts';
+import { stopGracefully } from './planned-stop.ts';
 
 /** The base interval between faults. Each seed scales it by ¼ to 2. */
 const FAULT_MS = 120;
 /** The probability that a seed enables each crash point. It is higher in election-heavy groups. */
-const DANGER_SHARE = 0.1;
-const DANGER_SHARE_RESTLESS = 0.6;
+const CRASH_POINT_SHARE = 0.1;
+const CRASH_POINT_SHARE_ELECTION_HEAVY = 0.6;
 /**
  * The probability that a seed enables a kind of fault, and that it boosts that kind by
  * `FOCUS_FACTOR`.
@@ -55,14 +55,16 @@ export class Faults {
     const { random } = cluster;
     this.#pauseMs = FAULT_MS * 2 ** Math.floor(random.next() * 4 - 2);
     this.#kinds = this.#table().map(({ weight, run }) => {
-      const luck = random.next();
-      const factor = luck < FOCUS_SHARE ? FOCUS_FACTOR : luck < KIND_SHARE ? 1 : 0;
+      const roll = random.next();
+      const factor = roll < FOCUS_SHARE ? FOCUS_FACTOR : roll < KIND_SHARE ? 1 : 0;
       return { weight: weight * factor, run };
     });
-    const dangerShare = cluster.group.isRestless ? DANGER_SHARE_RESTLESS : DANGER_SHARE;
-    cluster.dangers = {
-      voting: random.next() < dangerShare,
-      leading: random.next() < dangerShare,
+    const crashPointShare = cluster.group.isElectionHeavy
+      ? CRASH_POINT_SHARE_ELECTION_HEAVY
+      : CRASH_POINT_SHARE;
+    cluster.crashPoints = {
+      voting: random.next() < crashPointShare,
+      leading: random.next() < crashPointShare,
     };
     this.#setNetwork();
     this.#next();
@@ -70,11 +72,11 @@ export class Faults {
 
   #table(): readonly Kind[] {
     const cluster = this.#cluster;
-    const whileMs = (): number => this.#whileMs();
+    const drawDurationMs = (): number => this.#drawDurationMs();
     return [
-      { weight: 12, run: (node) => cluster.crash(node, whileMs()) },
+      { weight: 12, run: (node) => cluster.crash(node, drawDurationMs()) },
       { weight: 18, run: (node) => this.#crashSoon(node) },
-      { weight: 8, run: (node) => stopInOrder(cluster, node, whileMs()) },
+      { weight: 8, run: (node) => stopGracefully(cluster, node, drawDurationMs()) },
       { weight: 8, run: (node) => this.#pause(node) },
       { weight: 15, run: () => this.#cut() },
       { weight: 4, run: (node) => this.#breakConnection(node.id) },
@@ -84,12 +86,12 @@ export class Faults {
       { weight: 2, run: (node) => node.failSync() },
       { weight: 3, run: (node) => this.#slowDisk(node) },
       { weight: 3, run: (node) => this.#setClock(node) },
-      { weight: 2, run: () => cluster.blackout(whileMs()) },
-      { weight: 8, run: (node) => this.#rot(node) },
+      { weight: 2, run: () => cluster.blackout(drawDurationMs()) },
+      { weight: 8, run: (node) => this.#corruptLog(node) },
       { weight: cluster.group.kind === 'list' ? 0 : 40, run: (node) => this.#damageFile(node) },
       { weight: cluster.group.kind === 'list' ? 0 : 8, run: () => cluster.damage.scrub() },
-      { weight: 28, run: (node) => this.#commitFiles(node) },
-      { weight: 3, run: (node) => this.#offerFiles(node) },
+      { weight: 28, run: (node) => this.#flush(node) },
+      { weight: 3, run: (node) => this.#offerNeedlessSnapshots(node) },
       { weight: 5, run: () => this.#transfer() },
       { weight: 7, run: () => this.#changeMembers() },
       { weight: 3, run: () => this.#crashArbitrator() },
@@ -99,16 +101,16 @@ export class Faults {
   /** Ends all faults and restarts all hosts that are down. */
   stop(): void {
     this.#isOn = false;
-    this.#cluster.dangers = NO_DANGERS;
+    this.#cluster.crashPoints = NO_CRASH_POINTS;
     const { network, nodes, arbitrator } = this.#cluster;
     network.heal();
-    network.faults = CALM;
-    const isNews = !this.#cluster.isConfigurationSteady;
+    network.faults = NO_NETWORK_FAULTS;
+    const needsRestart = !this.#cluster.isConfigurationSteady;
     this.#cluster.isConfigurationSteady = true;
     for (const node of nodes.values()) {
       node.heal();
       node.crashAfter(Infinity);
-      if (isNews) node.crash();
+      if (needsRestart) node.crash();
       this.#cluster.restart(node);
     }
     arbitrator?.crashAfter(Infinity);
@@ -120,22 +122,22 @@ export class Faults {
     queue.after(this.#pauseMs * (0.3 + 1.4 * random.next()), () => {
       if (!this.#isOn) return;
       this.#cluster.sweep();
-      this.#one();
+      this.#injectOne();
       this.#next();
     });
   }
 
-  #one(): void {
+  #injectOne(): void {
     const all = this.#kinds.reduce((sum, { weight }) => sum + weight, 0);
-    let luck = this.#cluster.random.next() * all;
-    const kind = this.#kinds.find(({ weight }) => (luck -= weight) < 0);
+    let roll = this.#cluster.random.next() * all;
+    const kind = this.#kinds.find(({ weight }) => (roll -= weight) < 0);
     kind?.run(this.#victim());
   }
 
   /** Picks the host for a fault, preferring the leader half of the time. */
   #victim(): SimNode {
-    const { random, nodes, master } = this.#cluster;
-    if (master !== undefined && random.next() < 0.5) return master;
+    const { random, nodes, leader } = this.#cluster;
+    if (leader !== undefined && random.next() < 0.5) return leader;
     return this.#cluster.pick([...nodes.values()])!;
   }
 
@@ -144,18 +146,18 @@ export class Faults {
    * voting.
    */
   #storm(): void {
-    const { network, queue, master, group } = this.#cluster;
-    const delayMs = group.isRestless ? BAD_DELAY_MS : STORM_DELAY_MS;
-    network.faults = { drop: 0, repeat: 0.2, delayMs, isOrdered: group.isRestless };
-    if (master !== undefined) this.#cluster.crash(master, STORM_MS);
-    const { dangers } = this.#cluster;
-    this.#cluster.dangers = { ...dangers, voting: true };
+    const { network, queue, leader, group } = this.#cluster;
+    const delayMs = group.isElectionHeavy ? BAD_DELAY_MS : STORM_DELAY_MS;
+    network.faults = { drop: 0, repeat: 0.2, delayMs, isOrdered: group.isElectionHeavy };
+    if (leader !== undefined) this.#cluster.crash(leader, STORM_MS);
+    const { crashPoints } = this.#cluster;
+    this.#cluster.crashPoints = { ...crashPoints, voting: true };
     queue.after(STORM_MS, () => {
-      if (this.#isOn) this.#cluster.dangers = dangers;
+      if (this.#isOn) this.#cluster.crashPoints = crashPoints;
     });
   }
 
-  #whileMs(): number {
+  #drawDurationMs(): number {
     return 30 + this.#cluster.random.next() * 700;
   }
 
@@ -163,9 +165,9 @@ export class Faults {
   #crashSoon(node: SimNode): void {
     const { queue, random } = this.#cluster;
     node.crashAfter(Math.floor(random.next() * 25));
-    queue.after(this.#whileMs(), () => {
+    queue.after(this.#drawDurationMs(), () => {
       if (!node.isUp) this.#cluster.restart(node);
-      else if (this.#isOn) this.#cluster.crash(node, this.#whileMs());
+      else if (this.#isOn) this.#cluster.crash(node, this.#drawDurationMs());
     });
   }
 
@@ -191,20 +193,20 @@ export class Faults {
       side.clear();
       side.add(this.#victim().id);
     }
-    const luck = random.next();
+    const roll = random.next();
     const isNoticed = random.next() < 0.5;
     // When a dead switch recovers, all replicas campaign at once.
     const isSwitchDead = random.next() < 0.25;
     for (const a of ids) {
       for (const b of ids) {
         if (a === b || (!isSwitchDead && side.has(a) === side.has(b))) continue;
-        if (!isSwitchDead && luck >= 0.5 && luck < 0.75 !== side.has(a)) continue;
+        if (!isSwitchDead && roll >= 0.5 && roll < 0.75 !== side.has(a)) continue;
         network.cut(a, b);
         if (isNoticed && random.next() < 0.6)
           queue.after(random.next() * SILENCE_MS, () => this.#cluster.breakConnection(a, b));
       }
     }
-    queue.after(this.#whileMs(), () => network.heal());
+    queue.after(this.#drawDurationMs(), () => network.heal());
   }
 
   /** Breaks one of a host's connections. Both ends stay up and are notified. */
@@ -217,9 +219,9 @@ export class Faults {
 
   #setNetwork(): void {
     const { network, random, group } = this.#cluster;
-    const isBad = group.isRestless || random.next() < 0.5;
+    const isBad = group.isElectionHeavy || random.next() < 0.5;
     const delayMs = random.next() * BAD_DELAY_MS;
-    const isOrdered = group.isRestless || random.next() < 0.5;
+    const isOrdered = group.isElectionHeavy || random.next() < 0.5;
     network.faults = isBad
       ? { drop: random.next() ** 2 * 0.2, repeat: random.next() * 0.1, delayMs, isOrdered }
       : { drop: 0, repeat: 0.01, delayMs: 5, isOrdered };
@@ -234,7 +236,7 @@ export class Faults {
   #slowDisk(node: SimNode): void {
     const { queue, random } = this.#cluster;
     node.syncMsMax = SYNC_MS_MAX * random.next() ** 2;
-    queue.after(this.#whileMs(), () => (node.syncMsMax = 0));
+    queue.after(this.#drawDurationMs(), () => (node.syncMsMax = 0));
   }
 
   /**
@@ -242,11 +244,11 @@ export class Faults {
    * one host is hit at a time, and only if a majority of the others has everything. Members of an
    * uncommitted config may have nothing.
    */
-  #rot(node: SimNode): void {
+  #corruptLog(node: SimNode): void {
     const cluster = this.#cluster;
     if (cluster.group.style.durability === 'written' || !this.#damageable().includes(node)) return;
-    const isLeft = cluster.random.next() < 0.25 ? node.rotState() : node.rot();
-    if (isLeft !== undefined) cluster.rotten = { node, isLeft };
+    const isLeft = cluster.random.next() < 0.25 ? node.corruptState() : node.corruptLog();
+    if (isLeft !== undefined) cluster.corrupted = { node, isLeft };
   }
 
   /**
@@ -254,52 +256,53 @@ export class Faults {
    * a snapshot.
    */
   #damageFile(node: SimNode): void {
-    const { damage, master, random } = this.#cluster;
-    this.#commitFiles(node);
+    const { damage, leader, random } = this.#cluster;
+    this.#flush(node);
     const voters = this.#damageable();
     if (!voters.includes(node)) return;
     const victims = damage.inject(node, voters);
-    if (random.next() < 0.3) for (const one of victims) this.#cluster.crash(one, this.#whileMs());
-    if (node === master && damage.isOpen && random.next() < 0.5) this.#changeMembers();
+    if (random.next() < 0.3)
+      for (const one of victims) this.#cluster.crash(one, this.#drawDurationMs());
+    if (node === leader && damage.isOpen && random.next() < 0.5) this.#changeMembers();
   }
 
   /** The voters, if there are three or more and no earlier damage is left. */
   #damageable(): SimNode[] {
     const cluster = this.#cluster;
-    const { rotten, master, nodes } = cluster;
-    if (rotten !== undefined && nodes.has(rotten.node.id) && rotten.isLeft()) return [];
-    cluster.rotten = undefined;
-    const { config, commit = 0 } = master?.replica ?? {};
+    const { corrupted, leader, nodes } = cluster;
+    if (corrupted !== undefined && nodes.has(corrupted.node.id) && corrupted.isLeft()) return [];
+    cluster.corrupted = undefined;
+    const { config, commit = 0 } = leader?.replica ?? {};
     const members = config !== undefined && config.version <= commit ? config.config.voters : [];
     const voters = members.flatMap((id) => (cluster.leaving.has(id) ? [] : (nodes.get(id) ?? [])));
     return voters.length < 3 || cluster.damage.isOpen ? [] : voters;
   }
 
-  #offerFiles(node: SimNode): void {
-    node.isLavish = true;
-    this.#cluster.queue.after(this.#whileMs(), () => (node.isLavish = false));
+  #offerNeedlessSnapshots(node: SimNode): void {
+    node.offersNeedlessSnapshots = true;
+    this.#cluster.queue.after(this.#drawDurationMs(), () => (node.offersNeedlessSnapshots = false));
   }
 
   /** Sets the wall clock forwards or backwards for a while. */
   #setClock(node: SimNode): void {
     const { queue, random } = this.#cluster;
     node.clock.skewMs = this.#cluster.pick(SKEWS_MS)! * (2 * random.next() - 1);
-    queue.after(this.#whileMs(), () => (node.clock.skewMs = 0));
+    queue.after(this.#drawDurationMs(), () => (node.clock.skewMs = 0));
   }
 
   #transfer(): void {
-    const { master } = this.#cluster;
-    const config = master?.replica?.config.config;
-    const to = config === undefined ? undefined : this.#cluster.pick(holders(config));
-    if (master === undefined || to === undefined) return;
-    this.#cluster.act(master, () => master.act((process) => process.transfer(to), true));
+    const { leader } = this.#cluster;
+    const config = leader?.replica?.config.config;
+    const to = config === undefined ? undefined : this.#cluster.pick(votersAndStandby(config));
+    if (leader === undefined || to === undefined) return;
+    this.#cluster.act(leader, () => leader.act((process) => process.transfer(to), true));
   }
 
   #changeMembers(): void {
-    const { master, random, group } = this.#cluster;
-    if (master === undefined) return;
-    const { config } = master.replica!.config;
-    const voters = holders(config);
+    const { leader, random, group } = this.#cluster;
+    if (leader === undefined) return;
+    const { config } = leader.replica!.config;
+    const voters = votersAndStandby(config);
     const { learners } = config;
     const count = voters.length + learners.length;
     const countMax =
@@ -307,12 +310,12 @@ export class Faults {
         ? NODES_MAX_QUORUM_2
         : NODES_MAX;
     if (count < countMax && random.next() < 0.55) {
-      this.#cluster.addMember(master);
-    } else if (this.#cluster.rotten === undefined && !this.#cluster.damage.isOpen) {
+      this.#cluster.addMember(leader);
+    } else if (this.#cluster.corrupted === undefined && !this.#cluster.damage.isOpen) {
       // A group that started with several voters keeps at least two, so that one can take over.
-      const goers = group.config.voters.length === 1 || voters.length > 2 ? voters : [];
-      const id = this.#cluster.pick([...goers, ...learners].filter((one) => one !== master.id));
-      if (id !== undefined) this.#remove(master, id);
+      const removable = group.config.voters.length === 1 || voters.length > 2 ? voters : [];
+      const id = this.#cluster.pick([...removable, ...learners].filter((one) => one !== leader.id));
+      if (id !== undefined) this.#remove(leader, id);
     }
   }
 
@@ -320,16 +323,16 @@ export class Faults {
    * A busy leader gets the request later. By then another replica may be corrupt, so check again
    * that a member can be spared.
    */
-  #remove(master: SimNode, id: ReplicaId): void {
-    this.#cluster.act(master, () => {
-      if (this.#cluster.rotten !== undefined || this.#cluster.damage.isOpen) return;
+  #remove(leader: SimNode, id: ReplicaId): void {
+    this.#cluster.act(leader, () => {
+      if (this.#cluster.corrupted !== undefined || this.#cluster.damage.isOpen) return;
       this.#cluster.leaving.add(id);
-      master.act((process) => process.change({ kind: 'remove', id }), true);
+      leader.act((process) => process.change({ kind: 'remove', id }), true);
     });
   }
 
-  #commitFiles(node: SimNode): void {
-    this.#cluster.act(node, () => node.act((process) => process.commitFiles(), false));
+  #flush(node: SimNode): void {
+    this.#cluster.act(node, () => node.act((process) => process.flush(), false));
   }
 
   #crashArbitrator(): void {
@@ -337,6 +340,6 @@ export class Faults {
     if (arbitrator === undefined) return;
     if (random.next() < 0.5) arbitrator.crash();
     else arbitrator.crashAfter(Math.floor(random.next() * 8));
-    queue.after(this.#whileMs(), () => arbitrator.start());
+    queue.after(this.#drawDurationMs(), () => arbitrator.start());
   }
 }

@@ -22,7 +22,7 @@ const KINDS: readonly RegExp[] = [...SNAPSHOT_KINDS, /\/config\.json$/u, /\/repl
 /** The part of the cluster that `FileDamage` uses. */
 export interface DamagedCluster {
   readonly nodes: ReadonlyMap<number, SimNode>;
-  readonly master: SimNode | undefined;
+  readonly leader: SimNode | undefined;
   readonly random: Random;
   readonly history: History;
   pick<T>(from: readonly T[]): T | undefined;
@@ -83,9 +83,9 @@ export class FileDamage {
     const nodes = [...cluster.nodes.values()];
     for (const node of nodes)
       cluster.act(node, () => node.act((process) => process.files?.scrub(), true));
-    const { master } = cluster;
-    if (master !== undefined && nodes.some(({ process }) => process?.files?.isDamaged()))
-      cluster.act(master, () => master.act((process) => process.files?.helpOthers?.(), true));
+    const { leader } = cluster;
+    if (leader !== undefined && nodes.some(({ process }) => process?.files?.isDamaged()))
+      cluster.act(leader, () => leader.act((process) => process.files?.helpOthers?.(), true));
   }
 
   /** Checks that only the victims have damage. Must be called after every step. */

@@ -23,11 +23,11 @@ export interface Operation {
 }
 
 /** The election of a leader. */
-export interface Mastership {
+export interface Leadership {
   readonly id: ReplicaId;
   readonly term: number;
   /** Whether the previous leader transferred leadership. */
-  readonly isHandover: boolean;
+  readonly isTransfer: boolean;
   /** The time of the election, in ms. */
   readonly at: number;
 }
@@ -41,14 +41,14 @@ const NO_REMOVAL: Removal = { removes: 0, clearsPlace: false };
 export class History {
   readonly operations: Operation[] = [];
   /** The leaders, in term order. */
-  readonly masters: Mastership[] = [];
+  readonly leaders: Leadership[] = [];
   /** Event counts for the `SeedReport`. */
   readonly counts = {
     crashes: 0,
     installs: 0,
     rollbacks: 0,
     changes: 0,
-    slaveReads: 0,
+    followerReads: 0,
     blackouts: 0,
     lost: 0,
     damagedFiles: 0,
@@ -86,28 +86,28 @@ export class History {
    * Marks writes acknowledged after `since` as unknown, because all hosts lost power before they
    * were certain to be synced.
    */
-  forgive(since: number): void {
+  markUnknownSince(since: number): void {
     for (const operation of this.operations)
       if (operation.state === 'acknowledged' && operation.acknowledgedAt > since)
         operation.state = 'unknown';
   }
 
   /** Records a new leader. Throws CheckError if its term already has another. */
-  mastered(mastership: Mastership): void {
-    const { id, term } = mastership;
+  recordElection(leadership: Leadership): void {
+    const { id, term } = leadership;
     const other = this.#byTerm.get(term);
     if (other !== undefined && other !== id)
-      throw new CheckError(`two masters in term ${term}: ${other} and ${id}`);
+      throw new CheckError(`two leaders in term ${term}: ${other} and ${id}`);
     this.#byTerm.set(term, id);
-    const last = this.masters.at(-1);
-    if (last === undefined || last.term < term) this.masters.push(mastership);
+    const last = this.leaders.at(-1);
+    if (last === undefined || last.term < term) this.leaders.push(leadership);
   }
 
   /** How often leadership moved to another replica. */
   get failOvers(): number {
     let count = 0;
-    for (let i = 1; i < this.masters.length; i++)
-      if (this.masters[i]!.id !== this.masters[i - 1]!.id) count++;
+    for (let i = 1; i < this.leaders.length; i++)
+      if (this.leaders[i]!.id !== this.leaders[i - 1]!.id) count++;
     return count;
   }
 }

@@ -68,7 +68,7 @@ export class ListMachine implements StateMachine {
   }
 
   /** Flushes everything up to `version` into a new file. */
-  commit(version: number): void {
+  flush(version: number): void {
     const writer = new ByteWriter(1024);
     for (const [at, value] of this.values) {
       if (at <= this.#filesVersion || at > version) continue;

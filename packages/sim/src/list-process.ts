@@ -1,8 +1,8 @@
 import { ByteWriter, TaosError, silentLogger, type FileSystem } from '@tdnode/common';
 import {
   Replica,
-  foundReplica,
-  type FirstState,
+  bootstrapReplica,
+  type InitialState,
   type ConfigChange,
   type ReplicaId,
 } from '@tdnode/sync';
@@ -10,7 +10,7 @@ import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 import type { Operation } from './history.ts';
 import { LIST_RECORD, ListMachine } from './list-machine.ts';
 import {
-  FIRST_MASTER,
+  FIRST_LEADER,
   SEGMENT_BYTES,
   SYNC_BEHIND_MS,
   TICK_MS,
@@ -23,9 +23,9 @@ const FOLDER = '/list';
 const VG_ID = 2;
 
 /** Creates the folder of a new member. */
-export function foundList(fs: FileSystem, first: FirstState): void {
+export function bootstrapList(fs: FileSystem, first: InitialState): void {
   fs.makeFolder(`${FOLDER}/wal`);
-  foundReplica(fs, FOLDER, first);
+  bootstrapReplica(fs, FOLDER, first);
 }
 
 /** The smallest process: a replica that drives a `ListMachine`. */
@@ -58,7 +58,7 @@ export class ListProcess implements SimProcess {
         ...style,
         id,
         hasArbitrator,
-        leadsFirst: id === FIRST_MASTER && random.next() < 0.5,
+        leadsFirst: id === FIRST_LEADER && random.next() < 0.5,
         vgId: VG_ID,
         tickMs: TICK_MS,
         folder: FOLDER,
@@ -90,7 +90,7 @@ export class ListProcess implements SimProcess {
   tick(): void {
     const { replica } = this;
     replica.tick();
-    if (replica.isDamaged) this.commitFiles();
+    if (replica.isDamaged) this.flush();
     const now = this.#services.clock.monotonic();
     if (now - this.#syncedAt < SYNC_BEHIND_MS - TICK_MS) return;
     this.#syncedAt = now;
@@ -109,7 +109,7 @@ export class ListProcess implements SimProcess {
     this.replica.transfer(to);
   }
 
-  endTurn(): void {
+  endIteration(): void {
     this.replica.persist();
   }
 
@@ -136,13 +136,13 @@ export class ListProcess implements SimProcess {
     }
   }
 
-  commitFiles(): void {
+  flush(): void {
     const { replica } = this;
     replica.requestFinal(replica.applied);
     const version = Math.min(replica.commit, replica.flushLimit, replica.applied);
     if (version <= this.#machine.filesVersion) return;
     replica.noteFiles(version);
-    this.#machine.commit(version);
+    this.#machine.flush(version);
     replica.dropLog();
   }
 

@@ -3,9 +3,9 @@ import { silentLogger, type FileSystem } from '@tdnode/common';
 import type { MemberChange, SdbRecord } from '@tdnode/contracts';
 import { Sdb, encodeCheckpoint } from '@tdnode/mnode';
 import {
-  foundReplica,
+  bootstrapReplica,
   type ConfigChange,
-  type FirstState,
+  type InitialState,
   type Replica,
   type ReplicaId,
 } from '@tdnode/sync';
@@ -22,9 +22,9 @@ import {
 const FOLDER = '/mnode';
 
 /** Creates the folder of a new member. */
-export function foundMnode(fs: FileSystem, first: FirstState): void {
+export function bootstrapMnode(fs: FileSystem, first: InitialState): void {
   fs.makeFolder(`${FOLDER}/wal`);
-  foundReplica(fs, FOLDER, first);
+  bootstrapReplica(fs, FOLDER, first);
 }
 
 /**
@@ -35,7 +35,7 @@ export class MnodeProcess implements SimProcess {
   readonly #sdb: Sdb;
   readonly #acknowledged: (operation: Operation) => void;
   unanswered = 0;
-  #isTelling = false;
+  #isCheckpointing = false;
   /** Work that is scheduled for the end of the iteration. */
   #due: (() => void)[] = [];
 
@@ -69,7 +69,7 @@ export class MnodeProcess implements SimProcess {
   }
 
   get isServing(): boolean {
-    return this.#sdb.isMaster;
+    return this.#sdb.isLeader;
   }
 
   receive(frame: Uint8Array<ArrayBuffer>): void {
@@ -78,7 +78,7 @@ export class MnodeProcess implements SimProcess {
 
   tick(): void {
     this.#sdb.tick();
-    if (this.#sdb.isMaster && this.#sdb.checkpointDue && !this.#isTelling) this.commitFiles();
+    if (this.#sdb.isLeader && this.#sdb.checkpointDue && !this.#isCheckpointing) this.flush();
   }
 
   peerLost(peer: ReplicaId): void {
@@ -86,14 +86,14 @@ export class MnodeProcess implements SimProcess {
   }
 
   change({ kind, ...change }: ConfigChange): void {
-    if ('id' in change) this.#ask({ kind, replicaId: change.id } as MemberChange);
+    if ('id' in change) this.#request({ kind, replicaId: change.id } as MemberChange);
   }
 
   transfer(to: ReplicaId): void {
-    this.#ask({ kind: 'transfer', replicaId: to });
+    this.#request({ kind: 'transfer', replicaId: to });
   }
 
-  endTurn(): void {
+  endIteration(): void {
     for (const work of this.#due.splice(0)) work();
   }
 
@@ -116,12 +116,12 @@ export class MnodeProcess implements SimProcess {
     }
   }
 
-  commitFiles(): void {
-    this.#isTelling = true;
+  flush(): void {
+    this.#isCheckpointing = true;
     this.#sdb
       .checkpoint()
       .catch(() => undefined)
-      .finally(() => (this.#isTelling = false));
+      .finally(() => (this.#isCheckpointing = false));
   }
 
   get files(): MachineFiles {
@@ -155,7 +155,7 @@ export class MnodeProcess implements SimProcess {
     this.#sdb.close();
   }
 
-  #ask(change: MemberChange): void {
+  #request(change: MemberChange): void {
     this.#sdb.changeMembers(change).catch(() => undefined);
   }
 }

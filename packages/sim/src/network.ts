@@ -12,7 +12,7 @@ export interface NetworkFaults {
 }
 
 /** No faults: frames arrive quickly and in order. */
-export const CALM: NetworkFaults = { drop: 0, repeat: 0, delayMs: 3, isOrdered: true };
+export const NO_NETWORK_FAULTS: NetworkFaults = { drop: 0, repeat: 0, delayMs: 3, isOrdered: true };
 
 const DELAY_MIN_MS = 1;
 
@@ -35,7 +35,7 @@ export class SimNetwork {
   #lost = 0;
   /** The arrival time of each link's last frame, in ms. */
   readonly #arrivals = new Map<number, number>();
-  faults: NetworkFaults = CALM;
+  faults: NetworkFaults = NO_NETWORK_FAULTS;
 
   constructor(
     random: Random,
@@ -69,27 +69,27 @@ export class SimNetwork {
   #delay(from: ReplicaId, to: ReplicaId, afterMs: number): number {
     const delay = DELAY_MIN_MS + afterMs + this.#random.next() * this.faults.delayMs;
     if (!this.faults.isOrdered) return delay;
-    const way = wayOf(from, to);
+    const link = linkKey(from, to);
     const now = this.#now();
-    const at = Math.max(now + delay, this.#arrivals.get(way) ?? 0);
-    this.#arrivals.set(way, at);
+    const at = Math.max(now + delay, this.#arrivals.get(link) ?? 0);
+    this.#arrivals.set(link, at);
     return at - now;
   }
 
   /** Cuts the link in one direction. */
   cut(from: ReplicaId, to: ReplicaId): void {
-    this.#cuts.add(wayOf(from, to));
+    this.#cuts.add(linkKey(from, to));
   }
 
   /** Restores the link in one direction. */
   mend(from: ReplicaId, to: ReplicaId): void {
-    this.#cuts.delete(wayOf(from, to));
+    this.#cuts.delete(linkKey(from, to));
   }
 
   /** Breaks and immediately re-establishes a connection, losing the frames in flight. */
   breakConnection(a: ReplicaId, b: ReplicaId): void {
-    this.#broken.set(wayOf(a, b), this.#sent);
-    this.#broken.set(wayOf(b, a), this.#sent);
+    this.#broken.set(linkKey(a, b), this.#sent);
+    this.#broken.set(linkKey(b, a), this.#sent);
   }
 
   /** Drops all frames in flight, as when all hosts go down. */
@@ -103,17 +103,17 @@ export class SimNetwork {
   }
 
   #isCut(from: ReplicaId, to: ReplicaId): boolean {
-    return this.#cuts.size > 0 && this.#cuts.has(wayOf(from, to));
+    return this.#cuts.size > 0 && this.#cuts.has(linkKey(from, to));
   }
 
   #isLost(from: ReplicaId, to: ReplicaId, number: number): boolean {
     if (number <= this.#lost) return true;
-    return this.#broken.size > 0 && number <= (this.#broken.get(wayOf(from, to)) ?? 0);
+    return this.#broken.size > 0 && number <= (this.#broken.get(linkKey(from, to)) ?? 0);
   }
 }
 
 /** The map key of a directed link. */
-function wayOf(from: ReplicaId, to: ReplicaId): number {
+function linkKey(from: ReplicaId, to: ReplicaId): number {
   return from * 2 ** 26 + to;
 }
 

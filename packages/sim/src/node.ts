@@ -12,8 +12,8 @@ import {
 } from '@tdnode/sync';
 import { CrashError, FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { CheckError } from './check-error.ts';
-import type { Claims } from './claims.ts';
-import type { History, Mastership, Operation } from './history.ts';
+import type { StepInvariants } from './step-invariants.ts';
+import type { History, Leadership, Operation } from './history.ts';
 import { HostClock } from './host-clock.ts';
 import { changedCore, observedCore } from './observed-core.ts';
 import {
@@ -42,11 +42,11 @@ export interface HostServices {
   /** Called whenever a process has started, so that its ticks get scheduled. */
   readonly started: (node: SimNode) => void;
   /** Runs an OS callback in the host's process after `delayMs`, if that process is still alive. */
-  readonly tellLater: (node: SimNode, delayMs: number, tell: () => void) => void;
+  readonly notifyLater: (node: SimNode, delayMs: number, notify: () => void) => void;
   /** Whether a process that starts now has an arbitrator configured. */
   readonly hasArbitrator: () => boolean;
   readonly trace: Trace | undefined;
-  readonly claims: Claims;
+  readonly invariants: StepInvariants;
 }
 
 /** The maximum duration of a background sync on a healthy disk. */
@@ -58,13 +58,13 @@ const SYNC_MS = 10;
 const NEWEST_LOGS = 2;
 
 /** A stalled process is assumed to have caught up after this long. */
-const CALM_MS = 300;
+const CATCH_UP_MS = 300;
 
 /**
  * How a process crashes: `kill` leaves the disk intact, `power` loses unsynced data, and `luck`
  * picks one at random.
  */
-export type End = 'kill' | 'power' | 'luck';
+export type CrashKind = 'kill' | 'power' | 'luck';
 
 /**
  * A simulated host with one replica: a disk, clocks and a process. A crash ends the process and, in
@@ -80,7 +80,7 @@ export class SimNode {
   /** Undefined while the process is down. */
   process: SimProcess | undefined;
   /** Whether the current process has been leader. */
-  wasMaster = false;
+  wasLeader = false;
   #busyUntil = 0;
   /** The total length of its recent consecutive stalls. */
   #lateMs = 0;
@@ -89,7 +89,7 @@ export class SimNode {
   /** The maximum duration of an fsync on a slow disk; 0 otherwise. */
   syncMsMax = 0;
   /** Whether, as leader, it offers snapshots to followers that need none. */
-  isLavish = false;
+  offersNeedlessSnapshots = false;
   /**
    * `syncedUntil` when the last process ended. Reset once a new process has synced what it found.
    */
@@ -98,20 +98,20 @@ export class SimNode {
   isLost = false;
   #hasVoted = false;
   /** An election whose first output is being executed. */
-  #elected: Mastership | undefined;
+  #elected: Leadership | undefined;
   /** A term and vote that are being written. */
   #vote: HardState | undefined;
   /** Incremented on every start and stop, to ignore the callbacks of dead processes. */
-  #life = 0;
+  #generation = 0;
 
   /** Creates a host whose replica starts with `config`. */
   constructor(id: ReplicaId, services: HostServices, config: Config) {
     this.id = id;
     this.#services = services;
     this.clock = new HostClock(services.clock);
-    this.#services.machine.found(this.#disk, { owner: id, config });
+    this.#services.machine.bootstrap(this.#disk, { owner: id, config });
     this.#disk.syncAll();
-    this.#listen();
+    this.#installDiskHooks();
   }
 
   get replica(): Replica | undefined {
@@ -119,8 +119,8 @@ export class SimNode {
   }
 
   /** Changes whenever a process starts or ends. */
-  get life(): number {
-    return this.#life;
+  get generation(): number {
+    return this.#generation;
   }
 
   get isUp(): boolean {
@@ -130,9 +130,9 @@ export class SimNode {
   /** Starts the process unless it is running. It may crash during startup. */
   start(): void {
     if (this.isUp || this.isLost) return;
-    const life = ++this.#life;
-    this.wasMaster = false;
-    this.#alive(() => {
+    const generation = ++this.#generation;
+    this.wasLeader = false;
+    this.#guard(() => {
       const { random, history, send, machine, style, hasArbitrator } = this.#services;
       this.process = machine.open({
         id: this.id,
@@ -142,11 +142,11 @@ export class SimNode {
         style,
         hasArbitrator: hasArbitrator(),
         send: (to, parts) => {
-          if (life === this.#life) send(this.id, to, parts, this.clock.spentMs);
+          if (generation === this.#generation) send(this.id, to, parts, this.clock.spentMs);
         },
         createCore: (start, options) => this.#core(start, options),
         acknowledged: (operation) => {
-          if (life === this.#life) {
+          if (generation === this.#generation) {
             const { term } = this.process!.replica;
             history.acknowledged(operation, term, this.clock.monotonic());
           }
@@ -160,7 +160,7 @@ export class SimNode {
   /** Writes that this host acknowledged before this time, in ms, are synced. */
   get syncedUntil(): number {
     const now = this.clock.monotonic();
-    const lateMs = now < this.#busyUntil + CALM_MS ? this.#lateMs : 0;
+    const lateMs = now < this.#busyUntil + CATCH_UP_MS ? this.#lateMs : 0;
     return Math.min(
       this.#leftUntil,
       now - SYNC_BEHIND_MS - 2 * TICK_MS - SYNC_MS - this.syncMsMax - lateMs,
@@ -178,11 +178,11 @@ export class SimNode {
    * Records a vote or election only after its output was executed. A replica that dies before its
    * term is durable was never leader, to its peers or to itself.
    */
-  #noteCarriedOut(): void {
-    const { history, claims } = this.#services;
-    if (this.#vote !== undefined) claims.noteVote(this.id, this.#vote);
+  #onExecuted(): void {
+    const { history, invariants } = this.#services;
+    if (this.#vote !== undefined) invariants.noteVote(this.id, this.#vote);
     this.#vote = undefined;
-    if (this.#elected !== undefined) history.mastered(this.#elected);
+    if (this.#elected !== undefined) history.recordElection(this.#elected);
     this.#elected = undefined;
   }
 
@@ -190,10 +190,10 @@ export class SimNode {
    * Makes a leader offer snapshots to followers that need none, as it would after a long-delayed
    * response.
    */
-  #lavishCore(core: Core): Core {
+  #withNeedlessSnapshots(core: Core): Core {
     const { random } = this.#services;
     return changedCore(core, (output, input) => {
-      const isTime = this.isLavish && output.role === 'master' && input !== 'start';
+      const isTime = this.offersNeedlessSnapshots && output.role === 'master' && input !== 'start';
       if (!isTime || input.kind !== 'tick' || output.files !== undefined) return output;
       const peer = core.peers[Math.floor(random.next() * core.peers.length)];
       return peer === undefined ? output : { ...output, files: [peer.id] };
@@ -201,17 +201,17 @@ export class SimNode {
   }
 
   #core(start: CoreStart, options: CoreOptions): Core {
-    const { trace, clock, history, claims } = this.#services;
-    const lavish = this.#lavishCore(new ReplicaCore(start, options));
-    const core = observedCore(claims.heldCore(options, lavish, start.log), {
+    const { trace, clock, history, invariants } = this.#services;
+    const wrapped = this.#withNeedlessSnapshots(new ReplicaCore(start, options));
+    const core = observedCore(invariants.checkedCore(options, wrapped, start.log), {
       voted: () => (this.#hasVoted = true),
-      votes: (vote) => (this.#vote = vote),
-      carriedOut: () => this.#noteCarriedOut(),
-      isMaster: (term, isHandover) => {
-        this.wasMaster = true;
-        this.#elected = { id: this.id, term, isHandover, at: clock.monotonic() };
+      savingVote: (vote) => (this.#vote = vote),
+      executed: () => this.#onExecuted(),
+      elected: (term, isTransfer) => {
+        this.wasLeader = true;
+        this.#elected = { id: this.id, term, isTransfer, at: clock.monotonic() };
       },
-      cutTo: (version) => {
+      truncating: (version) => {
         if ((this.replica?.applied ?? 0) > version) history.counts.rollbacks++;
       },
       installed: () => history.counts.installs++,
@@ -219,13 +219,13 @@ export class SimNode {
     if (trace === undefined) return core;
     return tracedCore(
       core,
-      () => `${Math.round(clock.monotonic())} [${this.id}.${this.#life}]`,
+      () => `${Math.round(clock.monotonic())} [${this.id}.${this.#generation}]`,
       trace,
     );
   }
 
   /** Kills the process or cuts the host's power. Killing a process that is down does nothing. */
-  crash(end: End = 'luck'): void {
+  crash(end: CrashKind = 'luck'): void {
     if (this.process !== undefined || this.#faulty.crashed || end === 'power') this.#end(end);
   }
 
@@ -233,7 +233,7 @@ export class SimNode {
    * Flips a bit in an older WAL segment. Returns a function that reports whether the damage may
    * remain, or undefined if there is no such segment.
    */
-  rot(): (() => boolean) | undefined {
+  corruptLog(): (() => boolean) | undefined {
     const { random } = this.#services;
     const folder = `/${this.#disk.list('/')[0]!}/wal`;
     const names = this.#disk.list(folder).filter((name) => name.endsWith('.log'));
@@ -251,7 +251,7 @@ export class SimNode {
    * Like `corruptLog`, but for both copies in the state file. A replica that starts with that file
    * is lost.
    */
-  rotState(): () => boolean {
+  corruptState(): () => boolean {
     const path = `/${this.#disk.list('/')[0]!}/replica`;
     this.#disk.damage(path, (bytes) => bytes.map((byte) => byte ^ 0x10));
     const crc = this.crcOf(path);
@@ -284,7 +284,7 @@ export class SimNode {
 
   /** Stops the process gracefully, and checks that it closes all its files. */
   stop(): void {
-    this.#alive(() => this.process?.close());
+    this.#guard(() => this.process?.close());
     if (this.process !== undefined) this.#checkAllClosed();
     this.#services.trace?.(`${this.id} is stopped`);
     this.#forgetProcess();
@@ -315,12 +315,12 @@ export class SimNode {
    * Ends the process. If it is only killed, unsynced data can still be lost in a later power
    * failure.
    */
-  #end(end: End): void {
+  #end(end: CrashKind): void {
     const { random, history, trace, style } = this.#services;
-    const luck = random.next();
+    const roll = random.next();
     const mayLosePower = end === 'luck' && style.durability === 'synced';
-    const isPowerCut = end === 'power' || (mayLosePower && luck < 0.75);
-    const fate = luck < 0.4 ? 'random' : 'drop';
+    const isPowerCut = end === 'power' || (mayLosePower && roll < 0.75);
+    const fate = roll < 0.4 ? 'random' : 'drop';
     trace?.(`${this.id} ${isPowerCut ? `loses its power, ${fate}` : 'is killed'}`);
     if (isPowerCut) this.#disk = this.#disk.crash({ data: fate, names: fate, random });
     this.#forgetProcess();
@@ -337,21 +337,21 @@ export class SimNode {
   #forgetProcess(): void {
     this.#disk.endProcess();
     this.#faulty = new FaultyFileSystem(this.#disk);
-    this.#listen();
+    this.#installDiskHooks();
     if (this.process !== undefined) this.#leftUntil = this.syncedUntil;
     this.process = undefined;
     this.#elected = undefined;
     this.#vote = undefined;
     this.postponed = [];
     this.#busyUntil = 0;
-    this.#life++;
+    this.#generation++;
   }
 
   /** Simulates sync latency. Frames sent after a blocking sync are delayed by its duration. */
-  #listen(): void {
-    const { random, tellLater } = this.#services;
+  #installDiskHooks(): void {
+    const { random, notifyLater } = this.#services;
     this.#disk.later = (work) =>
-      tellLater(this, (SYNC_MS + this.syncMsMax) * random.next() ** 3, work);
+      notifyLater(this, (SYNC_MS + this.syncMsMax) * random.next() ** 3, work);
     this.#faulty.onOperation = (operation) => {
       if (this.syncMsMax === 0 || (operation !== 'sync' && operation !== 'syncFolder')) return;
       this.clock.spentMs += this.syncMsMax * random.next() ** 3;
@@ -379,14 +379,14 @@ export class SimNode {
   heal(): void {
     this.#faulty.heal();
     this.syncMsMax = 0;
-    this.isLavish = false;
+    this.offersNeedlessSnapshots = false;
     this.clock.skewMs = 0;
   }
 
   /** Pauses the process for `ms` without its knowledge. */
   stall(ms: number): void {
     const now = this.#services.clock.monotonic();
-    this.#lateMs = (now < this.#busyUntil + CALM_MS ? this.#lateMs : 0) + ms;
+    this.#lateMs = (now < this.#busyUntil + CATCH_UP_MS ? this.#lateMs : 0) + ms;
     this.#busyUntil = Math.max(this.#busyUntil, now + ms);
   }
 
@@ -400,12 +400,12 @@ export class SimNode {
    * Runs `work` in the process. Unless `endsIteration` is set, the next event shares its event loop
    * iteration.
    */
-  act(work: (process: SimProcess) => void, endsTurn: boolean): void {
-    this.#alive(() => {
+  act(work: (process: SimProcess) => void, endsIteration: boolean): void {
+    this.#guard(() => {
       const { process } = this;
       if (process === undefined) return;
       work(process);
-      if (endsTurn) process.endTurn();
+      if (endsIteration) process.endIteration();
     });
   }
 
@@ -417,7 +417,7 @@ export class SimNode {
   /**
    * Runs `work` in the process. A disk failure ends the process; refusals are left to the clients.
    */
-  #alive(work: () => void): void {
+  #guard(work: () => void): void {
     const { clock } = this;
     try {
       work();
@@ -442,6 +442,6 @@ export class SimNode {
     const isEnded = process?.replica.failure !== undefined;
     if (isEnded && !this.#faulty.crashed) this.#closeEnded(process);
     if (isEnded || this.#faulty.crashed) this.crash();
-    else this.#noteCarriedOut();
+    else this.#onExecuted();
   }
 }

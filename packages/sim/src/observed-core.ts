@@ -18,32 +18,32 @@ export interface CoreEvents {
   /** The core granted its vote to another replica. */
   voted(): void;
   /** The previous output was executed, and another step follows. */
-  carriedOut(): void;
+  executed(): void;
   /** This term and vote are about to be written. */
-  votes(vote: HardState): void;
+  savingVote(vote: HardState): void;
   /** The core became leader of `term`. `isTransfer` means that the previous leader requested it. */
-  isMaster(term: number, isHandover: boolean): void;
+  elected(term: number, isTransfer: boolean): void;
   /** The log is about to be truncated after `version`. */
-  cutTo(version: number): void;
+  truncating(version: number): void;
   /** A snapshot was installed. */
   installed(): void;
 }
 
 /** Wraps `core` so that it reports to `events`. */
 export function observedCore(core: Core, events: CoreEvents): Core {
-  let masterTerm = -1;
-  let handoverTerm = -1;
+  let leaderTerm = -1;
+  let transferTerm = -1;
   return changedCore(core, (output, input) => {
-    events.carriedOut();
-    if (output.hardState !== undefined) events.votes(output.hardState);
-    if (output.truncateAfter !== undefined) events.cutTo(output.truncateAfter);
+    events.executed();
+    if (output.hardState !== undefined) events.savingVote(output.hardState);
+    if (output.truncateAfter !== undefined) events.truncating(output.truncateAfter);
     if (input !== 'start' && input.kind === 'filesInstalled') events.installed();
     for (const message of output.messages)
       if (message.kind === 'voteAck' && message.isGranted && !message.isPreVote) events.voted();
-      else if (message.kind === 'vote' && message.isTransfer) handoverTerm = message.term;
-    if (output.role === 'master' && output.term !== masterTerm) {
-      masterTerm = output.term;
-      events.isMaster(output.term, output.term === handoverTerm);
+      else if (message.kind === 'vote' && message.isTransfer) transferTerm = message.term;
+    if (output.role === 'master' && output.term !== leaderTerm) {
+      leaderTerm = output.term;
+      events.elected(output.term, output.term === transferTerm);
     }
     return output;
   });
@@ -56,24 +56,24 @@ export function observedCore(core: Core, events: CoreEvents): Core {
 export function changedCore(
   core: Core,
   change: (output: Output, input: Input | 'start') => Output,
-  wantsFiles?: (version: number, term: number) => void,
+  onNeedsSnapshot?: (version: number, term: number) => void,
 ): Core {
-  return new ChangedCore(core, change, wantsFiles);
+  return new ChangedCore(core, change, onNeedsSnapshot);
 }
 
 class ChangedCore implements Core {
   readonly #core: Core;
   readonly #change: (output: Output, input: Input | 'start') => Output;
-  readonly #wantsFiles: ((version: number, term: number) => void) | undefined;
+  readonly #onNeedsSnapshot: ((version: number, term: number) => void) | undefined;
 
   constructor(
     core: Core,
     change: (output: Output, input: Input | 'start') => Output,
-    wantsFiles: ((version: number, term: number) => void) | undefined,
+    onNeedsSnapshot: ((version: number, term: number) => void) | undefined,
   ) {
     this.#core = core;
     this.#change = change;
-    this.#wantsFiles = wantsFiles;
+    this.#onNeedsSnapshot = onNeedsSnapshot;
   }
 
   step(input: Input): Output {
@@ -96,8 +96,8 @@ class ChangedCore implements Core {
     return this.#core.term;
   }
 
-  get master(): ReplicaId {
-    return this.#core.master;
+  get leader(): ReplicaId {
+    return this.#core.leader;
   }
 
   get commit(): number {
@@ -112,9 +112,9 @@ class ChangedCore implements Core {
     return this.#core.configAt(version);
   }
 
-  wantsFiles(version: number, term: number): boolean {
-    const isWanted = this.#core.wantsFiles(version, term);
-    if (isWanted) this.#wantsFiles?.(version, term);
+  needsSnapshot(version: number, term: number): boolean {
+    const isWanted = this.#core.needsSnapshot(version, term);
+    if (isWanted) this.#onNeedsSnapshot?.(version, term);
     return isWanted;
   }
 

@@ -14,13 +14,13 @@ export interface PlantedChange {
 
 const PLANTED = {
   'acknowledge before sync': {
-    file: 'sync/src/driver/holding.ts',
+    file: 'sync/src/driver/durability-tracker.ts',
     from: 'const { syncedVersion } = log;',
     to: 'const syncedVersion = log.lastVersion;',
   },
   'no pre-vote': {
     file: 'sync/src/core/election.ts',
-    from: 'if (!settleVotes(state)) askForVotes(state, state.term + 1);',
+    from: 'if (!tallyVotes(state)) requestVotes(state, state.term + 1);',
     to: 'campaign(state, false);',
   },
   'apply past commit': {
@@ -31,26 +31,26 @@ const PLANTED = {
   'stale vote': {
     file: 'sync/src/core/core.ts',
     from: 'hardState: { term, votedFor }',
-    to: 'hardState: { term, votedFor: NOBODY }',
+    to: 'hardState: { term, votedFor: NO_REPLICA }',
   },
   'lost truncation': {
     file: 'wal/src/log.ts',
     from: 'this.#handle.truncate(this.#size);\n    } catch (cause) {\n      throw',
     to: '} catch (cause) {\n      throw',
   },
-  'commit without an entry of the own term': {
+  'commit without an entry of the current term': {
     file: 'sync/src/core/commit.ts',
     from: 'agreed >= leading.termStart || voters.length === 1',
     to: 'true',
   },
-  'a strike counts before the arbitrator has it': {
+  'an in-sync removal counts before the arbitrator has it': {
     file: 'sync/src/core/in-sync.ts',
     from: '      registered.members.includes(id) ||\n',
-    to: '      (asked === undefined && registered.members.includes(id)) ||\n',
+    to: '      (requested === undefined && registered.members.includes(id)) ||\n',
   },
-  'a master without a majority stays': {
-    file: 'sync/src/core/step-master.ts',
-    from: 'if (!hearsMajority(state, leading)) {',
+  'a leader without a majority does not step down': {
+    file: 'sync/src/core/step-leader.ts',
+    from: 'if (!hasActiveMajority(state, leading)) {',
     to: 'if (false) {',
   },
   'the arbitrator forgets its term and vote': {
@@ -58,54 +58,54 @@ const PLANTED = {
     from: 'body.f64(state.term);\n  body.i32(state.votedFor);',
     to: 'body.f64(Math.max(0, state.term - 1)); body.i32(-1);',
   },
-  'members change before an own entry is committed': {
+  'members change before the leader has committed an entry': {
     file: 'sync/src/core/change.ts',
     from: 'state.final >= leading.termStart || last.config.voters.length === 1',
     to: 'true',
   },
-  'files replace a log that has more': {
+  'a snapshot replaces a longer log': {
     file: 'sync/src/core/core.ts',
     from: 'return version > log.lastVersion || log.termOf(version) !== term;',
     to: 'return true;',
   },
-  'a slave acknowledges what it did not compare': {
-    file: 'sync/src/core/step-slave.ts',
+  'a follower acknowledges unmatched entries': {
+    file: 'sync/src/core/step-follower.ts',
     from: 'version: Math.min(state.persisted, state.matched),',
     to: 'version: state.persisted,',
   },
-  'a handover leaves the last writes behind': {
+  'a leadership transfer loses the last writes': {
     file: 'sync/src/core/change.ts',
     from: 'follower.matched < state.log.lastVersion',
     to: 'follower.matched < state.commit',
   },
-  'files come with the newest config': {
+  'a snapshot carries the newest config': {
     file: 'sync/src/core/core.ts',
     from: 'const last = known.at(-1) ?? configs[0]!;',
     to: 'const last = configs.at(-1)!;',
   },
-  'a slave shows what may be undone': {
+  'a follower serves uncommitted entries': {
     file: 'sync/src/driver/replica.ts',
     from: "(this.#role === 'master' || this.applied <= this.commit)",
     to: 'true',
   },
-  'the log is not synced behind the answers': {
+  'the WAL is not synced in the background': {
     file: 'sync/src/driver/replica.ts',
     from: 'this.#log.log.syncLater();',
     to: '',
   },
-  'files hold what only this replica has synced': {
+  'a flush covers entries that only the leader has synced': {
     file: 'sync/src/core/commit.ts',
-    from: 'agreedOn(state, leading, syncedBy)',
+    from: 'quorumMark(state, leading, syncedOn)',
     to: 'Math.min(state.commit, state.synced)',
   },
-  'damage is taken for a torn end': {
+  'corruption is mistaken for a torn tail': {
     file: 'wal/src/recover.ts',
     from: 'if (scan.lastVersion + 1 > knownSynced) return;',
     to: 'return;',
   },
   'a damaged copy is the source of a snapshot': {
-    file: 'sync/src/restore/restore.ts',
-    from: 'this.#refill?.isPromising === true ? undefined : machine.openSnapshot()',
+    file: 'sync/src/snapshot/snapshot-transfer.ts',
+    from: 'this.#refill?.mayStillRecover === true ? undefined : machine.openSnapshot()',
     to: 'machine.openSnapshot()',
   },
 } as const satisfies Readonly<Record<string, PlantedChange>>;
@@ -121,9 +121,9 @@ export const QUICK_PLANTS: readonly Plant[] = [
   'acknowledge before sync',
   'no pre-vote',
   'apply past commit',
-  'commit without an entry of the own term',
-  'members change before an own entry is committed',
-  'the log is not synced behind the answers',
+  'commit without an entry of the current term',
+  'members change before the leader has committed an entry',
+  'the WAL is not synced in the background',
   'a damaged copy is the source of a snapshot',
 ];
 
@@ -131,7 +131,7 @@ export const QUICK_PLANTS: readonly Plant[] = [
  * The bugs that 200 seeds do not find, because they need a log divergence that elections rarely
  * produce.
  */
-const OPEN_PLANTS: readonly Plant[] = ['a slave acknowledges what it did not compare'];
+const OPEN_PLANTS: readonly Plant[] = ['a follower acknowledges unmatched entries'];
 
 /** The bugs that 200 seeds find. */
 export const FOUND_PLANTS = PLANTS.filter((plant) => !OPEN_PLANTS.includes(plant));

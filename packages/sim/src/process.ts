@@ -3,7 +3,14 @@
  * implementations are `list-process`, `vnode-process` and `mnode-process`.
  */
 import type { Clock, FileSystem, Random } from '@tdnode/common';
-import type { ConfigChange, Core, CoreOptions, CoreStart, FirstState, Replica } from '@tdnode/sync';
+import type {
+  ConfigChange,
+  Core,
+  CoreOptions,
+  CoreStart,
+  InitialState,
+  Replica,
+} from '@tdnode/sync';
 import type { ReplicaId } from '@tdnode/sync';
 import type { Operation } from './history.ts';
 
@@ -76,14 +83,14 @@ export interface SimProcess {
   change(change: ConfigChange): void;
   transfer(to: ReplicaId): void;
   /** Ends the event loop iteration: persists and acknowledges its writes. */
-  endTurn(): void;
+  endIteration(): void;
   /**
    * Submits client writes. Each gets its `place` and `version`, and becomes `unknown` if it may be
    * in the log or `refused` if it certainly is not.
    */
   write(operations: readonly Operation[]): void;
   /** Flushes the state machine. */
-  commitFiles(): void;
+  flush(): void;
   /** Undefined if damaged files prevent the read. */
   contents(): Contents | undefined;
   /** Omitted if the machine's files are never damaged. */
@@ -95,16 +102,16 @@ export interface SimProcess {
 }
 
 /** Initializes the disk of a new member. */
-export type FoundMember = (fs: FileSystem, first: FirstState) => void;
+export type BootstrapMember = (fs: FileSystem, first: InitialState) => void;
 
 /** Creates and opens one kind of state machine. */
 export interface Machine {
-  readonly found: FoundMember;
+  readonly bootstrap: BootstrapMember;
   readonly open: (services: ProcessServices) => SimProcess;
 }
 
 /** The replica that may be designated as a new group's first leader. */
-export const FIRST_MASTER = 1;
+export const FIRST_LEADER = 1;
 
 /** The length of a core's tick. */
 export const TICK_MS = 20;

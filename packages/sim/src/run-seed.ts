@@ -2,7 +2,7 @@
  * Runs one seed: first with faults, then without. In the end, every replica must have each
  * acknowledged write exactly once.
  */
-import { holders, type Config } from '@tdnode/sync';
+import { votersAndStandby, type Config } from '@tdnode/sync';
 import { Cluster, type SeedOptions } from './cluster.ts';
 import { TICK_MS } from './process.ts';
 import { CheckError } from './check-error.ts';
@@ -16,10 +16,10 @@ import type { MachineKind } from './process.ts';
 const EVENTS = 2500;
 /** The number of events between full reads on the leader, and between follower reads. */
 const READ_EVENTS = 250;
-const SLAVE_READ_EVENTS = 25;
+const FOLLOWER_READ_EVENTS = 25;
 const CONVERGE_MS = 20_000;
 /** The maximum time that a write may wait for its response without faults. */
-const ANSWER_MS = 1000;
+const RESPONSE_TIMEOUT_MS = 1000;
 /** After this long a leader keeps no log for a follower that is down. */
 const OFFLINE_MS = 12 * TICK_MS;
 const ISOLATED_MS = 45 * TICK_MS;
@@ -37,7 +37,7 @@ export interface SeedReport {
   readonly installs: number;
   readonly rollbacks: number;
   readonly changes: number;
-  readonly slaveReads: number;
+  readonly followerReads: number;
   /** Power failures of all hosts. `lost` counts the replicas that had to be replaced. */
   readonly blackouts: number;
   readonly lost: number;
@@ -58,7 +58,7 @@ export class SeedError extends Error {
   constructor(seed: number, cause: unknown) {
     const what = cause instanceof Error ? cause.message : String(cause);
     super(
-      `seed ${seed}: ${what}\n  again: node scripts/sim.mjs ${seed} 1 (a fourth word, trace, says all)`,
+      `seed ${seed}: ${what}\n  again: node scripts/sim.mjs ${seed} 1 (append trace for a full trace)`,
       { cause },
     );
     this.seed = seed;
@@ -101,9 +101,9 @@ async function withFaults(cluster: Cluster): Promise<void> {
   const { queue } = cluster;
   while (queue.count < EVENTS) {
     await cluster.step();
-    if (queue.count % READ_EVENTS === 0 && cluster.master !== undefined)
-      cluster.checkers.checkMaster(cluster.master);
-    if (queue.count % SLAVE_READ_EVENTS === 0) cluster.readAnywhere();
+    if (queue.count % READ_EVENTS === 0 && cluster.leader !== undefined)
+      cluster.checkers.checkLeader(cluster.leader);
+    if (queue.count % FOLLOWER_READ_EVENTS === 0) cluster.readAnywhere();
   }
   faults.stop();
 }
@@ -132,13 +132,13 @@ async function converge(cluster: Cluster): Promise<SimNode[]> {
       cluster.checkers.checkEnd(members);
       return members;
     }
-    const { master } = cluster;
-    if (master === undefined || (last === undefined && members === undefined)) continue;
-    const { term } = master.replica!;
+    const { leader } = cluster;
+    if (leader === undefined || (last === undefined && members === undefined)) continue;
+    const { term } = leader.replica!;
     // Retry after a leader change or a refusal, but wait for an accepted write.
     const isOpen = last?.term === term && last.operation.state === 'unknown';
-    if (!isOpen) last = { operation: cluster.write(master, 1)[0]!, term, at: cluster.queue.now };
-    else if (cluster.queue.now - last!.at > ANSWER_MS)
+    if (!isOpen) last = { operation: cluster.write(leader, 1)[0]!, term, at: cluster.queue.now };
+    else if (cluster.queue.now - last!.at > RESPONSE_TIMEOUT_MS)
       throw new CheckError(
         `a write is not answered while nothing follows it: ${describe(cluster)}`,
       );
@@ -146,11 +146,11 @@ async function converge(cluster: Cluster): Promise<SimNode[]> {
 }
 
 /** Whether all members are streaming from the leader. */
-function isCaughtUp({ master, nodes }: Cluster): boolean {
-  const replica = master?.replica;
+function isCaughtUp({ leader, nodes }: Cluster): boolean {
+  const replica = leader?.replica;
   if (replica === undefined) return false;
   const { config } = replica.config;
-  const others = holders(config).filter((id) => id !== master!.id);
+  const others = votersAndStandby(config).filter((id) => id !== leader!.id);
   return (
     !config.learners.some((id) => nodes.get(id)?.isUp === true) &&
     others.every((id) => replica.peers.find((peer) => peer.id === id)?.role === 'slave')
@@ -159,10 +159,10 @@ function isCaughtUp({ master, nodes }: Cluster): boolean {
 
 /** Returns the members once all have committed and applied the same log. */
 function settled(cluster: Cluster): SimNode[] | undefined {
-  const { master } = cluster;
-  if (master === undefined || cluster.damage.isOpen) return undefined;
-  const { lastVersion, config, commit } = master.replica!;
-  const voters = holders(config.config);
+  const { leader } = cluster;
+  if (leader === undefined || cluster.damage.isOpen) return undefined;
+  const { lastVersion, config, commit } = leader.replica!;
+  const voters = votersAndStandby(config.config);
   const { learners, arbitrator } = config.config;
   if (learners.some((id) => cluster.nodes.get(id)?.isUp === true)) return undefined;
   if (voters.length === 2 && arbitrator !== cluster.hasArbitrator) return undefined;
@@ -188,18 +188,18 @@ function describe(cluster: Cluster): string {
 
 /** A follower falls so far behind that it needs a snapshot, and returns just as a file of the leader is damaged. */
 async function checkHealed(cluster: Cluster, members: readonly SimNode[]): Promise<void> {
-  const { master } = cluster;
-  if (members.length < 3 || master?.process?.files === undefined) return;
-  const follower = cluster.pick(members.filter((node) => node !== master))!;
+  const { leader } = cluster;
+  if (members.length < 3 || leader?.process?.files === undefined) return;
+  const follower = cluster.pick(members.filter((node) => node !== leader))!;
   cluster.crash(follower, Infinity, 'kill');
   await cluster.run(OFFLINE_MS);
-  cluster.write(master, 2);
+  cluster.write(leader, 2);
   await cluster.run(5 * TICK_MS);
   for (let flushes = 0; flushes < 2; flushes++) {
-    cluster.act(master, () => master.act((process) => process.commitFiles(), true));
+    cluster.act(leader, () => leader.act((process) => process.flush(), true));
     await cluster.run(3 * TICK_MS);
   }
-  cluster.damage.inject(master, members, SNAPSHOT_KINDS);
+  cluster.damage.inject(leader, members, SNAPSHOT_KINDS);
   cluster.restart(follower);
   await converge(cluster);
 }
@@ -207,7 +207,7 @@ async function checkHealed(cluster: Cluster, members: readonly SimNode[]): Promi
 /** Flushes all replicas, crashes them at once and restarts them from their disks. */
 async function checkRestarted(cluster: Cluster): Promise<void> {
   for (const node of cluster.nodes.values())
-    cluster.act(node, () => node.act((process) => process.commitFiles(), true));
+    cluster.act(node, () => node.act((process) => process.flush(), true));
   await cluster.run(TICK_MS);
   for (const node of cluster.nodes.values()) cluster.crash(node, TICK_MS);
   await cluster.run(2 * TICK_MS);
@@ -226,11 +226,11 @@ function quorumOf({ group }: Cluster, { voters, standby, arbitrator }: Config): 
 
 /** Checks pre-vote: a replica that rejoins after a partition must not disrupt the leader. */
 async function checkUndisturbed(cluster: Cluster, members: readonly SimNode[]): Promise<void> {
-  const { master, network } = cluster;
-  const others = members.filter((node) => node !== master);
+  const { leader, network } = cluster;
+  const others = members.filter((node) => node !== leader);
   const victim = cluster.pick(others);
-  if (members.length < 3 || master === undefined || victim === undefined) return;
-  const { term } = master.replica!;
+  if (members.length < 3 || leader === undefined || victim === undefined) return;
+  const { term } = leader.replica!;
   for (const { id } of cluster.nodes.values()) {
     network.cut(id, victim.id);
     network.cut(victim.id, id);
@@ -252,20 +252,20 @@ async function checkUndisturbed(cluster: Cluster, members: readonly SimNode[]): 
  */
 async function checkSurvived(cluster: Cluster, members: readonly SimNode[]): Promise<void> {
   if (members.length < 2) return;
-  const { config } = cluster.master!.replica!.config;
-  const mortals =
+  const { config } = cluster.leader!.replica!.config;
+  const expendable =
     config.standby === undefined ? members : members.filter(({ id }) => id === config.standby);
-  const victim = cluster.pick(mortals)!;
+  const victim = cluster.pick(expendable)!;
   cluster.crash(victim, Infinity);
   cluster.nodes.delete(victim.id);
   const isEnough = members.length - 1 >= quorumOf(cluster, config);
   const end = cluster.queue.now + SURVIVED_MS;
   while (cluster.queue.now < end) {
-    const { master } = cluster;
-    if (master !== undefined && isEnough) cluster.write(master, 1);
+    const { leader } = cluster;
+    if (leader !== undefined && isEnough) cluster.write(leader, 1);
     await cluster.run(10 * TICK_MS);
     if (isEnough && cluster.history.operations.at(-1)!.state === 'acknowledged') return;
-    if (!isEnough && cluster.master?.replica!.refusal()?.reason === 'noQuorum') return;
+    if (!isEnough && cluster.leader?.replica!.refusal()?.reason === 'noQuorum') return;
   }
-  throw new CheckError(`who is left does not go on as promised: ${describe(cluster)}`);
+  throw new CheckError(`the surviving replicas do not resume writes: ${describe(cluster)}`);
 }

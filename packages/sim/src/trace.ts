@@ -6,22 +6,22 @@ import { changedCore } from './observed-core.ts';
 export type Trace = (line: string) => void;
 
 /** Wraps `core` so that its steps are written to `trace`. `prefix` starts each line. */
-export function tracedCore(core: Core, head: () => string, trace: Trace): Core {
+export function tracedCore(core: Core, prefix: () => string, trace: Trace): Core {
   let before = '';
-  const say = (output: Output, input: Input | 'start'): Output => {
-    const { role, term, commit, appliable, acknowledged, messages, ...orders } = output;
+  const traceStep = (output: Output, input: Input | 'start'): Output => {
+    const { role, term, commit, appliable, acknowledged, messages, ...actions } = output;
     const what =
       input === 'start' ? 'start' : textOf(input.kind === 'message' ? input.message : input);
     const state = `${role} term ${term} commit ${commit} appliable ${appliable} acknowledged ${acknowledged}`;
     const isQuiet = input !== 'start' && input.kind === 'tick' && messages.length === 0;
-    if (isQuiet && state === before && Object.keys(orders).length === 0) return output;
+    if (isQuiet && state === before && Object.keys(actions).length === 0) return output;
     before = state;
-    trace(`${head()} ${what}`);
-    trace(`${head()}   = ${state} ${textOf(orders)}`);
-    for (const message of messages) trace(`${head()}   > ${textOf(message)}`);
+    trace(`${prefix()} ${what}`);
+    trace(`${prefix()}   = ${state} ${textOf(actions)}`);
+    for (const message of messages) trace(`${prefix()}   > ${textOf(message)}`);
     return output;
   };
-  return changedCore(core, say);
+  return changedCore(core, traceStep);
 }
 
 function textOf(value: object): string {

@@ -1,7 +1,7 @@
 import { CorruptionError, silentLogger, type FileSystem, type Random } from '@tdnode/common';
 import {
-  foundReplica,
-  type FirstState,
+  bootstrapReplica,
+  type InitialState,
   type ConfigChange,
   type Replica,
   type ReplicaId,
@@ -29,7 +29,7 @@ import {
   uidOf,
 } from './meters.ts';
 import {
-  FIRST_MASTER,
+  FIRST_LEADER,
   SEGMENT_BYTES,
   SYNC_BEHIND_MS,
   TICK_MS,
@@ -46,9 +46,9 @@ const CACHES_MIB = [0.002, 0.01, 16] as const;
 const RELIEF_STEPS = 100;
 
 /** Creates the folder of a new member. */
-export function foundVnode(fs: FileSystem, first: FirstState): void {
+export function bootstrapVnode(fs: FileSystem, first: InitialState): void {
   for (const name of ['wal', 'meta', 'tsdb']) fs.makeFolder(`${FOLDER}/${name}`);
-  foundReplica(fs, FOLDER, first);
+  bootstrapReplica(fs, FOLDER, first);
 }
 
 /**
@@ -77,7 +77,7 @@ export class VnodeProcess implements SimProcess {
         ? { walLevel: 2, fsync: 0 }
         : { walLevel: 1, fsync: SYNC_BEHIND_MS }),
     };
-    const first = { dnodeId: FIRST_MASTER, endPoint: 'h1:6030' };
+    const first = { dnodeId: FIRST_LEADER, endPoint: 'h1:6030' };
     // Simulate an immediate response from the mnode, which gives a new vnode, or one with a corrupt
     // config.json, its configuration.
     const ofMnode = metersConfig(options, random.next() < 0.5 ? [first] : []);
@@ -108,7 +108,7 @@ export class VnodeProcess implements SimProcess {
   }
 
   get filesVersion(): number {
-    return this.#vnode.store.committedVersion;
+    return this.#vnode.store.flushedVersion;
   }
 
   get isServing(): boolean {
@@ -135,7 +135,7 @@ export class VnodeProcess implements SimProcess {
     this.replica.transfer(to);
   }
 
-  endTurn(): void {
+  endIteration(): void {
     this.replica.persist();
     this.#work();
     this.#settle();
@@ -158,8 +158,8 @@ export class VnodeProcess implements SimProcess {
     this.#settle();
   }
 
-  commitFiles(): void {
-    this.#tolerant(() => this.#vnode.flush());
+  flush(): void {
+    this.#ignoringDiskErrors(() => this.#vnode.flush());
   }
 
   get files(): MachineFiles {
@@ -168,7 +168,7 @@ export class VnodeProcess implements SimProcess {
       isDamaged: () => healer.report() !== undefined,
       isMetadataSound: () => metaStore.verify() === undefined,
       hasDeletedHole: () =>
-        store.healer.holesAt(store.committedVersion).length > store.healer.holes.length,
+        store.healer.holesAt(store.flushedVersion).length > store.healer.holes.length,
       scrub: () => {
         healer.scrub.grant(Infinity);
         this.#vnode.hasWork = true;
@@ -259,7 +259,7 @@ export class VnodeProcess implements SimProcess {
    */
   #makeRoom(): boolean {
     const vnode = this.#vnode;
-    if (vnode.isFull) this.#tolerant(() => vnode.tick());
+    if (vnode.isFull) this.#ignoringDiskErrors(() => vnode.tick());
     for (let i = 0; i < RELIEF_STEPS && vnode.isFull; i++)
       if (vnode.runSlice(this.#now()) === 'idle') break;
     return !vnode.isOverfull;
@@ -268,13 +268,13 @@ export class VnodeProcess implements SimProcess {
   /** Runs the vnode's timers and a few steps of background work. */
   #work(): void {
     const vnode = this.#vnode;
-    this.#tolerant(() => vnode.tick());
+    this.#ignoringDiskErrors(() => vnode.tick());
     for (let steps = Math.floor(this.#random.next() * 4); steps > 0 && vnode.hasWork; steps--)
       vnode.runSlice(this.#now());
   }
 
   /** Ignores disk errors, which only delay a flush. The engine would log them. */
-  #tolerant(work: () => void): void {
+  #ignoringDiskErrors(work: () => void): void {
     try {
       work();
     } catch (error) {
@@ -299,5 +299,5 @@ function asWrite(kind: VnodeWrite['kind'], payload: Uint8Array): VnodeWrite {
   const bytes = new Uint8Array(recordBytes(payload.length));
   bytes.set(payload, RECORD_HEADER_BYTES);
   const state = { version: 0, error: undefined, isWaiting: false, isPosted: false };
-  return { kind, bytes, at: 0, length: payload.length, ...state, flush: 0, index: 0 };
+  return { kind, bytes, at: 0, length: payload.length, ...state, batchId: 0, index: 0 };
 }

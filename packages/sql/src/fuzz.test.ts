@@ -14,12 +14,12 @@ import type { InsertCatalog, TableSchema } from './index.ts';
 const SEED = Number(process.env['TDNODE_SEED'] ?? 20_210_726);
 const ROUNDS = process.env['TDNODE_FULL'] === '1' ? 1_000_000 : 50_000;
 /** Rounds per test, so that each stays short. */
-const SHARE = ROUNDS / 10;
+const ROUNDS_PER_TEST = ROUNDS / 10;
 /** Allowed heap growth per test, for caches, compiled code and flattened corpus strings. */
 const GROWTH_BYTES = 16 << 20;
 const LONGEST = 2000;
 /** The timeout of one test on a busy machine, in ms. It only has to catch a parser that hangs. */
-const PATIENCE = 600_000;
+const TIMEOUT_MS = 600_000;
 
 const corpus = readCorpus().map(({ sql }) => sql.slice(0, LONGEST));
 const selects = corpus.filter((sql) => !isInsert(sql));
@@ -79,16 +79,12 @@ function mutate(sql: string, other: string, below: Below): string {
 }
 
 /** Runs `check` over one part of the rounds. A failure names the seed and the statement. */
-function overShare(
-  part: number,
-  statements: readonly string[],
-  check: (sql: string) => void,
-): void {
+function runPart(part: number, statements: readonly string[], check: (sql: string) => void): void {
   const seed = SEED + part;
   const random = seededRandom(seed);
   const below = (n: number): number => Math.floor(random.next() * n);
   const before = heldBytes();
-  for (let round = 0; round < SHARE; round++) {
+  for (let round = 0; round < ROUNDS_PER_TEST; round++) {
     const sql = mutated(statements, below);
     try {
       check(sql);
@@ -112,14 +108,14 @@ function tried<R>(parse: () => R): R | undefined {
 test.each([0, 1, 2, 3, 4, 5, 6, 7])(
   'statements, part %i',
   (part) => {
-    overShare(part, selects, (sql) => {
+    runPart(part, selects, (sql) => {
       const tree = tried(() => parseStatement(sql));
       if (tree === undefined || tree.kind === 'insert') return;
       const printed = printStatement(tree);
       expect(withoutSpans(parseStatement(printed)), printed).toEqual(withoutSpans(tree));
     });
   },
-  PATIENCE,
+  TIMEOUT_MS,
 );
 
 const columns: readonly Column[] = Object.values(SqlType)
@@ -151,7 +147,7 @@ const catalog: InsertCatalog = {
   generation: 0,
   findTable: (_database, { from, to }) => ((to - from) * 7 + from) % schemas.length,
   databaseName: () => 'd',
-  isStable: () => false,
+  isSupertable: () => false,
   uid: (table) => 100 + table,
   vgId: (table) => 2 + (table & 1),
   schema: (table) => schemas[table]!,
@@ -164,11 +160,11 @@ test.each([8, 9])(
     const encoder = new TextEncoder();
     const context = { databaseName: 'd', database: 0, zone: timeZone('UTC'), nowMs: 1e12 };
     let taken = 0;
-    overShare(part, inserts, (sql) => {
+    runPart(part, inserts, (sql) => {
       const result = tried(() => parser.parse(encoder.encode(sql), context));
       if (result?.kind === 'rows') taken += result.affectedRows;
     });
     expect(taken).toBeGreaterThan(0);
   },
-  PATIENCE,
+  TIMEOUT_MS,
 );

@@ -6,7 +6,7 @@ import { SqlType, TaosError, seededRandom, timeZone, typeName, typeWidth } from 
 import type { Column, Random } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { isInsert, readCorpus, type Recorded } from '../test/corpus.ts';
-import { InsertParser, KnownSelects, parseStatement, spelled } from './index.ts';
+import { InsertParser, ParseCache, parseStatement, decodeName } from './index.ts';
 import type {
   ColumnDefinition,
   InsertCatalog,
@@ -136,12 +136,17 @@ class CorpusCatalog implements InsertCatalog {
 
   learn(statement: Statement): void {
     if (statement.kind === 'createChildTables') {
-      for (const { table, stable } of statement.entries) this.addChild(table.name, stable.name);
+      for (const { table, stable: supertable } of statement.entries)
+        this.addChild(table.name, supertable.name);
     } else if (statement.kind === 'createTable' || statement.kind === 'createStable') {
-      const isStable = statement.kind === 'createStable';
+      const isSupertable = statement.kind === 'createStable';
       const columns = statement.columns.map(columnOf);
       if (columns[0]?.type !== SqlType.TIMESTAMP) return;
-      const schema = { version: 1, columns, tags: isStable ? statement.tags.map(columnOf) : [] };
+      const schema = {
+        version: 1,
+        columns,
+        tags: isSupertable ? statement.tags.map(columnOf) : [],
+      };
       const ordinal = this.#tables.length;
       const rest = {
         ordinal,
@@ -150,24 +155,24 @@ class CorpusCatalog implements InsertCatalog {
         update: 0,
         database: 0,
       } as const;
-      this.#add(statement.table.name, { schema, ...rest }, isStable);
+      this.#add(statement.table.name, { schema, ...rest }, isSupertable);
     }
   }
 
-  addChild(name: string, stable: string): void {
-    const ordinal = this.#ordinals.get(stable);
+  addChild(name: string, supertable: string): void {
+    const ordinal = this.#ordinals.get(supertable);
     if (ordinal !== undefined) this.#add(name, this.schema(ordinal), false);
   }
 
-  #add(name: string, schema: TableSchema, isStable: boolean): void {
-    this.#ordinals.set(name, this.#tables.push({ schema, isStable }) - 1);
+  #add(name: string, schema: TableSchema, isSupertable: boolean): void {
+    this.#ordinals.set(name, this.#tables.push({ schema, isStable: isSupertable }) - 1);
     this.generation++;
   }
 
   findDatabase = (): number => 0;
-  findTable = (_: number, name: InsertName): number => this.#ordinals.get(spelled(name)) ?? -1;
+  findTable = (_: number, name: InsertName): number => this.#ordinals.get(decodeName(name)) ?? -1;
   databaseName = (): string => 'd';
-  isStable = (table: number): boolean => this.#tables[table]!.isStable;
+  isSupertable = (table: number): boolean => this.#tables[table]!.isStable;
   uid = (table: number): number => table + 1;
   vgId = (): number => 2;
   schema = (table: number): TableSchema => this.#tables[table]!.schema;
@@ -184,7 +189,7 @@ test('the parser builds the same tree from every layout', () => {
 
 test('the parse cache returns that tree too', () => {
   const random = seededRandom(2);
-  const cache = new KnownSelects();
+  const cache = new ParseCache();
   // A select is cached when it is seen twice, and served from the cache the third time.
   const cached = (sql: string): Statement => [sql, sql, sql].map((one) => cache.parse(one))[2]!;
   const selects = parsed.filter(({ sql, code }) => code === 0 && /^select/i.test(sql));
@@ -222,7 +227,7 @@ test('the INSERT parser reads the same tags and rows from every layout', () => {
     } else if (result.needs.children.length > 0) {
       // The first pass yields the tags of the tables to create; the second reads their rows.
       counts.children++;
-      for (const { name, stable } of result.needs.children) catalog.addChild(name, stable);
+      for (const { name, supertable } of result.needs.children) catalog.addChild(name, supertable);
       wrong.push(...differences(recorded, random, parse));
     }
   }

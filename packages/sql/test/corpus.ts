@@ -29,7 +29,7 @@ interface Line {
  * Codes from here on are errors of the REST endpoint (authorization, path, body), whose statements
  * were never parsed.
  */
-const FIRST_DOOR_CODE = 4352;
+const FIRST_HTTP_ERROR_CODE = 4352;
 
 /** All recorded statements that reached the parser. */
 export function readCorpus(): Recorded[] {
@@ -48,7 +48,7 @@ function addLine(recorded: Recorded[], line: Line): void {
   if (line.id === undefined || sql === undefined || !line.expect) return;
   if (line.url !== undefined && !line.url.startsWith('/rest/sql')) return;
   const code = line.expect.status === 'succ' ? 0 : (line.expect.code ?? -1);
-  if (code >= FIRST_DOOR_CODE) return;
+  if (code >= FIRST_HTTP_ERROR_CODE) return;
   const superseded = line.bug !== undefined || disputed[line.id] !== undefined;
   recorded.push({ id: line.id, sql, code, superseded });
 }

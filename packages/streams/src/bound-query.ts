@@ -6,7 +6,7 @@ import { parseStatement, type SelectStatement } from '@tdnode/sql';
 import { planEnvironmentOf, requireStreamRights, type SelectEnvironment } from '@tdnode/taosc';
 import { partitionsOf, windowOf, type WindowRange } from './result-batch.ts';
 import { fitResultTable, resultMeta } from './result-layout.ts';
-import type { TableFailures } from './result-subtables.ts';
+import type { TableFailures } from './result-child-tables.ts';
 import { ResultTable, type ResultWriter, type Results } from './result-table.ts';
 import type { Piece } from './schedule.ts';
 import {
@@ -152,11 +152,11 @@ export class BoundQuery {
     const { source, plan, reader, table } = this.parts;
     let tables = 0;
     let problem: string | undefined;
-    if (plan.tags === undefined || table.subtables === undefined) return { tables, problem };
+    if (plan.tags === undefined || table.childTables === undefined) return { tables, problem };
     for await (const sources of readTags(source, plan.tags, reader, slice.signal)) {
       slice.onProgress();
       tables += sources.length;
-      problem = (await table.subtables.copyTags(sources)) ?? problem;
+      problem = (await table.childTables.copyTags(sources)) ?? problem;
     }
     return { tables, problem };
   }

@@ -1,6 +1,6 @@
 /** The source tables whose results could not be stored, and the windows that each of them lacks. Pure. */
 import type { WindowRange } from './result-batch.ts';
-import type { TableFailures } from './result-subtables.ts';
+import type { TableFailures } from './result-child-tables.ts';
 
 interface Failure extends WindowRange {
   readonly reason: string;

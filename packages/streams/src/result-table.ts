@@ -14,7 +14,7 @@ import {
   type WindowRange,
 } from './result-batch.ts';
 import type { ResultLayout } from './result-layout.ts';
-import { ResultSubtables, type TableFailures, type Target } from './result-subtables.ts';
+import { ResultChildTables, type TableFailures, type Target } from './result-child-tables.ts';
 import { readGenerated, rowsBetween, type Reader } from './stream-reads.ts';
 
 /** The coordinator's typed write. */
@@ -41,7 +41,7 @@ export type StoredRows = ReadonlyMap<string, string>;
 export class ResultTable {
   readonly layout: ResultLayout;
   /** Undefined if it is a normal table. */
-  readonly subtables: ResultSubtables | undefined;
+  readonly childTables: ResultChildTables | undefined;
   readonly #host: ResultHost;
 
   static async open(
@@ -50,17 +50,19 @@ export class ResultTable {
     signal: AbortSignal,
   ): Promise<ResultTable> {
     const isSupertable = layout.meta.kind === 'stable';
-    const subtables = isSupertable ? await ResultSubtables.open(layout, host, signal) : undefined;
-    return new ResultTable(layout, subtables, host);
+    const childTables = isSupertable
+      ? await ResultChildTables.open(layout, host, signal)
+      : undefined;
+    return new ResultTable(layout, childTables, host);
   }
 
   private constructor(
     layout: ResultLayout,
-    subtables: ResultSubtables | undefined,
+    childTables: ResultChildTables | undefined,
     host: ResultHost,
   ) {
     this.layout = layout;
-    this.subtables = subtables;
+    this.childTables = childTables;
     this.#host = host;
   }
 
@@ -94,7 +96,7 @@ export class ResultTable {
     const { meta, columns } = this.layout;
     const { mnode, vnodes } = this.#host.environment;
     const storedOf = (source: string, row: number): string | undefined =>
-      stored.get(keyOf(batch, row, this.subtables?.nameOf(source) ?? ''));
+      stored.get(keyOf(batch, row, this.childTables?.nameOf(source) ?? ''));
     const changed = partitions.flatMap((partition) => {
       const rows = partition.rows.filter(
         (row) => storedOf(partition.name, row) !== rowFingerprint(batch, columns.length, row),
@@ -121,7 +123,7 @@ export class ResultTable {
     partitions: readonly Partition[],
     failures: TableFailures,
   ): Promise<Target<Partition>[]> {
-    if (this.subtables !== undefined) return this.subtables.prepare(partitions, failures);
+    if (this.childTables !== undefined) return this.childTables.prepare(partitions, failures);
     const { meta } = this.layout;
     return partitions.map((source) => ({ name: meta.name, tags: [], source, meta }));
   }
@@ -143,7 +145,7 @@ export class ResultTable {
     await this.#send([...setsOf(existing), ...nulls], existing, failures);
     try {
       await this.#send(setsOf(missing), missing, failures);
-      this.subtables?.remember(missing);
+      this.childTables?.remember(missing);
     } catch (error) {
       if (!(error instanceof TaosError) || !isPermanent(error)) throw error;
       const reason = error.detail ?? error.message;
@@ -158,7 +160,7 @@ export class ResultTable {
     const rows = targets.flatMap(({ source }) => source.rows);
     return {
       db: meta.db,
-      ...(this.subtables === undefined ? {} : { supertable: meta.name, tagNames }),
+      ...(this.childTables === undefined ? {} : { supertable: meta.name, tagNames }),
       columns,
       tables: targets.map(({ name, tags, source }) => ({ name, tags, rows: source.rows.length })),
       batch: pickRows(batch, columns.length, rows),

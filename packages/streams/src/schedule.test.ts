@@ -3,7 +3,7 @@ import { seededRandom, type Random } from '@tdnode/common';
 import type { WindowCutter } from '@tdnode/query';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { planStreamStep, windowAfter, windowAt, type StreamCourse } from './schedule.ts';
+import { planStreamStep, windowAfter, windowAt, type StreamCursor } from './schedule.ts';
 
 const RULES = { ratio: 0.1, maxMs: 20_000 };
 const SEEDS = 300;
@@ -18,7 +18,7 @@ function windowsOf(width: number, step: number): WindowCutter {
   };
 }
 
-function courseOf(width: number, step: number, more: Partial<StreamCourse> = {}): StreamCourse {
+function courseOf(width: number, step: number, more: Partial<StreamCursor> = {}): StreamCursor {
   const windows = windowsOf(width, step);
   return { windows, next: 0, to: undefined, windowsMax: 1000, precision: 'ms', ...more };
 }

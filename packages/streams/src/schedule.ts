@@ -18,7 +18,7 @@ export interface DelayRules {
 }
 
 /** How far a continuous query has been computed. Times are as its database stores them. */
-export interface StreamCourse {
+export interface StreamCursor {
   readonly windows: WindowCutter;
   /** Start of the first uncomputed window. */
   readonly next: number;
@@ -49,11 +49,11 @@ export type StreamStep =
   | { readonly kind: 'finished' };
 
 /** Returns the next step of a continuous query at `nowMs`. */
-export function planStreamStep(course: StreamCourse, nowMs: number, rules: DelayRules): StreamStep {
-  const { windows, next, to = Infinity, windowsMax, precision } = course;
+export function planStreamStep(cursor: StreamCursor, nowMs: number, rules: DelayRules): StreamStep {
+  const { windows, next, to = Infinity, windowsMax, precision } = cursor;
   if (next > to) return { kind: 'finished' };
   const times = timeArithmetic(precision);
-  const delay = delayOf(course, next, rules);
+  const delay = delayOf(cursor, next, rules);
   const openFrom = windows.first(times.add(times.fromMs(nowMs), -delay));
   let end = next;
   let rowsEnd = next;
@@ -61,20 +61,20 @@ export function planStreamStep(course: StreamCourse, nowMs: number, rules: Delay
     rowsEnd = windows.end(end);
     end = windows.next(end);
   }
-  if (end === next) return { kind: 'wait', untilMs: dueAt(course, next, rules) };
+  if (end === next) return { kind: 'wait', untilMs: dueAt(cursor, next, rules) };
   return { kind: 'run', from: next, end, rowsEnd, openFrom };
 }
 
 /** Returns when the window that begins at `start` closes, in epoch ms, rounded up. */
-export function dueAt(course: StreamCourse, start: number, rules: DelayRules): number {
-  const times = timeArithmetic(course.precision);
-  const ticksPerMs = ticksPerSecond(course.precision) / 1000;
-  const delay = delayOf(course, start, rules);
-  return times.toMs(times.add(course.windows.end(start), delay + ticksPerMs - 1));
+export function dueAt(cursor: StreamCursor, start: number, rules: DelayRules): number {
+  const times = timeArithmetic(cursor.precision);
+  const ticksPerMs = ticksPerSecond(cursor.precision) / 1000;
+  const delay = delayOf(cursor, start, rules);
+  return times.toMs(times.add(cursor.windows.end(start), delay + ticksPerMs - 1));
 }
 
 /** How long a window waits for late rows, in ticks. */
-function delayOf({ windows, precision }: StreamCourse, start: number, rules: DelayRules): number {
+function delayOf({ windows, precision }: StreamCursor, start: number, rules: DelayRules): number {
   const step = timeArithmetic(precision).between(start, windows.next(start));
   return Math.min(rules.maxMs * (ticksPerSecond(precision) / 1000), Math.floor(rules.ratio * step));
 }
@@ -96,7 +96,7 @@ export function firstPiece(windows: WindowCutter, range: WindowRange, count: num
 }
 
 /** Merges ranges into ascending, non-empty ranges that do not touch. */
-export function joinRanges(ranges: readonly WindowRange[]): WindowRange[] {
+export function mergeRanges(ranges: readonly WindowRange[]): WindowRange[] {
   const joined: WindowRange[] = [];
   for (const range of ranges.toSorted((a, b) => a.from - b.from)) {
     if (range.from >= range.end) continue;

@@ -4,7 +4,7 @@ import {
   NOT_READ,
   boundsOf,
   endOffsets,
-  headOf,
+  fetchFeedHeader,
   vgroupsOf,
   type SelectEnvironment,
 } from '@tdnode/taosc';
@@ -120,7 +120,7 @@ export class StreamFeed {
     const spans: TimeSpan[] = [];
     let [from, end, hasGap, recoveries] = [start, Infinity, false, 0];
     for (;;) {
-      const head = await headOf(vnodes, vgId, { selection, from, splits: [] });
+      const head = await fetchFeedHeader(vnodes, vgId, { selection, from, splits: [] });
       onProgress();
       end = Math.min(end, head.end);
       if (head.status === 'ok') {

@@ -10,15 +10,15 @@ import type { FeedOffsets, StreamDefinition, TimeSpan } from '@tdnode/contracts'
 import { BoundQuery, type StreamHost, type TimeSlice } from './bound-query.ts';
 import { FailedTables } from './failed-tables.ts';
 import type { WindowRange } from './result-batch.ts';
-import type { TableFailures } from './result-subtables.ts';
+import type { TableFailures } from './result-child-tables.ts';
 import {
   dueAt,
   firstPiece,
-  joinRanges,
+  mergeRanges,
   windowAfter,
   windowAt,
   type DelayRules,
-  type StreamCourse,
+  type StreamCursor,
   type StreamStep,
 } from './schedule.ts';
 import { StreamFeed, type WrittenRows } from './stream-feed.ts';
@@ -71,7 +71,7 @@ interface Opened {
   readonly query: BoundQuery;
   readonly feed: StreamFeed;
   readonly floors: Map<number, number>;
-  readonly course: StreamCourse;
+  readonly cursor: StreamCursor;
   readonly hasResults: boolean;
 }
 
@@ -83,7 +83,7 @@ export class StreamJob {
   readonly #floors: Map<number, number>;
   readonly #failed = new FailedTables();
   #query: BoundQuery;
-  #course: StreamCourse;
+  #cursor: StreamCursor;
   #backlog: Backlog | undefined;
   /** The outcome of the last comparison of tags. */
   #tags: Awaited<ReturnType<BoundQuery['copyTags']>> = { tables: 0, problem: undefined };
@@ -105,16 +105,16 @@ export class StreamJob {
     const query = await BoundQuery.open(definition, own, signal);
     const feed = await StreamFeed.open(definition.uid, query.parts.source, host.environment);
     raiseFloors(floors, feed.offsets);
-    return new StreamJob({ query, feed, floors, ...(await courseOf(query, signal)) }, own);
+    return new StreamJob({ query, feed, floors, ...(await cursorOf(query, signal)) }, own);
   }
 
-  private constructor({ query, feed, floors, course, hasResults }: Opened, host: JobHost) {
+  private constructor({ query, feed, floors, cursor, hasResults }: Opened, host: JobHost) {
     this.#host = host;
     this.#feed = feed;
     this.#floors = floors;
     this.#query = query;
-    this.#course = course;
-    const { windows, next, precision } = course;
+    this.#cursor = cursor;
+    const { windows, next, precision } = cursor;
     const times = timeArithmetic(precision);
     const count = query.parts.plan.tags === undefined ? UNSURE_WINDOWS : UNSURE_PARTITIONED_WINDOWS;
     const from =
@@ -125,8 +125,8 @@ export class StreamJob {
         : undefined;
   }
 
-  get course(): StreamCourse {
-    return this.#course;
+  get cursor(): StreamCursor {
+    return this.#cursor;
   }
 
   /** A problem that does not stop the query, if any. */
@@ -143,8 +143,8 @@ export class StreamJob {
 
   /** When its oldest pending window became or becomes due, in ms since 1970. */
   dueAt(rules: DelayRules): number {
-    const oldest = this.#failed.oldest ?? this.#course.next;
-    return Math.min(dueAt(this.#course, oldest, rules), this.#backlog?.since ?? Infinity);
+    const oldest = this.#failed.oldest ?? this.#cursor.next;
+    return Math.min(dueAt(this.#cursor, oldest, rules), this.#backlog?.since ?? Infinity);
   }
 
   /** Follows schema changes. Returns a new job if the source has been dropped and created again, otherwise this one. */
@@ -163,7 +163,7 @@ export class StreamJob {
     this.#noteFailures(failures, step);
     const rest = { from: step.end, end: step.openFrom };
     const next = isEmpty ? await this.#query.firstWithRows(rest, slice) : step.end;
-    this.#course = { ...this.#course, next };
+    this.#cursor = { ...this.#cursor, next };
   }
 
   /** Checks for changed tag values and late rows, if that is due. */
@@ -195,7 +195,7 @@ export class StreamJob {
     if (now < this.#saveAt) return;
     this.#saveAt = now + SAVE_MS;
     const { meta } = this.#query.parts.table.layout;
-    await this.#feed.save(meta, this.#failed.oldest ?? this.#course.next);
+    await this.#feed.save(meta, this.#failed.oldest ?? this.#cursor.next);
   }
 
   /** Recomputes some of the windows that are outdated or were not stored. Returns false if there was nothing to do. */
@@ -230,7 +230,7 @@ export class StreamJob {
     only?: ReadonlySet<string>,
   ): Promise<{ next: number; failures: TableFailures }> {
     const { plan, table } = this.#query.parts;
-    const tables = Math.max(1, this.#tags.tables, table.subtables?.count ?? 0);
+    const tables = Math.max(1, this.#tags.tables, table.childTables?.count ?? 0);
     const fitting = Math.min(WINDOWS_MAX, Math.ceil(COMPARED_ROWS_MAX / tables));
     const piece = firstPiece(plan.windows, range, plan.looksAround ? 1 : fitting);
     const { isEmpty, failures } = await this.#query.rewrite(piece, slice, only);
@@ -245,14 +245,14 @@ export class StreamJob {
 
   /** The computed windows that these rows may belong to. A window that has lost rows to `keep` stays as it is. */
   #outdatedBy({ spans, hasGap, keptFrom }: WrittenRows, oldest: number): WindowRange[] {
-    const { windows, next } = this.#course;
+    const { windows, next } = this.#cursor;
     const { definition, plan, planEnvironment } = this.#query.parts;
     const { looksBack } = plan;
     const all = [...spans, ...(this.#unsure === undefined ? [] : [this.#unsure])];
     const history = definition.options?.fillsHistory === false ? planEnvironment.now : keptFrom;
     if (hasGap) all.push({ from: history, to: next });
     const begin = Math.max(oldest, windowAfter(windows, keptFrom));
-    return joinRanges(
+    return mergeRanges(
       all.map(({ from, to }) => ({
         from: Math.max(begin, windows.first(from)),
         end: looksBack ? next : Math.min(next, windowAfter(windows, to)),
@@ -273,10 +273,10 @@ async function oldestKept({ parts }: BoundQuery): Promise<number> {
 }
 
 /** Where the windows resume: after the last row of the result table, or at the beginning. */
-async function courseOf(
+async function cursorOf(
   query: BoundQuery,
   signal: AbortSignal,
-): Promise<Pick<Opened, 'course' | 'hasResults'>> {
+): Promise<Pick<Opened, 'cursor' | 'hasResults'>> {
   const { definition, host, select, reader, plan, planEnvironment, table } = query.parts;
   const { windows, from, to, looksAround, tags } = plan;
   const { precision } = planEnvironment;
@@ -293,8 +293,8 @@ async function courseOf(
   const resumed = last === undefined ? -Infinity : windowAfter(windows, last);
   const next = Math.max(begin, await oldestKept(query), resumed);
   const most = tags === undefined ? WINDOWS_MAX : PARTITIONED_WINDOWS_MAX;
-  const course = { windows, next, to, precision, windowsMax: looksAround ? 1 : most };
-  return { course, hasResults: last !== undefined };
+  const cursor = { windows, next, to, precision, windowsMax: looksAround ? 1 : most };
+  return { cursor, hasResults: last !== undefined };
 }
 
 function raiseFloors(floors: Map<number, number>, offsets: FeedOffsets): void {

@@ -2,7 +2,7 @@
 import { assert, ticksOfStored, type Batch, type SqlDialect, type TimeZone } from '@tdnode/common';
 import type { Session, TableMeta } from '@tdnode/contracts';
 import { parseStatement, printName, printTableName, type SelectStatement } from '@tdnode/sql';
-import { executeSelect, oneCall, oneTime, type SelectEnvironment } from '@tdnode/taosc';
+import { executeSelect, scalarSelect, readScalarTime, type SelectEnvironment } from '@tdnode/taosc';
 import { tableAt, type TaggedTable, type WindowRange } from './result-batch.ts';
 
 /** The dialect of the statements that are generated for a continuous query, whatever its own is. */
@@ -49,8 +49,8 @@ export function firstTime(
 ): Promise<number | undefined> {
   const [source] = branch?.from ?? [];
   assert(branch !== undefined && source?.kind === 'table', 'a continuous query reads one table');
-  const select = oneCall({ name: 'first', column: '_c0' }, source, branch.where, branch);
-  return oneTime(readBatches(select, reader, signal));
+  const select = scalarSelect({ name: 'first', column: '_c0' }, source, branch.where, branch);
+  return readScalarTime(readBatches(select, reader, signal));
 }
 
 /** The time of a table's last row up to `now`. Later rows are not results. */
@@ -62,7 +62,7 @@ export function lastTime(
 ): Promise<number | undefined> {
   const time = timeOf(table);
   const select = selectFrom(table, `last(${time})`, `where ${time} <= ${ticksOfStored(now)}`);
-  return oneTime(readGenerated(select, reader, signal));
+  return readScalarTime(readGenerated(select, reader, signal));
 }
 
 /** Builds a select of these columns in a time range. For a supertable it also returns `tbname`. */

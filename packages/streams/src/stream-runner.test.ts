@@ -80,14 +80,14 @@ test('a run without progress is cancelled, and reported as hung if it does not e
   while (fail === undefined) await Promise.resolve();
   tickAfter(599_000);
   tickAfter(500);
-  runner.demandEnds();
+  runner.checkForHungRuns();
   tickAfter(500);
-  runner.demandEnds();
+  runner.checkForHungRuns();
   clock.advance(120_000);
-  expect(() => runner.demandEnds()).toThrow('is still running 120 s after');
+  expect(() => runner.checkForHungRuns()).toThrow('is still running 120 s after');
   fail(new Error('the connection broke'));
   await runner.idle();
-  runner.demandEnds();
+  runner.checkForHungRuns();
   await runner.close();
 });
 

@@ -14,7 +14,7 @@ import {
   type StreamDefinition,
   type StreamProgress,
 } from '@tdnode/contracts';
-import { FatalStatements, type SelectEnvironment } from '@tdnode/taosc';
+import { StatementQuarantine, type SelectEnvironment } from '@tdnode/taosc';
 import type { ResultWriter } from './result-table.ts';
 import { planStreamStep, type DelayRules } from './schedule.ts';
 import { StreamJob } from './stream-job.ts';
@@ -28,7 +28,7 @@ const RUNS_MAX = 4;
 const SLOW_MS = 2000;
 /** A run starts no further step after this many steps or `SLICE_MS`. */
 const STEPS_MAX = 16;
-const TURN_MS = 100;
+const SLICE_MS = 100;
 /** The tick interval. No window is shorter than 10 ms. */
 const TICK_MS = 100;
 /** The wall clock has jumped if it diverges from the monotonic clock by this much between ticks. */
@@ -37,9 +37,9 @@ const JUMP_MS = 1000;
 const WAIT_MAX_MS = 10_000;
 
 /** A run without progress for this long is hung. Windows of a billion rows take less. */
-const SILENT_MS = 600_000;
+const HUNG_MS = 600_000;
 /** How long a cancelled run may take to end. */
-const ENDS_WITHIN_MS = 120_000;
+const CANCEL_TIMEOUT_MS = 120_000;
 
 /** The dependencies and settings of a `StreamRunner`. */
 export interface StreamRunnerOptions {
@@ -88,9 +88,9 @@ interface Run {
   /** Monotonic ms. */
   readonly beganAt: number;
   /** Time of the last progress, in monotonic ms. */
-  signAt: number;
+  progressAt: number;
   /** When the run was cancelled. */
-  endedAt: number | undefined;
+  cancelledAt: number | undefined;
 }
 
 /** Schedules this dnode's continuous queries and reports their progress. */
@@ -98,17 +98,17 @@ export class StreamRunner {
   readonly #options: StreamRunnerOptions;
   readonly #entries = new Map<number, Entry>();
   readonly #runs = new Map<Run, Promise<void>>();
-  readonly #fatal: FatalStatements;
+  readonly #fatal: StatementQuarantine;
   #timer: NodeJS.Timeout | undefined;
   /** Jumps of the wall clock so far. */
   #jumps = 0;
   /** Wall clock minus monotonic clock at the last tick. */
-  #lead: number;
+  #clockOffset: number;
 
   constructor(options: StreamRunnerOptions) {
     this.#options = options;
-    this.#fatal = new FatalStatements(options.clock);
-    this.#lead = options.clock.now() - options.clock.monotonic();
+    this.#fatal = new StatementQuarantine(options.clock);
+    this.#clockOffset = options.clock.now() - options.clock.monotonic();
   }
 
   /** Starts ticking until `close`. */
@@ -119,14 +119,14 @@ export class StreamRunner {
   /** Starts the runs that are due. Never throws. */
   tick(): void {
     const { definitions, isOn, clock } = this.#options;
-    this.#follow((isOn() ? definitions() : undefined) ?? []);
+    this.#reconcile((isOn() ? definitions() : undefined) ?? []);
     const now = clock.monotonic();
-    const lead = clock.now() - now;
-    if (Math.abs(lead - this.#lead) > JUMP_MS) this.#jumps++;
-    this.#lead = lead;
+    const clockOffset = clock.now() - now;
+    if (Math.abs(clockOffset - this.#clockOffset) > JUMP_MS) this.#jumps++;
+    this.#clockOffset = clockOffset;
     for (const run of this.#runs.keys())
-      if (now - run.signAt >= SILENT_MS)
-        this.#end(run, new Error(`no progress for ${SILENT_MS / 1000} s`));
+      if (now - run.progressAt >= HUNG_MS)
+        this.#cancel(run, new Error(`no progress for ${HUNG_MS / 1000} s`));
     for (const entry of this.#entries.values()) {
       if (entry.run !== undefined && now - entry.run.beganAt >= SLOW_MS) entry.isSlow = true;
       this.#reportLag(entry);
@@ -141,7 +141,12 @@ export class StreamRunner {
     const free = Math.max(0, RUNS_MAX - (entries.length - idle.length));
     const due = idle.filter(({ notBefore, jumps }) => notBefore <= now || jumps !== this.#jumps);
     for (const entry of due.toSorted((a, b) => a.notBefore - b.notBefore).slice(0, free)) {
-      const run = { abort: new AbortController(), beganAt: now, signAt: now, endedAt: undefined };
+      const run = {
+        abort: new AbortController(),
+        beganAt: now,
+        progressAt: now,
+        cancelledAt: undefined,
+      };
       entry.run = run;
       const over = this.#run(entry, run).finally(() => this.#runs.delete(run));
       this.#runs.set(run, over);
@@ -152,17 +157,17 @@ export class StreamRunner {
    * Throws while a cancelled run fails to end. Such a run keeps its slot, and others may hang in
    * the same way.
    */
-  demandEnds(): void {
+  checkForHungRuns(): void {
     const now = this.#options.clock.monotonic();
-    for (const { endedAt = Infinity } of this.#runs.keys())
-      if (now - endedAt >= ENDS_WITHIN_MS)
+    for (const { cancelledAt = Infinity } of this.#runs.keys())
+      if (now - cancelledAt >= CANCEL_TIMEOUT_MS)
         throw new Error(
-          `a continuous query is still running ${Math.round((now - endedAt) / 1000)} s after it was cancelled`,
+          `a continuous query is still running ${Math.round((now - cancelledAt) / 1000)} s after it was cancelled`,
         );
   }
 
-  #end(run: Run, why: Error): void {
-    run.endedAt ??= this.#options.clock.monotonic();
+  #cancel(run: Run, why: Error): void {
+    run.cancelledAt ??= this.#options.clock.monotonic();
     run.abort.abort(why);
   }
 
@@ -174,18 +179,18 @@ export class StreamRunner {
   /** Cancels all runs and starts no more. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    this.#follow([]);
+    this.#reconcile([]);
     await this.idle();
   }
 
   /** Adds newly assigned queries and cancels those that are gone. */
-  #follow(definitions: readonly StreamDefinition[]): void {
+  #reconcile(definitions: readonly StreamDefinition[]): void {
     const { clock, delays, progress } = this.#options;
     const wanted = new Set(definitions.map(({ uid }) => uid));
     for (const [uid, entry] of this.#entries) {
       if (wanted.has(uid)) continue;
       if (entry.run !== undefined)
-        this.#end(entry.run, new Error('it no longer runs on this dnode'));
+        this.#cancel(entry.run, new Error('it no longer runs on this dnode'));
       this.#entries.delete(uid);
       progress.delete(uid);
     }
@@ -213,7 +218,7 @@ export class StreamRunner {
       this.#reportError(entry, entry.job?.problem, delays.retryMs);
     } catch (error) {
       // A query that may have crashed an engine waits as long as a client's would.
-      this.#fatal.failed(sql, error, clock.monotonic() - run.beganAt);
+      this.#fatal.recordFailure(sql, error, clock.monotonic() - run.beganAt);
       const waitMs = Math.max(delays.retryMs, this.#fatal.refusedMs(sql));
       entry.notBefore = clock.monotonic() + waitMs;
       this.#reportError(entry, reasonOf(error), waitMs);
@@ -230,7 +235,7 @@ export class StreamRunner {
     const { environment, writer, clock, delays, finish } = this.#options;
     const { definition } = entry;
     const { signal } = run.abort;
-    const slice = { signal, onProgress: () => void (run.signAt = clock.monotonic()) };
+    const slice = { signal, onProgress: () => void (run.progressAt = clock.monotonic()) };
     if (entry.jumps !== this.#jumps) entry.job = undefined;
     entry.jumps = this.#jumps;
     const host = {
@@ -241,10 +246,10 @@ export class StreamRunner {
     };
     const job = await (entry.job?.refreshed(signal) ?? StreamJob.open(definition, host, signal));
     entry.job = job;
-    const endAt = clock.monotonic() + TURN_MS;
+    const endAt = clock.monotonic() + SLICE_MS;
     for (let steps = 0; steps < STEPS_MAX; steps++) {
       const now = clock.now();
-      const step = planStreamStep(job.course, now, rulesOf(definition, delays));
+      const step = planStreamStep(job.cursor, now, rulesOf(definition, delays));
       if (step.kind === 'finished' && job.isComplete) {
         await finish(definition);
         return delays.retryMs;

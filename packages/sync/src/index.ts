@@ -1,4 +1,4 @@
-export { ARBITRATOR, NOBODY, NO_IN_SYNC } from './core/types.ts';
+export { ARBITRATOR, NO_REPLICA, NO_IN_SYNC } from './core/types.ts';
 export type {
   Config,
   ConfigAt,
@@ -13,8 +13,8 @@ export type {
   ReplicaId,
   Role,
 } from './core/types.ts';
-export type { AppendOrder, Input, Output, OwnEntry } from './core/step-types.ts';
-export { holders, replicas } from './core/config.ts';
+export type { AppendRange, Input, Output, InternalEntry } from './core/step-types.ts';
+export { votersAndStandby, replicas } from './core/config.ts';
 export { epochOf } from './core/epoch.ts';
 export { ReplicaCore } from './core/core.ts';
 export type { PeerView } from './core/core.ts';
@@ -26,13 +26,13 @@ export type { Message, MessageKind } from './messages/message.ts';
 export { PROTOCOL_VERSION } from './messages/version.ts';
 export { Arbitrator } from './driver/arbitrator.ts';
 export type { ArbitratorServices } from './driver/arbitrator.ts';
-export { damageOfState, foundReplica, hasReplica } from './driver/found-replica.ts';
-export type { FirstState } from './driver/found-replica.ts';
+export { stateFileCorruption, bootstrapReplica, hasReplica } from './driver/bootstrap-replica.ts';
+export type { InitialState } from './driver/bootstrap-replica.ts';
 export { inspectReplica, replicaIdIn } from './driver/inspect-replica.ts';
 export type { ReplicaSummary } from './driver/inspect-replica.ts';
 export { orderTakeOver } from './driver/take-over.ts';
 export { SupersededError, refusalError } from './driver/refusal-error.ts';
-export { OwnRecordType } from './driver/replica-log.ts';
+export { InternalRecordType } from './driver/replica-log.ts';
 export { Replica } from './driver/replica.ts';
 export type { Core, ReplicaOptions, ReplicaServices } from './driver/replica-services.ts';
 export type {
@@ -44,7 +44,7 @@ export type {
   StateMachine,
   Supply,
 } from './driver/state-machine.ts';
-export { Bandwidth } from './restore/bandwidth.ts';
+export { Bandwidth } from './snapshot/bandwidth.ts';
 export { Transport } from './transport/transport.ts';
 export type { FrameListener, PeerEvent, TransportOptions } from './transport/transport.ts';
 export type { PeerAddress } from './transport/peer.ts';

@@ -2,7 +2,7 @@ import { seededRandom, type Random } from '@tdnode/common';
 import { ReplicaCore } from '../src/core/core.ts';
 import type { Input, Output } from '../src/core/step-types.ts';
 import {
-  NOBODY,
+  NO_REPLICA,
   type Config,
   type ConfigAt,
   type CoreOptions,
@@ -79,7 +79,7 @@ export class ModelReplica {
   readonly #options: CoreOptions;
   readonly #hooks: ModelHooks;
   readonly #initial: Config;
-  hardState: HardState = { term: 0, votedFor: NOBODY };
+  hardState: HardState = { term: 0, votedFor: NO_REPLICA };
   baseConfig: ConfigAt;
   /** Versions up to this one survive a crash. */
   durable = 0;
@@ -128,7 +128,7 @@ export class ModelReplica {
       },
       this.#options,
     );
-    this.#obey(this.core.start(), []);
+    this.#execute(this.core.start(), []);
   }
 
   /** Crashes, losing a random part of the entries that were not durable. */
@@ -153,7 +153,7 @@ export class ModelReplica {
     this.log.base = 0;
     this.log.baseTerm = 0;
     this.log.entries = [];
-    this.hardState = { term: 0, votedFor: NOBODY };
+    this.hardState = { term: 0, votedFor: NO_REPLICA };
     this.baseConfig = { version: 0, config: { ...this.#initial, voters: [], learners: [] } };
     this.durable = 0;
     this.files = 0;
@@ -180,7 +180,7 @@ export class ModelReplica {
     const output = this.core.step(input);
     const message = input.kind === 'message' ? input.message : undefined;
     const first = message?.kind === 'append' ? message.prevVersion + 1 : 0;
-    this.#obey(output, entries, first);
+    this.#execute(output, entries, first);
     return output;
   }
 
@@ -217,7 +217,7 @@ export class ModelReplica {
   /** Installs a snapshot if the core needs it. */
   install(packet: Packet & { readonly kind: 'files' }): void {
     const { version, term, config } = packet;
-    if (!this.core.wantsFiles(version, term)) return;
+    if (!this.core.needsSnapshot(version, term)) return;
     this.log.entries = [];
     this.log.base = version;
     this.log.baseTerm = term;
@@ -237,7 +237,7 @@ export class ModelReplica {
   }
 
   /** Executes an output in the order that the contract specifies. */
-  #obey(output: Output, entries: readonly Entry[], first = 0): void {
+  #execute(output: Output, entries: readonly Entry[], first = 0): void {
     const { log } = this;
     if (output.superseded !== undefined) {
       this.isUp = false;

@@ -29,7 +29,7 @@ export class Model {
   /** The `from>to` pairs whose packets are dropped. */
   cut = new Set<string>();
   readonly committed: Entry[] = [];
-  readonly masters = new Map<number, ReplicaId>();
+  readonly leaders = new Map<number, ReplicaId>();
   readonly #options: ModelOptions;
   readonly #commits = new Map<ReplicaId, number>();
 
@@ -57,16 +57,16 @@ export class Model {
   }
 
   /** The running leader with the highest term. */
-  get master(): ModelReplica | undefined {
+  get leader(): ModelReplica | undefined {
     return [...this.replicas.values()]
       .filter(({ isUp, core }) => isUp && core.role === 'master')
       .toSorted((a, b) => b.core.term - a.core.term)[0];
   }
 
-  tick(id: ReplicaId, passed = 1): void {
-    if (id === ARBITRATOR) this.#obeyArbitrator({ kind: 'tick' });
+  tick(id: ReplicaId, elapsedTicks = 1): void {
+    if (id === ARBITRATOR) this.#stepArbitrator({ kind: 'tick' });
     else if (this.replica(id).isUp)
-      this.replica(id).step({ kind: 'tick', luck: this.random.next(), passed });
+      this.replica(id).step({ kind: 'tick', jitter: this.random.next(), elapsedTicks });
   }
 
   tickAll(): void {
@@ -74,7 +74,7 @@ export class Model {
     this.tick(ARBITRATOR);
   }
 
-  #obeyArbitrator(input: Parameters<ArbitratorCore['step']>[0]): void {
+  #stepArbitrator(input: Parameters<ArbitratorCore['step']>[0]): void {
     if (!this.isArbitratorUp) return;
     for (const message of this.arbitrator.step(input).messages)
       this.network.push({ kind: 'message', message, entries: [] });
@@ -121,7 +121,7 @@ export class Model {
       return;
     }
     if (this.cut.has(`${from}>${to}`)) return;
-    if (to === ARBITRATOR) this.#obeyArbitrator({ kind: 'message', message: packet.message });
+    if (to === ARBITRATOR) this.#stepArbitrator({ kind: 'message', message: packet.message });
     else if (this.replicas.get(to)?.isUp === true)
       this.replica(to).step({ kind: 'message', message: packet.message }, packet.entries);
   }
@@ -160,11 +160,11 @@ export class Model {
     this.#commits.set(id, output.commit);
     if (this.#options.losesPower !== true) this.#checkCommitted(replica, output.commit);
     if (output.role !== 'master') return;
-    const other = this.masters.get(core.term);
+    const other = this.leaders.get(core.term);
     if (other !== undefined && other !== id)
       throw new Error(`term ${core.term} has two masters: ${other} and ${id}`);
     if (other === undefined) this.#checkComplete(replica);
-    this.masters.set(core.term, id);
+    this.leaders.set(core.term, id);
     const { quorum } = this.#options.core;
     if (quorum !== 1 && core.config.config.voters.length > 1 && output.acknowledged > output.commit)
       throw new Error(`${id}: ${output.acknowledged} acknowledged, ${output.commit} committed`);

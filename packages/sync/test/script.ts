@@ -160,7 +160,7 @@ function cut(model: Model, words: readonly string[]): void {
 
 function propose(replica: ModelReplica, data: string): string {
   const refusal = replica.core.refusal();
-  if (refusal !== undefined) return `refused: ${refusal.reason}, master ${refusal.master}`;
+  if (refusal !== undefined) return `refused: ${refusal.reason}, master ${refusal.leader}`;
   return `version ${replica.propose(data) ?? '?'}`;
 }
 

@@ -36,11 +36,11 @@ const DEFAULT_PASSWORD_NOTICE =
   "root still has the default password; change it: alter user root pass 'a better one';\n\n";
 
 /** Runs the program with its command-line arguments and resolves with the exit status. */
-export async function main(words: readonly string[]): Promise<number> {
+export async function main(args: readonly string[]): Promise<number> {
   process.title = 'taos'; // the arguments may contain a password, and every user of the host can see them
   const screen = processScreen();
   try {
-    const command = parseArguments(words);
+    const command = parseArguments(args);
     switch (command.kind) {
       case 'help':
         await screen.write(helpText(program));
@@ -84,14 +84,15 @@ class Program {
     for (const problem of problems) this.#screen.warn(`taos: ${problem}\n`);
     if (given.netRole !== undefined) return this.#testNetwork();
     const isScript = [given.commands, given.file, given.directory].some((one) => one !== undefined);
-    const isTyped = !isScript && !given.isCheck && process.stdin.isTTY && process.stdout.isTTY;
-    const isPiped = !isScript && !given.isCheck && !isTyped;
+    const isInteractive =
+      !isScript && !given.isCheck && process.stdin.isTTY && process.stdout.isTTY;
+    const isPiped = !isScript && !given.isCheck && !isInteractive;
     if (!isPiped) await this.#screen.write(this.#banner());
-    this.#password = await this.#askedPassword(isPiped);
+    this.#password = await this.#resolvePassword(isPiped);
     const startedMs = systemClock.monotonic();
     try {
       if (given.directory !== undefined) return await this.#runDirectory(given.directory);
-      return await this.#runSession(isTyped);
+      return await this.#runSession(isInteractive);
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
       const seconds = elapsed(systemClock, startedMs);
@@ -109,7 +110,7 @@ Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
 `;
   }
 
-  async #askedPassword(isPiped: boolean): Promise<string> {
+  async #resolvePassword(isPiped: boolean): Promise<string> {
     const { password } = this.#given;
     if (typeof password === 'string') return password;
     if (isPiped)
@@ -117,9 +118,9 @@ Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
     return askPassword(process.stdin, process.stdout);
   }
 
-  async #runSession(isTyped: boolean): Promise<number> {
+  async #runSession(isInteractive: boolean): Promise<number> {
     const { commands, file, isCheck, threads } = this.#given;
-    const session = await this.#open(isTyped);
+    const session = await this.#open(isInteractive);
     const stop = onInterrupt(() => session.cancel());
     let outcome: Outcome = 'ok';
     try {
@@ -127,9 +128,9 @@ Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
         const { failed } = await checkTables(session.server, this.#screen, threads);
         return failed === 0 ? 0 : 1;
       }
-      if (isTyped && this.#given.user === ROOT_USER && this.#password === DEFAULT_PASSWORD)
+      if (isInteractive && this.#given.user === ROOT_USER && this.#password === DEFAULT_PASSWORD)
         await this.#screen.write(DEFAULT_PASSWORD_NOTICE);
-      if (isTyped) return await prompt(session, { screen: this.#screen, stopScript: stop });
+      if (isInteractive) return await prompt(session, { screen: this.#screen, stopScript: stop });
       outcome = await this.#runScripts(session, commands, file);
     } finally {
       stop();
@@ -246,7 +247,7 @@ async function prompt(
 ): Promise<number> {
   stopScript();
   const file = path.join(homedir(), HISTORY_FILE);
-  const history = new History(file, (sentence) => screen.warn(`taos: ${sentence}\n`));
+  const history = new History(file, (message) => screen.warn(`taos: ${message}\n`));
   const { stdin: input, stdout: output } = process;
   await new Repl({ session, history, input, output }).run();
   history.close();

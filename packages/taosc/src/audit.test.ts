@@ -44,7 +44,7 @@ test('an administrative statement is logged with its user and address, but no pa
     'show databases',
     'create table d.t (ts timestamp, a int)',
   ])
-    audit.administered(parseStatement(sql), sql, client);
+    audit.recordStatement(parseStatement(sql), sql, client);
   expect(lines).toEqual([
     'user root at 10.0.0.5: create user u pass ***',
     'user root at 10.0.0.5: alter user u pass ***',

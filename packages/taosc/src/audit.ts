@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@tdnode/common';
-import { RareLog } from '@tdnode/rpc';
+import { RateLimitedLog } from '@tdnode/rpc';
 import { printStatement, type Statement } from '@tdnode/sql';
 import { quotedUser } from './login-length.ts';
 import { recordedText } from './recorded-text.ts';
@@ -14,12 +14,12 @@ const TEXT_BYTES = 1024;
  */
 export class Audit {
   readonly #logger: Logger;
-  readonly #rare: RareLog;
+  readonly #rare: RateLimitedLog;
   #refusedLogins = 0;
 
   constructor(logger: Logger, clock: Clock) {
     this.#logger = logger;
-    this.#rare = new RareLog(logger, 'DND', clock);
+    this.#rare = new RateLimitedLog(logger, 'DND', clock);
   }
 
   /** The number of logins refused for a wrong user or password since startup. */
@@ -35,15 +35,15 @@ export class Audit {
   }
 
   /** Logs a successful statement if it is administrative and came from a client. */
-  administered(
+  recordStatement(
     statement: Statement,
     text: string,
     { user, clientAddress }: { readonly user: string; readonly clientAddress: string },
   ): void {
-    const isOwn = clientAddress === ''; // issued by the server itself
-    const done = isOwn ? undefined : doneBy(statement, text);
-    if (done === undefined) return;
-    this.#logger.info('DND', `user ${user} at ${clientAddress}: ${done}`);
+    const isInternal = clientAddress === ''; // issued by the server itself
+    const auditText = isInternal ? undefined : auditTextOf(statement, text);
+    if (auditText === undefined) return;
+    this.#logger.info('DND', `user ${user} at ${clientAddress}: ${auditText}`);
   }
 }
 
@@ -51,7 +51,7 @@ export class Audit {
  * The audit text of a statement, or undefined if it is not audited, such as reads, writes and most
  * table DDL.
  */
-function doneBy(statement: Statement, text: string): string | undefined {
+function auditTextOf(statement: Statement, text: string): string | undefined {
   switch (statement.kind) {
     case 'createUser':
       return `create user ${statement.name}${changeOf(statement)}`;

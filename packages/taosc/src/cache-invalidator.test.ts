@@ -1,5 +1,5 @@
 /** A lookup that races with a change leaves nothing stale in the cache. */
-import { nextTurn } from '@tdnode/common';
+import { yieldToEventLoop } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { CacheInvalidator } from './cache-invalidator.ts';
 
@@ -27,7 +27,7 @@ test.each([
 ])('after %j the cache holds result %i', async (change, expected) => {
   const { cache, result } = lookUpDuring([change]);
   expect(await result).toBe(expected);
-  await nextTurn();
+  await yieldToEventLoop();
   expect(cache.get('d')).toBe(expected);
 });
 
@@ -37,6 +37,6 @@ test('under steady changes a lookup ends, and its result does not stay in the ca
   );
   expect(await result).toBe(3);
   expect(cache.get('d')).toBe(3);
-  await nextTurn();
+  await yieldToEventLoop();
   expect(cache.has('d')).toBe(false);
 });

@@ -1,5 +1,5 @@
 /** Keeps a cache of databases and tables in step with the mnode, including lookups that are in flight when a change arrives. */
-import { nextTurn } from '@tdnode/common';
+import { yieldToEventLoop } from '@tdnode/common';
 import type { CatalogChange, MnodeService } from '@tdnode/contracts';
 
 /** Attempts of one lookup, so that a steady flow of DDL cannot starve writes. */
@@ -36,7 +36,8 @@ export class CacheInvalidator {
         const result = await lookUp();
         if (changes.length > 0 && attempt < MAX_ATTEMPTS) continue;
         store(result);
-        if (changes.length > 0) void nextTurn().then(() => changes.forEach(this.#invalidate));
+        if (changes.length > 0)
+          void yieldToEventLoop().then(() => changes.forEach(this.#invalidate));
         return result;
       } finally {
         this.#lookups.delete(lookup);

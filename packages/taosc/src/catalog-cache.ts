@@ -1,6 +1,6 @@
 import { NameMap, type DbOptions } from '@tdnode/common';
 import type { CatalogChange, DbMeta, MnodeService, TableMeta } from '@tdnode/contracts';
-import { spelled, type InsertCatalog, type InsertName, type TableSchema } from '@tdnode/sql';
+import { decodeName, type InsertCatalog, type InsertName, type TableSchema } from '@tdnode/sql';
 import { CacheInvalidator } from './cache-invalidator.ts';
 
 /** The maximum number of cached tables, and the bytes that each takes with a typical name. */
@@ -33,22 +33,22 @@ export class CatalogCache implements InsertCatalog {
   #uids = new Float64Array(64);
   #vgIds = new Int32Array(64);
   #schemaOf = new Uint32Array(64);
-  #stables = new Uint8Array(64);
+  #supertables = new Uint8Array(64);
   #tables = 0;
   /** An undefined slot is invalidated; the tables that refer to it count as not cached. */
   #schemas: (TableSchema | undefined)[] = [];
   #schemaByUid = new Map<number, number>();
   /** By database, a map from supertable name to schema uid. */
-  #uidByStable = new Map<string, Map<string, number>>();
+  #uidBySupertable = new Map<string, Map<string, number>>();
   #generation = 0;
-  #forgetting = false;
+  #isEvicting = false;
   readonly #mnode: MnodeService;
   readonly #maxTables: number;
 
   constructor(mnode: MnodeService, limitBytes = Infinity) {
     this.#maxTables = Math.min(MAX_TABLES, limitBytes / TABLE_BYTES);
     this.#mnode = mnode;
-    this.invalidator = new CacheInvalidator(mnode, (change) => this.#forget(change));
+    this.invalidator = new CacheInvalidator(mnode, (change) => this.#invalidate(change));
   }
 
   /** Stops listening to the mnode. */
@@ -81,8 +81,8 @@ export class CatalogCache implements InsertCatalog {
   findTable(database: number, name: InsertName): number {
     const names = this.#databases[database]?.tables;
     if (names === undefined) return -1;
-    if (this.#forgetting) {
-      const bytes = encoder.encode(spelled(name));
+    if (this.#isEvicting) {
+      const bytes = encoder.encode(decodeName(name));
       names.delete(bytes, 0, bytes.length);
       return -1;
     }
@@ -93,7 +93,7 @@ export class CatalogCache implements InsertCatalog {
 
   /** Loads a table synchronously if the mnode is in this process, which saves a second parse. */
   #peek(database: number, name: InsertName): number {
-    const meta = this.#mnode.peekTable?.(this.databaseName(database), spelled(name));
+    const meta = this.#mnode.peekTable?.(this.databaseName(database), decodeName(name));
     return meta === undefined ? -1 : this.addTable(meta);
   }
 
@@ -105,8 +105,8 @@ export class CatalogCache implements InsertCatalog {
     return this.#databases[database]!.meta.options;
   }
 
-  isStable(table: number): boolean {
-    return this.#stables[table] === 1;
+  isSupertable(table: number): boolean {
+    return this.#supertables[table] === 1;
   }
 
   uid(table: number): number {
@@ -122,13 +122,13 @@ export class CatalogCache implements InsertCatalog {
   }
 
   /** Runs `parse`, evicting every table that it looks up. */
-  forgetting<T>(parse: () => T): T {
-    this.#forgetting = true;
+  withEviction<T>(parse: () => T): T {
+    this.#isEvicting = true;
     this.#generation++;
     try {
       return parse();
     } finally {
-      this.#forgetting = false;
+      this.#isEvicting = false;
     }
   }
 
@@ -153,7 +153,7 @@ export class CatalogCache implements InsertCatalog {
     }
     this.#uids[table] = meta.uid;
     this.#vgIds[table] = meta.vgId;
-    this.#stables[table] = meta.kind === 'stable' ? 1 : 0;
+    this.#supertables[table] = meta.kind === 'stable' ? 1 : 0;
     this.#schemaOf[table] = this.#schemaOrdinal(meta, ordinal, database.meta);
     return table;
   }
@@ -167,16 +167,17 @@ export class CatalogCache implements InsertCatalog {
     this.#tables = 0;
     this.#schemas = [];
     this.#schemaByUid = new Map();
-    this.#uidByStable = new Map();
+    this.#uidBySupertable = new Map();
   }
 
   #schemaOrdinal(meta: TableMeta, database: number, { options }: DbMeta): number {
     const uid = meta.schemaUid;
-    const stable = meta.kind === 'stable' ? meta.name : meta.stableName;
-    if (stable !== undefined) {
-      const stables = this.#uidByStable.get(meta.db);
-      if (stables === undefined) this.#uidByStable.set(meta.db, new Map([[stable, uid]]));
-      else stables.set(stable, uid);
+    const supertable = meta.kind === 'stable' ? meta.name : meta.stableName;
+    if (supertable !== undefined) {
+      const supertables = this.#uidBySupertable.get(meta.db);
+      if (supertables === undefined)
+        this.#uidBySupertable.set(meta.db, new Map([[supertable, uid]]));
+      else supertables.set(supertable, uid);
     }
     const known = this.#schemaByUid.get(uid);
     if (known !== undefined) {
@@ -192,11 +193,11 @@ export class CatalogCache implements InsertCatalog {
     return ordinal;
   }
 
-  #forget(change: CatalogChange): void {
+  #invalidate(change: CatalogChange): void {
     this.#generation++;
     if (change.db === '') {
       for (const known of this.#databases) {
-        if (known !== undefined) this.#forget({ db: known.meta.name, table: undefined });
+        if (known !== undefined) this.#invalidate({ db: known.meta.name, table: undefined });
       }
       return;
     }
@@ -207,24 +208,24 @@ export class CatalogCache implements InsertCatalog {
       const bytes = encoder.encode(change.db);
       this.#databaseNames.delete(bytes, 0, bytes.length);
       this.#databases[ordinal] = undefined;
-      this.#forgetSchemas(change.db, ordinal);
+      this.#invalidateSchemas(change.db, ordinal);
       return;
     }
     const bytes = encoder.encode(change.table);
     database.tables.delete(bytes, 0, bytes.length);
-    const stables = this.#uidByStable.get(change.db);
-    this.#killSchema(stables?.get(change.table));
-    stables?.delete(change.table);
+    const supertables = this.#uidBySupertable.get(change.db);
+    this.#invalidateSchema(supertables?.get(change.table));
+    supertables?.delete(change.table);
   }
 
   /** A schema holds its database's ordinal, so those of normal tables must go too. */
-  #forgetSchemas(db: string, database: number): void {
+  #invalidateSchemas(db: string, database: number): void {
     for (const schema of this.#schemas)
-      if (schema?.database === database) this.#killSchema(schema.schemaUid);
-    this.#uidByStable.delete(db);
+      if (schema?.database === database) this.#invalidateSchema(schema.schemaUid);
+    this.#uidBySupertable.delete(db);
   }
 
-  #killSchema(uid: number | undefined): void {
+  #invalidateSchema(uid: number | undefined): void {
     const ordinal = uid === undefined ? undefined : this.#schemaByUid.get(uid);
     if (ordinal === undefined) return;
     this.#schemas[ordinal] = undefined;
@@ -242,9 +243,9 @@ export class CatalogCache implements InsertCatalog {
     const schemaOf = new Uint32Array(size);
     schemaOf.set(this.#schemaOf);
     this.#schemaOf = schemaOf;
-    const stables = new Uint8Array(size);
-    stables.set(this.#stables);
-    this.#stables = stables;
+    const supertables = new Uint8Array(size);
+    supertables.set(this.#supertables);
+    this.#supertables = supertables;
   }
 }
 

@@ -1,11 +1,11 @@
 import {
   ErrorCode,
   LONG_STATEMENT_BYTES,
-  TURNS_OF_SHORT,
+  SHORT_STATEMENT_ITERATIONS,
   TaosError,
   assert,
   invalidOperation,
-  nextTurn,
+  yieldToEventLoop,
   silentLogger,
   syntaxError,
   threadWatch,
@@ -26,9 +26,9 @@ import type {
   UserMeta,
   VnodeService,
 } from '@tdnode/contracts';
-import { KnownPlans, QueryMemory } from '@tdnode/query';
+import { PlanCache, QueryMemory } from '@tdnode/query';
 import {
-  KnownSelects,
+  ParseCache,
   isInsertSelect,
   parseStatement,
   type AlertSource,
@@ -44,7 +44,7 @@ import { CatalogCache } from './catalog-cache.ts';
 import { Catalog } from './catalog.ts';
 import { createStream } from './create-stream.ts';
 import type { DataService, QueryResult, WriteContext } from './data-service.ts';
-import { FatalStatements } from './fatal-statements.ts';
+import { StatementQuarantine } from './statement-quarantine.ts';
 import { joinGroup } from './feed/consumer.ts';
 import { planSource } from './feed/feed-source.ts';
 import type {
@@ -60,17 +60,17 @@ import { killable } from './killable.ts';
 import { requireLoginLength } from './login-length.ts';
 import { executeLongStatement, type LongStatement } from './long-statements.ts';
 import type { MergeThreads } from './merge/merge-threads.ts';
-import { Places } from './merge/places.ts';
-import { withVersion3Names } from './names-of-version3.ts';
+import { FairSemaphore } from './merge/fair-semaphore.ts';
+import { withTdengine3Names } from './tdengine3-names.ts';
 import { codeOf, observed, type StatementObserver } from './observe.ts';
 import { requirePassword, requireRights, requireWriteTo, writeCheckOf } from './rights.ts';
 import { RunningWork, type Client } from './running-work.ts';
 import { executeExplain, executeSelect, type SelectEnvironment } from './select.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
 import { isInsert, statementKind } from './statement-kind.ts';
-import { Stop, type StopSignal } from './stop-signal.ts';
+import { StopController, type StopSignal } from './stop-signal.ts';
 import { isSystemDatabase } from './system/system-databases.ts';
-import { UseMemory } from './use-memory.ts';
+import { CurrentDatabases } from './current-databases.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 import { PointWriter, type PointCounts, type PointSettings } from './write/points/point-writer.ts';
 import { Payloads } from './write/rows/payloads.ts';
@@ -100,7 +100,7 @@ export interface CoordinatorOptions {
   /** The registry of connections and running queries. */
   readonly work?: RunningWork;
   /** The databases selected with `use`. Default: a private instance. */
-  readonly use?: UseMemory;
+  readonly use?: CurrentDatabases;
   /** Applies `alter local`, which changes a setting of this process. */
   readonly setVariable?: (name: string, value: string | undefined) => void;
   /** The endpoints (host and serverPort) of the cluster's dnodes. */
@@ -119,7 +119,7 @@ export interface CoordinatorOptions {
  * The maximum number of large statements that run at once. A parsed statement takes 20 times the
  * memory of its text.
  */
-const MOST_LONG = 4;
+const MAX_LARGE_STATEMENTS = 4;
 
 const decoder = new TextDecoder();
 
@@ -143,14 +143,14 @@ export class Coordinator implements DataService {
   readonly #inserter: Inserter;
   readonly #points: PointWriter;
   readonly #rows: RowWriter;
-  readonly #use: UseMemory;
+  readonly #currentDatabases: CurrentDatabases;
   readonly #zone: TimeZone;
   readonly #select: SelectEnvironment;
   readonly #work: RunningWork;
-  readonly #fatal: FatalStatements;
-  readonly #selects = new KnownSelects();
+  readonly #quarantine: StatementQuarantine;
+  readonly #parseCache = new ParseCache();
   /** Limits concurrent statements whose text is large. */
-  readonly #long = new Places(MOST_LONG);
+  readonly #largeStatements = new FairSemaphore(MAX_LARGE_STATEMENTS);
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
@@ -166,9 +166,9 @@ export class Coordinator implements DataService {
     this.#inserter = new Inserter(writing);
     this.#rows = new RowWriter(writing);
     this.#points = new PointWriter({ ...writing, ...(options.points ?? DEFAULT_POINTS) });
-    this.#use = options.use ?? new UseMemory(options.clock);
+    this.#currentDatabases = options.use ?? new CurrentDatabases(options.clock);
     this.#work = options.work ?? new RunningWork(clock);
-    this.#fatal = new FatalStatements(clock);
+    this.#quarantine = new StatementQuarantine(clock);
     this.#zone = timeZone(options.timezone);
     this.#select = {
       mnode: options.mnode,
@@ -178,7 +178,7 @@ export class Coordinator implements DataService {
       keepColumnName: options.keepColumnName,
       memoryBudgetBytes: options.queryMemoryBytes,
       clock: options.clock,
-      plans: new KnownPlans(),
+      plans: new PlanCache(),
       ...(options.merges === undefined ? {} : { merges: options.merges }),
     };
   }
@@ -306,14 +306,14 @@ export class Coordinator implements DataService {
   ): Promise<AlertRows> {
     const { user, dialect, timezone } = creator;
     const session = { ...creator, zone: timeZone(timezone) };
-    const { select, heads, columns } = await planAlert(source, text, session, this.#select);
+    const { select, columnNames, columns } = await planAlert(source, text, session, this.#select);
     signal.throwIfAborted();
     const context = { user, password: '', pathDb: undefined, dialect, signal, clientAddress: '' };
     const result = await this.#executeQuery(select, text, session, context);
     assert(result.kind === 'rows', 'a query returns rows');
     const isAsPlanned =
-      result.columns.length === heads.length &&
-      result.columns.every(({ name }, i) => name === heads[i]);
+      result.columns.length === columnNames.length &&
+      result.columns.every(({ name }, i) => name === columnNames[i]);
     if (isAsPlanned) return { columns, result };
     for await (const _ of result.batches) break; // ends the query
     throw invalidOperation('table schema changed', 'a table was altered during the evaluation');
@@ -360,7 +360,7 @@ export class Coordinator implements DataService {
   async #insert(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
     const { clock, observer } = this.#options;
     const startedAt = clock.monotonic();
-    threadWatch.at(sql, startedAt);
+    threadWatch.begin(sql, startedAt);
     let code = 0;
     let rows = 0;
     try {
@@ -383,27 +383,30 @@ export class Coordinator implements DataService {
 
   async #run(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
     this.#checkLength(sql);
-    if (sql.length < LONG_STATEMENT_BYTES) return this.#carryOut(sql, context);
-    const end = await this.#long.take(context.user, context.signal ?? new Stop());
+    if (sql.length < LONG_STATEMENT_BYTES) return this.#parseAndExecute(sql, context);
+    const end = await this.#largeStatements.acquire(
+      context.user,
+      context.signal ?? new StopController(),
+    );
     try {
-      await nextTurn(TURNS_OF_SHORT);
-      return await this.#carryOut(sql, context);
+      await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
+      return await this.#parseAndExecute(sql, context);
     } finally {
       end();
     }
   }
 
-  async #carryOut(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
+  async #parseAndExecute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
     const dialect =
       this.#knownDialect(context.user, context.dialect) ?? (await this.dialectOf(context));
     const session = this.#session(context, dialect);
     const text = decoder.decode(sql);
-    threadWatch.at(text, this.#options.clock.monotonic());
-    const statement = this.#selects.parse(text, { dialect });
-    if (sql.length >= LONG_STATEMENT_BYTES) await nextTurn(TURNS_OF_SHORT);
+    threadWatch.begin(text, this.#options.clock.monotonic());
+    const statement = this.#parseCache.parse(text, { dialect });
+    if (sql.length >= LONG_STATEMENT_BYTES) await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
     const result = await this.#executeStatement(statement, text, session, context);
-    this.#options.audit?.administered(statement, text, context);
-    const named = withVersion3Names(statement, result);
+    this.#options.audit?.recordStatement(statement, text, context);
+    const named = withTdengine3Names(statement, result);
     return named.kind === 'rows' && dialect !== 2 ? { ...named, dialect } : named;
   }
 
@@ -416,10 +419,12 @@ export class Coordinator implements DataService {
 
   #session(context: RequestContext, dialect: SqlDialect): Session & { readonly zone: TimeZone } {
     const zone = context.timezone === undefined ? this.#zone : timeZone(context.timezone);
-    const { user, password, pathDb, connection, wire } = context;
+    const { user, password, pathDb, connection, socket } = context;
     return {
       user,
-      db: pathDb ?? (connection === undefined ? this.#use.get(user, password, wire) : undefined),
+      db:
+        pathDb ??
+        (connection === undefined ? this.#currentDatabases.get(user, password, socket) : undefined),
       timezone: context.timezone ?? this.#options.timezone,
       zone,
       dialect,
@@ -466,14 +471,14 @@ export class Coordinator implements DataService {
         const result = await this.#useDatabase(statement.name, text, session);
         if (context.connection !== undefined && result.kind === 'affected')
           return { ...result, db: statement.name };
-        const { user, password, wire } = context;
-        await this.#use.set({ user, password, db: statement.name }, wire);
+        const { user, password, socket } = context;
+        await this.#currentDatabases.set({ user, password, db: statement.name }, socket);
         return result;
       }
       case 'alterLocal': {
-        const answer = await this.#options.mnode.execute(text, session);
+        const result = await this.#options.mnode.execute(text, session);
         this.#options.setVariable?.(statement.name, statement.value?.text);
-        return this.#adminResult(answer);
+        return this.#adminResult(result);
       }
       case 'alterAccount':
       case 'alterDatabase':
@@ -557,16 +562,16 @@ export class Coordinator implements DataService {
     session: Session & { readonly zone: TimeZone },
     context: RequestContext,
   ): Promise<SqlResult> {
-    this.#fatal.check(text);
+    this.#quarantine.check(text);
     const { clock } = this.#options;
     const startedAt = clock.monotonic();
     const query = this.#work.begin(clientOf(context), text);
     const { signal } = query;
-    const onGone = (): void => query.kill('the client disconnected');
-    context.signal?.addEventListener('abort', onGone);
-    if (context.signal?.aborted === true) onGone();
+    const onDisconnect = (): void => query.kill('the client disconnected');
+    context.signal?.addEventListener('abort', onDisconnect);
+    if (context.signal?.aborted === true) onDisconnect();
     const onEnd = (): void => {
-      context.signal?.removeEventListener('abort', onGone);
+      context.signal?.removeEventListener('abort', onDisconnect);
       query.end();
     };
     try {
@@ -582,7 +587,7 @@ export class Coordinator implements DataService {
         return result;
       }
       const onError = (error: unknown): void =>
-        this.#fatal.failed(text, error, clock.monotonic() - startedAt);
+        this.#quarantine.recordFailure(text, error, clock.monotonic() - startedAt);
       return { ...result, batches: killable(batches, { signal, onEnd, onError }) };
     } catch (error) {
       onEnd();
@@ -601,19 +606,19 @@ export class Coordinator implements DataService {
     context: RequestContext,
   ): Promise<SqlResult> {
     const query = this.#work.begin(clientOf(context), text);
-    const onGone = (): void => query.kill('the client disconnected');
-    context.signal?.addEventListener('abort', onGone);
+    const onDisconnect = (): void => query.kill('the client disconnected');
+    context.signal?.addEventListener('abort', onDisconnect);
     try {
       const environment = { select: this.#select, writer: this.#rows, signal: query.signal };
       return await executeLongStatement(statement, session, environment);
     } finally {
-      context.signal?.removeEventListener('abort', onGone);
+      context.signal?.removeEventListener('abort', onDisconnect);
       query.kill('the statement has ended'); // stops the fragments that a failure left running
     }
   }
 
-  #adminResult(answer: Awaited<ReturnType<MnodeService['execute']>>): SqlResult {
-    return answer.kind === 'affected' ? answer : { precision: 'ms', ...answer };
+  #adminResult(result: Awaited<ReturnType<MnodeService['execute']>>): SqlResult {
+    return result.kind === 'affected' ? result : { precision: 'ms', ...result };
   }
 }
 

@@ -15,7 +15,7 @@ import {
   type Expression,
 } from '@tdnode/sql';
 import { splitDeleteCondition } from './delete-condition.ts';
-import { oneNumber } from './one-call.ts';
+import { readScalarNumber } from './scalar-query.ts';
 import { parseSelect } from './parse-select.ts';
 import { afterProgress } from './partial-failure.ts';
 import type { PlacedVnodes } from './placed-vnodes.ts';
@@ -90,11 +90,13 @@ async function deleteRange(
 ): Promise<number> {
   if (from > to) return 0;
   const { statement, vnodes, signal, counted } = deletion;
-  const rows = (await oneNumber(query('count(*)', statement.where, '', deletion))) ?? 0;
+  const rows = (await readScalarNumber(query('count(*)', statement.where, '', deletion))) ?? 0;
   counted.rows = Math.max(counted.rows, rows);
   signal.throwIfAborted();
-  const isStable = table.kind === 'stable';
-  const payload = encodeChanges([{ kind: 'deleteRows', uid: table.uid, isStable, from, to }]);
+  const isSupertable = table.kind === 'stable';
+  const payload = encodeChanges([
+    { kind: 'deleteRows', uid: table.uid, isStable: isSupertable, from, to },
+  ]);
   await allSettled(vgIds.map((vgId) => vnodes.write(vgId as VgId, 'change', payload)));
   return counted.rows;
 }

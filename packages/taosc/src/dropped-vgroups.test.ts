@@ -1,7 +1,7 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { DbMeta, MnodeService } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import { rowsWhileThere } from './dropped-vgroups.ts';
+import { emptyIfDropped } from './dropped-vgroups.ts';
 
 const gone = new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
 
@@ -21,7 +21,7 @@ async function read(
   const meta = vgIds && ({ vgroups: vgIds.map((vgId) => ({ vgId })) } as unknown as DbMeta);
   const mnode = { database: async () => meta } as unknown as MnodeService;
   const items: number[] = [];
-  for await (const [item] of rowsWhileThere(answer(), 2, { databases: () => ['d'], mnode }))
+  for await (const [item] of emptyIfDropped(answer(), 2, { databases: () => ['d'], mnode }))
     items.push(item!);
   return items;
 }

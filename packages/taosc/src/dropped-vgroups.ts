@@ -6,12 +6,12 @@ import type { MnodeService } from '@tdnode/contracts';
  * Wraps one vgroup's result stream. If the first read fails because the vgroup was dropped while
  * its databases still exist, the stream is empty. All other errors propagate.
  */
-export function rowsWhileThere(
-  answer: AsyncIterable<Uint8Array>,
+export function emptyIfDropped(
+  stream: AsyncIterable<Uint8Array>,
   vgId: number,
-  where: Where,
+  lookup: CatalogLookup,
 ): AsyncIterableIterator<Uint8Array> {
-  const rows = answer[Symbol.asyncIterator]();
+  const rows = stream[Symbol.asyncIterator]();
   let hasBegun = false;
   return {
     [Symbol.asyncIterator]() {
@@ -20,7 +20,7 @@ export function rowsWhileThere(
     next: () => {
       if (hasBegun) return rows.next();
       hasBegun = true;
-      return rows.next().catch((error: unknown) => nothingWhereDropped(vgId, where, error));
+      return rows.next().catch((error: unknown) => endIfDropped(vgId, lookup, error));
     },
     return: async () => {
       await rows.return?.();
@@ -29,7 +29,7 @@ export function rowsWhileThere(
   };
 }
 
-interface Where {
+interface CatalogLookup {
   /** The databases that the query reads. Called only if the vgroup is not found. */
   readonly databases: () => readonly string[];
   readonly mnode: MnodeService;
@@ -41,9 +41,9 @@ const END = { done: true, value: undefined } as const;
  * Ends the stream if the error means that the vgroup was dropped and its databases still exist.
  * Otherwise rethrows it.
  */
-async function nothingWhereDropped(
+async function endIfDropped(
   vgId: number,
-  { databases, mnode }: Where,
+  { databases, mnode }: CatalogLookup,
   error: unknown,
 ): Promise<typeof END> {
   const isUnknown = error instanceof TaosError && error.code === ErrorCode.VND_INVALID_VGROUP_ID;

@@ -2,7 +2,13 @@
  * `explain [analyze] select …`: returns the plan as rows of text. With `analyze`, the query runs,
  * its rows are discarded, and each fragment reports what it read.
  */
-import { isTurnOver, nextTurn, type Batch, type Clock, type VgId } from '@tdnode/common';
+import {
+  isTimeSliceOver,
+  yieldToEventLoop,
+  type Batch,
+  type Clock,
+  type VgId,
+} from '@tdnode/common';
 import type { ResponseStream, ResultColumn, VnodeService } from '@tdnode/contracts';
 import {
   decodeCounts,
@@ -11,8 +17,8 @@ import {
   type PlanTarget,
   type QueryPlan,
 } from '@tdnode/query';
-import type { Asker, MergeThreads } from './merge/merge-threads.ts';
-import { mergedAnswer } from './merge/merged-answer.ts';
+import type { QueryOwner, MergeThreads } from './merge/merge-threads.ts';
+import { runMerge } from './merge/run-merge.ts';
 
 /** The maximum length of a line, in bytes. */
 const LINE_BYTES = 512;
@@ -36,7 +42,7 @@ export async function* explainAnalyze(
     readonly clock: Clock;
     readonly merges?: MergeThreads;
   },
-  { user, signal }: Asker,
+  { user, signal }: QueryOwner,
 ): AsyncGenerator<Batch> {
   const { vnodes, clock, merges } = parts;
   const measured = new Map<PlanTarget, string>();
@@ -55,16 +61,16 @@ export async function* explainAnalyze(
       return withoutCounts(stream, clock, (text) => measured.set(target, text));
     },
     pause: async () => {
-      await nextTurn();
+      await yieldToEventLoop();
       signal.throwIfAborted();
     },
-    isDue: () => isTurnOver(clock.monotonic()),
+    isDue: () => isTimeSliceOver(clock.monotonic()),
     ...(merges === undefined ? {} : { pool: merges.pool }),
   };
   const begun = clock.monotonic();
   let rows = 0;
   try {
-    for await (const batch of mergedAnswer(plan, host, { merges, user, signal, work: undefined }))
+    for await (const batch of runMerge(plan, host, { merges, user, signal, work: undefined }))
       rows += batch.rows;
   } finally {
     for (const stream of streams) stream.cancel();
@@ -81,22 +87,22 @@ export async function* explainAnalyze(
 async function* withoutCounts(
   stream: AsyncIterable<Uint8Array>,
   clock: Clock,
-  tell: (text: string) => void,
+  report: (text: string) => void,
 ): AsyncGenerator<Uint8Array> {
   const begun = clock.monotonic();
-  let held: Uint8Array | undefined;
+  let previous: Uint8Array | undefined;
   let bytes = 0;
   for await (const batch of stream) {
-    if (held !== undefined) {
-      bytes += held.length;
-      yield held;
+    if (previous !== undefined) {
+      bytes += previous.length;
+      yield previous;
     }
-    held = batch;
+    previous = batch;
   }
-  if (held === undefined) return;
-  const { tables, newestRows, blocks, pruned, rows } = decodeCounts(held);
+  if (previous === undefined) return;
+  const { tables, newestRows, blocks, pruned, rows } = decodeCounts(previous);
   const elapsed = (clock.monotonic() - begun).toFixed(2);
-  tell(
+  report(
     `read ${tables} tables, ${newestRows} newest rows; ${blocks} blocks, ${pruned} of them pruned; ` +
       `${rows} rows decoded; ${bytes} bytes sent; ${elapsed} ms`,
   );

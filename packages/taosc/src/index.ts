@@ -1,5 +1,5 @@
 export type {
-  AnswerColumn,
+  SqlResultColumn,
   GeneratedSqlContext,
   RequestContext,
   SqlResult,
@@ -9,15 +9,15 @@ export { Coordinator } from './coordinator.ts';
 export type { CoordinatorOptions } from './coordinator.ts';
 export type { Catalog } from './catalog.ts';
 export type { DataService, QueryResult, WriteContext } from './data-service.ts';
-export { firstTexts } from './first-texts.ts';
+export { firstColumnStrings } from './first-column-strings.ts';
 export { Audit } from './audit.ts';
 export { recordedText } from './recorded-text.ts';
 export { MergeThreads } from './merge/merge-threads.ts';
-export { QueryRoom } from './merge/query-room.ts';
-export type { RoomShare } from './merge/query-room.ts';
+export { QueryResources } from './merge/query-resources.ts';
+export type { QueryResourcesShare } from './merge/query-resources.ts';
 export { RunningWork } from './running-work.ts';
-export { UseMemory } from './use-memory.ts';
-export type { UseChoice } from './use-memory.ts';
+export { CurrentDatabases } from './current-databases.ts';
+export type { DatabaseChoice } from './current-databases.ts';
 export type { StatementEvent, StatementObserver } from './observe.ts';
 export { statementKinds } from './statement-kind.ts';
 export type { StatementKind } from './statement-kind.ts';
@@ -33,18 +33,18 @@ export { kindOf, type FieldKind } from './write/rows/field-kind.ts';
 export type { MeasurementRows } from './write/rows/measurement-rows.ts';
 export type { TagInput } from './write/tables/bind-columns.ts';
 export { isPermanent } from './write/write-errors.ts';
-export { Stop } from './stop-signal.ts';
+export { StopController } from './stop-signal.ts';
 export type { StopSignal } from './stop-signal.ts';
-export { namedAsVersion3 } from './names-of-version3.ts';
+export { applyTdengine3Names } from './tdengine3-names.ts';
 export type * from './feed/feed-types.ts';
 export type { SubscriptionStart } from './feed/subscription.ts';
 export type { AlertColumn, AlertRows } from './alerts/plan-alert.ts';
 
 // For the `streams` package, which reads and writes like a coordinator.
-export { FatalStatements } from './fatal-statements.ts';
-export { boundsOf, headOf } from './feed/feed-requests.ts';
+export { StatementQuarantine } from './statement-quarantine.ts';
+export { boundsOf, fetchFeedHeader } from './feed/feed-requests.ts';
 export { NOT_READ, endOffsets, vgroupsOf } from './feed/table-offsets.ts';
-export { oneCall, oneTime, storedTime } from './one-call.ts';
+export { scalarSelect, readScalarTime, storedTime } from './scalar-query.ts';
 export { pickRows } from './pick-rows.ts';
 export { requireStreamRights } from './rights.ts';
 export { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select.ts';

@@ -104,11 +104,11 @@ class World {
     },
     ensureChildTables: async (
       db: string,
-      { name: stable }: { name: string },
+      { name: supertable }: { name: string },
       tables: readonly { name: string }[],
     ) =>
       tables.map(
-        ({ name }) => this.metas.get(`${db}.${name}`) ?? this.createChild(db, stable, name),
+        ({ name }) => this.metas.get(`${db}.${name}`) ?? this.createChild(db, supertable, name),
       ),
     onChange: (listener: (change: CatalogChange) => void) => {
       this.listeners.add(listener);
@@ -137,13 +137,13 @@ class World {
       tags: tags === undefined ? [] : columnsOf(tags),
     };
     const uid = this.#uid++;
-    const isStable = tags !== undefined;
+    const isSupertable = tags !== undefined;
     const meta: TableMeta = {
       uid,
       db,
       name,
-      kind: isStable ? 'stable' : 'normal',
-      vgId: (isStable ? 0 : 2 + (this.#created++ % 4)) as VgId,
+      kind: isSupertable ? 'stable' : 'normal',
+      vgId: (isSupertable ? 0 : 2 + (this.#created++ % 4)) as VgId,
       schemaUid: uid,
       stableName: undefined,
       schema,
@@ -152,8 +152,8 @@ class World {
     return meta;
   }
 
-  createChild(db: string, stable: string, name: string): TableMeta {
-    const parent = this.metas.get(`${db}.${stable}`)!;
+  createChild(db: string, supertable: string, name: string): TableMeta {
+    const parent = this.metas.get(`${db}.${supertable}`)!;
     const vgId = (2 + (this.#created++ % 4)) as VgId;
     const meta: TableMeta = {
       ...parent,
@@ -161,7 +161,7 @@ class World {
       name,
       kind: 'child',
       vgId,
-      stableName: stable,
+      stableName: supertable,
     };
     this.metas.set(`${db}.${name}`, meta);
     return meta;

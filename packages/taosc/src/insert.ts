@@ -82,12 +82,12 @@ class InsertSource implements WriteSource<number> {
     }
     const { mnode, cache } = this.#environment;
     this.#loader ??= new TableLoader(mnode, cache, this.#session);
-    return this.#loader.meet(result.needs);
+    return this.#loader.load(result.needs);
   }
 
   recover(error: TaosError): boolean {
     if (!isStale(error)) return false;
-    this.#environment.cache.forgetting(() => this.#parser.parse(this.#sql, this.#context()));
+    this.#environment.cache.withEviction(() => this.#parser.parse(this.#sql, this.#context()));
     return true;
   }
 

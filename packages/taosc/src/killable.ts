@@ -3,7 +3,7 @@ import type { Batch } from '@tdnode/common';
 import type { StopSignal } from './stop-signal.ts';
 
 /** The signal that cancels a stream, and the callbacks for its end. */
-export interface Ending {
+export interface KillableOptions {
   readonly signal: StopSignal;
   /** Called exactly once when the stream ends, for any reason. */
   readonly onEnd: () => void;
@@ -14,7 +14,7 @@ export interface Ending {
 /** Yields the same batches, and throws the signal's reason once it is aborted. */
 export async function* killable(
   batches: AsyncGenerator<Batch>,
-  { signal, onEnd, onError }: Ending,
+  { signal, onEnd, onError }: KillableOptions,
 ): AsyncGenerator<Batch> {
   let stop: (error: unknown) => void = () => undefined;
   const onAbort = (): void => stop(signal.reason);

@@ -30,7 +30,7 @@ const KEPT_BYTES = 1024;
 export type StatementObserver = (event: StatementEvent) => void;
 
 /** A statement that is still running. */
-export interface Begun {
+export interface StartedStatement {
   readonly kind: StatementKind;
   readonly user: string;
   readonly sql: Uint8Array;
@@ -41,15 +41,15 @@ export interface Begun {
  * stops reading.
  */
 export async function observed(
-  begun: Begun,
+  started: StartedStatement,
   run: () => Promise<SqlResult>,
   { clock, observer }: { readonly clock: Clock; readonly observer: StatementObserver },
 ): Promise<SqlResult> {
   const createdAt = clock.now();
   const startedAt = clock.monotonic();
-  let { sql } = begun;
-  const { kind, user } = begun;
-  const over = (code: number, rows: number): void => {
+  let { sql } = started;
+  const { kind, user } = started;
+  const report = (code: number, rows: number): void => {
     const elapsedMs = clock.monotonic() - startedAt;
     observer({ kind, user, sql, createdAt, elapsedMs, code, rows });
   };
@@ -58,16 +58,16 @@ export async function observed(
     if (result.kind === 'rows') {
       const { batches } = result;
       if (Array.isArray(batches)) {
-        over(0, rowsOf(batches));
+        report(0, rowsOf(batches));
         return result;
       }
       sql = sql.slice(0, KEPT_BYTES);
-      return { ...result, batches: counted(batches, over) };
+      return { ...result, batches: counted(batches, report) };
     }
-    over(0, result.rows);
+    report(0, result.rows);
     return result;
   } catch (error) {
-    over(codeOf(error), 0);
+    report(codeOf(error), 0);
     throw error;
   }
 }
@@ -78,7 +78,7 @@ function rowsOf(batches: readonly Batch[]): number {
 
 async function* counted(
   batches: AsyncIterable<Batch> | Iterable<Batch>,
-  over: (code: number, rows: number) => void,
+  report: (code: number, rows: number) => void,
 ): AsyncGenerator<Batch> {
   let rows = 0;
   let code = 0;
@@ -91,7 +91,7 @@ async function* counted(
     code = codeOf(error);
     throw error;
   } finally {
-    over(code, rows);
+    report(code, rows);
   }
 }
 

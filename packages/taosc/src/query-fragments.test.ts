@@ -7,8 +7,8 @@ import type { ResponseStream, VnodeService } from '@tdnode/contracts';
 import { targetsOfPlan, type QueryPlan } from '@tdnode/query';
 import { expect, test } from 'vitest';
 import { QueryFragments } from './query-fragments.ts';
-import { QueryWork } from './query-work.ts';
-import { Stop } from './stop-signal.ts';
+import { QueryActivity } from './query-activity.ts';
+import { StopController } from './stop-signal.ts';
 
 const batch = encodeBatch({ rows: 2, columns: [f64Vector(Float64Array.of(1, 2))] });
 const columns = [{ name: 'a', type: 7, bytes: 8 }];
@@ -37,14 +37,18 @@ function begun(atOnce: ResponseStream['atOnce']) {
       },
     };
   };
-  const stop = new Stop();
+  const stop = new StopController();
   const vnodes = { query } as unknown as VnodeService;
-  return { seen, stop, fragments: new QueryFragments(vnodes, stop, new QueryWork(systemClock)) };
+  return {
+    seen,
+    stop,
+    fragments: new QueryFragments(vnodes, stop, new QueryActivity(systemClock)),
+  };
 }
 
 test('returns the whole result if every vnode responds in one piece', async () => {
   const { fragments, seen } = begun(async () => [batch]);
-  const batches = await fragments.shortAnswer(plan, undefined);
+  const batches = await fragments.smallResult(plan, undefined);
   expect(batches?.map(({ rows }) => rows)).toEqual([2, 1]);
   fragments.end();
   expect(seen).toEqual({ opened: 2, cancelled: 2 });
@@ -53,7 +57,7 @@ test('returns the whole result if every vnode responds in one piece', async () =
 test('falls back to the same stream if a vnode sends only a part', async () => {
   for (const atOnce of [undefined, async () => undefined]) {
     const { fragments, seen } = begun(atOnce);
-    expect(await fragments.shortAnswer(plan, undefined)).toBeUndefined();
+    expect(await fragments.smallResult(plan, undefined)).toBeUndefined();
     for await (const bytes of fragments.stream(targetsOfPlan(plan)[0]!)) expect(bytes).toBe(batch);
     expect(seen.opened).toBe(2);
   }
@@ -62,7 +66,7 @@ test('falls back to the same stream if a vnode sends only a part', async () => {
 test('a killed query fails instead of returning no rows', async () => {
   let answer: (rows: readonly Uint8Array[]) => void = () => undefined;
   const { fragments, seen, stop } = begun(() => new Promise((resolve) => (answer = resolve)));
-  const waiting = fragments.shortAnswer(plan, undefined);
+  const waiting = fragments.smallResult(plan, undefined);
   stop.abort(new Error('killed'));
   answer([]);
   await expect(waiting).rejects.toThrow('killed');

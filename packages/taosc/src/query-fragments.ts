@@ -1,14 +1,14 @@
 import type { VgId } from '@tdnode/common';
 import type { ResponseStream, VnodeService } from '@tdnode/contracts';
 import {
-  mayMergeAtOnce,
-  mergeAtOnce,
+  canMergeSynchronously,
+  mergeSynchronously,
   targetsOfPlan,
   type PlanHost,
   type PlanTarget,
   type QueryPlan,
 } from '@tdnode/query';
-import type { QueryWork } from './query-work.ts';
+import type { QueryActivity } from './query-activity.ts';
 import type { StopSignal } from './stop-signal.ts';
 
 /**
@@ -18,12 +18,12 @@ import type { StopSignal } from './stop-signal.ts';
 export class QueryFragments {
   readonly #vnodes: Pick<VnodeService, 'query'>;
   readonly #signal: StopSignal;
-  readonly #work: QueryWork;
+  readonly #work: QueryActivity;
   readonly #streams = new Map<PlanTarget, ResponseStream>();
   readonly #cancel = (): void => this.#streams.forEach((stream) => stream.cancel());
 
   /** Aborting `signal` cancels the fragments. */
-  constructor(vnodes: Pick<VnodeService, 'query'>, signal: StopSignal, work: QueryWork) {
+  constructor(vnodes: Pick<VnodeService, 'query'>, signal: StopSignal, work: QueryActivity) {
     this.#vnodes = vnodes;
     this.#signal = signal;
     this.#work = work;
@@ -35,7 +35,7 @@ export class QueryFragments {
     const begun = this.#streams.get(target);
     if (begun !== undefined) return begun;
     this.#signal.throwIfAborted();
-    this.#work.goesOn(); // labels the fragment with this statement
+    this.#work.markActive(); // labels the fragment with this statement
     const stream = this.#vnodes.query({ vgId: target.vgId as VgId, fragment: target.fragment });
     this.#streams.set(target, stream);
     return stream;
@@ -45,11 +45,11 @@ export class QueryFragments {
    * Returns the whole result if it is small and every fragment responded in one piece. Otherwise
    * returns undefined, and the caller must stream it.
    */
-  async shortAnswer(
+  async smallResult(
     plan: QueryPlan,
     pool: PlanHost['pool'],
-  ): Promise<ReturnType<typeof mergeAtOnce>> {
-    if (!mayMergeAtOnce(plan)) return undefined;
+  ): Promise<ReturnType<typeof mergeSynchronously>> {
+    if (!canMergeSynchronously(plan)) return undefined;
     const streams = targetsOfPlan(plan).map((target) => this.stream(target));
     const parts: (readonly Uint8Array[])[] = [];
     for (const stream of streams) {
@@ -58,8 +58,8 @@ export class QueryFragments {
       if (part === undefined) return undefined;
       parts.push(part);
     }
-    this.#work.goesOn();
-    return mergeAtOnce(plan, parts, pool);
+    this.#work.markActive();
+    return mergeSynchronously(plan, parts, pool);
   }
 
   /** Cancels all fragments. Called when the query ends. */

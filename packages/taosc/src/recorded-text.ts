@@ -46,7 +46,7 @@ const HARMLESS_OBJECTS: ReadonlySet<string> = new Set([
  * Matches a second statement after the first. It is refused, but may contain a password that is
  * then sent again on its own.
  */
-const ANOTHER = /;\s*\S.*$/u;
+const SECOND_STATEMENT = /;\s*\S.*$/u;
 
 const decoder = new TextDecoder();
 
@@ -61,7 +61,7 @@ export function recordedText(sql: Uint8Array, maxBytes: number): string {
     return decoder
       .decode(sql.subarray(0, maxBytes))
       .replaceAll(/\p{Cc}+/gu, ' ')
-      .replace(ANOTHER, '; …');
+      .replace(SECOND_STATEMENT, '; …');
   const what = kind === 'other' ? 'a statement' : `${kind} ${object === 'user' ? 'user' : '…'}`;
   return `${what} (${sql.length} bytes, omitted: it may hold a password)`;
 }

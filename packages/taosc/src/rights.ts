@@ -53,7 +53,7 @@ export async function requireRights(
  * Statements that read or change credentials or grants. With them, a token's holder could gain more
  * rights, or keep access after the token is revoked. `show create user` reveals a password hash.
  */
-const ABOUT_LOGINS: ReadonlySet<Statement['kind']> = new Set<Statement['kind']>([
+const CREDENTIAL_STATEMENTS: ReadonlySet<Statement['kind']> = new Set<Statement['kind']>([
   'showCreateUser',
   'createUser',
   'alterUser',
@@ -83,10 +83,10 @@ function admitsHost(statement: Statement): boolean {
  */
 export function requirePassword(statement: Statement, password: string): void {
   const restoresUsers = statement.kind === 'restore' && statement.object === undefined;
-  const isAboutLogins = restoresUsers || ABOUT_LOGINS.has(statement.kind);
-  if (!isAboutLogins && !admitsHost(statement)) return;
+  const managesCredentials = restoresUsers || CREDENTIAL_STATEMENTS.has(statement.kind);
+  if (!managesCredentials && !admitsHost(statement)) return;
   if (tokenOwner(password) === undefined) return;
-  const what = isAboutLogins ? 'managing users and tokens' : 'adding dnodes';
+  const what = managesCredentials ? 'managing users and tokens' : 'adding dnodes';
   throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
     detail: `${what} requires a password login, not a token`,
   });

@@ -1,6 +1,6 @@
 import { ErrorCode, InFlightMap, TaosError, type Clock } from '@tdnode/common';
 import type { DnodeWork, ListedConnection, ListedQuery, WorkTarget } from '@tdnode/contracts';
-import { Stop, type StopSignal } from './stop-signal.ts';
+import { StopController, type StopSignal } from './stop-signal.ts';
 
 /** The client that runs a query. */
 export interface Client {
@@ -14,7 +14,7 @@ export interface Client {
 }
 
 /** The sequence of connection numbers, chosen so that the threads of a dnode do not collide. */
-export interface Numbers {
+export interface ConnectionNumbering {
   readonly first: number;
   readonly step: number;
 }
@@ -39,7 +39,7 @@ export class RunningQuery {
   readonly number: number;
   readonly sql: string;
   readonly createdAt: number;
-  readonly #stop = new Stop();
+  readonly #stop = new StopController();
   readonly #connection: KnownConnection;
 
   constructor(connection: KnownConnection, number: number, parts: { sql: string; now: number }) {
@@ -80,11 +80,11 @@ export class RunningWork {
   readonly #connections = new Map<string, KnownConnection>();
   /** The most recently active connection. */
   #latest: KnownConnection | undefined;
-  readonly #numbers: Numbers;
+  readonly #numbers: ConnectionNumbering;
   #lastConnection = 0;
   #lastQuery = 0;
 
-  constructor(clock: Clock, numbers: Numbers = { first: 1, step: 1 }) {
+  constructor(clock: Clock, numbers: ConnectionNumbering = { first: 1, step: 1 }) {
     this.#clock = clock;
     this.#numbers = numbers;
   }
@@ -111,7 +111,7 @@ export class RunningWork {
 
   /** The rows for `show connections` and `show queries`. */
   list(): DnodeWork {
-    this.#forgetIdle();
+    this.#evictIdle();
     const now = this.#clock.now();
     const connections: ListedConnection[] = [];
     const queries: ListedQuery[] = [];
@@ -166,7 +166,7 @@ export class RunningWork {
       this.#connections.set(key, connection);
       this.#latest = connection;
     }
-    if (this.#connections.size > MAX_CONNECTIONS) this.#forgetIdle();
+    if (this.#connections.size > MAX_CONNECTIONS) this.#evictIdle();
     return connection;
   }
 
@@ -177,11 +177,11 @@ export class RunningWork {
     return this.#lastConnection;
   }
 
-  #forgetIdle(): void {
+  #evictIdle(): void {
     const oldest = this.#clock.now() - IDLE_MS;
     for (const [key, connection] of this.#connections) {
-      const isOver = this.#connections.size > MAX_CONNECTIONS;
-      if (!isOver && connection.lastAccessAt >= oldest) return;
+      const isOverLimit = this.#connections.size > MAX_CONNECTIONS;
+      if (!isOverLimit && connection.lastAccessAt >= oldest) return;
       if (connection.queries.size === 0) this.#connections.delete(key);
     }
   }

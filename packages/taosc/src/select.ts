@@ -4,11 +4,11 @@
  */
 import {
   ErrorCode,
-  TURNS_OF_SHORT,
+  SHORT_STATEMENT_ITERATIONS,
   TaosError,
   invalidOperation,
-  isTurnOver,
-  nextTurn,
+  isTimeSliceOver,
+  yieldToEventLoop,
   tableKey,
   timeArithmetic,
   type Batch,
@@ -19,7 +19,7 @@ import {
 import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import {
   planInSteps,
-  type KnownPlans,
+  type PlanCache,
   type Listing,
   type PlanEnvironment,
   type PlanHost,
@@ -27,14 +27,14 @@ import {
   type QueryPlan,
 } from '@tdnode/query';
 import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
-import { rowsWhileThere } from './dropped-vgroups.ts';
+import { emptyIfDropped } from './dropped-vgroups.ts';
 import { EXPLAIN_COLUMNS, explain, explainAnalyze } from './explain.ts';
-import type { Asker, MergeThreads } from './merge/merge-threads.ts';
-import { mergedAnswer } from './merge/merged-answer.ts';
+import type { QueryOwner, MergeThreads } from './merge/merge-threads.ts';
+import { runMerge } from './merge/run-merge.ts';
 import { namedTables } from './named-tables.ts';
 import { placedVnodes, type PlacedVnodes } from './placed-vnodes.ts';
 import { QueryFragments } from './query-fragments.ts';
-import { QueryWork } from './query-work.ts';
+import { QueryActivity } from './query-activity.ts';
 import type { SqlResult } from './sql-service.ts';
 import type { StopSignal } from './stop-signal.ts';
 import { readListing } from './system/system-databases.ts';
@@ -52,7 +52,7 @@ export interface SelectEnvironment {
   /** The threads that merge large results. Default: merge on this thread. */
   readonly merges?: MergeThreads;
   /** The plan cache. Without it, every select is planned. */
-  readonly plans?: KnownPlans;
+  readonly plans?: PlanCache;
   /** By vgroup, the minimum version that the serving replica must have applied. */
   readonly floors?: ReadonlyMap<number, number>;
 }
@@ -69,13 +69,13 @@ export async function executeSelect(
   environment: SelectEnvironment,
   signal: StopSignal,
 ): Promise<SelectResult> {
-  const work = new QueryWork(environment.clock);
+  const work = new QueryActivity(environment.clock);
   const known = await planEnvironmentOf(statement, session, environment);
   const plan = await makePlan(statement, known, environment, work);
   const { columns, precision } = plan;
   const fragments = new QueryFragments(known.vnodes, signal, work);
   try {
-    const batches = await fragments.shortAnswer(plan, environment.merges?.pool);
+    const batches = await fragments.smallResult(plan, environment.merges?.pool);
     if (batches !== undefined) {
       fragments.end();
       return { kind: 'rows', columns, precision, batches };
@@ -84,13 +84,13 @@ export async function executeSelect(
     fragments.end();
     throw error;
   }
-  const asker = { user: session.user, signal, work, fragments };
+  const owner = { user: session.user, signal, work, fragments };
   const databases = (): readonly string[] => databasesOf(statement, session);
   return {
     kind: 'rows',
     columns,
     precision,
-    batches: batchesOf(plan, databases, environment, asker),
+    batches: batchesOf(plan, databases, environment, owner),
   };
 }
 
@@ -101,7 +101,7 @@ export async function executeExplain(
   environment: SelectEnvironment,
   signal: StopSignal,
 ): Promise<SelectResult> {
-  const work = new QueryWork(environment.clock);
+  const work = new QueryActivity(environment.clock);
   const known = await planEnvironmentOf(select, session, environment);
   const plan = await makePlan(select, known, environment, work);
   const batches = analyze
@@ -121,25 +121,25 @@ async function makePlan(
   statement: SelectStatement,
   known: PlanEnvironment,
   environment: SelectEnvironment,
-  work: QueryWork,
+  work: QueryActivity,
 ): Promise<QueryPlan> {
   const plan = environment.plans?.find(statement, known);
   if (plan !== undefined) return plan;
   if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
-    await nextTurn(TURNS_OF_SHORT);
-  work.goesOn();
+    await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
+  work.markActive();
   const steps = planInSteps(statement, known);
   for (let columns = 0; ;) {
     const { done, value } = steps.next();
     if (done === true) {
-      environment.plans?.keep(statement, known, value);
+      environment.plans?.add(statement, known, value);
       return value;
     }
     columns += value;
     if (columns < WIDE_ITEMS) continue;
     columns = 0;
-    await nextTurn(TURNS_OF_SHORT);
-    work.goesOn();
+    await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
+    work.markActive();
   }
 }
 
@@ -209,26 +209,26 @@ async function* batchesOf(
     signal,
     work,
     fragments,
-  }: Asker & { readonly work: QueryWork; readonly fragments: QueryFragments },
+  }: QueryOwner & { readonly work: QueryActivity; readonly fragments: QueryFragments },
 ): AsyncGenerator<Batch> {
   const host: PlanHost = {
-    open: (target) => rowsWhileThere(fragments.stream(target), target.vgId, { databases, mnode }),
+    open: (target) => emptyIfDropped(fragments.stream(target), target.vgId, { databases, mnode }),
     pause: async () => {
-      await nextTurn();
+      await yieldToEventLoop();
       signal.throwIfAborted();
-      work.goesOn();
+      work.markActive();
     },
-    isDue: () => isTurnOver(clock.monotonic()),
+    isDue: () => isTimeSliceOver(clock.monotonic()),
     ...(merges === undefined ? {} : { pool: merges.pool }),
   };
   try {
     let cells = 0;
-    for await (const batch of mergedAnswer(plan, host, { merges, user, signal, work })) {
-      work.goesOn();
+    for await (const batch of runMerge(plan, host, { merges, user, signal, work })) {
+      work.markActive();
       yield batch;
       cells += batch.rows * batch.columns.length;
       if (cells < FEW_CELLS) continue;
-      if (cells < MANY_CELLS && !isTurnOver(clock.monotonic())) continue;
+      if (cells < MANY_CELLS && !isTimeSliceOver(clock.monotonic())) continue;
       cells = 0;
       await host.pause();
     }

@@ -36,7 +36,7 @@ export interface RequestContext {
   /**
    * Any object that identifies the request's socket. A `use` on the same socket takes precedence.
    */
-  readonly wire?: object;
+  readonly socket?: object;
 }
 
 /**
@@ -46,12 +46,12 @@ export interface RequestContext {
 export type GeneratedSqlContext = RequestContext & { readonly dialect: SqlDialect };
 
 /** A column of a result. */
-export interface AnswerColumn extends ResultColumn {
+export interface SqlResultColumn extends ResultColumn {
   /**
    * DOUBLE only: the values are computed instead of stored, so their last digits are not
    * significant.
    */
-  readonly isReckoned?: boolean;
+  readonly isComputed?: boolean;
 }
 
 /**
@@ -72,9 +72,9 @@ export type SqlResult =
     }
   | {
       readonly kind: 'rows';
-      readonly columns: readonly AnswerColumn[];
+      readonly columns: readonly SqlResultColumn[];
       /** TDengine 3's names for the leading columns, if they differ. */
-      readonly version3Names?: readonly string[];
+      readonly tdengine3Names?: readonly string[];
       /** The precision of TIMESTAMP columns that have none of their own. */
       readonly precision: Precision;
       /**

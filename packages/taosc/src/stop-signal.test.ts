@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import { Stop, type StopSignal } from './stop-signal.ts';
+import { StopController, type StopSignal } from './stop-signal.ts';
 
 /** Records a signal's observable behaviour, in order. */
-function story(signal: StopSignal, abort: (reason: Error) => void): unknown[] {
-  const told: unknown[] = [];
-  const leaving = (): void => void told.push('left');
-  const second = (): void => void told.push('second');
+function trace(signal: StopSignal, abort: (reason: Error) => void): unknown[] {
+  const events: unknown[] = [];
+  const leaving = (): void => void events.push('left');
+  const second = (): void => void events.push('second');
   signal.throwIfAborted();
   signal.addEventListener('abort', () => {
-    told.push('first', signal.aborted);
+    events.push('first', signal.aborted);
     signal.removeEventListener('abort', second); // whether this is too late must match AbortSignal
   });
   signal.addEventListener('abort', leaving);
@@ -16,15 +16,15 @@ function story(signal: StopSignal, abort: (reason: Error) => void): unknown[] {
   abort(new Error('killed'));
   abort(new Error('again'));
   signal.addEventListener('abort', leaving);
-  told.push(signal.aborted, String(signal.reason));
+  events.push(signal.aborted, String(signal.reason));
   expect(() => signal.throwIfAborted()).toThrow('killed');
-  return told;
+  return events;
 }
 
 test('a StopController behaves like an AbortController', () => {
-  const stop = new Stop();
+  const stop = new StopController();
   const controller = new AbortController();
-  const expected = story(controller.signal, (reason) => controller.abort(reason));
-  expect(story(stop, (reason) => stop.abort(reason))).toEqual(expected);
+  const expected = trace(controller.signal, (reason) => controller.abort(reason));
+  expect(trace(stop, (reason) => stop.abort(reason))).toEqual(expected);
   expect(expected).toEqual(['first', true, true, 'Error: killed']);
 });

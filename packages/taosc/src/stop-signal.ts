@@ -16,7 +16,7 @@ export interface StopSignal {
 }
 
 /** A cheap AbortController that is its own signal. */
-export class Stop implements StopSignal {
+export class StopController implements StopSignal {
   #listeners: (() => void)[] = [];
   #reason: Error | undefined;
 

@@ -1,5 +1,10 @@
 import { ErrorCode, TaosError, tableKey } from '@tdnode/common';
-import { taggedStable, type MnodeService, type Session, type TableMeta } from '@tdnode/contracts';
+import {
+  taggedSupertable,
+  type MnodeService,
+  type Session,
+  type TableMeta,
+} from '@tdnode/contracts';
 import type { ChildTable, InsertNeeds } from '@tdnode/sql';
 import type { CatalogCache } from './catalog-cache.ts';
 
@@ -40,9 +45,11 @@ export class TableLoader {
    * Loads or creates what the parser needs. A missing table is an error only if there was no other
    * progress, because an earlier clause may create it.
    */
-  async meet(needs: InsertNeeds): Promise<void> {
+  async load(needs: InsertNeeds): Promise<void> {
     for (const name of needs.databases) await this.#loadDatabase(name);
-    for (const children of groupedBy(needs.children, (child) => tableKey(child.db, child.stable))) {
+    for (const children of groupedBy(needs.children, (child) =>
+      tableKey(child.db, child.supertable),
+    )) {
       await this.#create(children);
     }
     let isProgress = needs.databases.length > 0 || needs.children.length > 0;
@@ -57,10 +64,10 @@ export class TableLoader {
   }
 
   async #create(children: readonly ChildTable[]): Promise<void> {
-    const { db, stable: name, stableSchema } = children[0]!;
-    const stable = taggedStable(name, stableSchema.schemaUid, stableSchema.schema);
+    const { db, supertable: name, supertableSchema } = children[0]!;
+    const supertable = taggedSupertable(name, supertableSchema.schemaUid, supertableSchema.schema);
     await this.#loadTables(db, () =>
-      this.#mnode.ensureChildTables(db, stable, children, this.#session, true),
+      this.#mnode.ensureChildTables(db, supertable, children, this.#session, true),
     );
   }
 

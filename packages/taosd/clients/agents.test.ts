@@ -7,7 +7,7 @@ import { startTaosd, type Taosd } from '../test/harness.ts';
 import { reservePorts, type PortBlock } from '../test/ports.ts';
 import { blocksOf } from './pages.ts';
 import {
-  answering,
+  untilResponding,
   clients,
   debian,
   folder,
@@ -15,7 +15,7 @@ import {
   outputOfModule,
   program,
   start,
-  stored,
+  untilStored,
 } from './program.ts';
 
 let taosd: Taosd;
@@ -50,7 +50,7 @@ test('collectd sends its values after an authentication challenge', async () => 
   ];
   writeFileSync(`${dir}/collectd.conf`, `${lines.join('\n')}\n`);
   const collectd = start(program('sbin/collectd'), ['-f', '-C', `${dir}/collectd.conf`]);
-  await stored(taosd, 'select count(*) from collectd.load_load', collectd);
+  await untilStored(taosd, 'select count(*) from collectd.load_load', collectd);
 });
 
 test('netdata exports over the OpenTSDB line protocol', async () => {
@@ -85,7 +85,11 @@ test('netdata exports over the OpenTSDB line protocol', async () => {
   ];
   writeFileSync(`${dir}/exporting.conf`, exporting.join('\n'));
   const netdata = start(program('sbin/netdata'), ['-D', '-c', `${dir}/netdata.conf`]);
-  await stored(taosd, 'select count(*) from opentsdb_telnet.`netdata.system.cpu.user`', netdata);
+  await untilStored(
+    taosd,
+    'select count(*) from opentsdb_telnet.`netdata.system.cpu.user`',
+    netdata,
+  );
 });
 
 test('hot-shots sends to the StatsD port', async () => {
@@ -95,8 +99,8 @@ test('hot-shots sends to the StatsD port', async () => {
     client.increment('shop.hits', 3);
     client.timing('shop.time', 21.5);
     await new Promise((resolve) => client.close(resolve));`);
-  await stored(taosd, "select `value` from statsd.shop_hits where page = 'home'");
-  await stored(taosd, 'select mean from statsd.shop_time');
+  await untilStored(taosd, "select `value` from statsd.shop_hits where page = 'home'");
+  await untilStored(taosd, 'select mean from statsd.shop_time');
 });
 
 test('OpenTelemetry exports its metrics', async () => {
@@ -108,7 +112,7 @@ test('OpenTelemetry exports its metrics', async () => {
     const provider = new MeterProvider({ readers: [new PeriodicExportingMetricReader({ exporter })] });
     provider.getMeter('m').createHistogram('http.duration').record(12);
     await provider.shutdown();`);
-  await stored(taosd, 'select `value` from otel.http_duration_sum');
+  await untilStored(taosd, 'select `value` from otel.http_duration_sum');
 });
 
 test('Node-RED runs the documented flow', async () => {
@@ -123,7 +127,7 @@ test('Node-RED runs the documented flow', async () => {
   const words = [main, '--userDir', dir, '--port', String(port), file];
   const nodeRed = start(process.execPath, words);
   const inject = `http://127.0.0.1:${port}/inject/a1`;
-  await answering(`http://127.0.0.1:${port}/`, nodeRed);
+  await untilResponding(`http://127.0.0.1:${port}/`, nodeRed);
   await until(async () => (await fetch(inject, { method: 'POST' })).ok); // 404 until the flow runs
-  await stored(taosd, 'select temperature from home.room', nodeRed);
+  await untilStored(taosd, 'select temperature from home.room', nodeRed);
 });

@@ -1,7 +1,15 @@
 /** A real InfluxDB beside TDnode: its shell, its subscriptions, and the same queries on both. */
 import { expect, test } from 'vitest';
 import { taosd } from '../test/shared-server.ts';
-import { answering, folder, freePort, outputOf, program, start, stored } from './program.ts';
+import {
+  untilResponding,
+  folder,
+  freePort,
+  outputOf,
+  program,
+  start,
+  untilStored,
+} from './program.ts';
 
 /** Runs the InfluxDB shell with the options from the start of its manual. */
 function shell(port: number, words: string, ...more: string[]): Promise<string> {
@@ -22,7 +30,7 @@ async function startInfluxDb(): Promise<number> {
     INFLUXDB_REPORTING_DISABLED: 'true',
     INFLUXDB_MONITOR_STORE_ENABLED: 'false',
   });
-  await answering(`http://127.0.0.1:${port}/ping`, influxd);
+  await untilResponding(`http://127.0.0.1:${port}/ping`, influxd);
   return port;
 }
 
@@ -40,7 +48,7 @@ test('InfluxDB forwards its writes through a subscription', async () => {
   const target = taosd.rest.replace('//', '//root:taosdata@');
   await shell(port, `create subscription s on moved.autogen destinations all '${target}'`);
   await shell(port, 'insert n v=2.5', '-database', 'moved');
-  await stored(taosd, 'select v from moved.n');
+  await untilStored(taosd, 'select v from moved.n');
 });
 
 /** Two hours of data for two places, with a point every six minutes except for one gap. */
@@ -55,7 +63,7 @@ const points = Array.from({ length: 20 }, (_, i) => i)
 points.push('feet,place=creek other=1 1439863000'); // has none of the other fields
 const TIME = `time >= '2015-08-18T00:00:00Z' and time < '2015-08-18T02:00:00Z'`;
 
-const questions = [
+const queries = [
   'select * from feet',
   'select level * 2 + n, -level from feet group by place',
   'select *::field from feet limit 3 offset 2',
@@ -110,7 +118,7 @@ test('InfluxDB and TDnode return the same results', async () => {
     await post(`${server}/query?q=create%20database%20both`);
     await post(`${server}/write?db=both&precision=s`, points.join('\n'));
     const own: Record<string, unknown> = {};
-    for (const q of questions) {
+    for (const q of queries) {
       const query = new URLSearchParams({ db: 'both', epoch: 's', q });
       own[q] = rounded(await (await fetch(`${server}/query?${query}`, { headers })).json());
     }

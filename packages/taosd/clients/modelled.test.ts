@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { taosd } from '../test/shared-server.ts';
 import { blocksOf } from './pages.ts';
-import { stored } from './program.ts';
+import { untilStored } from './program.ts';
 
 function settings(page: string, language: string): string {
   return blocksOf(page, [language], taosd.port + 11)[0]!.code;
@@ -61,7 +61,7 @@ test('Telegraf', async () => {
     body,
   });
   expect(written.status).toBe(204);
-  await stored(taosd, `select usage_user from ${db}.cpu`);
+  await untilStored(taosd, `select usage_user from ${db}.cpu`);
 });
 
 test('EMQX', async () => {
@@ -78,8 +78,8 @@ test('EMQX', async () => {
   const post = (where: string, body: string): Promise<Response> =>
     fetch(taosd.rest + where, { method: 'POST', headers, body });
   expect((await post('/rest/sql/emqx', fill(settings('emqx', 'sql')))).status).toBe(200);
-  await stored(taosd, 'select temperature from emqx.t_c1');
+  await untilStored(taosd, 'select temperature from emqx.t_c1');
   const line = fill(settings('emqx', 'text'));
   expect((await post('/write?db=emqx_lines&precision=ms', line)).status).toBe(204);
-  await stored(taosd, 'select temperature from emqx_lines.devices');
+  await untilStored(taosd, 'select temperature from emqx_lines.devices');
 });

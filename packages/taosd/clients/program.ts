@@ -5,7 +5,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { until } from '@tdnode/testkit';
 import { expect, inject, onTestFinished } from 'vitest';
-import { isAnswering, type Server } from '../test/harness.ts';
+import { isResponding, type Server } from '../test/harness.ts';
 import { reservePorts } from '../test/ports.ts';
 import { debianIn } from './downloads.ts';
 
@@ -33,8 +33,8 @@ export function folder(name: string): string {
 }
 
 /** Runs a program to completion and resolves with its stdout. Rejects if it fails. */
-export async function outputOf(file: string, words: readonly string[]): Promise<string> {
-  return (await execute(file, words, { env: variables })).stdout;
+export async function outputOf(file: string, args: readonly string[]): Promise<string> {
+  return (await execute(file, args, { env: variables })).stdout;
 }
 
 /** Runs a JavaScript module, which may import the clients, and resolves with its stdout. */
@@ -54,10 +54,10 @@ export interface Program {
 /** Starts a program that is killed when the current test finishes. */
 export function start(
   file: string,
-  words: readonly string[],
+  args: readonly string[],
   more: Readonly<Record<string, string>> = {},
 ): Program {
-  const child = spawn(file, words, { env: { ...variables, ...more } });
+  const child = spawn(file, args, { env: { ...variables, ...more } });
   let text = '';
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (part: Buffer) => (text = (text + part.toString()).slice(-4000)));
@@ -73,12 +73,12 @@ export async function freePort(): Promise<number> {
 }
 
 /** Resolves when a GET of `url` succeeds. */
-export async function answering(url: string, { output }: Program): Promise<void> {
-  await until(async () => expect(await isAnswering(url), output()).toBe(true));
+export async function untilResponding(url: string, { output }: Program): Promise<void> {
+  await until(async () => expect(await isResponding(url), output()).toBe(true));
 }
 
 /** Resolves once the first value of the statement's result is present and non-zero. */
-export async function stored(server: Server, sql: string, sender?: Program): Promise<void> {
+export async function untilStored(server: Server, sql: string, sender?: Program): Promise<void> {
   await until(async () => {
     const { data } = await server.sql(sql);
     expect(data?.[0]?.[0], `${sql}: ${sender?.output() ?? ''}`).toBeTruthy();

@@ -4,7 +4,15 @@ import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { taosd } from '../test/shared-server.ts';
 import { blocksOf } from './pages.ts';
-import { answering, folder, freePort, outputOfModule, program, start, stored } from './program.ts';
+import {
+  untilResponding,
+  folder,
+  freePort,
+  outputOfModule,
+  program,
+  start,
+  untilStored,
+} from './program.ts';
 
 test('Prometheus scrapes, writes remotely and reads what other clients wrote', async () => {
   const [config] = blocksOf('prometheus', ['yaml'], taosd.port + 11);
@@ -19,7 +27,7 @@ test('Prometheus scrapes, writes remotely and reads what other clients wrote', a
     `--web.listen-address=${address}`,
   ];
   const prometheus = start(program('bin/prometheus'), flags);
-  await stored(taosd, 'select count(*) from metrics.up', prometheus);
+  await untilStored(taosd, 'select count(*) from metrics.up', prometheus);
   // Only TDnode has this series, which the documented snippet pushed.
   const answer = await outputOfModule(`
     import { PrometheusDriver } from 'prometheus-query';
@@ -50,6 +58,6 @@ test('vmagent of VictoriaMetrics writes what it scrapes', async () => {
     '-remoteWrite.basicAuth.username=root',
     '-remoteWrite.basicAuth.password=taosdata',
   ]);
-  await answering(`http://${listen}/`, vmagent);
-  await stored(taosd, 'select count(*) from vm.up', vmagent);
+  await untilResponding(`http://${listen}/`, vmagent);
+  await untilStored(taosd, 'select count(*) from vm.up', vmagent);
 });

@@ -58,8 +58,8 @@ export type Command =
   | { readonly kind: 'help' };
 
 /** Parses the arguments that follow the program name. Throws UsageError. */
-export function parseArguments(words: readonly string[]): Command {
-  const given = parseCommandLine(program, words);
+export function parseArguments(args: readonly string[]): Command {
+  const given = parseCommandLine(program, args);
   const [asked] = given.inOrder('help', 'version');
   if (asked !== undefined) return { kind: asked };
   const config = { configPath: given.get('configPath'), isExplicit: given.has('configPath') };

@@ -19,9 +19,9 @@ export interface ConfigFile {
  * Reads `location/taos.cfg`, or `location` itself if it is a file. A location that the user named
  * must exist; if the default one is missing, the default settings apply.
  */
-export function readConfigFile(place: string, isExplicit: boolean): ConfigFile {
-  const isFile = fs.statSync(place, { throwIfNoEntry: false })?.isFile() === true;
-  const file = isFile ? place : path.join(place, 'taos.cfg');
+export function readConfigFile(location: string, isExplicit: boolean): ConfigFile {
+  const isFile = fs.statSync(location, { throwIfNoEntry: false })?.isFile() === true;
+  const file = isFile ? location : path.join(location, 'taos.cfg');
   const bytes = bytesOf(file, isExplicit);
   const isMissing = bytes === undefined;
   const loaded = parseConfig(bytes ?? '', file, readHostDefaults());

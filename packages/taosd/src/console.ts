@@ -4,7 +4,7 @@ import type { Dnode } from '@tdnode/dnode';
 import { siteRoutes, type WebRoute } from '@tdnode/http';
 import {
   ClusterWatch,
-  demandRoom,
+  requireConsoleCapacity,
   eventRoute,
   type EventSource,
   type Monitor,
@@ -51,7 +51,7 @@ export function newConsole(
   return {
     routes: consoleRoutes(watch),
     follow: (user, signal) => {
-      demandRoom(watch);
+      requireConsoleCapacity(watch);
       return watch.follow(user, signal);
     },
     close: () => watch.close(),

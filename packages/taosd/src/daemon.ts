@@ -1,6 +1,6 @@
 /** The server's lifecycle: logging, startup checks, folder locks, services and shutdown. */
 import {
-  collectAtRest,
+  collectWhenIdle,
   debugFlags,
   describeProblem,
   dumpLine,
@@ -16,10 +16,10 @@ import type { Config, FileLogger } from '@tdnode/common';
 import type { DataDirChoice } from './data-dir.ts';
 import { openDisks, type DataDisks } from './data-disks.ts';
 import type { ServiceState } from './service-manager.ts';
-import { tellServiceManager } from './service-manager.ts';
+import { notifyServiceManager } from './service-manager.ts';
 import { onLogSignals, onReloadSignal, onStopSignal } from './signals.ts';
 import { checkFolder, checkFqdn, warnOfLimits } from './startup-checks.ts';
-import { StartupError, startupSentence } from './startup-error.ts';
+import { StartupError, startupMessage } from './startup-error.ts';
 import { welcomeLines } from './unconfigured.ts';
 import type { Services } from './wire.ts';
 
@@ -36,11 +36,14 @@ const VERBOSE_FLAG = 143;
 const DROPPED_STATUS = 78;
 
 /** Runs the server until a stop signal or a fatal error. Resolves with the exit status. */
-export async function runDaemon(file: DataDirChoice, say: (line: string) => void): Promise<number> {
+export async function runDaemon(
+  file: DataDirChoice,
+  printError: (line: string) => void,
+): Promise<number> {
   const { config, problems } = file;
   const loadingServices = import('./wire.ts'); // slow, so it overlaps with the checks
   loadingServices.catch(() => undefined); // awaited below
-  for (const problem of problems) say(formatProblem(problem));
+  for (const problem of problems) printError(formatProblem(problem));
   let services: Services | undefined;
   onReloadSignal(() => services?.reloadCertificates()); // polling detects a change during startup
   let logger: FileLogger | undefined;
@@ -53,15 +56,15 @@ export async function runDaemon(file: DataDirChoice, say: (line: string) => void
     resolving.catch(() => undefined); // awaited below
     checkFolder('logDir', config.logDir);
     checkFolder('dataDir', config.dataDir);
-    logger = await openLog(config, say);
-    obeyLogSignals(config, logger);
+    logger = await openLog(config, printError);
+    handleLogSignals(config, logger);
     for (const problem of problems) logger.warn('UTL', describeProblem(problem));
     logStart(config, logger);
     warnOfLimits(config, logger);
     disks = openDisks(file.dirs);
     for (const folder of disks.secondary) logger.info('DND', `dataDir ${folder} also holds vnodes`);
     for (const failure of disks.failures) {
-      say(`taosd: ${failure}`);
+      printError(`taosd: ${failure}`);
       logger.error('DND', failure);
     }
     const warning = await resolving;
@@ -69,14 +72,14 @@ export async function runDaemon(file: DataDirChoice, say: (line: string) => void
     const { startServices } = await loadingServices;
     services = await startServices(config, disks.secondary, logger);
     logger.info('DND', 'TDengine is initialized successfully');
-    if (file.isMissing) for (const line of welcomeLines(config)) say(line);
-    collectAtRest();
-    tell('READY=1', logger);
-    return await untilStopped(services, logger, say);
+    if (file.isMissing) for (const line of welcomeLines(config)) printError(line);
+    collectWhenIdle();
+    notifySystemd('READY=1', logger);
+    return await untilStopped(services, logger, printError);
   } catch (error) {
-    const sentence = startupSentence(error);
-    say(`taosd: ${sentence}`);
-    logger?.error('DND', sentence);
+    const message = startupMessage(error);
+    printError(`taosd: ${message}`);
+    logger?.error('DND', message);
     return 1;
   } finally {
     disks?.release();
@@ -84,23 +87,23 @@ export async function runDaemon(file: DataDirChoice, say: (line: string) => void
   }
 }
 
-function openLog(config: Config, say: (line: string) => void): Promise<FileLogger> {
+function openLog(config: Config, printError: (line: string) => void): Promise<FileLogger> {
   return openFileLogger(config, {
     clock: systemClock,
     zone: timeZone(config.timezone),
     pid: process.pid,
-    terminal: (line) => say(line.trimEnd()),
+    terminal: (line) => printError(line.trimEnd()),
   });
 }
 
-function obeyLogSignals(config: Config, logger: FileLogger): void {
+function handleLogSignals(config: Config, logger: FileLogger): void {
   onLogSignals({
     verbose: () => {
       logger.setFlags(debugFlags({ ...config, debugFlag: VERBOSE_FLAG }));
       logger.info('DND', `SIGUSR1 received, debugFlag is ${VERBOSE_FLAG} until the next restart`);
     },
     newFile: () => {
-      logger.turnOver();
+      logger.rotate();
       logger.info('DND', 'SIGUSR2 received, rotating the log file');
     },
   });
@@ -117,9 +120,9 @@ function logStart(config: Config, logger: FileLogger): void {
   logger.info('UTL', '==================================');
 }
 
-function tell(state: ServiceState, logger: FileLogger): void {
-  tellServiceManager(state, process.env).catch((error: unknown) => {
-    logger.error('DND', `could not notify systemd of ${state}: ${startupSentence(error)}`);
+function notifySystemd(state: ServiceState, logger: FileLogger): void {
+  notifyServiceManager(state, process.env).catch((error: unknown) => {
+    logger.error('DND', `could not notify systemd of ${state}: ${startupMessage(error)}`);
   });
 }
 
@@ -130,11 +133,11 @@ function tell(state: ServiceState, logger: FileLogger): void {
 function untilStopped(
   services: Services,
   logger: FileLogger,
-  say: (line: string) => void,
+  printError: (line: string) => void,
 ): Promise<number> {
   return new Promise((resolve) => {
     const stop = (status: number): void => {
-      tell('STOPPING=1', logger);
+      notifySystemd('STOPPING=1', logger);
       setTimeout(() => {
         logger.error('DND', 'shutdown timed out, exiting');
         resolve(1);
@@ -142,7 +145,7 @@ function untilStopped(
       services.stop().then(
         () => resolve(status),
         (error: unknown) => {
-          logger.error('DND', `shutdown failed: ${startupSentence(error)}`);
+          logger.error('DND', `shutdown failed: ${startupMessage(error)}`);
           resolve(1);
         },
       );
@@ -152,21 +155,21 @@ function untilStopped(
       stop(0);
     });
     const stopOnDrop = async (): Promise<void> => {
-      const sentence = await services.dropped;
-      say(`taosd: ${sentence}`);
-      logger.error('DND', sentence);
+      const message = await services.dropped;
+      printError(`taosd: ${message}`);
+      logger.error('DND', message);
       stop(DROPPED_STATUS);
     };
     void stopOnDrop();
     services.lost.catch((error: unknown) => {
-      const sentence = `fatal error, taosd exits and must be restarted: ${startupSentence(error)}`;
-      say(`taosd: ${sentence}`);
-      logger.error('DND', sentence);
+      const message = `fatal error, taosd exits and must be restarted: ${startupMessage(error)}`;
+      printError(`taosd: ${message}`);
+      logger.error('DND', message);
       stop(1);
     });
     process.once('uncaughtException', (error) => {
-      logger.error('DND', `internal error: ${startupSentence(error)}`);
-      process.stderr.write(`taosd: internal error: ${startupSentence(error)}\n`);
+      logger.error('DND', `internal error: ${startupMessage(error)}`);
+      process.stderr.write(`taosd: internal error: ${startupMessage(error)}\n`);
       stop(1);
     });
   });

@@ -30,10 +30,10 @@ export function lockDataDir(dataDir: string): DataLock {
   fs.mkdirSync(folder, { recursive: true });
   const lock = fs.openSync(path.join(folder, '.lock'), 'a', OWNER_ONLY);
   const holder = readHolder(file);
-  if (!isLocked(lock) || (holder !== undefined && isAlive(holder))) {
+  if (!tryLock(lock) || (holder !== undefined && isAlive(holder))) {
     fs.closeSync(lock);
-    const who = holder === undefined ? '' : ` (process ${holder.pid})`;
-    throw new LockedError(`another taosd${who} is using the data folder ${dataDir}`);
+    const holderText = holder === undefined ? '' : ` (process ${holder.pid})`;
+    throw new LockedError(`another taosd${holderText} is using the data folder ${dataDir}`);
   }
   fs.writeFileSync(file, `${process.pid} ${startTimeOf(process.pid)}\n`);
   return {
@@ -87,7 +87,7 @@ function startTimeOf(pid: number): string {
  * Tries to lock the open file, and returns false only if the kernel refuses. The lock belongs to
  * the open file description, so it outlives the `flock` child process.
  */
-function isLocked(descriptor: number): boolean {
+function tryLock(descriptor: number): boolean {
   const { status } = spawnSync('flock', ['-x', '-n', '3'], {
     stdio: ['ignore', 'ignore', 'ignore', descriptor],
   });

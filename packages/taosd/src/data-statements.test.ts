@@ -249,7 +249,7 @@ describe('rename', () => {
 
   test('a continuous query protects the names it uses, and runs on when others change', async () => {
     await sql('create table r as select sum(v) as n from m where g > 0 interval(1m)');
-    await server.pass(30_000);
+    await server.advance(30_000);
     for (const action of ['m rename column v w', 'm rename tag g h', 'r rename column n k'])
       expect(await refusal(`alter table ${action}`)).toContain('continuous query of d.r');
     await sql('alter table m rename column f sum');
@@ -257,7 +257,7 @@ describe('rename', () => {
     await sql('alter table m rename column ts at');
     await restart();
     await sql(`insert into b (at, v) values (${T + 60_000}, 10)`);
-    for (let i = 0; i < 3; i++) await server.pass(30_000);
+    for (let i = 0; i < 3; i++) await server.advance(30_000);
     expect(await column('select n from r')).toEqual([6, 10]);
     expect(await sql('select stream_name, status from information_schema.ins_streams')).toEqual([
       ['d.r', 'running'],

@@ -5,28 +5,28 @@ import { parseArguments, program } from './arguments.ts';
 import { readConfigFile } from './config-file.ts';
 import { runDaemon } from './daemon.ts';
 import { chooseDataDirs } from './data-dir.ts';
-import { becomeOwnerOf, keepFromOthers } from './owner.ts';
-import { startupSentence } from './startup-error.ts';
+import { becomeOwnerOf, restrictUmask } from './owner.ts';
+import { startupMessage } from './startup-error.ts';
 import { versionLines } from './version.ts';
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
-const complain = (line: string): void => void process.stderr.write(`${line}\n`);
+const printError = (line: string): void => void process.stderr.write(`${line}\n`);
 
 /**
  * Runs the command in `args`, the arguments after the program name. Resolves with the exit status.
  */
-export async function main(words: readonly string[]): Promise<number> {
+export async function main(args: readonly string[]): Promise<number> {
   try {
-    return await run(words);
+    return await run(args);
   } catch (error) {
-    complain(`taosd: ${error instanceof UsageError ? error.message : startupSentence(error)}`);
+    printError(`taosd: ${error instanceof UsageError ? error.message : startupMessage(error)}`);
     return 1;
   }
 }
 
-async function run(words: readonly string[]): Promise<number> {
-  keepFromOthers();
-  const command = parseArguments(words);
+async function run(args: readonly string[]): Promise<number> {
+  restrictUmask();
+  const command = parseArguments(args);
   if (command.kind === 'help') {
     process.stdout.write(helpText(program));
     return 0;
@@ -39,11 +39,11 @@ async function run(words: readonly string[]): Promise<number> {
   if (command.kind === 'probe') {
     const { probe } = await import('./probe.ts');
     const reason = await probe(loaded.config, command.state);
-    if (reason !== undefined) complain(`taosd is not ${command.state}: ${reason}`);
+    if (reason !== undefined) printError(`taosd is not ${command.state}: ${reason}`);
     return reason === undefined ? 0 : 1;
   }
   const file = chooseDataDirs(loaded);
-  if (command.kind === 'run') return runDaemon(file, complain);
+  if (command.kind === 'run') return runDaemon(file, printError);
   if (command.kind === 'resetRootPassword') {
     const { runPasswordReset } = await import('./password-reset/command.ts');
     becomeOwnerOf(file.config.dataDir);
@@ -52,15 +52,15 @@ async function run(words: readonly string[]): Promise<number> {
   if (command.kind === 'check' || command.kind === 'repair') {
     const { runIntegrity } = await import('./integrity/run.ts');
     becomeOwnerOf(file.config.dataDir);
-    return runIntegrity(command.kind, file.dirs, { print, complain });
+    return runIntegrity(command.kind, file.dirs, { print, printError });
   }
   if (command.kind === 'takeOver') {
     const { runTakeOver } = await import('./take-over.ts');
     becomeOwnerOf(file.config.dataDir);
-    return runTakeOver({ ...command, dirs: file.dirs, print, complain });
+    return runTakeOver({ ...command, dirs: file.dirs, print, printError });
   }
   dumpConfig(file.config, systemClock.now()).forEach(print);
-  for (const failure of file.dirs.failures) complain(`warning: ${failure}`);
-  for (const problem of file.problems) complain(formatProblem(problem));
+  for (const failure of file.dirs.failures) printError(`warning: ${failure}`);
+  for (const problem of file.problems) printError(formatProblem(problem));
   return file.problems.some(({ level }) => level === 'error') ? 1 : 0;
 }

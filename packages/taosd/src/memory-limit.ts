@@ -1,7 +1,7 @@
 /** The memory limit of this dnode and the caps within it, from taos.cfg, the cgroup and the host. */
 import { memoryCaps, parameters, systemResources } from '@tdnode/common';
 import type { Config, MemoryCaps } from '@tdnode/common';
-import { QueryRoom } from '@tdnode/taosc';
+import { QueryResources } from '@tdnode/taosc';
 import { StartupError } from './startup-error.ts';
 
 const MIB = 1024 ** 2;
@@ -11,7 +11,7 @@ const GIB = 1024 ** 3;
 const MIN_LIMIT_MB = 256;
 
 /** The share of query memory that one query may use, so that it cannot starve the others. */
-const SHARE_OF_ONE = 1 / 2;
+const MAX_QUERY_SHARE = 1 / 2;
 
 type Resources = Pick<ReturnType<typeof systemResources>, 'memoryLimitBytes'>;
 
@@ -41,9 +41,9 @@ export function reducedSettings(config: Config, caps: MemoryCaps): string[] {
 }
 
 /** Creates the memory and temporary disk budget that all queries of this dnode share. */
-export function queryRoom(config: Config): QueryRoom {
+export function createQueryResources(config: Config): QueryResources {
   const { dataDir, tempDir, maxTmpDirGB, minimalTmpDirGB } = config;
-  return QueryRoom.of(capsOf(config).queries, maxTmpDirGB * GIB, {
+  return QueryResources.of(capsOf(config).queries, maxTmpDirGB * GIB, {
     folder: tempDir === parameters.tempDir.default ? `${dataDir}/tmp` : tempDir,
     reserveBytes: minimalTmpDirGB * GIB,
   });
@@ -51,5 +51,5 @@ export function queryRoom(config: Config): QueryRoom {
 
 /** Bytes that one query may hold at the coordinator, and in each fragment. */
 export function queryMemoryBytes(config: Config, resources?: Resources): number {
-  return capsOf(config, resources).queries * SHARE_OF_ONE;
+  return capsOf(config, resources).queries * MAX_QUERY_SHARE;
 }

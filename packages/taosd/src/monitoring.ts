@@ -4,22 +4,22 @@ import {
   mayAccess,
   systemClock,
   threadWatch,
-  timeOutside,
+  offCpuTimer,
   type Config,
-  type HeldThread,
+  type ThreadStall,
   type Logger,
 } from '@tdnode/common';
 import { NO_STREAM_PROGRESS, type StreamProgress } from '@tdnode/contracts';
-import type { Dnode, Part } from '@tdnode/dnode';
+import type { Dnode, ReadinessCheck } from '@tdnode/dnode';
 import type { MetricsSource } from '@tdnode/http';
 import { Monitor, readHostCounters, scraper } from '@tdnode/monitor';
 import type { Protocols } from '@tdnode/protocols';
 import type { CertificateFiles } from '@tdnode/rpc';
 import type { StreamRunner } from '@tdnode/streams';
-import type { Audit, QueryRoom, SqlService } from '@tdnode/taosc';
+import type { Audit, QueryResources, SqlService } from '@tdnode/taosc';
 import { alertFigures } from './alerts.ts';
-import type { AllWork } from './door-threads/all-work.ts';
-import type { DoorThreads } from './door-threads/door-threads.ts';
+import type { WorkRegistry } from './http-workers/work-registry.ts';
+import type { HttpWorkers } from './http-workers/http-workers.ts';
 import type { MemoryGovernor } from './memory-governor.ts';
 
 /** Creates a monitor that collects counters. It writes nothing until `startMonitor`. */
@@ -36,8 +36,8 @@ const TICK_MS = { busy: 20, idle: 200 } as const;
 const BUSY_SHARE = 0.1;
 
 /** Reports everything that blocks this thread for long to `onStall`, until the process exits. */
-export function watchThreads(note: (piece: HeldThread) => void): void {
-  threadWatch.listen(note, timeOutside());
+export function watchThreads(onStall: (piece: ThreadStall) => void): void {
+  threadWatch.listen(onStall, offCpuTimer());
   let before = performance.eventLoopUtilization();
   const tick = (): void => {
     threadWatch.idle(systemClock.monotonic());
@@ -70,10 +70,13 @@ export function startMonitor(
 }
 
 /** Returns the components besides the dnode that must respond for the server to be ready. */
-export function partsBeside(monitor: Monitor, streams: StreamRunner | undefined): Part[] {
+export function readinessChecks(
+  monitor: Monitor,
+  streams: StreamRunner | undefined,
+): ReadinessCheck[] {
   return [
-    { name: 'the monitor', ask: async () => monitor.demandAnswers() },
-    { name: 'continuous queries', ask: async () => streams?.demandEnds() },
+    { name: 'the monitor', probe: async () => monitor.requireResponsive() },
+    { name: 'continuous queries', probe: async () => streams?.checkForHungRuns() },
   ];
 }
 
@@ -91,29 +94,29 @@ async function visibleTo<Item extends { readonly db: string }>(
 /** Creates the source of `/metrics`, which combines the counters of all HTTP threads. */
 export function metricsSource(
   { version }: Config,
-  { meter, held }: Monitor,
+  { meter, stalls }: Monitor,
   parts: {
     readonly dnode: Dnode;
-    readonly work: AllWork;
+    readonly work: WorkRegistry;
     readonly audit: Audit;
     readonly protocols: Protocols;
-    readonly room: QueryRoom;
+    readonly queryResources: QueryResources;
     readonly memory: MemoryGovernor;
     readonly certificates: CertificateFiles;
     readonly progress: ReadonlyMap<number, StreamProgress>;
     /** Undefined if the main thread serves REST alone. */
-    readonly doors: DoorThreads | undefined;
+    readonly workers: HttpWorkers | undefined;
   },
 ): MetricsSource {
-  const { dnode, work, audit, protocols, room, doors } = parts;
+  const { dnode, work, audit, protocols, queryResources, workers } = parts;
   const scrape = scraper({
     version,
     meter,
-    held,
-    refusedLogins: () => audit.refusedLogins + (doors?.counts.refusedLogins ?? 0),
-    doors: () => {
+    stalls,
+    refusedLogins: () => audit.refusedLogins + (workers?.counts.refusedLogins ?? 0),
+    protocolCounts: () => {
       const { points, refusedPoints, refusedSeries, unstoredItems } = protocols.counts;
-      const others = doors?.counts;
+      const others = workers?.counts;
       return {
         points: points + (others?.points ?? 0),
         refusedPoints: refusedPoints + (others?.refusedPoints ?? 0),
@@ -121,7 +124,7 @@ export function metricsSource(
         unstoredItems: unstoredItems + (others?.unstoredItems ?? 0),
       };
     },
-    doorConnections: () => doors?.connections ?? [],
+    workerConnections: () => workers?.connections ?? [],
     certificates: () => parts.certificates.validities,
     memory: () => parts.memory.report(),
     dnodeId: () => dnode.dnodeId,
@@ -140,11 +143,11 @@ export function metricsSource(
     alerts: (user) => alertFigures(dnode, user),
     work: async () => {
       const { connections, queries } = await work.list();
-      return { connections: connections.length, queries: queries.length, ...room.taken };
+      return { connections: connections.length, queries: queries.length, ...queryResources.taken };
     },
   });
   return async (user) => {
-    await doors?.reported();
+    await workers?.collectCounts();
     return scrape(user);
   };
 }

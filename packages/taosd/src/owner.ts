@@ -20,6 +20,6 @@ const PRIVATE_MASK = 0o027;
  * Tightens the umask, so that only the owner and the group can read new data files, password hashes
  * and logs.
  */
-export function keepFromOthers(): void {
+export function restrictUmask(): void {
   process.umask(process.umask(PRIVATE_MASK) | PRIVATE_MASK);
 }

@@ -6,14 +6,14 @@ import type { Protocols } from '@tdnode/protocols';
 import type { Audit, DataService } from '@tdnode/taosc';
 import { webSocketRoutes } from '@tdnode/websocket';
 import type { Console } from './console.ts';
-import { startDoors, type DoorThreadsOptions } from './door-threads/door-threads.ts';
+import { startHttpWorkers, type HttpWorkersOptions } from './http-workers/http-workers.ts';
 import { metricsSource } from './monitoring.ts';
-import { quietMoment } from './quiet-moment.ts';
+import { waitUntilIdle } from './wait-until-idle.ts';
 import { restSettings, subscribeSettings } from './serving.ts';
 import { portError, reasonOf } from './startup-error.ts';
 
 /** The services that the REST port depends on. */
-export interface RestParts extends Omit<DoorThreadsOptions, 'metrics' | 'follow'> {
+export interface RestParts extends Omit<HttpWorkersOptions, 'metrics' | 'follow'> {
   readonly service: DataService;
   readonly audit: Audit;
   readonly protocols: Protocols;
@@ -32,14 +32,14 @@ export async function startRest(
   const { config, monitor, service, protocols, console, isReady } = parts;
   if (config.http !== 1) return undefined;
   const settings = restSettings(config, 1, parts.certificates.tls); // validates the settings before any worker starts
-  const doors = await startDoors({
+  const workers = await startHttpWorkers({
     ...parts,
     metrics: () => metrics,
     follow: (user, signal) => console.follow(user, signal),
   });
-  const metrics: MetricsSource = metricsSource(config, monitor, { ...parts, doors });
+  const metrics: MetricsSource = metricsSource(config, monitor, { ...parts, workers });
   const { logger } = monitor;
-  const threads = doors === undefined ? 1 : parts.doors;
+  const threads = workers === undefined ? 1 : parts.httpThreads;
   const rest = new RestServer({
     ...restSettings(config, threads, parts.certificates.tls),
     service,
@@ -49,17 +49,17 @@ export async function startRest(
     metrics,
     routes: [...protocols.routes, ...console.routes],
     sockets: webSocketRoutes(service, systemClock),
-    ...(doors === undefined ? {} : { passOn: (socket) => doors.passOn(socket) }),
+    ...(workers === undefined ? {} : { handOff: (socket) => workers.dispatch(socket) }),
   });
   try {
     await rest.listen();
   } catch (error) {
-    await doors?.close();
+    await workers?.close();
     throw portError(settings.port, 'REST', error);
   }
   logger.info('HTP', `HTTP server listening on port ${settings.port}`);
-  rest.loadFramework(quietMoment).catch((error: unknown) => {
+  rest.loadFramework(waitUntilIdle).catch((error: unknown) => {
     logger.error('HTP', `HTTP requests cannot be served: ${reasonOf(error)}`);
   });
-  return { close: async () => void (await Promise.all([rest.close(), doors?.close()])) };
+  return { close: async () => void (await Promise.all([rest.close(), workers?.close()])) };
 }

@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { tellServiceManager } from './service-manager.ts';
+import { notifyServiceManager } from './service-manager.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -29,17 +29,17 @@ const environment = (): NodeJS.ProcessEnv => ({
 
 test('sends the state and this pid to the socket that systemd named', async () => {
   plant('echo "$@" "$NOTIFY_SOCKET" >> "$CALLS"');
-  await tellServiceManager('READY=1', environment());
+  await notifyServiceManager('READY=1', environment());
   const calls = fs.readFileSync(path.join(folder, 'calls'), 'utf8');
   expect(calls).toBe(`--pid=${process.pid} READY=1 /run/none\n`);
 });
 
 test('does nothing without a service manager', async () => {
   plant('exit 1');
-  await expect(tellServiceManager('READY=1', { PATH: folder })).resolves.toBeUndefined();
+  await expect(notifyServiceManager('READY=1', { PATH: folder })).resolves.toBeUndefined();
 });
 
 test('rejects if the state cannot be sent', async () => {
   plant('exit 1');
-  await expect(tellServiceManager('STOPPING=1', environment())).rejects.toThrow('systemd-notify');
+  await expect(notifyServiceManager('STOPPING=1', environment())).rejects.toThrow('systemd-notify');
 });

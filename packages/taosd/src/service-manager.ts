@@ -15,7 +15,7 @@ const SEND_LIMIT_MS = 5000;
  * Sends the state, or does nothing without NOTIFY_SOCKET. Rejects if sending fails, because systemd
  * would then keep waiting for readiness.
  */
-export async function tellServiceManager(
+export async function notifyServiceManager(
   state: ServiceState,
   environment: NodeJS.ProcessEnv,
 ): Promise<void> {

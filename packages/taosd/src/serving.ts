@@ -1,6 +1,6 @@
 /** Derives coordinator and REST settings from taos.cfg. They are the same in every HTTP thread. */
 import { systemClock, timeZone, type Config, type Logger } from '@tdnode/common';
-import type { DialectChoice, RestOptions } from '@tdnode/http';
+import type { ResponseFormatChoice, RestOptions } from '@tdnode/http';
 import type { TlsOptions } from '@tdnode/rpc';
 import type { CoordinatorOptions, DataService } from '@tdnode/taosc';
 import { capsOf, queryMemoryBytes } from './memory-limit.ts';
@@ -16,7 +16,7 @@ const MAX_STREAMS = 1000;
 /** The settings of the coordinator of one HTTP thread, given the number of these threads. */
 export function coordinatorSettings(
   config: Config,
-  doors: number,
+  httpThreads: number,
   logger: Logger,
 ): Omit<CoordinatorOptions, 'mnode' | 'vnodes' | 'featureLevel' | 'audit' | 'work' | 'merges'> {
   return {
@@ -28,7 +28,7 @@ export function coordinatorSettings(
     maxSqlLength: config.maxSQLLength,
     keepColumnName: config.keepColumnName === 1,
     queryMemoryBytes: queryMemoryBytes(config),
-    catalogBytes: capsOf(config).catalogs / doors,
+    catalogBytes: capsOf(config).catalogs / httpThreads,
     points: {
       createsDatabases: config.smlAutoCreateDB === 1,
       maxSeries: config.smlMaxSeries,
@@ -43,20 +43,20 @@ export function coordinatorSettings(
  */
 export function restSettings(
   config: Config,
-  doors: number,
+  httpThreads: number,
   tls: TlsOptions | undefined,
 ): Omit<RestOptions, 'service' | 'logger'> {
   return {
     port: config.serverPort + REST_OFFSET,
     zone: timeZone(config.timezone),
     rowLimit: config.restfulRowLimit,
-    dialect: dialectOf(config),
+    responseFormat: responseFormatOf(config),
     tls: restTls(config, tls),
     maxSqlLength: config.maxSQLLength,
     recordSql: config.httpEnableRecordSql === 1,
     takesDefaultPassword: config.restDefaultPassword === 1,
-    maxConnections: Math.ceil(restConnections(config) / doors),
-    bodyBytes: capsOf(config).bodies / doors,
+    maxConnections: Math.ceil(restConnections(config) / httpThreads),
+    bodyBytes: capsOf(config).bodies / httpThreads,
   };
 }
 
@@ -70,7 +70,7 @@ export function subscribeSettings(
   return { feed, maxStreams: Math.ceil(streams / threads) };
 }
 
-function dialectOf({ restfulDialect }: Config): DialectChoice {
+function responseFormatOf({ restfulDialect }: Config): ResponseFormatChoice {
   const choice = restfulDialect.toLowerCase();
   if (choice === 'auto' || choice === '2' || choice === '3') return choice;
   throw new StartupError(`restfulDialect ${restfulDialect} must be auto, 2 or 3`);

@@ -14,7 +14,7 @@ function logger(): FileLogger & { flags: DebugFlags[]; warnings: string[]; turns
     turns,
     warn: (_, text) => void warnings.push(text),
     setFlags: (next) => void flags.push(next),
-    turnOver: () => void turns.push('turned'),
+    rotate: () => void turns.push('turned'),
     flush: () => {},
     close: async () => {},
   };

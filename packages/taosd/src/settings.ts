@@ -27,7 +27,7 @@ export class Settings {
   /** Changes one setting. A name or value that taos.cfg would reject is logged and ignored. */
   change(name: string, value: string | undefined): void {
     if (name.toLowerCase() === 'resetlog') {
-      this.#logger.turnOver();
+      this.#logger.rotate();
       return;
     }
     const known = byLowerName.get(name.toLowerCase());

@@ -9,7 +9,7 @@ export class StartupError extends Error {
 /**
  * Returns the message for any value thrown at startup. Unexpected errors keep their stack trace.
  */
-export function startupSentence(error: unknown): string {
+export function startupMessage(error: unknown): string {
   if (error instanceof StartupError) return error.message;
   if (error instanceof CorruptionError) {
     return `${error.message}: run taosd --check to list the damage, or taosd --repair to recover what it can`;

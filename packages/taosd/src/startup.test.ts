@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { readConfigFile } from './config-file.ts';
 import { lockDataDir } from './data-lock.ts';
 import { checkFolder, checkFqdn, restConnections, warnOfLimits } from './startup-checks.ts';
-import { StartupError, reasonOf, startupSentence, portError } from './startup-error.ts';
+import { StartupError, reasonOf, startupMessage, portError } from './startup-error.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -101,6 +101,6 @@ test('formats startup error messages', () => {
   const denied = Object.assign(new Error('x'), { code: 'EACCES' });
   expect(portError(80, 'REST', denied).message).toContain('permission denied');
   expect(reasonOf(Object.assign(new Error('x'), { code: 'ENOSPC' }))).toContain('disk is full');
-  expect(startupSentence(new StartupError('plain'))).toBe('plain');
-  expect(startupSentence(new Error('bug'))).toContain('startup.test');
+  expect(startupMessage(new StartupError('plain'))).toBe('plain');
+  expect(startupMessage(new Error('bug'))).toContain('startup.test');
 });

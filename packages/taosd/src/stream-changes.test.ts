@@ -8,7 +8,7 @@ const DAY = 86_400_000;
 
 /** Lets late rows, changed tags and retries be handled. */
 async function settle(server: Server): Promise<void> {
-  for (let i = 0; i < 3; i++) await server.pass(10_000);
+  for (let i = 0; i < 3; i++) await server.advance(10_000);
 }
 
 /** `name TYPE(length)` of a table's tags, or of its columns. */
@@ -60,7 +60,7 @@ test.each([1, 2, 3, 4, 5, 6])(
       const line = (time: number): string =>
         `p,host=${host}${more} v=${step},s="${'é'.repeat(1 + below(step * 4))}" ${time}`;
       await server.writeLines(`${line(clock.now() - age - 1)}\n${line(clock.now())}`);
-      await server.pass(500 + below(3000));
+      await server.advance(500 + below(3000));
       if (random.next() > 0.1) continue;
       await settle(server);
       await server.close();
@@ -230,7 +230,7 @@ test('tables whose result name is taken fail alone, and each catches up once it 
   for (const v of [10, 20, 30]) {
     for (const name of ['x', 'y', 'z'])
       await server.sql(`insert into ${name} using s tags ('n', 'l1') values (now, ${v}, 'ok')`);
-    await server.pass(40_000);
+    await server.advance(40_000);
   }
   const sums = (): Promise<unknown[][]> => server.sql('select sum(v) from r group by tbname');
   expect(await sums()).toEqual([[61, 'r_x']]);
@@ -263,7 +263,7 @@ test.each([
   await server.sql(`create table r as select sum(v) as v from m ${windows}`);
   await settle(server);
   await server.sql('insert into a (ts, v) values (now - 3000d, 1) (now - 300d, 2) (now, 4)');
-  await server.pass(10_000);
+  await server.advance(10_000);
   expect(await server.sql('select sum(v) from r')).toEqual([[7 * times]]);
   await server.close();
 });
@@ -277,8 +277,8 @@ test('queries with a long history to compute do not starve a new one', async () 
     await server.sql(`create table r${i} as select sum(v) from m partition by tbname interval(1s)`);
   await server.sql('create table quick as select sum(v) as v from b interval(1s)');
   await server.sql('insert into b (ts, v) values (now, 5)');
-  await server.pass(0);
-  await server.pass(2000);
+  await server.advance(0);
+  await server.advance(2000);
   expect(await server.sql('select v from quick')).toEqual([[5]]);
   const lags = (await server.sql('show cluster streams')).map((row) => Number(row[4]));
   expect(lags.map((lag) => lag > DAY)).toEqual([true, true, true, true, true, false]);

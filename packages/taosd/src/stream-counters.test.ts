@@ -50,7 +50,7 @@ test.each([2, 3].flatMap((dialect) => [1, 2].map((seed) => ({ dialect, seed })))
           readings.set(ts, i > 0 && below(6) === 0 ? null : below(100));
           await server.sql(`insert into ${table} (ts, v) values (${ts}, ${readings.get(ts)})`);
         }
-      for (let i = 0; i < 3; i++) await server.pass(10_000);
+      for (let i = 0; i < 3; i++) await server.advance(10_000);
       expect(await stored('total')).toEqual(increases(Object.values(counters)));
       for (const [table, readings] of Object.entries(counters))
         expect(await stored(`each_${table}`)).toEqual(increases([readings]));

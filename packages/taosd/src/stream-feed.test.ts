@@ -7,7 +7,7 @@ import { Server, openServer } from '../test/stream-server.ts';
 const HOUR = 3_600_000;
 
 async function settle(server: Server): Promise<void> {
-  for (let i = 0; i < 3; i++) await server.pass(11_000);
+  for (let i = 0; i < 3; i++) await server.advance(11_000);
 }
 
 test.each([1, 2, 3, 4, 5, 6])(
@@ -27,7 +27,7 @@ test.each([1, 2, 3, 4, 5, 6])(
         `insert into ${random.next() < 0.5 ? 'a' : 'b'} (ts, v) values (${time}, 1)`,
       );
       if (random.next() < 0.3) await server.sql('flush database d');
-      if (random.next() < 0.7) await server.pass(Math.floor(random.next() * 12_000));
+      if (random.next() < 0.7) await server.advance(Math.floor(random.next() * 12_000));
       if (random.next() < 0.6) continue;
       const crashed = (fs as MemoryFileSystem).crash({ data: 'drop', names: 'drop' });
       await server.close();
@@ -53,7 +53,7 @@ test('a child table that could not be written catches up after a restart', async
     await opened.server.sql(
       `insert into a (ts, v) values (now, ${v}) b (ts, v) values (now, ${v})`,
     );
-    await opened.server.pass(20_000);
+    await opened.server.advance(20_000);
   }
   await opened.server.close();
   const server = await Server.open(opened.fs, clock);

@@ -44,15 +44,15 @@ test.each(Array.from({ length: 12 }, (_, seed) => seed + 1))(
           `insert into ${table} values (${time}, ${v}, ${v / 4}, '${'äx'.repeat(v % 3)}')`,
         );
       }
-      const luck = random.next();
-      if (luck < 0.06) {
+      const roll = random.next();
+      if (roll < 0.06) {
         await server.close();
         server = await Server.open(fs, clock);
-      } else if (luck < 0.1) clock.advance(below(random, 60_000));
-      await server.pass(below(random, 900));
+      } else if (roll < 0.1) clock.advance(below(random, 60_000));
+      await server.advance(below(random, 900));
     }
-    await server.pass(2000);
-    await server.pass(10_000);
+    await server.advance(2000);
+    await server.advance(10_000);
     const rows = await server.sql('select * from w');
     const wanted = await server.sql(`select ${CALLS} from ${source}${where}${windows}`);
     // The first window is the latest one that contains the creation time, or the window of an
@@ -74,8 +74,8 @@ test('partition by tbname writes a supertable with the same tags and one table p
   await server.sql(`create table w as ${select}`);
   const now = clock.now();
   await server.sql(`insert into a values (${now}, 1, 1, 'x''\\\\') b values (${now}, 2, 1, 'ä')`);
-  await server.pass(1000);
-  await server.pass(3000);
+  await server.advance(1000);
+  await server.advance(3000);
   const rows = 'select ts, sum_v_, last_s_, g, tbname from w order by tbname, ts';
   expect(await server.sql(rows)).toEqual([
     [now, 1, "x'\\", 1, 'w_a'],
@@ -83,7 +83,7 @@ test('partition by tbname writes a supertable with the same tags and one table p
   ]);
   await server.sql(`insert into c using m tags (3) values (${now + 1}, 4, 1, null)`);
   await server.sql(`insert into a values (${now + 1}, 5, 1, 'y')`);
-  await server.pass(6000);
+  await server.advance(6000);
   const whole = [
     [now, 6, 'y', 1, 'w_a'],
     [now, 2, 'ä', 2, 'w_b'],
@@ -96,8 +96,8 @@ test('partition by tbname writes a supertable with the same tags and one table p
   await server.sql(`create table w as ${select}`); // an existing result table is adopted, as after a restore
   await server.close();
   const again = await Server.open(fs, clock);
-  await again.pass(0);
-  await again.pass(8000);
+  await again.advance(0);
+  await again.advance(8000);
   expect(await again.sql(rows)).toEqual(whole);
   await again.sql('drop stable w');
   expect(await again.sql('show streams')).toEqual([]);
@@ -112,8 +112,8 @@ test('fill(null) stores NULL rows for empty windows, within the time range of wh
     'create table w as select sum(v), first(s) from m where ts >= now and ts < now + 5s interval(1s) fill(null)',
   );
   await server.sql(`insert into a values (${now - 1}, 1, 1, 'x') (${now + 1500}, 2, 1, 'y')`);
-  await server.pass(0); // the runner discovers the query
-  await server.pass(3500);
+  await server.advance(0); // the runner discovers the query
+  await server.advance(3500);
   expect(await server.sql('select * from w')).toEqual([
     [now, null, null],
     [now + 1000, 2, 'y'],
@@ -122,8 +122,8 @@ test('fill(null) stores NULL rows for empty windows, within the time range of wh
   await server.close();
   const again = await Server.open(fs, clock);
   expect(again.streams).toBe(1);
-  await again.pass(0);
-  await again.pass(3000);
+  await again.advance(0);
+  await again.advance(3000);
   expect((await again.sql('select * from w')).map(([ts]) => ts)).toEqual(
     [0, 1, 2, 3, 4].map((i) => now + i * 1000),
   );
@@ -140,7 +140,7 @@ test('history is computed from the first row in several runs, skipping gaps', as
   const rows = [...old, now - day].map((ts) => `(${ts}, 1, 1, 'x')`);
   await server.sql(`insert into a values ${rows.join(' ')}`);
   await server.sql('create table w as select count(*) from m interval(100a)');
-  for (let i = 0; i < 20; i++) await server.pass(1000);
+  for (let i = 0; i < 20; i++) await server.advance(1000);
   expect(await server.sql('select count(*), sum(count___) from w')).toEqual([[301, 301]]);
   expect(server.progress.get([...server.progress.keys()][0]!)!.cycles).toBeLessThan(120);
   await server.close();
@@ -155,7 +155,7 @@ test('rows older than keep are not queried', async () => {
   clock.advance(day);
   await server.sql(`insert into a values (${clock.now() - 1}, 1, 1, 'x')`);
   await server.sql('create table w as select count(*) from m where ts > 0 interval(1s)');
-  for (let i = 0; i < 5; i++) await server.pass(2000);
+  for (let i = 0; i < 5; i++) await server.advance(2000);
   expect(await server.sql('select count(*) from w')).toEqual([[1]]);
   await server.close();
 });
@@ -165,12 +165,12 @@ test('dropping the source pauses a stream and recreating it resumes it; kill and
   const { server } = await openServer(clock);
   await server.sql('create table s (ts timestamp, v int)');
   await server.sql('create table w as select sum(v) from s interval(1s)');
-  await server.pass(2000);
+  await server.advance(2000);
   await server.sql('drop table s');
-  await server.pass(2000);
+  await server.advance(2000);
   await server.sql('create table s (ts timestamp, v int)');
   await server.sql(`insert into s values (${clock.now()}, 7)`);
-  await server.pass(12_000);
+  await server.advance(12_000);
   expect((await server.sql('select * from w')).map(([, sum]) => sum)).toEqual([7]);
   const [[id, , table]] = (await server.sql('show streams')) as [[string, string, string]];
   expect(table).toBe('d.w');
@@ -192,11 +192,11 @@ test.each([3_600_000, -3_600_000, 86_400_000 * 400])(
     await server.sql('create table w as select count(*) from a interval(1s)');
     const second = async (): Promise<void> => {
       await server.sql(`insert into a values (${clock.now()}, 1, 1, 'x')`);
-      await server.pass(1000);
+      await server.advance(1000);
     };
     for (let i = 0; i < 5; i++) await second();
     clock.jump(wrong);
-    for (let i = 0; i < 5; i++) await server.pass(1000);
+    for (let i = 0; i < 5; i++) await server.advance(1000);
     clock.jump(-wrong);
     const right = clock.now();
     for (let i = 0; i < 8; i++) await second();

@@ -1,6 +1,6 @@
 import readline from 'node:readline/promises';
 import { nodeFileSystem } from '@tdnode/common';
-import { orderAll, prepareTakeOver, type TakeOver } from '@tdnode/dnode';
+import { scheduleTakeOver, prepareTakeOver, type TakeOver } from '@tdnode/dnode';
 import type { DataDirs } from './data-dir.ts';
 import { lockDisks } from './data-disks.ts';
 
@@ -12,7 +12,7 @@ export interface TakeOverRequest {
   /** Skips the confirmation prompt (`--yes`). */
   readonly isConfirmed: boolean;
   readonly print: (line: string) => void;
-  readonly complain: (line: string) => void;
+  readonly printError: (line: string) => void;
 }
 
 /**
@@ -25,10 +25,10 @@ export interface TakeOverRequest {
  * that taosd may be started.
  */
 export async function runTakeOver(request: TakeOverRequest): Promise<number> {
-  const { print, complain } = request;
+  const { print, printError } = request;
   const disks = lockDisks(request.dirs);
   try {
-    for (const failure of disks.failures) complain(`taosd: ${failure}`);
+    for (const failure of disks.failures) printError(`taosd: ${failure}`);
     const takeOver = prepareTakeOver(nodeFileSystem, disks.primary, disks.secondary, request.gone);
     const names = takeOver.gone.map(({ endPoint }) => endPoint).join(' and ');
     takeOverLines(takeOver).forEach(print);
@@ -36,11 +36,11 @@ export async function runTakeOver(request: TakeOverRequest): Promise<number> {
       print(`nothing on this dnode can be taken over from ${names}`);
       return takeOver.incomplete.length === 0 ? 0 : 1;
     }
-    if (!request.isConfirmed && !(await isSure(names))) {
+    if (!request.isConfirmed && !(await confirm(names))) {
       print('nothing was changed');
       return 1;
     }
-    orderAll(nodeFileSystem, takeOver);
+    scheduleTakeOver(nodeFileSystem, takeOver);
     print('start taosd now: it serves all of them');
     return 0;
   } finally {
@@ -66,7 +66,7 @@ function takeOverLines({ taken, incomplete, gone }: TakeOver): string[] {
   ];
 }
 
-async function isSure(names: string): Promise<boolean> {
+async function confirm(names: string): Promise<boolean> {
   const terminal = readline.createInterface({ input: process.stdin, output: process.stdout });
   try {
     const answer = await terminal.question(`Is ${names} permanently shut down? (yes/no) `);

@@ -19,19 +19,19 @@ import {
   Coordinator,
   MergeThreads,
   RunningWork,
-  UseMemory,
+  CurrentDatabases,
   type CoordinatorOptions,
-  type QueryRoom,
+  type QueryResources,
 } from '@tdnode/taosc';
 import { startAlerts } from './alerts.ts';
 import { newConsole } from './console.ts';
 import { diskOptions } from './data-disks.ts';
 import { warnOfDefaultPassword } from './default-password.ts';
-import { AllWork } from './door-threads/all-work.ts';
-import { doorCount } from './door-threads/door-count.ts';
+import { WorkRegistry } from './http-workers/work-registry.ts';
+import { httpThreadCount } from './http-workers/thread-count.ts';
 import { MemoryGovernor } from './memory-governor.ts';
-import { capsOf, queryRoom, reducedSettings } from './memory-limit.ts';
-import { newMonitor, partsBeside, startMonitor, watchThreads } from './monitoring.ts';
+import { capsOf, createQueryResources, reducedSettings } from './memory-limit.ts';
+import { newMonitor, readinessChecks, startMonitor, watchThreads } from './monitoring.ts';
 import { PasswordReset } from './password-reset/submit.ts';
 import { openPorts } from './protocols.ts';
 import { startRest, type RestParts } from './rest.ts';
@@ -61,16 +61,16 @@ export async function startServices(
   const settings = new Settings(config, file);
   const monitor = newMonitor([config.dataDir, ...secondaryDirs], file);
   const { logger } = monitor;
-  watchThreads((piece) => monitor.held.note(piece));
-  const { cores, room, memory } = divideResources(config, logger);
-  const doors = doorCount(config, cores, logger);
-  const work = new AllWork(new RunningWork(systemClock, { first: 1, step: doors }));
+  watchThreads((piece) => monitor.stalls.note(piece));
+  const { cores, queryResources, memory } = divideResources(config, logger);
+  const httpThreads = httpThreadCount(config, cores, logger);
+  const work = new WorkRegistry(new RunningWork(systemClock, { first: 1, step: httpThreads }));
   const setVariable: SetVariable = (name, value) => settings.change(name, value);
   const progress = new Map<number, StreamProgress>();
-  const { dropped, lost, ...endCallbacks } = endNotices();
+  const { dropped, lost, ...endCallbacks } = shutdownPromises();
   const passwordReset = new PasswordReset(nodeFileSystem, config.dataDir, logger);
   const certificates = new CertificateFiles(config, systemClock, logger);
-  const merges = MergeThreads.over(room, logger);
+  const merges = MergeThreads.over(queryResources, logger);
   const dnode = await Dnode.open({
     config,
     ...diskOptions(secondaryDirs, endCallbacks.onLost),
@@ -79,7 +79,7 @@ export async function startServices(
     logger,
     cores,
     tls: certificates.tls,
-    queryPool: room.memory,
+    queryPool: queryResources.memory,
     ledger: memory.ledger,
     variables: () => showVariables(settings.config, systemClock.now()),
     operations: work.operations(setVariable),
@@ -89,15 +89,22 @@ export async function startServices(
   let streams: StreamRunner | undefined;
   try {
     const audit = new Audit(logger, systemClock);
-    const own = { work: work.own, use: new UseMemory(systemClock), setVariable, audit, merges };
-    const service = coordinatorOf({ config, doors, dnode, monitor }, own);
+    const own = {
+      work: work.own,
+      use: new CurrentDatabases(systemClock),
+      setVariable,
+      audit,
+      merges,
+    };
+    const service = coordinatorOf({ config, httpThreads, dnode, monitor }, own);
     await join(config, dnode, service);
     await passwordReset.submit(dnode.mnode);
     const protocols = new Protocols(service, systemClock, logger);
     const console = newConsole(config, dnode, monitor, memory);
-    const parts = { config, doors, dnode, monitor, room, memory, protocols, console, service };
-    const isReady = (): Promise<void> => dnode.ready(partsBeside(monitor, streams));
-    const rest = await startRest({ ...own, ...parts, certificates, work, isReady, progress });
+    const parts = { config, httpThreads, dnode, monitor, queryResources, memory, protocols };
+    const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
+    const served = { console, service, certificates, work, isReady, progress };
+    const rest = await startRest({ ...own, ...parts, ...served });
     await openPorts(protocols, config);
     startMonitor(monitor, service, { dnode, settings });
     void warnOfDefaultPassword(dnode.mnode, logger);
@@ -122,9 +129,9 @@ export async function startServices(
  * Creates the promises through which the dnode stops the server, and the callbacks that settle
  * them.
  */
-function endNotices(): Pick<Services, 'dropped' | 'lost'> &
+function shutdownPromises(): Pick<Services, 'dropped' | 'lost'> &
   Required<Pick<DnodeOptions, 'onDropped' | 'onLost'>> {
-  let onDropped: (sentence: string) => void = () => {};
+  let onDropped: (message: string) => void = () => {};
   const dropped = new Promise<string>((resolve) => (onDropped = resolve));
   let onLost: (error: Error) => void = () => {};
   const lost = new Promise<never>((_resolve, reject) => (onLost = reject));
@@ -136,24 +143,28 @@ function endNotices(): Pick<Services, 'dropped' | 'lost'> &
 function divideResources(
   config: Config,
   logger: Logger,
-): { readonly cores: number; readonly room: QueryRoom; readonly memory: MemoryGovernor } {
+): {
+  readonly cores: number;
+  readonly queryResources: QueryResources;
+  readonly memory: MemoryGovernor;
+} {
   const caps = capsOf(config);
   const cores = systemResources().cores(caps.total);
   const mebibytes = Math.round(caps.total / 1024 ** 2);
   logger.info('DND', `usable resources: ${cores} cores, ${mebibytes} MiB of memory`);
   for (const line of reducedSettings(config, caps)) logger.warn('DND', line);
-  const room = queryRoom(config);
+  const queryResources = createQueryResources(config);
   const memory = new MemoryGovernor({
     caps,
     engines: Math.max(1, Math.round(cores * config.numOfThreadsPerCore)),
-    queries: room.memory,
+    queries: queryResources.memory,
     clock: systemClock,
     logger,
     resident: () => process.memoryUsage.rss(),
   });
   memory.start();
   collectWhenTight(memory.ledger);
-  return { cores, room, memory };
+  return { cores, queryResources, memory };
 }
 
 async function join({ serverPort }: Config, dnode: Dnode, sql: Coordinator): Promise<void> {
@@ -168,11 +179,16 @@ type SetVariable = (name: string, value: string | undefined) => void;
 
 /** Creates the main thread's coordinator. */
 function coordinatorOf(
-  { config, doors, dnode, monitor }: Pick<RestParts, 'config' | 'doors' | 'dnode' | 'monitor'>,
+  {
+    config,
+    httpThreads,
+    dnode,
+    monitor,
+  }: Pick<RestParts, 'config' | 'httpThreads' | 'dnode' | 'monitor'>,
   own: Pick<CoordinatorOptions, 'work' | 'use' | 'setVariable' | 'audit' | 'merges'>,
 ): Coordinator {
   return new Coordinator({
-    ...coordinatorSettings(config, doors, monitor.logger),
+    ...coordinatorSettings(config, httpThreads, monitor.logger),
     ...own,
     mnode: dnode.mnode,
     vnodes: dnode.vnodes,

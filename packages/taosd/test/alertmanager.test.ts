@@ -7,7 +7,7 @@ import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { sql } from './cluster-harness.ts';
-import { isAnswering, skipUnless, startTaosd } from './harness.ts';
+import { isResponding, skipUnless, startTaosd } from './harness.ts';
 import { MockWebhook, targetLines } from './mock-webhook.ts';
 import { reservePorts } from './ports.ts';
 
@@ -39,7 +39,7 @@ async function startAlertmanager(receiver: MockWebhook): Promise<string> {
     rmSync(dir, { recursive: true, force: true });
   });
   const url = `http://127.0.0.1:${ports.port}`;
-  await until(() => isAnswering(`${url}/-/ready`));
+  await until(() => isResponding(`${url}/-/ready`));
   return url;
 }
 

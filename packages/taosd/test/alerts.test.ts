@@ -3,7 +3,7 @@ import { mkdtempSync } from 'node:fs';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, endPoint, refusal, sql } from './cluster-harness.ts';
-import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
+import { startTaosd, type SqlResponse, type Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
 import { MockWebhook, targetLines } from './mock-webhook.ts';
 
@@ -46,10 +46,10 @@ async function evaluatedAgain(dnode: Taosd, rule: string): Promise<void> {
   await until(async () => expect((await dnode.sql(text)).data).toEqual([[1]]));
 }
 
-async function sqlAs(dnode: Taosd, user: string, body: string): Promise<SqlAnswer> {
+async function sqlAs(dnode: Taosd, user: string, body: string): Promise<SqlResponse> {
   const headers = { authorization: `Basic ${btoa(`${user}:password1`)}` };
   const response = await fetch(`${dnode.rest}/rest/sql`, { method: 'POST', headers, body });
-  return (await response.json()) as SqlAnswer;
+  return (await response.json()) as SqlResponse;
 }
 
 async function metricsOf(dnode: Taosd): Promise<string[]> {

@@ -12,7 +12,14 @@ import { fileURLToPath } from 'node:url';
 import { until } from '@tdnode/testkit';
 import { afterAll, expect, test, type TestContext } from 'vitest';
 import { sql } from './cluster-harness.ts';
-import { Load, byRole, expectEqualLogs, found, rowsOrNone, untilInSync } from './failover-load.ts';
+import {
+  Load,
+  byRole,
+  expectEqualLogs,
+  formCluster,
+  rowsOrNone,
+  untilInSync,
+} from './failover-load.ts';
 import { skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 
@@ -70,7 +77,7 @@ async function killArbitrator(): Promise<void> {
  */
 async function createCluster(hosts: readonly LabHost[]): Promise<void> {
   const [first] = hosts;
-  await found(hosts);
+  await formCluster(hosts);
   for (const [db, quorum] of [
     ['d', 1],
     ['safe', 2],
@@ -93,23 +100,25 @@ for (const [db, quorum] of [
 ] as const) {
   test(`kill -9 of the leader, quorum ${quorum}`, async (context) => {
     const hosts = await cluster(context);
-    const [master, slave] = (await byRole(hosts, db)) as [LabHost, LabHost];
-    const load = await Load.start(`${db}.killed`, [slave]);
+    const [leader, follower] = (await byRole(hosts, db)) as [LabHost, LabHost];
+    const load = await Load.start(`${db}.killed`, [follower]);
     await killArbitrator();
     launchArbitrator(); // the arbitrator has the in-sync set
     for (const host of hosts) await untilArbitrator(host, 'ready');
-    await master.stop('SIGKILL');
+    await leader.stop('SIGKILL');
     if (quorum === 1) {
-      await load.goesOn();
+      await load.untilProgress();
     } else {
       // The survivor has the only copy, so it serves reads and refuses writes.
-      await until(async () => (await rowsOrNone(slave, `select * from ${db}.killed`)).length > 0);
-      const refused = await slave.sql(`insert into ${db}.begin values (now, 1)`);
+      await until(
+        async () => (await rowsOrNone(follower, `select * from ${db}.killed`)).length > 0,
+      );
+      const refused = await follower.sql(`insert into ${db}.begin values (now, 1)`);
       expect(refused).toMatchObject({ status: 'error', code: NOT_SYNCED });
     }
-    master.launch();
+    leader.launch();
     await untilInSync(hosts, db);
-    await load.goesOn();
+    await load.untilProgress();
     await load.end(`replica 2 and arbitrator, quorum ${quorum}, kill -9 of the master`, hosts);
     await expectEqualLogs(hosts, db);
   });
@@ -117,11 +126,11 @@ for (const [db, quorum] of [
 
 test("the leader's link is cut and restored", async (context) => {
   const hosts = await cluster(context);
-  const [master, slave] = (await byRole(hosts)) as [LabHost, LabHost];
-  const load = await Load.start('d.unplugged', [slave]);
-  lab!.run('isolate', master.name);
-  await load.goesOn();
-  lab!.run('rejoin', master.name);
+  const [leader, follower] = (await byRole(hosts)) as [LabHost, LabHost];
+  const load = await Load.start('d.unplugged', [follower]);
+  lab!.run('isolate', leader.name);
+  await load.untilProgress();
+  lab!.run('rejoin', leader.name);
   await untilInSync(hosts, 'd');
   await load.end("replica 2 and arbitrator, the master's cable pulled", hosts);
   await expectEqualLogs(hosts);
@@ -129,16 +138,16 @@ test("the leader's link is cut and restored", async (context) => {
 
 test('both replicas serve without the arbitrator, but failover waits until it is back', async (context) => {
   const hosts = await cluster(context);
-  const [master, slave] = (await byRole(hosts)) as [LabHost, LabHost];
-  const load = await Load.start('d.alone', [slave]);
+  const [leader, follower] = (await byRole(hosts)) as [LabHost, LabHost];
+  const load = await Load.start('d.alone', [follower]);
   await killArbitrator();
   for (const host of hosts) await untilArbitrator(host, 'offline');
-  await load.goesOn();
-  await master.stop('SIGKILL');
-  expect((await slave.sql('insert into d.begin values (now, 1)')).status).toBe('error');
+  await load.untilProgress();
+  await leader.stop('SIGKILL');
+  expect((await follower.sql('insert into d.begin values (now, 1)')).status).toBe('error');
   launchArbitrator();
-  await load.goesOn();
-  master.launch();
+  await load.untilProgress();
+  leader.launch();
   await untilInSync(hosts, 'd');
   await load.end(
     'replica 2, the arbitrator killed, then the master, then the arbitrator back',
@@ -149,16 +158,16 @@ test('both replicas serve without the arbitrator, but failover waits until it is
 
 test('an out-of-sync replica is not elected, even with the arbitrator available', async (context) => {
   const hosts = await cluster(context);
-  const [master, slave] = (await byRole(hosts)) as [LabHost, LabHost];
-  const load = await Load.start('d.behind', [master]);
-  await slave.stop('SIGKILL');
-  await load.goesOn();
-  const ended = load.end('replica 2 and arbitrator, the other one away', [master]);
+  const [leader, follower] = (await byRole(hosts)) as [LabHost, LabHost];
+  const load = await Load.start('d.behind', [leader]);
+  await follower.stop('SIGKILL');
+  await load.untilProgress();
+  const ended = load.end('replica 2 and arbitrator, the other one away', [leader]);
   const { end } = await ended;
-  await master.stop('SIGKILL');
-  slave.launch();
-  expect((await slave.sql('select count(*) from d.behind')).status).toBe('error');
-  master.launch();
+  await leader.stop('SIGKILL');
+  follower.launch();
+  expect((await follower.sql('select count(*) from d.behind')).status).toBe('error');
+  leader.launch();
   await untilInSync(hosts, 'd');
   for (const host of hosts)
     expect(await sql(host, 'select count(*) from d.behind')).toEqual([[end]]);

@@ -104,7 +104,7 @@ class Writer {
   }
 
   /** Resolves when some more rows have been acknowledged. */
-  async goesOn(): Promise<void> {
+  async untilProgress(): Promise<void> {
     const before = this.rows;
     await until(async () => this.rows > before + this.#tables);
   }
@@ -162,7 +162,7 @@ describe('balance 0', () => {
   }
 
   /** Requests the move again, until it is either complete or accepted. */
-  async function orderAgain(vgId: number, from: number, to: number): Promise<void> {
+  async function requestMoveAgain(vgId: number, from: number, to: number): Promise<void> {
     await until(async () => {
       const text = `alter dnode ${from} balance "vnode:${vgId}-dnode:${to}"`;
       const { code } = await cluster.first.sql(text);
@@ -182,10 +182,10 @@ describe('balance 0', () => {
     expect(await counts(first)).toEqual({ 1: 2, 2: 2, 3: 0 });
     const [vgroup] = (await vgroups(first, 'd')).filter(({ replicas }) => replicas[0]![0] === 1);
     writer = new Writer(dnodes, 'd', 16);
-    await writer.goesOn();
+    await writer.untilProgress();
     await move(vgroup!.vgId, 1, 3);
     await untilOn(vgroup!.vgId, 3);
-    await writer.goesOn();
+    await writer.untilProgress();
     await writer.stop();
     expect(writer.failures).toEqual([]);
     expect(await counts(first)).toEqual({ 1: 1, 2: 2, 3: 1 });
@@ -226,22 +226,22 @@ describe('balance 0', () => {
       const { dnodes, first } = cluster;
       const alive = async (): Promise<boolean> => (await mnodes(first)).length === 3;
       await until(() => alive().catch(() => false));
-      const [master] = await mnodes(first);
+      const [leader] = await mnodes(first);
       const [vgroup] = await vgroups(first, 'd');
       const source = vgroup!.replicas[0]![0];
-      const target = [1, 2, 3].find((id) => id !== source && id !== master)!;
+      const target = [1, 2, 3].find((id) => id !== source && id !== leader)!;
       writer = new Writer(dnodes, 'd', 16, written);
-      await writer.goesOn();
+      await writer.untilProgress();
       await move(vgroup!.vgId, source, target);
-      const id = { source, target, mnode: master! }[scene.victim];
+      const id = { source, target, mnode: leader! }[scene.victim];
       await pause(scene.afterMs);
       await dnodes[id - 1]!.stop('SIGKILL');
       await dnodes[id - 1]!.start();
       // A target that misses three reports, as on a busy machine, is abandoned, so the move must be
       // requested again.
-      if (scene.victim === 'target') await orderAgain(vgroup!.vgId, source, target);
+      if (scene.victim === 'target') await requestMoveAgain(vgroup!.vgId, source, target);
       await untilOn(vgroup!.vgId, target);
-      await writer.goesOn();
+      await writer.untilProgress();
       await writer.stop();
       written = writer.rows;
       for (const dnode of dnodes) await expectAllRows(dnode);
@@ -268,7 +268,7 @@ describe('balance 1', () => {
     await sql(first, 'create database d cache 1 blocks 3');
     await fill(first, 'd', 3 * TABLES_PER_VNODE, ROWS_PER_STATEMENT);
     const writer = new Writer(dnodes, 'd', 3 * TABLES_PER_VNODE);
-    await writer.goesOn();
+    await writer.untilProgress();
     for (const replica of [3, 2, 1]) {
       await sql(first, `alter database d replica ${replica}`);
       await until(async () =>
@@ -277,7 +277,7 @@ describe('balance 1', () => {
           return roles.join() === ['master', 'slave', 'slave'].slice(0, replica).join();
         }),
       );
-      await writer.goesOn();
+      await writer.untilProgress();
       // A vnode that is being rebalanced is briefly counted twice.
       await until(async () => {
         const all = Object.values(await counts(first)).reduce((a, b) => a + b);
@@ -304,8 +304,8 @@ describe('balance 1', () => {
     const { first, dnodes } = cluster;
     await sql(first, 'create database f replica 3 quorum 2');
     await fill(first, 'f', TABLES_PER_VNODE);
-    const [master] = await mnodes(first);
-    const leaving = [3, 2].find((id) => id !== master)!;
+    const [leader] = await mnodes(first);
+    const leaving = [3, 2].find((id) => id !== leader)!;
     const { code } = await first.sql(`drop dnode ${leaving}`);
     expect(code, 'three replicas need three dnodes').toBe(820);
     await sql(first, 'alter database f replica 2');

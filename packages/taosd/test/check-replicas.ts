@@ -1,13 +1,13 @@
 /** The last step of cluster tests: `check database` must find equal replicas. */
 import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import type { SqlAnswer } from './harness.ts';
+import type { SqlResponse } from './harness.ts';
 
 const STATUS = 2;
 
 /** A dnode of any of the test harnesses. */
 interface Dnode {
-  sql(text: string): Promise<SqlAnswer> | SqlAnswer;
+  sql(text: string): Promise<SqlResponse> | SqlResponse;
 }
 
 /**

@@ -11,7 +11,7 @@ import { pause, until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql } from './cluster-harness.ts';
-import { isAnswering, isFull, type Taosd } from './harness.ts';
+import { isResponding, isFull, type Taosd } from './harness.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const DAY_MS = 86_400_000;
@@ -85,7 +85,7 @@ test('one of three replicas is 40 days ahead, and all return the same results', 
   }
   await third.stop();
   const set = startWrong(third, 40 * DAY_MS);
-  await until(() => isAnswering(`${third.rest}/-/healthy`));
+  await until(() => isResponding(`${third.rest}/-/healthy`));
   await pause(WRONG_MS);
   set(false);
   await allInSync();

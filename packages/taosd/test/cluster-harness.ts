@@ -6,7 +6,7 @@ import {
   newTaosd,
   type Server,
   type Settings,
-  type SqlAnswer,
+  type SqlResponse,
   type Taosd,
 } from './harness.ts';
 
@@ -44,7 +44,7 @@ export class TestCluster {
   /** Adds and starts a dnode, and waits until it has joined. */
   async join(settings: Settings = {}): Promise<Taosd> {
     const dnode = await this.add(settings);
-    if (dnode === this.first) await dnode.startSomewhere();
+    if (dnode === this.first) await dnode.startOnFreePorts();
     else {
       await sql(this.first, `create dnode '${endPoint(dnode)}'`);
       try {
@@ -113,7 +113,7 @@ export function endPoint({ port }: Server): string {
 export async function sql(
   dnode: Pick<Server, 'sql'>,
   text: string,
-): Promise<NonNullable<SqlAnswer['data']>> {
+): Promise<NonNullable<SqlResponse['data']>> {
   const answer = await dnode.sql(text);
   if (answer.status === 'error') throw new Error(`${text}: ${answer.code} ${answer.desc}`);
   return answer.data ?? [];
@@ -123,7 +123,7 @@ export async function sql(
 export async function refusal(dnode: Server, text: string): Promise<string> {
   const headers = { authorization: `Basic ${btoa('root:taosdata')}` };
   const response = await fetch(`${dnode.rest}/rest/sql`, { method: 'POST', headers, body: text });
-  const { status, desc } = (await response.json()) as SqlAnswer;
+  const { status, desc } = (await response.json()) as SqlResponse;
   if (status !== 'error') throw new Error(`${text}: did not fail`);
   return `${desc}: ${response.headers.get('x-taos-detail')}`;
 }

@@ -40,8 +40,8 @@ test('an unknown dnode logs why it cannot join and serves nothing; after create 
   const { first } = await clusterOf(1);
   const second = await cluster.add();
   second.launch();
-  const sentence = `unknown dnode '${endPoint(second)}'`;
-  await waitForLog(second, sentence);
+  const message = `unknown dnode '${endPoint(second)}'`;
+  await waitForLog(second, message);
   const refused = await second.sql('show databases');
   expect([refused.code, refused.desc]).toEqual([828, 'Cluster not ready']);
   await sql(first, `create dnode '${endPoint(second)}'`);
@@ -98,12 +98,12 @@ test('a dnode with mismatched settings is refused, naming the first mismatch', a
 
 test('a dnode without the secret is refused, and both sides log it', async () => {
   await clusterOf(1);
-  const stranger = await cluster.add({ clusterSecret: 'another' });
-  await sql(cluster.first, `create dnode '${endPoint(stranger)}'`);
-  stranger.launch();
-  await waitForLog(stranger, 'clusterSecret must be equal');
+  const outsider = await cluster.add({ clusterSecret: 'another' });
+  await sql(cluster.first, `create dnode '${endPoint(outsider)}'`);
+  outsider.launch();
+  await waitForLog(outsider, 'clusterSecret must be equal');
   await waitForLog(cluster.first, 'clusterSecret must be equal');
-  expect(await cluster.stateOf(stranger)).toMatchObject({
+  expect(await cluster.stateOf(outsider)).toMatchObject({
     status: 'offline',
     reason: 'status not received',
   });

@@ -18,7 +18,7 @@ export interface CorpusStatement {
   readonly pause?: number;
 }
 
-interface CorpusHead {
+interface CorpusHeader {
   readonly area: string;
   readonly config: Record<string, number>;
   readonly config_group: string;
@@ -49,7 +49,7 @@ export function readAreas(): Map<string, Area> {
   const areas = new Map<string, Area>();
   for (const file of readdirSync(path.join(folder, 'corpus')).sort()) {
     const [head, ...statements] = checker.readJsonl(path.join(folder, 'corpus', file));
-    const { area, config, config_group: group } = head as CorpusHead;
+    const { area, config, config_group: group } = head as CorpusHeader;
     areas.set(area, { name: area, config, group, statements: statements as CorpusStatement[] });
   }
   return areas;
@@ -109,12 +109,12 @@ export async function replay(
       if (lastUse !== undefined) await taosd.sql(lastUse);
     }
     if (statement.pause !== undefined) await pause(statement.pause);
-    const asked = dnodes[turn++ % dnodes.length]!;
-    const got = await checker.sendRetry(asked.rest, statement, auth, 60_000);
+    const target = dnodes[turn++ % dnodes.length]!;
+    const got = await checker.sendRetry(target.rest, statement, auth, 60_000);
     if (statement.sql !== undefined && /^\s*use\s/i.test(statement.sql)) {
       lastUse = statement.sql;
       for (const dnode of dnodes)
-        if (dnode !== asked) await checker.sendRetry(dnode.rest, statement, auth, 60_000);
+        if (dnode !== target) await checker.sendRetry(dnode.rest, statement, auth, 60_000);
     }
     if (statement.bug !== undefined || statement.id === TIME_DEPENDENT) continue;
     const verdict = checker.compare(statement, got);

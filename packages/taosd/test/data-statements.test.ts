@@ -5,7 +5,7 @@ import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql } from './cluster-harness.ts';
-import type { SqlAnswer, Taosd } from './harness.ts';
+import type { SqlResponse, Taosd } from './harness.ts';
 import { runTool } from './run-tool.ts';
 import { ShellUser } from './shell-harness.ts';
 import { SocketClient } from './websocket-client.ts';
@@ -48,7 +48,7 @@ async function request(
   text: string,
   login: string,
   query = '',
-): Promise<SqlAnswer & { detail: string }> {
+): Promise<SqlResponse & { detail: string }> {
   const headers = { authorization: `Basic ${btoa(login)}` };
   const response = await fetch(`${second.rest}/rest/sql${query}`, {
     method: 'POST',
@@ -56,7 +56,7 @@ async function request(
     headers,
   });
   return {
-    ...((await response.json()) as SqlAnswer),
+    ...((await response.json()) as SqlResponse),
     detail: response.headers.get('x-taos-detail') ?? '',
   };
 }
@@ -130,15 +130,15 @@ test('the shell copies a supertable across vgroups and precisions', async () => 
 
 test('a WebSocket client runs it, also with parameters, and gets the names of TDengine 3', async () => {
   const client = await SocketClient.open(second.rest);
-  await client.ask('conn', { user: 'root', password: 'taosdata', db: 'u' });
+  await client.request('conn', { user: 'root', password: 'taosdata', db: 'u' });
   const copy = 'insert into t0 select cast(ts as bigint) + 1, v from t1';
-  expect(await client.ask('query', { sql: copy })).toMatchObject({
+  expect(await client.request('query', { sql: copy })).toMatchObject({
     is_update: true,
     affected_rows: 2,
   });
-  const { stmt_id: id } = await client.ask('stmt2_init', {});
+  const { stmt_id: id } = await client.request('stmt2_init', {});
   expect(
-    await client.ask('stmt2_prepare', { stmt_id: id, sql: `${copy} where v > ?` }),
+    await client.request('stmt2_prepare', { stmt_id: id, sql: `${copy} where v > ?` }),
   ).toMatchObject({
     code: 0,
     fields_count: 1,
@@ -151,16 +151,17 @@ test('a WebSocket client runs it, also with parameters, and gets the names of TD
     ['show user databases', 'name'],
     ['show cluster alive', 'status'],
   ] as const)
-    expect(((await client.ask('query', { sql: text }))['fields_names'] as string[])[0], text).toBe(
-      name,
-    );
+    expect(
+      ((await client.request('query', { sql: text }))['fields_names'] as string[])[0],
+      text,
+    ).toBe(name);
   client.close();
 });
 
 test('privileges are checked, and system tables show what `show` does', async () => {
   await sql(first, "create user guest pass 'secret'");
   await sql(first, 'grant read on d.* to guest');
-  const asGuest = (text: string): Promise<SqlAnswer> => request(text, 'guest:secret');
+  const asGuest = (text: string): Promise<SqlResponse> => request(text, 'guest:secret');
   const copy = 'insert into u.t2 select * from d.t2';
   for (const text of [
     copy,

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestCluster, endPoint, sql as runOn } from './cluster-harness.ts';
-import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
+import { startTaosd, type SqlResponse, type Taosd } from './harness.ts';
 import { runTool, startTool } from './run-tool.ts';
 import { SocketClient } from './websocket-client.ts';
 
@@ -42,7 +42,7 @@ function post(url: string, body: string, login = ROOT, headers = {}): Promise<Re
 
 async function run(sql: string, url = '/rest/sql', login = ROOT) {
   const response = await post(url, sql, login);
-  const { data, desc } = (await response.json()) as SqlAnswer;
+  const { data, desc } = (await response.json()) as SqlResponse;
   if (data === undefined) throw new Error(`${desc}: ${response.headers.get('x-taos-detail')}`);
   return data;
 }
@@ -153,18 +153,18 @@ test('databases of dialect 3 merge updates, and their definition holds in both d
 
 test.each([2, 3] as const)('escapes of dialect %i in values, tags and DDL', async (dialect) => {
   const [a, b, c, e] = ['a', 'b', 'c', 'e'].map((name) => `${name}${dialect}`);
-  const stable = `d.escapes${dialect}`;
+  const supertable = `d.escapes${dialect}`;
   for (const sql of [
-    `create table ${stable} (ts timestamp, note nchar(9)) tags (site binary(9))`,
-    `create table d.${a} using ${stable} tags (${PROBE})`,
-    `create table d.${b} using ${stable} tags ('')`,
+    `create table ${supertable} (ts timestamp, note nchar(9)) tags (site binary(9))`,
+    `create table d.${a} using ${supertable} tags (${PROBE})`,
+    `create table d.${b} using ${supertable} tags ('')`,
     `alter table d.${b} set tag site = ${PROBE}`,
     `insert into d.${a} values (${T}, ${PROBE}) d.${b} values (${T}, ${PROBE})`,
-    `insert into d.${c} using ${stable} tags (${PROBE}) values (${T}, ${PROBE})`,
-    `insert into ${stable} (tbname, ts, note, site) values ('${e}', ${T}, ${PROBE}, ${PROBE})`,
+    `insert into d.${c} using ${supertable} tags (${PROBE}) values (${T}, ${PROBE})`,
+    `insert into ${supertable} (tbname, ts, note, site) values ('${e}', ${T}, ${PROBE}, ${PROBE})`,
   ])
     await runIn(dialect, sql);
-  const rows = await runIn(dialect, `select note, site from ${stable} where site = ${PROBE}`);
+  const rows = await runIn(dialect, `select note, site from ${supertable} where site = ${PROBE}`);
   expect(rows).toEqual(Array.from({ length: 4 }, () => [VALUE[dialect], VALUE[dialect]]));
 });
 
@@ -210,8 +210,8 @@ test('a WebSocket takes the dialect and the time zone from its URL', async () =>
     ['/ws', '2023-11-15 06:13:20.001'],
   ]) {
     const client = await SocketClient.open(taosd.rest, url);
-    await client.ask('conn', login);
-    await client.ask('query', { sql: `insert into d.socket values ('${time}', ${PROBE})` });
+    await client.request('conn', login);
+    await client.request('query', { sql: `insert into d.socket values ('${time}', ${PROBE})` });
     client.close();
   }
   expect(await run('select * from d.socket', '/rest/sqlt')).toEqual([
@@ -219,7 +219,7 @@ test('a WebSocket takes the dialect and the time zone from its URL', async () =>
     [T + 1, VALUE[3]],
   ]);
   const refused = await SocketClient.open(taosd.rest, '/ws?dialect=9');
-  expect((await refused.ask('conn', login))['message']).toContain("'9' is not an SQL dialect");
+  expect((await refused.request('conn', login))['message']).toContain("'9' is not an SQL dialect");
   refused.close();
 });
 

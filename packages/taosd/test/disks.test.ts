@@ -31,7 +31,7 @@ async function joinWithTwoDisks(): Promise<Taosd> {
   const dnode = await cluster.add();
   dnode.change({ datadir: `${dnode.secondDataDir} 1 0` });
   if (dnode !== cluster.first) await sql(cluster.first, `create dnode '${endPoint(dnode)}'`);
-  await (dnode === cluster.first ? dnode.startSomewhere() : dnode.start());
+  await (dnode === cluster.first ? dnode.startOnFreePorts() : dnode.start());
   await cluster.untilReady(dnode);
   return dnode;
 }

@@ -10,7 +10,7 @@ import { TestCluster, sql } from './cluster-harness.ts';
 import { difference, type Row } from './duckdb/compare.ts';
 import { makeDataSet, type DataSet } from './duckdb/data.ts';
 import { makeCase, type Case } from './duckdb/query.ts';
-import { isFull, type SqlAnswer, type Taosd } from './harness.ts';
+import { isFull, type SqlResponse, type Taosd } from './harness.ts';
 
 const FIRST = Number(process.env['TDNODE_SEED'] ?? 0);
 const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500));
@@ -73,7 +73,7 @@ async function tdnodeRows(
     headers: { authorization: `Basic ${btoa('root:taosdata')}` },
     dispatcher,
   });
-  const { data, desc } = (await body.json()) as SqlAnswer;
+  const { data, desc } = (await body.json()) as SqlResponse;
   if (data === undefined) return `refused: ${desc}: ${String(headers['x-taos-detail'])}`;
   return data.map((row) =>
     row.map((value, at) => {

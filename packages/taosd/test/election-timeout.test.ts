@@ -29,9 +29,9 @@ test('a pause of three default timeouts causes no election of vnodes or mnodes; 
     async () => (await roles()).flat().filter((line) => line.includes('slave')).length === 2,
   );
   const before = await roles();
-  const master = cluster.dnodes[before.findIndex((lines) => lines.join().includes('master'))]!;
+  const leader = cluster.dnodes[before.findIndex((lines) => lines.join().includes('master'))]!;
 
-  for (const dnode of new Set([master, first])) {
+  for (const dnode of new Set([leader, first])) {
     process.kill(dnode.pid, 'SIGSTOP');
     await pause(3000);
     process.kill(dnode.pid, 'SIGCONT');
@@ -40,8 +40,8 @@ test('a pause of three default timeouts causes no election of vnodes or mnodes; 
   expect(await roles()).toEqual(before);
   expect((await mnodeRoles())[0]).toBe('master');
 
-  await master.stop('SIGKILL');
-  const survivor = cluster.dnodes.find((dnode) => dnode !== master)!;
+  await leader.stop('SIGKILL');
+  const survivor = cluster.dnodes.find((dnode) => dnode !== leader)!;
   await until(async () => (await survivor.sql('select count(*) from d.t')).data?.[0]?.[0] === 2);
   await sql(survivor, 'insert into d.t values (now, 3)');
 });

@@ -9,13 +9,13 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 
-const [stable, hostList, first = '0'] = process.argv.slice(2);
+const [supertable, hostList, first = '0'] = process.argv.slice(2);
 const hosts = hostList.split(',');
 const from = Number(first);
 const TABLES = 8;
 const BEGIN = Date.UTC(2024, 0, 1);
 const TIMEOUT_MS = 20_000;
-const AGAIN_MS = 5;
+const RETRY_MS = 5;
 const READ_EVERY_MS = 20;
 const headers = { authorization: `Basic ${Buffer.from('root:taosdata').toString('base64')}` };
 
@@ -43,7 +43,7 @@ class Client {
         this.statements++;
         return answer;
       }
-      await pause(AGAIN_MS);
+      await pause(RETRY_MS);
     }
   }
 
@@ -85,7 +85,7 @@ async function write() {
     const t = row % TABLES;
     const values = `values (${BEGIN + row}, ${row})`;
     const { asked } = await writer.succeed(
-      () => `insert into ${stable}_${t} using ${stable} tags (${t}) ${values}`,
+      () => `insert into ${supertable}_${t} using ${supertable} tags (${t}) ${values}`,
     );
     acknowledged[asked] = ++row;
   }
@@ -96,7 +96,7 @@ async function read() {
     let least = 0;
     const { data } = await reader.succeed(() => {
       least = acknowledged[host];
-      return `select count(*) from ${stable}`;
+      return `select count(*) from ${supertable}`;
     });
     if (Number(data[0]?.[0] ?? 0) < least) staleReads++;
     await pause(READ_EVERY_MS);

@@ -9,11 +9,11 @@ import { crc32 } from 'node:zlib';
 import { nodeFileSystem } from '@tdnode/common';
 import { until } from '@tdnode/testkit';
 import { vnodeFolder } from '@tdnode/vnode';
-import { visitSound } from '@tdnode/wal';
+import { visitIntactRecords } from '@tdnode/wal';
 import { expect } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { sql } from './cluster-harness.ts';
-import type { SqlAnswer } from './harness.ts';
+import type { SqlResponse } from './harness.ts';
 import type { LabHost } from './lab.ts';
 
 /** The number of rows to wait for before a fault, and again after it. */
@@ -22,7 +22,7 @@ const here = path.dirname(fileURLToPath(import.meta.url));
 const client = path.join(here, 'failover-client.mjs');
 
 /** The rows of a query result. */
-export type Rows = NonNullable<SqlAnswer['data']>;
+export type Rows = NonNullable<SqlResponse['data']>;
 
 /** Returns the rows of a statement, or none while the host or the cluster is unavailable. */
 export async function rowsOrNone(host: LabHost, text: string): Promise<Rows> {
@@ -30,7 +30,7 @@ export async function rowsOrNone(host: LabHost, text: string): Promise<Rows> {
 }
 
 /** Starts the hosts and forms a cluster with an mnode on each. */
-export async function found(hosts: readonly LabHost[]): Promise<void> {
+export async function formCluster(hosts: readonly LabHost[]): Promise<void> {
   const [first, ...others] = hosts as [LabHost, ...LabHost[]];
   for (const host of hosts) host.launch();
   await until(() => isServing(first));
@@ -46,9 +46,9 @@ export async function isServing(host: LabHost): Promise<boolean> {
 /** Whether there are `size` rows and column `role` shows one leader and otherwise followers. */
 function areInSync(rows: Rows, role: number, size: number): boolean {
   const roles = rows.map((row) => row[role]);
-  const masters = roles.filter((name) => name === 'master').length;
+  const leaders = roles.filter((name) => name === 'master').length;
   return (
-    roles.length === size && masters === 1 && roles.every((r) => r === 'master' || r === 'slave')
+    roles.length === size && leaders === 1 && roles.every((r) => r === 'master' || r === 'slave')
   );
 }
 
@@ -105,33 +105,33 @@ interface LoadResult {
 
 /** A writer and a reader on a dedicated supertable. */
 export class Load {
-  readonly #stable: string;
+  readonly #supertable: string;
   readonly #watcher: LabHost;
   readonly #child: ChildProcess;
   #output = '';
   readonly #closed: Promise<unknown>;
 
-  private constructor(stable: string, hosts: readonly LabHost[]) {
-    this.#stable = stable;
+  private constructor(supertable: string, hosts: readonly LabHost[]) {
+    this.#supertable = supertable;
     this.#watcher = hosts[0]!;
-    this.#child = hosts[0]!.start(client, stable, hosts.map(({ name }) => name).join());
+    this.#child = hosts[0]!.start(client, supertable, hosts.map(({ name }) => name).join());
     this.#child.stdout?.on('data', (chunk: Buffer) => (this.#output += chunk.toString()));
     this.#closed = new Promise((resolve) => this.#child.once('close', resolve));
   }
 
   /** Starts a load on the first of `hosts`, which fails over to the others. */
-  static async start(stable: string, hosts: readonly LabHost[]): Promise<Load> {
-    await sql(hosts[0]!, `create table ${stable} (ts timestamp, v int) tags (g int)`);
-    const load = new Load(stable, hosts);
-    await load.goesOn();
+  static async start(supertable: string, hosts: readonly LabHost[]): Promise<Load> {
+    await sql(hosts[0]!, `create table ${supertable} (ts timestamp, v int) tags (g int)`);
+    const load = new Load(supertable, hosts);
+    await load.untilProgress();
     return load;
   }
 
   /** Resolves once another `WARM_ROWS` rows have been stored. */
-  async goesOn(): Promise<void> {
+  async untilProgress(): Promise<void> {
     let before: number | undefined;
     await until(async () => {
-      const { data } = await this.#watcher.sql(`select count(*) from ${this.#stable}`);
+      const { data } = await this.#watcher.sql(`select count(*) from ${this.#supertable}`);
       if (data === undefined) return false;
       const now = Number(data[0]?.[0] ?? 0);
       before ??= now;
@@ -146,9 +146,11 @@ export class Load {
     const result = JSON.parse(this.#output) as LoadResult;
     print(scenario, result);
     for (const host of hosts) {
-      const rows = await sql(host, `select v from ${this.#stable}`);
+      const rows = await sql(host, `select v from ${this.#supertable}`);
       const values = Float64Array.from(rows, ([v]) => Number(v)).toSorted();
-      expect(missingOrDouble(values, result.end), `${scenario}, asked at ${host.name}`).toEqual([]);
+      expect(missingOrDuplicate(values, result.end), `${scenario}, asked at ${host.name}`).toEqual(
+        [],
+      );
     }
     expect(result.staleReads, 'reads that missed what their own host had acknowledged before').toBe(
       0,
@@ -158,7 +160,7 @@ export class Load {
 }
 
 /** Describes the first differences between `sorted` and 0, 1, … end - 1. */
-function missingOrDouble(sorted: Float64Array, end: number): string[] {
+function missingOrDuplicate(sorted: Float64Array, end: number): string[] {
   const wrong: string[] = [];
   if (sorted.length !== end) wrong.push(`${sorted.length} rows of ${end}`);
   for (let i = 0; i < end && wrong.length < 5; i++)
@@ -196,7 +198,7 @@ export async function expectEqualLogs(hosts: readonly LabHost[], db = 'd'): Prom
 /** Term, type and checksum of each record, by version. */
 function logOf(folder: string): Map<number, string> {
   const records = new Map<number, string>();
-  visitSound(nodeFileSystem, `${folder}/wal`, ({ version, term, type, payload }) =>
+  visitIntactRecords(nodeFileSystem, `${folder}/wal`, ({ version, term, type, payload }) =>
     records.set(version, `${term} ${type} ${crc32(payload)}`),
   );
   return records;

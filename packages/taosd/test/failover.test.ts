@@ -9,7 +9,14 @@
 import { until } from '@tdnode/testkit';
 import { afterAll, expect, test, type TestContext } from 'vitest';
 import { sql } from './cluster-harness.ts';
-import { Load, byRole, expectEqualLogs, found, rowsOrNone, untilInSync } from './failover-load.ts';
+import {
+  Load,
+  byRole,
+  expectEqualLogs,
+  formCluster,
+  rowsOrNone,
+  untilInSync,
+} from './failover-load.ts';
 import { isFull, skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 
@@ -41,7 +48,7 @@ async function cluster(context: TestContext): Promise<readonly [LabHost, LabHost
 
 async function createCluster(hosts: readonly LabHost[]): Promise<void> {
   const [first] = hosts as [LabHost];
-  await found(hosts);
+  await formCluster(hosts);
   // A small memtable, so that a long-absent replica needs a snapshot instead of the WAL.
   await sql(first, 'create database d replica 3 quorum 2 cache 1 blocks 3');
   await sql(first, 'create table d.begin (ts timestamp, v int)');
@@ -49,11 +56,11 @@ async function createCluster(hosts: readonly LabHost[]): Promise<void> {
 
 test('kill -9 of the leader', async (context) => {
   const hosts = await cluster(context);
-  const [master, ...slaves] = await byRole(hosts);
-  const load = await Load.start('d.killed', slaves);
-  await master!.stop('SIGKILL');
-  await load.goesOn();
-  master!.launch();
+  const [leader, ...followers] = await byRole(hosts);
+  const load = await Load.start('d.killed', followers);
+  await leader!.stop('SIGKILL');
+  await load.untilProgress();
+  leader!.launch();
   await untilInSync(hosts, 'd');
   await load.end('kill -9 of the master', hosts);
   await expectEqualLogs(hosts);
@@ -61,11 +68,11 @@ test('kill -9 of the leader', async (context) => {
 
 test("the leader's link is cut and restored", async (context) => {
   const hosts = await cluster(context);
-  const [master, ...slaves] = await byRole(hosts);
-  const load = await Load.start('d.unplugged', slaves);
-  lab!.run('isolate', master!.name);
-  await load.goesOn();
-  lab!.run('rejoin', master!.name);
+  const [leader, ...followers] = await byRole(hosts);
+  const load = await Load.start('d.unplugged', followers);
+  lab!.run('isolate', leader!.name);
+  await load.untilProgress();
+  lab!.run('rejoin', leader!.name);
   await untilInSync(hosts, 'd');
   await load.end("the master's cable pulled", hosts);
   await expectEqualLogs(hosts);
@@ -73,10 +80,10 @@ test("the leader's link is cut and restored", async (context) => {
 
 test("a one-way partition drops the leader's outgoing packets", async (context) => {
   const hosts = await cluster(context);
-  const [master, ...slaves] = await byRole(hosts);
-  const load = await Load.start('d.mute', slaves);
-  for (const { name } of slaves) lab!.run('cut1', master!.name, name);
-  await load.goesOn();
+  const [leader, ...followers] = await byRole(hosts);
+  const load = await Load.start('d.mute', followers);
+  for (const { name } of followers) lab!.run('cut1', leader!.name, name);
+  await load.untilProgress();
   lab!.run('heal');
   await untilInSync(hosts, 'd');
   await load.end('what the master sends vanishes', hosts);
@@ -85,12 +92,12 @@ test("a one-way partition drops the leader's outgoing packets", async (context) 
 
 test('all killed at once, two restarted', async (context) => {
   const hosts = await cluster(context);
-  const [master, ...slaves] = await byRole(hosts);
-  const load = await Load.start('d.dark', slaves);
+  const [leader, ...followers] = await byRole(hosts);
+  const load = await Load.start('d.dark', followers);
   await Promise.all(hosts.map((host) => host.stop('SIGKILL')));
-  for (const host of slaves) host.launch();
-  await load.goesOn();
-  master!.launch();
+  for (const host of followers) host.launch();
+  await load.untilProgress();
+  leader!.launch();
   await untilInSync(hosts, 'd');
   await load.end('all killed, two restarted', hosts);
   await expectEqualLogs(hosts);
@@ -111,26 +118,26 @@ test('rolling restart', async (context) => {
 
 test('a follower that was offline catches up while writes continue', async (context) => {
   const hosts = await cluster(context);
-  const [master, slave] = (await byRole(hosts)) as [LabHost, LabHost];
+  const [leader, follower] = (await byRole(hosts)) as [LabHost, LabHost];
   const load = await Load.start(
     'd.away',
-    hosts.filter((host) => host !== slave),
+    hosts.filter((host) => host !== follower),
   );
-  await slave.stop('SIGKILL');
-  await sql(master, 'create table d.bulk (ts timestamp, v int)');
+  await follower.stop('SIGKILL');
+  await sql(leader, 'create table d.bulk (ts timestamp, v int)');
   const ends = Array.from({ length: ROWS_MISSED / ROWS_PER_STATEMENT }, (_, i) => i);
-  for (const i of ends) await sql(master, bulkInsert(i * ROWS_PER_STATEMENT));
+  for (const i of ends) await sql(leader, bulkInsert(i * ROWS_PER_STATEMENT));
   const begin = performance.now();
-  slave.launch();
+  follower.launch();
   await untilInSync(hosts, 'd');
   const caughtUp = Math.round(performance.now() - begin);
-  await load.goesOn();
+  await load.untilProgress();
   await load.end(`a slave away for ${ROWS_MISSED} rows, in sync again after ${caughtUp} ms`, hosts);
   await expectEqualLogs(hosts);
-  await master.stop('SIGKILL');
+  await leader.stop('SIGKILL');
   const sum = (ROWS_MISSED * (ROWS_MISSED - 1)) / 2;
   const total = 'select count(*), sum(v) from d.bulk';
-  await until(async () => expect(await rowsOrNone(slave, total)).toEqual([[ROWS_MISSED, sum]]));
+  await until(async () => expect(await rowsOrNone(follower, total)).toEqual([[ROWS_MISSED, sum]]));
 });
 
 test('replica 2 without an arbitrator: the leader serves without its follower, but the follower waits for its leader', async (context) => {
@@ -138,22 +145,22 @@ test('replica 2 without an arbitrator: the leader serves without its follower, b
   await sql(hosts[0], 'create database two replica 2 quorum 1');
   await sql(hosts[0], 'create table two.begin (ts timestamp, v int)');
   await untilInSync(hosts, 'two', 2);
-  const [master, slave] = (await byRole(hosts, 'two')) as [LabHost, LabHost];
-  const others = hosts.filter((host) => host !== master);
+  const [leader, follower] = (await byRole(hosts, 'two')) as [LabHost, LabHost];
+  const others = hosts.filter((host) => host !== leader);
   const load = await Load.start('two.s', others);
-  await master.stop('SIGKILL');
-  expect((await slave.sql('insert into two.begin values (now, 1)')).status).toBe('error');
-  master.launch();
-  await load.goesOn();
+  await leader.stop('SIGKILL');
+  expect((await follower.sql('insert into two.begin values (now, 1)')).status).toBe('error');
+  leader.launch();
+  await load.untilProgress();
   await untilInSync(hosts, 'two', 2);
   const [first, second] = (await byRole(hosts, 'two')) as [LabHost, LabHost];
   await second.stop('SIGKILL');
   expect(await first.sql('insert into two.begin values (now, 2)')).toMatchObject({ code: 0 });
   second.launch();
-  await load.goesOn();
+  await load.untilProgress();
   await untilInSync(hosts, 'two', 2);
   await load.end('replica 2, the master killed and back, then the slave', hosts);
-  await expectEqualLogs([master, slave], 'two');
+  await expectEqualLogs([leader, follower], 'two');
 });
 
 function bulkInsert(from: number): string {

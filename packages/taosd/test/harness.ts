@@ -21,7 +21,7 @@ import { reservePorts, type PortBlock } from './ports.ts';
 
 const built = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd');
 
-export interface SqlAnswer {
+export interface SqlResponse {
   readonly status: 'succ' | 'error';
   readonly code?: number;
   readonly desc?: string;
@@ -57,14 +57,14 @@ export class Server {
   }
 
   /** Sends one statement and resolves with the JSON response. Rejects if the connection fails. */
-  async sql(text: string, url = '/rest/sql', signal?: AbortSignal): Promise<SqlAnswer> {
+  async sql(text: string, url = '/rest/sql', signal?: AbortSignal): Promise<SqlResponse> {
     const answer = await fetch(this.rest + url, {
       method: 'POST',
       body: text,
       headers: { authorization: `Basic ${Buffer.from('root:taosdata').toString('base64')}` },
       signal: signal ?? null,
     });
-    return (await answer.json()) as SqlAnswer;
+    return (await answer.json()) as SqlResponse;
   }
 
   /** The values of `/metrics`, by name with labels. */
@@ -129,7 +129,7 @@ export class Taosd extends Server {
    * Like `start`, but a server that has never served moves to other ports if another program took
    * its own.
    */
-  async startSomewhere(): Promise<void> {
+  async startOnFreePorts(): Promise<void> {
     try {
       await this.start();
     } catch (error) {
@@ -225,7 +225,7 @@ export class Taosd extends Server {
       charset: 'UTF-8',
       restfulRowLimit: 100000,
       monitor: 0,
-      doorThreads: process.env['TDNODE_HTTP_WORKERS'] ?? 0,
+      httpWorkers: process.env['TDNODE_HTTP_WORKERS'] ?? 0,
       ...this.#settings,
     };
     const lines = Object.entries(all).map(([name, value]) => `${name} ${value}`);
@@ -249,12 +249,12 @@ export async function newTaosd(settings: Settings = {}, program?: string): Promi
 /** A started taosd. */
 export async function startTaosd(settings: Settings = {}): Promise<Taosd> {
   const taosd = await newTaosd(settings);
-  await taosd.startSomewhere();
+  await taosd.startOnFreePorts();
   return taosd;
 }
 
 /** Whether a GET succeeds. Returns false if the connection fails. */
-export function isAnswering(url: string): Promise<boolean> {
+export function isResponding(url: string): Promise<boolean> {
   return fetch(url).then(
     ({ ok }) => ok,
     () => false,

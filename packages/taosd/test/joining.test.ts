@@ -8,7 +8,7 @@ import { readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { MnodeClient } from '@tdnode/client';
 import { systemClock, systemRandom } from '@tdnode/common';
-import { greet, knock } from '@tdnode/contracts';
+import { greet, requestJoin } from '@tdnode/contracts';
 import { Authenticator, RpcClient, deriveClusterKeys } from '@tdnode/rpc';
 import { until } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -89,8 +89,8 @@ test('a host that lost its disk waits until it is created again', async () => {
   rmSync(second.dataDir, { recursive: true });
   await until(async () => (await cluster.stateOf(second))?.status === 'offline');
   second.launch();
-  const sentence = `run create dnode '${endPoint(second)}' again`;
-  await waitForLog(second, sentence);
+  const message = `run create dnode '${endPoint(second)}' again`;
+  await waitForLog(second, message);
   await sql(first, `create dnode '${endPoint(second)}'`);
   await cluster.untilReady(second);
   expect((await cluster.stateOf(second))?.id).toBe(2);
@@ -102,7 +102,7 @@ test('a join request under the name of a member gets nothing', async () => {
   const auth = new Authenticator(() => [], { clusterId: () => '', endPoint: '' }, systemClock);
   const client = new RpcClient({ auth, clock: systemClock });
   const claimed = { endPoint: endPoint(second), clusterId: '' };
-  const answer = await client.call(endPoint(first), knock, claimed);
+  const answer = await client.call(endPoint(first), requestJoin, claimed);
   expect(answer.detail).toBe('dnode 2 of that name is online');
   expect(JSON.stringify(answer)).not.toContain(secretOf(first).secret);
   await client.close();

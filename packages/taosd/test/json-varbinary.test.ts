@@ -217,13 +217,13 @@ test('TDengine 3’s REST format and raw blocks', async () => {
     data: [['7f8290', 'north']],
   });
   const socket = await SocketClient.open(taosd.rest);
-  await socket.ask('conn', { user: 'root', password: 'taosdata' });
-  const { stmt_id } = await socket.ask('stmt2_init', {});
-  await socket.ask('stmt2_prepare', { stmt_id, sql: `${select} where raw = ?` });
+  await socket.request('conn', { user: 'root', password: 'taosdata' });
+  const { stmt_id } = await socket.request('stmt2_init', {});
+  await socket.request('stmt2_prepare', { stmt_id, sql: `${select} where raw = ?` });
   const columns = [[SqlType.VARBINARY, 0, [Buffer.from('7f8290', 'hex')]]];
   await socket.send(9, Number(stmt_id), bindMessage([{ name: 'x', tags: [], columns }]));
-  await socket.ask('stmt2_exec', { stmt_id });
-  const { id, fields_types } = await socket.ask('stmt2_result', { stmt_id });
+  await socket.request('stmt2_exec', { stmt_id });
+  const { id, fields_types } = await socket.request('stmt2_result', { stmt_id });
   expect(fields_types).toEqual([16, 15]);
   // Each column: the offset of its only value, that value's length, and its bytes.
   expect((await socket.fetch(Number(id))).toString('hex')).toContain(

@@ -42,7 +42,7 @@ export const NEEDS_MACHINES =
   'machines of a lab need root, iproute2, overlay mounts, systemd and control groups';
 
 /** The result of a command on a machine. */
-export interface Ended {
+export interface CommandResult {
   readonly status: number | null;
   /** Both streams, as a terminal would show them. */
   readonly output: string;
@@ -72,7 +72,7 @@ export class Machines {
   }
 
   /** Runs a bash command on a machine, in this checkout, whose `var` starts out empty. */
-  run(host: string, line: string): Ended {
+  run(host: string, line: string): CommandResult {
     const enter = ['--target', String(this.#init(host)), '--mount', '--uts', '--net', '--pid'];
     const words = [...enter, '--cgroup', '--root', '--wd', 'bash', '-c'];
     // One pipe for both streams keeps their order.
@@ -120,15 +120,15 @@ export class Machines {
     const words = ['exec', host, ...isolated, this.#folder(host), root, this.#firstProcess];
     const first = spawn(netlab, words, { env: this.#env, stdio: ['ignore', 'pipe', 'pipe'] });
     this.#first.set(host, first);
-    let complaints = '';
-    first.stderr.on('data', (chunk: Buffer) => (complaints += chunk.toString()));
+    let stderrText = '';
+    first.stderr.on('data', (chunk: Buffer) => (stderrText += chunk.toString()));
     await new Promise<void>((resolve, reject) => {
       first.stdout.once('data', () => resolve());
-      first.once('exit', () => reject(new Error(`${host} did not start: ${complaints}`)));
+      first.once('exit', () => reject(new Error(`${host} did not start: ${stderrText}`)));
     });
     if (this.#firstProcess === 'systemd') {
       const { status } = this.run(host, BOOTED);
-      if (status !== 0) throw new Error(`${host} does not come up: ${complaints}`);
+      if (status !== 0) throw new Error(`${host} does not come up: ${stderrText}`);
     }
   }
 

@@ -10,7 +10,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import type { SqlAnswer } from './harness.ts';
+import type { SqlResponse } from './harness.ts';
 import { newLogDir } from './logs.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
@@ -70,9 +70,9 @@ export interface LoadResult {
 }
 
 /** The pipes to the process on a host that sends statements. */
-interface Asker {
+interface SqlClient {
   readonly stdin: Writable;
-  readonly answers: AsyncIterator<string>;
+  readonly responses: AsyncIterator<string>;
 }
 
 /** One host with a taosd. */
@@ -83,9 +83,9 @@ export class LabHost {
   readonly #env: NodeJS.ProcessEnv;
   readonly #clients: ChildProcess[] = [];
   #server: ChildProcess | undefined;
-  #asker: Asker | undefined;
+  #sqlClient: SqlClient | undefined;
   /** Settles when the last queued statement has its response. */
-  #asked: Promise<unknown> = Promise.resolve();
+  #lastRequest: Promise<unknown> = Promise.resolve();
   #output = '';
 
   constructor(
@@ -110,7 +110,7 @@ export class LabHost {
       monitor: 0,
       timezone: 'UTC',
       charset: 'UTF-8',
-      doorThreads: process.env['TDNODE_HTTP_WORKERS'] ?? 0,
+      httpWorkers: process.env['TDNODE_HTTP_WORKERS'] ?? 0,
       ...settings,
     };
     const lines = Object.entries(all).map(([key, value]) => `${key} ${value}`);
@@ -160,22 +160,22 @@ export class LabHost {
    * Sends a statement from this host to its own taosd. A connection failure is returned as an error
    * response.
    */
-  async sql(text: string): Promise<SqlAnswer> {
-    const turn = this.#asked.then(async () => {
-      this.#asker ??= this.#newAsker();
-      this.#asker.stdin.write(`${JSON.stringify(text)}\n`);
-      const { value, done } = await this.#asker.answers.next();
+  async sql(text: string): Promise<SqlResponse> {
+    const request = this.#lastRequest.then(async () => {
+      this.#sqlClient ??= this.#newSqlClient();
+      this.#sqlClient.stdin.write(`${JSON.stringify(text)}\n`);
+      const { value, done } = await this.#sqlClient.responses.next();
       if (done === true) throw new Error(`the client on ${this.name} ended`);
-      return JSON.parse(value) as SqlAnswer;
+      return JSON.parse(value) as SqlResponse;
     });
-    this.#asked = turn.catch(() => undefined);
-    return turn;
+    this.#lastRequest = request.catch(() => undefined);
+    return request;
   }
 
-  #newAsker(): Asker {
+  #newSqlClient(): SqlClient {
     const { stdin, stdout } = this.start(client, 'sql');
     if (stdin === null || stdout === null) throw new Error('the client has no pipes');
-    return { stdin, answers: createInterface({ input: stdout })[Symbol.asyncIterator]() };
+    return { stdin, responses: createInterface({ input: stdout })[Symbol.asyncIterator]() };
   }
 
   /**

@@ -35,8 +35,10 @@ test('programs and threads use the code cache that the build wrote', () => {
     (await import('./packages/common/dist/launch/launcher.js')).setRuntimeFlags();
     for (const name of ${JSON.stringify(names)})
       console.log(name, new Bundles(process.cwd() + '/dist').compile(name).cachedDataRejected);`;
-  const said = execFileSync(process.execPath, ['--input-type=module', '-e', look], { cwd: root });
-  expect(said.toString().trim().split('\n')).toEqual(names.map((name) => `${name} false`));
+  const printed = execFileSync(process.execPath, ['--input-type=module', '-e', look], {
+    cwd: root,
+  });
+  expect(printed.toString().trim().split('\n')).toEqual(names.map((name) => `${name} false`));
 });
 
 test('a damaged code cache, or that of another source, is ignored', () => {
@@ -57,9 +59,9 @@ test('a damaged code cache, or that of another source, is ignored', () => {
 
 test('a running server needs none of its files', async () => {
   const { folder, program } = copyOfPackage();
-  const taosd = await newTaosd({ doorThreads: 2 }, program);
+  const taosd = await newTaosd({ httpWorkers: 2 }, program);
   onTestFinished(() => taosd.dispose());
-  await taosd.startSomewhere();
+  await taosd.startOnFreePorts();
   // The HTTP worker starts after the server is ready, and loads its native addons then. New connections reach it once it serves.
   const onNewConnections = (page, init = { headers: {} }) =>
     Promise.all(

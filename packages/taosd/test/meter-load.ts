@@ -20,11 +20,11 @@ export async function createMeters(dnode: Taosd, db: string, tables: number): Pr
 /** Every schema, tag value and row of a database, by table name. */
 export async function contentsOf(dnode: Taosd, db: string): Promise<Record<string, unknown>> {
   const contents: Record<string, unknown> = {};
-  const stables = await sql(dnode, `show ${db}.stables`);
+  const supertables = await sql(dnode, `show ${db}.stables`);
   const tables = await sql(dnode, `show ${db}.tables`);
   const sorted = (rows: readonly unknown[]): string[] =>
     rows.map((row) => JSON.stringify(row)).sort();
-  for (const [name] of [...stables, ...tables.filter((row) => !row[3])]) {
+  for (const [name] of [...supertables, ...tables.filter((row) => !row[3])]) {
     const path = `${db}.${String(name)}`;
     const columns = await sql(dnode, `describe ${path}`);
     const tags = columns.filter((column) => column[3] === 'TAG').map(([tag]) => tag);
@@ -39,7 +39,7 @@ export async function contentsOf(dnode: Taosd, db: string): Promise<Record<strin
   }
   return {
     ...contents,
-    '': sorted(tables.map(([name, , columns, stable]) => [name, columns, stable])),
+    '': sorted(tables.map(([name, , columns, supertable]) => [name, columns, supertable])),
   };
 }
 

@@ -30,7 +30,7 @@ afterEach(async () => {
 });
 
 /** Occupies a port. */
-function squat(port: number): Promise<Server> {
+function occupyPort(port: number): Promise<Server> {
   return new Promise((resolve) => {
     const server = createServer().listen(port, () => resolve(server));
   });
@@ -40,8 +40,8 @@ test('firstEp where nothing listens', async () => {
   const lost = await cluster.add();
   lost.change({ firstEp: `localhost:${lost.port + 1}` });
   lost.launch();
-  const sentence = `localhost:${lost.port + 1} does not answer (ECONNREFUSED): nothing is listening on that port`;
-  await waitForLog(lost, sentence);
+  const message = `localhost:${lost.port + 1} does not answer (ECONNREFUSED): nothing is listening on that port`;
+  await waitForLog(lost, message);
   expect((await lost.sql('show databases')).code).toBe(828);
 });
 
@@ -57,8 +57,8 @@ test('firstEp with the REST port instead of serverPort', async () => {
   const { port } = await cluster.join();
   const lost = await cluster.add({ firstEp: `localhost:${port + REST_OFFSET}` });
   lost.launch();
-  const sentence = `the response from localhost:${port + REST_OFFSET} is not signed with this cluster's secret: it is another program`;
-  await waitForLog(lost, sentence);
+  const message = `the response from localhost:${port + REST_OFFSET} is not signed with this cluster's secret: it is another program`;
+  await waitForLog(lost, message);
 });
 
 test('an fqdn spelled differently from the one in create dnode', async () => {
@@ -66,9 +66,9 @@ test('an fqdn spelled differently from the one in create dnode', async () => {
   const lost = await cluster.add({ fqdn: '127.0.0.1' });
   await sql(cluster.first, `create dnode '${endPoint(lost)}'`);
   lost.launch();
-  const sentence = `unknown dnode '127.0.0.1:${lost.port}' in this cluster`;
-  await waitForLog(lost, sentence);
-  await waitForLog(cluster.first, sentence);
+  const message = `unknown dnode '127.0.0.1:${lost.port}' in this cluster`;
+  await waitForLog(lost, message);
+  await waitForLog(cluster.first, message);
   const known = `${endPoint(lost)} resolves to a dnode that calls itself 127.0.0.1:${lost.port}`;
   await waitForLog(cluster.first, known);
 });
@@ -77,8 +77,8 @@ test('a dnode that was created and not started', async () => {
   await cluster.join();
   const absent = await cluster.add();
   await sql(cluster.first, `create dnode '${endPoint(absent)}'`);
-  const sentence = `${endPoint(absent)} does not report: ${endPoint(absent)} does not answer (ECONNREFUSED)`;
-  await waitForLog(cluster.first, sentence);
+  const message = `${endPoint(absent)} does not report: ${endPoint(absent)} does not answer (ECONNREFUSED)`;
+  await waitForLog(cluster.first, message);
   expect((await cluster.stateOf(absent))?.reason).toBe('status not received');
 });
 
@@ -87,18 +87,18 @@ test.each([
   { offset: REST_OFFSET, purpose: 'REST' },
 ])('serverPort + $offset is taken', async ({ offset, purpose }) => {
   const dnode = await cluster.add();
-  const squatter = await squat(dnode.port + offset);
+  const squatter = await occupyPort(dnode.port + offset);
   dnode.launch();
   expect(await dnode.ended()).toBe(1);
-  const sentence = `port ${dnode.port + offset} (${purpose}) is in use by another program`;
-  expect(dnode.output).toContain(sentence);
+  const message = `port ${dnode.port + offset} (${purpose}) is in use by another program`;
+  expect(dnode.output).toContain(message);
   squatter.close();
   await dnode.start();
 });
 
 test('a replication port that is in use is reported, and opened once it is free', async () => {
   const first = await cluster.join();
-  const squatter = await squat(first.port + TRANSPORT_OFFSET);
+  const squatter = await occupyPort(first.port + TRANSPORT_OFFSET);
   await cluster.join();
   const port = first.port + TRANSPORT_OFFSET;
   await waitForLog(first, `port ${port} (replication) is in use by another program`);
@@ -117,11 +117,11 @@ test('a dnode with a skewed clock is refused, and both sides log the skew', asyn
   const { rpc } = deriveClusterKeys('of-this-test');
   const auth = new Authenticator(() => [rpc], identity, clock);
   const client = new RpcClient({ auth, clock });
-  const sentence = `the clock of ahead:6030 is 600 s ahead of the clock of ${endPoint(first)}: synchronize both with NTP`;
+  const message = `the clock of ahead:6030 is 600 s ahead of the clock of ${endPoint(first)}: synchronize both with NTP`;
   await expect(client.call(endPoint(first), ping, undefined)).rejects.toMatchObject({
-    detail: sentence,
+    detail: message,
   });
-  await waitForLog(first, sentence);
+  await waitForLog(first, message);
   await client.close();
 });
 
@@ -135,8 +135,8 @@ test('a hosts file without the other host', async (context) => {
   first!.launch();
   await until(async () => (await first!.sql('select server_status()')).status === 'succ');
   await first!.sql("create dnode 'hadoop2:6030'");
-  const sentence = 'hadoop2:6030 does not report: the name in hadoop2:6030 cannot be resolved';
-  await waitForLog(first!, sentence);
+  const message = 'hadoop2:6030 does not report: the name in hadoop2:6030 cannot be resolved';
+  await waitForLog(first!, message);
   second!.launch();
   await waitForLog(first!, 'dnode 2: the name in hadoop2:6040 cannot be resolved');
   writeFileSync(hosts, all);

@@ -39,7 +39,7 @@ const ROWS_OF_T1 = [
   [`${DAY}000000008`, 3, null],
 ];
 
-const questions: readonly [sql: string, rows: readonly (readonly unknown[])[]][] = [
+const queries: readonly [sql: string, rows: readonly (readonly unknown[])[]][] = [
   ['select * from n.t1', ROWS_OF_T1],
   ['select * from n.t1 order by ts desc', [...ROWS_OF_T1].reverse()],
   ['select v from n.t1 where ts = 1609459200000000008', [[3]]],
@@ -87,8 +87,8 @@ const questions: readonly [sql: string, rows: readonly (readonly unknown[])[]][]
   ],
 ];
 
-async function askAll(): Promise<void> {
-  for (const [sql, rows] of questions) expect(await done(sql), sql).toEqual(rows);
+async function checkQueries(): Promise<void> {
+  for (const [sql, rows] of queries) expect(await done(sql), sql).toEqual(rows);
 }
 
 async function restOf(form: string, sql: string): Promise<string> {
@@ -98,7 +98,7 @@ async function restOf(form: string, sql: string): Promise<string> {
   return response.text();
 }
 
-test('queries read from memory', askAll);
+test('queries read from memory', checkQueries);
 
 test('REST prints the integers, and nine digits with a zone', async () => {
   const sql = 'select ts, at from n.t1 where v = 1';
@@ -115,10 +115,10 @@ test('the shell prints nine digits', async () => {
 test('queries read from the WAL after a kill, and from files after a stop', async () => {
   await taosd.stop('SIGKILL');
   await taosd.start();
-  await askAll();
+  await checkQueries();
   await taosd.stop();
   await taosd.start();
-  await askAll();
+  await checkQueries();
 });
 
 test('a dump keeps every digit', async () => {
@@ -129,7 +129,7 @@ test('a dump keeps every digit', async () => {
   await done('drop database n');
   await runTool('taosdump', [...at, '-i', 'out'], folder);
   expect(await done(sums)).toEqual(before);
-  await askAll();
+  await checkQueries();
 });
 
 test('out-of-range times are refused, continuous queries run, and having compares nanoseconds', async () => {

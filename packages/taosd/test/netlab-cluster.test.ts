@@ -8,7 +8,7 @@ import { until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { sql } from './cluster-harness.ts';
-import { found, isServing } from './failover-load.ts';
+import { formCluster, isServing } from './failover-load.ts';
 import { isFull, skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 import { waitForLog } from './logs.ts';
@@ -140,7 +140,7 @@ if (isFull)
     skipUnless(context, hasLab, WHY);
     lab = new Lab('fail', 3);
     const [first, second, third] = lab.hosts as [LabHost, LabHost, LabHost];
-    await found(lab.hosts);
+    await formCluster(lab.hosts);
     await sql(first, 'create database d replica 3 quorum 2');
     await sql(first, 'create table d.s (ts timestamp, v int) tags (g int)');
     for (let t = 0; t < 20; t++) await sql(first, `create table d.t${t} using d.s tags (${t})`);

@@ -33,7 +33,7 @@ const connect = `const s = require('net').connect({ host: 'hadoop2', port: 9000,
 s.on('data', (d) => process.stdout.write(d)).on('error', () => {}).on('timeout', () => s.destroy())`;
 
 /** Returns what a client on the first host receives from the second: `reached`, or nothing. */
-function heard(): string {
+function received(): string {
   return lab('exec', 'hadoop1', process.execPath, '-e', connect);
 }
 
@@ -43,13 +43,13 @@ test('hosts are reachable by name, and a cut link can be restored', async (conte
   expect(lab('exec', 'hadoop2', 'hostname').trim()).toBe('hadoop2');
   server = spawn(netlab, ['exec', 'hadoop2', process.execPath, '-e', listen], { env });
   await new Promise((resolve) => server!.stdout!.once('data', resolve));
-  await until(() => heard() === 'reached');
+  await until(() => received() === 'reached');
   lab('cut', 'hadoop1', 'hadoop2');
-  expect(heard()).toBe('');
+  expect(received()).toBe('');
   lab('heal');
-  await until(() => heard() === 'reached');
+  await until(() => received() === 'reached');
   lab('isolate', 'hadoop2');
-  expect(heard()).toBe('');
+  expect(received()).toBe('');
   lab('rejoin', 'hadoop2');
-  await until(() => heard() === 'reached');
+  await until(() => received() === 'reached');
 });

@@ -79,9 +79,9 @@ test.each([
   expect(await run(cwd, bin('taosd'), '-V')).toContain(release);
   expect(await run(cwd, bin('tarbitrator'), '--help')).toContain('tarbitrator');
 
-  const taosd = await newTaosd({ doorThreads: 2 }, bin('taosd'));
+  const taosd = await newTaosd({ httpWorkers: 2 }, bin('taosd'));
   onTestFinished(() => taosd.dispose());
-  await taosd.startSomewhere();
+  await taosd.startOnFreePorts();
   await waitForLog(taosd, release);
   expect(readFileSync(`/proc/${taosd.pid}/cmdline`, 'utf8')).toContain('--v8-pool-size=');
   expect(readFileSync(`/proc/${taosd.pid}/environ`, 'utf8')).toContain('MALLOC_TRIM_THRESHOLD_=');

@@ -29,7 +29,7 @@ beforeAll(async () => {
 afterAll(() => cluster.dispose());
 
 /** `show vgroups` has id and role of each replica from the fifth column on. */
-async function master(): Promise<Taosd | undefined> {
+async function leader(): Promise<Taosd | undefined> {
   const [vgroup = []] = await sql(cluster.first, 'show p.vgroups');
   if (vgroup[3] !== 3) return undefined;
   return cluster.dnodes[Number(vgroup[vgroup.indexOf('master') - 1]) - 1];
@@ -49,7 +49,7 @@ test('writes that a leader acknowledges after a pause survive', async () => {
   };
   for (let round = 0; round < ROUNDS; round++) {
     let paused: Taosd | undefined;
-    await until(async () => (paused = await master()) !== undefined);
+    await until(async () => (paused = await leader()) !== undefined);
     const other = cluster.dnodes.find((dnode) => dnode !== paused)!;
     await sql(paused!, 'select last(v) from p.t'); // opens the connection that the writes below take
     process.kill(paused!.pid, 'SIGSTOP');
@@ -66,7 +66,7 @@ test('writes that a leader acknowledges after a pause survive', async () => {
     }
     await Promise.all(writes);
   }
-  await until(async () => (await master()) !== undefined);
+  await until(async () => (await leader()) !== undefined);
   const there = new Set((await sql(cluster.first, 'select v from p.t')).map(([v]) => Number(v)));
   expect(acknowledged.filter((v) => !there.has(v))).toEqual([]);
   await expectEqualReplicas(cluster.first, 'p');

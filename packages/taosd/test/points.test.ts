@@ -503,40 +503,40 @@ describe('JSON protocols', () => {
 describe('WebSocket', () => {
   async function connect(path) {
     const socket = await SocketClient.open(taosd.rest, path);
-    await socket.ask('conn', { user: 'root', password: 'taosdata', db: 'd' });
+    await socket.request('conn', { user: 'root', password: 'taosdata', db: 'd' });
     return socket;
   }
 
   test('an unknown precision is refused; results are fetched by text actions', async () => {
     const socket = await connect('/rest/schemaless');
     const insert = (precision) =>
-      socket.ask('insert', { protocol: 1, precision, data: `micro v=1 ${T}000000` });
+      socket.request('insert', { protocol: 1, precision, data: `micro v=1 ${T}000000` });
     expect(await insert('micro')).toMatchObject({
       code: 512,
       message: expect.stringContaining('invalid precision "micro"'),
     });
     expect(await insert('\u03bc')).toMatchObject({ code: 0 });
-    const { id } = await socket.ask('query', { sql: 'select ts from micro' });
-    expect(await socket.ask('fetch', { id })).toMatchObject({
+    const { id } = await socket.request('query', { sql: 'select ts from micro' });
+    expect(await socket.request('fetch', { id })).toMatchObject({
       completed: false,
       rows: 1,
       lengths: [8],
     });
-    const block = await socket.askForBytes('fetch_block', { id });
+    const block = await socket.requestBytes('fetch_block', { id });
     expect([block.readBigUInt64LE(8), block.readBigInt64LE(block.length - 9)]).toEqual([
       BigInt(id),
       BigInt(T) * 10n ** 9n,
     ]);
-    expect(await socket.ask('fetch', { id })).toMatchObject({ completed: true });
-    expect(await socket.ask('fetch_block', { id })).toMatchObject({ code: 0xffff });
+    expect(await socket.request('fetch', { id })).toMatchObject({ completed: true });
+    expect(await socket.request('fetch_block', { id })).toMatchObject({ code: 0xffff });
     socket.close();
   });
 
   test('a prepared insert follows its column through a drop, and refuses the value that means NULL', async () => {
     await sql('create table d.prepared (ts timestamp, a int, b int)');
     const socket = await connect('/rest/stmt');
-    const { stmt_id } = await socket.ask('stmt2_init', {});
-    await socket.ask('stmt2_prepare', { stmt_id, sql: 'insert into ? (ts, a) values (?, ?)' });
+    const { stmt_id } = await socket.request('stmt2_init', {});
+    await socket.request('stmt2_prepare', { stmt_id, sql: 'insert into ? (ts, a) values (?, ?)' });
     const put = async (value) => {
       await socket.send(
         9,
@@ -552,7 +552,7 @@ describe('WebSocket', () => {
           },
         ]),
       );
-      return (await socket.ask('stmt2_exec', { stmt_id })).message;
+      return (await socket.request('stmt2_exec', { stmt_id })).message;
     };
     expect(await put(-(2 ** 31))).toContain('column "a" takes');
     await sql('alter table d.prepared drop column a');

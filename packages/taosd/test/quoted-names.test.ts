@@ -39,7 +39,7 @@ const NORTH = ['t1', 'Nord', null];
 const SOUTH = ['../../T 1', 'Süd', 1];
 const OTHER = ['T1', null, 3];
 
-const questions: readonly [question: string, rows: readonly (readonly unknown[])[]][] = [
+const queries: readonly [question: string, rows: readonly (readonly unknown[])[]][] = [
   ['select tbname, `Ort/Lage`, `now` from `iot-data`.`Wetter.Köln`', [NORTH, SOUTH, OTHER]],
   ['select `Temp C` from `iot-data`.`../../T 1` where `select` > 1', [[2.5]]],
   ['select x.`a``b` from `iot-data`.`../../T 1` x where x.`a``b` is not null', [['x']]],
@@ -52,10 +52,10 @@ const questions: readonly [question: string, rows: readonly (readonly unknown[])
 ];
 
 async function asked(dnode: Taosd): Promise<void> {
-  for (const [question, rows] of questions) {
-    const found = await sql(dnode, question);
-    expect(found, question).toHaveLength(rows.length);
-    expect(found, question).toEqual(expect.arrayContaining([...rows]));
+  for (const [query, rows] of queries) {
+    const found = await sql(dnode, query);
+    expect(found, query).toHaveLength(rows.length);
+    expect(found, query).toEqual(expect.arrayContaining([...rows]));
   }
 }
 

@@ -5,7 +5,7 @@
 import { SqlClient } from '@tdnode/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
+import { startTaosd, type SqlResponse, type Taosd } from './harness.ts';
 
 const GUEST = `Basic ${btoa('guest:secret')}`;
 
@@ -28,14 +28,14 @@ beforeAll(async () => {
 });
 afterAll(() => taosd.dispose());
 
-async function asGuest(sql: string, db = ''): Promise<SqlAnswer> {
+async function asGuest(sql: string, db = ''): Promise<SqlResponse> {
   const headers = { authorization: GUEST };
   const answer = await fetch(`${taosd.rest}/rest/sql/${db}`, {
     method: 'POST',
     body: sql,
     headers,
   });
-  return (await answer.json()) as SqlAnswer;
+  return (await answer.json()) as SqlResponse;
 }
 
 function shellOf(user: string, password: string): SqlClient {

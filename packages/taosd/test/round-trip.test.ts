@@ -8,10 +8,10 @@ import { SqlType, isStringType, sqlTypes, ticksPerSecond } from '@tdnode/common'
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ProtocolClient } from './protocol-client.ts';
-import { creationOf, readTags, tagWaysIn, tagWaysOut } from './round-trip/tags.ts';
+import { creationOf, readTags, tagWritePaths, tagReadPaths } from './round-trip/tags.ts';
 import { anyColumn, anyValue, definitionOf, fits, stored } from './round-trip/values.ts';
-import { waysIn } from './round-trip/ways-in.ts';
-import { readTyped, waysOut } from './round-trip/ways-out.ts';
+import { writePaths } from './round-trip/write-paths.ts';
+import { readTyped, readPaths } from './round-trip/read-paths.ts';
 import { taosd } from './shared-server.ts';
 import { ShellUser } from './shell-harness.ts';
 import { SocketClient } from './websocket-client.ts';
@@ -26,7 +26,7 @@ let clients;
 beforeAll(async () => {
   const login = { user: 'root', password: 'taosdata' };
   const socket = await SocketClient.open(taosd.rest);
-  await socket.ask('conn', login);
+  await socket.request('conn', login);
   const rpc = new SqlClient({ endPoint: `localhost:${taosd.port}`, ...login });
   clients = { taosd, socket, rpc, http: new ProtocolClient(taosd), shell: new ShellUser(taosd) };
 });
@@ -155,14 +155,14 @@ test.each(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))('seed %d', as
   const run = new Run(seed);
   await run.create();
   for (const [way, wayIn] of run.draw(
-    fc.shuffledSubarray(Object.entries(waysIn), { minLength: Object.keys(waysIn).length }),
+    fc.shuffledSubarray(Object.entries(writePaths), { minLength: Object.keys(writePaths).length }),
   )) {
     await run.write(way, wayIn);
     expect(sorted(await readTyped(run.bench)), `after ${way}`).toEqual(run.expected());
     if (run.draw(fc.boolean())) await run.changeSchema();
   }
   expect(run.rows.length).toBeGreaterThan(3 * ROWS_PER_WAY);
-  for (const [way, { read, isJson }] of Object.entries(waysOut))
+  for (const [way, { read, isJson }] of Object.entries(readPaths))
     expect.soft(sorted(await read(run.bench)), way).toEqual(run.expected(isJson));
 });
 
@@ -198,7 +198,7 @@ test.each([
   await http.sql(`create database ${db} keep 36500`, creationOf(bench, 's'));
   const expected = [];
   let refusedId = 1000;
-  for (const [way, write] of Object.entries(tagWaysIn)) {
+  for (const [way, write] of Object.entries(tagWritePaths)) {
     for (const [tag, kept] of given)
       expect(await write(tag, expected.push(kept) - 1, bench), `${way}: ${tag}`).toBe(true);
     for (const tag of refused)
@@ -208,6 +208,6 @@ test.each([
     [],
   );
   expect(await readTags(bench)).toEqual(expected);
-  for (const [way, read] of Object.entries(tagWaysOut))
+  for (const [way, read] of Object.entries(tagReadPaths))
     expect.soft(await read(bench), way).toEqual(expected);
 });

@@ -81,7 +81,7 @@ describe('every port requires authentication', () => {
 
   test.each(calls)('serverPort refuses %s with a missing or wrong signature', async (call) => {
     const url = `http://127.0.0.1:${cluster.first.port}/rpc/${call}`;
-    const protocol = await speaks(cluster.first);
+    const protocol = await protocolVersionOf(cluster.first);
     for (const headers of [
       { 'x-td-protocol': protocol },
       { ...forged('localhost:1', endPoint(cluster.first)), 'x-td-protocol': protocol },
@@ -144,7 +144,7 @@ describe('every port requires authentication', () => {
 });
 
 /** Returns a dnode's protocol version, which it reports to a client that sends another. */
-async function speaks({ port }: Taosd): Promise<string> {
+async function protocolVersionOf({ port }: Taosd): Promise<string> {
   const headers = { 'x-td-protocol': 'none' };
   const url = `http://127.0.0.1:${port}/rpc/dnode.ping`;
   const answer = await (await fetch(url, { method: 'POST', headers, body: '' })).text();
@@ -163,32 +163,32 @@ describe('dnodes of another cluster', () => {
     cluster = new TestCluster();
     await cluster.join();
     other = new TestCluster();
-    const stranger = await other.join();
-    await sql(cluster.first, `create dnode '${endPoint(stranger)}'`);
-    await until(async () => (await cluster.stateOf(stranger))?.reason === 'clusterId not match');
-    const [own, foreign] = await Promise.all([clusterId(cluster.first), clusterId(stranger)]);
-    const sentence = `${endPoint(stranger)} belongs to cluster ${foreign}, this one is ${own}`;
-    await waitForLog(cluster.first, sentence);
+    const outsider = await other.join();
+    await sql(cluster.first, `create dnode '${endPoint(outsider)}'`);
+    await until(async () => (await cluster.stateOf(outsider))?.reason === 'clusterId not match');
+    const [own, foreign] = await Promise.all([clusterId(cluster.first), clusterId(outsider)]);
+    const message = `${endPoint(outsider)} belongs to cluster ${foreign}, this one is ${own}`;
+    await waitForLog(cluster.first, message);
     await waitForLog(cluster.first, 'empty its dataDir');
-    await waitForLog(stranger, `cluster ${own} contacted this dnode`);
-    expect(await sql(stranger, 'show dnodes')).toHaveLength(1);
+    await waitForLog(outsider, `cluster ${own} contacted this dnode`);
+    expect(await sql(outsider, 'show dnodes')).toHaveLength(1);
   });
 
   test('a dnode with data of another cluster is not admitted', async () => {
     other = new TestCluster();
     await other.join();
-    const stranger = await other.join();
+    const outsider = await other.join();
     cluster = new TestCluster();
     await cluster.join();
     await other.first.stop('SIGKILL');
-    await stranger.stop();
-    stranger.change({ firstEp: endPoint(cluster.first) });
-    await sql(cluster.first, `create dnode '${endPoint(stranger)}'`);
-    stranger.launch();
-    await until(async () => (await cluster.stateOf(stranger))?.reason === 'clusterId not match');
+    await outsider.stop();
+    outsider.change({ firstEp: endPoint(cluster.first) });
+    await sql(cluster.first, `create dnode '${endPoint(outsider)}'`);
+    outsider.launch();
+    await until(async () => (await cluster.stateOf(outsider))?.reason === 'clusterId not match');
     await waitForLog(cluster.first, 'belongs to cluster');
     const own = `this dnode to cluster ${await clusterId(cluster.first)}`;
-    await waitForLog(stranger, own);
+    await waitForLog(outsider, own);
   });
 });
 
@@ -240,11 +240,11 @@ describe('TLS', () => {
     await waitForLog(plain, 'it uses TLS, and this dnode does not');
     expect((await cluster.stateOf(plain))?.status).toBe('offline');
 
-    const stranger = await cluster.add(certificate('b'));
-    await sql(first, `create dnode '${endPoint(stranger)}'`);
-    stranger.launch();
-    await waitForLog(stranger, 'is not accepted');
-    expect((await cluster.stateOf(stranger))?.status).toBe('offline');
+    const outsider = await cluster.add(certificate('b'));
+    await sql(first, `create dnode '${endPoint(outsider)}'`);
+    outsider.launch();
+    await waitForLog(outsider, 'is not accepted');
+    expect((await cluster.stateOf(outsider))?.status).toBe('offline');
     await expectEqualReplicas(first, 'd');
   });
 
@@ -253,7 +253,7 @@ describe('TLS', () => {
     const { tlsCert, tlsKey } = certificate('c');
     const { tlsKey: otherKey } = certificate('d');
     cluster = new TestCluster();
-    for (const [settings, sentence] of [
+    for (const [settings, message] of [
       [{ tlsCert: tlsCert! }, 'tlsCert and tlsKey go together'],
       [{ tlsCert: path.join(dir, 'nothing.pem'), tlsKey: tlsKey! }, 'nothing.pem cannot be read'],
       [{ tlsCert: tlsKey!, tlsKey: tlsKey! }, 'holds no certificate'],
@@ -263,7 +263,7 @@ describe('TLS', () => {
       const dnode = await cluster.add(settings);
       dnode.launch();
       expect(await dnode.ended()).toBe(1);
-      expect(dnode.output).toContain(sentence);
+      expect(dnode.output).toContain(message);
       expect(dnode.output).not.toContain('    at ');
     }
   });

@@ -4,7 +4,7 @@
  */
 import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import type { SqlAnswer } from './harness.ts';
+import type { SqlResponse } from './harness.ts';
 import { Machines } from './lab-machine.ts';
 import type { LoadResult } from './lab.ts';
 
@@ -25,7 +25,7 @@ export class ServiceHosts {
     await this.#machines.start(size);
     this.#names = Array.from({ length: size }, (_, i) => `hadoop${i + 1}`);
     const lines = Object.entries(settings).map(([name, value]) => `${name} ${value}`);
-    const workers = `doorThreads ${process.env['TDNODE_HTTP_WORKERS'] ?? 0}`;
+    const workers = `httpWorkers ${process.env['TDNODE_HTTP_WORKERS'] ?? 0}`;
     for (const host of this.#names) {
       const hosts = this.#names.map((name, i) => `192.168.169.${131 + i} ${name}\n`).join('');
       this.run(host, `printf '${hosts.replaceAll('\n', '\\n')}' >>/etc/hosts`);
@@ -51,14 +51,14 @@ export class ServiceHosts {
   }
 
   /** Sends a statement to a host's taosd and returns the response. */
-  ask(host: string, text: string): SqlAnswer {
+  send(host: string, text: string): SqlResponse {
     const line = JSON.stringify(text).replaceAll("'", `'\\''`);
-    return JSON.parse(this.run(host, `echo '${line}' | ${CLIENT} sql`)) as SqlAnswer;
+    return JSON.parse(this.run(host, `echo '${line}' | ${CLIENT} sql`)) as SqlResponse;
   }
 
   /** Runs a statement that must succeed and returns its rows. */
   sql(host: string, text: string): readonly (readonly unknown[])[] {
-    const answer = this.ask(host, text);
+    const answer = this.send(host, text);
     expect(answer.status, `${text}: ${answer.desc}`).toBe('succ');
     return answer.data ?? [];
   }
@@ -67,12 +67,12 @@ export class ServiceHosts {
   async untilRows(
     host: string,
     text: string,
-    isSo: (rows: readonly (readonly unknown[])[]) => boolean,
+    isExpected: (rows: readonly (readonly unknown[])[]) => boolean,
   ): Promise<void> {
     await until(() => {
-      const answer = this.ask(host, text);
+      const answer = this.send(host, text);
       const message = `${host}: ${text}: ${JSON.stringify(answer)}`;
-      expect(answer.data !== undefined && isSo(answer.data), message).toBe(true);
+      expect(answer.data !== undefined && isExpected(answer.data), message).toBe(true);
     });
   }
 

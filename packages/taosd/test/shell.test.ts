@@ -167,13 +167,13 @@ select v from t`;
   });
 
   test('an unreachable server, a wrong password or a wrong option exits with 1', async () => {
-    const nobody = await user.run(['-P', '1', '-s', 'show dnodes']);
-    expect(nobody.err).toContain('DB error: Unable to establish connection');
-    expect(nobody.err).toContain('localhost:1 does not answer (ECONNREFUSED)');
-    const stranger = await user.run(['-pwrong', '-s', 'show dnodes']);
-    expect(stranger.err).toContain('DB error: Authentication failure');
+    const unreachable = await user.run(['-P', '1', '-s', 'show dnodes']);
+    expect(unreachable.err).toContain('DB error: Unable to establish connection');
+    expect(unreachable.err).toContain('localhost:1 does not answer (ECONNREFUSED)');
+    const wrongPassword = await user.run(['-pwrong', '-s', 'show dnodes']);
+    expect(wrongPassword.err).toContain('DB error: Authentication failure');
     const typo = await user.run(['--hots', 'h1']);
-    expect([nobody.status, stranger.status, typo.status]).toEqual([1, 1, 1]);
+    expect([unreachable.status, wrongPassword.status, typo.status]).toEqual([1, 1, 1]);
   });
 
   test('-n startup reports whether taosd serves', async () => {

@@ -7,7 +7,7 @@ import { afterAll, expect, test } from 'vitest';
 import { TestCluster, sql } from './cluster-harness.ts';
 import { runTool } from './run-tool.ts';
 
-const cluster = new TestCluster({ doorThreads: 2 });
+const cluster = new TestCluster({ httpWorkers: 2 });
 afterAll(() => cluster.dispose());
 
 test('three replicas lose their leader, and REST, taos and taosdump still return every row', async () => {

@@ -12,7 +12,7 @@ declare module 'vitest' {
 
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const logs = openLogFolder('shared-server');
-  const taosd = await startTaosd({ doorThreads: 2 });
+  const taosd = await startTaosd({ httpWorkers: 2 });
   project.provide('sharedServer', { port: taosd.port, dir: taosd.dir });
   return async () => {
     await taosd.dispose();

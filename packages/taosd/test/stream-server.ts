@@ -129,7 +129,7 @@ export class Server {
   }
 
   /** Advances the clock and runs everything that becomes due. */
-  async pass(ms: number): Promise<void> {
+  async advance(ms: number): Promise<void> {
     this.#clock.advance(ms);
     for (let i = 0; i < 4; i++) {
       this.#runner.tick();

@@ -9,7 +9,7 @@ import { pause, until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
-import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
+import { startTaosd, type SqlResponse, type Taosd } from './harness.ts';
 import { runTool } from './run-tool.ts';
 
 /**
@@ -28,7 +28,7 @@ afterEach(async () => {
   disposable = undefined;
 });
 
-type Rows = NonNullable<SqlAnswer['data']>;
+type Rows = NonNullable<SqlResponse['data']>;
 
 /** Times (ms) in the first column. */
 function timesOf(rows: Rows): number[] {

@@ -110,8 +110,8 @@ test('REST, Grafana and WebSocket queries point to /rest/subscribe', async () =>
   const panels = JSON.stringify([{ refId: 'A', sql: statement }]);
   expect((await taosd.sql(panels, '/grafana/query')).desc).toContain('/rest/subscribe');
   const socket = await SocketClient.open(taosd.rest);
-  await socket.ask('conn', { user: 'root', password: 'taosdata' });
-  const answer = await socket.ask('query', { sql: statement });
+  await socket.request('conn', { user: 'root', password: 'taosdata' });
+  const answer = await socket.request('query', { sql: statement });
   socket.close();
   expect(answer).toMatchObject({ code: 512, message: expect.stringContaining('/rest/subscribe') });
 });

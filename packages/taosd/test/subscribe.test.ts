@@ -31,7 +31,7 @@ function create(db: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  taosd = await startTaosd({ doorThreads: 2, maxConnections: 40 });
+  taosd = await startTaosd({ httpWorkers: 2, maxConnections: 40 });
 });
 afterEach(() => {
   for (const stream of opened.splice(0)) stream.close();

@@ -7,7 +7,7 @@ import { until } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { sql } from './cluster-harness.ts';
-import { found, isServing, untilInSync } from './failover-load.ts';
+import { formCluster, isServing, untilInSync } from './failover-load.ts';
 import { skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 import { startTool, type ToolResult } from './run-tool.ts';
@@ -26,7 +26,7 @@ test('the follower takes over on command, and the old leader is resynchronized w
   skipUnless(context, hasLab, WHY);
   lab = new Lab('gone', 2);
   const [first, second] = lab.hosts as [LabHost, LabHost];
-  await found(lab.hosts);
+  await formCluster(lab.hosts);
   // Leaders are spread, so one of the two databases is led by the host that dies.
   for (const db of ['d', 'e']) {
     await sql(first, `create database ${db} replica 2`);

@@ -107,7 +107,7 @@ test('keepProgress stores the position, and restart no resumes there', async () 
 test.for([
   [{ sql: 'select avg(v) from m' }, 'subscription to "select avg(v) from m": '],
   [{ sql: 'select v from a', result: 'no/out' }, 'the result file no/out-0 cannot be written'],
-] as const)('%j fails the run', async ([statement, sentence]) => {
+] as const)('%j fails the run', async ([statement, message]) => {
   const { status, err } = await start({ specified_table_query: { sqls: [statement] } }).result;
-  expect({ status, err }).toEqual({ status: 1, err: expect.stringContaining(sentence) });
+  expect({ status, err }).toEqual({ status: 1, err: expect.stringContaining(message) });
 });

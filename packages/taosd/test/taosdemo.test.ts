@@ -98,7 +98,7 @@ describe('one dnode', () => {
   test('a 2.1.2 file with two supertables, samples, tags and automatic table creation', async () => {
     writeFileSync(path.join(folder, 'sample.csv'), "1,one\n2,'it\\'s'\n3,北京\n");
     writeFileSync(path.join(folder, 'tags.csv'), '1,north\n2,south\n');
-    const stable = {
+    const supertable = {
       childtable_count: 4,
       insert_rows: 6,
       start_timestamp: '2020-10-01 00:00:00.000',
@@ -122,7 +122,7 @@ describe('one dnode', () => {
           },
           super_tables: [
             {
-              ...stable,
+              ...supertable,
               name: 'a',
               childtable_prefix: 'a_',
               data_source: 'sample',
@@ -130,7 +130,7 @@ describe('one dnode', () => {
               tags_file: './tags.csv',
             },
             {
-              ...stable,
+              ...supertable,
               name: 'b',
               childtable_prefix: 'b_',
               auto_create_table: 'yes',

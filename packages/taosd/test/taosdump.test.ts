@@ -60,14 +60,14 @@ test('meters are equal after a dump and a restore', async () => {
   expect(readFileSync(path.join(folder, 'dump_result.txt'), 'utf8')).toContain('DUMP OUT');
   await dump(...at(to), '-i', 'whole');
   await dump(...at(to), '-i', 'whole', '--verify');
-  const questions = [
+  const queries = [
     'select count(*), sum(voltage), avg(current), stddev(voltage), spread(phase) from meters_db.meters group by location',
     'select tbname, groupid, location from meters_db.meters',
     'select * from meters_db.d77 limit 1000',
     'describe meters_db.meters',
   ];
-  for (const question of questions) {
-    const answers = [await sql(from, question), await sql(to, question)];
+  for (const query of queries) {
+    const answers = [await sql(from, query), await sql(to, query)];
     const [one, other] = answers.map((rows) => rows.map((row) => JSON.stringify(row)).toSorted());
     expect(other).toEqual(one);
   }
@@ -120,8 +120,8 @@ end', 'x', 0, 1, 1, 1, 9007199254740993)`,
   await dump(...at(to), '-i', 'odd');
   await dump(...at(to), '-i', 'odd', '--verify');
   for (const table of ['a', 'none', 'plain']) {
-    const question = `select * from odd.${table}`;
-    expect(await to.sql(question, '/rest/sqlt')).toEqual(await from.sql(question, '/rest/sqlt'));
+    const query = `select * from odd.${table}`;
+    expect(await to.sql(query, '/rest/sqlt')).toEqual(await from.sql(query, '/rest/sqlt'));
   }
   const tags = 'select tbname, g, place, code, w from odd.st';
   expect(await sql(to, tags)).toEqual(await sql(from, tags));
@@ -193,8 +193,8 @@ test('a killed dump or restore resumes', async () => {
   );
   const other = await start(...at(from), '-o', 'killed', '-t', '3', 'killed').result;
   expect(other.err).toContain('was started with other options');
-  const { out: said } = await dump(...out);
-  expect(said).toMatch(/^resuming the dump of /);
+  const { out: printed } = await dump(...out);
+  expect(printed).toMatch(/^resuming the dump of /);
   expect(filesIn('killed').slice(0, whole.length)).toEqual(whole);
   expect(filesIn('killed')).toHaveLength(21);
 

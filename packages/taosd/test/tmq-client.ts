@@ -101,12 +101,22 @@ export class TmqClient {
     config,
   }: TmqSubscription): Promise<void> {
     const defaults = { offset_rest: 'earliest', with_table_name: 'true' };
-    await this.ask('subscribe', { user, password, group_id: group, topics, ...defaults, config });
+    await this.request('subscribe', {
+      user,
+      password,
+      group_id: group,
+      topics,
+      ...defaults,
+      config,
+    });
   }
 
   /** The rows of the next message; none if there is no message within `waitMs`. */
   async poll(waitMs = 500): Promise<TmqRow[]> {
-    const polled = await this.ask('poll', { blocking_time: waitMs, message_id: this.#messageId });
+    const polled = await this.request('poll', {
+      blocking_time: waitMs,
+      message_id: this.#messageId,
+    });
     if (polled['have_message'] !== true) return [];
     this.#messageId = Number(polled['message_id']);
     const topic = String(polled['topic']);
@@ -118,7 +128,7 @@ export class TmqClient {
 
   /** The blocks of a polled message, by `fetch_raw_data`. */
   async fetch(messageId: number): Promise<TmqBlock[]> {
-    const bytes = await this.askForBytes('fetch_raw_data', { message_id: messageId });
+    const bytes = await this.requestBytes('fetch_raw_data', { message_id: messageId });
     const code = bytes.readUInt32LE(34);
     if (code !== 0)
       throw new TmqError(code, bytes.toString('utf8', 42, 42 + bytes.readUInt32LE(38)));
@@ -126,22 +136,22 @@ export class TmqClient {
   }
 
   async commit(): Promise<void> {
-    await this.ask('commit', {});
+    await this.request('commit', {});
   }
 
   async committed(topic: string, vgId: number): Promise<number> {
-    const response = await this.ask('committed', {
+    const response = await this.request('committed', {
       topic_vgroup_ids: [{ topic, vgroup_id: vgId }],
     });
     return (response['committed'] as number[])[0]!;
   }
 
   async seek(topic: string, vgId: number, offset: number): Promise<void> {
-    await this.ask('seek', { topic, vgroup_id: vgId, offset });
+    await this.request('seek', { topic, vgroup_id: vgId, offset });
   }
 
   async assignment(topic: string): Promise<TmqAssignment[]> {
-    const { assignment } = await this.ask('assignment', { topic });
+    const { assignment } = await this.request('assignment', { topic });
     return (assignment as (TmqAssignment & { vgroup_id: number })[]).map(
       ({ vgroup_id: vgId, offset, begin, end }) => ({ vgId, offset, begin, end }),
     );
@@ -149,7 +159,7 @@ export class TmqClient {
 
   /** Resolves when the consumer has left its group. */
   async unsubscribe(): Promise<void> {
-    await this.ask('unsubscribe', {});
+    await this.request('unsubscribe', {});
   }
 
   /** Drops the connection, as a crash would. */
@@ -158,12 +168,12 @@ export class TmqClient {
   }
 
   /** Sends any request whose response is JSON. Throws TmqError. */
-  async ask(action: string, args: object): Promise<Members> {
+  async request(action: string, args: object): Promise<Members> {
     return checked(await this.#exchange(action, args).then(([bytes]) => bytes));
   }
 
   /** Sends any request whose response is binary. Throws TmqError if an error comes as JSON. */
-  async askForBytes(action: string, args: object): Promise<Buffer> {
+  async requestBytes(action: string, args: object): Promise<Buffer> {
     const [bytes, isBinary] = await this.#exchange(action, args);
     if (isBinary) return bytes;
     throw new Error(`${action} returned ${JSON.stringify(checked(bytes))}`);

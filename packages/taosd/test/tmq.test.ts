@@ -11,7 +11,7 @@ import {
   type TmqValue,
 } from './tmq-client.ts';
 
-const taosd = await startTaosd({ doorThreads: 2, minTablesPerVnode: 10, maxVgroupsPerDb: 4 });
+const taosd = await startTaosd({ httpWorkers: 2, minTablesPerVnode: 10, maxVgroupsPerDb: 4 });
 const clients: TmqClient[] = [];
 const T0 = Date.now() - 3_600_000;
 /** How long the server may block a poll whose message is certain to come. */
@@ -80,7 +80,7 @@ async function announce(
   client: TmqClient,
   args: object = {},
 ): Promise<{ id: number; vgId: number; offset: number }> {
-  const response = await client.ask('poll', { blocking_time: POLL_MS, ...args });
+  const response = await client.request('poll', { blocking_time: POLL_MS, ...args });
   expect(response).toMatchObject({ have_message: true, message_type: 1 });
   const { message_id: id, vgroup_id: vgId, offset } = response;
   return { id: Number(id), vgId: Number(vgId), offset: Number(offset) };
@@ -181,27 +181,29 @@ describe('rows', () => {
       b: [1, 4, 7, 10],
       ab: [2, 5, 8, 11],
     });
-    const raw = await client.askForBytes('fetch_raw', { ...args, req_id: 77 });
+    const raw = await client.requestBytes('fetch_raw', { ...args, req_id: 77 });
     expect([raw.readUInt32LE(8), raw.readUInt32LE(16), raw.readUInt32LE(32)]).toEqual([
       77,
       id,
       raw.length - 38,
     ]);
     expect(readMessageData(raw.subarray(38))).toEqual(blocks);
-    await expect(client.askForBytes('fetch_block', args)).rejects.toMatchObject(
+    await expect(client.requestBytes('fetch_block', args)).rejects.toMatchObject(
       failure(0xffff, 'send fetch first'),
     );
     for (const { table, rows } of blocks) {
       const fields = { fields_names: ['ts', 'v'], fields_types: [9, 4], fields_lengths: [8, 4] };
-      expect(await client.ask('fetch', args)).toMatchObject({
+      expect(await client.request('fetch', args)).toMatchObject({
         completed: false,
         table_name: table,
         rows: 4,
         ...fields,
       });
-      expect(readBlock((await client.askForBytes('fetch_block', args)).subarray(24))).toEqual(rows);
+      expect(readBlock((await client.requestBytes('fetch_block', args)).subarray(24))).toEqual(
+        rows,
+      );
     }
-    expect(await client.ask('fetch', args)).toMatchObject({ completed: true });
+    expect(await client.request('fetch', args)).toMatchObject({ completed: true });
 
     const login = {
       user: 'root',
@@ -211,7 +213,7 @@ describe('rows', () => {
     };
     const node = { connector: 'nodejs-ws-v3.5.0', config: { 'msg.with.table.name': 'true' } };
     for (const more of [{ group_id: 'plain' }, { group_id: 'node', ...node }]) {
-      await client.ask('subscribe', { ...login, ...more });
+      await client.request('subscribe', { ...login, ...more });
       expect(await client.fetch((await announce(client)).id)).toMatchObject([
         { table: undefined, rows: blocks.flatMap(({ rows }) => rows) },
       ]);
@@ -233,19 +235,19 @@ describe('offsets', () => {
     expect(await client.committed('offsets', 999)).toBe(-2_147_467_247);
     await client.commit();
     expect(await client.committed('offsets', vgId)).toBe(end);
-    expect(await client.ask('position', { topic_vgroup_ids: [partition] })).toMatchObject({
+    expect(await client.request('position', { topic_vgroup_ids: [partition] })).toMatchObject({
       position: [end],
     });
     await client.seek('offsets', vgId, offset);
     expect(await readValues(client, 1)).toEqual([2]);
     await client.seek('offsets', vgId, 0);
     expect(await readValues(client, 2)).toEqual([1, 2]);
-    expect(await client.ask('commit_offset', { ...partition, offset })).toMatchObject({
+    expect(await client.request('commit_offset', { ...partition, offset })).toMatchObject({
       ...partition,
       offset,
     });
     await client.unsubscribe();
-    expect(await client.ask('list_topics', {})).toMatchObject({ topics: [] });
+    expect(await client.request('list_topics', {})).toMatchObject({ topics: [] });
     expect(await readValues(await subscribe('offsets'), 1)).toEqual([2]);
   });
 
@@ -253,7 +255,7 @@ describe('offsets', () => {
     await createTopic('newest');
     await write('newest', [1]);
     const client = await subscribe('newest', { group: 'other' });
-    await client.ask('subscribe', {
+    await client.request('subscribe', {
       user: 'root',
       password: 'taosdata',
       group_id: 'g',
@@ -270,16 +272,16 @@ describe('offsets', () => {
     const first = await announce(client, { message_id: 0 });
     const args = { message_id: first.id };
     expect(await announce(client, args)).toEqual(first);
-    await client.ask('fetch', args);
-    await client.askForBytes('fetch_block', args);
+    await client.request('fetch', args);
+    await client.requestBytes('fetch_block', args);
     expect(await announce(client, args)).toEqual(first);
     expect(await client.fetch(first.id)).toHaveLength(2);
     expect(await announce(client, { message_id: 0 })).toEqual(first);
     for (let block = 0; block < 2; block++) {
-      await client.ask('fetch', args);
-      await client.askForBytes('fetch_block', args);
+      await client.request('fetch', args);
+      await client.requestBytes('fetch_block', args);
     }
-    expect(await client.ask('poll', args)).toMatchObject({ have_message: false });
+    expect(await client.request('poll', args)).toMatchObject({ have_message: false });
     await expect(client.fetch(first.id)).rejects.toMatchObject(
       failure(0xffff, `message ${first.id} cannot be fetched`),
     );
@@ -352,7 +354,7 @@ describe('membership', () => {
     await write('kept', [2]);
     expect(await readValues(client, 1)).toEqual([2]);
     await client.subscribe({ group: 'g', topics: ['kept', 'added'] });
-    expect(await client.ask('list_topics', {})).toMatchObject({ topics: ['added', 'kept'] });
+    expect(await client.request('list_topics', {})).toMatchObject({ topics: ['added', 'kept'] });
     expect(await consumersOf('kept')).toHaveLength(1);
     expect(await readValues(client, 2)).toEqual([1, 2]);
   });
@@ -367,10 +369,10 @@ describe('membership', () => {
       topics: ['pooled'],
       connector: 'nodejs-ws-v3.5.0',
     };
-    await client.ask('subscribe', args);
+    await client.request('subscribe', args);
     await write('pooled', [1]);
     await read(client, 1);
-    await client.ask('subscribe', args);
+    await client.request('subscribe', args);
     expect(await readValues(client, 1)).toEqual([1]);
   });
 
@@ -396,7 +398,7 @@ describe('membership', () => {
   test('a waiting poll gives way to the next request', async () => {
     await createTopic('waiting');
     const client = await subscribe('waiting');
-    const responses = Promise.all([client.poll(-1), client.ask('list_topics', {})]);
+    const responses = Promise.all([client.poll(-1), client.request('list_topics', {})]);
     expect(await responses).toMatchObject([[], { topics: ['waiting'] }]);
   });
 });
@@ -445,7 +447,7 @@ describe('access', () => {
       config: { 'td.connect.token': token },
     });
     expect(await readValues(client, 1)).toEqual([1]);
-    await client.ask('subscribe', { bearer_token: token, group_id: 'i', topics: ['holder'] });
+    await client.request('subscribe', { bearer_token: token, group_id: 'i', topics: ['holder'] });
     const polled = Promise.allSettled([client.poll(POLL_MS)]);
     await run('drop token feed');
     expect(await polled).toMatchObject([{ reason: { code: 3 } }]);
@@ -488,7 +490,7 @@ describe('bad input', () => {
     await write('requests', [1]);
     const client = await TmqClient.open(taosd);
     clients.push(client);
-    expect(await client.ask('version', {})).toMatchObject({ version: '3.3.8.0' });
+    expect(await client.request('version', {})).toMatchObject({ version: '3.3.8.0' });
     await expect(client.poll()).rejects.toThrow('send subscribe first');
     await client.subscribe({ group: 'g', topics: ['requests'] });
     const { vgId } = (await read(client, 1))[0]!;
@@ -508,7 +510,7 @@ describe('bad input', () => {
       ['commit_offset', { topic, vgroup_id: vgId, offset: -1 }, 915, 'not -1'],
     ];
     for (const [action, args, code, text] of cases)
-      await expect(client.ask(action, args)).rejects.toMatchObject(failure(code, text));
+      await expect(client.request(action, args)).rejects.toMatchObject(failure(code, text));
     await write('requests', [2]);
     expect(await readValues(client, 1)).toEqual([2]);
     await client.unsubscribe();

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isAsPrinted, parseTutorial, until, type Command, type Step } from '@tdnode/testkit';
+import { matchesOutput, parseTutorial, until, type Command, type Step } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { isFull, skipUnless } from './harness.ts';
 import { Machines, NEEDS_MACHINES, hasOverlays, hasSystemd } from './lab-machine.ts';
@@ -32,8 +32,8 @@ class Reader {
     }
     const check = (): void => {
       const outputs = this.#typeAll(step.commands);
-      const isSo = step.commands.every(({ expected }, i) => isAsPrinted(expected, outputs[i]!));
-      if (!isSo) expect.fail(unlike(step, outputs));
+      const isSo = step.commands.every(({ expected }, i) => matchesOutput(expected, outputs[i]!));
+      if (!isSo) expect.fail(mismatchText(step, outputs));
     };
     if (step.isRepeated) await until(check);
     else check();
@@ -53,14 +53,14 @@ class Reader {
       const end = rest.findIndex((other) => other.shell !== shell || other.host !== host);
       const statements = end === -1 ? rest : rest.slice(0, end);
       const inputs = statements.map((statement) => statement.input);
-      outputs.push(...this.#ask(host, shell, inputs));
+      outputs.push(...this.#runInShell(host, shell, inputs));
       i += statements.length;
     }
     return outputs;
   }
 
   /** Runs consecutive statements in one shell session. */
-  #ask(host: string, shell: string, inputs: readonly string[]): string[][] {
+  #runInShell(host: string, shell: string, inputs: readonly string[]): string[][] {
     const before = this.#use === '' ? [] : [this.#use];
     const lines = [...before, ...inputs].map((input) => `${input}\n`).join('');
     const { output } = this.#machines.run(host, `${shell} -f /dev/stdin <<'END'\n${lines}END`);
@@ -71,7 +71,7 @@ class Reader {
 }
 
 /** Formats the expected and the actual output for a failure message. */
-function unlike(step: Step & { kind: 'console' }, outputs: readonly string[][]): string {
+function mismatchText(step: Step & { kind: 'console' }, outputs: readonly string[][]): string {
   const texts = step.commands.map(({ host, input, expected }, i) =>
     [`${host}: ${input}`, '--- the page says', ...expected, '--- it printed', ...outputs[i]!].join(
       '\n',

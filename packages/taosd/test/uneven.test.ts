@@ -272,7 +272,7 @@ test('show variables prints the values of taos.cfg on every dnode', async () => 
 });
 
 /** Sends a query and never reads its result, so that it runs until it is killed. */
-function askAndSleep({ port }: Taosd, text: string): Socket {
+function sendWithoutReading({ port }: Taosd, text: string): Socket {
   const user = Buffer.from('root:taosdata').toString('base64');
   const head = `POST /rest/sql HTTP/1.1\r\nhost: localhost\r\nauthorization: Basic ${user}\r\n`;
   const socket = connect(port + 11, '127.0.0.1').pause();
@@ -291,7 +291,7 @@ test('show connections and show queries list every client and query, on any dnod
   }
   const before = Date.now();
   const text = 'select * from d.t';
-  const sleeper = askAndSleep(first, text);
+  const sleeper = sendWithoutReading(first, text);
   await until(async () => (await sql(other, 'show queries')).length > 0);
   const [query] = await sql(other, 'show queries');
   const [id, user, address, , created, elapsedUs, statement] = query!;

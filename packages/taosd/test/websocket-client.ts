@@ -3,16 +3,16 @@ import { on, once } from 'node:events';
 import { expect } from 'vitest';
 import { WebSocket } from 'ws';
 
-export type Answer = Readonly<Record<string, unknown>>;
+export type SocketResponse = Readonly<Record<string, unknown>>;
 
 /** One connection. Requests must not overlap. */
 export class SocketClient {
   readonly #socket: WebSocket;
-  readonly #answers: AsyncIterator<unknown>;
+  readonly #responses: AsyncIterator<unknown>;
 
   private constructor(socket: WebSocket) {
     this.#socket = socket;
-    this.#answers = on(socket, 'message', { close: ['close'] });
+    this.#responses = on(socket, 'message', { close: ['close'] });
   }
 
   static async open(rest: string, path = '/ws'): Promise<SocketClient> {
@@ -23,7 +23,7 @@ export class SocketClient {
   }
 
   async #next(): Promise<Buffer> {
-    const answer = await this.#answers.next();
+    const answer = await this.#responses.next();
     if (answer.done === true) throw new Error('the server has closed the connection');
     return (answer.value as [Buffer])[0];
   }
@@ -32,17 +32,17 @@ export class SocketClient {
    * Sends a JSON request and checks that the response echoes its id, which exceeds the precision of
    * a double.
    */
-  async ask(action: string, args: object): Promise<Answer> {
+  async request(action: string, args: object): Promise<SocketResponse> {
     const id = '"req_id":18446744073709551615';
     const rest = JSON.stringify({ ...args, action }).slice(1);
     this.#socket.send(`{"action":${JSON.stringify(action)},"args":{${id},${rest}}`);
     const text = (await this.#next()).toString();
     expect(text).toContain(id);
-    return JSON.parse(text) as Answer;
+    return JSON.parse(text) as SocketResponse;
   }
 
   /** Sends a JSON request whose response is binary. */
-  askForBytes(action: string, args: object): Promise<Buffer> {
+  requestBytes(action: string, args: object): Promise<Buffer> {
     this.#socket.send(JSON.stringify({ action, args }));
     return this.#next();
   }

@@ -23,16 +23,18 @@ async function rows(sql: string): Promise<unknown> {
 }
 
 test('login, a statement and its rows, names from information_schema', async () => {
-  expect(await client.ask('query', { sql: 'select 1' })).toMatchObject({
+  expect(await client.request('query', { sql: 'select 1' })).toMatchObject({
     code: 2,
     message: expect.stringContaining('send conn first'),
   });
-  expect(await client.ask('conn', { user: 'root', password: 'wrong' })).toMatchObject({ code: 3 });
+  expect(await client.request('conn', { user: 'root', password: 'wrong' })).toMatchObject({
+    code: 3,
+  });
   const login = { user: 'root', password: 'taosdata', db: 'ws3' };
-  expect(await client.ask('conn', login)).toMatchObject({ code: 0, version: '3.3.8.0' });
+  expect(await client.request('conn', login)).toMatchObject({ code: 0, version: '3.3.8.0' });
   const sql = "select `precision` from information_schema.ins_databases where name = 'ws3'";
-  expect(await client.ask('query', { sql })).toMatchObject({ fields_names: ['precision'] });
-  const result = await client.ask('query', { sql: 'select * from t' });
+  expect(await client.request('query', { sql })).toMatchObject({ fields_names: ['precision'] });
+  const result = await client.request('query', { sql: 'select * from t' });
   expect(result).toMatchObject({
     is_update: false,
     fields_names: ['ts', 'a', 's'],
@@ -62,13 +64,13 @@ test('login, a statement and its rows, names from information_schema', async () 
 
 /** Opens and prepares a statement. Returns its id and the response. */
 async function prepare(sql: string): Promise<{ id: number; answer: Record<string, unknown> }> {
-  const { stmt_id: id } = await client.ask('stmt2_init', { single_stb_insert: true });
-  const answer = await client.ask('stmt2_prepare', { stmt_id: id, sql, get_fields: true });
+  const { stmt_id: id } = await client.request('stmt2_init', { single_stb_insert: true });
+  const answer = await client.request('stmt2_prepare', { stmt_id: id, sql, get_fields: true });
   return { id: id as number, answer };
 }
 
 async function execute(id: number): Promise<Record<string, unknown>> {
-  return client.ask('stmt2_exec', { stmt_id: id });
+  return client.request('stmt2_exec', { stmt_id: id });
 }
 
 test('values bound to an insert become rows of automatically created tables', async () => {
@@ -123,7 +125,7 @@ test('values bound to an insert become rows of automatically created tables', as
   await client.send(9, id, bound);
   expect(await execute(id)).toMatchObject({ code: 0, affected: 3 });
   expect(await rows('select count(*) from ws3.meters')).toEqual([[3]]);
-  expect(await client.ask('stmt2_close', { stmt_id: id })).toMatchObject({ code: 0 });
+  expect(await client.request('stmt2_close', { stmt_id: id })).toMatchObject({ code: 0 });
   expect(await execute(id)).toMatchObject({ code: 512 });
 });
 
@@ -161,26 +163,28 @@ test('a query with bound values', async () => {
   const columns = [[8, 0, ['ab']] as const, [4, 4, [6]] as const];
   await client.send(9, id, bindMessage([{ name: 'x', tags: [], columns }]));
   expect(await execute(id)).toMatchObject({ code: 0, affected: 0 });
-  const result = await client.ask('stmt2_result', { stmt_id: id });
+  const result = await client.request('stmt2_result', { stmt_id: id });
   expect(result).toMatchObject({ fields_names: ['a'] });
   const block = (await client.fetch(result['id'] as number)).subarray(55);
   expect([block.readInt32LE(8), block.readInt32LE(28 + 9 + 1)]).toEqual([1, 7]);
 });
 
 test('the older statement API binds values as raw blocks', async () => {
-  const { stmt_id: id } = await client.ask('init', {});
+  const { stmt_id: id } = await client.request('init', {});
   const sql = 'insert into ? values (?, ?, ?)';
-  expect(await client.ask('prepare', { stmt_id: id, sql })).toMatchObject({ is_insert: true });
-  expect(await client.ask('set_table_name', { stmt_id: id, name: 't' })).toMatchObject({ code: 0 });
+  expect(await client.request('prepare', { stmt_id: id, sql })).toMatchObject({ is_insert: true });
+  expect(await client.request('set_table_name', { stmt_id: id, name: 't' })).toMatchObject({
+    code: 0,
+  });
   // A fetched block, here with shifted timestamps, can be bound again.
-  const result = await client.ask('query', { sql: 'select ts + 10a, a, s from t' });
+  const result = await client.request('query', { sql: 'select ts + 10a, a, s from t' });
   const block = (await client.fetch(result['id'] as number)).subarray(55);
   expect(JSON.parse((await client.send(2, id as number, block)).toString())).toMatchObject({
     code: 0,
     action: 'bind',
   });
-  expect(await client.ask('add_batch', { stmt_id: id })).toMatchObject({ code: 0 });
-  expect(await client.ask('exec', { stmt_id: id })).toMatchObject({ code: 0, affected: 2 });
+  expect(await client.request('add_batch', { stmt_id: id })).toMatchObject({ code: 0 });
+  expect(await client.request('exec', { stmt_id: id })).toMatchObject({ code: 0, affected: 2 });
   expect(await rows('select a, s from ws3.t')).toEqual([
     [7, 'ab'],
     [null, null],

@@ -6,16 +6,16 @@
 import { existsSync } from 'node:fs';
 
 const { CLOCK_OFF_MS, CLOCK_OFF_WHILE } = process.env;
-const LOOK_EVERY_MS = 20;
-const rightNow = Date.now;
+const POLL_MS = 20;
+const realNow = Date.now;
 let offMs = 0;
-let lookedAt = -Infinity;
+let polledAt = -Infinity;
 
 Date.now = () => {
   const time = performance.now();
-  if (time - lookedAt > LOOK_EVERY_MS) {
-    lookedAt = time;
+  if (time - polledAt > POLL_MS) {
+    polledAt = time;
     offMs = existsSync(CLOCK_OFF_WHILE) ? Number(CLOCK_OFF_MS) : 0;
   }
-  return rightNow() + offMs;
+  return realNow() + offMs;
 };

@@ -20,7 +20,7 @@ test('the default job has 10,000 meters with 10,000 rows each', () => {
     ],
   });
   expect(database?.tables[0]).toMatchObject({
-    stable: 'meters',
+    supertable: 'meters',
     prefix: 'd',
     childCount: 10_000,
     insertRows: 10_000,
@@ -32,7 +32,7 @@ test('the default job has 10,000 meters with 10,000 rows each', () => {
     'voltage INT',
     'phase FLOAT',
   ]);
-  expect(job).toMatchObject({ threads: 10, rowsPerRequest: 30_000, asksFirst: true });
+  expect(job).toMatchObject({ threads: 10, rowsPerRequest: 30_000, needsConfirmation: true });
 });
 
 test('-b gives the column types and -l their number, padded with INT', () => {
@@ -63,7 +63,7 @@ test('the ignored options of 2.1.2 are not read as -p or -q with a value', () =>
 });
 
 test('a value may be attached to its option', () => {
-  expect(insertJob('-T4 -t10 -n5 -y')).toMatchObject({ threads: 4, asksFirst: false });
+  expect(insertJob('-T4 -t10 -n5 -y')).toMatchObject({ threads: 4, needsConfirmation: false });
 });
 
 test.each([
@@ -78,15 +78,15 @@ test.each([
     '-b: JSON is not one of BOOL, TINYINT, SMALLINT, INT, BIGINT, FLOAT, DOUBLE, BINARY, NCHAR, TIMESTAMP',
   ],
   ['-I stmt', '-I: stmt (prepared statements) is not supported; use taosc or rest'],
-])('%s is refused: %s', (line, sentence) => {
-  expect(() => insertJob(line)).toThrow(sentence);
+])('%s is refused: %s', (line, message) => {
+  expect(() => insertJob(line)).toThrow(message);
 });
 
 test('-f names a job file, and other options override it', () => {
   expect(parseArguments(['-f', 'a.json', '-y', '--seed', '7'])).toEqual({
     kind: 'file',
     file: 'a.json',
-    force: { answersYes: true, seed: 7, watchesVgroups: false },
+    overrides: { answersYes: true, seed: 7, watchesVgroups: false },
   });
   expect(parseArguments(['--help'])).toEqual({ kind: 'help' });
   expect(parseArguments(['-V'])).toEqual({ kind: 'version' });

@@ -16,12 +16,12 @@ export type Command =
       readonly kind: 'file';
       readonly file: string;
       readonly encoding: string | undefined;
-      readonly force: Forced;
+      readonly overrides: Overrides;
     }
   | { readonly kind: 'job'; readonly job: Job };
 
 /** Options that can be combined with `-f`, and override the file. */
-export interface Forced {
+export interface Overrides {
   readonly answersYes: boolean;
   readonly seed: number | undefined;
   readonly watchesVgroups: boolean;
@@ -36,18 +36,18 @@ const KEEP_DAYS = 36_500;
 type Given = GivenOptions<typeof program.options>;
 
 /** Parses the arguments after the program's name; throws UsageError or JobError. */
-export function parseArguments(words: readonly string[]): Command {
-  const given = parseCommandLine(program, words);
+export function parseArguments(args: readonly string[]): Command {
+  const given = parseCommandLine(program, args);
   if (given.has('help')) return { kind: 'help' };
   if (given.has('version')) return { kind: 'version' };
   const file = given.get('jobFile');
   if (file === undefined) return { kind: 'job', job: jobOf(given) };
-  const force = {
+  const overrides = {
     answersYes: given.has('yes'),
     seed: given.has('seed') ? given.get('seed') : undefined,
     watchesVgroups: given.has('watchVgroups'),
   };
-  return { kind: 'file', file, encoding: given.get('encoding'), force };
+  return { kind: 'file', file, encoding: given.get('encoding'), overrides };
 }
 
 function jobOf(given: Given): Job {
@@ -65,9 +65,9 @@ function jobOf(given: Given): Job {
     rowsPerRequest: given.get('rowsPerRequest'),
     resultFile: given.get('resultFile'),
     seed: given.get('seed'),
-    asksFirst: !given.has('yes'),
+    needsConfirmation: !given.has('yes'),
     watchesVgroups: given.has('watchVgroups'),
-    thenAsks: given.has('aggregates'),
+    runsAggregates: given.has('aggregates'),
     databases: [
       {
         name: given.get('database'),
@@ -105,7 +105,7 @@ function tablesOf(given: Given): TableJob {
     intervalMs: given.get('interval'),
     disorderRatio: Math.min(50, given.get('disorderRatio')),
     disorderRange: given.get('disorderRange'),
-    via: interfaceOf(given.get('interface'), '-I'),
+    via: transportNameOf(given.get('interface'), '-I'),
   };
 }
 
@@ -129,7 +129,7 @@ export function columnType(word: string, from: string): ColumnType {
 }
 
 /** Parses a transport name. `from` names the option or key for the error message. */
-export function interfaceOf(word: string, from: string): 'taosc' | 'rest' {
+export function transportNameOf(word: string, from: string): 'taosc' | 'rest' {
   const name = word.toLowerCase();
   if (name === 'taosc' || name === 'rest') return name;
   if (name === 'stmt') {

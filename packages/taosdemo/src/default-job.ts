@@ -52,7 +52,7 @@ export function plainTags(width: number): readonly ColumnSpec[] {
 
 /** The default job for one supertable; callers override the fields that the user sets. */
 export const DEFAULT_TABLES: TableJob = {
-  stable: 'meters',
+  supertable: 'meters',
   isNormal: false,
   prefix: 'd',
   childCount: 10_000,

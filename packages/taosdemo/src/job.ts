@@ -45,11 +45,11 @@ export interface Connection {
 /**
  * The client transport: `taosc` is RPC on serverPort, and `rest` is `/rest/sql` on serverPort + 11.
  */
-export type Interface = 'taosc' | 'rest';
+export type TransportName = 'taosc' | 'rest';
 
 /** A supertable with its child tables, or a set of normal tables (`isNormal`). */
 export interface TableJob {
-  readonly stable: string;
+  readonly supertable: string;
   readonly isNormal: boolean;
   readonly prefix: string;
   readonly childCount: number;
@@ -82,7 +82,7 @@ export interface TableJob {
   readonly tagsFile: string | undefined;
   /** Import options for both files. */
   readonly csvOptions?: Readonly<Record<string, string>> | undefined;
-  readonly via: Interface;
+  readonly via: TransportName;
 }
 
 /** A database to create and fill. */
@@ -105,11 +105,11 @@ export interface InsertJob {
   readonly resultFile: string;
   readonly seed: number;
   readonly databases: readonly DatabaseJob[];
-  readonly asksFirst: boolean;
+  readonly needsConfirmation: boolean;
   /** Print `show vgroups` while tables are created. */
   readonly watchesVgroups: boolean;
   /** Run aggregate queries after inserting (`-x`). */
-  readonly thenAsks: boolean;
+  readonly runsAggregates: boolean;
 }
 
 /** One statement of a query run. */
@@ -124,9 +124,9 @@ export interface QueryJob {
   readonly kind: 'query';
   readonly connection: Connection;
   readonly database: string;
-  readonly via: Interface;
+  readonly via: TransportName;
   readonly times: number;
-  readonly asksFirst: boolean;
+  readonly needsConfirmation: boolean;
   readonly specified:
     | {
         readonly intervalMs: number;
@@ -137,7 +137,7 @@ export interface QueryJob {
   /** `xxxx` in a statement stands for each child table's name. */
   readonly eachTable:
     | {
-        readonly stable: string;
+        readonly supertable: string;
         readonly intervalMs: number;
         readonly threads: number;
         readonly statements: readonly QueryStatement[];
@@ -164,10 +164,10 @@ export interface SubscribeJob {
   readonly kind: 'subscribe';
   readonly connection: Connection;
   readonly database: string;
-  readonly asksFirst: boolean;
+  readonly needsConfirmation: boolean;
   readonly specified: SubscriptionSet | undefined;
   /** `xxxx` in a statement stands for each child table's name. */
-  readonly eachTable: (SubscriptionSet & { readonly stable: string }) | undefined;
+  readonly eachTable: (SubscriptionSet & { readonly supertable: string }) | undefined;
 }
 
 /** `-s`: runs the statements of a file in order. */

@@ -16,7 +16,7 @@ import { parameterLines } from './report/parameters.ts';
 import { processTerminal, type Terminal } from './report/terminal.ts';
 import { runInsertJob } from './run/insert-job.ts';
 import type { Run } from './run/run.ts';
-import { openDoors } from './run/open-doors.ts';
+import { openTransports } from './run/open-transports.ts';
 import { runQueryJob } from './run/query-job.ts';
 import { runScriptJob } from './run/script-job.ts';
 import { runSubscribeJob } from './subscribe/subscribe-job.ts';
@@ -25,26 +25,26 @@ const VERSION = `version: 2.1.2.0, ${releaseName}`;
 const INTERRUPTED = 130;
 
 /** Runs the program with its command-line arguments and resolves with the exit status. */
-export async function main(words: readonly string[]): Promise<number> {
+export async function main(args: readonly string[]): Promise<number> {
   try {
-    const command = parseArguments(words);
+    const command = parseArguments(args);
     if (command.kind === 'help' || command.kind === 'version') {
       process.stdout.write(command.kind === 'help' ? helpText(program) : `${VERSION}\n`);
       return 0;
     }
     return await runJob(jobOf(command));
   } catch (error) {
-    process.stderr.write(`taosdemo: ${sentence(error)}\n`);
+    process.stderr.write(`taosdemo: ${errorMessageOf(error)}\n`);
     return 1;
   }
 }
 
 function jobOf(command: Extract<Command, { readonly kind: 'file' | 'job' }>): Job {
   if (command.kind === 'job') return command.job;
-  const { file, force, encoding } = command;
+  const { file, overrides, encoding } = command;
   const zone = timeZone(new Intl.DateTimeFormat().resolvedOptions().timeZone);
   const context = { nowMs: Date.now(), zone };
-  const { job, unknownKeys } = jobFile(readText(file, { encoding }), file, { force, context });
+  const { job, unknownKeys } = jobFile(readText(file, { encoding }), file, { overrides, context });
   for (const key of unknownKeys) process.stderr.write(`taosdemo: ${key} is ignored\n`);
   return job;
 }
@@ -52,15 +52,15 @@ function jobOf(command: Extract<Command, { readonly kind: 'file' | 'job' }>): Jo
 async function runJob(job: Job): Promise<number> {
   const terminal = processTerminal(job.kind === 'insert' ? resultFile(job.resultFile) : () => {});
   if (job.kind === 'insert') for (const line of parameterLines(job)) terminal.line(line);
-  if (job.kind !== 'script' && job.asksFirst) await confirm();
+  if (job.kind !== 'script' && job.needsConfirmation) await confirm();
   const stop = stopOnSignal(terminal);
-  const doors = await openDoors(job.connection, terminal);
+  const transports = await openTransports(job.connection, terminal);
   try {
-    await dispatch(job, { doors, terminal, stop });
+    await dispatch(job, { transports, terminal, stop });
   } finally {
-    await doors.close();
+    await transports.close();
   }
-  return stop.isAsked ? INTERRUPTED : 0;
+  return stop.isRequested ? INTERRUPTED : 0;
 }
 
 function dispatch(job: Job, run: Run): Promise<void> {
@@ -86,17 +86,17 @@ async function confirm(): Promise<void> {
 }
 
 /** The first signal requests a graceful stop; the second exits immediately. */
-function stopOnSignal(terminal: Terminal): { isAsked: boolean } {
-  const stop = { isAsked: false };
-  const ask = (): void => {
-    if (stop.isAsked) process.exit(INTERRUPTED);
-    stop.isAsked = true;
+function stopOnSignal(terminal: Terminal): { isRequested: boolean } {
+  const stop = { isRequested: false };
+  const requestStop = (): void => {
+    if (stop.isRequested) process.exit(INTERRUPTED);
+    stop.isRequested = true;
     terminal.warn(
       'taosdemo: stopping after the requests in flight; press Ctrl-C again to stop immediately',
     );
   };
-  process.on('SIGINT', ask);
-  process.on('SIGTERM', ask);
+  process.on('SIGINT', requestStop);
+  process.on('SIGTERM', requestStop);
   return stop;
 }
 
@@ -111,7 +111,7 @@ function resultFile(file: string): (line: string) => void {
   };
 }
 
-function sentence(error: unknown): string {
+function errorMessageOf(error: unknown): string {
   if (error instanceof TaosError) {
     return `${error.message}${error.detail === undefined ? '' : `: ${error.detail}`}`;
   }

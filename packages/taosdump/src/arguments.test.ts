@@ -77,6 +77,6 @@ test.each([
   ['-A -S', 'option -S needs a value'],
   ['-A -e GBK', '-e GBK: dumps are UTF-8'],
   ['-A -v', '-v: Avro is not supported'],
-])('%s is refused: %s', (line, sentence) => {
-  expect(() => parse(line)).toThrow(sentence);
+])('%s is refused: %s', (line, message) => {
+  expect(() => parse(line)).toThrow(message);
 });

@@ -22,7 +22,7 @@ interface Common {
 }
 
 /** Dumps a cluster to files. */
-export interface OutCommand extends Common {
+export interface DumpCommand extends Common {
   readonly kind: 'out';
   readonly folder: string;
   readonly tables: readonly string[] | undefined;
@@ -57,7 +57,7 @@ export interface Choice {
 }
 
 /** Restores files into a cluster. */
-export interface InCommand extends Common, Choice {
+export interface RestoreCommand extends Common, Choice {
   readonly kind: 'in';
   readonly folder: string;
   readonly schemaOnly: boolean;
@@ -78,15 +78,15 @@ export interface VerifyCommand extends Common, Choice {
 export type Command =
   | { readonly kind: 'help' }
   | { readonly kind: 'version' }
-  | OutCommand
-  | InCommand
+  | DumpCommand
+  | RestoreCommand
   | VerifyCommand;
 
 type Given = GivenOptions<typeof program.options>;
 
 /** Parses the arguments after the program's name; throws UsageError. */
-export function parseArguments(words: readonly string[]): Command {
-  const given = parseCommandLine(program, words);
+export function parseArguments(args: readonly string[]): Command {
+  const given = parseCommandLine(program, args);
   if (given.has('help')) return { kind: 'help' };
   if (given.has('version')) return { kind: 'version' };
   const encoding = given.get('encoding');
@@ -98,17 +98,17 @@ export function parseArguments(words: readonly string[]): Command {
   if (inpath !== undefined && given.has('outpath')) {
     throw new UsageError('-i (restore) and -o (dump) cannot be combined');
   }
-  if (inpath !== undefined) return inCommand(given, inpath);
+  if (inpath !== undefined) return restoreCommand(given, inpath);
   if (given.has('verify') || given.has('check')) {
     throw new UsageError('--verify and --check need a dump folder: -i <folder>');
   }
   if (given.has('tables') || given.has('rename') || given.has('replaceTags')) {
     throw new UsageError('--tables, --rename and --replace-tags need a dump folder: -i <folder>');
   }
-  return outCommand(given);
+  return dumpCommand(given);
 }
 
-function outCommand(given: Given): OutCommand {
+function dumpCommand(given: Given): DumpCommand {
   const names = namesOf(given);
   const isList = given.has('databases');
   const all = given.has('allDatabases');
@@ -144,7 +144,7 @@ function restUrl(text: string | undefined): string | undefined {
   return url.origin + url.pathname.replace(/\/rest(\/.*)?$|\/$/, '');
 }
 
-function inCommand(given: Given, folder: string): InCommand | VerifyCommand {
+function restoreCommand(given: Given, folder: string): RestoreCommand | VerifyCommand {
   if (given.has('rest')) throw new UsageError('--rest is a source of dumps and cannot go with -i');
   const tables = namesIn(given.all('tables'));
   if (given.has('tables') && tables.length === 0) throw new UsageError('--tables names no table');

@@ -7,15 +7,15 @@ import { TaosError, releaseName } from '@tdnode/common';
 import {
   parseArguments,
   type Command,
-  type InCommand,
-  type OutCommand,
+  type RestoreCommand,
+  type DumpCommand,
   type VerifyCommand,
 } from './arguments.ts';
 import { DumpError } from './dump-error.ts';
-import { dumpIn } from './in/dump-in.ts';
+import { runRestore } from './in/run-restore.ts';
 import { openCluster } from './open-cluster.ts';
 import { program } from './options.ts';
-import { dumpOut } from './out/dump-out.ts';
+import { runDump } from './out/run-dump.ts';
 import type { Outcome } from './report/output.ts';
 import { appendResult, totalLines } from './report/result-file.ts';
 import { clusterSource } from './source/dump-source.ts';
@@ -27,12 +27,12 @@ const VERSION = `version: 2.1.2.0, ${releaseName}`;
 const DIFFERENT = 2;
 const DIFFERENCES_SHOWN = 20;
 
-type Work = OutCommand | InCommand | VerifyCommand;
+type Work = DumpCommand | RestoreCommand | VerifyCommand;
 
 /** Runs the program with its command-line arguments and resolves with the exit status. */
-export async function main(words: readonly string[]): Promise<number> {
+export async function main(args: readonly string[]): Promise<number> {
   try {
-    const command: Command = parseArguments(words);
+    const command: Command = parseArguments(args);
     switch (command.kind) {
       case 'help':
       case 'version':
@@ -42,7 +42,7 @@ export async function main(words: readonly string[]): Promise<number> {
         return await run(command);
     }
   } catch (error) {
-    process.stderr.write(`taosdump: ${sentence(error)}\n`);
+    process.stderr.write(`taosdump: ${errorMessageOf(error)}\n`);
     return 1;
   }
 }
@@ -51,11 +51,11 @@ async function run(command: Work): Promise<number> {
   const begun = new Date();
   const started = performance.now();
   const { totals, problems } = await work(command);
-  for (const line of totalLines(totals)) say(line);
+  for (const line of totalLines(totals)) print(line);
   const seconds = (performance.now() - started) / 1000;
-  const isInPart = problems.length > 0 && (command.kind === 'in' || command.kind === 'out');
-  say(
-    `${doneWord(command.kind)}${isInPart ? ' incompletely' : ''} in ${seconds.toFixed(2)} s, ${Math.round(totals.rows / seconds)} rows/s`,
+  const isPartial = problems.length > 0 && (command.kind === 'in' || command.kind === 'out');
+  print(
+    `${doneWord(command.kind)}${isPartial ? ' incompletely' : ''} in ${seconds.toFixed(2)} s, ${Math.round(totals.rows / seconds)} rows/s`,
   );
   const status = report(problems);
   const title = titleOf(command.kind);
@@ -65,18 +65,18 @@ async function run(command: Work): Promise<number> {
 
 async function work(command: Work): Promise<Outcome> {
   const { connection } = command;
-  const output = { say, warn };
+  const output = { print, warn };
   if (command.kind === 'check') return verify(command, undefined, output);
   if (command.kind === 'out') {
     const source =
       command.rest === undefined
         ? clusterSource(await openCluster(connection, warn))
         : restSource(new RestClient(command.rest, connection));
-    return dumpOut(source, command, say).finally(() => source.close());
+    return runDump(source, command, print).finally(() => source.close());
   }
   const client = await openCluster(connection, warn);
   const outcome =
-    command.kind === 'in' ? dumpIn(client, command, output) : verify(command, client, output);
+    command.kind === 'in' ? runRestore(client, command, output) : verify(command, client, output);
   return outcome.finally(() => client.close());
 }
 
@@ -115,7 +115,7 @@ function settingsOf(command: Work): readonly (readonly [string, string])[] {
   ];
 }
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
@@ -123,7 +123,7 @@ function warn(line: string): void {
   process.stderr.write(`taosdump: ${line}\n`);
 }
 
-function sentence(error: unknown): string {
+function errorMessageOf(error: unknown): string {
   if (error instanceof TaosError) {
     return `${error.message}${error.detail === undefined ? '' : `: ${error.detail}`}`;
   }

@@ -23,7 +23,7 @@ export async function openCluster(
     tls: tlsOf(connection),
     clock: systemClock,
     pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
-    onSilent: (endPoint, error) =>
+    onUnreachable: (endPoint, error) =>
       warn(`${error.detail ?? `${endPoint} does not answer`}; using the other dnodes`),
   });
   for (const endPoint of await client.discover()) {

@@ -68,9 +68,9 @@ export function selectedRows({ tables }: SelectedSchema, record: FileRecord): nu
 
 /** Counts the selected databases, supertables, tables and rows. */
 export function selectedTotals({ databases, schemas }: Selection): Totals {
-  const totals = { databases: databases.length, stables: 0, tables: 0, rows: 0 };
+  const totals = { databases: databases.length, supertables: 0, tables: 0, rows: 0 };
   for (const schema of schemas) {
-    if (schema.def.kind === 'stable') totals.stables++;
+    if (schema.def.kind === 'stable') totals.supertables++;
     totals.tables += schema.tables.size;
     for (const record of schema.rowFiles) totals.rows += selectedRows(schema, record);
   }

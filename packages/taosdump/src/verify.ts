@@ -28,12 +28,12 @@ export async function verify(
   );
   const progress = new Progress(command.kind, files.length);
   let expired = 0;
-  await runWorkers(command.threads, files, async ({ schema, record }, turn) => {
+  await runWorkers(command.threads, files, async ({ schema, record }, dnodeIndex) => {
     const comparison = comparisons?.get(schema);
     try {
       if (comparison === undefined) await checkFile(dump, schema, record);
       else {
-        const found = await compareFile(comparison, record, { turn, progress });
+        const found = await compareFile(comparison, record, { dnodeIndex, progress });
         for (const difference of found.differences) problems.push(difference);
         expired += found.expired;
       }

@@ -4,15 +4,15 @@
  */
 export async function runWorkers<T>(
   count: number,
-  things: readonly T[],
-  work: (thing: T, worker: number) => Promise<void>,
+  items: readonly T[],
+  work: (item: T, worker: number) => Promise<void>,
 ): Promise<void> {
-  const left = things.values();
+  const remaining = items.values();
   const state = { hasFailed: false };
-  const workers = Array.from({ length: Math.min(count, things.length) }, async (_, worker) => {
+  const workers = Array.from({ length: Math.min(count, items.length) }, async (_, worker) => {
     try {
-      for (const thing of left) {
-        await work(thing, worker);
+      for (const item of remaining) {
+        await work(item, worker);
         if (state.hasFailed) return;
       }
     } catch (error) {

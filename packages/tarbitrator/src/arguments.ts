@@ -34,8 +34,8 @@ export type Command =
   | { readonly kind: 'help' };
 
 /** Parses the arguments after the program's name; throws UsageError. */
-export function parseArguments(words: readonly string[]): Command {
-  const given = parseCommandLine(program, words);
+export function parseArguments(args: readonly string[]): Command {
+  const given = parseCommandLine(program, args);
   if (given.has('help')) return { kind: 'help' };
   return {
     kind: 'run',

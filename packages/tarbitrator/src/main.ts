@@ -25,11 +25,11 @@ const PRIVATE_MASK = 0o027;
  * Runs `tarbitrator` with the given arguments until a signal arrives. Resolves with the exit
  * status: 0 on success, or 1 after an error, which is written to stderr and the log.
  */
-export async function main(words: readonly string[]): Promise<number> {
+export async function main(args: readonly string[]): Promise<number> {
   process.umask(PRIVATE_MASK);
   let logger: FileLogger | undefined;
   try {
-    const command = parseArguments(words);
+    const command = parseArguments(args);
     if (command.kind === 'help') {
       process.stdout.write(helpText(program));
       return 0;
@@ -44,16 +44,16 @@ export async function main(words: readonly string[]): Promise<number> {
     await run(command, config, logger);
     return 0;
   } catch (error) {
-    const sentence = sentenceOf(error);
-    process.stderr.write(`tarbitrator: ${sentence}\n`);
-    logger?.error('SYN', sentence);
+    const message = errorMessageOf(error);
+    process.stderr.write(`tarbitrator: ${message}\n`);
+    logger?.error('SYN', message);
     return 1;
   } finally {
     await logger?.close();
   }
 }
 
-function sentenceOf(error: unknown): string {
+function errorMessageOf(error: unknown): string {
   if (error instanceof TaosError && error.detail !== undefined) return error.detail;
   return error instanceof Error ? error.message : String(error);
 }
@@ -81,10 +81,10 @@ async function run(command: Run, config: Config, logger: FileLogger): Promise<vo
     logger,
   });
   logger.info('SYN', `tarbitrator listening on port ${arbitrator.port}, data folder ${dataDir}`);
-  const asked = new Promise<string>((resolve) => {
+  const signalled = new Promise<string>((resolve) => {
     for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => resolve(name));
   });
-  const signal = await Promise.race([asked, arbitrator.lost]);
+  const signal = await Promise.race([signalled, arbitrator.lost]);
   logger.info('SYN', `${signal} received, tarbitrator is stopping`);
   certificates.close();
   await arbitrator.close();

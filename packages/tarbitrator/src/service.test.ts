@@ -10,8 +10,8 @@ import {
   ClusterSecret,
   RpcClient,
   deriveClusterKeys,
-  letterPurpose,
-  sealLetter,
+  secretContext,
+  sealSecret,
 } from '@tdnode/rpc';
 import { Transport } from '@tdnode/sync';
 import { MemoryFileSystem } from '@tdnode/testkit';
@@ -46,12 +46,12 @@ async function dial(port: number, clusterId: string, secret: string): Promise<st
 }
 
 /** Sends a new arbitrator the secret of cluster `a1`, as a dnode does. */
-async function bring(port: number): Promise<void> {
+async function sendSecret(port: number): Promise<void> {
   const me = { endPoint: 'h1:6030', clusterId: 'a1' };
   const auth = new Authenticator(() => [], { ...me, clusterId: () => '' }, systemClock);
   const client = new RpcClient({ auth, clock: systemClock });
   const { letterBox, endPoint } = await client.call(`127.0.0.1:${port}`, greet, me);
-  const letter = sealLetter('plum-lantern', letterBox, letterPurpose('a1', endPoint));
+  const letter = sealSecret('plum-lantern', letterBox, secretContext('a1', endPoint));
   await client.call(`127.0.0.1:${port}`, entrust, { ...me, ...letter });
   await client.close();
 }
@@ -76,7 +76,7 @@ test('accepts the secret of the first cluster that connects, and refuses another
   fs.makeFolder('/votes');
   const arbitrator = await startOn(fs);
   const { port } = arbitrator;
-  await bring(port);
+  await sendSecret(port);
   let outcome = '';
   while (outcome !== 'up') outcome = await dial(port, 'a1', 'plum-lantern'); // the port is reopened
   expect(await dial(port, 'b2', 'another')).toContain(
@@ -94,7 +94,7 @@ test('rejects `lost` if it cannot start voting after the secret arrives', async 
   const arbitrator = await startOn(fs);
   fs.open('/votes/vgroup2', 'create').close(); // a corrupt state file
   await Promise.all([
-    bring(arbitrator.port),
+    sendSecret(arbitrator.port),
     expect(arbitrator.lost).rejects.toThrow('could not reopen the port'),
   ]);
 });

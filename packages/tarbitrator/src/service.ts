@@ -9,8 +9,8 @@ import {
 } from '@tdnode/common';
 import type { ClusterSecret, TlsOptions } from '@tdnode/rpc';
 import { ARBITRATOR, Arbitrator, Transport, transportTiming } from '@tdnode/sync';
-import { OwnCluster } from './own-cluster.ts';
-import { openWaitingDoor } from './waiting-door.ts';
+import { ClusterBinding } from './cluster-binding.ts';
+import { openSecretListener } from './secret-listener.ts';
 
 /** The tick length, which matches that of the replicas. */
 const TICK_MS = 100;
@@ -56,18 +56,18 @@ const NEVER = new Promise<never>(() => {});
 export async function startArbitrator(options: ArbitratorOptions): Promise<StartedArbitrator> {
   const { fs, dataDir, secret, clock = systemClock } = options;
   fs.makeFolder(dataDir);
-  const cluster = new OwnCluster(fs, dataDir);
-  if (!secret.isMissing) return { ...(await openVotes(options, cluster)), lost: NEVER };
+  const cluster = new ClusterBinding(fs, dataDir);
+  if (!secret.isMissing) return { ...(await startVoting(options, cluster)), lost: NEVER };
   let onLost: (error: Error) => void = () => {};
   const lost = new Promise<never>((_resolve, reject) => (onLost = reject));
-  let running: Promise<RunningArbitrator> = openWaitingDoor({
+  let running: Promise<RunningArbitrator> = openSecretListener({
     ...options,
     cluster,
     clock,
     onTaken: () => {
-      running = running.then(async (door) => {
-        await door.close();
-        return openVotes({ ...options, port: door.port }, cluster);
+      running = running.then(async (listener) => {
+        await listener.close();
+        return startVoting({ ...options, port: listener.port }, cluster);
       });
       running.catch((cause: unknown) =>
         onLost(new Error(`could not reopen the port for votes: ${String(cause)}`, { cause })),
@@ -78,9 +78,9 @@ export async function startArbitrator(options: ArbitratorOptions): Promise<Start
   return { port, lost, close: async () => (await running).close() };
 }
 
-async function openVotes(
+async function startVoting(
   options: ArbitratorOptions,
-  cluster: OwnCluster,
+  cluster: ClusterBinding,
 ): Promise<RunningArbitrator> {
   const { fs, dataDir, endPoint, port, secret, tls, logger, clock = systemClock } = options;
   const transport = new Transport({
@@ -93,7 +93,7 @@ async function openVotes(
     logger,
     tls,
     timing: transportTiming(options.electionTimeoutMs),
-    refusalOfStranger: (caller) => cluster.refusal(caller),
+    refusalOfUnknownDnode: (caller) => cluster.refusal(caller),
     refusalOfUnproved: (claimed) => cluster.mismatch(claimed),
   });
   const arbitrator = new Arbitrator({

@@ -40,7 +40,7 @@ export interface ScriptResult {
 export function runScript(text: string, run: (command: ScriptCommand) => string): ScriptResult[] {
   const different: ScriptResult[] = [];
   for (const command of parseScript(text)) {
-    const actual = answerOf(command, run);
+    const actual = outputOf(command, run);
     if (actual !== command.expected) different.push({ command, actual });
   }
   return different;
@@ -54,15 +54,15 @@ export function rewriteScript(text: string, run: (command: ScriptCommand) => str
   for (const command of parseScript(text)) {
     const dashes = lines.indexOf('----', command.line - 1);
     out.push(...lines.slice(from, dashes + 1));
-    const answer = answerOf(command, run);
-    if (answer !== '') out.push(answer);
+    const output = outputOf(command, run);
+    if (output !== '') out.push(output);
     from = dashes + 1 + (command.expected === '' ? 0 : command.expected.split('\n').length);
   }
   out.push(...lines.slice(from));
   return out.join('\n');
 }
 
-function answerOf(command: ScriptCommand, run: (command: ScriptCommand) => string): string {
+function outputOf(command: ScriptCommand, run: (command: ScriptCommand) => string): string {
   try {
     return run(command).trimEnd();
   } catch (error) {
@@ -76,17 +76,17 @@ function parseScript(text: string): ScriptCommand[] {
   const commands: ScriptCommand[] = [];
   let at = 0;
   while (at < lines.length) {
-    const head = lines[at]!;
-    if (head.trim() === '' || head.startsWith('#')) {
+    const commandLine = lines[at]!;
+    if (commandLine.trim() === '' || commandLine.startsWith('#')) {
       at++;
       continue;
     }
     const dashes = lines.indexOf('----', at);
-    if (dashes < 0) throw new Error(`line ${at + 1}: '${head}' has no ----`);
+    if (dashes < 0) throw new Error(`line ${at + 1}: '${commandLine}' has no ----`);
     let end = dashes + 1;
     while (end < lines.length && lines[end] !== '') end++;
     commands.push(
-      parseCommand(head, at + 1, {
+      parseCommand(commandLine, at + 1, {
         input: lines.slice(at + 1, dashes).join('\n'),
         expected: lines.slice(dashes + 1, end).join('\n'),
       }),
@@ -97,11 +97,11 @@ function parseScript(text: string): ScriptCommand[] {
 }
 
 function parseCommand(
-  head: string,
+  commandLine: string,
   line: number,
   body: { readonly input: string; readonly expected: string },
 ): ScriptCommand {
-  const [name, ...rest] = head.trim().split(/\s+/);
+  const [name, ...rest] = commandLine.trim().split(/\s+/);
   const words: string[] = [];
   const options = new Map<string, string>();
   for (const word of rest) {

@@ -7,7 +7,7 @@ export type { ScriptCommand, ScriptResult } from './datadriven.ts';
 export { pageDump } from './page-dump.ts';
 export { assertNothingOpen } from './leaks.ts';
 export { ManualClock } from './manual-clock.ts';
-export { isAsPrinted, parseTutorial } from './tutorial.ts';
+export { matchesOutput, parseTutorial } from './tutorial.ts';
 export type { Command, Section, Step } from './tutorial.ts';
 export { writeCertificate } from './certificate.ts';
 export type { CertificateSettings } from './certificate.ts';

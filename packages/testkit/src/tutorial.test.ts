@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { comparable, isAsPrinted, parseTutorial } from './tutorial.ts';
+import { normalizeOutput, matchesOutput, parseTutorial } from './tutorial.ts';
 
 const page = `# Two hosts
 
@@ -79,8 +79,8 @@ test.each([
   ['a statement without a shell', '## a\n\n```console\ntaos> show dnodes;\n```\n', 'no host'],
   ['settings without a file', '## a\n\n```cfg hadoop1\n```\n', 'needs a host and a file'],
   ['a block before any heading', '```console\n[root@h1 ~]# ls\n```\n', 'before the first heading'],
-])('rejected: %s', (_, markdown, sentence) => {
-  expect(() => parseTutorial(markdown)).toThrow(sentence);
+])('rejected: %s', (_, markdown, message) => {
+  expect(() => parseTutorial(markdown)).toThrow(message);
 });
 
 test('output that varies between runs is ignored', () => {
@@ -93,10 +93,10 @@ test('output that varies between runs is ignored', () => {
   ];
   const one = shown(4, '2021-06-15 12:59:24.184', '0.001604');
   const other = shown(16, '2026-01-02 03:04:05.678', '1.2');
-  expect(comparable(one)).toEqual(comparable(other));
-  expect(isAsPrinted(one, other)).toBe(true);
+  expect(normalizeOutput(one)).toEqual(normalizeOutput(other));
+  expect(matchesOutput(one, other)).toBe(true);
   const offline = other.map((line) => line.replace('ready  ', 'offline'));
-  expect(isAsPrinted(one, offline)).toBe(false);
+  expect(matchesOutput(one, offline)).toBe(false);
 });
 
 test.each([
@@ -112,5 +112,5 @@ test.each([
   [[], [], true],
   [[], ['something'], false],
 ])('%j against %j', (expected, output, is) => {
-  expect(isAsPrinted(expected, output)).toBe(is);
+  expect(matchesOutput(expected, output)).toBe(is);
 });

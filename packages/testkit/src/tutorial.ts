@@ -131,7 +131,7 @@ const VARYING_COLUMNS = new Set([
 ]);
 
 /** Normalizes a command's output by removing or masking what varies between runs. */
-export function comparable(output: readonly string[]): string[] {
+export function normalizeOutput(output: readonly string[]): string[] {
   let varying: readonly boolean[] = [];
   return output
     .map((line) => line.trimEnd())
@@ -154,10 +154,12 @@ function mask(line: string): string {
 }
 
 /** Whether a command's output matches what the page shows. */
-export function isAsPrinted(expected: readonly string[], output: readonly string[]): boolean {
-  const parts = comparable(expected).map((line) => (line === '...' ? '(?:.*\n)*' : pattern(line)));
+export function matchesOutput(expected: readonly string[], output: readonly string[]): boolean {
+  const parts = normalizeOutput(expected).map((line) =>
+    line === '...' ? '(?:.*\n)*' : pattern(line),
+  );
   return new RegExp(`^${parts.join('')}$`, 'u').test(
-    comparable(output)
+    normalizeOutput(output)
       .map((line) => `${line}\n`)
       .join(''),
   );

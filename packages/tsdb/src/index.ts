@@ -9,8 +9,8 @@ export type {
   RunBatch,
   ScanBlock,
 } from './cursor/scan.ts';
-export { BelievedTime } from './retention/believed-time.ts';
-export type { ClockReading, TimeState } from './retention/believed-time.ts';
+export { RetentionClock } from './retention/retention-clock.ts';
+export type { ClockReading, RetentionClockState } from './retention/retention-clock.ts';
 export { OpenFiles } from './manifest/open-files.ts';
 export { PageCache } from './segment/page-cache.ts';
 export type { SegmentFormat } from './segment/segment-types.ts';
@@ -22,6 +22,6 @@ export { segmentName, type Hole, type Manifest } from './manifest/manifest.ts';
 export { checkStore, storeSummary } from './integrity/check.ts';
 export type { AffectedRows, StoreCheck, StoreDamage, StoreFileCheck } from './integrity/check.ts';
 export { isManifestRebuildable, repairStore } from './integrity/repair.ts';
-export type { StoreKnowledge, StoreRepair } from './integrity/repair.ts';
+export type { RepairContext, StoreRepair } from './integrity/repair.ts';
 export type { KnownDelete } from './integrity/deletes.ts';
 export { WrittenRows, type WrittenCursor } from './memtable/written-rows.ts';

@@ -247,31 +247,31 @@ export class StoreModel {
   }
 
   write(write: Write): void {
-    this.#take({ kind: 'write', write });
+    this.#append({ kind: 'write', write });
   }
 
   drop(tid: number): void {
-    this.#take({ kind: 'drop', tid });
+    this.#append({ kind: 'drop', tid });
   }
 
   /** Removes a partition; `days` of the options is 1. */
   expire(partition: number): void {
-    this.#take({ kind: 'expire', partition });
+    this.#append({ kind: 'expire', partition });
   }
 
   deleteRows(tid: number, from: number, to: number): void {
-    this.#take({ kind: 'delete', tid, from, to });
+    this.#append({ kind: 'delete', tid, from, to });
   }
 
-  #take(record: Logged): void {
+  #append(record: Logged): void {
     this.log.push(record);
     if (record.kind === 'drop') this.dropped.add(record.tid);
     this.#apply(this.log.length, record);
-    this.#note(record);
+    this.#applyToModel(record);
   }
 
   /** Applies a record to the expected rows. */
-  #note(record: Logged): void {
+  #applyToModel(record: Logged): void {
     if (record.kind === 'drop') {
       this.dropped.add(record.tid);
       this.tables.delete(record.tid);
@@ -307,7 +307,7 @@ export class StoreModel {
     this.log.length = version;
     this.tables.clear();
     this.dropped.clear();
-    for (const record of this.log) this.#note(record);
+    for (const record of this.log) this.#applyToModel(record);
     this.store.close();
     this.reopen();
   }
@@ -318,7 +318,7 @@ export class StoreModel {
   reopen(fs = this.#fs): void {
     this.#fs = fs;
     this.store = this.#open();
-    for (let version = this.store.committedVersion + 1; version <= this.log.length; version++) {
+    for (let version = this.store.flushedVersion + 1; version <= this.log.length; version++) {
       this.#apply(version, this.log[version - 1]!);
     }
   }

@@ -23,9 +23,12 @@ export function deleteRows(
  */
 export function tidsOfDelete(
   meta: Meta,
-  { uid, isStable }: Pick<Extract<Change, { kind: 'deleteRows' }>, 'uid' | 'isStable'>,
+  {
+    uid,
+    isStable: isSupertable,
+  }: Pick<Extract<Change, { kind: 'deleteRows' }>, 'uid' | 'isStable'>,
 ): readonly number[] {
-  if (isStable) return [...(meta.schema(uid)?.tids ?? [])];
+  if (isSupertable) return [...(meta.schema(uid)?.tids ?? [])];
   const tid = meta.tables.find(uid);
   return tid === 0 ? [] : [tid];
 }

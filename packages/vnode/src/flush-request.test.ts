@@ -29,7 +29,7 @@ test('with replicas, a compaction does not wait for the regular flush of a later
   const config = { ...metersConfig({ replica: 3 }), replicas };
   for (const { dnodeId } of replicas)
     await cluster.wait((await cluster.start(dnodeId)).client.create(config));
-  const leader = await cluster.master(VG);
+  const leader = await cluster.leader(VG);
   const version = await cluster.wait(fill(leader.client, cluster.clock.now()));
   await cluster.advance(4000);
   for (const { dnodeId } of replicas) await cluster.wait(cluster.node(dnodeId).client.flush(VG));

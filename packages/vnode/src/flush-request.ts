@@ -26,7 +26,7 @@ export function advanceFlush(
   if (!compacts) return { kind: 'done' };
   const { store } = vnode;
   if ((compactedAt.get(store) ?? 0) < version) {
-    compactedAt.set(store, store.committedVersion);
+    compactedAt.set(store, store.flushedVersion);
     store.compact();
     vnode.hasWork = true;
   }

@@ -64,7 +64,7 @@ export class Flusher {
   get state(): FlushState {
     if (this.#version === 0) return 'idle';
     const { store } = this.#host;
-    return store.commitNeeds > store.commitLimit ? 'waiting' : 'writing';
+    return store.flushNeeds > store.flushLimit ? 'waiting' : 'writing';
   }
 
   /** Whether a flush has completed since the WAL was last trimmed. The next `tick` trims it. */
@@ -75,14 +75,14 @@ export class Flusher {
   /** Whether `request` would start a flush: there are new records, and none is running or requested. */
   get canStart(): boolean {
     const { store, appliedVersion, replica } = this.#host;
-    const isIdle = this.state === 'idle' && this.#requestedVersion <= store.committedVersion;
-    return isIdle && appliedVersion > store.committedVersion && replica.failure === undefined;
+    const isIdle = this.state === 'idle' && this.#requestedVersion <= store.flushedVersion;
+    return isIdle && appliedVersion > store.flushedVersion && replica.failure === undefined;
   }
 
   /** Whether memory holds the only copy of some records, so that a reopen would lose them. */
   get holdsOnlyCopy(): boolean {
     const { store, appliedVersion } = this.#host;
-    return this.#hasLostWal && (this.#needsWalTrim || store.committedVersion < appliedVersion);
+    return this.#hasLostWal && (this.#needsWalTrim || store.flushedVersion < appliedVersion);
   }
 
   /** Forgets the current flush and all requests, because the store is about to be closed. */
@@ -97,7 +97,7 @@ export class Flusher {
    */
   resetLimit(): void {
     const { store, replica } = this.#host;
-    store.commitLimit = replica.isAlone ? Infinity : store.committedVersion;
+    store.flushLimit = replica.isAlone ? Infinity : store.flushedVersion;
   }
 
   /** Makes `tick` flush until the files cover `version`, or the applied version if that is lower. */
@@ -110,7 +110,7 @@ export class Flusher {
   tick(now: number): void {
     if (now < this.#retryAt) return;
     const { log, store } = this.#host;
-    if (this.#needsWalTrim || log.isReviewDue(now, store.committedVersion)) this.#trimWal();
+    if (this.#needsWalTrim || log.isReviewDue(now, store.flushedVersion)) this.#trimWal();
     switch (this.state) {
       case 'idle':
         if (this.#isDue) this.#freeze();
@@ -124,8 +124,7 @@ export class Flusher {
 
   /** Called after each time slice of the store, which may have finished the flush. */
   afterSlice(): void {
-    if (this.state !== 'idle' && this.#host.store.committedVersion >= this.#version)
-      this.#complete();
+    if (this.state !== 'idle' && this.#host.store.flushedVersion >= this.#version) this.#complete();
   }
 
   /** Flushes synchronously, as far as the records are final, and trims the WAL. Throws disk errors. */
@@ -142,8 +141,8 @@ export class Flusher {
   get #isDue(): boolean {
     const { store, metaStore, replica, healer } = this.#host;
     const isForRepair = this.holdsOnlyCopy || replica.isDamaged || healer.needsFlush;
-    const isRequested = store.committedVersion < this.#requestedVersion;
-    return isForRepair || isRequested || store.wantsCommit() || metaStore.wantsSave;
+    const isRequested = store.flushedVersion < this.#requestedVersion;
+    return isForRepair || isRequested || store.wantsFlush() || metaStore.wantsSave;
   }
 
   /** Whether the WAL of a sole replica has failed. Reads continue from memory until it is flushed. */
@@ -165,8 +164,8 @@ export class Flusher {
   /** From `idle` to `waiting`. Records without rows are flushed too, by a manifest that covers them. */
   #freeze(): void {
     const { store, appliedVersion } = this.#host;
-    store.commitLimit = store.committedVersion;
-    if (!store.beginCommit(appliedVersion)) return this.#complete();
+    store.flushLimit = store.flushedVersion;
+    if (!store.beginFlush(appliedVersion)) return this.#complete();
     this.#version = appliedVersion;
     this.#hasStartedSync = false;
     this.#tryRelease();
@@ -175,7 +174,7 @@ export class Flusher {
   /** From `waiting` to `writing` if the records are final; otherwise requests what is missing. */
   #tryRelease(): void {
     const { store, metaStore, replica } = this.#host;
-    const required = store.commitNeeds;
+    const required = store.flushNeeds;
     if (replica.flushLimit < required) return replica.requestFinal(required);
     if (this.#needsWalSync && !this.#hasStartedSync) {
       this.#hasStartedSync = true;
@@ -186,7 +185,7 @@ export class Flusher {
       replica.noteFiles(this.#version);
       metaStore.save(this.#version);
     });
-    store.commitLimit = required;
+    store.flushLimit = required;
     this.#host.hasWork = true;
   }
 
@@ -196,7 +195,7 @@ export class Flusher {
     if (this.#needsWalSync) this.#host.replica.sync();
     if (this.state === 'waiting') this.#tryRelease();
     if (this.state === 'waiting') return;
-    this.#host.store.finishCommit();
+    this.#host.store.finishFlush();
     this.#complete();
   }
 

@@ -11,7 +11,7 @@ import {
   submitMeters,
 } from '../dist/fixtures/meters.js';
 import { unreachable, runWrites, Vnode, VnodeScan } from '@tdnode/vnode';
-import { asker, measure } from './ask.bench.mjs';
+import { queryRunner, measure } from './query-runner.bench.mjs';
 
 const [tablesText = '100000', only = 'all', roundsText = '7'] = process.argv.slice(2);
 const [TABLES, rounds] = [Number(tablesText), Number(roundsText)];
@@ -38,7 +38,7 @@ for (let at = 0; at < TABLES; at += AT_ONCE) {
   write('submit', submitMeters(uids.map((uid) => ({ uid, rows: [[T0 + uid, uid]] }))));
 }
 
-const run = asker(new VnodeScan(vnode), {
+const run = queryRunner(new VnodeScan(vnode), {
   table: (name) => ({
     uid: METERS,
     db: 'b',

@@ -21,7 +21,7 @@ export interface PackedFragment extends Pick<Fragment, 'tables' | 'filter'>, Tim
 }
 
 /** Serialized fragments, by shape. */
-const written = new WeakMap<object, string>();
+const serialized = new WeakMap<object, string>();
 
 /**
  * Returns the form of a fragment to send to another thread. Only fragments of cached plans are
@@ -31,26 +31,26 @@ export function packFragment(fragment: RunnableFragment): RunnableFragment | Pac
   if (fragment.kind !== 'rows' && fragment.kind !== 'aggregate') return fragment;
   const { shape, tables, filter, scan } = fragment;
   if (shape === undefined) return fragment;
-  let common = written.get(shape);
+  let common = serialized.get(shape);
   if (common === undefined) {
     common = serialize(fragment).toString('latin1');
-    written.set(shape, common);
+    serialized.set(shape, common);
   }
   return { common, tables, filter, from: scan.from, to: scan.to };
 }
 
 /** Capacity of the cache of deserialized fragments, which is cleared when it is full. */
-const MOST_READ = 1024;
-const read = new BoundedCache<string, ShapedFragment>(MOST_READ);
+const MAX_CACHED = 1024;
+const deserialized = new BoundedCache<string, ShapedFragment>(MAX_CACHED);
 
 /** The inverse of `packFragment`. */
 export function unpackFragment(fragment: RunnableFragment | PackedFragment): RunnableFragment {
   if (!('common' in fragment)) return fragment;
   const { common, tables, filter, from, to } = fragment;
-  let known = read.get(common);
-  if (known === undefined) {
-    known = deserialize(Buffer.from(common, 'latin1')) as ShapedFragment;
-    read.set(common, known);
+  let cached = deserialized.get(common);
+  if (cached === undefined) {
+    cached = deserialize(Buffer.from(common, 'latin1')) as ShapedFragment;
+    deserialized.set(common, cached);
   }
-  return { ...known, tables, filter, scan: { ...known.scan, from, to } };
+  return { ...cached, tables, filter, scan: { ...cached.scan, from, to } };
 }

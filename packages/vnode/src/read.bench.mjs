@@ -14,7 +14,7 @@ import {
   encodeSubmit,
 } from '@tdnode/common';
 import { Store } from '@tdnode/tsdb';
-import { asker, measure } from './ask.bench.mjs';
+import { queryRunner, measure } from './query-runner.bench.mjs';
 
 const TABLES = 100;
 const T0 = 1_500_000_000_000;
@@ -145,7 +145,7 @@ const scan = {
       types: spec.colIds.map((colId) => schema.columns[colId - 1].type),
     }),
 };
-const run = asker(scan, {
+const run = queryRunner(scan, {
   table: (name) => ({
     uid: name === 'meters' ? 1 : Number(name.slice(1)) + 2,
     db: 'b',

@@ -55,14 +55,14 @@ export function runWrites(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     else runChanges(vnode, run);
     from = to;
   }
-  if (vnode.appliedVersion > before) keepPromise(vnode);
+  if (vnode.appliedVersion > before) persistBatch(vnode);
 }
 
 /**
  * Makes the batch as durable as the database's options require. Its writes are then acknowledged,
  * or wait for a quorum.
  */
-function keepPromise(vnode: Vnode): void {
+function persistBatch(vnode: Vnode): void {
   try {
     vnode.replica.persist();
   } catch (error) {
@@ -95,12 +95,12 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
       requireRepresentable(changeList, changes, vnode.featureLevel);
       vnode.meta.check(changes);
     } catch (error) {
-      write.error = error instanceof CorruptionError ? messedUp(error.what) : error;
+      write.error = error instanceof CorruptionError ? malformedMessage(error.what) : error;
       continue;
     }
     if (!logAll(vnode, [write], RecordType.change)) continue;
-    const gone = vnode.metaStore.apply(write.version, payload, changes);
-    if (gone.length > 0) vnode.dropTables(write.version, gone);
+    const droppedTids = vnode.metaStore.apply(write.version, payload, changes);
+    if (droppedTids.length > 0) vnode.dropTables(write.version, droppedTids);
     deleteRows(vnode, write.version, changes);
     vnode.appliedVersion = write.version;
     // These must be final before the response: the mnode forgets acknowledged changes, and only the
@@ -155,6 +155,6 @@ function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): Checked
   }
 }
 
-function messedUp(what: string): TaosError {
+function malformedMessage(what: string): TaosError {
   return new TaosError(ErrorCode.TDB_MESSED_MSG, undefined, { detail: what });
 }

@@ -63,25 +63,25 @@ test.each([0, 1])('returns the same rows as a sorted array, update %i', (update)
     let vnode = open();
     let nextUid = 1;
     for (let step = 0; step < STEPS; step++) {
-      const luck = random.next();
+      const roll = random.next();
       const uids = [...model.keys()];
-      if (luck < 0.12 || uids.length === 0) {
+      if (roll < 0.12 || uids.length === 0) {
         const made = Array.from({ length: 1 + below(random, 3) }, () => nextUid++);
         runOne(vnode, 'change', createMeters(made));
         for (const uid of made) model.set(uid, new Map());
-      } else if (luck < 0.17) {
+      } else if (roll < 0.17) {
         const uid = uids[below(random, uids.length)]!;
         runOne(vnode, 'change', encodeChanges([{ kind: 'dropTables', uids: [uid] }]));
         model.delete(uid);
-      } else if (luck < 0.8) {
+      } else if (roll < 0.8) {
         const chosen = uids.filter(() => random.next() < 0.5);
         const tables = chosen.map((uid) => ({ uid, rows: randomRows(random) }));
         if (tables.length === 0) continue;
         runOne(vnode, 'submit', submitMeters(tables));
         for (const table of tables) applyRows(model, table, update);
-      } else if (luck < 0.88) {
+      } else if (roll < 0.88) {
         vnode.flush();
-      } else if (luck < 0.94) {
+      } else if (roll < 0.94) {
         for (let i = 0; i < 5; i++) vnode.runSlice(i);
       } else {
         vnode.close();

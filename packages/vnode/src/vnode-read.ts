@@ -115,9 +115,13 @@ export class VnodeScan implements Scan {
     return tid === 0 ? undefined : new VnodeTable(this.#vnode, tid);
   }
 
-  childTables(stableUid: number, tests: readonly TagTest[] = []): Iterable<ScanTable> {
+  childTables(supertableUid: number, tests: readonly TagTest[] = []): Iterable<ScanTable> {
     const vnode = this.#vnode;
-    const all = childTids(vnode.meta, { stableUid, tests }, (tid) => new VnodeTable(vnode, tid));
+    const all = childTids(
+      vnode.meta,
+      { supertableUid, tests },
+      (tid) => new VnodeTable(vnode, tid),
+    );
     return vnode.meta.marks.isEmpty ? all : this.#served(all);
   }
 
@@ -126,9 +130,9 @@ export class VnodeScan implements Scan {
     for (const table of tables) if (!marks.excludes(table.uid, this.#lastSplit)) yield table;
   }
 
-  childTableCount(stableUid: number): number {
+  childTableCount(supertableUid: number): number {
     const { meta } = this.#vnode;
-    const tids = meta.schema(stableUid)?.tids;
+    const tids = meta.schema(supertableUid)?.tids;
     if (tids === undefined || meta.marks.isEmpty) return tids?.size ?? 0;
     let count = 0;
     for (const tid of tids.all())

@@ -24,6 +24,6 @@ export interface VnodeWrite {
   /** Whether the response to its batch has been sent. If so, its result needs a late response. */
   isPosted: boolean;
   /** The batch that it came in. `index` is its position there. */
-  flush: number;
+  batchId: number;
   index: number;
 }

@@ -54,7 +54,7 @@ export interface VnodeServices {
 /** Background syncs are aligned to multiples of this, or of a shorter `fsync`, so that vnodes share a timer. */
 const SYNC_STEP_MS = 1000;
 /** The delay of background syncs with `fsync` 0. Only `walLevel` 2 syncs before each acknowledgement. */
-const SYNC_BEHIND_MS = 1000;
+const BACKGROUND_SYNC_MS = 1000;
 
 /** The subfolders of a vnode's folder. */
 export const VNODE_FOLDERS = ['wal', 'meta', 'tsdb'] as const;
@@ -129,7 +129,7 @@ export class Vnode {
     this.metaStore = metaStore;
     this.store = store;
     this.unopened = unopened;
-    this.appliedVersion = store.committedVersion;
+    this.appliedVersion = store.flushedVersion;
     this.retention = new Retention(this);
     try {
       this.healer = new VnodeHealer(services.fs, folder, this);
@@ -147,7 +147,7 @@ export class Vnode {
       const { lastVersion } = this.replica;
       const tables = this.metaStore.rewind(lastVersion);
       if (tables === 'cut') this.reopenFiles(() => {});
-      if (tables === 'ahead') this.metaStore.goOnFrom(lastVersion);
+      if (tables === 'ahead') this.metaStore.resumeFrom(lastVersion);
     }
     this.#flusher.resetLimit();
     this.replica.start();
@@ -236,14 +236,14 @@ export class Vnode {
   }
 
   /** Whether a flush has completed and `tick` should be called to trim the WAL. */
-  get hasOldLog(): boolean {
+  get needsWalTrim(): boolean {
     return this.#flusher.needsWalTrim;
   }
 
   /** Schedules a sync of the WAL within the database's `fsync` time. */
   syncSoon(): void {
     if (this.#syncDue !== Infinity) return;
-    const wait = this.options.fsync || SYNC_BEHIND_MS;
+    const wait = this.options.fsync || BACKGROUND_SYNC_MS;
     const step = Math.min(wait, SYNC_STEP_MS);
     this.#syncDue = Math.floor((this.clock.monotonic() + wait) / step) * step;
   }
@@ -262,8 +262,8 @@ export class Vnode {
 
   /** An error that names the leader's endpoint, if it is known. */
   redirect(): RedirectError {
-    const master = dnodeOf(this.replica.master);
-    const place = this.#config.replicas.find(({ dnodeId }) => dnodeId === master);
+    const leader = dnodeOf(this.replica.leader);
+    const place = this.#config.replicas.find(({ dnodeId }) => dnodeId === leader);
     const detail = `vgroup ${this.#config.vgId} is not served by its replica here`;
     return new RedirectError(place === undefined ? [] : [place.endPoint], detail);
   }
@@ -331,7 +331,7 @@ export class Vnode {
       this.replica.syncLater();
     }
     // Other replicas have joined, so records can now be rolled back.
-    if (!this.replica.isAlone && this.store.commitLimit === Infinity) this.#flusher.resetLimit();
+    if (!this.replica.isAlone && this.store.flushLimit === Infinity) this.#flusher.resetLimit();
     this.readViews.expire(now);
     this.pins.expire(now);
     this.healer.tick();
@@ -344,7 +344,7 @@ export class Vnode {
   flushUpTo(version: number): boolean {
     this.#flusher.request(version);
     this.tick();
-    return this.store.committedVersion >= version;
+    return this.store.flushedVersion >= version;
   }
 
   /** Runs flushes, compaction, retention and repairs until the monotonic `deadline`. */
@@ -380,9 +380,9 @@ export class Vnode {
       fileBytes: stats.fileBytes,
       lastChange: this.meta.lastChange,
       logRecords: this.replica.lastVersion - this.replica.firstVersion + 1,
-      commits: stats.commits,
+      commits: stats.flushes,
       compactionBacklog: stats.compactionBacklog,
-      ...(stats.lastCommitMs === undefined ? {} : { lastCommitMs: stats.lastCommitMs }),
+      ...(stats.lastFlushMs === undefined ? {} : { lastCommitMs: stats.lastFlushMs }),
       replication: replicationStats(this.replica),
       ...(damaged === undefined ? {} : { damaged }),
       ...(repairs === 0 ? {} : { repairs }),

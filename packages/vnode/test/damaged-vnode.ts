@@ -28,7 +28,7 @@ export interface Example {
   /** The vnode's contents after each version. */
   readonly after: readonly Contents[];
   /** All versions up to this one are flushed. */
-  readonly committedVersion: number;
+  readonly flushedVersion: number;
   /** The WAL segments that the flushes removed, by path. */
   readonly oldLog: ReadonlyMap<string, Uint8Array>;
 }
@@ -86,14 +86,14 @@ export function makeExample(): Example {
   rows(7, 2, 71); // rewrites two deleted timestamps
   remove(8, 1, 80);
   flush();
-  const { committedVersion } = vnode.store;
+  const { flushedVersion } = vnode.store;
   write('change', createMeters([10]));
   for (const uid of [7, 10, 9, 8]) rows(uid, 1, 400 + uid);
   remove(9, 1, 209);
   fs.syncAll();
   const copy = fs.crash({ data: 'keep', names: 'keep' });
   vnode.close();
-  return { fs: copy, after, committedVersion, oldLog };
+  return { fs: copy, after, flushedVersion, oldLog };
 }
 
 /** Copies a disk, including unsynced data. */
@@ -102,19 +102,19 @@ export function copyOf(fs: MemoryFileSystem): MemoryFileSystem {
 }
 
 /** One way to damage a file: flip a bit of byte `at`, or truncate it there. */
-export interface Harm {
+export interface Corruption {
   readonly kind: 'flip' | 'cut';
   readonly at: number;
 }
 
 /** Returns bit flips and truncations throughout a file of `bytes` bytes, `stride` apart. */
-export function harms(bytes: number, stride: number): Harm[] {
-  const found: Harm[] = [];
+export function corruptions(bytes: number, stride: number): Corruption[] {
+  const found: Corruption[] = [];
   for (let at = 0; at < bytes; at += stride) found.push({ kind: 'flip', at }, { kind: 'cut', at });
   return found;
 }
 
-export function harm(fs: MemoryFileSystem, file: string, { kind, at }: Harm): void {
+export function corrupt(fs: MemoryFileSystem, file: string, { kind, at }: Corruption): void {
   fs.damage(file, (bytes) => {
     if (kind === 'cut') return bytes.slice(0, at);
     bytes[at]! ^= 1 << (at % 8);

@@ -69,7 +69,7 @@ function watchThreads(): { readonly threads: Set<Worker>; readonly unwatch: () =
  * Resolves when the engine responds. After its second crash it is restarted with a one-second
  * backoff.
  */
-async function answers(client: EngineClient): Promise<void> {
+async function untilResponsive(client: EngineClient): Promise<void> {
   await until(() =>
     client.ping(0).then(
       () => true,
@@ -114,7 +114,7 @@ test('an engine that exits under load restarts with every acknowledged row', asy
       await Promise.all([...threads].map((thread) => thread.terminate()));
       threads.clear();
       await Promise.all([...rounds, ...later]);
-      await answers(client);
+      await untilResponsive(client);
       expect((await client.vnodes.stats({ vgId })).rows).toBeGreaterThanOrEqual(
         acknowledged.length,
       );

@@ -21,16 +21,16 @@ const STEP_MS = 10;
 const ARBITRATOR_TICK_MS = 100;
 const VOTES = '/votes';
 
-interface Life {
-  isOver: boolean;
+interface Incarnation {
+  isKilled: boolean;
   /** While paused, its tasks and messages stay queued. */
   isPaused?: boolean;
 }
 
-interface Later {
+interface Timer {
   readonly at: number;
   readonly run: () => void;
-  readonly life: Life;
+  readonly incarnation: Incarnation;
 }
 
 /** One dnode of the test. */
@@ -40,14 +40,14 @@ export interface TestNode {
   /** The disk as the process sees it, with fault injection. */
   faults: FaultyFileSystem;
   client: EngineClient;
-  life: Life;
+  incarnation: Incarnation;
 }
 
 /** The test's arbitrator, and its disk, which survives restarts. */
 interface ArbitratorHost {
   readonly fs: MemoryFileSystem;
   readonly arbitrator: Arbitrator;
-  readonly life: Life;
+  readonly incarnation: Incarnation;
 }
 
 /** Yields the first value column of all child tables of a supertable, by default `meters`. */
@@ -72,12 +72,12 @@ export class TestCluster {
   readonly clock = new ManualClock();
   readonly nodes = new Map<number, TestNode>();
   readonly #cut = new Set<string>();
-  #soon: { readonly run: () => void; readonly life: Life }[] = [];
-  #later: Later[] = [];
+  #soon: { readonly run: () => void; readonly incarnation: Incarnation }[] = [];
+  #later: Timer[] = [];
   readonly #logger: Logger;
   readonly #segmentBytes: number | undefined;
   /** Decides which frames are lost. By default none are. */
-  loses: () => boolean = () => false;
+  dropsFrame: () => boolean = () => false;
   /** Whether dnodes started from now on are configured with an arbitrator. */
   hasArbitrator = false;
   /** Scrub rate of dnodes started from now on, in bytes per second. */
@@ -92,33 +92,33 @@ export class TestCluster {
   }
 
   /** Starts a dnode on its previous disk, or on a new one. */
-  async start(id: number, knowsItself = true): Promise<TestNode> {
+  async start(id: number, isIdentified = true): Promise<TestNode> {
     const known = this.nodes.get(id);
     const fs = known?.fs ?? new MemoryFileSystem();
     if (known === undefined) {
       fs.makeFolder('/data');
       fs.syncAll();
     }
-    const life: Life = { isOver: false };
+    const incarnation: Incarnation = { isKilled: false };
     const faults = new FaultyFileSystem(fs);
     const starting = startLocalEngine({
       place: { fs: faults, dataDir: '/data', keepDropped: false },
       clock: this.clock,
       logger: this.#logger,
-      scheduler: this.#scheduler(life),
+      scheduler: this.#scheduler(incarnation),
       runFragment: readAll,
       hasArbitrator: this.hasArbitrator,
       scrubRate: this.scrubRate,
       ledger: this.ledgers.get(id) ?? MemoryLedger.of(1),
-      ...(knowsItself ? { dnodeId: id } : {}),
+      ...(isIdentified ? { dnodeId: id } : {}),
       ...(this.#segmentBytes === undefined ? {} : { segmentBytes: this.#segmentBytes }),
       random: seededRandom(id * 7919 + this.clock.now()),
     });
     await this.settle();
-    const node: TestNode = { id, fs, faults, client: await starting, life };
+    const node: TestNode = { id, fs, faults, client: await starting, incarnation };
     node.client.onSend((frame) => {
       const own = { ...frame, bytes: frame.bytes.slice() };
-      this.#soon.push({ life, run: () => this.#deliver(id, own) });
+      this.#soon.push({ incarnation, run: () => this.#deliver(id, own) });
     });
     this.nodes.set(id, node);
     await this.settle();
@@ -130,7 +130,7 @@ export class TestCluster {
     const fs = this.#arbitrator?.fs ?? new MemoryFileSystem();
     fs.makeFolder(VOTES);
     fs.syncAll();
-    const life: Life = { isOver: false };
+    const incarnation: Incarnation = { isKilled: false };
     const arbitrator = new Arbitrator({
       fs,
       logger: this.#logger,
@@ -139,11 +139,11 @@ export class TestCluster {
         const [bytes] = parts as [Uint8Array<ArrayBuffer>];
         const vgId = new DataView(bytes.buffer).getUint32(0, true) as VgId;
         const frame = { peer: to, vgId, bytes };
-        this.#soon.push({ life, run: () => this.#deliver(ARBITRATOR, frame) });
+        this.#soon.push({ incarnation, run: () => this.#deliver(ARBITRATOR, frame) });
       },
     });
-    this.#arbitrator = { fs, arbitrator, life };
-    const { later } = this.#scheduler(life);
+    this.#arbitrator = { fs, arbitrator, incarnation };
+    const { later } = this.#scheduler(incarnation);
     const tick = (): void => {
       arbitrator.tick();
       later(ARBITRATOR_TICK_MS, tick);
@@ -153,10 +153,12 @@ export class TestCluster {
 
   /** Kills a process and breaks its connections. */
   kill(id: number): void {
-    const life = id === ARBITRATOR ? this.#arbitrator!.life : this.node(id).life;
-    life.isOver = true;
-    for (const node of this.nodes.values()) if (!node.life.isOver) node.client.peerLost(id);
-    if (this.#arbitrator?.life.isOver === false) this.#arbitrator.arbitrator.peerLost(id);
+    const incarnation =
+      id === ARBITRATOR ? this.#arbitrator!.incarnation : this.node(id).incarnation;
+    incarnation.isKilled = true;
+    for (const node of this.nodes.values())
+      if (!node.incarnation.isKilled) node.client.peerLost(id);
+    if (this.#arbitrator?.incarnation.isKilled === false) this.#arbitrator.arbitrator.peerLost(id);
   }
 
   /**
@@ -164,7 +166,7 @@ export class TestCluster {
    * messages before timers.
    */
   pause(id: number, isPaused: boolean): void {
-    this.node(id).life.isPaused = isPaused;
+    this.node(id).incarnation.isPaused = isPaused;
   }
 
   /** Simulates a power failure, in which unsynced data is randomly kept or lost. */
@@ -193,10 +195,11 @@ export class TestCluster {
     for (let idle = 0; idle < 5;) {
       const tasks = this.#soon;
       this.#soon = [];
-      const held = tasks.filter(({ life }) => life.isPaused === true);
-      this.#soon.push(...held);
-      for (const { run, life } of tasks) if (!life.isOver && life.isPaused !== true) run();
-      idle = tasks.length === held.length ? idle + 1 : 0;
+      const paused = tasks.filter(({ incarnation }) => incarnation.isPaused === true);
+      this.#soon.push(...paused);
+      for (const { run, incarnation } of tasks)
+        if (!incarnation.isKilled && incarnation.isPaused !== true) run();
+      idle = tasks.length === paused.length ? idle + 1 : 0;
       await Promise.resolve();
     }
   }
@@ -205,32 +208,32 @@ export class TestCluster {
   async advance(ms: number): Promise<void> {
     for (let passed = 0; passed < ms; passed += STEP_MS) {
       this.clock.advance(STEP_MS);
-      const isDue = ({ at, life }: Later): boolean =>
-        at <= this.clock.monotonic() && life.isPaused !== true;
+      const isDue = ({ at, incarnation }: Timer): boolean =>
+        at <= this.clock.monotonic() && incarnation.isPaused !== true;
       const due = this.#later.filter((task) => isDue(task));
       this.#later = this.#later.filter((task) => !isDue(task));
-      for (const { run, life } of due) if (!life.isOver) run();
+      for (const { run, incarnation } of due) if (!incarnation.isKilled) run();
       await this.settle();
     }
   }
 
   /** Awaits a request to a dnode, advancing the clock until it settles. */
-  async wait<T>(asked: Promise<T>, limitMs = 15_000): Promise<T> {
+  async wait<T>(request: Promise<T>, limitMs = 15_000): Promise<T> {
     let isDone = false;
-    const answered = Promise.allSettled([asked]);
-    void answered.then(() => (isDone = true));
+    const settled = Promise.allSettled([request]);
+    void settled.then(() => (isDone = true));
     await this.settle();
     for (let passed = 0; passed < limitMs && !isDone; passed += STEP_MS)
       await this.advance(STEP_MS);
     if (!isDone) throw new Error(`no answer within ${limitMs} ms`);
-    return asked;
+    return request;
   }
 
   /** Advances the clock until a dnode is leader and has a commit index. */
-  async master(vgId: VgId, limitMs = 10_000): Promise<TestNode> {
+  async leader(vgId: VgId, limitMs = 10_000): Promise<TestNode> {
     for (let passed = 0; passed < limitMs; passed += 100) {
       for (const node of this.nodes.values()) {
-        if (node.life.isOver) continue;
+        if (node.incarnation.isKilled) continue;
         const stats = await this.wait(node.client.vnodes.stats({ vgId })).catch(() => undefined);
         if (stats?.replication?.role === 'master' && stats.replication.commit > 0) return node;
       }
@@ -256,22 +259,22 @@ export class TestCluster {
     from: number,
     frame: { readonly peer: number; readonly vgId: VgId; readonly bytes: Uint8Array<ArrayBuffer> },
   ): void {
-    if (this.#cut.has(`${from}-${frame.peer}`) || this.loses()) return;
+    if (this.#cut.has(`${from}-${frame.peer}`) || this.dropsFrame()) return;
     if (frame.peer === ARBITRATOR) {
-      if (this.#arbitrator?.life.isOver === false)
+      if (this.#arbitrator?.incarnation.isKilled === false)
         this.#arbitrator.arbitrator.receive(frame.bytes.slice());
       return;
     }
     const target = this.nodes.get(frame.peer);
-    if (target === undefined || target.life.isOver) return;
+    if (target === undefined || target.incarnation.isKilled) return;
     target.client.receiveFrame(frame.vgId, frame.bytes);
   }
 
-  #scheduler(life: Life): Scheduler {
+  #scheduler(incarnation: Incarnation): Scheduler {
     return {
-      soon: (run) => void this.#soon.push({ run, life }),
+      soon: (run) => void this.#soon.push({ run, incarnation }),
       later: (ms, run) => {
-        const task = { at: this.clock.monotonic() + ms, run, life };
+        const task = { at: this.clock.monotonic() + ms, run, incarnation };
         this.#later.push(task);
         return () => void (this.#later = this.#later.filter((other) => other !== task));
       },

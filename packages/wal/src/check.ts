@@ -49,10 +49,10 @@ export interface LogCheck {
  * `recover.ts`, but records the damage instead of truncating or throwing. Segments that end at or
  * before `flushedVersion` are not read.
  */
-export function checkLog(fs: FileSystem, folder: string, committedVersion: number): LogCheck {
+export function checkLog(fs: FileSystem, folder: string, flushedVersion: number): LogCheck {
   const segments = listSegments(fs, folder);
   const files: LogFileCheck[] = [];
-  let at = firstNeeded(segments, committedVersion);
+  let at = firstNeeded(segments, flushedVersion);
   for (const segment of segments.slice(0, at)) {
     files.push({
       file: segment.path,
@@ -63,8 +63,8 @@ export function checkLog(fs: FileSystem, folder: string, committedVersion: numbe
   }
   const first = segments[at];
   if (first === undefined) return { files, damage: undefined };
-  const isGap = first.firstVersion > committedVersion + 1;
-  let lastVersion = isGap ? committedVersion : first.firstVersion - 1;
+  const isGap = first.firstVersion > flushedVersion + 1;
+  let lastVersion = isGap ? flushedVersion : first.firstVersion - 1;
   let knownSynced = isGap ? Infinity : 0;
   for (; at < segments.length; at++) {
     const segment = segments[at]!;
@@ -79,7 +79,7 @@ export function checkLog(fs: FileSystem, folder: string, committedVersion: numbe
     }
     const expected =
       isGap || scan.goodBytes === 0
-        ? previousVersion(files, committedVersion, firstVersion, isGap) + 1
+        ? previousVersion(files, flushedVersion, firstVersion, isGap) + 1
         : lastVersion + 1;
     files.push({
       file: path,
@@ -87,7 +87,7 @@ export function checkLog(fs: FileSystem, folder: string, committedVersion: numbe
       firstVersion,
       lastVersion: scan.goodBytes === 0 ? undefined : lastVersion,
     });
-    const rest = seenBehind(fs, segments.slice(at), scan.goodBytes);
+    const rest = scanAfterDamage(fs, segments.slice(at), scan.goodBytes);
     for (const later of segments.slice(at + 1)) {
       files.push({
         file: later.path,
@@ -113,16 +113,16 @@ export function checkLog(fs: FileSystem, folder: string, committedVersion: numbe
 /** The version that precedes a segment with no intact content. */
 function previousVersion(
   files: readonly LogFileCheck[],
-  committedVersion: number,
+  flushedVersion: number,
   firstVersion: number,
   isGap: boolean,
 ): number {
-  return files.at(-1)?.lastVersion ?? (isGap ? committedVersion : firstVersion - 1);
+  return files.at(-1)?.lastVersion ?? (isGap ? flushedVersion : firstVersion - 1);
 }
 
-function firstNeeded(segments: readonly SegmentInfo[], committedVersion: number): number {
+function firstNeeded(segments: readonly SegmentInfo[], flushedVersion: number): number {
   let at = 0;
-  while (at + 1 < segments.length && segments[at + 1]!.firstVersion <= committedVersion + 1) at++;
+  while (at + 1 < segments.length && segments[at + 1]!.firstVersion <= flushedVersion + 1) at++;
   return at;
 }
 
@@ -130,7 +130,7 @@ function firstNeeded(segments: readonly SegmentInfo[], committedVersion: number)
  * Scans the intact records after the damage for their highest version and highest known-synced
  * version.
  */
-function seenBehind(
+function scanAfterDamage(
   fs: FileSystem,
   rest: readonly SegmentInfo[],
   goodBytes: number,
@@ -164,7 +164,7 @@ export function firstLogVersion(fs: FileSystem, folder: string): number | undefi
 }
 
 /** Visits the records in order, up to the first damage, without modifying the log. */
-export function visitSound(
+export function visitIntactRecords(
   fs: FileSystem,
   folder: string,
   visit: (record: LogRecord) => void,

@@ -96,7 +96,7 @@ test('drops the segments below a version, including the active one', () => {
   expect(fs.list('/wal')).toEqual([segmentName(21)]);
   fill(log, 1);
   log.close();
-  expect(versionsIn(open(fs, { committedVersion: 20 }))).toEqual([21]);
+  expect(versionsIn(open(fs, { flushedVersion: 20 }))).toEqual([21]);
 });
 
 test('truncateAfter removes the versions above it', () => {
@@ -115,7 +115,7 @@ test('a log that ends below the flushed version continues after it', () => {
   const log = open(fs);
   fill(log, 3);
   log.close();
-  const later = open(fs, { committedVersion: 10 });
+  const later = open(fs, { flushedVersion: 10 });
   fill(later, 1);
   expect(versionsIn(later)).toEqual([11]);
 });
@@ -141,7 +141,7 @@ test('with a sync after each append, a power cut at any operation loses nothing 
     const random = seededRandom(stop);
     for (const fate of ['drop', 'keep', 'random'] as const) {
       const after = memory.crash({ data: fate, names: fate, random });
-      const log = open(after, { committedVersion: dropped });
+      const log = open(after, { flushedVersion: dropped });
       expect(log.lastVersion, `stop ${stop} ${fate}`).toBeGreaterThanOrEqual(acknowledged);
       expect(log.lastVersion).toBeLessThanOrEqual(acknowledged + 1);
       expect(versionsIn(log, dropped + 1)).toEqual(range(dropped + 1, log.lastVersion));
@@ -341,7 +341,7 @@ test('locates, measures and reads any run of records', () => {
   });
   const reopened = Log.open(fs, '/', { clock: new ManualClock(), logger: silentLogger });
   for (const each of [log, reopened]) {
-    expect(each.ownedVersions()).toEqual([4]);
+    expect(each.internalVersions()).toEqual([4]);
     expect(lengths.map((_, i) => each.termOf(i + 1))).toEqual([1, 1, 1, 1, 2, 2, 2, 2]);
     for (let from = 1; from <= lengths.length; from++) {
       expect(each.take(from, 1).to).toBe(from);
@@ -412,7 +412,7 @@ test('a reset log continues after the given version, also when reopened', () => 
   expect(log.firstVersion).toBe(41);
   expect(log.append(1, new Uint8Array(8))).toBe(41);
   log.close();
-  const reopened = Log.open(fs, '/', { ...options, committedVersion: 40 });
+  const reopened = Log.open(fs, '/', { ...options, flushedVersion: 40 });
   expect([reopened.firstVersion, reopened.lastVersion]).toEqual([41, 41]);
   reopened.close();
 });
@@ -511,7 +511,7 @@ test('the latest write time is kept after its records are dropped', () => {
   fill(log, 3);
   log.dropBefore(4);
   log.close();
-  const reopened = open(fs, { committedVersion: 3 });
+  const reopened = open(fs, { flushedVersion: 3 });
   fill(reopened, 1);
   const [record] = reopened.readRecords(4, 4);
   expect(readRecordHeader(record!, 0)).toMatchObject({ time: ahead.now() });

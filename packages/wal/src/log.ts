@@ -17,7 +17,7 @@ import {
   writeSegmentHeader,
   type LogRecord,
 } from './format.ts';
-import { recoverLog, syncFound, type IndexedSegment } from './recover.ts';
+import { recoverLog, syncRecovered, type IndexedSegment } from './recover.ts';
 import { SegmentIndex } from './segment-index.ts';
 import { readRun } from './record-run.ts';
 import { SyncQueue } from './sync-queue.ts';
@@ -32,7 +32,7 @@ export interface LogOptions {
   /** A new segment is started once the last one reaches this size. Default: 64 MiB. */
   readonly segmentBytes?: number;
   /** Versions up to this one are flushed, so the log need not contain them. Default: 0. */
-  readonly committedVersion?: number;
+  readonly flushedVersion?: number;
   /** Whether opening keeps flushed segments, for an archive that may still need them. */
   readonly keepsFlushed?: boolean;
 }
@@ -85,7 +85,7 @@ export class Log {
   #batchRecords = 0;
   #isClosed = false;
   /** Set after a failed write: the error with which writes are refused, and until when. */
-  #refusal: { error: TaosError; until: number; needsCut: boolean } | undefined;
+  #refusal: { error: TaosError; until: number; needsTruncate: boolean } | undefined;
 
   /** Opens or creates the log in the existing `folder`. Throws CorruptionError. */
   static open(fs: FileSystem, folder: string, options: LogOptions): Log {
@@ -98,17 +98,17 @@ export class Log {
     this.#clock = options.clock;
     this.#logger = options.logger;
     this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
-    const committed = options.committedVersion ?? 0;
-    const found = recoverLog(fs, folder, committed, options.logger, options.keepsFlushed);
+    const flushed = options.flushedVersion ?? 0;
+    const found = recoverLog(fs, folder, flushed, options.logger, options.keepsFlushed);
     this.#segments = found.segments;
     this.#lastVersion = found.lastVersion;
     this.#lastTime = found.lastTime;
     this.#size = found.lastBytes;
-    syncFound(fs, folder, found);
+    syncRecovered(fs, folder, found);
     this.#syncs = new SyncQueue(found.lastVersion);
     const last = found.segments.at(-1);
-    if (last === undefined || found.lastVersion < committed) {
-      this.#lastVersion = Math.max(found.lastVersion, committed);
+    if (last === undefined || found.lastVersion < flushed) {
+      this.#lastVersion = Math.max(found.lastVersion, flushed);
       this.#handle = this.#createSegment();
       this.#unlinkAllBefore();
     } else {
@@ -198,7 +198,7 @@ export class Log {
     const refusal = this.#refusal;
     if (refusal === undefined) return;
     if (this.#clock.monotonic() < refusal.until) throw refusal.error;
-    if (refusal.needsCut) this.#cutBack(refusal.error);
+    if (refusal.needsTruncate) this.#truncatePartialWrite(refusal.error);
     this.#refusal = undefined;
   }
 
@@ -248,14 +248,14 @@ export class Log {
     } catch (cause) {
       throw this.#refuse(cause);
     }
-    for (const part of parts) this.#noteRecords(part);
+    for (const part of parts) this.#indexRecords(part);
     this.#lastVersion += this.#batchRecords;
     this.#batchRecords = 0;
     return parts;
   }
 
   /** Adds newly written records to the index. */
-  #noteRecords(part: Uint8Array): void {
+  #indexRecords(part: Uint8Array): void {
     const { index } = this.#segments.at(-1)!;
     const view = new DataView(part.buffer, part.byteOffset, part.length);
     for (let at = 0; at < part.length;) {
@@ -303,8 +303,8 @@ export class Log {
   }
 
   /** The versions of records with a type from `FIRST_INTERNAL_TYPE` on, in ascending order. */
-  ownedVersions(): number[] {
-    return this.#segments.flatMap(({ index }) => index.owned);
+  internalVersions(): number[] {
+    return this.#segments.flatMap(({ index }) => index.internalVersions);
   }
 
   /**
@@ -425,7 +425,7 @@ export class Log {
       this.#handle = this.#fs.open(path, 'write');
       this.#syncs.drop(old);
     }
-    this.#syncs.forget(version);
+    this.#syncs.truncateAfter(version);
     this.#size = version < index.firstVersion ? SEGMENT_HEADER_BYTES : index.endOf(version);
     index.truncate(version);
     this.#lastVersion = version;
@@ -541,8 +541,8 @@ export class Log {
     const error = writeRefusal(this.#folder, cause);
     this.#logger.error('WAL', `${error.detail}; writes are refused, retrying in ${RETRY_MS} ms`);
     try {
-      this.#cutBack(error);
-      this.#refusal = { error, until: this.#clock.monotonic() + RETRY_MS, needsCut: false };
+      this.#truncatePartialWrite(error);
+      this.#refusal = { error, until: this.#clock.monotonic() + RETRY_MS, needsTruncate: false };
     } catch (failed) {
       if (failed !== error) throw failed;
     }
@@ -553,12 +553,12 @@ export class Log {
    * Truncates the last segment to its complete records. If that fails, throws `error`, and a later
    * batch retries.
    */
-  #cutBack(error: TaosError): void {
+  #truncatePartialWrite(error: TaosError): void {
     try {
       this.#handle.truncate(this.#size);
     } catch (cause) {
       if (!isDiskError(cause)) throw cause;
-      this.#refusal = { error, until: this.#clock.monotonic() + RETRY_MS, needsCut: true };
+      this.#refusal = { error, until: this.#clock.monotonic() + RETRY_MS, needsTruncate: true };
       throw error;
     }
   }

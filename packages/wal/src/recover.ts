@@ -43,20 +43,16 @@ export interface Recovered {
 export function recoverLog(
   fs: FileSystem,
   folder: string,
-  committedVersion: number,
+  flushedVersion: number,
   logger: Logger,
   keepsFlushed = false,
 ): Recovered {
-  const segments = dropCommitted(fs, folder, keepsFlushed ? -1 : committedVersion);
+  const segments = dropFlushed(fs, folder, keepsFlushed ? -1 : flushedVersion);
   const first = segments[0];
-  if (first !== undefined && first.firstVersion > committedVersion + 1) {
-    throw new CorruptionError(
-      first.path,
-      0,
-      `versions from ${committedVersion + 1} on are missing`,
-    );
+  if (first !== undefined && first.firstVersion > flushedVersion + 1) {
+    throw new CorruptionError(first.path, 0, `versions from ${flushedVersion + 1} on are missing`);
   }
-  let lastVersion = first === undefined ? committedVersion : first.firstVersion - 1;
+  let lastVersion = first === undefined ? flushedVersion : first.firstVersion - 1;
   let knownSynced = 0;
   let lastTime = 0;
   let lastBytes = 0;
@@ -69,8 +65,8 @@ export function recoverLog(
     lastBytes = scan.goodBytes;
     sound.push({ ...segments[i]!, index: scan.index, lastTime });
     if (scan.bad === undefined) continue;
-    refuseCorruption(fs, segments.slice(i), { scan, knownSynced });
-    const kept = cutTail(fs, folder, segments.slice(i), scan);
+    throwIfCorrupt(fs, segments.slice(i), { scan, knownSynced });
+    const kept = truncateTornTail(fs, folder, segments.slice(i), scan);
     logger.warn(
       'WAL',
       `${segments[i]!.path}: ${scan.bad} at byte ${scan.goodBytes}, truncated after version ${lastVersion}`,
@@ -86,7 +82,7 @@ export function recoverLog(
  * Syncs the recovered segments. A killed process may have left them only in the page cache, and new
  * records will state that they are synced.
  */
-export function syncFound(fs: FileSystem, folder: string, found: Recovered): void {
+export function syncRecovered(fs: FileSystem, folder: string, found: Recovered): void {
   const { segments, knownSynced, lastVersion } = found;
   for (const [i, { path }] of segments.entries()) {
     const next = segments[i + 1]?.firstVersion ?? lastVersion + 1;
@@ -106,9 +102,9 @@ export function listSegments(fs: FileSystem, folder: string): SegmentInfo[] {
 }
 
 /** Removes fully flushed segments, except the last, and returns the rest. */
-function dropCommitted(fs: FileSystem, folder: string, committedVersion: number): SegmentInfo[] {
+function dropFlushed(fs: FileSystem, folder: string, flushedVersion: number): SegmentInfo[] {
   const segments = listSegments(fs, folder);
-  while (segments.length > 1 && segments[1]!.firstVersion <= committedVersion + 1) {
+  while (segments.length > 1 && segments[1]!.firstVersion <= flushedVersion + 1) {
     fs.unlink(segments.shift()!.path);
   }
   return segments;
@@ -124,7 +120,7 @@ export function scanOne(fs: FileSystem, segment: SegmentInfo, lastVersion: numbe
 }
 
 /** Throws CorruptionError if the first bad record, in `rest[0]`, was known to be synced. */
-function refuseCorruption(
+function throwIfCorrupt(
   fs: FileSystem,
   rest: readonly SegmentInfo[],
   found: { readonly scan: SegmentScan; readonly knownSynced: number },
@@ -144,7 +140,7 @@ function refuseCorruption(
 }
 
 /** Saves and truncates the torn tail. Returns whether `rest[0]` is still part of the log. */
-function cutTail(
+function truncateTornTail(
   fs: FileSystem,
   folder: string,
   rest: readonly SegmentInfo[],

@@ -10,16 +10,16 @@ import { expect, test } from 'vitest';
 import { checkLog } from './check.ts';
 import { logFindings } from './findings.ts';
 import { Log } from './log.ts';
-import { beginLog, repairLog, repairLogWithoutLoss } from './repair.ts';
+import { createEmptyLog, repairLog, repairLogWithoutLoss } from './repair.ts';
 
 const VERSIONS = 9;
 
-function open(fs: MemoryFileSystem, committedVersion: number): Log {
+function open(fs: MemoryFileSystem, flushedVersion: number): Log {
   const options = {
     clock: new ManualClock(0),
     logger: silentLogger,
     segmentBytes: 200,
-    committedVersion,
+    flushedVersion,
   };
   return Log.open(fs, '/wal', options);
 }
@@ -46,11 +46,11 @@ const copyOf = (fs: MemoryFileSystem): MemoryFileSystem =>
  * The versions above `flushed` that the log returns, with their payloads checked, or 'corrupt' if
  * it does not open.
  */
-function versionsOf(fs: MemoryFileSystem, committed: number): number[] | 'corrupt' {
+function versionsOf(fs: MemoryFileSystem, flushed: number): number[] | 'corrupt' {
   try {
-    const log = open(fs, committed);
+    const log = open(fs, flushed);
     const versions: number[] = [];
-    log.read(committed + 1, ({ version, payload }) => {
+    log.read(flushed + 1, ({ version, payload }) => {
       expect([...payload]).toEqual(Array.from({ length: 10 + version }, () => version));
       versions.push(version);
     });
@@ -71,23 +71,23 @@ function bytesIn(fs: MemoryFileSystem): number {
 }
 
 /** Checks, opens, repairs and reopens a damaged log. */
-function expectOutcome(fs: MemoryFileSystem, committed: number, where: string): void {
-  const { damage } = checkLog(fs, '/wal', committed);
+function expectOutcome(fs: MemoryFileSystem, flushed: number, where: string): void {
+  const { damage } = checkLog(fs, '/wal', flushed);
   const opened = copyOf(fs);
-  const versions = versionsOf(opened, committed);
+  const versions = versionsOf(opened, flushed);
   expect(versions === 'corrupt', where).toBe(damage !== undefined && !damage.isTorn);
   const before = bytesIn(fs);
-  const repair = repairLog(fs, '/wal', committed);
+  const repair = repairLog(fs, '/wal', flushed);
   if (versions !== 'corrupt') {
     expect(repair, where).toBeUndefined();
     // Truncating the last segment between two records leaves a shorter but valid log.
     const last =
-      damage === undefined ? Math.max(committed, versions.at(-1) ?? 0) : damage.firstVersion - 1;
+      damage === undefined ? Math.max(flushed, versions.at(-1) ?? 0) : damage.firstVersion - 1;
     expect(
       last === VERSIONS || damage !== undefined || where.startsWith(files.at(-1)!),
       where,
     ).toBe(true);
-    expect(versions, where).toEqual(range(committed + 1, last));
+    expect(versions, where).toEqual(range(flushed + 1, last));
     expect(
       opened.list('/wal').some((name) => name.endsWith('.cut')),
       where,
@@ -95,13 +95,13 @@ function expectOutcome(fs: MemoryFileSystem, committed: number, where: string): 
     return;
   }
   expect(bytesIn(fs), where).toBeGreaterThanOrEqual(before);
-  const kept = versionsOf(fs, committed);
+  const kept = versionsOf(fs, flushed);
   const lost = repair!.lost;
   expect(kept, where).toEqual(
-    range(committed + 1, lost === undefined ? VERSIONS : lost.firstVersion - 1),
+    range(flushed + 1, lost === undefined ? VERSIONS : lost.firstVersion - 1),
   );
   if (lost !== undefined) expect(lost.lastVersion, where).toBeGreaterThanOrEqual(lost.firstVersion);
-  expect(checkLog(fs, '/wal', committed).damage, where).toBeUndefined();
+  expect(checkLog(fs, '/wal', flushed).damage, where).toBeUndefined();
   assertNothingOpen(fs);
 }
 
@@ -111,36 +111,33 @@ test('the log has several segments, and no damage', () => {
   expect(repairLog(copyOf(disk), '/wal', 0)).toBeUndefined();
 });
 
-test.each([0, 4])('handles any flipped bit, with versions up to %i flushed', (committed) => {
+test.each([0, 4])('handles any flipped bit, with versions up to %i flushed', (flushed) => {
   for (const file of files) {
     for (let at = 0; at < disk.readFile(file).length; at++) {
       const fs = copyOf(disk);
       fs.damage(file, (bytes) => void (bytes[at]! ^= 1 << (at % 8)));
-      expectOutcome(fs, committed, `${file}, bit of byte ${at}`);
+      expectOutcome(fs, flushed, `${file}, bit of byte ${at}`);
+    }
+  }
+});
+
+test.each([0, 4])('handles truncation at any length, with versions up to %i flushed', (flushed) => {
+  for (const file of files) {
+    for (let at = 0; at < disk.readFile(file).length; at++) {
+      const fs = copyOf(disk);
+      fs.damage(file, (bytes) => bytes.slice(0, at));
+      expectOutcome(fs, flushed, `${file}, cut at ${at}`);
     }
   }
 });
 
 test.each([0, 4])(
-  'handles truncation at any length, with versions up to %i flushed',
-  (committed) => {
-    for (const file of files) {
-      for (let at = 0; at < disk.readFile(file).length; at++) {
-        const fs = copyOf(disk);
-        fs.damage(file, (bytes) => bytes.slice(0, at));
-        expectOutcome(fs, committed, `${file}, cut at ${at}`);
-      }
-    }
-  },
-);
-
-test.each([0, 4])(
   'handles any missing segment but the last, with versions up to %i flushed',
-  (committed) => {
+  (flushed) => {
     for (const file of files.slice(0, -1)) {
       const fs = copyOf(disk);
       fs.unlink(file);
-      expectOutcome(fs, committed, `${file} missing`);
+      expectOutcome(fs, flushed, `${file} missing`);
     }
   },
 );
@@ -173,7 +170,7 @@ test('reports the position and lost versions of a corrupt middle record, and the
 test('creates an empty log after the flushed version', () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/wal');
-  beginLog(fs, '/wal', 41);
+  createEmptyLog(fs, '/wal', 41);
   const log = open(fs, 41);
   expect(log.append(1, new Uint8Array(3))).toBe(42);
   log.close();
@@ -181,7 +178,7 @@ test('creates an empty log after the flushed version', () => {
 
 test.each([0, 2, 4])(
   'with versions up to %i flushed, a repair without loss keeps every later one or changes nothing',
-  (committed) => {
+  (flushed) => {
     const harms = files.flatMap((file) =>
       range(0, disk.readFile(file).length / 8 - 1).flatMap((word) => [
         { file, change: (bytes: Uint8Array) => bytes.with(word * 8, bytes[word * 8]! ^ 1) },
@@ -193,9 +190,9 @@ test.each([0, 2, 4])(
       const fs = copyOf(disk);
       fs.damage(file, change);
       const names = fs.list('/wal');
-      const isRepaired = repairLogWithoutLoss(fs, '/wal', committed) !== undefined;
+      const isRepaired = repairLogWithoutLoss(fs, '/wal', flushed) !== undefined;
       outcomes.add(isRepaired);
-      if (isRepaired) expect(versionsOf(fs, committed)).toEqual(range(committed + 1, VERSIONS));
+      if (isRepaired) expect(versionsOf(fs, flushed)).toEqual(range(flushed + 1, VERSIONS));
       else expect(fs.list('/wal')).toEqual(names);
     }
     expect(outcomes.size).toBe(2);

@@ -29,14 +29,14 @@ export interface LogRepair {
 export function repairLog(
   fs: FileSystem,
   folder: string,
-  committedVersion: number,
+  flushedVersion: number,
 ): LogRepair | undefined {
-  const { damage } = checkLog(fs, folder, committedVersion);
+  const { damage } = checkLog(fs, folder, flushedVersion);
   if (damage === undefined || damage.isTorn) return undefined;
-  const isNeeded = damage.firstVersion > committedVersion;
+  const isNeeded = damage.firstVersion > flushedVersion;
   return isNeeded && damage.offset > 0
     ? cut(fs, folder, damage)
-    : rewrite(fs, folder, { damage, committedVersion });
+    : rewrite(fs, folder, { damage, flushedVersion });
 }
 
 /**
@@ -46,20 +46,20 @@ export function repairLog(
 export function repairLogWithoutLoss(
   fs: FileSystem,
   folder: string,
-  committedVersion: number,
+  flushedVersion: number,
 ): LogRepair | undefined {
-  const { damage } = checkLog(fs, folder, committedVersion);
+  const { damage } = checkLog(fs, folder, flushedVersion);
   if (damage === undefined || damage.isTorn) return undefined;
   const segments = listSegments(fs, folder);
-  const { next } = soundRecords(fs, segments, committedVersion + 1);
+  const { next } = intactRecords(fs, segments, flushedVersion + 1);
   const isAfterAll = (segment: SegmentInfo): boolean =>
     next >= segment.firstVersion &&
     next > scanSegment(readSegment(fs, segment.path), segment.firstVersion).knownSynced;
   const isIntact =
-    (damage.firstVersion <= committedVersion || damage.offset === 0) &&
+    (damage.firstVersion <= flushedVersion || damage.offset === 0) &&
     next > Math.max(damage.firstVersion, damage.lastVersion) &&
     segments.every(isAfterAll);
-  return isIntact ? rewrite(fs, folder, { damage, committedVersion }) : undefined;
+  return isIntact ? rewrite(fs, folder, { damage, flushedVersion }) : undefined;
 }
 
 /** Sets aside everything from the damage on. */
@@ -88,14 +88,14 @@ function cut(fs: FileSystem, folder: string, damage: LogDamage): LogRepair {
 function rewrite(
   fs: FileSystem,
   folder: string,
-  { damage, committedVersion }: { readonly damage: LogDamage; readonly committedVersion: number },
+  { damage, flushedVersion }: { readonly damage: LogDamage; readonly flushedVersion: number },
 ): LogRepair {
   const segments = listSegments(fs, folder);
   const bad = segments.findIndex(({ path }) => path === damage.file);
-  const isNeeded = damage.firstVersion > committedVersion;
-  const firstVersion = isNeeded ? damage.firstVersion : committedVersion + 1;
+  const isNeeded = damage.firstVersion > flushedVersion;
+  const firstVersion = isNeeded ? damage.firstVersion : flushedVersion + 1;
   const gone = segments.slice(isNeeded ? bad : 0);
-  const { parts, next, time } = soundRecords(fs, gone, firstVersion);
+  const { parts, next, time } = intactRecords(fs, gone, firstVersion);
   const path = `${folder}/${segmentName(firstVersion)}`;
   writeNew(fs, `${path}.new`, [writeSegmentHeader(firstVersion, firstVersion - 1, time), ...parts]);
   const aside = gone.filter((old) => old.path === path).map((old) => copyAside(fs, old.path));
@@ -114,7 +114,7 @@ function rewrite(
  * Collects the contiguous intact records from `firstVersion` on from any of the segments, and the
  * segments' latest write time.
  */
-function soundRecords(
+function intactRecords(
   fs: FileSystem,
   segments: readonly SegmentInfo[],
   firstVersion: number,
@@ -135,9 +135,9 @@ function soundRecords(
 }
 
 /** Creates an empty log that continues after `flushedVersion`, in a folder that has none. */
-export function beginLog(fs: FileSystem, folder: string, committedVersion: number): void {
-  const path = `${folder}/${segmentName(committedVersion + 1)}`;
-  writeNew(fs, path, [writeSegmentHeader(committedVersion + 1, committedVersion)]);
+export function createEmptyLog(fs: FileSystem, folder: string, flushedVersion: number): void {
+  const path = `${folder}/${segmentName(flushedVersion + 1)}`;
+  writeNew(fs, path, [writeSegmentHeader(flushedVersion + 1, flushedVersion)]);
   fs.syncFolder(folder);
 }
 

@@ -2,7 +2,7 @@ import { assert } from '@tdnode/common';
 import { SEGMENT_HEADER_BYTES } from './format.ts';
 
 /** Record types from this one on are reserved for the log's driver (Raft), and are indexed. */
-export const OWN_TYPES = 0xf0;
+export const FIRST_INTERNAL_TYPE = 0xf0;
 
 const UNIT = 8;
 
@@ -24,7 +24,7 @@ export class SegmentIndex {
   #ends = new Uint32Array(64);
   #count = 0;
   #terms: TermRun[] = [];
-  #owned: number[] = [];
+  #internalVersions: number[] = [];
 
   constructor(firstVersion: number) {
     this.firstVersion = firstVersion;
@@ -36,8 +36,8 @@ export class SegmentIndex {
   }
 
   /** The versions of records with a type from `FIRST_INTERNAL_TYPE` on, in ascending order. */
-  get owned(): readonly number[] {
-    return this.#owned;
+  get internalVersions(): readonly number[] {
+    return this.#internalVersions;
   }
 
   /** Adds the next record, which ends at file offset `end`. */
@@ -50,7 +50,7 @@ export class SegmentIndex {
     this.#ends[this.#count++] = end / UNIT;
     const version = this.lastVersion;
     if (this.#terms.at(-1)?.term !== term) this.#terms.push({ version, term });
-    if (type >= OWN_TYPES) this.#owned.push(version);
+    if (type >= FIRST_INTERNAL_TYPE) this.#internalVersions.push(version);
   }
 
   /** Removes the records above `version`. */
@@ -58,7 +58,9 @@ export class SegmentIndex {
     if (version >= this.lastVersion) return;
     this.#count = Math.max(0, version - this.firstVersion + 1);
     this.#terms = this.#terms.filter((run) => run.version <= version);
-    this.#owned = this.#owned.filter((owned) => owned <= version);
+    this.#internalVersions = this.#internalVersions.filter(
+      (internalVersions) => internalVersions <= version,
+    );
   }
 
   /** The file offset at which the record of `version` starts. */

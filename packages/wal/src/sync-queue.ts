@@ -80,7 +80,7 @@ export class SyncQueue {
   }
 
   /** Called when the versions above `version` are truncated. */
-  forget(version: number): void {
+  truncateAfter(version: number): void {
     this.#syncedVersion = Math.min(this.#syncedVersion, version);
     for (const pending of this.#pending) pending.version = Math.min(pending.version, version);
   }

@@ -15,17 +15,17 @@
 import { invalidOperation, isStringType, typeWidth } from '@tdnode/common';
 import { boundType, type BoundColumn, type BoundTable } from './prepared/bound-column.ts';
 
-const HEAD_BYTES = 28;
+const HEADER_BYTES = 28;
 const ALL_COLUMNS = -1;
 
 /** Decodes the body of a bind message, which follows its header. */
 export function readBindMessage(body: Uint8Array): BoundTable[] {
   try {
     const column = new DataView(body.buffer, body.byteOffset, body.length).getInt32(0, true);
-    if (column !== ALL_COLUMNS) throw damaged('columns must be bound together');
+    if (column !== ALL_COLUMNS) throw malformed('columns must be bound together');
     return readBlock(body.subarray(4));
   } catch (error) {
-    if (error instanceof RangeError) throw damaged('it is truncated');
+    if (error instanceof RangeError) throw malformed('it is truncated');
     throw error;
   }
 }
@@ -33,11 +33,11 @@ export function readBindMessage(body: Uint8Array): BoundTable[] {
 function readBlock(block: Uint8Array): BoundTable[] {
   const view = new DataView(block.buffer, block.byteOffset, block.length);
   const [bytes, tables, tagCount, columnCount, namesAt, tagsAt, columnsAt] = Array.from(
-    { length: HEAD_BYTES / 4 },
+    { length: HEADER_BYTES / 4 },
     (_, i) => view.getUint32(i * 4, true),
   ) as [number, number, number, number, number, number, number];
-  if (bytes !== block.length) throw damaged(`it has ${block.length} bytes but declares ${bytes}`);
-  if (tables * 4 > bytes) throw damaged(`it is too short for ${tables} tables`);
+  if (bytes !== block.length) throw malformed(`it has ${block.length} bytes but declares ${bytes}`);
+  if (tables * 4 > bytes) throw malformed(`it is too short for ${tables} tables`);
   const names = namesAt === 0 ? [] : readNames(block, view, namesAt, tables);
   const tags = readSection(block, view, { at: tagsAt, tables, count: tagCount });
   const columns = readSection(block, view, { at: columnsAt, tables, count: columnCount });
@@ -53,7 +53,7 @@ function readNames(block: Uint8Array, view: DataView, from: number, tables: numb
   return Array.from({ length: tables }, (_, i) => {
     const end = at + view.getUint16(from + i * 2, true);
     if (end > block.length || end <= at + 1)
-      throw damaged('the name of a table is truncated or empty');
+      throw malformed('the name of a table is truncated or empty');
     const name = Buffer.from(block.buffer, block.byteOffset + at, end - 1 - at).toString();
     at = end;
     return name;
@@ -81,34 +81,34 @@ function readColumn(block: Uint8Array, view: DataView, at: number): BoundColumn 
   const end = at + view.getUint32(at, true);
   const type = boundType(view.getUint32(at + 4, true));
   const rows = view.getUint32(at + 8, true);
-  if (end > block.length || end < at + 17 + rows) throw damaged('a column is truncated');
+  if (end > block.length || end < at + 17 + rows) throw malformed('a column is truncated');
   const nulls = block.subarray(at + 12, at + 12 + rows);
   const lengthsAt = at + 13 + rows;
   const hasLengths = view.getUint8(lengthsAt - 1) !== 0;
   const dataAt = lengthsAt + (hasLengths ? rows * 4 : 0) + 4;
   const data = block.subarray(dataAt, end);
   if (dataAt > end || view.getUint32(dataAt - 4, true) !== data.length)
-    throw damaged('a column has the wrong length');
+    throw malformed('a column has the wrong length');
   if (!isStringType(type))
-    return { type, rows, nulls, data: fixed(data, rows * typeWidth(type), nulls) };
-  if (!hasLengths && rows > 0) throw damaged('strings without lengths');
+    return { type, rows, nulls, data: fixedWidthData(data, rows * typeWidth(type), nulls) };
+  if (!hasLengths && rows > 0) throw malformed('strings without lengths');
   const ends = new Uint32Array(rows);
   let textEnd = 0;
   for (let row = 0; row < rows; row++) {
     if (nulls[row] !== 1) textEnd += view.getUint32(lengthsAt + row * 4, true);
-    if (textEnd > data.length) throw damaged('a string is truncated');
+    if (textEnd > data.length) throw malformed('a string is truncated');
     ends[row] = textEnd;
   }
   return { type, rows, nulls, data, ends };
 }
 
 /** Checks the size of fixed-width data. Connectors may omit it if all values are NULL. */
-function fixed(data: Uint8Array, bytes: number, nulls: Uint8Array): Uint8Array {
+function fixedWidthData(data: Uint8Array, bytes: number, nulls: Uint8Array): Uint8Array {
   if (data.length === bytes) return data;
   if (data.length === 0 && nulls.every((one) => one === 1)) return new Uint8Array(bytes);
-  throw damaged(`${data.length} bytes of values where ${bytes} are expected`);
+  throw malformed(`${data.length} bytes of values where ${bytes} are expected`);
 }
 
-function damaged(why: string): Error {
+function malformed(why: string): Error {
   return invalidOperation('invalid parameters', `malformed bind message: ${why}`);
 }

@@ -2,7 +2,7 @@
  * Parses and encodes the messages of TDengine 3's WebSocket protocol: JSON text frames, and binary
  * frames whose header has two ids and an action.
  */
-import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 
 /** The version reported to connectors, which refuse servers below 3.3.2.0. */
 export const SERVER_VERSION = '3.3.8.0';
@@ -43,7 +43,7 @@ export interface BinaryMessage {
   readonly block: Uint8Array;
 }
 
-const HEAD_BYTES = 26;
+const HEADER_BYTES = 26;
 
 /** Parses a text frame. Returns undefined if it is not a valid request. */
 export function readText(text: string): TextMessage | undefined {
@@ -60,14 +60,14 @@ export function readText(text: string): TextMessage | undefined {
 
 /** Parses a binary frame. Returns undefined if it is shorter than the header. */
 export function readBinary(bytes: Uint8Array): BinaryMessage | undefined {
-  if (bytes.length < HEAD_BYTES) return undefined;
+  if (bytes.length < HEADER_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   return {
     requestId: String(view.getBigUint64(0, true)),
     resultId: Number(view.getBigUint64(8, true)),
     action: Number(view.getBigUint64(16, true)),
-    body: bytes.subarray(HEAD_BYTES),
-    block: bytes.subarray(HEAD_BYTES - 2),
+    body: bytes.subarray(HEADER_BYTES),
+    block: bytes.subarray(HEADER_BYTES - 2),
   };
 }
 
@@ -78,7 +78,7 @@ export function statementOf(body: Uint8Array): Uint8Array {
 }
 
 /** Encodes a JSON response, which reports success unless `more` has a `code`. */
-export function textAnswer(
+export function textResponse(
   action: string,
   requestId: string,
   elapsedMs: number,
@@ -90,12 +90,12 @@ export function textAnswer(
 }
 
 /** Encodes the response to a binary fetch: a block, the end of the result, or an error. */
-export function fetchAnswer(
+export function fetchResponse(
   { requestId, resultId }: BinaryMessage,
   elapsedMs: number,
-  what: { readonly block?: Uint8Array; readonly code?: number; readonly message?: string },
+  outcome: { readonly block?: Uint8Array; readonly code?: number; readonly message?: string },
 ): Uint8Array {
-  const { block, code = 0, message = '' } = what;
+  const { block, code = 0, message = '' } = outcome;
   const text = Buffer.from(message);
   const bytes = new Uint8Array(51 + text.length + (block === undefined ? 0 : 4 + block.length));
   const view = new DataView(bytes.buffer);
@@ -135,7 +135,7 @@ export interface Failure extends Members {
 /** Converts an error to its code and its message, including the detail. */
 export function failureOf(error: unknown): Failure {
   const code = error instanceof TaosError ? error.code : ErrorCode.TSC_APP_ERROR;
-  if (!(error instanceof TaosError)) return { code, message: sentenceOf(error) };
+  if (!(error instanceof TaosError)) return { code, message: errorMessageOf(error) };
   const { message, detail } = error;
   return { code, message: detail === undefined ? message : `${message}: ${detail}` };
 }

@@ -75,12 +75,12 @@ export class PreparedStatements {
   }
 
   /** Whether this class handles the action. */
-  static knows(action: string): boolean {
+  static handles(action: string): boolean {
     return actions.has(action);
   }
 
   /** Handles a JSON request. Returns undefined if the action has no response. */
-  async act(action: string, args: Members): Promise<Members | undefined> {
+  async handle(action: string, args: Members): Promise<Members | undefined> {
     if (action === 'init' || action === 'stmt2_init') return { stmt_id: this.#open() };
     const id = Number(args['stmt_id']);
     if (action === 'close' || action === 'stmt2_close') {
@@ -173,7 +173,7 @@ export class PreparedStatements {
     const sql = String(args['sql']);
     const isInsert = isPreparedInsert(sql);
     statement.sql = sql;
-    forgetBound(statement);
+    clearBound(statement);
     if (!isInsert) {
       statement.inserter = undefined;
       return { is_insert: false, fields: null, fields_count: placeholdersOf(sql).length };
@@ -197,16 +197,16 @@ export class PreparedStatements {
   async #execute(statement: Statement): Promise<number> {
     const { bound, inserter, sql } = statement;
     if (inserter !== undefined) {
-      forgetBound(statement);
+      clearBound(statement);
       return inserter.write(bound);
     }
     const [parameters] = bound;
-    forgetBound(statement);
+    clearBound(statement);
     const values = parameters?.columns.map((column) => literalAt(column, 0)) ?? [];
-    const answer = await this.#host.query(fillPlaceholders(sql, values));
-    if (answer['is_update'] === true) return Number(answer['affected_rows']);
+    const response = await this.#host.query(fillPlaceholders(sql, values));
+    if (response['is_update'] === true) return Number(response['affected_rows']);
     if (statement.result !== undefined) this.#host.free(Number(statement.result['id']));
-    statement.result = answer;
+    statement.result = response;
     return 0;
   }
 }
@@ -229,7 +229,7 @@ const actions: ReadonlySet<string> = new Set([
   'stmt_num_params',
 ]);
 
-function forgetBound(statement: Statement): void {
+function clearBound(statement: Statement): void {
   statement.bound = [];
   statement.boundBytes = 0;
 }

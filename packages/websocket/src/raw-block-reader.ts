@@ -5,7 +5,7 @@
 import { SqlType, invalidOperation, isStringType, typeWidth } from '@tdnode/common';
 import { boundType, type BoundColumn } from './prepared/bound-column.ts';
 
-const HEAD_BYTES = 28;
+const HEADER_BYTES = 28;
 
 /** Decodes the columns of a block. Throws TaosError 512 if it is malformed. */
 export function readRawBlock(block: Uint8Array): BoundColumn[] {
@@ -13,34 +13,41 @@ export function readRawBlock(block: Uint8Array): BoundColumn[] {
     const view = new DataView(block.buffer, block.byteOffset, block.length);
     const rows = view.getUint32(8, true);
     const count = view.getUint32(12, true);
-    let at = HEAD_BYTES + count * 9;
-    if (at > block.length || rows > block.length) throw damaged();
+    let at = HEADER_BYTES + count * 9;
+    if (at > block.length || rows > block.length) throw malformed();
     return Array.from({ length: count }, (_, i) => {
-      const type = boundType(view.getUint8(HEAD_BYTES + i * 5));
-      const length = view.getUint32(HEAD_BYTES + count * 5 + i * 4, true);
-      const headBytes = isStringType(type) ? rows * 4 : (rows + 7) >> 3;
-      const dataAt = at + headBytes;
-      if (dataAt + length > block.length) throw damaged();
-      const head = new DataView(block.buffer, block.byteOffset + at, headBytes);
+      const type = boundType(view.getUint8(HEADER_BYTES + i * 5));
+      const length = view.getUint32(HEADER_BYTES + count * 5 + i * 4, true);
+      const nullBytes = isStringType(type) ? rows * 4 : (rows + 7) >> 3;
+      const dataAt = at + nullBytes;
+      if (dataAt + length > block.length) throw malformed();
+      const nullInfo = new DataView(block.buffer, block.byteOffset + at, nullBytes);
       const data = block.subarray(dataAt, dataAt + length);
       at = dataAt + length;
-      return isStringType(type) ? texts(type, rows, head, data) : numbers(type, rows, head, data);
+      return isStringType(type)
+        ? readStrings(type, rows, nullInfo, data)
+        : readNumbers(type, rows, nullInfo, data);
     });
   } catch (error) {
-    if (error instanceof RangeError) throw damaged();
+    if (error instanceof RangeError) throw malformed();
     throw error;
   }
 }
 
-function numbers(type: SqlType, rows: number, bits: DataView, data: Uint8Array): BoundColumn {
-  if (data.length !== rows * typeWidth(type)) throw damaged();
+function readNumbers(type: SqlType, rows: number, bits: DataView, data: Uint8Array): BoundColumn {
+  if (data.length !== rows * typeWidth(type)) throw malformed();
   const nulls = new Uint8Array(rows);
   for (let row = 0; row < rows; row++)
     nulls[row] = (bits.getUint8(row >> 3) >> (7 - (row & 7))) & 1;
   return { type, rows, nulls, data };
 }
 
-function texts(type: SqlType, rows: number, offsets: DataView, data: Uint8Array): BoundColumn {
+function readStrings(
+  type: SqlType,
+  rows: number,
+  offsets: DataView,
+  data: Uint8Array,
+): BoundColumn {
   const view = new DataView(data.buffer, data.byteOffset, data.length);
   const nulls = new Uint8Array(rows);
   const ends = new Uint32Array(rows);
@@ -51,7 +58,7 @@ function texts(type: SqlType, rows: number, offsets: DataView, data: Uint8Array)
     if (at < 0) nulls[row] = 1;
     else {
       const length = view.getUint16(at, true);
-      if (at + 2 + length > data.length) throw damaged();
+      if (at + 2 + length > data.length) throw malformed();
       const bytes = data.subarray(at + 2, at + 2 + length);
       const text = type === SqlType.NCHAR ? utf8(bytes) : bytes;
       parts.push(text);
@@ -71,6 +78,6 @@ function utf8(bytes: Uint8Array): Uint8Array {
   return Buffer.from(text);
 }
 
-function damaged(): Error {
+function malformed(): Error {
   return invalidOperation('invalid parameters', 'malformed bind block');
 }

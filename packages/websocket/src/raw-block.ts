@@ -14,30 +14,30 @@ import type { ResultColumn } from '@tdnode/contracts';
 import type { Members } from './messages.ts';
 import { dataBytes, nullBytes, writeColumn, type Output, type RowRange } from './raw-column.ts';
 
-const HEAD_BYTES = 28;
+const HEADER_BYTES = 28;
 const FLAGS = 0x80000000;
 const PRECISION_CODES: Readonly<Record<Precision, number>> = { ms: 0, us: 1, ns: 2 };
 
 /** Encodes a batch, or a range of its rows, as a block. */
 export function rawBlockOf(
   batch: Batch,
-  heads: readonly ResultColumn[],
+  resultColumns: readonly ResultColumn[],
   range: RowRange = { from: 0, to: batch.rows },
 ): Uint8Array {
-  const bytes = new Uint8Array(rawBlockBytes(batch, heads, range));
-  writeRawBlock({ bytes, view: new DataView(bytes.buffer), at: 0 }, batch, heads, range);
+  const bytes = new Uint8Array(rawBlockBytes(batch, resultColumns, range));
+  writeRawBlock({ bytes, view: new DataView(bytes.buffer), at: 0 }, batch, resultColumns, range);
   return bytes;
 }
 
 /** The exact size of the block of some rows of a batch. */
 export function rawBlockBytes(
   { columns }: Batch,
-  heads: readonly ResultColumn[],
+  resultColumns: readonly ResultColumn[],
   range: RowRange,
 ): number {
-  let bytes = HEAD_BYTES + heads.length * 9 + 1;
-  for (let i = 0; i < heads.length; i++)
-    bytes += nullBytes(columns[i]!, range) + dataBytes(columns[i]!, heads[i]!.type, range);
+  let bytes = HEADER_BYTES + resultColumns.length * 9 + 1;
+  for (let i = 0; i < resultColumns.length; i++)
+    bytes += nullBytes(columns[i]!, range) + dataBytes(columns[i]!, resultColumns[i]!.type, range);
   return bytes;
 }
 
@@ -45,24 +45,24 @@ export function rawBlockBytes(
 export function writeRawBlock(
   output: Output,
   { columns }: Batch,
-  heads: readonly ResultColumn[],
+  resultColumns: readonly ResultColumn[],
   range: RowRange,
 ): void {
   const { view, at: start } = output;
-  const typesAt = start + HEAD_BYTES;
-  const lengthsAt = typesAt + heads.length * 5;
-  output.at = lengthsAt + heads.length * 4;
-  for (let i = 0; i < heads.length; i++) {
-    const head = heads[i]!;
-    view.setInt8(typesAt + i * 5, head.type);
-    view.setInt32(typesAt + i * 5 + 1, widthOf(head), true);
-    view.setInt32(lengthsAt + i * 4, writeColumn(output, columns[i]!, head, range), true);
+  const typesAt = start + HEADER_BYTES;
+  const lengthsAt = typesAt + resultColumns.length * 5;
+  output.at = lengthsAt + resultColumns.length * 4;
+  for (let i = 0; i < resultColumns.length; i++) {
+    const column = resultColumns[i]!;
+    view.setInt8(typesAt + i * 5, column.type);
+    view.setInt32(typesAt + i * 5 + 1, widthOf(column), true);
+    view.setInt32(lengthsAt + i * 4, writeColumn(output, columns[i]!, column, range), true);
   }
   output.at++;
   view.setInt32(start, 1, true);
   view.setInt32(start + 4, output.at - start, true);
   view.setInt32(start + 8, range.to - range.from, true);
-  view.setInt32(start + 12, heads.length, true);
+  view.setInt32(start + 12, resultColumns.length, true);
   view.setUint32(start + 16, FLAGS, true);
 }
 
@@ -91,7 +91,7 @@ export function sizesOf(block: Uint8Array): { readonly rows: number; readonly le
   const view = new DataView(block.buffer, block.byteOffset, block.length);
   const columns = view.getInt32(12, true);
   const lengths = Array.from({ length: columns }, (_, i) =>
-    view.getInt32(HEAD_BYTES + columns * 5 + i * 4, true),
+    view.getInt32(HEADER_BYTES + columns * 5 + i * 4, true),
   );
   return { rows: view.getInt32(8, true), lengths };
 }

@@ -29,7 +29,7 @@ export interface RowRange {
 
 const VALUE_BYTES_MAX = 0xffff;
 /** Longer strings are copied faster through a view than byte by byte. */
-const SHORT_TEXT_BYTES = 64;
+const SHORT_STRING_BYTES = 64;
 const REPLACEMENT_CHARACTER = 0xfffd;
 
 /** The size of a column's NULL information: offsets for strings, otherwise a bitmap. */
@@ -63,7 +63,7 @@ export function writeColumn(
   const dataAt = nullsAt + nullBytes(vector, range);
   output.at = dataAt;
   if (vector.kind === 'str') {
-    writeTexts(output, nullsAt, vector, column, range);
+    writeStrings(output, nullsAt, vector, column, range);
     return output.at - dataAt;
   }
   if (vector.kind === 'i64' && typeWidth(type) === 8 && type !== SqlType.DOUBLE)
@@ -169,7 +169,7 @@ function writeBigIntegers(
   }
 }
 
-function writeTexts(
+function writeStrings(
   output: Output,
   offsetsAt: number,
   vector: StrVector,
@@ -199,7 +199,7 @@ function writeTexts(
 /** Appends `source[start, end)`. */
 export function writeBytes(output: Output, source: Uint8Array, start: number, end: number): void {
   const { bytes, at } = output;
-  if (end - start > SHORT_TEXT_BYTES) bytes.set(source.subarray(start, end), at);
+  if (end - start > SHORT_STRING_BYTES) bytes.set(source.subarray(start, end), at);
   else for (let i = start; i < end; i++) bytes[at + i - start] = source[i]!;
   output.at += end - start;
 }

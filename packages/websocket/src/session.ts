@@ -7,18 +7,18 @@ import { ErrorCode, TaosError, timeZone, type Clock, type SqlDialect } from '@td
 import type { SqlConnection } from '@tdnode/contracts';
 import { refuseSubscribe, type WebSocketListener, type WebSocketPeer } from '@tdnode/http';
 import { printName } from '@tdnode/sql';
-import { namedAsVersion3, type DataService } from '@tdnode/taosc';
+import { applyTdengine3Names, type DataService } from '@tdnode/taosc';
 import { logIn, recheckLogin, type Credentials } from './login.ts';
 import {
   BinaryAction,
   SERVER_VERSION,
   blockResponse,
   failureOf,
-  fetchAnswer,
+  fetchResponse,
   readBinary,
   readText,
   statementOf,
-  textAnswer,
+  textResponse,
   textOf,
   type BinaryMessage,
   type Members,
@@ -89,18 +89,23 @@ export class TaosSession implements WebSocketListener {
       return;
     }
     const begun = this.#services.clock.monotonic();
-    const answer = (more: Members): string =>
-      textAnswer(message.action, message.requestId, this.#services.clock.monotonic() - begun, more);
+    const response = (more: Members): string =>
+      textResponse(
+        message.action,
+        message.requestId,
+        this.#services.clock.monotonic() - begun,
+        more,
+      );
     try {
-      const more = await this.#act(message, begun);
-      if (more !== undefined) await this.#peer.send(answer(more));
+      const more = await this.#handleText(message, begun);
+      if (more !== undefined) await this.#peer.send(response(more));
     } catch (error) {
-      await this.#peer.send(answer(failureOf(error)));
+      await this.#peer.send(response(failureOf(error)));
     }
   }
 
   /** Handles a JSON request. Returns the members of its response, or undefined if it has none. */
-  async #act({ action, args }: TextMessage, begun: number): Promise<Members | undefined> {
+  async #handleText({ action, args }: TextMessage, begun: number): Promise<Members | undefined> {
     switch (action) {
       case 'version':
         return { version: SERVER_VERSION };
@@ -112,7 +117,7 @@ export class TaosSession implements WebSocketListener {
       default:
     }
     const login = await this.#stillLoggedIn();
-    if (PreparedStatements.knows(action)) return this.#statements.act(action, args);
+    if (PreparedStatements.handles(action)) return this.#statements.handle(action, args);
     switch (action) {
       case 'options_connection': {
         const options = Array.isArray(args['options']) ? (args['options'] as unknown[]) : [];
@@ -194,16 +199,16 @@ export class TaosSession implements WebSocketListener {
     }
     let more: Members;
     try {
-      more = await this.#actOnBytes(message);
+      more = await this.#handleBinary(message);
     } catch (error) {
       more = failureOf(error);
     }
     const elapsed = clock.monotonic() - begun;
     const name = binaryNames[message.action] ?? 'unknown';
-    await this.#peer.send(textAnswer(name, message.requestId, elapsed, more));
+    await this.#peer.send(textResponse(name, message.requestId, elapsed, more));
   }
 
-  async #actOnBytes(message: BinaryMessage): Promise<Members> {
+  async #handleBinary(message: BinaryMessage): Promise<Members> {
     await this.#stillLoggedIn();
     switch (message.action) {
       case BinaryAction.query:
@@ -233,13 +238,13 @@ export class TaosSession implements WebSocketListener {
       clientAddress: this.#peer.clientAddress,
       connection: this.#connection,
     });
-    const answer = namedAsVersion3(executed);
-    if (answer.kind === 'affected') {
-      if (answer.db !== undefined) login.db = answer.db;
-      return { is_update: true, affected_rows: answer.rows, id: 0, ...noFields };
+    const response = applyTdengine3Names(executed);
+    if (response.kind === 'affected') {
+      if (response.db !== undefined) login.db = response.db;
+      return { is_update: true, affected_rows: response.rows, id: 0, ...noFields };
     }
-    const id = this.#results.open(answer);
-    const { columns, precision } = answer;
+    const id = this.#results.open(response);
+    const { columns, precision } = response;
     return { is_update: false, affected_rows: 0, id, ...fieldsOf(columns, precision) };
   }
 
@@ -247,7 +252,9 @@ export class TaosSession implements WebSocketListener {
     const outcome = await this.#results
       .next(message.resultId)
       .then((block) => (block === undefined ? {} : { block }), failureOf);
-    await this.#peer.send(fetchAnswer(message, this.#services.clock.monotonic() - begun, outcome));
+    await this.#peer.send(
+      fetchResponse(message, this.#services.clock.monotonic() - begun, outcome),
+    );
   }
 
   /** Writes points into the database in use. */

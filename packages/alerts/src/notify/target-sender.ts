@@ -1,5 +1,5 @@
 /** Delivers to one target, one request at a time: its queue in order, and for an Alertmanager all firing alerts at intervals. */
-import { sentenceOf, type AlertTarget, type Clock, type Logger } from '@tdnode/common';
+import { errorMessageOf, type AlertTarget, type Clock, type Logger } from '@tdnode/common';
 import type { AlertMessage } from '@tdnode/contracts';
 import { MESSAGE_EVENTS, type AlertStore } from '@tdnode/mnode';
 import { alertmanagerBody, webhookBody } from '../core/bodies.ts';
@@ -70,7 +70,7 @@ export class TargetSender {
       this.#retryAt = clock.monotonic() + retryDelayMs(1);
       // After the leadership has ended, the next leader finds the queue.
       if (this.#isStopped || this.#store.signal.aborted) return;
-      const delay = `alert target ${this.#name} is delayed: ${sentenceOf(error)}`;
+      const delay = `alert target ${this.#name} is delayed: ${errorMessageOf(error)}`;
       if (delay !== this.#lastDelay) logger.warn('MND', delay);
       this.#lastDelay = delay;
     } finally {

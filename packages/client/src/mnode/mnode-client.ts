@@ -6,19 +6,19 @@ import {
   type AdminResult,
   type Call,
   type CatalogChange,
-  type ChangeNews,
+  type CatalogUpdate,
   type DbMeta,
   type FeedService,
   type LoginClient,
   type MnodeService,
   type Session,
   type TableMeta,
-  type TaggedStable,
+  type TaggedSupertable,
   type UserMeta,
 } from '@tdnode/contracts';
 import type { VerifiedCredentials } from '@tdnode/rpc';
-import { ChangeFollower } from './change-follower.ts';
-import { MasterFinder, type MasterFinderOptions } from './master-finder.ts';
+import { CatalogWatcher } from './catalog-watcher.ts';
+import { LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
 import { isRepeatable } from './repeatable.ts';
 import { UserCache } from './user-cache.ts';
 
@@ -31,33 +31,35 @@ export class MnodeClient implements MnodeService {
     feedCalls,
     (call) => (request) => this.#finder.call(call as Call<unknown, unknown>, request),
   );
-  readonly #finder: MasterFinder;
-  readonly #changes: ChangeFollower;
+  readonly #finder: LeaderFinder;
+  readonly #changes: CatalogWatcher;
   readonly #users: UserCache;
 
   /** `verified` is a shared cache of verified passwords; by default the client has its own. */
-  constructor(options: MasterFinderOptions & { readonly verified?: VerifiedCredentials }) {
-    this.#finder = new MasterFinder(options);
+  constructor(options: LeaderFinderOptions & { readonly verified?: VerifiedCredentials }) {
+    this.#finder = new LeaderFinder(options);
     this.#users = new UserCache(options.clock, options.verified);
-    this.#changes = new ChangeFollower(this.#finder, options, {
+    this.#changes = new CatalogWatcher(this.#finder, options, {
       onChange: ({ db, user }) => {
         if (db === '') this.#users.forget(user);
       },
-      onHeard: () => this.#users.heard(),
-      onClose: () => this.#users.deafen(),
+      onUpToDate: () => this.#users.markFresh(),
+      onClose: () => this.#users.markStale(),
     });
   }
 
   /** The endpoint that last responded as the leader, for heartbeats and the log. */
-  get master(): string | undefined {
-    return this.#finder.master;
+  get leader(): string | undefined {
+    return this.#finder.leader;
   }
 
   async execute(sql: string, session: Session): Promise<AdminResult> {
     const call = isRepeatable(sql)
       ? { ...catalogCalls.execute, isIdempotent: true }
       : catalogCalls.execute;
-    return this.#heard(await this.#finder.call(call, { sql, session, place: this.#changes.place }));
+    return this.#unwrap(
+      await this.#finder.call(call, { sql, session, place: this.#changes.position }),
+    );
   }
 
   async authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta> {
@@ -65,9 +67,9 @@ export class MnodeClient implements MnodeService {
     if (known !== undefined) return known;
     // After a cache reset, as on a leader change, comparing `passwordId` is much cheaper for the
     // mnode than hashing the password.
-    if (this.#users.wasRight(user, password)) {
+    if (this.#users.wasVerified(user, password)) {
       const present = await this.user(user).catch(() => undefined); // a failure recurs below
-      if (present !== undefined && this.#users.isRight(present, password)) return present;
+      if (present !== undefined && this.#users.isVerified(present, password)) return present;
     }
     const { generation } = this.#users;
     const request = { user, password, address: client?.address ?? '' };
@@ -99,12 +101,12 @@ export class MnodeClient implements MnodeService {
 
   async ensureChildTables(
     db: string,
-    stable: TaggedStable,
+    supertable: TaggedSupertable,
     tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[],
     session: Session,
   ): Promise<TableMeta[]> {
-    const request = { db, stable, tables, session, place: this.#changes.place };
-    return [...this.#heard(await this.#finder.call(catalogCalls.ensureChildTables, request))];
+    const request = { db, stable: supertable, tables, session, place: this.#changes.position };
+    return [...this.#unwrap(await this.#finder.call(catalogCalls.ensureChildTables, request))];
   }
 
   /**
@@ -119,8 +121,8 @@ export class MnodeClient implements MnodeService {
    * Applies changes that were pushed instead of polled. Listeners have been notified when this
    * returns.
    */
-  hear(news: ChangeNews): void {
-    this.#changes.take(news);
+  applyChanges(news: CatalogUpdate): void {
+    this.#changes.apply(news);
   }
 
   /** Stops following changes. */
@@ -132,8 +134,8 @@ export class MnodeClient implements MnodeService {
    * Applies the changes of a response first, so that caches are current when the caller sees the
    * result.
    */
-  #heard<T>({ value, news }: { readonly value: T; readonly news: ChangeNews }): T {
-    this.#changes.take(news);
+  #unwrap<T>({ value, news }: { readonly value: T; readonly news: CatalogUpdate }): T {
+    this.#changes.apply(news);
     return value;
   }
 }

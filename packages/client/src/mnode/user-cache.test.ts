@@ -8,7 +8,7 @@ const reader = { name: 'r', privilege: 'readable', passwordId: '2' } as const;
 
 function cacheAt(clock: ManualClock): UserCache {
   const cache = new UserCache(clock);
-  cache.heard();
+  cache.markFresh();
   cache.remember(cache.generation, root, 'taosdata');
   cache.remember(cache.generation, reader, 'p');
   return cache;
@@ -24,7 +24,7 @@ test('only a verified password is accepted', () => {
 
 test('caching a user without a password does not verify one', () => {
   const cache = new UserCache(new ManualClock(0));
-  cache.heard();
+  cache.markFresh();
   cache.remember(cache.generation, root);
   expect(cache.user('root')).toEqual(root);
   expect(cache.verified('root', '')).toBeUndefined();
@@ -43,7 +43,7 @@ test('a verified password survives the eviction of its user, but not a password 
   const cache = cacheAt(new ManualClock(0));
   cache.forget(undefined); // as after a leader change
   expect(cache.verified('root', 'taosdata')).toBeUndefined();
-  expect(cache.wasRight('root', 'taosdata')).toBe(true);
+  expect(cache.wasVerified('root', 'taosdata')).toBe(true);
   cache.remember(cache.generation, root);
   expect(cache.verified('root', 'taosdata')).toEqual(root);
   cache.remember(cache.generation, { ...root, passwordId: '3' });
@@ -65,8 +65,8 @@ test('the cache is not trusted after 15 s without a poll, or without a listener'
   expect(cache.verified('root', 'taosdata')).toEqual(root);
   clock.advance(1);
   expect(cache.verified('root', 'taosdata')).toBeUndefined();
-  cache.heard();
+  cache.markFresh();
   expect(cache.verified('root', 'taosdata')).toEqual(root);
-  cache.deafen();
+  cache.markStale();
   expect(cache.user('root')).toBeUndefined();
 });

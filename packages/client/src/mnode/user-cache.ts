@@ -20,7 +20,7 @@ export class UserCache {
   /** Incremented by each invalidation, so that a response requested before it is not cached. */
   #generation = 0;
   /** The time of the last successful poll, on the monotonic clock. */
-  #heardAt = Number.NEGATIVE_INFINITY;
+  #freshAt = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, passwords = new VerifiedCredentials(clock)) {
     this.#clock = clock;
@@ -32,33 +32,33 @@ export class UserCache {
   }
 
   /** Records that all changes so far are known. */
-  heard(): void {
-    this.#heardAt = this.#clock.monotonic();
+  markFresh(): void {
+    this.#freshAt = this.#clock.monotonic();
   }
 
   /** Distrusts the cache, because changes are not being followed. */
-  deafen(): void {
-    this.#heardAt = Number.NEGATIVE_INFINITY;
+  markStale(): void {
+    this.#freshAt = Number.NEGATIVE_INFINITY;
   }
 
   /** Returns the cached user, if the cache is fresh. */
   user(name: string): UserMeta | undefined {
-    return this.#clock.monotonic() - this.#heardAt < FRESH_MS ? this.#users.get(name) : undefined;
+    return this.#clock.monotonic() - this.#freshAt < FRESH_MS ? this.#users.get(name) : undefined;
   }
 
   /** Returns the cached user, if the password has been verified for it. */
   verified(name: string, password: string): UserMeta | undefined {
     const user = this.user(name);
-    return user !== undefined && this.isRight(user, password) ? user : undefined;
+    return user !== undefined && this.isVerified(user, password) ? user : undefined;
   }
 
   /** Whether the password was verified at some time. It may have been changed since. */
-  wasRight(name: string, password: string): boolean {
+  wasVerified(name: string, password: string): boolean {
     return this.#passwords.has(name, password);
   }
 
   /** Whether the password was verified under the user's current `passwordId`. */
-  isRight({ name, passwordId }: UserMeta, password: string): boolean {
+  isVerified({ name, passwordId }: UserMeta, password: string): boolean {
     return this.#passwords.has(name, password, passwordId);
   }
 

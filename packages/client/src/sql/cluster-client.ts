@@ -1,7 +1,12 @@
 import { ErrorCode, TaosError, type Clock, type SqlDialect } from '@tdnode/common';
-import { NetworkError, type RowWrite, type RowsWritten, type SqlAnswer } from '@tdnode/contracts';
+import {
+  NetworkError,
+  type RowWrite,
+  type RowsWritten,
+  type SqlCallResult,
+} from '@tdnode/contracts';
 import type { ClientTls } from '@tdnode/rpc';
-import { answerRows } from './answer-rows.ts';
+import { collectRows } from './collect-rows.ts';
 import { SqlClient, type SqlSettings } from './sql-client.ts';
 
 /** The seed nodes, credentials and retry settings of a `ClusterClient`. */
@@ -17,37 +22,37 @@ export interface ClusterClientOptions {
   readonly clock: Clock;
   readonly tls?: ClientTls | undefined;
   /** How long a statement is retried. Defaults to 60 s. */
-  readonly patienceMs?: number;
+  readonly retryTimeoutMs?: number;
   /** Sleeps for `ms`. */
   readonly pause: (ms: number) => Promise<void>;
   /** Called once for each dnode that becomes unreachable, if there are others. */
-  readonly onSilent?: (endPoint: string, error: TaosError) => void;
+  readonly onUnreachable?: (endPoint: string, error: TaosError) => void;
 }
 
 /** Per-statement settings of a `ClusterClient`. */
 export interface ClusterSettings extends SqlSettings {
   /** The index of the dnode to try first, modulo their number. Defaults to round-robin. */
-  readonly turn?: number;
+  readonly dnodeIndex?: number;
   /** Overrides the client's setting. */
-  readonly patienceMs?: number;
+  readonly retryTimeoutMs?: number;
 }
 
 interface Member {
   readonly endPoint: string;
   readonly client: SqlClient;
   /** Until this time on the monotonic clock, the dnode is tried last. */
-  silentUntil: number;
+  unreachableUntil: number;
 }
 
-const PATIENCE_MS = 60_000;
+const RETRY_TIMEOUT_MS = 60_000;
 /** Short, so that a tool started against an unreachable host fails quickly. */
-const FIRST_PATIENCE_MS = 3_000;
+const DISCOVERY_TIMEOUT_MS = 3_000;
 /** How long an unreachable dnode is tried last. */
-const SILENCE_MS = 2_000;
+const UNREACHABLE_MS = 2_000;
 const PAUSE_MS = 200;
 
 /** Errors during a failover or move, after which the same statement may succeed. */
-const PASSING: ReadonlySet<number> = new Set([
+const TRANSIENT_CODES: ReadonlySet<number> = new Set([
   ErrorCode.RPC_NOT_READY,
   ErrorCode.RPC_REDIRECT,
   ErrorCode.RPC_NETWORK_UNAVAIL,
@@ -75,7 +80,7 @@ const PASSING: ReadonlySet<number> = new Set([
 export class ClusterClient {
   readonly #options: ClusterClientOptions;
   #members: Member[];
-  #turn = 0;
+  #nextIndex = 0;
 
   constructor(options: ClusterClientOptions) {
     this.#options = options;
@@ -92,33 +97,33 @@ export class ClusterClient {
    * are any. Returns the endpoints of the unreachable ones.
    */
   async discover(): Promise<readonly string[]> {
-    const answer = await this.execute('show dnodes', { patienceMs: FIRST_PATIENCE_MS });
-    const { columns, rows } = await answerRows(answer);
+    const answer = await this.execute('show dnodes', { retryTimeoutMs: DISCOVERY_TIMEOUT_MS });
+    const { columns, rows } = await collectRows(answer);
     const at = columns.findIndex(({ name }) => name === 'end_point');
     const stateAt = columns.findIndex(({ name }) => name === 'status');
     const ready = rows.filter((row) => row[stateAt] === 'ready').map((row) => String(row[at]));
-    const left: string[] = [];
+    const unreachable: string[] = [];
     const found: Member[] = [];
     for (const endPoint of ready) {
       const member =
         this.#members.find((known) => known.endPoint === endPoint) ?? this.#member(endPoint);
-      const answers = await member.client.execute('select server_status()').then(
+      const isReachable = await member.client.execute('select server_status()').then(
         () => true,
         () => false,
       );
-      if (answers) found.push(member);
-      else left.push(endPoint);
+      if (isReachable) found.push(member);
+      else unreachable.push(endPoint);
     }
     if (found.length > 0) {
       const others = this.#members.filter((member) => !found.includes(member));
       this.#members = found;
       await Promise.all(others.map(({ client }) => client.close()));
     }
-    return left;
+    return unreachable;
   }
 
   /** Runs an idempotent statement, retrying transient errors for `retryTimeoutMs`. */
-  execute(sql: string | Uint8Array, settings: ClusterSettings = {}): Promise<SqlAnswer> {
+  execute(sql: string | Uint8Array, settings: ClusterSettings = {}): Promise<SqlCallResult> {
     return this.#retry(settings, (client) => client.execute(sql, settings));
   }
 
@@ -129,16 +134,16 @@ export class ClusterClient {
 
   async #retry<T>(settings: ClusterSettings, call: (client: SqlClient) => Promise<T>): Promise<T> {
     const { clock, pause } = this.#options;
-    const usual = this.#options.patienceMs ?? PATIENCE_MS;
-    const { turn = this.#turn++, patienceMs = usual } = settings;
-    const end = clock.monotonic() + patienceMs;
+    const usual = this.#options.retryTimeoutMs ?? RETRY_TIMEOUT_MS;
+    const { dnodeIndex = this.#nextIndex++, retryTimeoutMs = usual } = settings;
+    const end = clock.monotonic() + retryTimeoutMs;
     for (;;) {
       let failure: TaosError | undefined;
-      for (const member of this.#inOrder(turn)) {
+      for (const member of this.#inOrder(dnodeIndex)) {
         try {
           return await call(member.client);
         } catch (error) {
-          failure = this.#passing(member, error);
+          failure = this.#requireTransient(member, error);
           if (settings.signal?.aborted === true) throw failure;
         }
       }
@@ -155,30 +160,32 @@ export class ClusterClient {
   #member(endPoint: string): Member {
     const { user, password, tls, program, dialect } = this.#options;
     const client = new SqlClient({ endPoint, user, password, tls, program, dialect });
-    return { endPoint, client, silentUntil: 0 };
+    return { endPoint, client, unreachableUntil: 0 };
   }
 
   /** Returns the dnodes in round-robin order, with the unreachable ones last. */
-  #inOrder(turn: number): readonly Member[] {
+  #inOrder(dnodeIndex: number): readonly Member[] {
     const members = this.#members;
     if (members.length === 1) return members;
-    const first = turn % members.length;
-    const turned = [...members.slice(first), ...members.slice(0, first)];
+    const first = dnodeIndex % members.length;
+    const rotated = [...members.slice(first), ...members.slice(0, first)];
     const now = this.#options.clock.monotonic();
-    return turned.sort((a, b) => Number(a.silentUntil > now) - Number(b.silentUntil > now));
+    return rotated.sort(
+      (a, b) => Number(a.unreachableUntil > now) - Number(b.unreachableUntil > now),
+    );
   }
 
   /**
    * Returns a transient error, after marking the dnode unreachable if it is a network error. Throws
    * any other error.
    */
-  #passing(member: Member, error: unknown): TaosError {
-    if (!(error instanceof TaosError) || !PASSING.has(error.code)) throw error;
+  #requireTransient(member: Member, error: unknown): TaosError {
+    if (!(error instanceof TaosError) || !TRANSIENT_CODES.has(error.code)) throw error;
     if (error instanceof NetworkError) {
       const now = this.#options.clock.monotonic();
-      const isNews = member.silentUntil === 0 && this.#members.length > 1;
-      if (isNews) this.#options.onSilent?.(member.endPoint, error);
-      member.silentUntil = now + SILENCE_MS;
+      const isFirstFailure = member.unreachableUntil === 0 && this.#members.length > 1;
+      if (isFirstFailure) this.#options.onUnreachable?.(member.endPoint, error);
+      member.unreachableUntil = now + UNREACHABLE_MS;
     }
     return error;
   }

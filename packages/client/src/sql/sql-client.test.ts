@@ -7,11 +7,11 @@ import { SqlClient } from './sql-client.ts';
 
 test('with tlsCa alone a client sends no password in the clear', async () => {
   const tls = loadClientTls({ tlsCert: '', tlsKey: '', tlsCa: 'ca' }, () => rootCertificates[0]!);
-  let heard = Buffer.alloc(0);
+  let received = Buffer.alloc(0);
   const listener = createServer((socket) => {
     socket.on('error', () => undefined);
     socket.once('data', (bytes) => {
-      heard = bytes;
+      received = bytes;
       socket.destroy();
     });
   }).listen(0, '127.0.0.1');
@@ -21,5 +21,5 @@ test('with tlsCa alone a client sends no password in the clear', async () => {
   const shell = new SqlClient({ endPoint, user: 'root', password: 'S3cret', tls });
   await expect(shell.execute('select 1')).rejects.toThrow();
   listener.close();
-  expect(heard[0]).toBe(22); // a TLS hello, and no `authorization: Basic`
+  expect(received[0]).toBe(22); // a TLS hello, and no `authorization: Basic`
 });

@@ -16,7 +16,7 @@ import {
   sqlWelcome,
   type RowWrite,
   type RowsWritten,
-  type SqlAnswer,
+  type SqlCallResult,
   type SqlConnection,
   type SqlWelcome,
 } from '@tdnode/contracts';
@@ -131,13 +131,13 @@ export class SqlClient {
    * Runs a statement, given as a string or as UTF-8. Batches are streamed on demand, and leaving
    * their loop cancels the statement.
    */
-  async execute(sql: string | Uint8Array, settings: SqlSettings = {}): Promise<SqlAnswer> {
+  async execute(sql: string | Uint8Array, settings: SqlSettings = {}): Promise<SqlCallResult> {
     const bytes = typeof sql === 'string' ? encoder.encode(sql) : sql;
     const canRepeat = READS.test(decoder.decode(bytes.subarray(0, READS_BYTES)));
-    return this.#anywhere(canRepeat, async (endPoint) => {
-      const answer = await this.#ask(endPoint, bytes, settings);
-      if (answer.kind === 'affected' && answer.db !== undefined) this.#db = answer.db;
-      return answer;
+    return this.#withFailover(canRepeat, async (endPoint) => {
+      const result = await this.#executeAt(endPoint, bytes, settings);
+      if (result.kind === 'affected' && result.db !== undefined) this.#db = result.db;
+      return result;
     });
   }
 
@@ -147,15 +147,18 @@ export class SqlClient {
    */
   async writeRows(write: RowWrite, signal?: AbortSignal): Promise<RowsWritten> {
     const request = encode(rowWrite, write);
-    return this.#anywhere(false, async (endPoint) => {
-      const ending = new Ending(endPoint, signal);
+    return this.#withFailover(false, async (endPoint) => {
+      const cancellation = new RequestCancellation(endPoint, signal);
       try {
-        const body = await this.#post(endPoint, ROW_WRITE_PATH, { request, signal: ending.signal });
+        const body = await this.#post(endPoint, ROW_WRITE_PATH, {
+          request,
+          signal: cancellation.signal,
+        });
         const written = decode(rowsWritten, new Uint8Array(await body.arrayBuffer()));
-        ending.done();
+        cancellation.done();
         return written;
       } catch (error) {
-        throw ending.failure(error);
+        throw cancellation.failure(error);
       }
     });
   }
@@ -170,12 +173,12 @@ export class SqlClient {
   }
 
   /** Runs a request on the current dnode, and on the others in order after network errors. */
-  async #anywhere<T>(canRepeat: boolean, ask: (endPoint: string) => Promise<T>): Promise<T> {
+  async #withFailover<T>(canRepeat: boolean, send: (endPoint: string) => Promise<T>): Promise<T> {
     for (const endPoint of this.#endPoints) {
       try {
-        const answer = await ask(endPoint);
+        const result = await send(endPoint);
         this.#prefer(endPoint);
-        return answer;
+        return result;
       } catch (error) {
         const isLast = endPoint === this.#endPoints.at(-1);
         if (!(error instanceof NetworkError) || isLast) throw error;
@@ -194,7 +197,7 @@ export class SqlClient {
   }
 
   async #hello(isLeaving: boolean): Promise<SqlWelcome> {
-    return this.#anywhere(true, async (endPoint) => {
+    return this.#withFailover(true, async (endPoint) => {
       const signal = AbortSignal.timeout(HELLO_DEADLINE_MS);
       const request = encode(sqlHello, { connection: this.#connection, isLeaving });
       try {
@@ -208,9 +211,13 @@ export class SqlClient {
     });
   }
 
-  async #ask(endPoint: string, sql: Uint8Array, settings: SqlSettings): Promise<SqlAnswer> {
+  async #executeAt(
+    endPoint: string,
+    sql: Uint8Array,
+    settings: SqlSettings,
+  ): Promise<SqlCallResult> {
     const { db = this.#db, timezone = this.#options.timezone, signal } = settings;
-    const ending = new Ending(endPoint, signal);
+    const cancellation = new RequestCancellation(endPoint, signal);
     const connection = this.#connection;
     const dialect = settings.dialect ?? this.#options.dialect;
     const request = encode(sqlRequest, {
@@ -221,18 +228,18 @@ export class SqlClient {
       ...(dialect === undefined ? {} : { dialect }),
     });
     try {
-      const body = await this.#post(endPoint, SQL_PATH, { request, signal: ending.signal });
+      const body = await this.#post(endPoint, SQL_PATH, { request, signal: cancellation.signal });
       const frames = framesOf(body);
       const first = await frames.next();
       if (first.done === true || first.value.kind !== FrameKind.head)
         throw malformed('response without a header');
       const head = decode(sqlHead, first.value.payload);
-      if (head.kind === 'rows') return { ...head, batches: batchesOf(frames, ending) };
+      if (head.kind === 'rows') return { ...head, batches: batchesOf(frames, cancellation) };
       await frames.next();
-      ending.done();
+      cancellation.done();
       return head;
     } catch (error) {
-      throw ending.failure(error);
+      throw cancellation.failure(error);
     }
   }
 
@@ -257,7 +264,7 @@ export class SqlClient {
 }
 
 /** Links one request to the caller's abort signal, and translates its failures. */
-class Ending {
+class RequestCancellation {
   readonly #endPoint: string;
   readonly #controller = new AbortController();
   readonly #outer: AbortSignal | undefined;
@@ -287,25 +294,28 @@ class Ending {
 
   /** Returns the error to report for a failure. */
   failure(error: unknown): TaosError {
-    const isGivenUp = this.#outer?.aborted === true;
+    const isAborted = this.#outer?.aborted === true;
     this.done();
-    if (isGivenUp) return new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
+    if (isAborted) return new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
     return error instanceof TaosError ? error : networkFailure(this.#endPoint, error);
   }
 }
 
-async function* batchesOf(frames: AsyncGenerator<Frame>, ending: Ending): AsyncGenerator<Batch> {
-  let isWhole = false;
+async function* batchesOf(
+  frames: AsyncGenerator<Frame>,
+  cancellation: RequestCancellation,
+): AsyncGenerator<Batch> {
+  let isComplete = false;
   try {
     for await (const { kind, payload } of frames) {
-      if (kind === FrameKind.end) isWhole = true;
+      if (kind === FrameKind.end) isComplete = true;
       else yield decodeBatch(payload);
     }
   } catch (error) {
-    isWhole = error instanceof TaosError && !(error instanceof NetworkError);
-    throw ending.failure(error);
+    isComplete = error instanceof TaosError && !(error instanceof NetworkError);
+    throw cancellation.failure(error);
   } finally {
-    if (isWhole) ending.done();
-    else ending.cancel();
+    if (isComplete) cancellation.done();
+    else cancellation.cancel();
   }
 }

@@ -25,14 +25,14 @@ export type ColumnId = Pick<Column, 'colId' | 'type'>;
 
 /** Up to this many elements, a loop copies faster than `set`. */
 const SMALL_COPY = 48;
-const FIRST_BYTES = 4096;
+const INITIAL_BYTES = 4096;
 
 /**
  * Appends groups to one reused buffer. A group is `beginGroup`, then one call per column, the timestamp first. Each of these calls
  * reads the positions that the group's tables cover.
  */
 export class SubmitWriter {
-  #u8 = new Uint8Array(FIRST_BYTES);
+  #u8 = new Uint8Array(INITIAL_BYTES);
   #u32 = new Uint32Array(this.#u8.buffer);
   #i32 = new Int32Array(this.#u8.buffer);
   #f64 = new Float64Array(this.#u8.buffer);
@@ -55,7 +55,7 @@ export class SubmitWriter {
    */
   clear(keptBytes: number): void {
     this.#end = 0;
-    if (this.#u8.length > keptBytes) this.#allocate(FIRST_BYTES);
+    if (this.#u8.length > keptBytes) this.#allocate(INITIAL_BYTES);
   }
 
   /** Returns a view of the bytes written since position `from`. */

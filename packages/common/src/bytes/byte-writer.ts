@@ -96,7 +96,7 @@ export class ByteWriter {
 
   /** Appends a varint length and the UTF-8 bytes. */
   string(text: string): void {
-    if (this.#name(text)) return;
+    if (this.#tryShortAscii(text)) return;
     const encoded = encoder.encode(text);
     this.varint(encoded.length);
     this.bytes(encoded);
@@ -106,7 +106,7 @@ export class ByteWriter {
    * Fast path for short ASCII strings, many times faster than the encoder. Returns false, having
    * appended nothing, for any other string.
    */
-  #name(text: string): boolean {
+  #tryShortAscii(text: string): boolean {
     const { length } = text;
     if (length > 127) return false;
     const bytes = this.reserve(length + 1);

@@ -13,7 +13,7 @@ const decoder = new TextDecoder('latin1');
 /** Mantissa digits that `nearestQuotient` accepts beyond the first `SAFE_DIGITS`. */
 const MORE_DIGITS = 4;
 /** Veltkamp's constant, which splits a double into halves whose products are exact. */
-const HALVES = 2 ** 27 + 1;
+const SPLITTER = 2 ** 27 + 1;
 
 /**
  * Returns the double nearest to (head · 10^more + tail) / 10^fraction, for up to 15 digits in
@@ -31,10 +31,10 @@ function nearestQuotient(head: number, tail: number, more: number, fraction: num
   const lost = low - (mantissa - high);
   const quotient = mantissa / divisor;
   const product = quotient * divisor;
-  const split = HALVES * quotient;
+  const split = SPLITTER * quotient;
   const q1 = split - (split - quotient);
   const q0 = quotient - q1;
-  const splitDivisor = HALVES * divisor;
+  const splitDivisor = SPLITTER * divisor;
   const d1 = splitDivisor - (splitDivisor - divisor);
   const d0 = divisor - d1;
   const excess = q1 * d1 - product + q1 * d0 + q0 * d1 + q0 * d0;

@@ -15,7 +15,7 @@ export function electionTicksOf(tickMs: number, timeoutMs: number = DEFAULT_MS):
  * How long a request searches for a leader: `leastMs`, or a full failover with one repeated
  * election if that takes longer.
  */
-export function masterSearchMs(leastMs: number, timeoutMs: number = DEFAULT_MS): number {
+export function leaderSearchMs(leastMs: number, timeoutMs: number = DEFAULT_MS): number {
   return Math.max(leastMs, 4 * timeoutMs);
 }
 

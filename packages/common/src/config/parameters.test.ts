@@ -21,16 +21,16 @@ const wider: Readonly<Record<string, number>> = { update: 2 };
 
 test('the list is complete', () => expect(rows).toHaveLength(108));
 
-test.each(rows)('%s', (name, standard, min, max) => {
+test.each(rows)('%s', (name, defaultValue, min, max) => {
   const row = ours[name]!;
   if (row.kind === 'number') {
     expect([row.default, row.min, row.max]).toEqual([
-      Number(standard),
+      Number(defaultValue),
       Number(min),
       wider[name] ?? Number(max),
     ]);
     return;
   }
   if (max !== '') expect(`len<=${row.maxLength}`).toBe(max);
-  if (!standard.includes('(')) expect(row.default).toBe(standard);
+  if (!defaultValue.includes('(')) expect(row.default).toBe(defaultValue);
 });

@@ -35,7 +35,7 @@ export class TaosError extends Error {
 }
 
 /** Returns the most specific message of an error, for logs and for the detail of another error. */
-export function sentenceOf(error: unknown): string {
+export function errorMessageOf(error: unknown): string {
   return error instanceof TaosError ? (error.detail ?? error.message) : String(error);
 }
 

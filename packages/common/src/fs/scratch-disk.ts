@@ -29,7 +29,7 @@ export interface ScratchDiskOptions {
 }
 
 /** Free space is checked each time a file has grown by this much. */
-const LOOK_BYTES = 16 * 1024 * 1024;
+const SPACE_CHECK_BYTES = 16 * 1024 * 1024;
 
 /**
  * Temporary files for data that does not fit in memory, such as the rows of a large sort. Each file
@@ -46,18 +46,18 @@ export class ScratchDisk {
   /** Creates an empty file; throws `QRY_NO_DISKSPACE` if that fails. */
   newFile(): ScratchFile {
     const { fs, folder } = this.#options;
-    const handle = trying(folder, () => {
+    const handle = withDiskErrors(folder, () => {
       fs.makeFolder(folder);
       const name = `${folder}/${randomUUID()}`;
       const opened = fs.open(name, 'create', 0o600);
       fs.unlink(name);
       return opened;
     });
-    return new NamelessFile(handle, this.#options);
+    return new UnlinkedFile(handle, this.#options);
   }
 }
 
-class NamelessFile implements ScratchFile {
+class UnlinkedFile implements ScratchFile {
   readonly #handle: FileHandle;
   readonly #disk: ScratchDiskOptions;
   #size = 0;
@@ -69,14 +69,14 @@ class NamelessFile implements ScratchFile {
 
   append(bytes: Uint8Array): number {
     const position = this.#size;
-    makeRoom(this.#disk, position, bytes.length);
+    reserveSpace(this.#disk, position, bytes.length);
     this.#size += bytes.length;
-    trying(this.#disk.folder, () => this.#handle.write(bytes, position));
+    withDiskErrors(this.#disk.folder, () => this.#handle.write(bytes, position));
     return position;
   }
 
   read(into: Uint8Array, position: number): void {
-    trying(this.#disk.folder, () => this.#handle.read(into, position));
+    withDiskErrors(this.#disk.folder, () => this.#handle.read(into, position));
   }
 
   close(): void {
@@ -87,12 +87,13 @@ class NamelessFile implements ScratchFile {
 }
 
 /** Reserves `more` bytes for a file of `size` bytes, or throws. */
-function makeRoom(disk: ScratchDiskOptions, size: number, more: number): void {
+function reserveSpace(disk: ScratchDiskOptions, size: number, more: number): void {
   const { fs, folder, pool, reserveBytes } = disk;
-  const isLook =
-    size === 0 || Math.floor(size / LOOK_BYTES) < Math.floor((size + more) / LOOK_BYTES);
-  const free = isLook ? (fs.freeBytes?.(folder) ?? Infinity) : Infinity;
-  if (free < reserveBytes + LOOK_BYTES)
+  const isCheckDue =
+    size === 0 ||
+    Math.floor(size / SPACE_CHECK_BYTES) < Math.floor((size + more) / SPACE_CHECK_BYTES);
+  const free = isCheckDue ? (fs.freeBytes?.(folder) ?? Infinity) : Infinity;
+  if (free < reserveBytes + SPACE_CHECK_BYTES)
     throw refusal(
       `the disk of ${folder} has ${free} bytes free, of which ${reserveBytes} stay free (minimalTmpDirGB)`,
     );
@@ -102,7 +103,7 @@ function makeRoom(disk: ScratchDiskOptions, size: number, more: number): void {
     );
 }
 
-function trying<T>(folder: string, action: () => T): T {
+function withDiskErrors<T>(folder: string, action: () => T): T {
   try {
     return action();
   } catch (cause) {

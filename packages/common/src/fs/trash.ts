@@ -3,7 +3,7 @@ import type { Logger } from '../log/logger.ts';
 import type { FileSystem } from './file-system.ts';
 
 const AGES = 'ages';
-const LOOK_MS = 60_000;
+const SCAN_MS = 60_000;
 /** Interval at which the ages are saved, which bounds how much of them a restart loses. */
 const SAVE_MS = 600_000;
 
@@ -33,7 +33,7 @@ export interface TrashOptions {
 export class Trash {
   readonly #options: TrashOptions;
   readonly #ages = new Map<string, number>();
-  #lookedAt: number | undefined;
+  #scannedAt: number | undefined;
   #savedAt = -Infinity;
 
   constructor(options: TrashOptions) {
@@ -48,7 +48,7 @@ export class Trash {
     const { fs, folder } = this.#options;
     const from = path.slice(0, path.lastIndexOf('/'));
     const name = path.slice(from.length + 1);
-    if (this.#isShort(from)) {
+    if (this.#isLowOnSpace(from)) {
       fs.removeFolder(path);
     } else {
       fs.makeFolder(folder);
@@ -67,34 +67,34 @@ export class Trash {
   tick(): void {
     const { clock, folder, logger } = this.#options;
     const now = clock.monotonic();
-    const passed = now - (this.#lookedAt ?? now);
-    if (this.#lookedAt !== undefined && passed < LOOK_MS) return;
+    const elapsedMs = now - (this.#scannedAt ?? now);
+    if (this.#scannedAt !== undefined && elapsedMs < SCAN_MS) return;
     try {
-      if (this.#lookedAt === undefined) this.#load();
-      this.#lookedAt = now;
-      this.#look(now, passed);
+      if (this.#scannedAt === undefined) this.#load();
+      this.#scannedAt = now;
+      this.#scan(now, elapsedMs);
     } catch (error) {
       if (!(error instanceof Error) || !('code' in error)) throw error;
-      this.#lookedAt = now;
+      this.#scannedAt = now;
       logger.warn('TDB', `cleanup of ${folder} failed, retrying in a minute: ${error.message}`);
     }
   }
 
-  #look(now: number, passed: number): void {
+  #scan(now: number, elapsedMs: number): void {
     const { fs, folder, keepMs, isPrecious = () => false } = this.#options;
     if (!fs.exists(folder)) return;
     const names = fs.list(folder).filter((name) => !name.startsWith(AGES) && !isPrecious(name));
     for (const name of this.#ages.keys()) if (!names.includes(name)) this.#ages.delete(name);
-    for (const name of names) this.#ages.set(name, (this.#ages.get(name) ?? 0) + passed);
+    for (const name of names) this.#ages.set(name, (this.#ages.get(name) ?? 0) + elapsedMs);
     const oldestFirst = [...this.#ages].sort(([, a], [, b]) => b - a);
     for (const [name, age] of oldestFirst) {
       if (age >= keepMs) this.#remove(name, 'its retention period has expired');
-      else if (this.#isShort(folder)) this.#remove(name, 'the disk needs the space');
+      else if (this.#isLowOnSpace(folder)) this.#remove(name, 'the disk needs the space');
     }
     if (this.#ages.size > 0 && now - this.#savedAt >= SAVE_MS) this.#save(now);
   }
 
-  #isShort(folder: string): boolean {
+  #isLowOnSpace(folder: string): boolean {
     const { fs, reserveBytes } = this.#options;
     return (fs.freeBytes?.(folder) ?? Infinity) < reserveBytes;
   }

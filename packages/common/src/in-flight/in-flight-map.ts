@@ -1,6 +1,6 @@
 /** Marks an empty slot; keys are never negative. */
 const FREE = -1;
-const LEAST_PLACES = 16;
+const MIN_SLOTS = 16;
 
 /**
  * An unordered map with non-negative integer keys, for short-lived entries such as pending
@@ -17,8 +17,8 @@ const LEAST_PLACES = 16;
  * Programming 3, 6.4, algorithm R).
  */
 export class InFlightMap<V> {
-  #keys: number[] = Array.from({ length: LEAST_PLACES }, () => FREE);
-  #values: (V | undefined)[] = Array.from({ length: LEAST_PLACES }, () => undefined);
+  #keys: number[] = Array.from({ length: MIN_SLOTS }, () => FREE);
+  #values: (V | undefined)[] = Array.from({ length: MIN_SLOTS }, () => undefined);
   #size = 0;
 
   get size(): number {
@@ -26,30 +26,30 @@ export class InFlightMap<V> {
   }
 
   get(key: number): V | undefined {
-    return this.#values[this.#placeOf(key)];
+    return this.#values[this.#slotOf(key)];
   }
 
   set(key: number, value: V): void {
     if (this.#size * 2 >= this.#keys.length) this.#grow();
-    const place = this.#placeOf(key);
-    if (this.#keys[place] === FREE) this.#size++;
-    this.#keys[place] = key;
-    this.#values[place] = value;
+    const slot = this.#slotOf(key);
+    if (this.#keys[slot] === FREE) this.#size++;
+    this.#keys[slot] = key;
+    this.#values[slot] = value;
   }
 
   /** Removes an entry and returns its value, or undefined if there is none. */
   take(key: number): V | undefined {
-    let free = this.#placeOf(key);
+    let free = this.#slotOf(key);
     const value = this.#values[free];
     if (this.#keys[free] === FREE) return undefined;
     this.#size--;
-    const last = this.#keys.length - 1;
-    for (let place = (free + 1) & last; this.#keys[place] !== FREE; place = (place + 1) & last) {
-      const home = homeOf(this.#keys[place]!, last);
-      if (((place - home) & last) < ((place - free) & last)) continue; // its home is after the gap
-      this.#keys[free] = this.#keys[place]!;
-      this.#values[free] = this.#values[place];
-      free = place;
+    const mask = this.#keys.length - 1;
+    for (let slot = (free + 1) & mask; this.#keys[slot] !== FREE; slot = (slot + 1) & mask) {
+      const home = homeOf(this.#keys[slot]!, mask);
+      if (((slot - home) & mask) < ((slot - free) & mask)) continue; // its home is after the gap
+      this.#keys[free] = this.#keys[slot]!;
+      this.#values[free] = this.#values[slot];
+      free = slot;
     }
     this.#keys[free] = FREE;
     this.#values[free] = undefined;
@@ -64,29 +64,29 @@ export class InFlightMap<V> {
 
   /** Returns a snapshot of the values. */
   values(): V[] {
-    return this.#values.filter((_, place) => this.#keys[place] !== FREE) as V[];
+    return this.#values.filter((_, slot) => this.#keys[slot] !== FREE) as V[];
   }
 
   /** Returns the slot that holds the key, or the empty slot where it belongs. */
-  #placeOf(key: number): number {
-    const last = this.#keys.length - 1;
-    let place = homeOf(key, last);
-    while (this.#keys[place] !== key && this.#keys[place] !== FREE) place = (place + 1) & last;
-    return place;
+  #slotOf(key: number): number {
+    const mask = this.#keys.length - 1;
+    let slot = homeOf(key, mask);
+    while (this.#keys[slot] !== key && this.#keys[slot] !== FREE) slot = (slot + 1) & mask;
+    return slot;
   }
 
   #grow(): void {
     const keys = this.#keys;
     const values = this.#values;
-    const places = keys.length * 2;
-    this.#keys = Array.from({ length: places }, () => FREE);
-    this.#values = Array.from({ length: places }, () => undefined);
+    const slots = keys.length * 2;
+    this.#keys = Array.from({ length: slots }, () => FREE);
+    this.#values = Array.from({ length: slots }, () => undefined);
     this.#size = 0;
     for (let i = 0; i < keys.length; i++) if (keys[i] !== FREE) this.set(keys[i]!, values[i]!);
   }
 }
 
 /** Returns a key's home slot. Fibonacci hashing spreads keys that share a stride. */
-function homeOf(key: number, last: number): number {
-  return (Math.imul(key | 0, 0x9e3779b1) >>> 8) & last;
+function homeOf(key: number, mask: number): number {
+  return (Math.imul(key | 0, 0x9e3779b1) >>> 8) & mask;
 }

@@ -9,7 +9,7 @@ import path from 'node:path';
 import { Script } from 'node:vm';
 import { openCodeCache } from './code-cache.ts';
 
-const ENDING = '.cjs';
+const EXTENSION = '.cjs';
 /** Folders of the bundles that a running server may load at any time. */
 const LAZY_FOLDERS = ['threads', 'lib'];
 
@@ -21,11 +21,11 @@ export function pinSources(folder: string): PinnedSources {
   const sources = new Map<string, SharedArrayBuffer>();
   for (const below of LAZY_FOLDERS) {
     for (const file of readdirSync(path.join(folder, below))) {
-      if (!file.endsWith(ENDING)) continue;
+      if (!file.endsWith(EXTENSION)) continue;
       const bytes = readFileSync(path.join(folder, below, file));
       const shared = new SharedArrayBuffer(bytes.length);
       new Uint8Array(shared).set(bytes);
-      sources.set(`${below}/${path.basename(file, ENDING)}`, shared);
+      sources.set(`${below}/${path.basename(file, EXTENSION)}`, shared);
     }
   }
   return sources;
@@ -75,6 +75,6 @@ export class Bundles {
   }
 
   #fileOf(name: string): string {
-    return path.join(this.#folder, name + ENDING);
+    return path.join(this.#folder, name + EXTENSION);
   }
 }

@@ -88,7 +88,7 @@ test('JSON files hold nothing but objects, after a rotation and after a gap', as
   log.info('DND', 'nowhere');
   fs.mkdirSync(path.join(folder, 'l'));
   nowMs += 60_000;
-  log.turnOver();
+  log.rotate();
   for (const text of ['a', 'b', 'c', 'd']) log.info('DND', text);
   await log.close();
   const messages = (name: string) => records(name).map(({ message }) => message);
@@ -140,7 +140,7 @@ test('lines logged after close do not reach a file that reuses the descriptor', 
   const other = path.join(folder, 'other');
   const fd = fs.openSync(other, 'w');
   log.error('VND', 'too late');
-  log.turnOver();
+  log.rotate();
   log.flush();
   await log.close();
   fs.writeSync(fd, 'mine');
@@ -232,7 +232,7 @@ test('a restart continues in the file written last', async () => {
 test('a manual rotation continues in the other file', async () => {
   const log = await open();
   log.info('DND', 'before');
-  log.turnOver();
+  log.rotate();
   log.info('DND', 'after');
   await log.close();
   expect(read('taosdlog.0')).toMatch(/before\n$/u);
@@ -247,7 +247,7 @@ test('a missing folder drops lines without throwing, and the gap is reported', a
   for (let i = 0; i < 3; i++) log.info('DND', 'nowhere');
   fs.mkdirSync(path.join(folder, 'l'));
   nowMs += 60_000;
-  log.turnOver();
+  log.rotate();
   log.info('DND', 'again');
   await log.close();
   expect(read('taosdlog.1')).toMatch(/^3 lines could not be written here\n[\s\S]*again\n$/u);

@@ -14,7 +14,7 @@ export interface FileLogger extends Logger {
   /** Changes the levels in all threads (`alter dnode … debugFlag`). */
   setFlags(flags: DebugFlags): void;
   /** Rotates the log, so that the next line begins a new file (`resetlog`, SIGUSR2). */
-  turnOver(): void;
+  rotate(): void;
   /** Hands all buffered lines to the operating system. */
   flush(): void;
   /** Flushes and closes; later lines are dropped. */
@@ -73,12 +73,12 @@ export async function openFileLogger(
   const children = Object.fromEntries(
     logModules.map((module) => [module, root.child({ module })]),
   ) as Record<LogModule, Pino>;
-  const tellThreads = shareDebugLevels();
+  const notifyThreads = shareDebugLevels();
   const setFlags = (next: DebugFlags): void => {
     flags = next;
     for (const module of logModules) {
       children[module].level = levelOf(flags[module]);
-      tellThreads(module, children[module].isLevelEnabled('debug'));
+      notifyThreads(module, children[module].isLevelEnabled('debug'));
     }
   };
   setFlags(flags);
@@ -92,7 +92,7 @@ export async function openFileLogger(
       if (children[module].isLevelEnabled('debug')) children[module].debug({ thread }, text());
     },
     setFlags,
-    turnOver: () => files.turnOver(),
+    rotate: () => files.rotate(),
     flush,
     close: () => {
       process.off('exit', flush);

@@ -21,7 +21,7 @@ export interface LogFilesOptions {
 }
 
 /** The maximum number of expired files that one rotation removes. */
-const REMOVED_AT_ONCE = 2;
+const MAX_REMOVED_PER_ROTATION = 2;
 const FLUSH_MS = 50;
 const FLUSH_BYTES = 64 * 1024;
 /** Interval between checks of the free space. */
@@ -42,7 +42,7 @@ const DAY_MS = 86_400_000;
  */
 export class LogFiles {
   readonly #options: LogFilesOptions;
-  #turn: 0 | 1;
+  #index: 0 | 1;
   #fd: number;
   #lines: number;
   #waiting: string[] = [];
@@ -52,7 +52,7 @@ export class LogFiles {
   #hasSpace = true;
   /** Lines dropped since the last one that was written. */
   #lost = 0;
-  #packing: Promise<void> = Promise.resolve();
+  #compressing: Promise<void> = Promise.resolve();
   /** Guards `#fd`, whose number may be reused after the close. */
   #isClosed = false;
 
@@ -60,8 +60,8 @@ export class LogFiles {
   constructor(options: LogFilesOptions) {
     this.#options = options;
     fs.mkdirSync(options.folder, { recursive: true });
-    this.#turn = this.#modifiedAt(1) > this.#modifiedAt(0) ? 1 : 0;
-    this.#fd = fs.openSync(this.#file(this.#turn), 'a');
+    this.#index = this.#modifiedAt(1) > this.#modifiedAt(0) ? 1 : 0;
+    this.#fd = fs.openSync(this.#file(this.#index), 'a');
     this.#lines = Math.floor(fs.fstatSync(this.#fd).size / TYPICAL_LINE_BYTES);
     if (this.#lines === 0) this.#addBanner();
   }
@@ -73,7 +73,7 @@ export class LogFiles {
     this.#waitingBytes += line.length;
     this.#lines++;
     const { isAsync, maxLines } = this.#options;
-    if (this.#lines >= maxLines) this.#flip();
+    if (this.#lines >= maxLines) this.#switchFile();
     else if (!isAsync || this.#waitingBytes >= FLUSH_BYTES) this.flush();
     else this.#timer ??= setTimeout(() => this.flush(), FLUSH_MS).unref();
   }
@@ -86,13 +86,13 @@ export class LogFiles {
     const lines = this.#waiting;
     this.#waiting = [];
     this.#waitingBytes = 0;
-    if (this.#wrote(lines.join(''))) this.#lost = 0;
+    if (this.#tryWrite(lines.join(''))) this.#lost = 0;
     else this.#lost += lines.length;
   }
 
   /** Switches to the other file, as if the current one were full. */
-  turnOver(): void {
-    if (!this.#isClosed) this.#flip();
+  rotate(): void {
+    if (!this.#isClosed) this.#switchFile();
   }
 
   /** Flushes and closes; waits for a full file that is being compressed. */
@@ -100,26 +100,26 @@ export class LogFiles {
     this.flush();
     if (!this.#isClosed) fs.closeSync(this.#fd);
     this.#isClosed = true;
-    await this.#packing;
+    await this.#compressing;
   }
 
-  #file(turn: 0 | 1): string {
-    return path.join(this.#options.folder, `${this.#options.name}.${turn}`);
+  #file(index: 0 | 1): string {
+    return path.join(this.#options.folder, `${this.#options.name}.${index}`);
   }
 
-  #modifiedAt(turn: 0 | 1): number {
-    return fs.statSync(this.#file(turn), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  #modifiedAt(index: 0 | 1): number {
+    return fs.statSync(this.#file(index), { throwIfNoEntry: false })?.mtimeMs ?? 0;
   }
 
-  #flip(): void {
+  #switchFile(): void {
     this.flush();
-    const full = this.#file(this.#turn);
-    const next = this.#turn === 0 ? 1 : 0;
+    const full = this.#file(this.#index);
+    const next = this.#index === 0 ? 1 : 0;
     try {
       const fd = fs.openSync(this.#file(next), 'w');
       fs.closeSync(this.#fd);
       this.#fd = fd;
-      this.#turn = next;
+      this.#index = next;
       this.#archive(full);
     } catch {
       // The other file cannot be opened, or the full one cannot be archived: continue in the open
@@ -139,7 +139,8 @@ export class LogFiles {
     const kept = path.join(folder, `${name}.${Math.floor(clock.now() / 1000)}`);
     fs.renameSync(full, kept);
     this.#removeOld(Math.abs(keepDays) * DAY_MS);
-    if (keepDays < 0) this.#packing = this.#packing.then(() => pack(kept)).catch(() => undefined); // keep it
+    if (keepDays < 0)
+      this.#compressing = this.#compressing.then(() => compress(kept)).catch(() => undefined); // keep it
   }
 
   /**
@@ -154,10 +155,11 @@ export class LogFiles {
       .map((entry) => ({ entry, at: Number(pattern.exec(entry)?.[1] ?? NaN) * 1000 }))
       .filter(({ at }) => clock.now() - at > ageMs)
       .sort((a, b) => a.at - b.at);
-    for (const { entry } of kept.slice(0, REMOVED_AT_ONCE)) fs.unlinkSync(path.join(folder, entry));
+    for (const { entry } of kept.slice(0, MAX_REMOVED_PER_ROTATION))
+      fs.unlinkSync(path.join(folder, entry));
   }
 
-  #wrote(text: string): boolean {
+  #tryWrite(text: string): boolean {
     try {
       if (!this.#checkSpace()) return false;
       const gap =
@@ -182,7 +184,7 @@ export class LogFiles {
   }
 }
 
-async function pack(file: string): Promise<void> {
+async function compress(file: string): Promise<void> {
   await pipeline(fs.createReadStream(file), createGzip(), fs.createWriteStream(`${file}.gz`));
   fs.unlinkSync(file);
 }

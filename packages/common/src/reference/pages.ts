@@ -41,8 +41,8 @@ ${unused.join('\n')}
 }
 
 function unusedRow(name: ParameterName): string {
-  const { default: standard, meaning } = parameters[name];
-  return `| \`${name}\` | ${standard === '' ? '' : `\`${standard}\``} | ${meaning} |`;
+  const { default: defaultValue, meaning } = parameters[name];
+  return `| \`${name}\` | ${defaultValue === '' ? '' : `\`${defaultValue}\``} | ${meaning} |`;
 }
 
 function configRow(name: ParameterName): string {
@@ -51,8 +51,16 @@ function configRow(name: ParameterName): string {
   const allowed = isNumber
     ? `${row.min} … ${row.max}`
     : (row.choices?.join(', ') ?? `at most ${row.maxLength} bytes`);
-  const standard = !isNumber && row.default === '' ? '' : `\`${row.default}\``;
-  const cells = [`\`${name}\``, row.type, standard, allowed, row.unit, row.meaning, notesOf(name)];
+  const defaultValue = !isNumber && row.default === '' ? '' : `\`${row.default}\``;
+  const cells = [
+    `\`${name}\``,
+    row.type,
+    defaultValue,
+    allowed,
+    row.unit,
+    row.meaning,
+    notesOf(name),
+  ];
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
 }
 

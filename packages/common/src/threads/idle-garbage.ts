@@ -8,22 +8,22 @@ import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 
 /** Interval at which the event loop utilization is sampled. */
-const LOOK_MS = 5000;
+const SAMPLE_MS = 5000;
 /**
  * A thread is busy above `BUSY_UTILIZATION` and idle up to `IDLE_UTILIZATION`; in between, its
  * state is unchanged.
  */
-const WORKING = 0.1;
-const RESTING = 0.03;
+const BUSY_UTILIZATION = 0.1;
+const IDLE_UTILIZATION = 0.03;
 
 /** Decides when to collect garbage: once after each busy period. */
-export class RestAfterWork {
+export class IdleDetector {
   #hasWorked = true;
 
   /** `utilization` is the fraction of the time since the last sample that the thread was busy. */
-  isDue(share: number): boolean {
-    if (share > WORKING) this.#hasWorked = true;
-    if (!this.#hasWorked || share > RESTING) return false;
+  isDue(utilization: number): boolean {
+    if (utilization > BUSY_UTILIZATION) this.#hasWorked = true;
+    if (!this.#hasWorked || utilization > IDLE_UTILIZATION) return false;
     this.#hasWorked = false;
     return true;
   }
@@ -33,22 +33,22 @@ export class RestAfterWork {
  * Collects this thread's garbage whenever it becomes idle. Has no effect unless `--expose-gc` was
  * set before the thread started. Does not keep the process alive.
  */
-export function collectAtRest(): void {
+export function collectWhenIdle(): void {
   const { gc: collect } = globalThis;
   if (collect === undefined) return;
-  const rest = new RestAfterWork();
+  const detector = new IdleDetector();
   let before = performance.eventLoopUtilization();
-  const look = (): void => {
+  const poll = (): void => {
     const now = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(now, before);
     before = now;
-    if (rest.isDue(utilization)) collect();
+    if (detector.isDue(utilization)) collect();
   };
-  setInterval(look, LOOK_MS).unref();
+  setInterval(poll, SAMPLE_MS).unref();
 }
 
 /** Polling intervals, by whether memory is tight. */
-const TIGHT_LOOK_MS = { no: 500, yes: 100 } as const;
+const TIGHT_POLL_MS = { no: 500, yes: 100 } as const;
 /** After a collection, the thread works this many times its duration before the next one. */
 const WORK_PER_COLLECTION = 15;
 /** Less growth than this is not worth a collection. */
@@ -71,7 +71,7 @@ export function collectWhenTight(memory: { readonly isTight: boolean }): void {
   if (collect === undefined) return;
   let dueAt = 0;
   let least = Infinity;
-  const look = (): void => {
+  const poll = (): void => {
     const { isTight } = memory;
     const held = isTight ? heldBytes() : Infinity;
     least = Math.min(least, held);
@@ -82,7 +82,7 @@ export function collectWhenTight(memory: { readonly isTight: boolean }): void {
       dueAt = active + (performance.now() - began) * (1 + WORK_PER_COLLECTION);
       least = heldBytes();
     }
-    setTimeout(look, isTight ? TIGHT_LOOK_MS.yes : TIGHT_LOOK_MS.no).unref();
+    setTimeout(poll, isTight ? TIGHT_POLL_MS.yes : TIGHT_POLL_MS.no).unref();
   };
-  look();
+  poll();
 }

@@ -7,24 +7,24 @@ const MIB = 1024 * 1024;
 
 test('threads share one budget, and a released slot is reused', () => {
   const pool = SharedPool.ofSize(4 * MIB);
-  const place = pool.newPlace();
-  const other = new SharedPool(place);
+  const slot = pool.newSlot();
+  const other = new SharedPool(slot);
   expect(pool.change(0, 3 * MIB)).toBe(true);
   expect(other.change(0, 2 * MIB)).toBe(false);
   expect(other.change(0, MIB)).toBe(true);
   expect(pool.takenBytes).toBe(pool.sizeBytes);
-  pool.forget(place);
+  pool.forget(slot);
   expect(pool.takenBytes).toBe(3 * MIB);
-  expect(pool.newPlace()).toEqual(place);
+  expect(pool.newSlot()).toEqual(slot);
 });
 
 test('releasing a slot also releases those of its child threads', () => {
   const pool = SharedPool.ofSize(4 * MIB);
-  const door = pool.newPlace();
-  const merge = new SharedPool(door).newPlace();
-  const neighbour = pool.newPlace();
-  for (const place of [door, merge, neighbour]) new SharedPool(place).change(0, MIB);
-  pool.forget(door);
+  const worker = pool.newSlot();
+  const merge = new SharedPool(worker).newSlot();
+  const neighbour = pool.newSlot();
+  for (const slot of [worker, merge, neighbour]) new SharedPool(slot).change(0, MIB);
+  pool.forget(worker);
   expect(pool.takenBytes).toBe(MIB);
 });
 

@@ -6,15 +6,15 @@ const PAGE_BYTES = 64 * 1024;
 const TAKEN = 0;
 const SIZE = 1;
 const LIMIT = 2;
-const FIRST_PLACE = 3;
-const PLACES = 1022;
+const FIRST_SLOT = 3;
+const MAX_SLOTS = 1022;
 /** Marks an unassigned slot. */
 const FREE = -1;
 
 /** One thread's handle on the pool. It can be sent to that thread. */
-export interface PoolPlace {
+export interface PoolSlot {
   readonly cells: SharedArrayBuffer;
-  readonly place: number;
+  readonly slot: number;
 }
 
 /**
@@ -24,21 +24,21 @@ export interface PoolPlace {
  */
 export class SharedPool {
   readonly #cells: Int32Array;
-  readonly #place: number;
+  readonly #slot: number;
 
   /** Creates a pool, and gives the calling thread its first slot. */
   static ofSize(bytes: number): SharedPool {
-    const cells = new SharedArrayBuffer((FIRST_PLACE + 2 * PLACES) * 4);
+    const cells = new SharedArrayBuffer((FIRST_SLOT + 2 * MAX_SLOTS) * 4);
     const view = new Int32Array(cells);
-    view.fill(FREE, FIRST_PLACE, FIRST_PLACE + PLACES);
+    view.fill(FREE, FIRST_SLOT, FIRST_SLOT + MAX_SLOTS);
     view[SIZE] = view[LIMIT] = Math.min(2 ** 31 - 1, Math.ceil(bytes / PAGE_BYTES));
-    view[FIRST_PLACE] = 0;
-    return new SharedPool({ cells, place: FIRST_PLACE });
+    view[FIRST_SLOT] = 0;
+    return new SharedPool({ cells, slot: FIRST_SLOT });
   }
 
-  constructor({ cells, place }: PoolPlace) {
+  constructor({ cells, slot }: PoolSlot) {
     this.#cells = new Int32Array(cells);
-    this.#place = place;
+    this.#slot = slot;
   }
 
   /** The bytes reserved by all threads. */
@@ -73,26 +73,26 @@ export class SharedPool {
       Atomics.sub(this.#cells, TAKEN, pages);
       return false;
     }
-    Atomics.add(this.#cells, this.#place, pages);
+    Atomics.add(this.#cells, this.#slot, pages);
     return true;
   }
 
   /** Allocates a slot for a child thread. */
-  newPlace(): PoolPlace {
-    for (let place = FIRST_PLACE; place < FIRST_PLACE + PLACES; place++) {
-      if (Atomics.compareExchange(this.#cells, place, FREE, 0) !== FREE) continue;
-      this.#cells[place + PLACES] = this.#place;
-      return { cells: this.#cells.buffer as SharedArrayBuffer, place };
+  newSlot(): PoolSlot {
+    for (let slot = FIRST_SLOT; slot < FIRST_SLOT + MAX_SLOTS; slot++) {
+      if (Atomics.compareExchange(this.#cells, slot, FREE, 0) !== FREE) continue;
+      this.#cells[slot + MAX_SLOTS] = this.#slot;
+      return { cells: this.#cells.buffer as SharedArrayBuffer, slot };
     }
-    throw new RangeError(`more than ${PLACES} threads share memory`);
+    throw new RangeError(`more than ${MAX_SLOTS} threads share memory`);
   }
 
   /** Frees the slot and reservations of a thread that has exited, and those of its descendants. */
-  forget({ place }: Pick<PoolPlace, 'place'>): void {
-    const pages = Atomics.exchange(this.#cells, place, FREE);
+  forget({ slot }: Pick<PoolSlot, 'slot'>): void {
+    const pages = Atomics.exchange(this.#cells, slot, FREE);
     if (pages > 0) Atomics.sub(this.#cells, TAKEN, pages);
-    for (let other = FIRST_PLACE; other < FIRST_PLACE + PLACES; other++)
-      if (this.#cells[other + PLACES] === place && this.#cells[other] !== FREE)
-        this.forget({ place: other });
+    for (let other = FIRST_SLOT; other < FIRST_SLOT + MAX_SLOTS; other++)
+      if (this.#cells[other + MAX_SLOTS] === slot && this.#cells[other] !== FREE)
+        this.forget({ slot: other });
   }
 }

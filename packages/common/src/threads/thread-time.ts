@@ -12,13 +12,13 @@ const NS_PER_MS = 1e6;
  * Returns a function that reads this time, in ms since the thread started. Both must be called on
  * the measured thread.
  */
-export function timeOutside(): () => number {
-  const waited = waitedForCore();
+export function offCpuTimer(): () => number {
+  const waited = runQueueTimer();
   return () => performance.eventLoopUtilization().idle + waited();
 }
 
 /** Returns a reader of the run queue wait in ms. It is always 0 except on Linux. */
-function waitedForCore(): () => number {
+function runQueueTimer(): () => number {
   let file: number;
   try {
     file = openSync('/proc/thread-self/schedstat', 'r');

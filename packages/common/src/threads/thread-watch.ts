@@ -1,7 +1,7 @@
 import { isMainThread } from 'node:worker_threads';
 
 /** Work that blocks its thread for at least this long is reported. */
-export const HELD_MS = 25;
+export const STALL_MS = 25;
 
 /** The maximum age of a reading of the off-CPU time. */
 const READ_MS = 20;
@@ -16,7 +16,7 @@ const NAME_BYTES = 1024;
 export type WorkName = string | Uint8Array;
 
 /** One unit of work that blocked its thread. */
-export interface HeldThread {
+export interface ThreadStall {
   readonly thread: 'main' | 'engine' | 'door';
   readonly ms: number;
   /** Empty if the work was not named. */
@@ -28,18 +28,18 @@ export interface HeldThread {
  * ends the previous unit of work, and `idle` ends the last one.
  */
 export class ThreadWatch {
-  readonly #thread: HeldThread['thread'];
+  readonly #thread: ThreadStall['thread'];
   /** Undefined if the name is in `#bytes`. */
   #text: string | undefined = '';
   readonly #bytes = new Uint8Array(NAME_BYTES);
   #byteCount = 0;
   #since = 0;
-  #told: (held: HeldThread) => void = () => undefined;
-  #outside: () => number = () => 0;
-  #outsideBefore = 0;
-  #outsideAt = 0;
+  #onStall: (stall: ThreadStall) => void = () => undefined;
+  #offCpuMs: () => number = () => 0;
+  #offCpuBeforeMs = 0;
+  #offCpuReadAt = 0;
 
-  constructor(thread: HeldThread['thread']) {
+  constructor(thread: ThreadStall['thread']) {
     this.#thread = thread;
   }
 
@@ -58,22 +58,22 @@ export class ThreadWatch {
    * the thread has been idle or waiting for a CPU, which is subtracted. It is read about 50 times a
    * second.
    */
-  listen(told: (held: HeldThread) => void, outside: () => number): void {
-    this.#told = told;
-    this.#outside = outside;
+  listen(onStall: (stall: ThreadStall) => void, offCpuMs: () => number): void {
+    this.#onStall = onStall;
+    this.#offCpuMs = offCpuMs;
   }
 
   /** Forwards a stall that another thread has reported. */
-  tell(held: HeldThread): void {
-    this.#told(held);
+  report(stall: ThreadStall): void {
+    this.#onStall(stall);
   }
 
   /** Marks the start or resumption of a unit of work at `now` (monotonic ms). */
-  at(work: WorkName, now: number): void {
-    if (now - this.#since >= HELD_MS) this.#end(now);
-    if (now - this.#outsideAt >= READ_MS) {
-      this.#outsideAt = now;
-      this.#outsideBefore = this.#outside();
+  begin(work: WorkName, now: number): void {
+    if (now - this.#since >= STALL_MS) this.#end(now);
+    if (now - this.#offCpuReadAt >= READ_MS) {
+      this.#offCpuReadAt = now;
+      this.#offCpuBeforeMs = this.#offCpuMs();
     }
     this.#since = now;
     this.#text = typeof work === 'string' ? work : undefined;
@@ -84,13 +84,13 @@ export class ThreadWatch {
 
   /** Marks the end of the current work. */
   idle(now: number): void {
-    this.at('', now);
+    this.begin('', now);
   }
 
   #end(now: number): void {
-    const ms = now - this.#since - (this.#outside() - this.#outsideBefore);
-    if (this.#since > 0 && ms >= HELD_MS)
-      this.#told({ thread: this.#thread, ms, by: this.current });
+    const ms = now - this.#since - (this.#offCpuMs() - this.#offCpuBeforeMs);
+    if (this.#since > 0 && ms >= STALL_MS)
+      this.#onStall({ thread: this.#thread, ms, by: this.current });
   }
 }
 

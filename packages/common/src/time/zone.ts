@@ -118,14 +118,14 @@ class IntlZone implements TimeZone {
     const known = this.#slots.get(index);
     if (known !== undefined) return known;
     const start = index * SLOT_MS;
-    const before = this.#ask(start);
-    const after = this.#ask(start + SLOT_MS);
+    const before = this.#intlOffsetMs(start);
+    const after = this.#intlOffsetMs(start + SLOT_MS);
     let low = start;
     let high = start + SLOT_MS;
     if (before === after) low = high;
     while (high - low > 1) {
       const middle = Math.floor((low + high) / 2);
-      if (this.#ask(middle) === before) low = middle;
+      if (this.#intlOffsetMs(middle) === before) low = middle;
       else high = middle;
     }
     const slot: Slot = { start, change: high, before, after };
@@ -134,7 +134,7 @@ class IntlZone implements TimeZone {
   }
 
   /** Gets the offset from Intl, which formats it as `GMT+08:00` or `GMT-04:56:02`. */
-  #ask(epochMs: number): number {
+  #intlOffsetMs(epochMs: number): number {
     const instant = Math.max(-MAX_INTL_MS, Math.min(MAX_INTL_MS, epochMs));
     const match = /GMT(?:([+-])(\d\d):(\d\d)(?::(\d\d))?)?/.exec(this.#format.format(instant));
     if (match === null || match[1] === undefined) return 0;

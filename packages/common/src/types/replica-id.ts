@@ -9,42 +9,42 @@
  */
 
 /** Dnode ids are below this. */
-const LIFE_STEP = 65_536;
+const INCARNATION_STEP = 65_536;
 
 /** The highest incarnation, since a replica id is stored as a signed 32-bit integer. */
-export const LAST_LIFE = 32_767;
+export const MAX_INCARNATION = 32_767;
 
 /**
  * Returns the next incarnation, wrapping around to 1. By then no vote, entry or configuration
  * refers to the earlier use of that number.
  */
-export function nextLife(life: number): number {
-  return (life % LAST_LIFE) + 1;
+export function nextIncarnation(incarnation: number): number {
+  return (incarnation % MAX_INCARNATION) + 1;
 }
 
 /**
  * Whether `incarnation` was assigned after `other`, provided that they are less than half the range
  * apart.
  */
-export function isLaterLife(life: number, other: number): boolean {
-  if (life === 0 || other === 0) return life > other;
-  const ahead = (life - other + LAST_LIFE) % LAST_LIFE;
-  return ahead > 0 && ahead < LAST_LIFE / 2;
+export function isLaterIncarnation(incarnation: number, other: number): boolean {
+  if (incarnation === 0 || other === 0) return incarnation > other;
+  const ahead = (incarnation - other + MAX_INCARNATION) % MAX_INCARNATION;
+  return ahead > 0 && ahead < MAX_INCARNATION / 2;
 }
 
 /** Returns the id of a dnode's replica in the given incarnation. */
-export function replicaIdOf(life: number, dnodeId: number): number {
-  return life * LIFE_STEP + dnodeId;
+export function replicaIdOf(incarnation: number, dnodeId: number): number {
+  return incarnation * INCARNATION_STEP + dnodeId;
 }
 
 /**
  * Returns the dnode of a replica. 0 is the arbitrator, and `NO_REPLICA` (-1) is returned unchanged.
  */
 export function dnodeOf(replicaId: number): number {
-  return replicaId % LIFE_STEP;
+  return replicaId % INCARNATION_STEP;
 }
 
 /** Returns the incarnation part of a replica id. */
-export function lifeOf(replicaId: number): number {
-  return Math.floor(replicaId / LIFE_STEP);
+export function incarnationOf(replicaId: number): number {
+  return Math.floor(replicaId / INCARNATION_STEP);
 }

@@ -2,7 +2,7 @@
 import type { Dnode } from './cluster-state.ts';
 
 /** Kinds of dnode problem; each has a message in every dictionary. */
-export type Trouble =
+export type DnodeProblem =
   | 'silent'
   | 'neverCame'
   | 'newMaster'
@@ -20,11 +20,11 @@ export type Trouble =
 
 /** A problem, and the parameter, port or number that its message names. */
 export interface Advice {
-  readonly trouble: Trouble;
+  readonly problem: DnodeProblem;
   readonly subject: string;
 }
 
-const known: readonly (readonly [reason: RegExp, trouble: Trouble])[] = [
+const REASON_PATTERNS: readonly (readonly [reason: RegExp, trouble: DnodeProblem])[] = [
   [/^status msg timeout$/u, 'silent'],
   [/^status not received$/u, 'neverCame'],
   [/^status reset by mnode$/u, 'newMaster'],
@@ -52,11 +52,11 @@ const parameters: Readonly<Record<string, string>> = {
 /** Returns the advice for a dnode, or undefined if it has no problem. */
 export function adviceFor({ reason }: Pick<Dnode, 'reason'>): Advice | undefined {
   if (reason === '') return undefined;
-  for (const [pattern, trouble] of known) {
+  for (const [pattern, problem] of REASON_PATTERNS) {
     const found = pattern.exec(reason);
     if (found === null) continue;
     const subject = found[1] ?? '';
-    return { trouble, subject: parameters[subject] ?? subject };
+    return { problem, subject: parameters[subject] ?? subject };
   }
-  return { trouble: 'unknown', subject: reason };
+  return { problem: 'unknown', subject: reason };
 }

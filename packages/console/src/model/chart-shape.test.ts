@@ -1,6 +1,6 @@
 /** The chart fits the result, and downsampling loses no peak. */
 import { expect, test } from 'vitest';
-import { shapeOf, thinned } from './chart-shape.ts';
+import { shapeOf, downsample } from './chart-shape.ts';
 import { csvOf } from './csv.ts';
 import { Column, type Table } from './table.ts';
 
@@ -27,7 +27,7 @@ test('timestamps and numbers become one line per group, in time order', () => {
       { name: 'a', column: 'v', values: [1, 5] },
       { name: 'b', column: 'v', values: [null, 7] },
     ],
-    left: 0,
+    omitted: 0,
   });
 });
 
@@ -38,7 +38,7 @@ test('a single number is shown as a number, and strings alone have no chart', ()
 
 test('downsampling keeps the peak', () => {
   const values = Array.from({ length: 100_000 }, (_, i) => (i === 77_777 ? 99 : 1));
-  const { times, lines } = thinned(
+  const { times, lines } = downsample(
     values.map((_, i) => i),
     [{ name: '', column: 'v', values }],
     100,

@@ -21,7 +21,7 @@ export type Shape =
       readonly times: readonly number[];
       readonly lines: readonly Line[];
       /** Nonzero if lines beyond `MAX_LINES` were left out; counts their values. */
-      readonly left: number;
+      readonly omitted: number;
     };
 
 const MAX_LINES = 16;
@@ -51,7 +51,7 @@ function linesOf(
   order.sort((a, b) => time.numbers[a]! - time.numbers[b]!);
   const times: number[] = [];
   const lines = new Map<string, { readonly column: string; readonly values: (number | null)[] }>();
-  let left = 0;
+  let omitted = 0;
   for (const row of order) {
     const at = time.numbers[row]! / MS;
     if (times.at(-1) !== at) times.push(at);
@@ -63,7 +63,7 @@ function linesOf(
       let values = lines.get(name)?.values;
       if (values === undefined) {
         if (lines.size >= MAX_LINES) {
-          left++;
+          omitted++;
           continue;
         }
         values = [];
@@ -78,11 +78,11 @@ function linesOf(
     while (values.length < times.length) values.push(null);
     return { name, column, values };
   });
-  return { kind: 'lines', ...thinned(times, all), left };
+  return { kind: 'lines', ...downsample(times, all), omitted };
 }
 
 /** Downsamples by keeping each line's lowest and highest point in every bucket. */
-export function thinned(
+export function downsample(
   times: readonly number[],
   lines: readonly Line[],
   buckets = BUCKETS,
@@ -101,9 +101,9 @@ export function thinned(
       }
       if (low >= 0) kept.add(low).add(high);
     }
-  const places = [...kept].sort((a, b) => a - b);
+  const indexes = [...kept].sort((a, b) => a - b);
   return {
-    times: places.map((i) => times[i]!),
-    lines: lines.map((line) => ({ ...line, values: places.map((i) => line.values[i]!) })),
+    times: indexes.map((i) => times[i]!),
+    lines: lines.map((line) => ({ ...line, values: indexes.map((i) => line.values[i]!) })),
   };
 }

@@ -42,7 +42,7 @@ export interface Vnode {
 }
 
 /** The dnode that this page is connected to, and the logged-in user. */
-export interface Here {
+export interface ConnectedDnode {
   readonly id: number;
   readonly version: string;
   /** TDnode's release and commit. */
@@ -74,7 +74,7 @@ export interface MemoryPart {
 
 /** All collections, under their protocol names. */
 export interface ClusterState {
-  readonly here: Readonly<Record<string, Here>>;
+  readonly here: Readonly<Record<string, ConnectedDnode>>;
   readonly dnodes: Readonly<Record<string, Dnode>>;
   readonly databases: Readonly<Record<string, Database>>;
   readonly vnodes: Readonly<Record<string, Vnode>>;

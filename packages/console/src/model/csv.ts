@@ -1,6 +1,6 @@
 /** Query results as CSV for spreadsheets, in which text is never evaluated as a formula. The importer reads it back unchanged. */
 import { RFC_4180, RecordReader, spreadsheetField } from '@tdnode/csv';
-import { isForeignOffset, readTime } from './answer-reader.ts';
+import { isForeignOffset, readTime } from './result-reader.ts';
 import { timeText, type Column, type Table } from './table.ts';
 
 const ROWS_PER_PIECE = 5000;

@@ -13,7 +13,7 @@ export function bytesText(bytes: number): string {
   return `${value < 10 && unit > 0 ? value.toFixed(1) : Math.round(value)} ${UNITS[unit]!}`;
 }
 
-const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
+const INTEGER = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
 const SHORT = new Intl.NumberFormat('en-US', {
   notation: 'compact',
   maximumSignificantDigits: 3,
@@ -21,7 +21,7 @@ const SHORT = new Intl.NumberFormat('en-US', {
 
 /** `1,234,567`. */
 export function countText(count: number): string {
-  return WHOLE.format(count);
+  return INTEGER.format(count);
 }
 
 /** `1.23M`. */
@@ -53,7 +53,7 @@ const SPANS = [
 ] as const;
 
 /** Expresses a duration in the largest unit that divides it evenly, such as `[6, 'hour']`. */
-export function wholeSpan(ms: number): readonly [number, (typeof SPANS)[number][1]] {
+export function inLargestUnit(ms: number): readonly [number, (typeof SPANS)[number][1]] {
   const [size, unit] = SPANS.find(([one]) => ms % one === 0) ?? SPANS[3];
   return [ms / size, unit];
 }

@@ -8,7 +8,7 @@ export interface Rate {
 }
 
 /** The state carried from one cluster update to the next. */
-export interface RateMemory {
+export interface RateHistory {
   /**
    * The highest count seen per vgroup. Counts can fall, because rows are briefly counted both in
    * memory and in files.
@@ -19,13 +19,13 @@ export interface RateMemory {
   readonly rates: readonly Rate[];
 }
 
-export const noRates: RateMemory = { seen: new Map(), total: 0, samples: [], rates: [] };
+export const noRates: RateHistory = { seen: new Map(), total: 0, samples: [], rates: [] };
 
 const WINDOW_MS = 3000;
-const KEPT = 120;
+const MAX_RATES = 120;
 
 /** Returns the history updated with a new cluster state. */
-export function withState(before: RateMemory, { vnodes }: ClusterState, at: number): RateMemory {
+export function withState(before: RateHistory, { vnodes }: ClusterState, at: number): RateHistory {
   const seen = new Map(before.seen);
   let { total } = before;
   for (const { vgId, role, rows } of Object.values(vnodes)) {
@@ -38,5 +38,5 @@ export function withState(before: RateMemory, { vnodes }: ClusterState, at: numb
   const [oldest] = samples;
   const ms = at - oldest!.at;
   const perSecond = ms === 0 ? 0 : ((total - oldest!.total) * 1000) / ms;
-  return { seen, total, samples, rates: [...before.rates, { at, perSecond }].slice(-KEPT) };
+  return { seen, total, samples, rates: [...before.rates, { at, perSecond }].slice(-MAX_RATES) };
 }

@@ -1,5 +1,5 @@
 /** The newest rows of a subscription, bounded in number and size. Pure. */
-import { AnswerReader, DATA } from './answer-reader.ts';
+import { ResultReader, DATA } from './result-reader.ts';
 import type { Table } from './table.ts';
 
 /** Older rows are dropped beyond this number. */
@@ -51,7 +51,7 @@ export class LiveRows {
 
   /** The kept rows, oldest first, as a new table. */
   table(): Table {
-    const reader = new AnswerReader();
+    const reader = new ResultReader();
     const head = this.#meta.map(([name]) => name);
     reader.push(`${JSON.stringify({ head, column_meta: this.#meta }).slice(0, -1)}${DATA}`);
     for (const { line } of this.#messages)

@@ -5,7 +5,7 @@ export interface Step {
   readonly depth: number;
   readonly text: string;
   /** Its read statistics, from `explain analyze`. */
-  readonly figures: string;
+  readonly stats: string;
   /** Elapsed time; undefined if it did not run. */
   readonly ms: number | undefined;
 }
@@ -22,8 +22,8 @@ export function stepsOf(lines: readonly string[]): Step[] {
     const took = ms === null ? undefined : Number(ms[1]);
     const before = steps.at(-1);
     if (before !== undefined && text.startsWith('read ') && depth > before.depth)
-      steps[steps.length - 1] = { ...before, figures: text, ms: took };
-    else steps.push({ depth, text, figures: '', ms: took });
+      steps[steps.length - 1] = { ...before, stats: text, ms: took };
+    else steps.push({ depth, text, stats: '', ms: took });
   }
   return steps;
 }

@@ -2,12 +2,12 @@
 import { droppedOf, latestDrop, type Dropped } from '../model/dropped.ts';
 import type { DataObject } from '../model/removal.ts';
 import type { Session } from './session.ts';
-import { askRows } from './sql.ts';
+import { queryRows } from './sql.ts';
 
 /** The latest drop of an object that can still be undone. */
 export async function findDropped(
   session: Session,
   object: DataObject,
 ): Promise<Dropped | undefined> {
-  return latestDrop(droppedOf(await askRows(session, 'show dropped')), object);
+  return latestDrop(droppedOf(await queryRows(session, 'show dropped')), object);
 }

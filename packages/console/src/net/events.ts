@@ -1,7 +1,7 @@
 /** Follows `GET /events`, reconnecting with backoff. */
 import { backoffMs, sleep, type Backoff } from '@tdnode/common';
 import type { Message } from '../model/cluster-state.ts';
-import { isLoginOver, sentenceOf } from './failure.ts';
+import { isAuthError, errorMessageOf } from './server-error.ts';
 import { readLines } from './lines.ts';
 import type { Session } from './session.ts';
 
@@ -33,11 +33,11 @@ export async function followEvents(
       if (!signal.aborted) listener.lost('');
     } catch (error) {
       if (signal.aborted) return;
-      if (isLoginOver(error)) {
+      if (isAuthError(error)) {
         listener.refused();
         return;
       }
-      listener.lost(sentenceOf(error));
+      listener.lost(errorMessageOf(error));
     }
     await sleep(backoffMs(BACKOFF, ++failures));
   }

@@ -1,7 +1,7 @@
 /** The CSV file of a result. A result that was truncated for display is fetched again in full. */
 import { csvOf, spreadsheetCsv } from '../model/csv.ts';
 import type { Session } from './session.ts';
-import { postSql, type Answer } from './sql.ts';
+import { postSql, type StatementResult } from './sql.ts';
 
 /** Tells spreadsheets that the file is UTF-8, and the importer that formulas are escaped. */
 const BOM = '\uFEFF';
@@ -9,10 +9,10 @@ const BOM = '\uFEFF';
 /** Throws ServerError, or an AbortError if `signal` is aborted. */
 export async function exportCsv(
   session: Session,
-  { table, cut, sql, dialect }: Extract<Answer, { readonly kind: 'rows' }>,
+  { table, truncatedBy, sql, dialect }: Extract<StatementResult, { readonly kind: 'rows' }>,
   { signal, onRows }: { readonly signal: AbortSignal; readonly onRows: (rows: number) => void },
 ): Promise<Blob> {
-  if (cut === undefined) return new Blob([BOM, ...csvOf(table)], { type: 'text/csv' });
+  if (truncatedBy === undefined) return new Blob([BOM, ...csvOf(table)], { type: 'text/csv' });
   const body = await postSql(session, sql, { dialect, signal, accept: 'text/csv' });
   // Browsers keep large blobs on disk.
   const parts = [new Blob([BOM])];

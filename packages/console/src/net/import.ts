@@ -1,11 +1,11 @@
 /** Connects the importer to a file in the browser and to the REST API. */
 import { RFC_4180, RecordReader, parseImportOptions, type ImportJob } from '@tdnode/csv';
-import { refusalOf } from './failure.ts';
+import { serverErrorOf } from './server-error.ts';
 import type { Session } from './session.ts';
 import { postSql, runSql } from './sql.ts';
 
 /** The inputs of the Import page. */
-export interface ImportOrder {
+export interface ImportRequest {
   readonly data: Blob;
   readonly db: string;
   readonly table: string;
@@ -26,7 +26,7 @@ export async function* chunksOf(data: Blob): AsyncGenerator<Uint8Array> {
 /** Throws ImportError for a bad option. */
 export function importJob(
   session: Session,
-  { data, db, table, options }: ImportOrder,
+  { data, db, table, options }: ImportRequest,
   signal: AbortSignal,
 ): ImportJob {
   return {
@@ -74,6 +74,6 @@ export async function writeLines(
     signal,
   });
   if (answer.ok) return;
-  const told = answer.headers.get('X-Influxdb-Error');
-  throw told === null ? await refusalOf(answer) : new Error(told);
+  const reported = answer.headers.get('X-Influxdb-Error');
+  throw reported === null ? await serverErrorOf(answer) : new Error(reported);
 }

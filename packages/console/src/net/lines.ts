@@ -1,5 +1,5 @@
 /** Reads a response of lines that has no end of its own. */
-import { refusalOf } from './failure.ts';
+import { serverErrorOf } from './server-error.ts';
 
 /** Such responses have a line at least every 10 s. */
 const SILENCE_MS = 25_000;
@@ -18,10 +18,10 @@ export async function readLines(
   let timer = setTimeout(onSilence, SILENCE_MS);
   try {
     const signal = AbortSignal.any([init.signal, ending.signal]);
-    const answer = await fetch(url, { ...init, signal });
-    if (!answer.ok || answer.body === null) throw await refusalOf(answer);
+    const response = await fetch(url, { ...init, signal });
+    if (!response.ok || response.body === null) throw await serverErrorOf(response);
     let rest = '';
-    for await (const text of answer.body.pipeThrough(new TextDecoderStream())) {
+    for await (const text of response.body.pipeThrough(new TextDecoderStream())) {
       clearTimeout(timer);
       timer = setTimeout(onSilence, SILENCE_MS);
       const lines = text.split('\n');

@@ -3,10 +3,10 @@ import type { SqlDialect } from '@tdnode/common';
 import { LiveRows, type ColumnMeta } from '../model/live-rows.ts';
 import { liveSourceOf } from '../model/live-source.ts';
 import type { Words } from '../words/en.ts';
-import { Refusal } from './failure.ts';
+import { ServerError } from './server-error.ts';
 import { readLines } from './lines.ts';
 import type { Session } from './session.ts';
-import type { Answer } from './sql.ts';
+import type { StatementResult } from './sql.ts';
 
 /** How a subscription runs. */
 export interface LiveOptions {
@@ -15,7 +15,7 @@ export interface LiveOptions {
   /** The texts of its own errors. */
   readonly words: Words['live'];
   /** Receives the retained rows: at the start, shortly after new ones arrive, and at the end. */
-  readonly onAnswer: (answer: Answer) => void;
+  readonly onResult: (result: StatementResult) => void;
 }
 
 /** A message other than `rows`. */
@@ -35,7 +35,7 @@ const SHOW_MS = 250;
 export async function followRows(
   session: Session,
   sql: string,
-  { dialect, signal, words, onAnswer }: LiveOptions,
+  { dialect, signal, words, onResult }: LiveOptions,
 ): Promise<never> {
   const { parameters, body } = liveSourceOf(sql, words.usage);
   const query = new URLSearchParams({ ...parameters, time: 'utc' });
@@ -49,13 +49,13 @@ export async function followRows(
     if (live === undefined) return;
     const { received } = live;
     const elapsedMs = performance.now() - started;
-    onAnswer({
+    onResult({
       kind: 'rows',
       sql,
       dialect,
       table: live.table(),
       elapsedMs,
-      cut: undefined,
+      truncatedBy: undefined,
       received,
     });
   };
@@ -66,7 +66,8 @@ export async function followRows(
       return;
     }
     const notice = JSON.parse(line) as Notice;
-    if (notice.type === 'failure') throw new Refusal(notice.code, notice.desc, notice.detail ?? '');
+    if (notice.type === 'failure')
+      throw new ServerError(notice.code, notice.desc, notice.detail ?? '');
     if (notice.type !== 'start') return;
     if (notice.column_meta === undefined) throw new Error(words.database);
     live = new LiveRows(notice.column_meta);

@@ -1,12 +1,12 @@
 /** Runs statements over REST. Aborting the request cancels the statement on the server. */
 import type { SqlDialect } from '@tdnode/common';
-import { AnswerReader } from '../model/answer-reader.ts';
+import { ResultReader } from '../model/result-reader.ts';
 import type { Table } from '../model/table.ts';
-import { refusalOf } from './failure.ts';
+import { serverErrorOf } from './server-error.ts';
 import type { Session } from './session.ts';
 
 /** The result of a statement. */
-export type Answer =
+export type StatementResult =
   | { readonly kind: 'affected'; readonly rows: number; readonly elapsedMs: number }
   | {
       readonly kind: 'rows';
@@ -19,7 +19,7 @@ export type Answer =
        * Which side truncated the result: the server at `restfulRowLimit`, or this page at
        * `MAX_RESULT_BYTES`.
        */
-      readonly cut: 'server' | 'page' | undefined;
+      readonly truncatedBy: 'server' | 'page' | undefined;
       /** For a subscription, the total rows received; `table` holds only the newest. */
       readonly received?: number;
     };
@@ -36,7 +36,7 @@ export interface RunOptions {
 }
 
 /** Memory limit for one result. */
-export const MAX_ANSWER_BYTES = 100_000_000;
+export const MAX_RESULT_BYTES = 100_000_000;
 
 /** Sends a statement; resolves with the text of a successful response. */
 export async function postSql(
@@ -50,7 +50,7 @@ export async function postSql(
   }: Pick<RunOptions, 'db' | 'dialect'> & { readonly signal: AbortSignal; readonly accept: string },
 ): Promise<AsyncIterable<string>> {
   const path = db === undefined ? '/rest/sqlutc' : `/rest/sqlutc/${encodeURIComponent(db)}`;
-  const answer = await fetch(dialect === undefined ? path : `${path}?dialect=${dialect}`, {
+  const response = await fetch(dialect === undefined ? path : `${path}?dialect=${dialect}`, {
     method: 'POST',
     headers: {
       Authorization: session.authorization,
@@ -60,8 +60,8 @@ export async function postSql(
     body: sql,
     signal,
   });
-  if (!answer.ok || answer.body === null) throw await refusalOf(answer);
-  return answer.body.pipeThrough(new TextDecoderStream());
+  if (!response.ok || response.body === null) throw await serverErrorOf(response);
+  return response.body.pipeThrough(new TextDecoderStream());
 }
 
 /** Runs one statement. Throws ServerError, or an AbortError if `signal` is aborted. */
@@ -69,43 +69,44 @@ export async function runSql(
   session: Session,
   sql: string,
   { db, dialect, signal, onRows }: RunOptions,
-): Promise<Answer> {
+): Promise<StatementResult> {
   const started = performance.now();
-  const enough = new AbortController();
-  const either = signal === undefined ? enough.signal : AbortSignal.any([signal, enough.signal]);
+  const limitAbort = new AbortController();
+  const either =
+    signal === undefined ? limitAbort.signal : AbortSignal.any([signal, limitAbort.signal]);
   const body = await postSql(session, sql, { db, dialect, signal: either, accept: '*/*' });
-  const reader = new AnswerReader();
-  let cut: 'server' | 'page' | undefined;
+  const reader = new ResultReader();
+  let truncatedBy: 'server' | 'page' | undefined;
   for await (const piece of body) {
     reader.push(piece);
     onRows?.(reader.rows);
-    if (reader.bytes <= MAX_ANSWER_BYTES) continue;
-    cut = 'page';
+    if (reader.bytes <= MAX_RESULT_BYTES) continue;
+    truncatedBy = 'page';
     break;
   }
-  if (cut === 'page') enough.abort();
-  else if (!reader.isWhole) throw new Error('the response was truncated');
-  else if (reader.isTruncated) cut = 'server';
+  if (truncatedBy === 'page') limitAbort.abort();
+  else if (!reader.isComplete) throw new Error('the response was truncated');
+  else if (reader.isTruncated) truncatedBy = 'server';
   const elapsedMs = performance.now() - started;
   const { table } = reader;
   const first = table.columns[0];
   if (first?.name === 'affected_rows' && table.columns.length === 1)
     return { kind: 'affected', rows: first.numbers[0] ?? 0, elapsedMs };
-  return { kind: 'rows', sql, dialect, table, elapsedMs, cut };
+  return { kind: 'rows', sql, dialect, table, elapsedMs, truncatedBy };
 }
 
 /**
  * Runs a small query for the console's own lists, and returns its rows as objects keyed by column
  * name.
  */
-export async function askRows(
+export async function queryRows(
   session: Session,
   sql: string,
   options?: Omit<RunOptions, 'dialect'>,
 ): Promise<Record<string, string | number | null>[]> {
-  const answer = await runSql(session, sql, { ...options, dialect: 2 });
-  if (answer.kind === 'affected') return [];
-  const { columns, rows } = answer.table;
+  const result = await runSql(session, sql, { ...options, dialect: 2 });
+  if (result.kind === 'affected') return [];
+  const { columns, rows } = result.table;
   return Array.from({ length: rows }, (_, row) =>
     Object.fromEntries(
       columns.map((column) => [

@@ -6,9 +6,9 @@ import {
 } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import type { Table } from '../model/table.ts';
-import { sentenceOf } from '../net/failure.ts';
+import { errorMessageOf } from '../net/server-error.ts';
 import type { Session } from '../net/session.ts';
-import { runSql, type Answer } from '../net/sql.ts';
+import { runSql, type StatementResult } from '../net/sql.ts';
 import { useWords } from '../words/choose.ts';
 
 /** An input of an action's dialog. */
@@ -40,7 +40,7 @@ export interface Action {
 export const ActionContext = createContext<(action: Action) => void>(() => {});
 
 /** Returns a function that opens the dialog for an action. */
-export function useAct(): (action: Action) => void {
+export function useOpenAction(): (action: Action) => void {
   return useContext(ActionContext);
 }
 
@@ -58,12 +58,12 @@ async function perform(
   session: Session,
   values: Readonly<Record<string, string>>,
 ): Promise<string | undefined> {
-  let answer: Answer | undefined;
+  let result: StatementResult | undefined;
   if (action.run !== undefined) action.run();
-  else for (const sql of action.sql(values)) answer = await runSql(session, sql, { dialect: 2 });
+  else for (const sql of action.sql(values)) result = await runSql(session, sql, { dialect: 2 });
   action.onDone?.();
-  return answer?.kind === 'rows' && action.hidesResult !== true
-    ? plainText(answer.table)
+  return result?.kind === 'rows' && action.hidesResult !== true
+    ? plainText(result.table)
     : undefined;
 }
 
@@ -78,7 +78,7 @@ export function ActionDialog({ action, session, onClose }: Props) {
   const [values, setValues] = useState<Record<string, string>>(() =>
     Object.fromEntries(fields.map(({ name, value = '' }) => [name, value])),
   );
-  const [trouble, setTrouble] = useState('');
+  const [errorMessage, setErrorMessage] = useState('');
   const [result, setResult] = useState<string | undefined>();
   const [isBusy, setIsBusy] = useState(false);
   useEffect(() => dialog.current!.showModal(), []);
@@ -94,7 +94,7 @@ export function ActionDialog({ action, session, onClose }: Props) {
       if (text === undefined) close();
       else setResult(text);
     } catch (error) {
-      setTrouble(sentenceOf(error));
+      setErrorMessage(errorMessageOf(error));
       setIsBusy(false);
     }
   };
@@ -116,7 +116,7 @@ export function ActionDialog({ action, session, onClose }: Props) {
           <pre>{action.sql(shown).join(';\n')}</pre>
         </div>
         <p role="alert" class="trouble">
-          {trouble}
+          {errorMessage}
         </p>
         {result !== undefined && (
           <output class="will-run">

@@ -14,7 +14,7 @@ import { Login } from './login.tsx';
 export function App() {
   const [language, setLanguage] = useState<Language>(firstLanguage);
   const [session, setSession] = useState<Session | undefined>(savedSession);
-  const [isOver, setIsOver] = useState(false);
+  const [isExpired, setIsExpired] = useState(false);
   useEffect(() => {
     document.documentElement.lang = language;
   }, [language]);
@@ -25,17 +25,17 @@ export function App() {
   const enter = (next: Session): void => {
     saveSession(next);
     setSession(next);
-    setIsOver(false);
+    setIsExpired(false);
   };
   const leave = (wasRefused: boolean): void => {
     saveSession(undefined);
     setSession(undefined);
-    setIsOver(wasRefused);
+    setIsExpired(wasRefused);
   };
   return (
     <WordsContext.Provider value={dictionaries[language]}>
       {session === undefined ? (
-        <Login isOver={isOver} onEnter={enter} language={language} onLanguage={choose} />
+        <Login isExpired={isExpired} onEnter={enter} language={language} onLanguage={choose} />
       ) : (
         <Frame session={session} onLeave={leave} language={language} onLanguage={choose} />
       )}

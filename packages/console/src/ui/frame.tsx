@@ -8,7 +8,7 @@ import { ClusterPage } from './cluster/cluster-page.tsx';
 import { HealthPage } from './health/health-page.tsx';
 import { ImportPage } from './import/import-page.tsx';
 import { Mark, pageIcons } from './icons.tsx';
-import { PeoplePage } from './people/people-page.tsx';
+import { UsersPage } from './people/users-page.tsx';
 import { Preferences, type LanguageChoice } from './preferences.tsx';
 import { QueryPage } from './query/query-page.tsx';
 import { DropNotices } from './recovery/drop-notice.tsx';
@@ -125,7 +125,7 @@ function Pages({
       {page === 'alerts' && <AlertsPage session={session} />}
       {page === 'balance' && <BalancePage live={live} session={session} />}
       {page === 'recovery' && <RecoveryPage live={live} session={session} />}
-      {page === 'people' && <PeoplePage live={live} session={session} />}
+      {page === 'people' && <UsersPage live={live} session={session} />}
       <div hidden={page !== 'import'}>
         <ImportPage live={live} session={session} />
       </div>

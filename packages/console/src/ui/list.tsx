@@ -2,9 +2,9 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Row } from '../model/table.ts';
-import { sentenceOf } from '../net/failure.ts';
+import { errorMessageOf } from '../net/server-error.ts';
 import type { Session } from '../net/session.ts';
-import { askRows } from '../net/sql.ts';
+import { queryRows } from '../net/sql.ts';
 
 /**
  * Runs a statement on mount, every `everyMs` if given, and when `version` changes. `rows` is
@@ -17,37 +17,37 @@ export function useRows(
   version = 0,
 ): {
   readonly rows: readonly Row[] | undefined;
-  readonly trouble: string;
-  readonly ask: () => void;
+  readonly errorMessage: string;
+  readonly reload: () => void;
 } {
   const [rows, setRows] = useState<readonly Row[] | undefined>();
-  const [trouble, setTrouble] = useState('');
-  const [turn, setTurn] = useState(0);
+  const [errorMessage, setErrorMessage] = useState('');
+  const [reloads, setReloads] = useState(0);
   useEffect(() => {
-    const leaving = new AbortController();
+    const abort = new AbortController();
     let timer = 0;
-    const ask = async (): Promise<void> => {
+    const reload = async (): Promise<void> => {
       try {
-        setRows(await askRows(session, sql, { signal: leaving.signal }));
-        setTrouble('');
+        setRows(await queryRows(session, sql, { signal: abort.signal }));
+        setErrorMessage('');
       } catch (error) {
-        if (leaving.signal.aborted) return;
-        setTrouble(sentenceOf(error));
+        if (abort.signal.aborted) return;
+        setErrorMessage(errorMessageOf(error));
       }
-      if (everyMs !== undefined) timer = setTimeout(() => void ask(), everyMs);
+      if (everyMs !== undefined) timer = setTimeout(() => void reload(), everyMs);
     };
-    void ask();
+    void reload();
     return () => {
-      leaving.abort();
+      abort.abort();
       clearTimeout(timer);
     };
-  }, [session, sql, everyMs, turn, version]);
-  return { rows, trouble, ask: () => setTurn(turn + 1) };
+  }, [session, sql, everyMs, reloads, version]);
+  return { rows, errorMessage, reload: () => setReloads(reloads + 1) };
 }
 
 /** A column of a list. */
 export interface ListColumn<T> {
-  readonly head: string;
+  readonly header: string;
   readonly cell: (row: T) => ComponentChildren;
   readonly isNumber?: boolean;
 }
@@ -58,7 +58,7 @@ export function List<T>({
   rows,
   columns,
   empty,
-  trouble = '',
+  errorMessage = '',
   children,
 }: {
   readonly title: string;
@@ -67,7 +67,7 @@ export function List<T>({
   /** Shown if there are no rows. */
   readonly empty: string;
   /** Why the rows are missing or out of date. */
-  readonly trouble?: string;
+  readonly errorMessage?: string;
   /** Shown next to the title. */
   readonly children?: ComponentChildren;
 }) {
@@ -77,17 +77,17 @@ export function List<T>({
         <h2>{title}</h2>
         {children}
       </header>
-      {trouble !== '' && <p class="trouble">{trouble}</p>}
+      {errorMessage !== '' && <p class="trouble">{errorMessage}</p>}
       {rows.length === 0 ? (
-        trouble === '' && <p class="hint">{empty}</p>
+        errorMessage === '' && <p class="hint">{empty}</p>
       ) : (
         <div class="scroll" tabIndex={0} role="group" aria-label={title}>
           <table>
             <thead>
               <tr>
-                {columns.map(({ head, isNumber }) => (
-                  <th key={head} scope="col" class={isNumber === true ? 'number' : ''}>
-                    {head}
+                {columns.map(({ header, isNumber }) => (
+                  <th key={header} scope="col" class={isNumber === true ? 'number' : ''}>
+                    {header}
                   </th>
                 ))}
               </tr>
@@ -95,8 +95,8 @@ export function List<T>({
             <tbody>
               {rows.map((row, i) => (
                 <tr key={i}>
-                  {columns.map(({ head, cell, isNumber }) => (
-                    <td key={head} class={isNumber === true ? 'number' : ''}>
+                  {columns.map(({ header, cell, isNumber }) => (
+                    <td key={header} class={isNumber === true ? 'number' : ''}>
                       {cell(row)}
                     </td>
                   ))}

@@ -1,6 +1,6 @@
 import type { TargetedSubmitEvent } from 'preact';
 import { useState } from 'preact/hooks';
-import { isLoginOver, sentenceOf } from '../net/failure.ts';
+import { isAuthError, errorMessageOf } from '../net/server-error.ts';
 import { sessionOf, type Session } from '../net/session.ts';
 import { runSql } from '../net/sql.ts';
 import { useWords } from '../words/choose.ts';
@@ -9,7 +9,7 @@ import { Preferences, type LanguageChoice } from './preferences.tsx';
 
 interface Props extends LanguageChoice {
   /** The server has rejected the previous session. */
-  readonly isOver: boolean;
+  readonly isExpired: boolean;
   readonly onEnter: (session: Session) => void;
 }
 
@@ -19,9 +19,9 @@ interface Fields {
 }
 
 /** The login form. It verifies the credentials by running a trivial query. */
-export function Login({ isOver, onEnter, ...choice }: Props) {
+export function Login({ isExpired, onEnter, ...choice }: Props) {
   const words = useWords();
-  const [trouble, setTrouble] = useState('');
+  const [errorMessage, setErrorMessage] = useState('');
   const [isBusy, setIsBusy] = useState(false);
   const submit = async (event: TargetedSubmitEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
@@ -32,7 +32,7 @@ export function Login({ isOver, onEnter, ...choice }: Props) {
       await runSql(session, 'select server_version()', { dialect: 2 });
       onEnter(session);
     } catch (error) {
-      setTrouble(isLoginOver(error) ? words.login.wrong : sentenceOf(error));
+      setErrorMessage(isAuthError(error) ? words.login.wrong : errorMessageOf(error));
     } finally {
       setIsBusy(false);
     }
@@ -45,7 +45,7 @@ export function Login({ isOver, onEnter, ...choice }: Props) {
           {words.title}
         </h1>
         <p class="trouble" role="alert">
-          {trouble || (isOver ? words.login.over : '')}
+          {errorMessage || (isExpired ? words.login.over : '')}
         </p>
         <label>
           {words.login.user}

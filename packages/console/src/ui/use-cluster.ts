@@ -1,8 +1,8 @@
 /** The cluster state shared by all pages, kept current by one event stream. */
 import { useEffect, useState } from 'preact/hooks';
 import { applyMessage, type ClusterState, type Message } from '../model/cluster-state.ts';
-import { happeningsOf, remember, type Happening } from '../model/happenings.ts';
-import { noRates, withState, type RateMemory } from '../model/ingest-rate.ts';
+import { clusterEventsOf, addEvents, type ClusterEvent } from '../model/cluster-events.ts';
+import { noRates, withState, type RateHistory } from '../model/ingest-rate.ts';
 import { withSample, type CountSample } from '../model/statement-rates.ts';
 import { followEvents } from '../net/events.ts';
 import type { Session } from '../net/session.ts';
@@ -13,29 +13,29 @@ export interface Live {
   /** Server time of the last message, in ms. */
   readonly at: number;
   readonly isLost: boolean;
-  readonly rates: RateMemory;
+  readonly rates: RateHistory;
   /** Recent samples of the statement counters. */
   readonly samples: readonly CountSample[];
   /** When each incoming replica was first seen, in ms, by vnode key. */
   readonly arrivals: ReadonlyMap<string, number>;
   /** Newest first. */
-  readonly happenings: readonly Happening[];
+  readonly events: readonly ClusterEvent[];
 }
 
-const nothing: Live = {
+const initial: Live = {
   state: undefined,
   at: 0,
   isLost: false,
   rates: noRates,
   samples: [],
   arrivals: new Map(),
-  happenings: [],
+  events: [],
 };
 
 function after(live: Live, message: Message): Live {
   const state = applyMessage(live.state, message);
-  const news = live.state === undefined ? [] : happeningsOf(live.state, state, message.at);
-  const happenings = news.length === 0 ? live.happenings : remember(live.happenings, news);
+  const newEvents = live.state === undefined ? [] : clusterEventsOf(live.state, state, message.at);
+  const events = newEvents.length === 0 ? live.events : addEvents(live.events, newEvents);
   const arrivals = new Map(
     Object.entries(state.vnodes)
       .filter(([, { move }]) => move === 'in')
@@ -43,14 +43,14 @@ function after(live: Live, message: Message): Live {
   );
   const rates = withState(live.rates, state, message.at);
   const samples = withSample(live.samples, { at: message.at, statements: state.statements });
-  return { state, at: message.at, isLost: false, rates, samples, arrivals, happenings };
+  return { state, at: message.at, isLost: false, rates, samples, arrivals, events };
 }
 
 /** Follows the session's event stream. Calls `onRefused` if the server rejects the login. */
 export function useCluster(session: Session, onRefused: () => void): Live {
-  const [live, setLive] = useState(nothing);
+  const [live, setLive] = useState(initial);
   useEffect(() => {
-    const leaving = new AbortController();
+    const abort = new AbortController();
     void followEvents(
       session,
       {
@@ -58,9 +58,9 @@ export function useCluster(session: Session, onRefused: () => void): Live {
         lost: () => setLive((before) => ({ ...before, isLost: true })),
         refused: onRefused,
       },
-      leaving.signal,
+      abort.signal,
     );
-    return () => leaving.abort();
+    return () => abort.abort();
   }, [session]);
   return live;
 }

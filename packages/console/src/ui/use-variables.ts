@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Session } from '../net/session.ts';
-import { askRows } from '../net/sql.ts';
+import { queryRows } from '../net/sql.ts';
 
 /** Values by name; undefined until loaded. */
 export type Variables = ReadonlyMap<string, string> | undefined;
@@ -10,7 +10,7 @@ export function useVariables(session: Session): Variables {
   const [variables, setVariables] = useState<Variables>();
   useEffect(() => {
     const read = async (): Promise<void> => {
-      const rows = await askRows(session, 'show variables');
+      const rows = await queryRows(session, 'show variables');
       setVariables(new Map(rows.map((row) => [String(row['name']), String(row['value'])])));
     };
     read().catch(() => {}); // the parts of the page that need them stay hidden

@@ -1,11 +1,11 @@
-import { wholeSpan } from '../model/format.ts';
+import { inLargestUnit } from '../model/format.ts';
 
 function vnodes(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'vnode' : 'vnodes'} ${ids.join(', ')}`;
 }
 
 function duration(ms: number): string {
-  const [amount, unit] = wholeSpan(ms);
+  const [amount, unit] = inLargestUnit(ms);
   return `${amount} ${unit}${amount === 1 ? '' : 's'}`;
 }
 
@@ -68,8 +68,8 @@ export const en = {
     giveUp: (vgroup: string) => `Drop vgroup ${vgroup}`,
     giveUpHelp:
       'All tables and rows of this vgroup will be lost permanently, unless the host returns first.',
-    mnodeMaster: 'mnode, master',
-    mnodeSlave: 'mnode',
+    mnodeLeader: 'mnode, master',
+    mnodeFollower: 'mnode',
     noVnodes: 'No vnodes',
     log: 'Events',
     nothing: 'No events yet. Vnode moves, dnode status changes and new masters appear here.',
@@ -186,7 +186,7 @@ export const en = {
     saved: 'Saved',
     range: 'Time',
     last: (ms: number) => {
-      const [amount, unit] = wholeSpan(ms);
+      const [amount, unit] = inLargestUnit(ms);
       return amount === 1 ? `Last ${unit}` : `Last ${amount} ${unit}s`;
     },
     dialect: 'SQL dialect',
@@ -334,7 +334,7 @@ export const en = {
     purgeAll: 'Purge all',
     undo: 'Undo',
     grace: (ms: number) => {
-      const [amount, unit] = wholeSpan(ms);
+      const [amount, unit] = inLargestUnit(ms);
       return `You can undo this within ${amount} ${unit}${amount === 1 ? '' : 's'} (dropGrace).`;
     },
     noGrace: 'This cannot be undone, because dropGrace is 0.',

@@ -1,11 +1,11 @@
 /** The Chinese UI strings. */
-import { wholeSpan } from '../model/format.ts';
+import { inLargestUnit } from '../model/format.ts';
 import type { Words } from './en.ts';
 
 const UNITS = { day: '天', hour: '小时', minute: '分钟', second: '秒' } as const;
 
 function duration(ms: number): string {
-  const [amount, unit] = wholeSpan(ms);
+  const [amount, unit] = inLargestUnit(ms);
   return `${amount} ${UNITS[unit]}`;
 }
 
@@ -65,8 +65,8 @@ export const zh: Words = {
       '它的 vnode 会先迁移到其他 dnode。在它从本页消失之前，请让那里的 taosd 继续运行。清空数据目录后才能重新加入。',
     giveUp: (vgroup) => `放弃 vgroup ${vgroup}`,
     giveUpHelp: '除非该主机先恢复，否则此 vgroup 的所有表和数据将永久丢失。',
-    mnodeMaster: 'mnode 主',
-    mnodeSlave: 'mnode',
+    mnodeLeader: 'mnode 主',
+    mnodeFollower: 'mnode',
     noVnodes: '没有 vnode',
     log: '发生了什么',
     nothing: '暂时没有。迁移、主机上下线和主副本切换会显示在这里。',
@@ -170,7 +170,7 @@ export const zh: Words = {
     saved: '已保存',
     range: '时间',
     last: (ms) => {
-      const [amount, unit] = wholeSpan(ms);
+      const [amount, unit] = inLargestUnit(ms);
       return `最近 ${amount} ${UNITS[unit]}`;
     },
     dialect: 'SQL 方言',
@@ -312,7 +312,7 @@ export const zh: Words = {
     purgeAll: '全部清除',
     undo: '撤销',
     grace: (ms) => {
-      const [amount, unit] = wholeSpan(ms);
+      const [amount, unit] = inLargestUnit(ms);
       return `可在 ${amount} ${UNITS[unit]}内撤销（dropGrace）。`;
     },
     noGrace: 'dropGrace 为 0，此操作无法撤销。',

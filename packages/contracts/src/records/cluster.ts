@@ -11,7 +11,7 @@ import {
   type Shape,
   type TypeOf,
 } from '@tdnode/codec';
-import { dnodeOf, lifeOf, replicaIdOf } from '@tdnode/common';
+import { dnodeOf, incarnationOf, replicaIdOf } from '@tdnode/common';
 import { Level } from '../levels.ts';
 import { dnodeRole, type DnodeRole } from '../services/status.ts';
 
@@ -65,7 +65,11 @@ const mnode = mapped(
   'mnode',
   struct({ replicaId: u32, created: f64 }),
   ({ dnodeId, life, created }: MnodeState) => ({ replicaId: replicaIdOf(life, dnodeId), created }),
-  ({ replicaId, created }) => ({ dnodeId: dnodeOf(replicaId), life: lifeOf(replicaId), created }),
+  ({ replicaId, created }) => ({
+    dnodeId: dnodeOf(replicaId),
+    life: incarnationOf(replicaId),
+    created,
+  }),
 );
 
 /** Ids in `[from, to)`. */

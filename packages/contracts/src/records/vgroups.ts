@@ -11,7 +11,7 @@ import {
   variant,
   type TypeOf,
 } from '@tdnode/codec';
-import { dnodeOf, lifeOf, replicaIdOf } from '@tdnode/common';
+import { dnodeOf, incarnationOf, replicaIdOf } from '@tdnode/common';
 import { changePayload } from '../changes.ts';
 import { uids } from '../values.ts';
 
@@ -38,7 +38,7 @@ const move = mapped(
   ({ replicaId, source }) =>
     replicaId === 0 && source === 0
       ? undefined
-      : { target: dnodeOf(replicaId), source, life: lifeOf(replicaId) },
+      : { target: dnodeOf(replicaId), source, life: incarnationOf(replicaId) },
 );
 
 /**

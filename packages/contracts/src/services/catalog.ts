@@ -127,27 +127,27 @@ const position = {
   epoch: text(64),
   sequence: count,
 };
-export type ChangePlace = ObjectOf<typeof position>;
+export type ChangePosition = ObjectOf<typeof position>;
 const place = struct(position);
 
 /** The changes up to a position. */
-export const changeNews = struct({
+export const catalogUpdate = struct({
   ...position,
   changes: list(catalogChange, MAX_CHANGES_KEPT),
   /** The list does not reach back to the caller's position, so the caller must clear its cache. */
   isReset: bool,
 });
-export type ChangeNews = TypeOf<typeof changeNews>;
+export type CatalogUpdate = TypeOf<typeof catalogUpdate>;
 
 /** A supertable as the caller knew it when it read tag values. Its tags may have changed since, so values are matched by id. */
-const taggedStable = struct({ name, uid: f64, tagIds: list(count, MAX_TAGS) });
-export type TaggedStable = TypeOf<typeof taggedStable>;
+const taggedSupertable = struct({ name, uid: f64, tagIds: list(count, MAX_TAGS) });
+export type TaggedSupertable = TypeOf<typeof taggedSupertable>;
 
 /** Served by the mnode leader. `MnodeService` documents their semantics. */
 export const catalogCalls = service('mnode', {
   execute: call({
     request: struct({ sql: text(MAX_SMALL_BYTES), session, place }),
-    response: struct({ value: adminResult, news: changeNews }),
+    response: struct({ value: adminResult, news: catalogUpdate }),
     isIdempotent: false,
     maxBytes: MAX_LIST_BYTES,
     deadlineMs: 120_000,
@@ -169,12 +169,12 @@ export const catalogCalls = service('mnode', {
   ensureChildTables: call({
     request: struct({
       db: name,
-      stable: taggedStable,
+      stable: taggedSupertable,
       tables: list(struct({ name, tags: list(tagValue, MAX_TAGS) }), MAX_NAMES),
       session,
       place,
     }),
-    response: struct({ value: list(tableMeta, MAX_NAMES), news: changeNews }),
+    response: struct({ value: list(tableMeta, MAX_NAMES), news: catalogUpdate }),
     isIdempotent: true,
     maxBytes: MAX_LIST_BYTES,
     deadlineMs: 120_000,
@@ -184,7 +184,7 @@ export const catalogCalls = service('mnode', {
    */
   changes: call({
     request: place,
-    response: changeNews,
+    response: catalogUpdate,
     isIdempotent: true,
     lane: 'control',
     deadlineMs: CHANGE_WAIT_MS + 5_000,

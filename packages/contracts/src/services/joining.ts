@@ -21,7 +21,7 @@ const unsigned = { ...control, cluster: 'unsigned', maxBytes: 4096 } as const;
 
 /** The caller's claimed, unverified identity. `clusterId` is empty outside a cluster. */
 const caller = { endPoint, clusterId: id };
-export type Stranger = ObjectOf<typeof caller>;
+export type JoinCaller = ObjectOf<typeof caller>;
 
 const identity = {
   /** 0 before it has joined, and for an arbitrator. */
@@ -30,7 +30,7 @@ const identity = {
   clusterId: id,
   version: id,
 };
-export type PingAnswer = ObjectOf<typeof identity>;
+export type PingResponse = ObjectOf<typeof identity>;
 
 const greeting = struct({
   ...identity,
@@ -40,7 +40,7 @@ const greeting = struct({
    */
   letterBox: id,
 });
-export type GreetAnswer = TypeOf<typeof greeting>;
+export type GreetResponse = TypeOf<typeof greeting>;
 
 /** Identifies a dnode, for start-up checks, `taos` and tests. */
 export const ping = call({
@@ -64,10 +64,10 @@ const joinResponse = struct({
   /** Why it was not admitted, why the secret did not reach it, or that its endpoint is being called. */
   detail: text(2048),
 });
-export type KnockAnswer = TypeOf<typeof joinResponse>;
+export type JoinResponse = TypeOf<typeof joinResponse>;
 
 /** A join request. If `create dnode` has named the endpoint, the mnode leader then calls `entrust` there. */
-export const knock = call({
+export const requestJoin = call({
   ...unsigned,
   name: 'mnode.knock',
   request: struct(caller),
@@ -76,7 +76,7 @@ export const knock = call({
 
 /** The cluster's secret, sealed for the receiver: see `SealedSecret`. */
 const sealedSecret = { ...caller, from: id, sealed: blob(512) };
-export type Entrusting = ObjectOf<typeof sealedSecret>;
+export type EntrustRequest = ObjectOf<typeof sealedSecret>;
 
 /**
  * Delivers the cluster's secret to a joining dnode. Resolves when the receiver has verified and

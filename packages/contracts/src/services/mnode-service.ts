@@ -6,7 +6,7 @@ import type {
   DbMeta,
   Session,
   TableMeta,
-  TaggedStable,
+  TaggedSupertable,
   UserMeta,
 } from './catalog.ts';
 import type { FeedService } from './feed.ts';
@@ -19,8 +19,8 @@ export interface LoginClient {
   readonly isGone: () => boolean;
 }
 
-/** Builds a `TaggedStable` with the tag ids of `schema`. */
-export function taggedStable(name: string, uid: number, schema: Schema): TaggedStable {
+/** Builds a `TaggedSupertable` with the tag ids of `schema`. */
+export function taggedSupertable(name: string, uid: number, schema: Schema): TaggedSupertable {
   return { name, uid, tagIds: schema.tags.map(({ colId }) => colId) };
 }
 
@@ -61,7 +61,7 @@ export interface MnodeService {
    */
   ensureChildTables(
     db: string,
-    stable: TaggedStable,
+    supertable: TaggedSupertable,
     tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[],
     session: Session,
     rowsFollow?: boolean,

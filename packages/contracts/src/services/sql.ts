@@ -79,7 +79,7 @@ export const sqlHead = union({
 export type SqlHead = TypeOf<typeof sqlHead>;
 
 /** A statement's result. */
-export type SqlAnswer =
+export type SqlCallResult =
   | Member<SqlHead, 'affected'>
   | (Member<SqlHead, 'rows'> & { readonly batches: AsyncIterable<Batch> | Iterable<Batch> });
 

@@ -105,7 +105,7 @@ const response = union({
   /** It was dropped and may not rejoin with its old data. It exits with status 78. */
   dropped: variant(3, { detail: message }),
 });
-export type StatusAnswer = TypeOf<typeof response>;
+export type StatusResponse = TypeOf<typeof response>;
 
 /**
  * The status report call. Dnodes of no cluster, or of another, may also call it: that is how they

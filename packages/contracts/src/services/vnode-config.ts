@@ -5,15 +5,15 @@ import type { DbOptions } from '@tdnode/common';
 import { MAX_REPLICAS } from '../limits.ts';
 import { dbOptions, endPoint, feedKeep, name, vgId, type FeedKeep } from '../values.ts';
 
-const MAX_STABLE_KEEPS = 1_000_000;
+const MAX_SUPERTABLE_KEEPS = 1_000_000;
 
 /** A dnode and where it listens. */
 export const dnodeAddress = struct({ dnodeId: count, endPoint });
 export type DnodeAddress = TypeOf<typeof dnodeAddress>;
 
 /** The number of days for which a supertable's rows are kept. */
-const stableKeep = struct({ uid: f64, days: f64 });
-export type StableKeep = TypeOf<typeof stableKeep>;
+const supertableKeep = struct({ uid: f64, days: f64 });
+export type SupertableKeep = TypeOf<typeof supertableKeep>;
 
 /** The configuration of a vnode. */
 export const vnodeConfig = struct({
@@ -23,7 +23,7 @@ export const vnodeConfig = struct({
   /** In the order of `show vgroups`. */
   replicas: list(dnodeAddress, MAX_REPLICAS),
   /** Supertables with a shorter retention than the database's. Omitted if there are none. */
-  stableKeeps: optional(list(stableKeep, MAX_STABLE_KEEPS)),
+  stableKeeps: optional(list(supertableKeep, MAX_SUPERTABLE_KEEPS)),
   /** Omitted if the database has no topic and no continuous query reads it. */
   feedKeep: optional(feedKeep),
 });
@@ -32,11 +32,11 @@ export type VnodeConfig = TypeOf<typeof vnodeConfig>;
 /** A checksum of a vnode's options and retention, which the mnode compares with its own. */
 export function optionsHash(
   options: DbOptions,
-  stableKeeps: readonly StableKeep[] = [],
+  supertableKeeps: readonly SupertableKeep[] = [],
   feed?: FeedKeep,
 ): number {
   const names = Object.keys(options).sort() as (keyof DbOptions)[];
-  const keeps = stableKeeps.map(({ uid, days }) => `${uid}=${days}`).sort();
+  const keeps = supertableKeeps.map(({ uid, days }) => `${uid}=${days}`).sort();
   if (feed !== undefined) keeps.push(`feed=${feed.ms},${feed.bytes}`);
   return crc32([...names.map((key) => `${key}=${String(options[key])}`), ...keeps].join(';'));
 }

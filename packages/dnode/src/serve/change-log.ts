@@ -3,8 +3,8 @@ import {
   CHANGE_WAIT_MS,
   MAX_CHANGES_KEPT,
   type CatalogChange,
-  type ChangeNews,
-  type ChangePlace,
+  type CatalogUpdate,
+  type ChangePosition,
 } from '@tdnode/contracts';
 
 /**
@@ -22,7 +22,7 @@ export class ChangeLog {
   /**
    * Appends a change and wakes the pollers. Returns the update for a client that was up to date.
    */
-  add(change: CatalogChange): ChangeNews {
+  add(change: CatalogChange): CatalogUpdate {
     this.#changes.push(change);
     this.#sequence++;
     if (this.#changes.length > 2 * MAX_CHANGES_KEPT) this.#changes.splice(0, MAX_CHANGES_KEPT);
@@ -31,7 +31,7 @@ export class ChangeLog {
   }
 
   /** Returns the changes after a position, or a reset if it is from another epoch or too old. */
-  since(place: ChangePlace): ChangeNews {
+  since(place: ChangePosition): CatalogUpdate {
     const missing = this.#sequence - place.sequence;
     const here = { epoch: this.#epoch, sequence: this.#sequence };
     const isKnown = place.epoch === this.#epoch && missing >= 0;
@@ -45,7 +45,7 @@ export class ChangeLog {
    * Like `since`, but first waits for a change, for at most `CHANGE_WAIT_MS` or until `signal`
    * aborts.
    */
-  async wait(place: ChangePlace, signal: AbortSignal): Promise<ChangeNews> {
+  async wait(place: ChangePosition, signal: AbortSignal): Promise<CatalogUpdate> {
     if (place.epoch === this.#epoch && place.sequence === this.#sequence && !signal.aborted) {
       await new Promise<void>((resolve) => {
         const wake = (): void => {

@@ -1,5 +1,5 @@
 /** Tests `ClusterClient` against two dnodes: load balancing and failover. */
-import { ClusterClient, answerRows } from '@tdnode/client';
+import { ClusterClient, collectRows } from '@tdnode/client';
 import {
   ErrorCode,
   SqlType,
@@ -8,7 +8,7 @@ import {
   type Batch,
   type StrVector,
 } from '@tdnode/common';
-import type { SqlAnswer } from '@tdnode/contracts';
+import type { SqlCallResult } from '@tdnode/contracts';
 import { afterEach, expect, test } from 'vitest';
 import { listeningServer } from '../../../rpc/test/nodes.ts';
 import { serveSqlClients, type SqlBackend } from './serve-sql.ts';
@@ -32,7 +32,7 @@ function texts(values: readonly string[]): StrVector {
 }
 
 /** Builds a result of `show dnodes` from endpoints and their status. */
-function dnodes(rows: readonly (readonly [string, string])[]): SqlAnswer {
+function dnodes(rows: readonly (readonly [string, string])[]): SqlCallResult {
   const column = (name: string) => ({ name, type: SqlType.BINARY, bytes: 134 });
   const batch: Batch = {
     rows: rows.length,
@@ -46,7 +46,7 @@ function dnodes(rows: readonly (readonly [string, string])[]): SqlAnswer {
   };
 }
 
-type Answer = (sql: string) => SqlAnswer;
+type Answer = (sql: string) => SqlCallResult;
 
 interface FakeDnode {
   readonly endPoint: string;
@@ -72,22 +72,22 @@ async function dnode(answer: Answer): Promise<FakeDnode> {
   return { endPoint, asked, close };
 }
 
-function clientOf(endPoint: string, silent: string[], patienceMs = 2000): ClusterClient {
+function clientOf(endPoint: string, silent: string[], retryTimeoutMs = 2000): ClusterClient {
   const client = new ClusterClient({
     endPoints: [endPoint],
     user: 'root',
     password: 'taosdata',
     program: 'test',
     clock: systemClock,
-    patienceMs,
+    retryTimeoutMs,
     pause: () => new Promise((resolve) => setImmediate(resolve)),
-    onSilent: (one) => silent.push(one),
+    onUnreachable: (one) => silent.push(one),
   });
   closing.push(() => client.close());
   return client;
 }
 
-const stored: SqlAnswer = { kind: 'affected', rows: 1 };
+const stored: SqlCallResult = { kind: 'affected', rows: 1 };
 
 /** Starts two dnodes whose `show dnodes` also lists an offline and an unreachable one. */
 async function cluster(answer: Answer): Promise<readonly [FakeDnode, FakeDnode]> {
@@ -110,7 +110,8 @@ test('dnodes are discovered and used round-robin, and one that went down is skip
   const client = clientOf(one.endPoint, silent);
   expect(await client.discover()).toEqual(['nowhere.invalid:6030']);
   expect(client.endPoints).toEqual([one.endPoint, other.endPoint]);
-  for (let turn = 0; turn < 4; turn++) await client.execute(`insert ${turn}`, { turn });
+  for (let dnodeIndex = 0; dnodeIndex < 4; dnodeIndex++)
+    await client.execute(`insert ${dnodeIndex}`, { dnodeIndex });
   const inserts = ({ asked }: FakeDnode): string[] =>
     asked.filter((sql) => sql.startsWith('insert'));
   expect([inserts(one), inserts(other)]).toEqual([
@@ -118,8 +119,8 @@ test('dnodes are discovered and used round-robin, and one that went down is skip
     ['insert 1', 'insert 3'],
   ]);
   await other.close();
-  await client.execute(new TextEncoder().encode('insert 5'), { turn: 5 });
-  await client.execute('insert 7', { turn: 7 });
+  await client.execute(new TextEncoder().encode('insert 5'), { dnodeIndex: 5 });
+  await client.execute('insert 7', { dnodeIndex: 7 });
   expect(inserts(one)).toEqual(['insert 0', 'insert 2', 'insert 5', 'insert 7']);
   expect(silent).toEqual([other.endPoint]);
 });
@@ -145,6 +146,6 @@ test('transient errors are retried, and permanent ones are thrown immediately', 
 });
 
 test('a small result is converted to rows', async () => {
-  expect((await answerRows(dnodes([['a:1', 'ready']]))).rows).toEqual([['a:1', 'ready']]);
-  expect((await answerRows(stored)).rows).toEqual([]);
+  expect((await collectRows(dnodes([['a:1', 'ready']]))).rows).toEqual([['a:1', 'ready']]);
+  expect((await collectRows(stored)).rows).toEqual([]);
 });

@@ -5,7 +5,7 @@ import {
   routed,
   serve,
   type CallServer,
-  type ChangeNews,
+  type CatalogUpdate,
   type FeedService,
   type MnodeService,
 } from '@tdnode/contracts';
@@ -24,17 +24,20 @@ export interface MnodeSource<S extends MnodeService = MnodeService> extends Pick
   /** Awaited before a statement returns, whether it failed or not. */
   readonly afterStatement?: () => Promise<void>;
   /** Called with each change, for a client that does not poll (`MnodeClient.applyChanges`). */
-  readonly push?: (news: ChangeNews) => void;
+  readonly push?: (news: CatalogUpdate) => void;
 }
 
 /**
  * The source for calls from other dnodes: the local mnode while it is the leader. It bypasses the
  * router, because forwarding could loop.
  */
-export function ownLeader(router: MnodeRouter, demandMaster: () => void): MnodeSource<Mnode> {
+export function localLeaderSource(
+  router: MnodeRouter,
+  requireLeader: () => void,
+): MnodeSource<Mnode> {
   return {
     current: () => {
-      demandMaster();
+      requireLeader();
       if (router.local === undefined) throw notHere('mnode');
       return router.local;
     },
@@ -62,8 +65,8 @@ export function serveMnode(server: CallServer, source: MnodeSource): () => void 
       const value = await current().execute(sql, session).finally(source.afterStatement);
       return { value, news: changes.since(place) };
     },
-    ensureChildTables: async ({ db, stable, tables, session, place }) => {
-      const value = await current().ensureChildTables(db, stable, tables, session);
+    ensureChildTables: async ({ db, stable: supertable, tables, session, place }) => {
+      const value = await current().ensureChildTables(db, supertable, tables, session);
       return { value, news: changes.since(place) };
     },
     authenticate: ({ user, password, address }, { signal }) => {

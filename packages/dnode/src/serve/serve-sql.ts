@@ -18,7 +18,7 @@ import {
   type LoginClient,
   type RowWrite,
   type RowsWritten,
-  type SqlAnswer,
+  type SqlCallResult,
   type SqlCaller,
   type SqlConnection,
   type SqlHead,
@@ -45,7 +45,7 @@ export interface SqlBackend {
       readonly dialect: SqlDialect | undefined;
       readonly signal: AbortSignal | undefined;
     },
-  ): Promise<SqlAnswer>;
+  ): Promise<SqlCallResult>;
   writeRows(
     write: RowWrite,
     context: { readonly user: string; readonly signal: AbortSignal },
@@ -98,7 +98,7 @@ async function serveSql(
   });
   if (response.destroyed) return;
   response.writeHead(200, BINARY);
-  await sendAnswer(
+  await sendResult(
     response,
     answer.kind === 'affected'
       ? answer
@@ -192,7 +192,7 @@ function credentials(request: IncomingMessage): { user: string; password: string
   return authorization.login;
 }
 
-async function sendAnswer(response: ServerResponse, answer: SqlAnswer): Promise<void> {
+async function sendResult(response: ServerResponse, answer: SqlCallResult): Promise<void> {
   if (answer.kind === 'affected') {
     await sendStream(response, streamOf([]), { head: encode(sqlHead, answer) });
     return;

@@ -33,7 +33,7 @@ import {
   type CallClient,
   type CatalogChange,
   type MnodeService,
-  type StatusAnswer,
+  type StatusResponse,
   type StatusReport,
   type TableMeta,
   type VnodeConfig,
@@ -253,11 +253,11 @@ function remoteMnode(...mnodes: string[]): MnodeClient {
   return remote;
 }
 
-async function listeningMnode(mnode: TestMnode, demandMaster = (): void => {}): Promise<string> {
+async function listeningMnode(mnode: TestMnode, requireLeader = (): void => {}): Promise<string> {
   let stop = (): void => {};
   const endPoint = await listening((server) => {
     stop = serveMnode(server, {
-      current: () => (demandMaster(), mnode.service),
+      current: () => (requireLeader(), mnode.service),
       onChange: mnode.service.onChange,
     });
   });
@@ -301,23 +301,23 @@ test('a remote mnode returns the same results as a local one', async () => {
 });
 
 test('redirects are followed, a dead mnode is skipped, and the leader is remembered', async () => {
-  const asked = { slave: 0, master: 0 };
-  const master = await listeningMnode(
+  const asked = { follower: 0, leader: 0 };
+  const leader = await listeningMnode(
     testMnode({
       user: () => (
-        asked.master++,
+        asked.leader++,
         Promise.resolve({ name: 'u', privilege: 'super', passwordId: '1' })
       ),
     }),
   );
-  const slave = await listeningMnode(testMnode(), () => {
-    asked.slave++;
-    throw new RedirectError([master]);
+  const follower = await listeningMnode(testMnode(), () => {
+    asked.follower++;
+    throw new RedirectError([leader]);
   });
-  const remote = remoteMnode('127.0.0.1:1', slave);
+  const remote = remoteMnode('127.0.0.1:1', follower);
   for (let i = 0; i < 3; i++) await remote.user('u');
-  expect(asked).toEqual({ slave: 1, master: 3 });
-  expect(remote.master).toBe(master);
+  expect(asked).toEqual({ follower: 1, leader: 3 });
+  expect(remote.leader).toBe(leader);
 });
 
 test('a call waits for an election, up to a deadline', async () => {
@@ -357,28 +357,28 @@ test("each change is delivered once, the caller's own before its result; a new m
     random: seededRandom(1),
   });
   closing.push(() => remote.close());
-  const heard: string[] = [];
+  const received: string[] = [];
   let wake = (): void => {};
   const until = (count: number): Promise<void> =>
     new Promise((resolve) => {
-      wake = () => (heard.length >= count ? resolve() : undefined);
+      wake = () => (received.length >= count ? resolve() : undefined);
       wake();
     });
   remote.onChange(({ db, table: name }) => {
-    heard.push(`${db}.${name}`);
+    received.push(`${db}.${name}`);
     wake();
   });
   await until(1); // the first response is a reset
   await remote.execute('alter', session);
-  expect(heard).toEqual(['.undefined', 'd1.own']);
+  expect(received).toEqual(['.undefined', 'd1.own']);
   mnode.change({ db: 'd1', table: 'x' });
   mnode.change({ db: 'd2', table: undefined });
   await until(4);
-  expect(heard.slice(2)).toEqual(['d1.x', 'd2.undefined']);
+  expect(received.slice(2)).toEqual(['d1.x', 'd2.undefined']);
   mnodes = [other];
   await closing.splice(0, 1)[0]!(); // the first server stops
   await until(5);
-  expect(heard.slice(4)).toEqual(['.undefined']);
+  expect(received.slice(4)).toEqual(['.undefined']);
 });
 
 test('users are cached while changes are followed, and invalidated by a change to that user', async () => {
@@ -390,10 +390,10 @@ test('users are cached while changes are followed, and invalidated by a change t
   await remote.authenticate('u', 'p');
   await remote.authenticate('u', 'p');
   expect(asked).toBe(2); // no change listener, so no caching
-  let hear = (): void => {};
-  const news = (): Promise<void> => new Promise((resolve) => (hear = resolve));
+  let onNews = (): void => {};
+  const news = (): Promise<void> => new Promise((resolve) => (onNews = resolve));
   const first = news();
-  closing.push(remote.onChange(() => hear()));
+  closing.push(remote.onChange(() => onNews()));
   await first;
   for (let i = 0; i < 3; i++) await remote.authenticate('u', 'p');
   await remote.user('u');
@@ -462,7 +462,7 @@ test('heartbeats, pings and commands arrive unchanged', async () => {
       },
     ],
   };
-  const answer: StatusAnswer = {
+  const answer: StatusResponse = {
     kind: 'welcome',
     dnodeId: 2,
     clusterId: 'c1',
@@ -479,8 +479,8 @@ test('heartbeats, pings and commands arrive unchanged', async () => {
   const { service, asked } = recorder({ vnodeReport: report.vnodes[1] });
   let got: StatusReport | undefined;
   const endPoint = await listening((server) => {
-    server.handle(status, async (said, { caller }) => {
-      got = said;
+    server.handle(status, async (sent, { caller }) => {
+      got = sent;
       expect(caller.clusterId).toBe('');
       return answer;
     });
@@ -493,10 +493,10 @@ test('heartbeats, pings and commands arrive unchanged', async () => {
     }));
     serve(server, commandCalls, service);
   });
-  const knocking = client({ clusterId: '' });
-  expect(await knocking.call(endPoint, status, report)).toEqual(answer);
+  const joining = client({ clusterId: '' });
+  expect(await joining.call(endPoint, status, report)).toEqual(answer);
   expect(got).toEqual(report);
-  expect(await knocking.call(endPoint, ping, undefined)).toMatchObject({ clusterId: 'c1' });
+  expect(await joining.call(endPoint, ping, undefined)).toMatchObject({ clusterId: 'c1' });
   const commands = clientOf(commandCalls, client(), () => endPoint);
   const change = { kind: 'promote', replicaId: 3 } as const;
   await commands.createVnode({ config, life: 3 });

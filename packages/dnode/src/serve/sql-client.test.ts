@@ -3,7 +3,7 @@
  */
 import { SqlClient, type SqlClientOptions } from '@tdnode/client';
 import { ErrorCode, SqlType, TaosError, f64Vector, type Batch } from '@tdnode/common';
-import type { SqlAnswer, SqlCaller, SqlWelcome } from '@tdnode/contracts';
+import type { SqlCallResult, SqlCaller, SqlWelcome } from '@tdnode/contracts';
 import { afterEach, expect, test } from 'vitest';
 import { listeningServer } from '../../../rpc/test/nodes.ts';
 import { serveSqlClients, type SqlBackend } from './serve-sql.ts';
@@ -19,8 +19,8 @@ const columns = [{ name: 'ts', type: SqlType.TIMESTAMP, bytes: 8 }];
 type Context = Parameters<SqlBackend['execute']>[1];
 
 class Backend implements SqlBackend {
-  readonly answer: (sql: string, context: Context) => SqlAnswer;
-  readonly heard: string[] = [];
+  readonly answer: (sql: string, context: Context) => SqlCallResult;
+  readonly events: string[] = [];
   welcome: SqlWelcome = { version: 'v', timezone: 'UTC', endPoints: [] };
 
   constructor(answer: Backend['answer'] = () => ({ kind: 'affected', rows: 0 })) {
@@ -31,17 +31,17 @@ class Backend implements SqlBackend {
     if (user !== 'root' || password !== 'a:ö') throw new TaosError(ErrorCode.RPC_AUTH_FAILURE);
   }
 
-  async execute(sql: Uint8Array, context: Context): Promise<SqlAnswer> {
+  async execute(sql: Uint8Array, context: Context): Promise<SqlCallResult> {
     return this.answer(new TextDecoder().decode(sql), context);
   }
 
   greet({ connection }: SqlCaller): SqlWelcome {
-    this.heard.push(`greet ${connection?.program}`);
+    this.events.push(`greet ${connection?.program}`);
     return this.welcome;
   }
 
   leave({ connection }: SqlCaller): void {
-    this.heard.push(`leave ${connection?.program}`);
+    this.events.push(`leave ${connection?.program}`);
   }
 }
 
@@ -60,7 +60,7 @@ function shell(endPoint: string, options: Partial<SqlClientOptions> = {}): SqlCl
   return made;
 }
 
-async function drawn(answer: SqlAnswer): Promise<Batch[]> {
+async function readBatches(answer: SqlCallResult): Promise<Batch[]> {
   const batches: Batch[] = [];
   if (answer.kind === 'rows') for await (const one of answer.batches) batches.push(one);
   return batches;
@@ -81,19 +81,19 @@ test('a client gets row counts, rows and errors, and needs the right password', 
     return { kind: 'rows', columns, precision: 'ns', batches: [batch, batch] };
   });
   const { endPoint } = await serve(backend);
-  const asking = shell(endPoint);
-  expect(await asking.execute('insert')).toEqual({ kind: 'affected', rows: 3 });
-  const answer = await asking.execute('select', { db: 'd1', timezone: 'UTC' });
+  const client = shell(endPoint);
+  expect(await client.execute('insert')).toEqual({ kind: 'affected', rows: 3 });
+  const answer = await client.execute('select', { db: 'd1', timezone: 'UTC' });
   expect(answer).toMatchObject({ kind: 'rows', columns, precision: 'ns' });
-  expect(await drawn(answer)).toEqual([batch, batch]);
-  await expect(asking.execute('bad')).rejects.toMatchObject({
+  expect(await readBatches(answer)).toEqual([batch, batch]);
+  await expect(client.execute('bad')).rejects.toMatchObject({
     code: 534,
     detail: 'near bad',
     position: 0,
   });
-  const stranger = shell(endPoint, { password: 'wrong' });
-  await expect(stranger.execute('insert')).rejects.toMatchObject({ code: 3 });
-  await expect(stranger.connect()).rejects.toMatchObject({ code: 3 });
+  const wrongPassword = shell(endPoint, { password: 'wrong' });
+  await expect(wrongPassword.execute('insert')).rejects.toMatchObject({ code: 3 });
+  await expect(wrongPassword.connect()).rejects.toMatchObject({ code: 3 });
 });
 
 test('an error after the first rows is thrown to the reader', async () => {
@@ -108,7 +108,7 @@ test('an error after the first rows is thrown to the reader', async () => {
   }));
   const { endPoint } = await serve(backend);
   const answer = await shell(endPoint).execute('select');
-  await expect(drawn(answer)).rejects.toMatchObject({
+  await expect(readBatches(answer)).rejects.toMatchObject({
     code: ErrorCode.TSC_QUERY_CANCELLED,
     detail: 'kill query 1:1',
   });
@@ -121,11 +121,11 @@ test('a connection has its own database, time zone and program name', async () =
     return { kind: 'affected', rows: 0, ...(sql === 'use d2' ? { db: 'd2' } : {}) };
   });
   const { endPoint } = await serve(backend);
-  const asking = shell(endPoint, { db: 'd1', timezone: 'UTC-8', program: 'taosdump' });
-  for (const sql of ['insert', 'use d2', 'insert']) await asking.execute(sql);
-  await asking.execute('insert', { db: 'd3', timezone: 'UTC' });
-  await asking.execute('insert');
-  expect(asking.db).toBe('d2');
+  const client = shell(endPoint, { db: 'd1', timezone: 'UTC-8', program: 'taosdump' });
+  for (const sql of ['insert', 'use d2', 'insert']) await client.execute(sql);
+  await client.execute('insert', { db: 'd3', timezone: 'UTC' });
+  await client.execute('insert');
+  expect(client.db).toBe('d2');
   expect(asked.map((one) => (one as unknown[])[0])).toEqual(['d1', 'd1', 'd2', 'd3', 'd2']);
   expect(asked[0]).toEqual(['d1', 'UTC-8', 'taosdump', process.pid]);
   expect(asked[3]).toEqual(['d3', 'UTC', 'taosdump', process.pid]);
@@ -135,11 +135,11 @@ test('a connection registers with the server, and deregisters on close', async (
   const backend = new Backend();
   const { endPoint } = await serve(backend);
   backend.welcome = { version: '2.1.2.0', timezone: 'UTC', endPoints: [endPoint, 'h2:6030'] };
-  const asking = shell(endPoint);
-  expect(await asking.connect()).toEqual(backend.welcome);
-  expect(asking.endPoints).toEqual([endPoint, 'h2:6030']);
-  await asking.close();
-  expect(backend.heard).toEqual(['greet taos', 'greet taos', 'leave taos']);
+  const client = shell(endPoint);
+  expect(await client.connect()).toEqual(backend.welcome);
+  expect(client.endPoints).toEqual([endPoint, 'h2:6030']);
+  await client.close();
+  expect(backend.events).toEqual(['greet taos', 'greet taos', 'leave taos']);
 });
 
 test('the client fails over when its dnode goes down', async () => {
@@ -148,19 +148,19 @@ test('the client fails over when its dnode goes down', async () => {
   const backend = new Backend();
   backend.welcome = welcome;
   const third = await serve(backend);
-  const asking = shell(third.endPoint, { db: 'd1' });
-  await asking.connect();
+  const client = shell(third.endPoint, { db: 'd1' });
+  await client.connect();
   await third.close();
   await first.close();
-  expect(await asking.execute('select 1')).toEqual({ kind: 'affected', rows: 0 });
-  expect(asking.endPoints[0]).toBe(second.endPoint);
+  expect(await client.execute('select 1')).toEqual({ kind: 'affected', rows: 0 });
+  expect(client.endPoints[0]).toBe(second.endPoint);
 });
 
 test('a client that stops reading cancels its statement', async () => {
-  let tell = (): void => {};
-  const cancelled = new Promise<void>((resolve) => (tell = resolve));
+  let onAbort = (): void => {};
+  const cancelled = new Promise<void>((resolve) => (onAbort = resolve));
   const backend = new Backend((_sql, { signal }) => {
-    signal?.addEventListener('abort', tell);
+    signal?.addEventListener('abort', onAbort);
     return { kind: 'rows', columns: [], precision: 'ms', batches: endless() };
   });
   const { endPoint } = await serve(backend);
@@ -170,18 +170,18 @@ test('a client that stops reading cancels its statement', async () => {
 });
 
 test('an aborted statement ends on both client and server', async () => {
-  let tell = (): void => {};
-  const cancelled = new Promise<void>((resolve) => (tell = resolve));
+  let onAbort = (): void => {};
+  const cancelled = new Promise<void>((resolve) => (onAbort = resolve));
   const backend = new Backend((_sql, { signal }) => {
-    signal?.addEventListener('abort', tell);
+    signal?.addEventListener('abort', onAbort);
     return { kind: 'rows', columns: [], precision: 'ms', batches: endless() };
   });
   const { endPoint } = await serve(backend);
   const controller = new AbortController();
   const answer = await shell(endPoint).execute('select', { signal: controller.signal });
-  const drawing = drawn(answer);
+  const reading = readBatches(answer);
   controller.abort();
-  await expect(drawing).rejects.toMatchObject({ code: ErrorCode.TSC_QUERY_CANCELLED });
+  await expect(reading).rejects.toMatchObject({ code: ErrorCode.TSC_QUERY_CANCELLED });
   await cancelled;
   const late = shell(endPoint).execute('select', { signal: AbortSignal.abort() });
   await expect(late).rejects.toMatchObject({ code: ErrorCode.TSC_QUERY_CANCELLED });

@@ -1,5 +1,5 @@
 import { dnodeOf } from '@tdnode/common';
-import { holders, type Config } from '@tdnode/sync';
+import { votersAndStandby, type Config } from '@tdnode/sync';
 
 /** A vgroup's replica on this dnode. */
 export interface LocalCopy {
@@ -34,10 +34,10 @@ export function planTakeOver(
     const left = voters.filter((id) => !gone.has(dnodeOf(id)));
     return left.length * 2 <= voters.length;
   });
-  const isWhole = ({ config }: LocalCopy): boolean =>
-    holders(config).some((id) => dnodeOf(id) === self);
+  const isComplete = ({ config }: LocalCopy): boolean =>
+    votersAndStandby(config).some((id) => dnodeOf(id) === self);
   return {
-    taken: waiting.filter(isWhole),
-    incomplete: waiting.filter((copy) => !isWhole(copy)),
+    taken: waiting.filter(isComplete),
+    incomplete: waiting.filter((copy) => !isComplete(copy)),
   };
 }

@@ -47,7 +47,7 @@ export function prepareTakeOver(
 }
 
 /** Marks the planned replicas, so that the next start takes them over. */
-export function orderAll(fs: FileSystem, { taken, folders }: TakeOver): void {
+export function scheduleTakeOver(fs: FileSystem, { taken, folders }: TakeOver): void {
   for (const { vgId } of taken) orderTakeOver(fs, folders.get(vgId)!);
 }
 

@@ -24,7 +24,7 @@ export interface ColumnBytes {
 
 /** Returns the Arrow buffers for a column of `type`. */
 export function columnBytes(vector: Vector, rows: number, type: SqlType): ColumnBytes {
-  if (vector.kind === 'str') return texts(vector, rows, type);
+  if (vector.kind === 'str') return stringColumnBytes(vector, rows, type);
   const isMissing = vector.kind === 'f64' ? missingNumber(vector) : missingInteger(vector);
   const bits = new Uint8Array((rows + 7) >> 3);
   let nullCount = 0;
@@ -56,7 +56,7 @@ function numbers({ data }: F64Vector, rows: number, type: SqlType): ArrayBufferV
     case SqlType.TIMESTAMP:
     case SqlType.BIGINT:
     case SqlType.UBIGINT:
-      return halves(given);
+      return toInt64Words(given);
     case SqlType.TINYINT:
     case SqlType.SMALLINT:
     case SqlType.INT:
@@ -80,7 +80,7 @@ function bitsOf(values: Float64Array): Uint8Array {
 }
 
 /** Converts integers within ±2⁵³ to pairs of 32-bit words, avoiding a BigInt per value. */
-function halves(values: Float64Array): Uint32Array {
+function toInt64Words(values: Float64Array): Uint32Array {
   const words = new Uint32Array(values.length * 2);
   for (let row = 0; row < values.length; row++) {
     const value = values[row]!;
@@ -92,11 +92,12 @@ function halves(values: Float64Array): Uint32Array {
   return words;
 }
 
-function texts(vector: StrVector, rows: number, type: SqlType): ColumnBytes {
+function stringColumnBytes(vector: StrVector, rows: number, type: SqlType): ColumnBytes {
   const first = vector.offsets[0]!;
   const last = vector.offsets[rows]!;
   const bytes = vector.bytes.subarray(first, last);
-  if (type !== SqlType.VARBINARY && !isUtf8(bytes)) return texts(mended(vector, rows), rows, type);
+  if (type !== SqlType.VARBINARY && !isUtf8(bytes))
+    return stringColumnBytes(toValidUtf8(vector, rows), rows, type);
   const offsets = Int32Array.from(vector.offsets.subarray(0, rows + 1), (offset) => offset - first);
   const bits = new Uint8Array((rows + 7) >> 3);
   let nullCount = 0;
@@ -109,7 +110,7 @@ function texts(vector: StrVector, rows: number, type: SqlType): ColumnBytes {
 /**
  * Replaces invalid UTF-8 with U+FFFD: BINARY may hold any bytes, but Arrow strings must be valid.
  */
-function mended(vector: StrVector, rows: number): StrVector {
+function toValidUtf8(vector: StrVector, rows: number): StrVector {
   const offsets = new Uint32Array(rows + 1);
   const parts = Array.from({ length: rows }, (_, row) => {
     const part = vector.bytes.subarray(vector.offsets[row], vector.offsets[row + 1]);

@@ -6,8 +6,8 @@ import {
   type Batch,
   type Precision,
 } from '@tdnode/common';
-import type { AnswerColumn } from '@tdnode/taosc';
-import { MAX_NUMBER_BYTES, putDouble, putFloat, putReckoned } from '../json/number-format.ts';
+import type { SqlResultColumn } from '@tdnode/taosc';
+import { MAX_NUMBER_BYTES, putDouble, putFloat, putComputed } from '../json/number-format.ts';
 
 /** One query of a Grafana panel. */
 export interface PanelQuery {
@@ -29,13 +29,13 @@ const scratch = new Uint8Array(MAX_NUMBER_BYTES);
  */
 export class Datapoints {
   readonly #query: PanelQuery;
-  readonly #columns: readonly AnswerColumn[];
+  readonly #columns: readonly SqlResultColumn[];
   readonly #precision: Precision;
   readonly #value: number;
   readonly #targets: { readonly label: string; readonly points: string[] }[] = [];
   rows = 0;
 
-  constructor(query: PanelQuery, columns: readonly AnswerColumn[], precision: Precision) {
+  constructor(query: PanelQuery, columns: readonly SqlResultColumn[], precision: Precision) {
     this.#query = query;
     this.#columns = columns;
     this.#precision = precision;
@@ -91,10 +91,10 @@ export class Datapoints {
 
 type Cell = ReturnType<typeof vectorValue>;
 
-function cellText({ type, isReckoned }: AnswerColumn, cell: Cell): string {
+function cellText({ type, isComputed }: SqlResultColumn, cell: Cell): string {
   if (cell === null) return 'null';
   if (cell instanceof Uint8Array) return JSON.stringify(stringText(cell, type));
   if (typeof cell === 'bigint' || !isFloatType(type)) return String(cell);
-  const put = type === SqlType.FLOAT ? putFloat : isReckoned === true ? putReckoned : putDouble;
+  const put = type === SqlType.FLOAT ? putFloat : isComputed === true ? putComputed : putDouble;
   return Buffer.from(scratch.subarray(0, put(scratch, 0, cell))).toString();
 }

@@ -34,7 +34,7 @@ export function readPanelQueries(body: Uint8Array): PanelQuery[] {
  * Runs the queries and returns the response body. As in 2.1.2, a failed query contributes no
  * series. Throws 512 if any is `subscribe`.
  */
-export async function answerPanelQueries(
+export async function runPanelQueries(
   queries: readonly PanelQuery[],
   service: SqlService,
   context: RequestContext,
@@ -43,13 +43,13 @@ export async function answerPanelQueries(
   for (const { sql } of queries) refuseSubscribe(Buffer.from(sql));
   const lines: string[] = [];
   for (const query of queries) {
-    const line = await answer(query, service, context, rowLimit);
+    const line = await runPanelQuery(query, service, context, rowLimit);
     if (line !== '') lines.push(line);
   }
   return `[${lines.join(',')}]`;
 }
 
-async function answer(
+async function runPanelQuery(
   query: PanelQuery,
   service: SqlService,
   context: RequestContext,

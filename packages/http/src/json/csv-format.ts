@@ -19,8 +19,8 @@ export function putCsvText(
   let isAscii = true;
   for (let i = from; i < to && isAscii; i++) isAscii = bytes[i]! < 128;
   if (!isAscii && !isUtf8(bytes.subarray(from, to))) {
-    const mended = Buffer.from(decoder.decode(bytes.subarray(from, to)));
-    return putCsvText(out, p, mended, 0, mended.length);
+    const repaired = Buffer.from(decoder.decode(bytes.subarray(from, to)));
+    return putCsvText(out, p, repaired, 0, repaired.length);
   }
   const isPlain = !needsQuotes(bytes, from, to);
   if (!isPlain) out[p++] = QUOTE;
@@ -34,6 +34,6 @@ export function putCsvText(
 }
 
 /** Returns the header line. */
-export function csvHead(names: readonly string[]): string {
+export function csvHeader(names: readonly string[]): string {
   return `${names.map((name) => csvField(name)).join(',')}\r\n`;
 }

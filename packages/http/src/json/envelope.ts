@@ -9,7 +9,7 @@ import type { ResultColumn } from '@tdnode/contracts';
 export const JSON_TYPE = 'application/json;charset=utf-8';
 
 /** `{"status":"succ",…,"data":[`. */
-export function answerPrefix(columns: readonly ResultColumn[]): string {
+export function resultPrefix(columns: readonly ResultColumn[]): string {
   const head = columns.map((column) => JSON.stringify(column.name)).join(',');
   const meta = columns
     .map((column) => `[${JSON.stringify(column.name)},${column.type},${column.bytes}]`)
@@ -18,7 +18,7 @@ export function answerPrefix(columns: readonly ResultColumn[]): string {
 }
 
 /** `],"rows":n}`, with `"truncated":true` if the row limit was hit. */
-export function answerSuffix(rows: number, truncated: boolean): string {
+export function resultSuffix(rows: number, truncated: boolean): string {
   return truncated ? `],"rows":${rows},"truncated":true}` : `],"rows":${rows}}`;
 }
 
@@ -29,35 +29,35 @@ const ackPrefix =
  * The response to a statement that returns a row count. `columns` replaces the default
  * `affected_rows` column.
  */
-export function affectedAnswer(rows: number, columns?: readonly ResultColumn[]): string {
+export function affectedResponse(rows: number, columns?: readonly ResultColumn[]): string {
   if (columns === undefined) return `${ackPrefix}${rows}]],"rows":1}`;
-  return `${answerPrefix(columns)}[${rows}]${answerSuffix(1, false)}`;
+  return `${resultPrefix(columns)}[${rows}]${resultSuffix(1, false)}`;
 }
 
 /** An error response. As in 2.1.2, double quotes in `desc` become single quotes. */
-export function errorAnswer(error: TaosError): string {
+export function errorResponse(error: TaosError): string {
   const text = error.message.replaceAll('"', "'");
   return `{"status":"error","code":${error.code},"desc":${JSON.stringify(text)}}`;
 }
 
 /** The response to login and OPTIONS requests. */
-export function noticeAnswer(text: string): string {
+export function noticeResponse(text: string): string {
   return `{"status":"succ","code":0,"desc":${JSON.stringify(text)}}`;
 }
 
 /** The TDengine 3 prefix: `{"code":0,"column_meta":[["ts","TIMESTAMP",8]],"data":[`. */
-export function answerPrefix3(columns: readonly ResultColumn[]): string {
+export function resultPrefix3(columns: readonly ResultColumn[]): string {
   const meta = columns.map(({ name, type, bytes }) => [name, typeName3(type), bytes]);
   return `{"code":0,"column_meta":${JSON.stringify(meta)},"data":[`;
 }
 
 /** The TDengine 3 response to a statement that returns a row count. */
-export function affectedAnswer3(rows: number): string {
+export function affectedResponse3(rows: number): string {
   return `{"code":0,"column_meta":[["affected_rows","INT",4]],"data":[[${rows}]],"rows":1}`;
 }
 
 /** A TDengine 3 error response. Its clients show only `desc`, so that includes the detail. */
-export function errorAnswer3({ code, message, detail }: TaosError): string {
+export function errorResponse3({ code, message, detail }: TaosError): string {
   const desc = detail === undefined ? message : `${message}: ${detail}`;
   return JSON.stringify({ code, desc });
 }

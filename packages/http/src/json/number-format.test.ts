@@ -3,7 +3,7 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { putBigInteger, putDouble, putFloat, putInteger, putReckoned } from './number-format.ts';
+import { putBigInteger, putDouble, putFloat, putInteger, putComputed } from './number-format.ts';
 
 type Put = (out: Uint8Array, p: number, value: number) => number;
 const text = (put: Put, value: number): string => {
@@ -54,7 +54,7 @@ test.each([
   [12345678901.25, '12345678901.25'],
   [Number.NaN, 'null'],
 ])('computed DOUBLE %d is %s', (value, expected) =>
-  expect(text(putReckoned, value)).toBe(expected),
+  expect(text(putComputed, value)).toBe(expected),
 );
 
 test('a FLOAT round-trips', () => {

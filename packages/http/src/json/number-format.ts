@@ -19,9 +19,9 @@ const POINT = 46;
 /** Larger magnitudes are printed with an exponent. */
 const FIXED_LIMIT = 1e10;
 /** Below this, nine decimals would keep fewer than six significant digits. */
-const LEAST_ROUNDED = 1e-4;
+const MIN_ROUNDED = 1e-4;
 /** Below this, a number times 1e9 is an exact double. */
-const MAX_EXACT_WHOLE = 9_007_199;
+const MAX_EXACT_INTEGER_PART = 9_007_199;
 
 /** Non-negative integers below this are written with one store from a lookup table. */
 export const SHORT_INTEGERS = 1000;
@@ -93,7 +93,7 @@ export function putDouble(out: Uint8Array, p: number, x: number): number {
   }
   const whole = Math.floor(size);
   const fraction = Math.round((size - whole) * 1e9);
-  if (fraction === 1e9 || !readsBack(whole, fraction, size)) return putAscii(out, p, String(size));
+  if (fraction === 1e9 || !roundTrips(whole, fraction, size)) return putAscii(out, p, String(size));
   p = putInteger(out, p, whole);
   out[p] = POINT;
   return putDigits(out, p + 1, fraction, 9);
@@ -103,9 +103,9 @@ export function putDouble(out: Uint8Array, p: number, x: number): number {
  * Writes a computed DOUBLE, rounded to nine decimals. Very small and very large values fall back to
  * `putDouble`.
  */
-export function putReckoned(out: Uint8Array, p: number, x: number): number {
+export function putComputed(out: Uint8Array, p: number, x: number): number {
   const size = Math.abs(x);
-  if (!(size >= LEAST_ROUNDED && size <= FIXED_LIMIT)) return putDouble(out, p, x);
+  if (!(size >= MIN_ROUNDED && size <= FIXED_LIMIT)) return putDouble(out, p, x);
   if (x < 0) out[p++] = MINUS;
   let whole = Math.floor(size);
   let fraction = Math.round((size - whole) * 1e9);
@@ -119,9 +119,9 @@ export function putReckoned(out: Uint8Array, p: number, x: number): number {
 }
 
 /** Whether the decimal `whole.fraction` (nine digits) parses back to `size`. */
-function readsBack(whole: number, fraction: number, size: number): boolean {
+function roundTrips(whole: number, fraction: number, size: number): boolean {
   // Dividing two exact doubles rounds the same way as parsing the decimal.
-  if (whole < MAX_EXACT_WHOLE) return (whole * 1e9 + fraction) / 1e9 === size;
+  if (whole < MAX_EXACT_INTEGER_PART) return (whole * 1e9 + fraction) / 1e9 === size;
   return Number(`${whole}.${String(fraction).padStart(9, '0')}`) === size;
 }
 

@@ -6,7 +6,7 @@ import {
   isNullString,
   sqlTypes,
 } from '@tdnode/common';
-import type { AnswerColumn } from '@tdnode/taosc';
+import type { SqlResultColumn } from '@tdnode/taosc';
 import type { TimeOptions } from '../row-format.ts';
 import { putHexField, putHexString, putVerbatim, type PutBytes } from './bytes-format.ts';
 import { putCsvText } from './csv-format.ts';
@@ -19,11 +19,11 @@ import {
   putFloat,
   putInteger,
   putNull,
-  putReckoned,
+  putComputed,
   shortLengths,
   shortTexts,
 } from './number-format.ts';
-import { repeatedTexts, type RepeatedTexts } from './repeated-texts.ts';
+import { findRepeatedStrings, type RepeatedStrings } from './repeated-strings.ts';
 import { MAX_ESCAPED_BYTES, putString } from './string-format.ts';
 
 /** `json2`: BOOL is 0 or 1; `json3`: it is true or false, as in `csv`. */
@@ -44,7 +44,7 @@ const Form = {
   INTEGER: 0,
   FLOAT: 1,
   DOUBLE: 2,
-  RECKONED: 3,
+  COMPUTED: 3,
   TIME: 4,
   WIDE: 5,
   WIDE_TIME: 6,
@@ -54,7 +54,7 @@ const Form = {
 
 const noNumbers = new Float64Array(0);
 
-function putterOf(type: SqlType, isCsv: boolean): PutBytes {
+function stringWriterOf(type: SqlType, isCsv: boolean): PutBytes {
   if (type === SqlType.VARBINARY) return isCsv ? putHexField : putHexString;
   if (isCsv) return putCsvText;
   return type === SqlType.JSON ? putVerbatim : putString;
@@ -68,10 +68,10 @@ function putterOf(type: SqlType, isCsv: boolean): PutBytes {
  * Rows are atomic: `encode` stops before the first row that might not fit.
  */
 export class RowEncoder {
-  readonly #columns: readonly AnswerColumn[];
+  readonly #columns: readonly SqlResultColumn[];
   readonly #times: readonly (TimestampFormatter | undefined)[];
   /** How each column's strings are written. */
-  readonly #putters: readonly PutBytes[];
+  readonly #stringWriters: readonly PutBytes[];
   readonly #fixedRowBytes: number;
   readonly #forms: Uint8Array;
   /**
@@ -84,7 +84,7 @@ export class RowEncoder {
   #numbers: Float64Array[] = [];
   #batch: Batch = { rows: 0, columns: [] };
   #strings: StrVector[] = [];
-  #repeated: RepeatedTexts | undefined;
+  #repeated: RepeatedStrings | undefined;
   /**
    * Position of the previous row's repeated strings in the current buffer. `#textTo` is 0 if they
    * are not there.
@@ -97,7 +97,7 @@ export class RowEncoder {
   #view: DataView = new DataView(new ArrayBuffer(0));
 
   constructor(
-    columns: readonly AnswerColumn[],
+    columns: readonly SqlResultColumn[],
     precision: Precision,
     { form, zone }: TimeOptions,
     syntax: RowSyntax = 'json2',
@@ -110,7 +110,7 @@ export class RowEncoder {
         ? new TimestampFormatter(zone, column.precision ?? precision, form)
         : undefined,
     );
-    this.#putters = columns.map(({ type }) => putterOf(type, this.#isCsv));
+    this.#stringWriters = columns.map(({ type }) => stringWriterOf(type, this.#isCsv));
     this.#forms = new Uint8Array(columns.length);
     this.#integersTo = new Uint16Array(columns.length);
     const columnBytes = columns.map((column) =>
@@ -131,7 +131,7 @@ export class RowEncoder {
       else if (end === 0) end = c + 1;
       this.#integersTo[c] = end;
     }
-    this.#repeated = repeatedTexts(batch.columns, batch.rows);
+    this.#repeated = findRepeatedStrings(batch.columns, batch.rows);
   }
 
   /** Whether rows before index `rows` remain to be encoded. */
@@ -168,12 +168,12 @@ export class RowEncoder {
    * Returns the end of a range of rows that is certain to fit. It bounds whole ranges, since
    * measuring each row would cost as much as writing it.
    */
-  #lastFitting(room: number, rows: number): number {
+  #lastFitting(freeBytes: number, rows: number): number {
     const from = this.#row;
     for (let count = rows - from; count > 0;) {
       const bytes = this.#bytesOf(from, from + count);
-      if (bytes <= room) return from + count;
-      count = Math.min(count - 1, Math.max(1, Math.floor((count * room) / bytes)));
+      if (bytes <= freeBytes) return from + count;
+      count = Math.min(count - 1, Math.max(1, Math.floor((count * freeBytes) / bytes)));
     }
     return from;
   }
@@ -211,7 +211,7 @@ export class RowEncoder {
       const form = forms[c]!;
       if (c > 0) out[p++] = COMMA;
       if (c === textFrom) {
-        p = this.#putTexts(out, p, row);
+        p = this.#putStringRun(out, p, row);
         c = this.#repeated!.to - 1;
         continue;
       }
@@ -225,7 +225,7 @@ export class RowEncoder {
       else if (isCsv && value - value !== 0) p = putAscii(out, p, String(value));
       else if (form === Form.FLOAT) p = putFloat(out, p, value);
       else if (form === Form.DOUBLE) p = putDouble(out, p, value);
-      else if (form === Form.RECKONED) p = putReckoned(out, p, value);
+      else if (form === Form.COMPUTED) p = putComputed(out, p, value);
       else if (isCsv) p = this.#times[c]!.write(out, p, value);
       else {
         out[p] = QUOTE;
@@ -244,11 +244,11 @@ export class RowEncoder {
   #putLong(out: Uint8Array, p: number, value: number): number {
     out[p++] = COMMA;
     if (value === value) return putInteger(out, p, value);
-    return this.#putMissing(out, p);
+    return this.#putNull(out, p);
   }
 
   /** Writes the run of string columns, copying the previous row's bytes if they repeat. */
-  #putTexts(out: Uint8Array, p: number, row: number): number {
+  #putStringRun(out: Uint8Array, p: number, row: number): number {
     const { from, to, isRepeated } = this.#repeated!;
     const start = p;
     if (isRepeated[row] === 1 && this.#textTo > 0) {
@@ -270,16 +270,16 @@ export class RowEncoder {
     const vector = this.#batch.columns[c]!;
     if (vector.kind === 'f64') return this.#putWord(out, p, vector.data[row]!);
     if (vector.kind === 'str') {
-      if (isNullString(vector, row)) return this.#putMissing(out, p);
-      const put = this.#putters[c]!;
+      if (isNullString(vector, row)) return this.#putNull(out, p);
+      const put = this.#stringWriters[c]!;
       return put(out, p, vector.bytes, vector.offsets[row]!, vector.offsets[row + 1]!);
     }
     const value = (vector as I64Vector).data[row]!;
     if ((vector as I64Vector).unsigned) {
-      if (value === -1n) return this.#putMissing(out, p);
+      if (value === -1n) return this.#putNull(out, p);
       return putBigInteger(out, p, BigInt.asUintN(64, value));
     }
-    if (value === NULL_TIMESTAMP) return this.#putMissing(out, p);
+    if (value === NULL_TIMESTAMP) return this.#putNull(out, p);
     if (this.#forms[c] === Form.WIDE) return putBigInteger(out, p, value);
     if (this.#isCsv) return this.#times[c]!.writeWide(out, p, value);
     out[p] = QUOTE;
@@ -288,12 +288,12 @@ export class RowEncoder {
     return p + 1;
   }
 
-  #putMissing(out: Uint8Array, p: number): number {
+  #putNull(out: Uint8Array, p: number): number {
     return this.#isCsv ? p : putNull(out, p);
   }
 
   #putWord(out: Uint8Array, p: number, value: number): number {
-    if (Number.isNaN(value)) return this.#putMissing(out, p);
+    if (Number.isNaN(value)) return this.#putNull(out, p);
     const word = value === 0 ? FALSE : TRUE;
     out.set(word, p);
     return p + word.length;
@@ -314,7 +314,7 @@ export class RowEncoder {
         return Form.INTEGER;
       case 'float':
         if (type === SqlType.FLOAT) return Form.FLOAT;
-        return this.#columns[c]!.isReckoned === true ? Form.RECKONED : Form.DOUBLE;
+        return this.#columns[c]!.isComputed === true ? Form.COMPUTED : Form.DOUBLE;
       case 'string':
       case 'bytes':
       case 'json':

@@ -32,17 +32,17 @@ export function putString(
 ): number {
   const start = p;
   out[p++] = QUOTE;
-  let mayBeBroken = false;
+  let hasNonAscii = false;
   for (let i = from; i < to; i++) {
     const byte = bytes[i]!;
-    if (byte >= 128) mayBeBroken = true;
+    if (byte >= 128) hasNonAscii = true;
     if (byte >= 32 && byte !== QUOTE && byte !== BACKSLASH) out[p++] = byte;
     else p = putEscaped(out, p, byte);
   }
   out[p++] = QUOTE;
-  if (mayBeBroken && !isUtf8(bytes.subarray(from, to))) {
-    const mended = Buffer.from(decoder.decode(bytes.subarray(from, to)));
-    return putString(out, start, mended, 0, mended.length);
+  if (hasNonAscii && !isUtf8(bytes.subarray(from, to))) {
+    const repaired = Buffer.from(decoder.decode(bytes.subarray(from, to)));
+    return putString(out, start, repaired, 0, repaired.length);
   }
   return p;
 }

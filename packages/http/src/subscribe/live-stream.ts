@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import { ErrorCode, type Logger, type TaosError } from '@tdnode/common';
 import type { Subscription } from '@tdnode/taosc';
-import { asTaosError } from '../answer.ts';
+import { asTaosError } from '../responses.ts';
 import { describeError } from '../responder.ts';
 import type { StreamMessages } from './messages.ts';
 

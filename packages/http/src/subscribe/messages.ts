@@ -2,19 +2,23 @@
 import {
   SqlType,
   TABLE_NAME_MAX,
-  isTurnOver,
-  nextTurn,
+  isTimeSliceOver,
+  yieldToEventLoop,
   systemClock,
   type Batch,
   type TaosError,
 } from '@tdnode/common';
-import type { AnswerColumn, FeedMessage, Subscription } from '@tdnode/taosc';
+import type { SqlResultColumn, FeedMessage, Subscription } from '@tdnode/taosc';
 import { RowEncoder } from '../json/row-encoder.ts';
 import type { TimeOptions } from '../row-format.ts';
 
 type MessageType = 'start' | 'rows' | 'idle' | 'failure';
 
-const TABLE_COLUMN: AnswerColumn = { name: 'tbname', type: SqlType.BINARY, bytes: TABLE_NAME_MAX };
+const TABLE_COLUMN: SqlResultColumn = {
+  name: 'tbname',
+  type: SqlType.BINARY,
+  bytes: TABLE_NAME_MAX,
+};
 /** Rows are encoded in pieces of this size, so a slow client never has a whole message buffered as text. */
 const PIECE_BYTES = 32 * 1024;
 /** Shared by all streams of the thread; each piece is copied out before anything else runs. */
@@ -67,7 +71,7 @@ export class StreamMessages {
       const buffer = need > scratch.length ? Buffer.allocUnsafeSlow(need) : scratch;
       const piece = Buffer.from(buffer.subarray(0, encoder.encode(buffer, 0, rows)));
       yield hasJson ? withoutLineEnds(piece) : piece;
-      if (isTurnOver(systemClock.monotonic())) await nextTurn();
+      if (isTimeSliceOver(systemClock.monotonic())) await yieldToEventLoop();
     }
     yield `],"rows":${rows}${this.#closing()}`;
   }
@@ -89,7 +93,7 @@ export class StreamMessages {
   }
 }
 
-function headOf(columns: readonly AnswerColumn[]): object {
+function headOf(columns: readonly SqlResultColumn[]): object {
   return {
     head: columns.map(({ name }) => name),
     column_meta: columns.map(({ name, type, bytes }) => [name, type, bytes]),

@@ -2,7 +2,7 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { loginOf, watchLogin } from '@tdnode/rpc';
 import { recordedText, type DataService } from '@tdnode/taosc';
-import { corsHeaders } from '../answer.ts';
+import { corsHeaders } from '../responses.ts';
 import { argumentsOf } from '../path-arguments.ts';
 import { MAX_RECORDED_BYTES, STALL_TIMEOUT_MS, type RestApiOptions } from '../rest-api.ts';
 import { timesOf } from '../negotiation.ts';

@@ -27,7 +27,7 @@ const batchOf = (rows: number): Batch => ({
 /** The result of the statement `own memory`: a batch that owns its buffer. */
 export const ownBatch = decodeOwnBatch(encodeBatch(batchOf(1000)));
 /** Batches consumed from the statement `endless`. */
-export const drawn = { batches: 0 };
+export const consumed = { batches: 0 };
 /** Statements that the server logged. */
 export const recordedSql: string[] = [];
 /** Warnings that the server logged. */
@@ -42,7 +42,7 @@ const wideColumns = wide.columns.map((_, i) => ({ name: `d${i}`, type: SqlType.D
 
 async function* endless(): AsyncGenerator<Batch> {
   for (;;) {
-    drawn.batches++;
+    consumed.batches++;
     await new Promise((resolve) => setImmediate(resolve));
     yield wide;
   }
@@ -104,7 +104,7 @@ export const options: RestOptions = {
   port: 0,
   host: '127.0.0.1',
   maxConnections: 100,
-  headTimeoutMs: 300,
+  headersTimeoutMs: 300,
   requestTimeoutMs: 600,
 };
 const server = new RestServer(options);
@@ -117,7 +117,7 @@ export async function listen(): Promise<() => Promise<void>> {
 }
 
 /** A fully read response. */
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   readonly headers: http.IncomingHttpHeaders;
   readonly body: Buffer;
@@ -127,11 +127,11 @@ export interface Answer {
 export const basic = `Basic ${Buffer.from('root:taosdata').toString('base64')}`;
 
 /** Sends one request to the server, or to another port. */
-export function ask(
+export function sendRequest(
   body: Buffer | string | undefined,
   options: http.RequestOptions = {},
   chunked = false,
-): Promise<Answer> {
+): Promise<TestResponse> {
   return new Promise((resolve, reject) => {
     const { headers = { Authorization: basic }, ...rest } = options;
     const length =

@@ -5,17 +5,17 @@
  * a new backup starts another.
  */
 import type { DatabaseBackup, Repository, WalChunk, WalIndex } from '@tdnode/backup';
-import { ErrorCode, TaosError, sentenceOf, type VgId } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, type VgId } from '@tdnode/common';
 import type { LogCopy } from '@tdnode/contracts';
 import {
   MNODE_VGID,
-  askOrder,
+  replicasLeaderFirst,
   decodeBatch,
   type Context,
   type DbState,
   type VgroupState,
 } from '@tdnode/mnode';
-import { OWN_TYPES, recordBytes, recordsIn } from '@tdnode/wal';
+import { FIRST_INTERNAL_TYPE, recordBytes, recordsIn } from '@tdnode/wal';
 import { forEachLimited } from '../jobs.ts';
 import { endsDatabase, isAbout } from './catalog-log.ts';
 
@@ -134,7 +134,7 @@ export class ArchiveStep {
       if (copy.last < from) return;
       const own: Uint8Array[] = [];
       for (const { type, payload, offset } of recordsIn(copy.bytes, "the mnode's WAL")) {
-        const records = type < OWN_TYPES ? decodeBatch(payload) : [];
+        const records = type < FIRST_INTERNAL_TYPE ? decodeBatch(payload) : [];
         if (records.some((record) => endsDatabase(record, name)))
           throw new ArchiveEnded('the database was dropped');
         if (records.some((record) => isAbout(record, name)))
@@ -167,7 +167,7 @@ export class ArchiveStep {
   async #readLeader(vgroup: VgroupState, from: number): Promise<LogCopy | undefined> {
     const { cluster, images } = this.#context;
     const { vgId } = vgroup;
-    const replicas = askOrder(cluster, vgroup);
+    const replicas = replicasLeaderFirst(cluster, vgroup);
     let problem = 'it has no leader';
     let lacking = 0;
     for (const id of replicas.filter((one) => cluster.liveness.isOnline(one))) {
@@ -176,7 +176,7 @@ export class ArchiveStep {
         if (copy === undefined) lacking++;
         else if (copy.isLeader || copy.last >= from) return this.#counted(copy);
       } catch (error) {
-        problem = sentenceOf(error);
+        problem = errorMessageOf(error);
       }
     }
     if (lacking * 2 > replicas.length)

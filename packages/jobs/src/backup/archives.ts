@@ -1,6 +1,6 @@
 /** The WAL archives of all databases, as managed by one mnode leader. */
 import type { DatabaseBackup, Repository } from '@tdnode/backup';
-import { sentenceOf } from '@tdnode/common';
+import { errorMessageOf } from '@tdnode/common';
 import { LogHolds, MNODE_VGID, stateOf, type Context } from '@tdnode/mnode';
 import { ArchiveEnded, ArchiveStep, resumeArchive, type Archive } from './archive-step.ts';
 
@@ -66,12 +66,12 @@ export class Archives {
 
   /** Archives what a database has logged so far. Errors are logged. */
   step(db: string, isForced: boolean): Promise<void> {
-    return this.#inTurn(db, async (entry) => {
+    return this.#serialized(db, async (entry) => {
       try {
         await this.#catchUp(db, entry, isForced);
         entry.problem = '';
       } catch (error) {
-        const problem = sentenceOf(error);
+        const problem = errorMessageOf(error);
         if (problem !== entry.problem && !this.#services.repository.signal.aborted)
           this.#context.logger.error('MND', `the WAL of ${db} is not archived: ${problem}`);
         entry.problem = problem;
@@ -86,7 +86,7 @@ export class Archives {
    * always call `started` afterwards, with the new archive or undefined.
    */
   prepare(db: string, signal: AbortSignal): Promise<DatabaseBackup['wal']> {
-    return this.#inTurn(db, async (entry) => {
+    return this.#serialized(db, async (entry) => {
       signal.throwIfAborted();
       entry.isStarting = true;
       await this.#catchUp(db, entry, false);
@@ -137,7 +137,7 @@ export class Archives {
   async #hold(name: string, entry: Entry): Promise<void> {
     const db = stateOf(this.#context).dbs.get(name);
     if (db === undefined || entry.archive === undefined) return;
-    await this.#holds.tell(db, (vgId) => {
+    await this.#holds.update(db, (vgId) => {
       if (entry.archive) return (entry.archive.positions.get(vgId) ?? -1) + 1;
       return entry.isStarting ? 0 : Infinity;
     });
@@ -152,7 +152,7 @@ export class Archives {
     return entry;
   }
 
-  #inTurn<T>(db: string, work: (entry: Entry) => Promise<T>): Promise<T> {
+  #serialized<T>(db: string, work: (entry: Entry) => Promise<T>): Promise<T> {
     const entry = this.#entry(db);
     const result = entry.last.then(() => work(entry));
     entry.last = Promise.allSettled([result]);

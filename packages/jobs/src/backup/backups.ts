@@ -8,7 +8,7 @@ import {
   type DatabaseBackup,
   type ObjectStore,
 } from '@tdnode/backup';
-import { ErrorCode, ROOT_USER, TaosError, sentenceOf } from '@tdnode/common';
+import { ErrorCode, ROOT_USER, TaosError, errorMessageOf } from '@tdnode/common';
 import { encodeBatch, stateOf, userRecords, type BackupAge, type Context } from '@tdnode/mnode';
 import { unlessKilled, type Job, type Jobs, type ListedJob } from '../jobs.ts';
 import { Archives } from './archives.ts';
@@ -20,7 +20,7 @@ const RETRY_MS = 30_000;
 const ARCHIVE_WAIT_MS = 10_000;
 
 /** What the target contains for this cluster. */
-interface Known {
+interface TargetContents {
   readonly newest: Map<string, DatabaseBackup>;
   clusterTakenAt: number;
   readonly archives: Archives | undefined;
@@ -33,8 +33,8 @@ export class Backups {
   readonly #signal: AbortSignal;
   readonly #rate: RateLimit;
   #target: Promise<ObjectStore | undefined> | undefined;
-  #loading: Promise<Known> | undefined;
-  #known: Known | undefined;
+  #loading: Promise<TargetContents> | undefined;
+  #known: TargetContents | undefined;
   /**
    * The last automatically started job, by database. The scheduled cluster backup has the empty
    * name.
@@ -145,7 +145,7 @@ export class Backups {
         if (count > 0)
           logger.info('MND', `removed ${count} backups of ${db}, older than backupKeep`);
       } catch (error) {
-        logger.error('MND', `old backups of ${db} were not removed: ${sentenceOf(error)}`);
+        logger.error('MND', `old backups of ${db} were not removed: ${errorMessageOf(error)}`);
       }
     }
   }
@@ -158,7 +158,8 @@ export class Backups {
     void this.#work()
       .catch((error: unknown) => {
         this.#tickAt = clock.monotonic() + RETRY_MS;
-        if (!this.#signal.aborted) logger.error('MND', `backups are delayed: ${sentenceOf(error)}`);
+        if (!this.#signal.aborted)
+          logger.error('MND', `backups are delayed: ${errorMessageOf(error)}`);
       })
       .finally(() => (this.#isTicking = false));
   }
@@ -201,7 +202,7 @@ export class Backups {
     this.#automatic.set(db ?? '', { job, startedAt });
   }
 
-  #load(): Promise<Known> {
+  #load(): Promise<TargetContents> {
     this.#loading ??= this.#list().catch((error: unknown) => {
       this.#loading = undefined;
       throw error;
@@ -209,11 +210,11 @@ export class Backups {
     return this.#loading;
   }
 
-  async #list(): Promise<Known> {
+  async #list(): Promise<TargetContents> {
     const context = this.#context;
     const repository = await this.repository();
     const { clusterId } = stateOf(context);
-    const skip = (error: unknown): void => context.logger.warn('MND', sentenceOf(error));
+    const skip = (error: unknown): void => context.logger.warn('MND', errorMessageOf(error));
     const isOwn = (backup: { readonly clusterId: string }): boolean =>
       backup.clusterId === clusterId;
     const backups = (await repository.databaseBackups(undefined, skip)).filter(isOwn);
@@ -232,7 +233,7 @@ export class Backups {
 
 function incomplete(saved: readonly string[], failures: ReadonlyMap<string, unknown>): TaosError {
   const [first] = failures.values();
-  const reasons = Array.from(failures, ([db, error]) => `${db}: ${sentenceOf(error)}`);
+  const reasons = Array.from(failures, ([db, error]) => `${db}: ${errorMessageOf(error)}`);
   const detail = `${saved.length} of ${saved.length + failures.size} databases were backed up, and the users were not; ${reasons.join('; ')}`;
   const code = first instanceof TaosError ? first.code : ErrorCode.MND_APP_ERROR;
   return new TaosError(code, undefined, { detail });

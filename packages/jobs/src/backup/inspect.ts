@@ -1,6 +1,6 @@
 /** `show backups` and `verify backup`. */
 import { objectsOf, verifyBackup, type DatabaseBackup, type Repository } from '@tdnode/backup';
-import { ErrorCode, TaosError, invalidOperation, sentenceOf } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, errorMessageOf } from '@tdnode/common';
 import type { AdminResult } from '@tdnode/contracts';
 import { bigint, int, rowsResult, text, time, type Cell } from '@tdnode/mnode';
 import type { Job } from '../jobs.ts';
@@ -29,7 +29,7 @@ function sizeOf(backup: DatabaseBackup): number {
 export async function showBackups(repository: Repository): Promise<AdminResult> {
   const damaged: Cell[][] = [];
   const note = (error: unknown): void =>
-    void damaged.push(['', '', '', 0, 0, 0, 0, 0, 0, sentenceOf(error)]);
+    void damaged.push(['', '', '', 0, 0, 0, 0, 0, 0, errorMessageOf(error)]);
   const ofClusters = new Set((await repository.clusterBackups(note)).map(({ id }) => id));
   /** The end time of each archive. */
   const ends = new Map<string, number>();
@@ -68,7 +68,7 @@ export async function verifyBackups(
   id: string | undefined,
 ): Promise<string> {
   const unreadable: string[] = [];
-  const note = (error: unknown): void => void unreadable.push(sentenceOf(error));
+  const note = (error: unknown): void => void unreadable.push(errorMessageOf(error));
   const all = await repository.databaseBackups(undefined, note);
   const clusters = await repository.clusterBackups(note);
   const problems = unreadable.filter((problem) => id === undefined || problem.includes(id));
@@ -91,7 +91,7 @@ export async function verifyBackups(
   for (const cluster of clusters.filter((one) => chosen.some((backup) => backup.id === one.id)))
     await repository
       .readAll(cluster.users)
-      .catch((error: unknown) => problems.push(sentenceOf(error)));
+      .catch((error: unknown) => problems.push(errorMessageOf(error)));
   if (problems.length === 0)
     return `${chosen.length} backups are sound; ${job.doneBytes} bytes read`;
   const more = problems.length > NAMED ? `; and ${problems.length - NAMED} more` : '';

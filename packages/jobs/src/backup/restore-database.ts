@@ -3,7 +3,7 @@
  * them visible.
  */
 import { invalidOperation, type DbOptions } from '@tdnode/common';
-import type { SdbRecord, StableKeep, VgroupMarks } from '@tdnode/contracts';
+import type { SdbRecord, SupertableKeep, VgroupMarks } from '@tdnode/contracts';
 import {
   emptyFeed,
   encodeTableRows,
@@ -11,12 +11,12 @@ import {
   fillRecord,
   findAlert,
   findTopic,
-  hasRoom,
+  hasDiskSpace,
   placeableDnodes,
   requireFreeDbName,
   schemaChange,
   schemaRecords,
-  stableKeepsOf,
+  supertableKeepsOf,
   stateOf,
   streamRecords,
   vnodeConfig,
@@ -40,7 +40,7 @@ const VGROUPS_AT_ONCE = 4;
 const encoder = new TextEncoder();
 
 /** What to restore, and into which database. */
-export interface RestoreOrder {
+export interface RestoreRequest {
   readonly point: RestorePoint;
   readonly selection: Selection;
   /** Whether the selection is the whole database. */
@@ -56,7 +56,7 @@ export class DatabaseRestore {
   readonly remarks: string[] = [];
   readonly #context: Context;
   readonly #job: Job;
-  readonly #order: RestoreOrder;
+  readonly #order: RestoreRequest;
   readonly #options: DbOptions;
   /** The new vgroups, by old vgroup id. */
   readonly #vgroups = new Map<number, NewVgroup>();
@@ -69,13 +69,13 @@ export class DatabaseRestore {
   #uidShift = 0;
 
   /** Throws if a name is in use. */
-  constructor(context: Context, job: Job, order: RestoreOrder) {
+  constructor(context: Context, job: Job, order: RestoreRequest) {
     this.#context = context;
     this.#job = job;
     this.#order = order;
     this.#check();
     const { options } = order.target ?? order.point.db;
-    const dnodes = Math.max(1, placeableDnodes(context).filter(hasRoom).length);
+    const dnodes = Math.max(1, placeableDnodes(context).filter(hasDiskSpace).length);
     const replica =
       order.target === undefined ? Math.min(options.replica, dnodes) : options.replica;
     this.#options = { ...options, replica, quorum: Math.min(options.quorum, replica) };
@@ -99,10 +99,11 @@ export class DatabaseRestore {
   #check(): void {
     const { name, target, selection } = this.#order;
     if (target === undefined) requireFreeDbName(this.#context, name);
-    const { liveStable } = selection;
-    const isStableGone =
-      liveStable !== undefined && target?.schemaByUid.get(liveStable.uid) !== liveStable;
-    if (stateOf(this.#context).dbs.get(name) !== target || isStableGone)
+    const { liveSupertable } = selection;
+    const isSupertableGone =
+      liveSupertable !== undefined &&
+      target?.schemaByUid.get(liveSupertable.uid) !== liveSupertable;
+    if (stateOf(this.#context).dbs.get(name) !== target || isSupertableGone)
       throw invalidOperation('restore failed', `${name} or the supertable was dropped meanwhile`);
     requireFreeNames(selection, target);
   }
@@ -136,11 +137,11 @@ export class DatabaseRestore {
       await vgroup.replay(bytes);
       this.#job.doneBytes += bytes.length;
     }
-    const db = { name, options, stables: new Map(), feed: this.#feed };
+    const db = { name, options, supertables: new Map(), feed: this.#feed };
     const { missing, version } = await vgroup.finish({
-      config: vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas, this.#stableKeeps()),
+      config: vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas, this.#supertableKeeps()),
       catalog: seedCatalog(
-        this.#stables(),
+        this.#supertables(),
         tables.map((table) => this.#renumbered(table)),
       ),
       uidShift: this.#uidShift,
@@ -182,17 +183,21 @@ export class DatabaseRestore {
   }
 
   /** All supertables that the database will have. */
-  #stables(): SchemaState[] {
+  #supertables(): SchemaState[] {
     const { target, selection } = this.#order;
     const existing = new Set([
-      ...(target?.stables.values() ?? []),
-      ...(selection.liveStable ? [selection.liveStable] : []),
+      ...(target?.supertables.values() ?? []),
+      ...(selection.liveSupertable ? [selection.liveSupertable] : []),
     ]);
-    return [...existing, ...this.#schemas.values()].filter(({ isStable }) => isStable);
+    return [...existing, ...this.#schemas.values()].filter(
+      ({ isStable: isSupertable }) => isSupertable,
+    );
   }
 
-  #stableKeeps(): readonly StableKeep[] {
-    return stableKeepsOf({ stables: new Map(this.#stables().map((one) => [one.name, one])) });
+  #supertableKeeps(): readonly SupertableKeep[] {
+    return supertableKeepsOf({
+      supertables: new Map(this.#supertables().map((one) => [one.name, one])),
+    });
   }
 
   /**
@@ -229,7 +234,7 @@ export class DatabaseRestore {
       needsCompaction: !isWhole,
       parentVersion: this.#versions.get(vgId)! - 1,
     });
-    const stables = this.#stables().map(schemaChange);
+    const supertables = this.#supertables().map(schemaChange);
     const streams = this.#keepsStreams ? [...point.db.streams.values()] : [];
     const created = this.#context.clock.now();
     return [
@@ -241,7 +246,7 @@ export class DatabaseRestore {
         : []),
       ...[...this.#schemas.values()].flatMap((schema) => schemaRecords(db, schema)),
       ...[...this.#vgroups.values()].flatMap((vgroup) =>
-        vgroup.records(db, marksOf(vgroup.vgId), stables),
+        vgroup.records(db, marksOf(vgroup.vgId), supertables),
       ),
       { kind: 'putTables', db, rows },
       ...(target === undefined ? feedRecords(db, this.#feed) : []),

@@ -19,7 +19,7 @@ export interface RestoredTable {
   /** Its new name. */
   readonly name: string;
   readonly created: number;
-  /** One of `Selection.schemas`, or `Selection.liveStable`. */
+  /** One of `Selection.schemas`, or `Selection.liveSupertable`. */
   readonly schema: SchemaState;
 }
 
@@ -28,7 +28,7 @@ export interface Selection {
   /** The schemas to create, under their new names and old uids. */
   readonly schemas: readonly SchemaState[];
   /** The existing supertable that a restored child table joins. */
-  readonly liveStable?: SchemaState;
+  readonly liveSupertable?: SchemaState;
   readonly tables: readonly RestoredTable[];
 }
 
@@ -65,8 +65,8 @@ export function selectOne(
   {
     name,
     newName,
-    isStable,
-  }: { readonly name: string; readonly newName: string; readonly isStable: boolean },
+    isSupertable,
+  }: { readonly name: string; readonly newName: string; readonly isSupertable: boolean },
   target: DbState | undefined,
 ): Selection {
   checkTableName(newName);
@@ -76,10 +76,10 @@ export function selectOne(
         'restore failed',
         `${target.name} has ${option} ${target.options[option]}, and the backup ${source.options[option]}; restore into a new database`,
       );
-  const stable = source.stables.get(name);
-  if (stable !== undefined) {
-    const schema = { ...stable, name: newName };
-    const children = tablesOf(source, (one) => (one === stable ? schema : undefined));
+  const supertable = source.supertables.get(name);
+  if (supertable !== undefined) {
+    const schema = { ...supertable, name: newName };
+    const children = tablesOf(source, (one) => (one === supertable ? schema : undefined));
     const tables = children.map((child) => ({
       ...child,
       name: childName(child.name, name, newName),
@@ -87,10 +87,10 @@ export function selectOne(
     for (const child of tables) checkTableName(child.name);
     return { schemas: [schema], tables };
   }
-  const at = isStable ? -1 : source.tables.findText(name);
+  const at = isSupertable ? -1 : source.tables.findText(name);
   if (at < 0)
     throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
-      detail: `${source.name} had no ${isStable ? 'supertable' : 'table'} ${name} at that time`,
+      detail: `${source.name} had no ${isSupertable ? 'supertable' : 'table'} ${name} at that time`,
     });
   const { tables: index } = source;
   const table = {
@@ -100,10 +100,10 @@ export function selectOne(
     created: index.created(at),
   };
   const old = schemaOfTable(source, at);
-  const liveStable = old.isStable ? target?.stables.get(old.name) : undefined;
-  if (liveStable !== undefined) {
-    requireCompatible(old, liveStable);
-    return { schemas: [], liveStable, tables: [{ ...table, schema: liveStable }] };
+  const liveSupertable = old.isStable ? target?.supertables.get(old.name) : undefined;
+  if (liveSupertable !== undefined) {
+    requireCompatible(old, liveSupertable);
+    return { schemas: [], liveSupertable, tables: [{ ...table, schema: liveSupertable }] };
   }
   const schema = old.isStable ? old : { ...old, name: newName };
   return { schemas: [schema], tables: [{ ...table, schema }] };
@@ -146,12 +146,14 @@ export function requireFreeNames(
   { schemas, tables }: Selection,
   target: DbState | undefined,
 ): void {
-  const stables = schemas.filter(({ isStable }) => isStable).map(({ name }) => name);
-  const names = [...stables, ...tables.map(({ name }) => name)];
+  const supertables = schemas
+    .filter(({ isStable: isSupertable }) => isSupertable)
+    .map(({ name }) => name);
+  const names = [...supertables, ...tables.map(({ name }) => name)];
   const used = names.find(
     (name, i) =>
       (target !== undefined && nameTaken(target, name)) ||
-      (i >= stables.length && stables.includes(name)),
+      (i >= supertables.length && supertables.includes(name)),
   );
   if (used !== undefined)
     throw new TaosError(ErrorCode.MND_TABLE_ALREADY_EXIST, undefined, {

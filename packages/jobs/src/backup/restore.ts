@@ -7,7 +7,7 @@ import { convertInserted, type Literal, type Restore } from '@tdnode/sql';
 import type { Job, NewJob } from '../jobs.ts';
 import { NewVgroups } from '../vgroups/new-vgroups.ts';
 import type { Backups } from './backups.ts';
-import { DatabaseRestore, type RestoreOrder } from './restore-database.ts';
+import { DatabaseRestore, type RestoreRequest } from './restore-database.ts';
 import { selectAll, selectOne } from './restore-plan.ts';
 import { RestorePoint, chooseBackup, timeText, type PointInTime } from './restore-point.ts';
 
@@ -26,7 +26,7 @@ interface Restoring {
 
 /** What one statement restores. */
 interface RestoreWork {
-  readonly orders: readonly RestoreOrder[];
+  readonly orders: readonly RestoreRequest[];
   /** The records of users. Existing users are left unchanged. */
   readonly users?: readonly SdbRecord[];
   readonly remarks?: readonly string[];
@@ -77,7 +77,7 @@ export function restoreJob(
   const table = {
     name: object.name,
     newName: newName?.name ?? object.name,
-    isStable: object.what === 'stable',
+    isSupertable: object.what === 'stable',
   };
   return jobOf([from, name], async (restoring) => {
     const point = await readPoint(restoring, from);
@@ -111,7 +111,11 @@ async function readPoint(
   return RestorePoint.read(repository, await chooseBackup(repository, db, wanted), wanted.until);
 }
 
-async function findDatabase(restoring: Restoring, db: string, name: string): Promise<RestoreOrder> {
+async function findDatabase(
+  restoring: Restoring,
+  db: string,
+  name: string,
+): Promise<RestoreRequest> {
   const point = await readPoint(restoring, db);
   return { point, name, target: undefined, isWhole: true, selection: selectAll(point.db) };
 }
@@ -130,7 +134,7 @@ async function findCluster(restoring: Restoring): Promise<RestoreWork> {
   const hasMonitor = stateOf(context).dbs.has(MONITOR_DATABASE);
   const names = backup.databases.filter((db) => !(hasMonitor && db === MONITOR_DATABASE));
   for (const db of names) requireFreeDbName(context, db);
-  const orders: RestoreOrder[] = [];
+  const orders: RestoreRequest[] = [];
   // With a time, a later backup of a single database may be nearer to it.
   const own = { until, backupId: until === undefined ? backup.id : backupId };
   for (const db of names) orders.push(await findDatabase({ ...restoring, wanted: own }, db, db));

@@ -15,7 +15,7 @@ const PINS_AT_ONCE = 16;
 const PIECE_BYTES = 256 * 1024;
 
 /** The parameters of one backup of one database. */
-export interface BackupOrder {
+export interface BackupRequest {
   readonly id: string;
   readonly db: string;
   readonly job: Job;
@@ -33,7 +33,7 @@ export interface BackupOrder {
  * Takes a backup and resolves with its manifest once that is stored. Objects uploaded by a failed
  * backup are reused by the next.
  */
-export async function takeBackup(context: Context, order: BackupOrder): Promise<DatabaseBackup> {
+export async function takeBackup(context: Context, order: BackupRequest): Promise<DatabaseBackup> {
   const { id, db: name, job, repository, archives } = order;
   const { clusterId } = stateOf(context);
   const prefix = repository.filesPrefix(name, clusterId);
@@ -85,7 +85,7 @@ export async function takeBackup(context: Context, order: BackupOrder): Promise<
  */
 async function takeSnapshots(
   context: Context,
-  { db: name, previous }: BackupOrder,
+  { db: name, previous }: BackupRequest,
   snapshots: PinnedSnapshot[],
 ): Promise<
   Pick<DatabaseBackup, 'takenAt' | 'tables' | 'catalogVersion'> & { readonly records: Uint8Array }
@@ -118,12 +118,12 @@ async function takeSnapshots(
 /** Uploads the objects that the target lacks. */
 class Upload {
   sentBytes = 0;
-  readonly #order: BackupOrder;
+  readonly #order: BackupRequest;
   readonly #prefix: string;
   /** The size of each object in the target. */
   readonly #stored: Map<string, number>;
 
-  constructor(order: BackupOrder, prefix: string, stored: Map<string, number>) {
+  constructor(order: BackupRequest, prefix: string, stored: Map<string, number>) {
     this.#order = order;
     this.#prefix = prefix;
     this.#stored = stored;

@@ -2,7 +2,7 @@
 import type { VnodeReport } from '@tdnode/contracts';
 import {
   allVgroups,
-  masterOf,
+  leaderOf,
   type ClusterView,
   type DbState,
   type VgroupState,
@@ -78,7 +78,7 @@ export class Loads {
   }
 
   #reportOf(vgroup: VgroupState): VnodeReport | undefined {
-    const leader = masterOf(this.#view, vgroup)?.dnodeId;
+    const leader = leaderOf(this.#view, vgroup)?.dnodeId;
     return leader === undefined
       ? undefined
       : this.#view.liveness.of(leader).vnodes.get(vgroup.vgId);

@@ -3,7 +3,7 @@
  * of records then adds them to the catalog. If it is never committed, their vnodes are unknown to
  * the mnode and are dropped like any unknown vnode.
  */
-import { ErrorCode, TaosError, sentenceOf, type DbOptions, type VgId } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, type DbOptions, type VgId } from '@tdnode/common';
 import {
   encodeChanges,
   type Change,
@@ -18,7 +18,7 @@ import {
   NO_MARKS,
   chooseReplicas,
   commit,
-  hasRoom,
+  hasDiskSpace,
   normalTableChanges,
   placeableDnodes,
   schemaChange,
@@ -30,7 +30,7 @@ import type { Job } from '../jobs.ts';
 
 /** The least loaded dnodes with free disk space for each of `count` vgroups. Throws if there are too few. */
 export function placeVgroups(context: Context, count: number, replica: number): number[][] {
-  const dnodes = placeableDnodes(context).filter(hasRoom);
+  const dnodes = placeableDnodes(context).filter(hasDiskSpace);
   const places = chooseReplicas(dnodes, count, replica, context.config.cluster.mnodeEqualVnodeNum);
   if (places !== undefined) return places;
   throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
@@ -47,10 +47,10 @@ export interface SeedTable {
 
 /** `SeedEnd.catalog` for these tables, and for supertables that may have none of them. */
 export function seedCatalog(
-  stables: Iterable<SchemaDefinition>,
+  supertables: Iterable<SchemaDefinition>,
   tables: readonly SeedTable[],
 ): Uint8Array {
-  const changes: Change[] = Array.from(stables, schemaChange);
+  const changes: Change[] = Array.from(supertables, schemaChange);
   const children = new Map<number, { uid: number; name: string; tags: [] }[]>();
   for (const { uid, name, schema } of tables) {
     if (!schema.isStable) changes.push(...normalTableChanges(schema));
@@ -130,7 +130,7 @@ export class NewVgroup {
     return outcomes.map((outcome, i) => {
       if (outcome.status === 'fulfilled') return outcome.value;
       const { code = ErrorCode.MND_APP_ERROR } = outcome.reason as Partial<TaosError>;
-      const detail = `the new vnode on dnode ${this.replicas[i]} failed: ${sentenceOf(outcome.reason)}`;
+      const detail = `the new vnode on dnode ${this.replicas[i]} failed: ${errorMessageOf(outcome.reason)}`;
       throw new TaosError(code, undefined, { detail });
     });
   }
@@ -205,7 +205,10 @@ export class NewVgroups {
         await commands(id).dropVnode({ vgId });
         await images(id).purge({ vgId });
       } catch (error) {
-        logger.info('MND', `vgId:${vgId} is removed later on dnode ${id}: ${sentenceOf(error)}`);
+        logger.info(
+          'MND',
+          `vgId:${vgId} is removed later on dnode ${id}: ${errorMessageOf(error)}`,
+        );
       }
     };
     await Promise.all(

@@ -1,7 +1,7 @@
 /** The source of a copy: one replica's snapshot, pinned while a job reads it. */
-import { ErrorCode, TaosError, sentenceOf, type VgId } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, type VgId } from '@tdnode/common';
 import { encodeChanges, type ImageFile, type PinnedImage } from '@tdnode/contracts';
-import { askOrder, type Context, type VgroupState } from '@tdnode/mnode';
+import { replicasLeaderFirst, type Context, type VgroupState } from '@tdnode/mnode';
 
 /** A quarter of a pin's lease. */
 const RENEW_MS = 15_000;
@@ -31,7 +31,7 @@ export class PinnedSnapshot {
     const { cluster, vnodes, images } = context;
     const vgId = vgroup.vgId as VgId;
     const { version: minVersion } = await vnodes.write(vgId, 'change', encodeChanges([]));
-    const replicas = askOrder(cluster, vgroup)
+    const replicas = replicasLeaderFirst(cluster, vgroup)
       .filter((id) => cluster.liveness.isOnline(id))
       .sort((a, b) => Number(b === preferred) - Number(a === preferred));
     const problems: string[] = [];
@@ -39,7 +39,7 @@ export class PinnedSnapshot {
       try {
         return new PinnedSnapshot(context, vgId, id, await images(id).pin({ vgId, minVersion }));
       } catch (error) {
-        problems.push(`dnode ${id}: ${sentenceOf(error)}`);
+        problems.push(`dnode ${id}: ${errorMessageOf(error)}`);
       }
     }
     throw new TaosError(ErrorCode.MND_VGROUP_NOT_READY, undefined, {
@@ -54,7 +54,7 @@ export class PinnedSnapshot {
     this.version = image.version;
     this.files = image.files;
     this.#pinId = image.pinId;
-    this.#timer = setInterval(() => void this.#tell('renew'), RENEW_MS).unref();
+    this.#timer = setInterval(() => void this.#updatePin('renew'), RENEW_MS).unref();
   }
 
   /** The total size of all files, in bytes. */
@@ -82,11 +82,11 @@ export class PinnedSnapshot {
   /** Never rejects. */
   async release(): Promise<void> {
     clearInterval(this.#timer);
-    await this.#tell('unpin');
+    await this.#updatePin('unpin');
   }
 
   /** Errors are not fatal: a lost renewal fails the next read, and an unreleased pin expires. */
-  async #tell(operation: 'renew' | 'unpin'): Promise<void> {
+  async #updatePin(operation: 'renew' | 'unpin'): Promise<void> {
     const { images, logger } = this.#context;
     try {
       await images(this.dnodeId)[operation]({
@@ -95,7 +95,7 @@ export class PinnedSnapshot {
         logFrom: this.logFrom,
       });
     } catch (error) {
-      logger.debug('MND', () => `vgId:${this.vgId}, ${operation} failed: ${sentenceOf(error)}`);
+      logger.debug('MND', () => `vgId:${this.vgId}, ${operation} failed: ${errorMessageOf(error)}`);
     }
   }
 }

@@ -7,9 +7,9 @@ import {
   commit,
   dbByName,
   float,
-  hasRoom,
+  hasDiskSpace,
   int,
-  lastingScore,
+  placementScore,
   marksRecord,
   newMove,
   placeableDnodes,
@@ -43,8 +43,8 @@ const COLUMNS = [
 function candidates(context: Context): number[] {
   const { mnodeEqualVnodeNum } = context.config.cluster;
   return placeableDnodes(context)
-    .filter(hasRoom)
-    .sort((a, b) => lastingScore(a, mnodeEqualVnodeNum) - lastingScore(b, mnodeEqualVnodeNum))
+    .filter(hasDiskSpace)
+    .sort((a, b) => placementScore(a, mnodeEqualVnodeNum) - placementScore(b, mnodeEqualVnodeNum))
     .map(({ id }) => id);
 }
 

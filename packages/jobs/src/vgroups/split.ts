@@ -9,7 +9,7 @@
  *
  * A split that is interrupted between steps 2 and 3 is rolled back by `abandonSplits`.
  */
-import { ErrorCode, TaosError, exactText, invalidOperation, sentenceOf } from '@tdnode/common';
+import { ErrorCode, TaosError, exactText, invalidOperation, errorMessageOf } from '@tdnode/common';
 import {
   allVgroups,
   changeRecord,
@@ -39,7 +39,7 @@ const CAUGHT_UP_BYTES = 512 * 1024;
 const ATTEMPTS = 3;
 
 /** The parameters of one split. */
-export interface SplitOrder {
+export interface SplitRequest {
   readonly vgId: number;
   /** One in this many tables moves. */
   readonly parts: number;
@@ -62,7 +62,11 @@ export function requireSplittable(context: Context, vgId: number): VgroupPlace {
 }
 
 /** Splits a vgroup, retrying failed attempts, and resolves with a summary. */
-export async function splitVgroup(context: Context, job: Job, order: SplitOrder): Promise<string> {
+export async function splitVgroup(
+  context: Context,
+  job: Job,
+  order: SplitRequest,
+): Promise<string> {
   for (let attempt = 1; ; attempt++) {
     const { db } = requireSplittable(context, order.vgId);
     const replicas = order.replicas ?? placeVgroups(context, 1, db.options.replica)[0]!;
@@ -76,11 +80,11 @@ export async function splitVgroup(context: Context, job: Job, order: SplitOrder)
       if (attempt === ATTEMPTS || job.signal.aborted || isMade) throw error;
       context.logger.warn(
         'MND',
-        `vgId:${order.vgId}, the split starts again: ${sentenceOf(error)}`,
+        `vgId:${order.vgId}, the split starts again: ${errorMessageOf(error)}`,
       );
     } finally {
       const closing = building.close();
-      if (context.sdb.isMaster) await giveUpSplits(context);
+      if (context.sdb.isLeader) await abandonSplits(context);
       await closing;
     }
   }
@@ -89,7 +93,7 @@ export async function splitVgroup(context: Context, job: Job, order: SplitOrder)
 interface Split {
   readonly context: Context;
   readonly job: Job;
-  readonly order: SplitOrder;
+  readonly order: SplitRequest;
   readonly building: NewVgroups;
   readonly target: NewVgroup;
 }
@@ -175,10 +179,10 @@ async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
   const { vgId, replicas } = target;
   const { db: before } = requireVgroup(context, order.vgId);
   const schemas = new Set(tables.map(({ schema }) => schema));
-  const stables = [...schemas].filter(({ isStable }) => isStable);
+  const supertables = [...schemas].filter(({ isStable: isSupertable }) => isSupertable);
   const { version } = await target.finish({
     config: vnodeConfig(context, before, vgId, replicas),
-    catalog: seedCatalog(stables, tables),
+    catalog: seedCatalog(supertables, tables),
     uidShift: 0,
     isReleased: true,
   });
@@ -190,12 +194,12 @@ async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
   };
   if (vgroup.marks.openSplit !== vgId || !tables.every(isThere))
     throw invalidOperation('split failed', 'a table that was to move was dropped meanwhile');
-  const normals = [...schemas].filter(({ isStable }) => !isStable);
+  const normals = [...schemas].filter(({ isStable: isSupertable }) => !isSupertable);
   const current = normals.map(({ uid }) => db.schemaByUid.get(uid)!);
   const pinnedAt = order.replicas === undefined ? 0 : stateOf(context).nextDnodeId;
   const marks = { parent: order.vgId, parentVersion: version - 1, needsCompaction: true, pinnedAt };
   await building.commit([
-    ...target.records(db.name, marks, [...db.stables.values(), ...current].map(schemaChange)),
+    ...target.records(db.name, marks, [...db.supertables.values(), ...current].map(schemaChange)),
     {
       kind: 'moveTables',
       db: db.name,
@@ -208,7 +212,7 @@ async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
 }
 
 /** Resumes writes in vgroups whose open split has no running job on this leader. */
-export async function giveUpSplits(context: Context): Promise<void> {
+export async function abandonSplits(context: Context): Promise<void> {
   const records = [...allVgroups(stateOf(context))].flatMap((place) => {
     const { openSplit, lastSplit } = place.vgroup.marks;
     if (openSplit === 0 || context.cluster.building.has(openSplit)) return [];

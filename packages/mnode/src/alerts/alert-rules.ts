@@ -57,8 +57,8 @@ export async function createAlert(
     dialect: session.dialect,
     created: context.clock.now(),
     sql,
-    intervalMs: lengthOf('every', every, INTERVAL_MIN_MS),
-    forMs: pendingFor === undefined ? 0 : lengthOf('for', pendingFor, 0),
+    intervalMs: durationMsOf('every', every, INTERVAL_MIN_MS),
+    forMs: pendingFor === undefined ? 0 : durationMsOf('for', pendingFor, 0),
     targets: knownTargets(context, statement.targets),
   };
   await commit(context, [{ kind: 'putAlert', db: db.name, rule }]);
@@ -99,7 +99,7 @@ function requireReadAndWrite(context: Context, { name: db }: DbState, { user }: 
   ]);
 }
 
-function lengthOf(clause: string, duration: DurationLiteral, minMs: number): number {
+function durationMsOf(clause: string, duration: DurationLiteral, minMs: number): number {
   const ms = millisecondsOf(duration) ?? NaN;
   if (Number.isInteger(ms) && ms >= minMs && ms <= DURATION_MAX_MS) return ms;
   throw invalidOperation(

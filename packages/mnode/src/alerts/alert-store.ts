@@ -152,7 +152,7 @@ export class AlertStore {
    */
   async save(origin: AlertOrigin, transitions: readonly AlertTransition[]): Promise<void> {
     this.signal.throwIfAborted();
-    this.#requireRoom(origin, transitions);
+    this.#requireCapacity(origin, transitions);
     const proposals: Promise<void>[] = [];
     for (let from = 0; from < transitions.length; from += MESSAGE_EVENTS) {
       const records = this.#recordsOf(origin, transitions.slice(from, from + MESSAGE_EVENTS));
@@ -168,7 +168,7 @@ export class AlertStore {
     await this.#context.sdb.propose([{ kind: 'trimAlertMessages', target, count: 1 }]);
   }
 
-  #requireRoom(origin: AlertOrigin, transitions: readonly AlertTransition[]): void {
+  #requireCapacity(origin: AlertOrigin, transitions: readonly AlertTransition[]): void {
     const stored = this.groups.get(alertKey(origin))?.series;
     let growth = 0;
     for (const { labels, series } of transitions) {
@@ -193,12 +193,12 @@ export class AlertStore {
     if (events.length === 0 || targets.length === 0) return [change];
     const message = { name: origin.name, annotations: origin.annotations, events };
     const bytes = sizeOfMessage(message);
-    const trims = targets.flatMap((target) => this.#makeRoom(target, bytes));
+    const trims = targets.flatMap((target) => this.#evictOldest(target, bytes));
     return [change, ...trims, { kind: 'queueAlertMessage', targets, message }];
   }
 
   /** Returns a record that evicts the queue's oldest messages if `bytes` more would not fit. */
-  #makeRoom(target: string, bytes: number): SdbRecord[] {
+  #evictOldest(target: string, bytes: number): SdbRecord[] {
     const queue = this.queues.get(target);
     if (queue === undefined) return [];
     let [count, events] = [0, 0];

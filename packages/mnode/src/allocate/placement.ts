@@ -21,7 +21,7 @@ export interface FillState {
   /** Tables in each vgroup, in order of creation. */
   readonly tables: readonly number[];
   /** Whether the vgroup at an index is unreachable. If omitted, all are reachable. */
-  readonly isAway?: (vgroup: number) => boolean;
+  readonly isUnreachable?: (vgroup: number) => boolean;
   readonly room: number;
   readonly current: number;
 }
@@ -58,16 +58,16 @@ export function planPlacement(
   const tables = [...state.tables];
   const before = tables.length;
   let areAllAway: boolean | undefined;
-  const isAway = (vgroup: number): boolean => {
-    if (vgroup >= before || state.isAway?.(vgroup) !== true) return false;
-    areAllAway ??= state.tables.every((_, one) => state.isAway!(one));
+  const isUnreachable = (vgroup: number): boolean => {
+    if (vgroup >= before || state.isUnreachable?.(vgroup) !== true) return false;
+    areAllAway ??= state.tables.every((_, one) => state.isUnreachable!(one));
     return !areAllAway;
   };
   let { room, current } = state;
   const runs: { vgroup: number; count: number }[] = [];
   let left = count;
   while (left > 0) {
-    const vgroup = withRoom(tables, room, current, isAway);
+    const vgroup = findVgroupWithCapacity(tables, room, current, isUnreachable);
     if (vgroup >= 0) {
       const taken = Math.min(left, room - tables[vgroup]!);
       runs.push({ vgroup, count: taken });
@@ -78,7 +78,7 @@ export function planPlacement(
       room = Math.max(room, Math.min(config.minTablesPerVnode, config.maxTablesPerVnode));
       tables.push(0);
     } else {
-      const grown = grownRoom(room, config);
+      const grown = nextCapacity(room, config);
       if (grown <= room) break;
       room = grown;
       current = 0;
@@ -91,20 +91,20 @@ export function planPlacement(
  * Returns the first vgroup with free capacity, searching from `current` and wrapping around, or -1
  * if all are full.
  */
-function withRoom(
+function findVgroupWithCapacity(
   tables: readonly number[],
   room: number,
   current: number,
-  isAway: (vgroup: number) => boolean,
+  isUnreachable: (vgroup: number) => boolean,
 ): number {
   for (let i = 0; i < tables.length; i++) {
     const vgroup = (current + i) % tables.length;
-    if (tables[vgroup]! < room && !isAway(vgroup)) return vgroup;
+    if (tables[vgroup]! < room && !isUnreachable(vgroup)) return vgroup;
   }
   return -1;
 }
 
-function grownRoom(room: number, config: PlacementConfig): number {
+function nextCapacity(room: number, config: PlacementConfig): number {
   const step = config.tableIncStepPerVnode;
   const grown = room * 4 < step ? room * 4 : (Math.floor(room / step) + 1) * step;
   return Math.min(grown, config.maxTablesPerVnode);

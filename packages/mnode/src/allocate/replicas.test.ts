@@ -7,7 +7,7 @@ const dnode = (id: number, vnodes = 0, hasMnode = false): PlaceableDnode => ({
   hasMnode,
   load: { cpu: 0, memory: 0, disk: 0, bandwidth: 0 },
   vnodes,
-  masters: 0,
+  leaders: 0,
 });
 
 test('with three replicas on three dnodes, each dnode is listed first for every third vgroup', () => {

@@ -1,9 +1,9 @@
-import { lastingScore, type ScoredDnode } from '../balance/score.ts';
+import { placementScore, type ScoredDnode } from '../balance/score.ts';
 
 /** A dnode that currently accepts vnodes. */
 export interface PlaceableDnode extends ScoredDnode {
   /** Number of vgroups whose first replica is on this dnode. */
-  readonly masters: number;
+  readonly leaders: number;
 }
 
 /**
@@ -21,17 +21,17 @@ export function chooseReplicas(
   const counts = dnodes.map((dnode) => ({ ...dnode }));
   return Array.from({ length: vgroups }, () => {
     const chosen = counts
-      .toSorted((a, b) => score(a) - score(b) || a.masters - b.masters || b.id - a.id)
+      .toSorted((a, b) => score(a) - score(b) || a.leaders - b.leaders || b.id - a.id)
       .slice(0, replica)
-      .sort((a, b) => a.masters - b.masters || score(a) - score(b) || b.id - a.id);
+      .sort((a, b) => a.leaders - b.leaders || score(a) - score(b) || b.id - a.id);
     chosen.forEach((dnode, i) => {
       dnode.vnodes++;
-      if (i === 0) dnode.masters++;
+      if (i === 0) dnode.leaders++;
     });
     return chosen.map(({ id }) => id);
   });
 
   function score(dnode: ScoredDnode): number {
-    return lastingScore(dnode, mnodeEqualVnodeNum);
+    return placementScore(dnode, mnodeEqualVnodeNum);
   }
 }

@@ -1,6 +1,6 @@
 /** Logins with correct and wrong passwords, and invalidation of the credential cache. */
 import { expect, test } from 'vitest';
-import { answerOf, openHarness, rootSession } from '../testing/harness.ts';
+import { responseOf, openHarness, rootSession } from '../testing/harness.ts';
 import { hashPassword, writeHash } from './password.ts';
 
 test('root can log in, internal users cannot, and an unknown user looks like a wrong password', async () => {
@@ -22,21 +22,21 @@ test('root can log in, internal users cannot, and an unknown user looks like a w
 
 test('a cached password stops working after a password change or a drop', async () => {
   const { mnode } = await openHarness();
-  await answerOf(mnode, "create user u pass 'one'");
+  await responseOf(mnode, "create user u pass 'one'");
   await mnode.authenticate('u', 'one');
   await mnode.authenticate('u', 'one');
-  await answerOf(mnode, "alter user u pass 'two'");
+  await responseOf(mnode, "alter user u pass 'two'");
   await expect(mnode.authenticate('u', 'one')).rejects.toMatchObject({ code: 3 });
   await mnode.authenticate('u', 'two');
-  await answerOf(mnode, 'drop user u');
+  await responseOf(mnode, 'drop user u');
   await expect(mnode.authenticate('u', 'two')).rejects.toMatchObject({ code: 3 });
-  await answerOf(mnode, "create user u pass 'three'");
+  await responseOf(mnode, "create user u pass 'three'");
   await expect(mnode.authenticate('u', 'two')).rejects.toMatchObject({ code: 3 });
 });
 
 test('a login that races with a password change is not cached', async () => {
   const { mnode } = await openHarness();
-  await answerOf(mnode, "create user u pass 'one'");
+  await responseOf(mnode, "create user u pass 'one'");
   const login = mnode.authenticate('u', 'one').catch(() => undefined);
   await mnode.execute("alter user u pass 'two'", rootSession);
   await login;
@@ -49,14 +49,14 @@ test('peekUser accepts a verified password until the password changes', async ()
   expect([peek(), peek('taosdata')]).toEqual(['root', undefined]);
   await mnode.authenticate('root', 'taosdata');
   expect([peek('taosdata'), peek('other')]).toEqual(['root', undefined]);
-  await answerOf(mnode, "alter user root pass 'other'");
+  await responseOf(mnode, "alter user root pass 'other'");
   expect([peek(), peek('taosdata')]).toEqual(['root', undefined]);
 });
 
 test('users survive a restart', async () => {
   const { mnode, fs, vnodes } = await openHarness();
-  await answerOf(mnode, "create user u pass 'one'");
-  await answerOf(mnode, 'alter user u privilege read');
+  await responseOf(mnode, "create user u pass 'one'");
+  await responseOf(mnode, 'alter user u privilege read');
   await mnode.close();
   const again = await openHarness({ fs, vnodes });
   expect(await again.mnode.authenticate('u', 'one')).toMatchObject({
@@ -66,14 +66,14 @@ test('users survive a restart', async () => {
   const session = { ...rootSession, user: 'u' };
   // `alter local` could switch off the shared server's log.
   for (const sql of ['create database d', 'alter local resetlog', 'alter local debugFlag 1'])
-    expect((await answerOf(again.mnode, sql, session)).code, sql).toBe(771);
+    expect((await responseOf(again.mnode, sql, session)).code, sql).toBe(771);
 });
 
 test('only root may set a password by its hash', async () => {
   const { mnode } = await openHarness();
-  await answerOf(mnode, "create user u pass 'one'");
+  await responseOf(mnode, "create user u pass 'one'");
   const sql = `alter user u pass '${writeHash(await hashPassword('two'))}'`;
-  expect((await answerOf(mnode, sql, { ...rootSession, user: 'u' })).code).toBe(512);
-  await answerOf(mnode, sql);
+  expect((await responseOf(mnode, sql, { ...rootSession, user: 'u' })).code).toBe(512);
+  await responseOf(mnode, sql);
   expect(await mnode.authenticate('u', 'two')).toMatchObject({ name: 'u' });
 });

@@ -1,7 +1,7 @@
 import type { Clock } from '@tdnode/common';
 import type { LoginClient } from '@tdnode/contracts';
 import type { VerifiedCredentials } from '@tdnode/rpc';
-import { compareCosts, type Costs, type HashPlace } from './hash-turns.ts';
+import { compareCosts, type Costs, type HashTicket } from './hash-queue.ts';
 import { verifyPassword, type PasswordHash } from './password.ts';
 import { RecentCosts } from './recent-costs.ts';
 
@@ -17,9 +17,9 @@ export interface LoginUser extends PasswordHash {
 }
 
 /** A verification in progress, and the clients that wait for it. */
-interface Question {
+interface PendingCheck {
   readonly clients: (LoginClient | undefined)[];
-  readonly answer: Promise<boolean>;
+  readonly result: Promise<boolean>;
 }
 
 type Verify = typeof verifyPassword;
@@ -36,7 +36,7 @@ export class Logins {
   readonly #verified: VerifiedCredentials;
   readonly #verify: Verify;
   readonly #costs: RecentCosts;
-  readonly #questions = new Map<string, Question>();
+  readonly #pending = new Map<string, PendingCheck>();
   /** Expiry time of each cached wrong attempt. */
   readonly #wrong = new Map<string, number>();
 
@@ -51,48 +51,48 @@ export class Logins {
    * Returns whether `password` is the user's. Throws TaosError 9 if the hash queue is full. For
    * `client`, see `MnodeService`.
    */
-  async isRight(user: LoginUser, password: string, client?: LoginClient): Promise<boolean> {
+  async isCorrect(user: LoginUser, password: string, client?: LoginClient): Promise<boolean> {
     if (this.#verified.has(user.name, password, user.passwordId)) return true;
-    const name = questionOf(user, password);
+    const name = attemptKey(user, password);
     if ((this.#wrong.get(name) ?? 0) > this.#clock.monotonic()) return false;
-    const known = this.#questions.get(name);
+    const known = this.#pending.get(name);
     if (known !== undefined) {
       known.clients.push(client);
-      return known.answer;
+      return known.result;
     }
     const clients = [client];
-    const answer = this.#ask(user, password, this.#placeOf(user.name, clients));
-    this.#questions.set(name, { clients, answer });
-    return answer;
+    const result = this.#verifyAndCache(user, password, this.#ticketFor(user.name, clients));
+    this.#pending.set(name, { clients, result });
+    return result;
   }
 
   /** A shared verification has the priority of its cheapest client. */
-  #placeOf(user: string, clients: readonly (LoginClient | undefined)[]): HashPlace {
+  #ticketFor(user: string, clients: readonly (LoginClient | undefined)[]): HashTicket {
     const costs = (client: LoginClient | undefined): Costs =>
       keysOf(user, client).map((key) => this.#costs.of(key));
     return {
       costs: () => clients.map(costs).toSorted(compareCosts)[0]!,
-      isGone: () => clients.every((client) => client?.isGone() === true),
-      onTurn: () => this.#costs.note(keysOf(user, clients[0])),
+      isAbandoned: () => clients.every((client) => client?.isGone() === true),
+      onStart: () => this.#costs.charge(keysOf(user, clients[0])),
     };
   }
 
-  async #ask(user: LoginUser, password: string, place: HashPlace): Promise<boolean> {
-    const name = questionOf(user, password);
+  async #verifyAndCache(user: LoginUser, password: string, ticket: HashTicket): Promise<boolean> {
+    const name = attemptKey(user, password);
     try {
-      const isRight = await this.#verify(password, user, place);
-      if (isRight) this.#verified.remember(user.name, password, user.passwordId);
+      const isCorrect = await this.#verify(password, user, ticket);
+      if (isCorrect) this.#verified.remember(user.name, password, user.passwordId);
       else this.#rememberWrong(name);
-      return isRight;
+      return isCorrect;
     } finally {
-      this.#questions.delete(name);
+      this.#pending.delete(name);
     }
   }
 
-  #rememberWrong(question: string): void {
+  #rememberWrong(key: string): void {
     const now = this.#clock.monotonic();
-    this.#wrong.delete(question);
-    this.#wrong.set(question, now + WRONG_MS);
+    this.#wrong.delete(key);
+    this.#wrong.set(key, now + WRONG_MS);
     for (const [oldest, until] of this.#wrong) {
       if (this.#wrong.size <= WRONG_MAX && until > now) return;
       this.#wrong.delete(oldest);
@@ -101,7 +101,7 @@ export class Logins {
 }
 
 /** The key is unambiguous because names contain no NUL. */
-function questionOf({ name, passwordId }: LoginUser, password: string): string {
+function attemptKey({ name, passwordId }: LoginUser, password: string): string {
   return `${name}\0${passwordId}\0${password}`;
 }
 

@@ -4,7 +4,7 @@
  * retain one of half the size.
  */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
-import { HashTurns, type HashPlace } from './hash-turns.ts';
+import { HashQueue, type HashTicket } from './hash-queue.ts';
 
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
@@ -31,19 +31,19 @@ export function writeHash({ salt, hash }: PasswordHash): string {
 export function readHash(text: string): PasswordHash | undefined {
   const [, salt = '', hash = ''] = /^\$scrypt\$([^$]+)\$([^$]+)$/.exec(text) ?? [];
   const read = { salt: Buffer.from(salt, 'base64'), hash: Buffer.from(hash, 'base64') };
-  const isWhole = read.salt.length === SALT_BYTES && read.hash.length === HASH_BYTES;
-  return isWhole ? { salt: new Uint8Array(read.salt), hash: new Uint8Array(read.hash) } : undefined;
+  const isValid = read.salt.length === SALT_BYTES && read.hash.length === HASH_BYTES;
+  return isValid ? { salt: new Uint8Array(read.salt), hash: new Uint8Array(read.hash) } : undefined;
 }
 
 /** Process-wide, like the thread pool. */
-const turns = new HashTurns(RUNNING_MAX, WAITING_MAX);
+const hashQueue = new HashQueue(RUNNING_MAX, WAITING_MAX);
 /** Statements of authenticated users take priority over all logins. */
-const FIRST: HashPlace = { costs: () => [-1], isGone: () => false, onTurn: () => {} };
+const TOP_PRIORITY: HashTicket = { costs: () => [-1], isAbandoned: () => false, onStart: () => {} };
 
 /** Salts and hashes a new password. */
 export async function hashPassword(password: string): Promise<PasswordHash> {
   const salt = randomBytes(SALT_BYTES);
-  return { salt, hash: await derive(password, salt, FIRST) };
+  return { salt, hash: await derive(password, salt, TOP_PRIORITY) };
 }
 
 /**
@@ -53,15 +53,15 @@ export async function hashPassword(password: string): Promise<PasswordHash> {
 export async function verifyPassword(
   password: string,
   { salt, hash }: PasswordHash,
-  place: HashPlace,
+  ticket: HashTicket,
 ): Promise<boolean> {
   if (hash.length !== HASH_BYTES) return false;
-  return timingSafeEqual(await derive(password, salt, place), hash);
+  return timingSafeEqual(await derive(password, salt, ticket), hash);
 }
 
-function derive(password: string, salt: Uint8Array, place: HashPlace): Promise<Uint8Array> {
-  return turns.run(
-    place,
+function derive(password: string, salt: Uint8Array, ticket: HashTicket): Promise<Uint8Array> {
+  return hashQueue.run(
+    ticket,
     () =>
       new Promise((resolve, reject) => {
         scrypt(password, salt, HASH_BYTES, COST, (error, key) =>

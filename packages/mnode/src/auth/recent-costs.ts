@@ -19,7 +19,7 @@ export class RecentCosts {
   }
 
   /** Charges one hash to each key. */
-  note(keys: readonly string[]): void {
+  charge(keys: readonly string[]): void {
     for (const key of keys) {
       const weight = this.#weigh(key) + 1;
       this.#costs.set(key, { weight, at: this.#clock.monotonic() });

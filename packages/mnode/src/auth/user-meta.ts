@@ -2,16 +2,16 @@
 import type { UserMeta, UserState } from '@tdnode/contracts';
 import { tokensId } from './tokens.ts';
 
-const known = new WeakMap<UserState, UserMeta>();
+const cache = new WeakMap<UserState, UserMeta>();
 
 /** Returns the non-secret view of a user. */
 export function userMetaOf(user: UserState): UserMeta {
-  let meta = known.get(user);
+  let meta = cache.get(user);
   if (meta === undefined) {
     const { name, privilege, salt, grants, tokens, dialect } = user;
     // Each new password has a new salt.
-    const ofPassword = Buffer.from(salt).toString('hex');
-    const passwordId = tokens === undefined ? ofPassword : `${ofPassword}-${tokensId(tokens)}`;
+    const saltHex = Buffer.from(salt).toString('hex');
+    const passwordId = tokens === undefined ? saltHex : `${saltHex}-${tokensId(tokens)}`;
     meta = {
       name,
       privilege,
@@ -19,7 +19,7 @@ export function userMetaOf(user: UserState): UserMeta {
       ...(grants === undefined ? {} : { grants }),
       ...(dialect === undefined ? {} : { dialect }),
     };
-    known.set(user, meta);
+    cache.set(user, meta);
   }
   return meta;
 }

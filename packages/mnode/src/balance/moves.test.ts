@@ -23,13 +23,13 @@ async function disturb(harness: ClusterHarness, seconds: number, seed: number): 
   let down = 0;
   await harness.run(seconds, async () => {
     const { dnodes } = harness.cluster;
-    const luck = random.next();
+    const roll = random.next();
     if (down > 0 && --down === 0)
       for (const dnode of dnodes) dnode.isUp = dnode.isUp || !dnode.hasExited;
-    else if (down === 0 && luck < 0.02) {
+    else if (down === 0 && roll < 0.02) {
       dnodes[1 + Math.floor(random.next() * (dnodes.length - 1))]!.isUp = false;
       down = 1 + Math.floor(random.next() * 60);
-    } else if (luck > 0.985) await harness.restartMnode();
+    } else if (roll > 0.985) await harness.restartMnode();
   });
   for (const dnode of dnodes(harness)) if (!dnode.hasExited) dnode.isUp = true;
 }

@@ -23,7 +23,7 @@ function vgroup(
   more: Partial<BalanceVgroup> = {},
 ): BalanceVgroup {
   const usual = { wanted: replicas.length, move: undefined, lost: [], strays: [] };
-  return { vgId, replicas, master: replicas[0], ...usual, ...more };
+  return { vgId, replicas, leader: replicas[0], ...usual, ...more };
 }
 
 const many = (count: number, replicas: number[]): BalanceVgroup[] =>
@@ -40,7 +40,7 @@ function inputOf(
 function moved({ replicas, ...rest }: BalanceVgroup, { target, source }: MoveGoal): BalanceVgroup {
   const after = replicas.filter((id) => id !== source);
   if (target !== 0) after.push(target);
-  return { ...rest, replicas: after, master: after[0], lost: [], strays: [], move: undefined };
+  return { ...rest, replicas: after, leader: after[0], lost: [], strays: [], move: undefined };
 }
 
 /** Applies plans until none is left. Throws if they do not converge. */
@@ -114,7 +114,7 @@ const scripts: readonly {
   {
     name: 'a dropping dnode that is away gives up its part in vgroups that have a master',
     dnodes: [dnode(1), dnode(2, { isDropping: true, isOnline: false }), dnode(3), dnode(4)],
-    vgroups: [vgroup(2, [1, 2, 3]), vgroup(3, [2], { master: undefined })],
+    vgroups: [vgroup(2, [1, 2, 3]), vgroup(3, [2], { leader: undefined })],
     vnodes: [1, 1, 1, 1],
     moves: 1,
   },

@@ -13,7 +13,7 @@
  * move is reversed unless something else changes.
  */
 import type { Move } from '@tdnode/contracts';
-import { hasRoom, lastingScore, type ScoredDnode } from './score.ts';
+import { hasDiskSpace, placementScore, type ScoredDnode } from './score.ts';
 
 export interface BalanceDnode extends Omit<ScoredDnode, 'vnodes'> {
   readonly isOnline: boolean;
@@ -30,7 +30,7 @@ export interface BalanceVgroup {
   readonly wanted: number;
   readonly move: MoveGoal | undefined;
   /** Dnode of the leader. Undefined if there is none, in which case the vgroup cannot move. */
-  readonly master: number | undefined;
+  readonly leader: number | undefined;
   /** Members whose dnode is online but lacks the vnode, so the replica is lost. */
   readonly lost: readonly number[];
   /** The vgroup was placed by its measured load, so score balancing does not move it. */
@@ -61,25 +61,25 @@ export interface PlannedMove extends MoveGoal {
  * Limits on concurrent moves, per dnode and in total. Moves share disks and network with clients.
  */
 export const MOVES_PER_DNODE = 5;
-export const MOVES_IN_ALL = 16;
+export const MOVES_PER_CLUSTER = 16;
 
 /** Tolerance for comparing scores, which are sums of fractions. */
-const SAME_SCORE = 1e-6;
+const SCORE_EPSILON = 1e-6;
 
 /** Returns the moves to start in addition to those that are running. */
 export function planBalance(input: BalanceInput): PlannedMove[] {
   const draft = new Draft(input);
-  for (const vgroup of draft.idle()) emptyDropping(draft, vgroup);
+  for (const vgroup of draft.idle()) drainDropping(draft, vgroup);
   for (const vgroup of draft.idle()) fitReplicas(draft, vgroup);
   if (draft.moves.length === 0 && input.isBalancing) while (evenOut(draft));
   return draft.moves;
 }
 
-function emptyDropping(draft: Draft, vgroup: BalanceVgroup): void {
+function drainDropping(draft: Draft, vgroup: BalanceVgroup): void {
   const source = vgroup.replicas.find((id) => draft.isDropping(id));
   if (source === undefined) return;
   const isDead = vgroup.replicas.length > 1 && !draft.isOnline(source);
-  const isSpare = vgroup.replicas.length > vgroup.wanted || (isDead && !draft.hasPlace(vgroup));
+  const isSpare = vgroup.replicas.length > vgroup.wanted || (isDead && !draft.hasCandidate(vgroup));
   const target = isSpare ? 0 : draft.leastLoaded(vgroup);
   if (target !== undefined) draft.begin(vgroup, { target, source });
 }
@@ -102,8 +102,8 @@ function evenOut(draft: Draft): boolean {
   const byLoad = draft.usable();
   for (const source of byLoad.toReversed()) {
     for (const target of byLoad) {
-      if (draft.after(source, -1) + SAME_SCORE < draft.after(target, 1)) break;
-      if (!draft.hasRoom(target)) continue;
+      if (draft.scoreWith(source, -1) + SCORE_EPSILON < draft.scoreWith(target, 1)) break;
+      if (!draft.hasDiskSpace(target)) continue;
       const vgroup = draft.movable(source, target);
       if (vgroup === undefined) continue;
       draft.begin(vgroup, { target, source });
@@ -137,9 +137,9 @@ class Draft {
 
   /** Returns the vgroups that could start a move. */
   idle(): BalanceVgroup[] {
-    if (this.#moving.size >= MOVES_IN_ALL) return [];
+    if (this.#moving.size >= MOVES_PER_CLUSTER) return [];
     return this.#input.vgroups.filter(
-      ({ vgId, master }) => master !== undefined && !this.#moving.has(vgId),
+      ({ vgId, leader }) => leader !== undefined && !this.#moving.has(vgId),
     );
   }
 
@@ -152,7 +152,7 @@ class Draft {
   }
 
   /** Returns whether any dnode could take another replica of the vgroup, ignoring move limits. */
-  hasPlace({ replicas }: BalanceVgroup): boolean {
+  hasCandidate({ replicas }: BalanceVgroup): boolean {
     return this.usable().some((id) => !replicas.includes(id));
   }
 
@@ -162,37 +162,37 @@ class Draft {
    */
   usable(): number[] {
     const ids = [...this.#dnodes.values()].filter(isUsable).map(({ id }) => id);
-    return ids.sort((a, b) => this.after(a, 0) - this.after(b, 0) || b - a);
+    return ids.sort((a, b) => this.scoreWith(a, 0) - this.scoreWith(b, 0) || b - a);
   }
 
   /** Returns the score that a dnode would have with `more` additional vnodes. */
-  after(id: number, more: number): number {
+  scoreWith(id: number, more: number): number {
     const dnode = this.#dnodes.get(id)!;
     const vnodes = (this.#vnodes.get(id) ?? 0) + more;
-    return lastingScore({ ...dnode, vnodes }, this.#input.mnodeEqualVnodeNum);
+    return placementScore({ ...dnode, vnodes }, this.#input.mnodeEqualVnodeNum);
   }
 
   /** Returns the dnode for the vgroup's next replica, or undefined if none is available. */
   leastLoaded({ replicas }: BalanceVgroup): number | undefined {
     return this.usable().find(
-      (id) => !replicas.includes(id) && this.#isFree(id) && this.hasRoom(id),
+      (id) => !replicas.includes(id) && this.#isFree(id) && this.hasDiskSpace(id),
     );
   }
 
-  hasRoom(id: number): boolean {
-    return hasRoom(this.#dnodes.get(id)!);
+  hasDiskSpace(id: number): boolean {
+    return hasDiskSpace(this.#dnodes.get(id)!);
   }
 
   /**
    * Picks the replica to remove: one on an unusable dnode, else a damaged one, else the one on the
    * most loaded dnode. The leader comes last.
    */
-  worst({ replicas, master, damaged = [] }: BalanceVgroup): number {
+  worst({ replicas, leader, damaged = [] }: BalanceVgroup): number {
     const badness = (id: number): number => {
       const dnode = this.#dnodes.get(id);
       if (dnode === undefined || !isUsable(dnode)) return Infinity;
       if (damaged.includes(id)) return Number.MAX_VALUE;
-      return id === master ? -1 : this.after(id, 0);
+      return id === leader ? -1 : this.scoreWith(id, 0);
     };
     return replicas.reduce((worst, id) => (badness(id) > badness(worst) ? id : worst));
   }
@@ -207,11 +207,11 @@ class Draft {
       ({ replicas, isPinned }) =>
         isPinned !== true && replicas.includes(source) && !replicas.includes(target),
     );
-    return fitting.find(({ master }) => master !== source) ?? fitting[0];
+    return fitting.find(({ leader }) => leader !== source) ?? fitting[0];
   }
 
   begin({ vgId, replicas }: BalanceVgroup, move: MoveGoal): void {
-    if (this.#moving.size >= MOVES_IN_ALL || this.#moving.has(vgId)) return;
+    if (this.#moving.size >= MOVES_PER_CLUSTER || this.#moving.has(vgId)) return;
     if (move.source !== 0 && !this.#isFree(move.source)) return;
     this.moves.push({ vgId, ...move });
     this.#count(vgId, replicas, move);

@@ -1,4 +1,11 @@
-import { ErrorCode, TaosError, dnodeOf, nextLife, sentenceOf, type VgId } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  dnodeOf,
+  nextIncarnation,
+  errorMessageOf,
+  type VgId,
+} from '@tdnode/common';
 import type { MemberChange, Move, SdbRecord, VgroupMembers, VnodeReport } from '@tdnode/contracts';
 import { vnodeConfig, type ClusterContext } from '../cluster/cluster-context.ts';
 import { planMnodes, type MnodeCandidate } from '../cluster/mnode-plan.ts';
@@ -10,7 +17,7 @@ import {
   balanceVgroups,
   findVgroup,
   isMissing,
-  masterOf,
+  leaderOf,
   memberOn,
   replicasAfter,
   vnodeCount,
@@ -19,16 +26,16 @@ import {
 } from '../cluster/view.ts';
 import { newMove } from '../sdb/db-state.ts';
 import { mnodeReplicaId } from '../sdb/state.ts';
-import { planHandover, type Handover, type MasteredVgroup } from './handover.ts';
+import { planLeaderTransfer, type LeaderTransfer, type LedVgroup } from './leader-transfer.ts';
 import { planBalance } from './plan.ts';
-import { SteadySlaves, slavesOnline } from './steady-slaves.ts';
+import { SteadyFollowers, followersOnline } from './steady-followers.ts';
 import { nextStep, type Step } from './step.ts';
 
 /** Delay before a failed step is retried. */
 const RETRY_MS = 1000;
 
 /** Steps of one vgroup per tick. A move takes about six. */
-const STEPS_AT_ONCE = 12;
+const STEPS_PER_TICK = 12;
 
 /** Lengthens the planning interval in large clusters, where each vgroup costs a few µs per plan. */
 const PAUSE_MS_PER_VGROUP = 0.1;
@@ -44,7 +51,7 @@ const LOST_INTERVALS = 5;
  * status reports, so a new mnode leader continues where the old one stopped. A failed step is
  * retried after `RETRY_MS` and does not block other vgroups.
  */
-export class Runner {
+export class BalanceRunner {
   readonly #context: ClusterContext;
   readonly #view: ClusterView;
   /** The running task of each vgroup. */
@@ -57,10 +64,10 @@ export class Runner {
    * The replica order before a lost replica was removed, so that it regains its position when it is
    * recreated on the same dnode.
    */
-  readonly #placesBefore = new Map<number, readonly number[]>();
+  readonly #replicasBefore = new Map<number, readonly number[]>();
   /** The last obstacle logged for each dropping dnode. */
   readonly #obstacles = new Map<number, string>();
-  readonly #steady = new SteadySlaves();
+  readonly #steady = new SteadyFollowers();
   #plannedAt = -Infinity;
   /** Vgroups whose reported membership is newer than their sdb record. */
   readonly #changed = new Set<number>();
@@ -77,10 +84,10 @@ export class Runner {
   }
 
   /** Discards the observations so far. Running tasks end on their own. */
-  forget(): void {
+  reset(): void {
     this.#retryAt.clear();
     this.#missingSince.clear();
-    this.#placesBefore.clear();
+    this.#replicasBefore.clear();
     this.wake();
   }
 
@@ -96,7 +103,7 @@ export class Runner {
   }
 
   /** Plans if the interval has passed, and advances the running moves. Failed steps are logged. */
-  async turn(): Promise<void> {
+  async tick(): Promise<void> {
     const { clock, config } = this.#context;
     if (this.#changed.size > 0) await this.#mirrorMembers();
     const now = clock.monotonic();
@@ -110,9 +117,10 @@ export class Runner {
       await this.#beginMoves();
       await this.#finishDrops();
       await this.#changeMnodes();
-      this.#steady.watch(slavesOnline(this.#view), now);
-      for (const handover of this.#votesToReturn()) await this.#handOver(handover);
-      await this.#evenOut();
+      this.#steady.watch(followersOnline(this.#view), now);
+      for (const transfer of this.#transfersToFirstReplica())
+        await this.#transferLeadership(transfer);
+      await this.#balanceLeaders();
     }
     for (const { vgroup } of this.#view.state.vgroups.moving) this.#drive(vgroup.vgId, now);
   }
@@ -142,11 +150,11 @@ export class Runner {
 
   #membersRecord({ db, vgroup }: VgroupPlace): SdbRecord | undefined {
     const { vgId, membersVersion, replicas } = vgroup;
-    const members = masterOf(this.#view, vgroup)?.members;
+    const members = leaderOf(this.#view, vgroup)?.members;
     if (members === undefined || members.version <= membersVersion) return undefined;
-    const before = this.#placesBefore.get(vgId) ?? replicas;
+    const before = this.#replicasBefore.get(vgId) ?? replicas;
     const after = replicasAfter(before, members.voters);
-    if (after.length >= before.length) this.#placesBefore.delete(vgId);
+    if (after.length >= before.length) this.#replicasBefore.delete(vgId);
     return {
       kind: 'setReplicas',
       db: db.name,
@@ -168,7 +176,7 @@ export class Runner {
       const place = findVgroup(this.#view.state, vgId);
       if (place === undefined) return [];
       if (target === 0 && this.#isLost(vgId, source))
-        this.#placesBefore.set(vgId, place.vgroup.replicas);
+        this.#replicasBefore.set(vgId, place.vgroup.replicas);
       this.#log(`vgId:${vgId} moves:${sideOf('to', target)}${sideOf('from', source)}`);
       return [
         {
@@ -189,27 +197,27 @@ export class Runner {
       .then(() => void this.#retryAt.delete(vgId))
       .catch((error: unknown) => {
         this.#retryAt.set(vgId, this.#context.clock.monotonic() + RETRY_MS);
-        this.#putOff(`vgId:${vgId} cannot move yet`, error);
+        this.#logDeferred(`vgId:${vgId} cannot move yet`, error);
       })
       .finally(() => this.#driving.delete(vgId));
     this.#driving.set(vgId, work);
   }
 
   async #steps(vgId: number): Promise<void> {
-    for (let i = 0; i < STEPS_AT_ONCE && !this.#isClosed; i++) {
+    for (let i = 0; i < STEPS_PER_TICK && !this.#isClosed; i++) {
       await this.#poll(vgId);
       const place = findVgroup(this.#view.state, vgId);
       if (place === undefined) return;
       const record = this.#membersRecord(place);
       if (record !== undefined) await this.#propose([record]);
       const { move } = place.vgroup;
-      const master = masterOf(this.#view, place.vgroup);
-      if (move === undefined || master === undefined) return;
+      const leader = leaderOf(this.#view, place.vgroup);
+      if (move === undefined || leader === undefined) return;
       const { state, liveness } = this.#view;
       const step = nextStep({
         move,
-        master: master.dnodeId,
-        members: master.members,
+        leader: leader.dnodeId,
+        members: leader.members,
         wanted: place.db.options.replica,
         isUsable: (id) => liveness.isOnline(id) && state.dnodes.get(id)?.isDropping === false,
         isGone: (id) => !liveness.isOnline(id) && state.dnodes.get(id)?.isDropping !== false,
@@ -220,13 +228,13 @@ export class Runner {
       const isLeaving =
         step.kind === 'changeMembers' && ['remove', 'transfer'].includes(step.change.kind);
       if (isLeaving && (await this.#context.fillLogs?.(vgId)) === false) return;
-      await this.#take(place, master.dnodeId, step);
+      await this.#executeStep(place, leader.dnodeId, step);
     }
   }
 
-  async #take(
+  async #executeStep(
     place: VgroupPlace,
-    master: number,
+    leader: number,
     step: Exclude<Step, { readonly kind: 'wait' }>,
   ): Promise<void> {
     const { commands } = this.#context;
@@ -239,13 +247,14 @@ export class Runner {
         return;
       }
       case 'changeMembers':
-        await commands(master).changeMembers({ vgId, change: step.change });
+        await commands(leader).changeMembers({ vgId, change: step.change });
         return;
       case 'setMove': {
         const before = place.vgroup.move;
         const record = { kind: 'setMove', db: place.db.name, vgId, move: step.move } as const;
         await this.#propose([record]);
-        if (step.move === undefined && before !== undefined) await this.#dropLeft(place, before);
+        if (step.move === undefined && before !== undefined)
+          await this.#dropLeftover(place, before);
         return;
       }
     }
@@ -255,9 +264,9 @@ export class Runner {
    * Drops the vnode that a finished move left behind. If this fails, the response to the next
    * status report drops it.
    */
-  async #dropLeft({ vgroup }: VgroupPlace, { source, target }: Move): Promise<void> {
+  async #dropLeftover({ vgroup }: VgroupPlace, { source, target }: Move): Promise<void> {
     const vgId = vgroup.vgId as VgId;
-    const members = masterOf(this.#view, vgroup)?.members;
+    const members = leaderOf(this.#view, vgroup)?.members;
     if (members === undefined) return;
     this.#log(`vgId:${vgId} is on dnodes ${members.voters.map(dnodeOf).join(', ')} now`);
     for (const id of [source, target]) {
@@ -319,7 +328,7 @@ export class Runner {
       if (!isDropping || state.mnodes.has(id)) continue;
       const isLeft = [...state.vgroups.moving].some(({ vgroup }) => vgroup.move?.source === id);
       if (isLeft || vnodeCount(state, id) > 0) {
-        this.#sayObstacle(id, endPoint);
+        this.#logObstacle(id, endPoint);
         continue;
       }
       await this.#propose([{ kind: 'dropDnode', id }]);
@@ -328,12 +337,12 @@ export class Runner {
   }
 
   /** Logs why a dropping dnode cannot be drained, once per reason. */
-  #sayObstacle(id: number, endPoint: string): void {
-    const sentence = obstacleTo(this.#view, id)?.sentence;
-    if (sentence !== undefined && this.#obstacles.get(id) !== sentence)
-      this.#context.logger.warn('MND', `dnode ${id} (${endPoint}) cannot be drained: ${sentence}`);
-    if (sentence === undefined) this.#obstacles.delete(id);
-    else this.#obstacles.set(id, sentence);
+  #logObstacle(id: number, endPoint: string): void {
+    const message = obstacleTo(this.#view, id)?.message;
+    if (message !== undefined && this.#obstacles.get(id) !== message)
+      this.#context.logger.warn('MND', `dnode ${id} (${endPoint}) cannot be drained: ${message}`);
+    if (message === undefined) this.#obstacles.delete(id);
+    else this.#obstacles.set(id, message);
   }
 
   /** Makes one mnode change at a time, and only if the membership of vgroup 1 is known. */
@@ -348,7 +357,7 @@ export class Runner {
     }));
     const change = planMnodes(candidates, config.cluster.numOfMnodes, dnode.id);
     if (change?.kind === 'add') {
-      const life = nextLife(state.lastMnodeLife);
+      const life = nextIncarnation(state.lastMnodeIncarnation);
       const mnode = { dnodeId: change.dnodeId, created: clock.now(), life };
       await this.#propose([{ kind: 'putMnode', mnode }]);
       this.#log(`dnode ${change.dnodeId} gets an mnode`);
@@ -357,7 +366,7 @@ export class Runner {
       this.#log(`dnode ${change.dnodeId} no longer has an mnode`);
     }
     const leaving = change?.kind === 'remove' ? change.dnodeId : 0;
-    await this.#fitMnodeMembers(members, leaving);
+    await this.#reconcileMnodeMembers(members, leaving);
     if (state.dnodes.get(dnode.id)?.isDropping === true) await this.#leaveMnode(members.voters);
   }
 
@@ -374,7 +383,8 @@ export class Runner {
         liveness.isOnline(dnodeOf(id)) &&
         liveness.of(dnodeOf(id)).vnodes.get(MNODE_VGID)?.role === 'slave',
     );
-    if (successor !== undefined) await this.#askMnode({ kind: 'transfer', replicaId: successor });
+    if (successor !== undefined)
+      await this.#changeMnodeMembers({ kind: 'transfer', replicaId: successor });
   }
 
   /**
@@ -382,7 +392,7 @@ export class Runner {
    * is removed before its next incarnation joins; any other is removed after its replacement has
    * joined.
    */
-  async #fitMnodeMembers(members: VgroupMembers, leaving: number): Promise<void> {
+  async #reconcileMnodeMembers(members: VgroupMembers, leaving: number): Promise<void> {
     const { state, liveness } = this.#view;
     const wanted = [...state.mnodes.values()].filter(({ dnodeId }) => dnodeId !== leaving);
     const ids = wanted.map(mnodeReplicaId);
@@ -395,32 +405,32 @@ export class Runner {
     const next = ids.find((id) => !members.voters.includes(id) && copyOf(id) !== undefined);
     if (lost === undefined && next !== undefined) {
       if (!members.learners.includes(next))
-        await this.#askMnode({ kind: 'addLearner', replicaId: next });
+        await this.#changeMnodeMembers({ kind: 'addLearner', replicaId: next });
       else if (copyOf(next)?.role === 'slave')
-        await this.#askMnode({ kind: 'promote', replicaId: next });
+        await this.#changeMnodeMembers({ kind: 'promote', replicaId: next });
       return;
     }
     const leaver = lost ?? extra[0];
     if (leaver !== undefined && dnodeOf(leaver) !== this.#context.dnode.id)
-      await this.#askMnode({ kind: 'remove', replicaId: leaver });
+      await this.#changeMnodeMembers({ kind: 'remove', replicaId: leaver });
   }
 
-  async #askMnode(change: MemberChange): Promise<void> {
+  async #changeMnodeMembers(change: MemberChange): Promise<void> {
     const { commands, dnode } = this.#context;
     try {
       await commands(dnode.id).changeMembers({ vgId: MNODE_VGID as VgId, change });
     } catch (error) {
-      this.#putOff(`mnode membership cannot change yet (${change.kind})`, error);
+      this.#logDeferred(`mnode membership cannot change yet (${change.kind})`, error);
     }
   }
 
   /** Balances leaders, one transfer at a time and only while no move is running. */
-  async #evenOut(): Promise<void> {
+  async #balanceLeaders(): Promise<void> {
     if (!this.#context.config.adjustMaster) return;
     const places = [...allVgroups(this.#view.state)];
     if (places.some(({ vgroup }) => vgroup.move !== undefined)) return;
-    const handover = planHandover(places.flatMap((place) => this.#mastered(place)));
-    if (handover !== undefined) await this.#handOver(handover);
+    const transfer = planLeaderTransfer(places.flatMap((place) => this.#transferCandidate(place)));
+    if (transfer !== undefined) await this.#transferLeadership(transfer);
   }
 
   /** Returns the membership in the Raft log of a vgroup or of the mnodes. */
@@ -428,10 +438,10 @@ export class Runner {
     const { state, liveness, self } = this.#view;
     if (vgId === MNODE_VGID) return liveness.of(self).vnodes.get(MNODE_VGID)?.members;
     const place = findVgroup(state, vgId);
-    return place === undefined ? undefined : masterOf(this.#view, place.vgroup)?.members;
+    return place === undefined ? undefined : leaderOf(this.#view, place.vgroup)?.members;
   }
 
-  async #handOver({ vgId, from, to }: Handover): Promise<void> {
+  async #transferLeadership({ vgId, from, to }: LeaderTransfer): Promise<void> {
     const members = this.#membersOf(vgId);
     const replicaId = members === undefined ? undefined : memberOn(members, to);
     if (replicaId === undefined) return;
@@ -443,7 +453,7 @@ export class Runner {
       });
       this.#log(`vgId:${vgId} dnode ${from} transfers leadership to dnode ${to}`);
     } catch (error) {
-      this.#putOff(`vgId:${vgId} keeps its master for now`, error);
+      this.#logDeferred(`vgId:${vgId} keeps its master for now`, error);
     }
   }
 
@@ -451,21 +461,21 @@ export class Runner {
    * Logs a failure that will be retried. Waiting for another membership change is normal; anything
    * else is a warning.
    */
-  #putOff(what: string, error: unknown): void {
+  #logDeferred(what: string, error: unknown): void {
     const isWaiting = error instanceof TaosError && error.code === ErrorCode.VND_IS_BALANCING;
-    this.#context.logger[isWaiting ? 'info' : 'warn']('MND', `${what}: ${sentenceOf(error)}`);
+    this.#context.logger[isWaiting ? 'info' : 'warn']('MND', `${what}: ${errorMessageOf(error)}`);
   }
 
-  #mastered({ vgroup }: VgroupPlace): MasteredVgroup[] {
+  #transferCandidate({ vgroup }: VgroupPlace): LedVgroup[] {
     const { vgId, replicas } = vgroup;
-    const master = masterOf(this.#view, vgroup);
+    const leader = leaderOf(this.#view, vgroup);
     // With two replicas and no arbitrator, the first replica should always lead: see
     // `#transfersToFirstReplica`.
-    if (master === undefined || replicas.length < (this.#hasArbitrator ? 2 : 3)) return [];
-    const slaves = master.members.voters
+    if (leader === undefined || replicas.length < (this.#hasArbitrator ? 2 : 3)) return [];
+    const followers = leader.members.voters
       .map(dnodeOf)
       .filter((dnodeId) => this.#steady.has({ vgId, dnodeId }));
-    return [{ vgId, home: replicas[0]!, master: master.dnodeId, slaves }];
+    return [{ vgId, home: replicas[0]!, leader: leader.dnodeId, followers }];
   }
 
   get #hasArbitrator(): boolean {
@@ -477,24 +487,24 @@ export class Runner {
    * A planned stop leaves the second replica as leader. Users expect the first to survive the loss
    * of the second, so the leadership is transferred back.
    */
-  #votesToReturn(): Handover[] {
+  #transfersToFirstReplica(): LeaderTransfer[] {
     if (this.#hasArbitrator) return [];
     const { state, self } = this.#view;
-    const handoverOf = (
+    const transferOf = (
       vgId: number,
       ids: readonly number[],
       from: number | undefined,
-    ): Handover[] => {
+    ): LeaderTransfer[] => {
       const [to = 0] = ids;
       if (ids.length !== 2 || from === undefined || from === to) return [];
       const isStaying = state.dnodes.get(to)?.isDropping === false;
       return isStaying && this.#steady.has({ vgId, dnodeId: to }) ? [{ vgId, from, to }] : [];
     };
     return [
-      ...handoverOf(MNODE_VGID, [...state.mnodes.keys()], self),
+      ...transferOf(MNODE_VGID, [...state.mnodes.keys()], self),
       ...Array.from(allVgroups(state)).flatMap(({ vgroup }) =>
         vgroup.move === undefined
-          ? handoverOf(vgroup.vgId, vgroup.replicas, masterOf(this.#view, vgroup)?.dnodeId)
+          ? transferOf(vgroup.vgId, vgroup.replicas, leaderOf(this.#view, vgroup)?.dnodeId)
           : [],
       ),
     ];

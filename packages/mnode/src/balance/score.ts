@@ -24,7 +24,7 @@ export interface Score {
   readonly total: number;
 }
 
-const CALM = 0;
+const IDLE = 0;
 const BUSY = 10;
 const FULL = 50;
 
@@ -43,18 +43,18 @@ export function scoreOf(dnode: ScoredDnode, mnodeEqualVnodeNum: number): Score {
  * bandwidth fluctuate with the workload, including the moves themselves, so using them would make
  * vnodes oscillate.
  */
-export function lastingScore(dnode: ScoredDnode, mnodeEqualVnodeNum: number): number {
+export function placementScore(dnode: ScoredDnode, mnodeEqualVnodeNum: number): number {
   const { module, vnode } = scoreOf(dnode, mnodeEqualVnodeNum);
   return grade(dnode.load.disk) + module + vnode;
 }
 
 /** Returns whether a dnode's disk can take another vnode. */
-export function hasRoom({ load }: Pick<ScoredDnode, 'load'>): boolean {
+export function hasDiskSpace({ load }: Pick<ScoredDnode, 'load'>): boolean {
   return load.disk < 100;
 }
 
 /** Converts a resource's utilization to score points. */
 function grade(percent: number, busyFrom = 80, fullFrom = 90): number {
-  if (percent < busyFrom) return CALM;
+  if (percent < busyFrom) return IDLE;
   return percent < fullFrom ? BUSY : FULL;
 }

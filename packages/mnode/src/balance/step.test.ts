@@ -13,13 +13,13 @@ interface Scene {
   readonly move: readonly [target: number, source: number];
   readonly voters: readonly number[];
   readonly learners?: readonly number[];
-  readonly away?: readonly number[];
+  readonly offline?: readonly number[];
   /** The database's replica count; defaults to 1. */
   readonly wanted?: number;
   /** Role and version, by dnode. */
   readonly vnodes: Readonly<Record<number, readonly [Role, number]>>;
   /** The incarnation of each dnode's replica; defaults to 1 on the target and 0 elsewhere. */
-  readonly lives?: Readonly<Record<number, number>>;
+  readonly incarnations?: Readonly<Record<number, number>>;
   readonly step: Step;
 }
 
@@ -27,23 +27,23 @@ function vgroupOf({
   move,
   voters,
   learners = [],
-  away = [],
+  offline = [],
   wanted = 1,
   vnodes,
-  lives = {},
+  incarnations = {},
 }: Scene): MovingVgroup {
   const [target, source] = move;
-  const master = Object.entries(vnodes).find(([, [role]]) => role === 'master')![0];
+  const leader = Object.entries(vnodes).find(([, [role]]) => role === 'master')![0];
   return {
     move: { target, source, life: target === 0 ? 0 : 1 },
-    master: Number(master),
+    leader: Number(leader),
     members: { version: 1, voters, learners },
     wanted,
-    isUsable: (id) => !away.includes(id),
+    isUsable: (id) => !offline.includes(id),
     vnode(id) {
       const [role, version] = vnodes[id] ?? [];
       if (role === undefined || version === undefined) return undefined;
-      const replicaId = replicaIdOf(lives[id] ?? (id === target ? 1 : 0), id);
+      const replicaId = replicaIdOf(incarnations[id] ?? (id === target ? 1 : 0), id);
       return {
         vgId: 2,
         replicaId,
@@ -131,7 +131,7 @@ test.each<[string, Scene]>([
     {
       move: [2, 1],
       voters: [1, two],
-      away: [1],
+      offline: [1],
       wanted: 2,
       vnodes: { 2: ['master', 9] },
       step: change('remove', 1),
@@ -162,7 +162,7 @@ test.each<[string, Scene]>([
   ],
   [
     'the target went away before it began',
-    { move: [2, 1], voters: [1], away: [2], vnodes: { 1: ['master', 9] }, step: end },
+    { move: [2, 1], voters: [1], offline: [2], vnodes: { 1: ['master', 9] }, step: end },
   ],
   [
     'the target went away as a learner',
@@ -170,7 +170,7 @@ test.each<[string, Scene]>([
       move: [2, 1],
       voters: [1],
       learners: [two],
-      away: [2],
+      offline: [2],
       vnodes: { 1: ['master', 9] },
       step: { kind: 'setMove', move: { target: 0, source: 2, life: 0 } },
     },
@@ -190,7 +190,7 @@ test.each<[string, Scene]>([
     {
       move: [0, 3],
       voters: [1, 2, 3],
-      away: [3],
+      offline: [3],
       vnodes: { 1: ['master', 9] },
       step: change('remove', 3),
     },
@@ -210,7 +210,7 @@ test.each<[string, Scene]>([
       move: [2, 0],
       voters: [1],
       vnodes: { 1: ['master', 9], 2: ['unsynced', 9] },
-      lives: { 2: 0 },
+      incarnations: { 2: 0 },
       step: { kind: 'createVnode', dnodeId: 2, life: 1 },
     },
   ],
@@ -230,7 +230,7 @@ test.each<[string, Scene]>([
       move: [2, 0],
       voters: [1, 2],
       vnodes: { 1: ['slave', 9], 2: ['master', 9] },
-      lives: { 2: 0 },
+      incarnations: { 2: 0 },
       step: end,
     },
   ],

@@ -16,7 +16,7 @@ import { memberOn } from '../cluster/view.ts';
 export interface MovingVgroup {
   readonly move: Move;
   /** Dnode of the leader. */
-  readonly master: number;
+  readonly leader: number;
   /** The membership in the leader's log. */
   readonly members: VgroupMembers;
   /** The database's replica count. */
@@ -45,7 +45,7 @@ export function nextStep(vgroup: MovingVgroup): Step {
 }
 
 function addTarget(vgroup: MovingVgroup): Step {
-  const { members, move, master } = vgroup;
+  const { members, move, leader } = vgroup;
   const { target, life } = move;
   const id = replicaIdOf(life, target);
   const member = memberOn(members, target);
@@ -58,34 +58,34 @@ function addTarget(vgroup: MovingVgroup): Step {
   // An earlier incarnation must be removed first, unless it is the leader, whose replica is known
   // to be good.
   if (member !== undefined && member !== id)
-    return target === master ? done : change('remove', member);
-  const there = vgroup.vnode(target);
-  const isThere = there?.replicaId === id;
-  if (member === id && !isThere) return removal(target);
+    return target === leader ? done : change('remove', member);
+  const targetReport = vgroup.vnode(target);
+  const isCreated = targetReport?.replicaId === id;
+  if (member === id && !isCreated) return removal(target);
   // A move recorded by a version without incarnations cannot create a replica.
-  if (!isThere) return life === 0 ? done : { kind: 'createVnode', dnodeId: target, life };
+  if (!isCreated) return life === 0 ? done : { kind: 'createVnode', dnodeId: target, life };
   if (member === undefined) return change('addLearner', id);
-  const source = vgroup.vnode(master);
-  const hasCaughtUp = source !== undefined && there.version >= source.version;
-  if (hasCaughtUp && there.role === 'slave') return change('promote', id);
+  const source = vgroup.vnode(leader);
+  const hasCaughtUp = source !== undefined && targetReport.version >= source.version;
+  if (hasCaughtUp && targetReport.role === 'slave') return change('promote', id);
   return {
     kind: 'wait',
-    why: `dnode ${target} is at version ${there.version} of ${source?.version ?? '?'}`,
+    why: `dnode ${target} is at version ${targetReport.version} of ${source?.version ?? '?'}`,
   };
 }
 
 function removeSource(vgroup: MovingVgroup): Step {
-  const { members, move, master } = vgroup;
+  const { members, move, leader } = vgroup;
   const member = memberOn(members, move.source);
   if (member === undefined) return done;
   if (members.voters.includes(member) && members.voters.length === 1) return done;
   if (members.voters.includes(member) && isNeededForRepair(vgroup))
     return { kind: 'wait', why: `the other replicas are being repaired from dnode ${move.source}` };
-  if (move.source !== master) return change('remove', member);
-  const heir = heirOf(vgroup);
-  if (heir === undefined)
+  if (move.source !== leader) return change('remove', member);
+  const transferTarget = transferTargetOf(vgroup);
+  if (transferTarget === undefined)
     return { kind: 'wait', why: `no replica can take over from dnode ${move.source}` };
-  return change('transfer', heir);
+  return change('transfer', transferTarget);
 }
 
 /**
@@ -103,16 +103,16 @@ function isNeededForRepair(vgroup: MovingVgroup): boolean {
 }
 
 /** Picks the next leader: the move's target, else the most up-to-date follower. */
-function heirOf({ members, move, ...vgroup }: MovingVgroup): number | undefined {
-  const slaves = members.voters.filter((id) => {
+function transferTargetOf({ members, move, ...vgroup }: MovingVgroup): number | undefined {
+  const followers = members.voters.filter((id) => {
     const dnodeId = dnodeOf(id);
     const isStaying = dnodeId !== move.source && vgroup.isUsable(dnodeId);
     return isStaying && vgroup.vnode(dnodeId)?.role === 'slave';
   });
-  const target = slaves.find((id) => dnodeOf(id) === move.target);
+  const target = followers.find((id) => dnodeOf(id) === move.target);
   if (target !== undefined) return target;
   const version = (id: number): number => vgroup.vnode(dnodeOf(id))?.version ?? 0;
-  return slaves.reduce<number | undefined>(
+  return followers.reduce<number | undefined>(
     (best, id) => (best === undefined || version(id) > version(best) ? id : best),
     undefined,
   );

@@ -31,7 +31,7 @@ import type {
   SetTag,
   TagAssignment,
 } from '@tdnode/sql';
-import { absenceOf } from '../cluster/view.ts';
+import { unavailabilityOf } from '../cluster/view.ts';
 import { commit, requireDb, stateOf, type Context } from '../context.ts';
 import { vgroupOf, type DbState, type SchemaState } from '../sdb/db-state.ts';
 import {
@@ -44,9 +44,9 @@ import {
   unknownType,
 } from './column.ts';
 import { done } from './databases.ts';
-import { checkStableKeep, stableKeep } from './stable-keep.ts';
+import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
 import { requireNoStreamUses } from './stream-names.ts';
-import { requireTable, toldOf } from './tables.ts';
+import { requireTable, awaitDelivery } from './tables.ts';
 import { tagValueOf } from './tag-literal.ts';
 
 /** The altered schema, and the columns of the statement's result. */
@@ -55,7 +55,7 @@ interface SchemaChange {
   readonly tags: readonly Column[];
   readonly nextColId: number;
   readonly nextTagId: number;
-  readonly head: readonly Column[];
+  readonly resultColumns: readonly Column[];
 }
 
 export async function alterTable(
@@ -66,7 +66,7 @@ export async function alterTable(
   const db = requireDb(context, statement.table.db, session);
   const table = requireTable(db, statement.table.name);
   const { action } = statement;
-  if (statement.stable && table.kind !== 'stable')
+  if (statement.supertable && table.kind !== 'stable')
     throw invalidOperation('table is not super table', table.name);
   checkTarget(action, table);
   if (action.kind === 'setTag')
@@ -76,8 +76,8 @@ export async function alterTable(
     });
   if (action.kind === 'setKeep') {
     const { days } = action;
-    checkStableKeep(db, days);
-    const { record, commands } = stableKeep(context, db, { uid: table.uid, days });
+    checkSupertableKeep(db, days);
+    const { record, commands } = supertableKeep(context, db, { uid: table.uid, days });
     await commit(context, [record], commands);
     return done;
   }
@@ -89,7 +89,7 @@ export async function alterTable(
   return {
     kind: 'affected',
     rows: 0,
-    columns: change.head.map(({ name, type, bytes }) => ({ name, type, bytes })),
+    columns: change.resultColumns.map(({ name, type, bytes }) => ({ name, type, bytes })),
   };
 }
 
@@ -131,14 +131,14 @@ async function replaceSchema(
     columns: change.columns,
     tags: change.tags,
   };
-  const { uid, name, isStable, created } = entry;
+  const { uid, name, isStable: isSupertable, created } = entry;
   const { nextColId, nextTagId } = change;
   const record = {
     kind: 'putSchema' as const,
     db: db.name,
     uid,
     name,
-    isStable,
+    isStable: isSupertable,
     created,
     nextColId,
     nextTagId,
@@ -175,7 +175,11 @@ function changeSchema(
   }
 }
 
-function unchanged({ schema, nextColId, nextTagId }: SchemaState): Omit<SchemaChange, 'head'> {
+function unchanged({
+  schema,
+  nextColId,
+  nextTagId,
+}: SchemaState): Omit<SchemaChange, 'resultColumns'> {
   return { columns: schema.columns, tags: schema.tags, nextColId, nextTagId };
 }
 
@@ -202,7 +206,7 @@ function addColumn(definitions: readonly ColumnDefinition[], entry: SchemaState)
     ...unchanged(entry),
     columns: [...schema.columns, column],
     nextColId: entry.nextColId + 1,
-    head: [column],
+    resultColumns: [column],
   };
 }
 
@@ -218,12 +222,12 @@ function dropColumn(name: string, entry: SchemaState): SchemaChange {
   return {
     ...unchanged(entry),
     columns: schema.columns.toSpliced(index, 1),
-    head: [plainHead(name)],
+    resultColumns: [intResultColumn(name)],
   };
 }
 
 /** The result of a drop or rename reports the column as INT, whatever its type. */
-function plainHead(name: string): Column {
+function intResultColumn(name: string): Column {
   return { name, type: SqlType.INT, bytes: 4, colId: 0 };
 }
 
@@ -236,7 +240,7 @@ function modifyColumn(definitions: readonly ColumnDefinition[], entry: SchemaSta
   const after = columns.with(index, column);
   if (rowBytes(after) > ROW_BYTES_MAX)
     throw invalidOperation('column length too long', column.name);
-  return { ...unchanged(entry), columns: after, head: [column] };
+  return { ...unchanged(entry), columns: after, resultColumns: [column] };
 }
 
 function modifyTag(definitions: readonly ColumnDefinition[], entry: SchemaState): SchemaChange {
@@ -247,7 +251,7 @@ function modifyTag(definitions: readonly ColumnDefinition[], entry: SchemaState)
   const tag = widened(tags[index]!, definitions[0]!);
   const after = tags.with(index, tag);
   if (rowBytes(after) > ROW_BYTES_MAX) throw invalidOperation('tag length too long', tag.name);
-  return { ...unchanged(entry), tags: after, head: [tag] };
+  return { ...unchanged(entry), tags: after, resultColumns: [tag] };
 }
 
 /** Only BINARY, NCHAR and VARBINARY columns can be modified, and only to a greater length. */
@@ -278,7 +282,7 @@ function addTag(definitions: readonly ColumnDefinition[], entry: SchemaState): S
     ...unchanged(entry),
     tags: [...schema.tags, tag],
     nextTagId: entry.nextTagId + 1,
-    head: [tag],
+    resultColumns: [tag],
   };
 }
 
@@ -288,7 +292,11 @@ function dropTag(name: string, entry: SchemaState): SchemaChange {
   if (!isNamed(schema, name)) throw invalidOperation('invalid column name', name);
   const index = schema.tags.findIndex((tag) => tag.name === name);
   if (index < 0) throw invalidOperation('invalid tag name', name);
-  return { ...unchanged(entry), tags: schema.tags.toSpliced(index, 1), head: [plainHead(name)] };
+  return {
+    ...unchanged(entry),
+    tags: schema.tags.toSpliced(index, 1),
+    resultColumns: [intResultColumn(name)],
+  };
 }
 
 /** Stored rows refer to the column by its id, which stays. */
@@ -305,7 +313,11 @@ function renameColumn({ name, newName, quoted }: RenameColumn, entry: SchemaStat
     throw invalidOperation('invalid column name', newName);
   if (isNamed(schema, newName)) throw invalidOperation('duplicated column names', newName);
   const columns = schema.columns.with(index, { ...schema.columns[index]!, name: newName });
-  return { ...unchanged(entry), columns, head: [plainHead(name), plainHead(newName)] };
+  return {
+    ...unchanged(entry),
+    columns,
+    resultColumns: [intResultColumn(name), intResultColumn(newName)],
+  };
 }
 
 function renameTag({ name, newName, quoted }: RenameTag, entry: SchemaState): SchemaChange {
@@ -317,7 +329,11 @@ function renameTag({ name, newName, quoted }: RenameTag, entry: SchemaState): Sc
   if (index < 0)
     throw new TaosError(ErrorCode.MND_TAG_NOT_EXIST, undefined, { detail: `${name} is not a tag` });
   const tags = schema.tags.with(index, { ...schema.tags[index]!, name: newName });
-  return { ...unchanged(entry), tags, head: [plainHead(name), plainHead(newName)] };
+  return {
+    ...unchanged(entry),
+    tags,
+    resultColumns: [intResultColumn(name), intResultColumn(newName)],
+  };
 }
 
 /**
@@ -334,8 +350,8 @@ async function setTag(
   const payload = encodeChanges(changes);
   const { cluster, vnodes } = context;
   const vgroup = vgroupOf(db, table.vgId);
-  const [reason = cluster.isGathering ? undefined : absenceOf(cluster, { db, vgroup })] =
-    await toldOf(context, db, [table.name]);
+  const [reason = cluster.isGathering ? undefined : unavailabilityOf(cluster, { db, vgroup })] =
+    await awaitDelivery(context, db, [table.name]);
   if (reason !== undefined) throw reason;
   await vnodes.write(table.vgId, 'change', payload);
   return done;

@@ -15,14 +15,14 @@ import type { ChildTableEntry, CreateChildTables } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
-import { noRoom, placeTables } from './place.ts';
-import { alreadyThere, checkTableName, nameTaken, toldOf } from './tables.ts';
+import { vgroupsFullError, placeTables } from './place.ts';
+import { tableExistsError, checkTableName, nameTaken, awaitDelivery } from './tables.ts';
 import { tagValueOf } from './tag-literal.ts';
 
 /** A child table to create. */
 export interface NewChild {
   readonly name: string;
-  readonly stable: SchemaState;
+  readonly supertable: SchemaState;
   /**
    * The supertable's schema when the tag values were read. It can change while a statement creates
    * tables in another database.
@@ -42,29 +42,32 @@ export async function createChildTables(
   for (const entry of entries) {
     const db = requireDb(context, entry.table.db, session);
     checkTableName(entry.table.name);
-    const stable = requireDb(context, entry.stable.db, session).stables.get(entry.stable.name);
-    if (stable === undefined) throw noSuchTable(entry.stable.name);
-    if (db.schemaByUid.get(stable.uid) !== stable)
+    const supertable = requireDb(context, entry.stable.db, session).supertables.get(
+      entry.stable.name,
+    );
+    if (supertable === undefined) throw noSuchTable(entry.stable.name);
+    if (db.schemaByUid.get(supertable.uid) !== supertable)
       throw invalidOperation('a table and its supertable must be in the same database');
     let children = byDb.get(db);
     if (children === undefined) byDb.set(db, (children = []));
     children.push({
       name: entry.table.name,
-      stable,
-      schema: stable.schema,
-      tags: tagsOf(entry, stable, sql),
+      supertable,
+      schema: supertable.schema,
+      tags: tagsOf(entry, supertable, sql),
     });
   }
   for (const [db, children] of byDb) {
     const gone = children.find(
-      ({ stable }) => stateOf(context).dbs.get(db.name)?.schemaByUid.get(stable.uid) !== stable,
+      ({ supertable }) =>
+        stateOf(context).dbs.get(db.name)?.schemaByUid.get(supertable.uid) !== supertable,
     );
-    if (gone !== undefined) throw noSuchTable(gone.stable.name); // Dropped while the tables of another database were being created.
+    if (gone !== undefined) throw noSuchTable(gone.supertable.name); // Dropped while the tables of another database were being created.
     const missing = missingOf(db, children);
     if (missing.length === 0 && entries.length === 1 && !entries[0]!.ifNotExists)
-      throw alreadyThere(entries[0]!.table.name);
+      throw tableExistsError(entries[0]!.table.name);
     if (missing.length > 0) await addChildren(context, db, missing);
-    else await toldOf(context, db, namesOf(children));
+    else await awaitDelivery(context, db, namesOf(children));
   }
   return done;
 }
@@ -118,7 +121,7 @@ export async function addChildren(
       if (places.records.length > 0) context.notify({ db: db.name, table: undefined });
     }
   }
-  if (places.refused > 0) throw noRoom(db);
+  if (places.refused > 0) throw vgroupsFullError(db);
   return reasons;
 }
 
@@ -137,7 +140,7 @@ function changesOf(children: readonly NewChild[], from: number, to: number, uid:
       tables = [];
       const { version: schemaVersion, tags } = schema;
       const layout = { schemaVersion, tagIds: tags.map(({ colId }) => colId) };
-      changes.push({ kind: 'createTables', schemaUid: child.stable.uid, layout, tables });
+      changes.push({ kind: 'createTables', schemaUid: child.supertable.uid, layout, tables });
     }
     tables.push({ uid: uid + i - from, name: child.name, tags: child.tags });
   }
@@ -147,8 +150,8 @@ function changesOf(children: readonly NewChild[], from: number, to: number, uid:
 const NO_VALUE = 'illegal value or data overflow';
 
 /** Converts the entry's literals to one value per tag of the supertable. Throws 512. */
-function tagsOf(entry: ChildTableEntry, stable: SchemaState, sql: string): TagValue[] {
-  const { tags } = stable.schema;
+function tagsOf(entry: ChildTableEntry, supertable: SchemaState, sql: string): TagValue[] {
+  const { tags } = supertable.schema;
   const { tagNames, tagValues } = entry;
   if (tagValues.length !== (tagNames ?? tags).length)
     throw invalidOperation('tags number not matched', entry.table.name);

@@ -3,11 +3,11 @@ import { ErrorCode, SqlType, TaosError, invalidOperation, syntaxError } from '@t
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { AlterDnode, AlterLocal, Kill } from '@tdnode/sql';
 import { requireSuperRight, type Context } from '../context.ts';
-import { balanceByHand, requireDnode } from './dnodes.ts';
+import { balanceManually, requireDnode } from './dnodes.ts';
 import { renameDnode } from './rename-dnode.ts';
 
 /** The result of statements that do not return a row count. */
-export const nothing: AdminResult = {
+export const emptyResult: AdminResult = {
   kind: 'rows',
   columns: [{ name: 'affected_rows', type: SqlType.INT, bytes: 4 }],
   batches: [],
@@ -55,7 +55,7 @@ export function alterLocal(
   if (!localFlags.includes(name) || !isFlagValue(name, value?.text))
     throw invalidOperation('invalid configure options or values', name);
   requireSuperRight(context, session);
-  return nothing;
+  return emptyResult;
 }
 
 export async function alterDnode(
@@ -65,9 +65,9 @@ export async function alterDnode(
 ): Promise<AdminResult> {
   const { name, value } = statement;
   const isSwitch = name === 'monitor' && (value?.text === '0' || value?.text === '1');
-  const isOfCluster = name === 'balance' || name === 'endpoint';
+  const isClusterOption = name === 'balance' || name === 'endpoint';
   const isCache = name === 'resetquerycache' && value === undefined;
-  if (!isSwitch && !isOfCluster && !isCache && !isDnodeFlag(name, value?.text)) {
+  if (!isSwitch && !isClusterOption && !isCache && !isDnodeFlag(name, value?.text)) {
     throw invalidOperation(
       "invalid configure options or values, such as resetlog / debugFlag 135 / balance 'vnode:2-dnode:2' / monitor 1 ",
       name,
@@ -76,11 +76,11 @@ export async function alterDnode(
   requireSuperRight(context, session);
   const dnode = requireDnode(context, statement.dnode);
   // Stale cached metadata is detected on use, so there is nothing to reset.
-  if (isCache) return nothing;
-  if (name === 'balance') return balanceByHand(context, dnode, value?.text ?? '');
+  if (isCache) return emptyResult;
+  if (name === 'balance') return balanceManually(context, dnode, value?.text ?? '');
   if (name === 'endpoint') return renameDnode(context, dnode, value?.text ?? '');
   await context.operations(dnode.id).setVariable({ name, value: value?.text });
-  return nothing;
+  return emptyResult;
 }
 
 function isDnodeFlag(name: string, text: string | undefined): boolean {
@@ -107,5 +107,5 @@ export async function kill(
   const [connectionId = 0, number] = id.split(':').map(Number);
   if (!(await context.work.kill(connectionId, what === 'query' ? number : undefined)))
     throw new TaosError(ErrorCode.MND_INVALID_CONN_ID, undefined, { detail: id });
-  return nothing;
+  return emptyResult;
 }

@@ -26,7 +26,7 @@ const STRING_BYTES_MAX = ROW_BYTES_MAX - 8;
 const types = new Map(Object.values(SqlType).map((type) => [typeName(type).toLowerCase(), type]));
 
 /** The equivalents of other databases' type names, for error hints. */
-const INSTEAD: { readonly [type: string]: string | undefined } = {
+const TYPE_HINTS: { readonly [type: string]: string | undefined } = {
   boolean: 'bool',
   bytea: 'varbinary(n)',
   char: 'binary(n)',
@@ -45,7 +45,9 @@ const INSTEAD: { readonly [type: string]: string | undefined } = {
 export function unknownType({ name, type }: ColumnDefinition): string {
   const refusal = unsupportedType(type);
   if (refusal !== undefined) return `${name}: ${refusal}`;
-  return Object.hasOwn(INSTEAD, type) ? `${name} ${type}: use ${INSTEAD[type]}` : `${name} ${type}`;
+  return Object.hasOwn(TYPE_HINTS, type)
+    ? `${name} ${type}: use ${TYPE_HINTS[type]}`
+    : `${name} ${type}`;
 }
 
 /** Returns the type of a data column. Throws 512 if it is unknown or JSON. */

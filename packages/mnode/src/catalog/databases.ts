@@ -10,7 +10,7 @@ import {
   type UseDatabase,
 } from '@tdnode/sql';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
-import { holdersOf, replicasPossible } from '../cluster/view.ts';
+import { holdersOf, maxReplicas } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { emptyFeed } from '../sdb/feed-state.ts';
@@ -44,7 +44,7 @@ export async function createDatabase(
   const options = newOptions(
     dialect === 3 ? { ...dbDefaults, update: MERGE_UPDATES } : dbDefaults,
     withoutRetention(statement.options),
-    replicasPossible(context.cluster),
+    maxReplicas(context.cluster),
   );
   if (stateOf(context).dbs.has(name)) {
     if (statement.ifNotExists) return done;
@@ -66,9 +66,9 @@ export async function alterDatabase(
   const { name } = statement;
   const change = changeOptions(withoutRetention(statement.options));
   const db = dbByName(context, name);
-  const options = change(db.options, replicasPossible(context.cluster));
+  const options = change(db.options, maxReplicas(context.cluster));
   const { records, feed } = retentionChange(name, db.feed, statement.options);
-  const after = { name, options, stables: db.stables, feed };
+  const after = { name, options, supertables: db.supertables, feed };
   const commands = db.vgroups.map(({ vgId, replicas }) => ({
     kind: 'alter' as const,
     config: vnodeConfig(context, after, vgId, replicas),

@@ -2,7 +2,7 @@
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import { DNODES_MAX, type AdminResult, type DnodeState, type Session } from '@tdnode/contracts';
 import type { CreateDnode } from '@tdnode/sql';
-import { findVgroup, roomyDnodes } from '../cluster/view.ts';
+import { findVgroup, dnodesWithDiskSpace } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';
 import { newMove } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
@@ -29,7 +29,7 @@ export async function createDnode(
   for (const dnode of dnodes.values()) {
     if (dnode.endPoint !== endPoint) continue;
     const now = context.clock.now();
-    if (!dnode.isDropping && !context.cluster.doorkeeper.renew(dnode))
+    if (!dnode.isDropping && !context.cluster.admission.renew(dnode))
       throw refused(ErrorCode.MND_DNODE_ALREADY_EXIST, `${endPoint} is dnode ${dnode.id}`);
     const invited = dnode.hasJoined ? {} : { created: now };
     await commit(context, [
@@ -40,7 +40,7 @@ export async function createDnode(
   }
   if (dnodes.size >= DNODES_MAX)
     throw refused(ErrorCode.COM_OPS_NOT_SUPPORT, `a cluster has at most ${DNODES_MAX} dnodes`);
-  for (const dnode of dnodes.values()) demandReachable(dnode, endPoint);
+  for (const dnode of dnodes.values()) requireReachable(dnode, endPoint);
   const created = context.clock.now();
   await commit(context, [
     {
@@ -55,13 +55,13 @@ export async function createDnode(
  * Throws 518 if exactly one of the two endpoints is a loopback address, which the other host would
  * resolve to itself.
  */
-export function demandReachable({ id, endPoint }: DnodeState, created: string): void {
+export function requireReachable({ id, endPoint }: DnodeState, created: string): void {
   if (isLoopback(endPoint) === isLoopback(created)) return;
   const [local, remote] = isLoopback(created) ? [created, endPoint] : [endPoint, created];
-  const who = isLoopback(created) ? 'the new dnode' : `dnode ${id}`;
+  const culprit = isLoopback(created) ? 'the new dnode' : `dnode ${id}`;
   throw refused(
     ErrorCode.TSC_INVALID_FQDN,
-    `${local} resolves to ${remote} itself on that host: set fqdn in the taos.cfg of ${who} to a name that all hosts can resolve, restart it, then create the new dnode`,
+    `${local} resolves to ${remote} itself on that host: set fqdn in the taos.cfg of ${culprit} to a name that all hosts can resolve, restart it, then create the new dnode`,
   );
 }
 
@@ -87,7 +87,7 @@ export function endPointOf(text: string, defaultPort: string): string {
  * `alter dnode 1 balance "vnode:2-dnode:3"` moves vgroup 2 from dnode 1 to dnode 3. Requires
  * `balance 0`.
  */
-export async function balanceByHand(
+export async function balanceManually(
   context: Context,
   source: DnodeState,
   text: string,
@@ -109,7 +109,7 @@ export async function balanceByHand(
     throw refused(ErrorCode.MND_VGROUP_NOT_IN_DNODE, `${vgId} is on ${replicas.join(', ')}`);
   if (replicas.includes(target))
     throw refused(ErrorCode.MND_VGROUP_ALREADY_IN_DNODE, `${vgId} is on ${replicas.join(', ')}`);
-  if (!roomyDnodes(context.cluster).some(({ id }) => id === target))
+  if (!dnodesWithDiskSpace(context.cluster).some(({ id }) => id === target))
     throw refused(
       ErrorCode.MND_DNODE_NOT_FREE,
       `dnode ${target} is offline, takes no vnodes, or is out of disk space`,

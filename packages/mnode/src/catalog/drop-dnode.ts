@@ -24,7 +24,7 @@ export async function dropDnode(
   requireSuperRight(context, session);
   const { cluster } = context;
   const dnode = requireDnode(context, statement.dnode);
-  refuseFirstMaster(context, dnode);
+  refuseFirstLeader(context, dnode);
   if (dataOn(cluster.state, dnode.id).length === 0 && !cluster.state.mnodes.has(dnode.id)) {
     await commit(context, [{ kind: 'dropDnode', id: dnode.id }]);
     return done;
@@ -34,7 +34,7 @@ export async function dropDnode(
   const obstacle = obstacleTo(cluster, dnode.id);
   if (obstacle !== undefined)
     throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
-      detail: `dnode ${dnode.id} (${dnode.endPoint}) cannot be drained: ${obstacle.sentence}`,
+      detail: `dnode ${dnode.id} (${dnode.endPoint}) cannot be drained: ${obstacle.message}`,
     });
   if (dnode.isDropping) return done;
   await commit(context, [{ kind: 'putDnode', dnode: { ...dnode, isDropping: true } }]);
@@ -46,7 +46,7 @@ export async function dropDnode(
  * Any other mnode leader transfers its leadership and is then dropped. The first mnode is the usual
  * seed node, so the operator must move the leadership explicitly.
  */
-function refuseFirstMaster(context: Context, { id, endPoint }: DnodeState): void {
+function refuseFirstLeader(context: Context, { id, endPoint }: DnodeState): void {
   const [first, ...others] = stateOf(context).mnodes.keys();
   if (id !== context.dnode.id || first !== id) return;
   const detail =

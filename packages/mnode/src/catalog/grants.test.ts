@@ -1,7 +1,7 @@
 /** Grants: their effect, visibility and persistence. */
 import type { Session } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import { answerOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
+import { responseOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
 
 const asUser: Session = { ...rootSession, user: 'u' };
 
@@ -15,12 +15,12 @@ async function withUser(): Promise<Harness> {
     'create table b.t (ts timestamp, v int)',
     "create user u pass 'x'",
   ])
-    expect((await answerOf(harness.mnode, sql)).status, sql).toBe('succ');
+    expect((await responseOf(harness.mnode, sql)).status, sql).toBe('succ');
   return harness;
 }
 
 async function privileges({ mnode }: Harness, session = rootSession): Promise<string[]> {
-  const { data = [] } = await answerOf(mnode, 'show user privileges', session);
+  const { data = [] } = await responseOf(mnode, 'show user privileges', session);
   return data.filter(([user]) => user === 'u').map((row) => row.slice(1, 3).join(' '));
 }
 
@@ -28,36 +28,36 @@ test('a new user has full access, the first grant replaces it, and later grants 
   const harness = await withUser();
   const { mnode } = harness;
   const code = async (sql: string): Promise<number> =>
-    (await answerOf(mnode, sql, asUser)).code ?? 0;
+    (await responseOf(mnode, sql, asUser)).code ?? 0;
   expect(await privileges(harness)).toEqual(['all all']);
   expect(await code('drop table if exists b.none')).toBe(0);
-  await answerOf(mnode, 'grant read on a.* to u');
+  await responseOf(mnode, 'grant read on a.* to u');
   expect(await privileges(harness)).toEqual(['read a']);
   expect(await code('describe a.t')).toBe(0);
   expect(await code('drop table a.t')).toBe(771);
   for (const sql of ['describe b.t', 'show b.tables', 'use b', 'show create database b'])
     expect(await code(sql), sql).toBe(771);
   expect(await code('create database c')).toBe(771);
-  await answerOf(mnode, 'grant write on a.* to u');
-  await answerOf(mnode, 'grant write on b.* to u');
+  await responseOf(mnode, 'grant write on a.* to u');
+  await responseOf(mnode, 'grant write on b.* to u');
   expect(await privileges(harness)).toEqual(['all a', 'write b']);
   expect(await code('drop table a.t')).toBe(0);
   expect(await code('drop database a')).toBe(771);
-  await answerOf(mnode, 'grant write on *.* to u');
+  await responseOf(mnode, 'grant write on *.* to u');
   expect(await code('create database c')).toBe(0);
 });
 
 test('revoke removes access, but cannot remove a grant on all databases from just one', async () => {
   const harness = await withUser();
   const { mnode } = harness;
-  expect(await answerOf(mnode, 'revoke write on a.* from u')).toMatchObject({ code: 512 });
-  await answerOf(mnode, 'revoke write on *.* from u');
+  expect(await responseOf(mnode, 'revoke write on a.* from u')).toMatchObject({ code: 512 });
+  await responseOf(mnode, 'revoke write on *.* from u');
   expect(await privileges(harness)).toEqual(['read all']);
-  await answerOf(mnode, 'grant write on a.* to u');
-  await answerOf(mnode, 'revoke all on *.* from u');
+  await responseOf(mnode, 'grant write on a.* to u');
+  await responseOf(mnode, 'revoke all on *.* from u');
   expect(await privileges(harness)).toEqual([]);
-  expect((await answerOf(mnode, 'show databases', asUser)).data).toEqual([]);
-  await answerOf(mnode, 'alter user u privilege read');
+  expect((await responseOf(mnode, 'show databases', asUser)).data).toEqual([]);
+  await responseOf(mnode, 'alter user u privilege read');
   expect(await privileges(harness)).toEqual(['read all']);
 });
 
@@ -65,7 +65,7 @@ test('only root may grant, on existing users and databases, and users see their 
   const harness = await withUser();
   const { mnode } = harness;
   const codes = async (session: Session, ...statements: string[]): Promise<unknown[]> =>
-    Promise.all(statements.map(async (sql) => (await answerOf(mnode, sql, session)).code));
+    Promise.all(statements.map(async (sql) => (await responseOf(mnode, sql, session)).code));
   expect(await codes(asUser, 'grant all on *.* to u', 'revoke all on a.* from u')).toEqual([
     771, 771,
   ]);
@@ -78,10 +78,10 @@ test('only root may grant, on existing users and databases, and users see their 
       'grant read on a.* to monitor',
     ),
   ).toEqual([899, 849, 771, 771]);
-  await answerOf(mnode, 'grant read on a.* to u');
-  const seen = await answerOf(mnode, 'show user privileges', asUser);
+  await responseOf(mnode, 'grant read on a.* to u');
+  const seen = await responseOf(mnode, 'show user privileges', asUser);
   expect(seen.data).toEqual([['u', 'read', 'a', '', '', '']]);
-  expect((await answerOf(mnode, 'show databases', asUser)).data?.map(([name]) => name)).toEqual([
+  expect((await responseOf(mnode, 'show databases', asUser)).data?.map(([name]) => name)).toEqual([
     'a',
   ]);
 });
@@ -93,35 +93,35 @@ test('show create user recreates the user elsewhere, including the password', as
     "create user v pass 'v'",
     'alter user v privilege read',
   ])
-    await answerOf(mnode, sql);
-  await answerOf(mnode, "create user w pass 'w'");
-  await answerOf(mnode, 'revoke all on *.* from w');
+    await responseOf(mnode, sql);
+  await responseOf(mnode, "create user w pass 'w'");
+  await responseOf(mnode, 'revoke all on *.* from w');
   const other = await openHarness();
-  await answerOf(other.mnode, 'create database a');
+  await responseOf(other.mnode, 'create database a');
   for (const name of ['u', 'v', 'w'])
-    for (const [, sql] of (await answerOf(mnode, `show create user ${name}`)).data!)
-      expect(await answerOf(other.mnode, String(sql)), String(sql)).toMatchObject({
+    for (const [, sql] of (await responseOf(mnode, `show create user ${name}`)).data!)
+      expect(await responseOf(other.mnode, String(sql)), String(sql)).toMatchObject({
         status: 'succ',
       });
   const seen = async (on: Harness['mnode']): Promise<unknown> =>
-    (await answerOf(on, 'show user privileges')).data;
+    (await responseOf(on, 'show user privileges')).data;
   expect(await seen(other.mnode)).toEqual(await seen(mnode));
   expect(await other.mnode.authenticate('u', 'x')).toMatchObject({ name: 'u' });
   for (const name of ['u', 'root'])
-    expect((await answerOf(mnode, `show create user ${name}`, asUser)).code).toBe(771);
-  expect((await answerOf(mnode, 'show create user root')).code).toBe(771);
+    expect((await responseOf(mnode, `show create user ${name}`, asUser)).code).toBe(771);
+  expect((await responseOf(mnode, 'show create user root')).code).toBe(771);
 });
 
 test('grants survive a password change and a restart, and are removed with their database', async () => {
   const harness = await withUser();
   const { fs, vnodes } = harness;
-  await answerOf(harness.mnode, 'grant all on a.* to u');
-  await answerOf(harness.mnode, 'grant read on b.* to u');
-  await answerOf(harness.mnode, "alter user u pass 'y'");
+  await responseOf(harness.mnode, 'grant all on a.* to u');
+  await responseOf(harness.mnode, 'grant read on b.* to u');
+  await responseOf(harness.mnode, "alter user u pass 'y'");
   await harness.mnode.close();
   const again = await openHarness({ fs, vnodes });
   expect(await privileges(again)).toEqual(['all a', 'read b']);
-  await answerOf(again.mnode, 'drop database a');
-  await answerOf(again.mnode, 'create database a');
+  await responseOf(again.mnode, 'drop database a');
+  await responseOf(again.mnode, 'create database a');
   expect(await privileges(again)).toEqual(['read b']);
 });

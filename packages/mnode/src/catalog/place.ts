@@ -3,13 +3,13 @@ import { ErrorCode, TaosError } from '@tdnode/common';
 import type { FillMark, SdbRecord } from '@tdnode/contracts';
 import { planPlacement, vgroupLimit, type Placement } from '../allocate/placement.ts';
 import { chooseReplicas, type PlaceableDnode } from '../allocate/replicas.ts';
-import { hasRoom } from '../balance/score.ts';
-import { absenceOf, coresOnline, usableDnodes, vnodeCount } from '../cluster/view.ts';
+import { hasDiskSpace } from '../balance/score.ts';
+import { unavailabilityOf, coresOnline, usableDnodes, vnodeCount } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import { firstChanges } from '../sdb/change-queue.ts';
 import type { DbState } from '../sdb/db-state.ts';
 
-export interface Places {
+export interface TableAssignment {
   /** `count` tables go to `vgId`, in this order. */
   readonly runs: readonly { readonly vgId: number; readonly count: number }[];
   readonly fill: FillMark;
@@ -20,7 +20,7 @@ export interface Places {
 }
 
 /** Plans the vgroups for `count` new tables of `db`, without changing the state. */
-export function placeTables(context: Context, db: DbState, count: number): Places {
+export function placeTables(context: Context, db: DbState, count: number): TableAssignment {
   const { plan, places } = planWithReplicas(context, db, count);
   const vgIds = db.vgroups.map((v) => v.vgId);
   const records: SdbRecord[] = [];
@@ -43,8 +43,10 @@ export function placeTables(context: Context, db: DbState, count: number): Place
  * Returns whether the vgroup at an index is unreachable. False while a new leader is still
  * collecting reports.
  */
-function isAway({ cluster }: Context, db: DbState, at: number): boolean {
-  return !cluster.isGathering && absenceOf(cluster, { db, vgroup: db.vgroups[at]! }) !== undefined;
+function isUnreachable({ cluster }: Context, db: DbState, at: number): boolean {
+  return (
+    !cluster.isGathering && unavailabilityOf(cluster, { db, vgroup: db.vgroups[at]! }) !== undefined
+  );
 }
 
 /**
@@ -59,7 +61,12 @@ function planWithReplicas(
   const { cluster, config } = context;
   const { room, current, vgroups } = db;
   const tables = vgroups.map((vgroup) => vgroup.tables);
-  const before = { tables, isAway: (at: number) => isAway(context, db, at), room, current };
+  const before = {
+    tables,
+    isUnreachable: (at: number) => isUnreachable(context, db, at),
+    room,
+    current,
+  };
   const limit = vgroupLimit(config.placement, coresOnline(cluster));
   const plan = planPlacement(before, count, config.placement, limit);
   if (plan.newVgroups === 0) return { plan, places: [] };
@@ -67,11 +74,11 @@ function planWithReplicas(
   const { replica } = db.options;
   const placesOn = (dnodes: typeof usable): number[][] | undefined =>
     chooseReplicas(dnodes, plan.newVgroups, replica, config.cluster.mnodeEqualVnodeNum);
-  const sure = usable.filter(({ id }) => !cluster.liveness.of(id).hasHungUp);
-  const onSure = placesOn(sure.filter(hasRoom)) ?? placesOn(sure);
-  if (onSure !== undefined) return { plan, places: onSure };
+  const connected = usable.filter(({ id }) => !cluster.liveness.of(id).isDisconnected);
+  const onConnected = placesOn(connected.filter(hasDiskSpace)) ?? placesOn(connected);
+  if (onConnected !== undefined) return { plan, places: onConnected };
   // A new leader waits for the missing reports instead.
-  if (!cluster.isGathering && vgroups.some((_, at) => !before.isAway(at))) {
+  if (!cluster.isGathering && vgroups.some((_, at) => !before.isUnreachable(at))) {
     const overfilled = planPlacement(before, count, config.placement, vgroups.length);
     // `room` stays, so that the new vgroup is created as soon as that is possible.
     if (overfilled.refused === 0) return { plan: { ...overfilled, room }, places: [] };
@@ -88,12 +95,12 @@ export function placeableDnodes({ cluster }: Pick<Context, 'cluster'>): Placeabl
   return usableDnodes(cluster).map((dnode) => ({
     ...dnode,
     vnodes: vnodeCount(cluster.state, dnode.id),
-    masters: cluster.state.vgroups.firstsOn(dnode.id),
+    leaders: cluster.state.vgroups.firstsOn(dnode.id),
   }));
 }
 
 /** Returns error 820 for a database whose vgroups are all full. */
-export function noRoom(db: DbState): TaosError {
+export function vgroupsFullError(db: DbState): TaosError {
   return new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
     detail: `${db.name} has ${db.vgroups.length} vgroups with ${db.room} tables each; raise maxVgroupsPerDb or maxTablesPerVnode`,
   });

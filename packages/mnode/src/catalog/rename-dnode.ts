@@ -3,7 +3,7 @@ import { ErrorCode, TaosError } from '@tdnode/common';
 import type { AdminResult, DnodeState } from '@tdnode/contracts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { done } from './databases.ts';
-import { demandReachable, endPointOf } from './dnodes.ts';
+import { requireReachable, endPointOf } from './dnodes.ts';
 
 /**
  * Changes a dnode's endpoint. `text` is `fqdn:port`, or a host name, which keeps the port. Throws
@@ -23,14 +23,14 @@ export async function renameDnode(
       throw new TaosError(ErrorCode.MND_DNODE_ALREADY_EXIST, undefined, {
         detail: `${endPoint} is dnode ${other.id}`,
       });
-    demandReachable(other, endPoint);
+    requireReachable(other, endPoint);
   }
   if (context.cluster.liveness.isOnline(dnode.id))
     throw new TaosError(ErrorCode.MND_INVALID_DNODE_CFG_OPTION, undefined, {
       detail: `dnode ${dnode.id} is online as ${dnode.endPoint}: set fqdn and serverPort in its taos.cfg and restart it, the cluster then adopts the new name`,
     });
   await commit(context, [{ kind: 'putDnode', dnode: { ...dnode, endPoint } }]);
-  context.cluster.doorkeeper.invite(dnode.id);
+  context.cluster.admission.invite(dnode.id);
   context.cluster.wake();
   return done;
 }

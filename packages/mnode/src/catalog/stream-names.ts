@@ -11,7 +11,7 @@ import {
   type RenameColumn,
   type RenameTag,
 } from '@tdnode/sql';
-import { streamDefinitions } from '../cluster/stream-places.ts';
+import { streamDefinitions } from '../cluster/stream-assignment.ts';
 import type { SdbState } from '../sdb/state.ts';
 import { tableMeta } from './tables.ts';
 

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { answerOf, openHarness, rootSession } from '../testing/harness.ts';
+import { responseOf, openHarness, rootSession } from '../testing/harness.ts';
 
 const session = { ...rootSession, db: 'd' };
 
 test('a continuous query reuses an existing table only if its columns match and it has no query', async () => {
   const { mnode } = await openHarness();
-  const run = (sql: string) => answerOf(mnode, sql, session);
+  const run = (sql: string) => responseOf(mnode, sql, session);
   await run('create database d');
   await run('create table m (ts timestamp, v int)');
   await run('create table restored (ts timestamp, n bigint)');

@@ -14,7 +14,7 @@ import {
 } from '@tdnode/common';
 import type { AdminResult, SdbRecord, Session, StreamDefinition } from '@tdnode/contracts';
 import type { CreateStream, DropStream, Kill } from '@tdnode/sql';
-import { streamDefinitions } from '../cluster/stream-places.ts';
+import { streamDefinitions } from '../cluster/stream-assignment.ts';
 import { findVgroup } from '../cluster/view.ts';
 import {
   commit,
@@ -26,10 +26,10 @@ import {
 } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { streamRecords } from '../sdb/definitions.ts';
-import { nothing } from './cluster.ts';
+import { emptyResult } from './cluster.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
-import { checkTableName, createStable, createTable, tableMeta } from './tables.ts';
+import { checkTableName, createSupertable, createTable, tableMeta } from './tables.ts';
 
 /**
  * Creates a continuous query. The coordinator has filled in the columns and tags. An existing table
@@ -71,7 +71,7 @@ export async function createStream(
   const definition = { ifNotExists, table, columns };
   return tags === undefined
     ? createTable(context, definition, session, recordsOf)
-    : createStable(context, { ...definition, tags, keep: undefined }, session, recordsOf);
+    : createSupertable(context, { ...definition, tags, keep: undefined }, session, recordsOf);
 }
 
 function namedStream(context: Context, name: string): StreamDefinition | undefined {
@@ -141,7 +141,7 @@ export async function killStream(
   const stream = streamDefinitions(stateOf(context)).find((one) => one.id === id);
   if (stream === undefined) throw noSuchStream(context, id);
   await commit(context, [{ kind: 'dropStream', db: stream.db, uid: stream.uid }]);
-  return nothing;
+  return emptyResult;
 }
 
 /** 781 if the vgroup in the id exists, else 782. */

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { answerOf, openHarness, rootSession } from '../testing/harness.ts';
+import { responseOf, openHarness, rootSession } from '../testing/harness.ts';
 
 test("dropping a vgroup's last table drops the vgroup, and the next table gets a new one", async () => {
   const { mnode, vnodes } = await openHarness();
-  const run = (sql: string) => answerOf(mnode, sql, { ...rootSession, db: 'd' });
+  const run = (sql: string) => responseOf(mnode, sql, { ...rootSession, db: 'd' });
   for (const sql of [
     'create database d',
     'create table st (ts timestamp, v int) tags (g int)',

@@ -11,23 +11,23 @@ import {
   type VgId,
 } from '@tdnode/common';
 import type { AdminResult, SdbRecord, Session, TableMeta } from '@tdnode/contracts';
-import type { CreateStable, CreateTable, DropTable } from '@tdnode/sql';
+import type { CreateSupertable, CreateTable, DropTable } from '@tdnode/sql';
 import { holdersOf } from '../cluster/view.ts';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
 import { schemaOfTable, vgroupOf, type DbState } from '../sdb/db-state.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
-import { noRoom, placeTables } from './place.ts';
+import { vgroupsFullError, placeTables } from './place.ts';
 import { softDropRecord } from './soft-drop.ts';
-import { checkStableKeep, stableKeep } from './stable-keep.ts';
+import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
 
 const NAME_BYTES_MAX = 192;
 /** A supertable belongs to no single vgroup. */
-const STABLE_VGID = 0 as VgId;
+const SUPERTABLE_VGID = 0 as VgId;
 
 /** Returns whether a supertable or table has this name. */
 export function nameTaken(db: DbState, name: string): boolean {
-  return db.stables.has(name) || db.tables.findText(name) >= 0;
+  return db.supertables.has(name) || db.tables.findText(name) >= 0;
 }
 
 /** Throws 512 for a name that is too long. */
@@ -37,29 +37,29 @@ export function checkTableName(name: string): void {
 }
 
 /** Returns error 864 for a table name that is taken. */
-export function alreadyThere(name: string): TaosError {
+export function tableExistsError(name: string): TaosError {
   return new TaosError(ErrorCode.MND_TABLE_ALREADY_EXIST, undefined, { detail: name });
 }
 
 /** Creates a supertable. `extraRecords` supplies records that are committed atomically with it. */
-export async function createStable(
+export async function createSupertable(
   context: Context,
-  statement: Omit<CreateStable, 'kind' | 'start' | 'end'>,
+  statement: Omit<CreateSupertable, 'kind' | 'start' | 'end'>,
   session: Session,
-  alsoFor: (db: DbState, uid: number) => readonly SdbRecord[] = () => [],
+  extraRecords: (db: DbState, uid: number) => readonly SdbRecord[] = () => [],
 ): Promise<AdminResult> {
   const { name } = statement.table;
   checkTableName(name);
   const columns = defineColumns(statement.columns);
   const tags = defineTags(statement.tags, columns);
-  const db = openFor(context, statement, session);
+  const db = dbForNewTable(context, statement, session);
   if (db === undefined) return done;
   const { keep: days } = statement;
-  if (days !== undefined) checkStableKeep(db, days);
+  if (days !== undefined) checkSupertableKeep(db, days);
   const record = schemaRecord(context, db, name, { columns, tags });
   const { uid } = record;
-  const kept = days === undefined ? undefined : stableKeep(context, db, { uid, days });
-  const records = [record, ...(kept === undefined ? [] : [kept.record]), ...alsoFor(db, uid)];
+  const kept = days === undefined ? undefined : supertableKeep(context, db, { uid, days });
+  const records = [record, ...(kept === undefined ? [] : [kept.record]), ...extraRecords(db, uid)];
   await commit(context, records, kept?.commands);
   context.notify({ db: db.name, table: name });
   return done;
@@ -72,20 +72,20 @@ export async function createTable(
   context: Context,
   statement: Pick<CreateTable, 'ifNotExists' | 'table' | 'columns'>,
   session: Session,
-  alsoFor: (db: DbState, uid: number) => readonly SdbRecord[] = () => [],
+  extraRecords: (db: DbState, uid: number) => readonly SdbRecord[] = () => [],
 ): Promise<AdminResult> {
   const { name } = statement.table;
   checkTableName(name);
   const columns = defineColumns(statement.columns);
-  const db = openFor(context, statement, session);
+  const db = dbForNewTable(context, statement, session);
   if (db === undefined) return done;
   const places = placeTables(context, db, 1);
   const vgId = places.runs[0]?.vgId;
-  if (vgId === undefined) throw noRoom(db);
+  if (vgId === undefined) throw vgroupsFullError(db);
   const record = schemaRecord(context, db, name, { columns, tags: [] });
   const { uid } = record;
   const table: SdbRecord = { kind: 'putNormal', db: db.name, uid, vgId, fill: places.fill };
-  await commit(context, [...places.records, record, table, ...alsoFor(db, uid)]);
+  await commit(context, [...places.records, record, table, ...extraRecords(db, uid)]);
   context.notify({ db: db.name, table: places.records.length > 0 ? undefined : name });
   return done;
 }
@@ -94,7 +94,7 @@ export async function createTable(
  * Returns the database for a new table, or undefined if the table exists and the statement has
  * `if not exists`.
  */
-function openFor(
+function dbForNewTable(
   context: Context,
   statement: Pick<CreateTable, 'ifNotExists' | 'table'>,
   session: Session,
@@ -103,7 +103,7 @@ function openFor(
   const db = requireDb(context, statement.table.db, session);
   if (!nameTaken(db, name)) return db;
   if (statement.ifNotExists) return undefined;
-  throw alreadyThere(name);
+  throw tableExistsError(name);
 }
 
 function schemaRecord(
@@ -135,18 +135,18 @@ export async function dropTable(
   const before = requireDb(context, statement.table.db, session);
   if (isLastOfVgroup(before, name)) await context.archiveNow(before.name);
   const db = requireDb(context, statement.table.db, session);
-  const stable = db.stables.get(name);
-  const ordinal = stable === undefined ? db.tables.findText(name) : -1;
-  if (stable === undefined && ordinal < 0) {
+  const supertable = db.supertables.get(name);
+  const ordinal = supertable === undefined ? db.tables.findText(name) : -1;
+  if (supertable === undefined && ordinal < 0) {
     if (statement.ifExists) return done;
     throw noSuchTable(name);
   }
   try {
-    if (stable !== undefined) {
-      const final = { kind: 'dropStable', db: db.name, uid: stable.uid } as const;
-      await commit(context, [softDropRecord(context, db.name, stable) ?? final]);
+    if (supertable !== undefined) {
+      const final = { kind: 'dropStable', db: db.name, uid: supertable.uid } as const;
+      await commit(context, [softDropRecord(context, db.name, supertable) ?? final]);
     } else {
-      if (statement.stable) {
+      if (statement.supertable) {
         throw new TaosError(ErrorCode.MND_INVALID_TABLE_TYPE, undefined, {
           detail: `${name} is not a supertable`,
         });
@@ -194,29 +194,29 @@ async function dropOne(context: Context, db: DbState, name: string): Promise<voi
  * Waits until the vgroups of these tables have received their pending changes, and returns the
  * errors of those that could not. A supertable involves all vgroups.
  */
-export async function toldOf(
+export async function awaitDelivery(
   { sender }: Pick<Context, 'sender'>,
   db: DbState,
   names: readonly string[],
 ): Promise<readonly unknown[]> {
   if (!db.vgroups.some((vgroup) => sender.isBehind(vgroup))) return [];
   const vgIds = new Set(names.map((name) => tableMeta(db, name)?.vgId));
-  const isAnywhere = vgIds.has(STABLE_VGID);
+  const isAnywhere = vgIds.has(SUPERTABLE_VGID);
   const concerned = db.vgroups.filter(({ vgId }) => isAnywhere || vgIds.has(vgId as VgId));
   return sender.catchUp(concerned);
 }
 
 /** Returns the metadata of a table or supertable, or undefined if there is none. */
 export function tableMeta(db: DbState, name: string): TableMeta | undefined {
-  const stable = db.stables.get(name);
-  if (stable !== undefined) {
-    const { uid, schema } = stable;
+  const supertable = db.supertables.get(name);
+  if (supertable !== undefined) {
+    const { uid, schema } = supertable;
     return {
       uid,
       db: db.name,
       name,
       kind: 'stable',
-      vgId: STABLE_VGID,
+      vgId: SUPERTABLE_VGID,
       schemaUid: uid,
       stableName: undefined,
       schema,

@@ -1,11 +1,11 @@
 import type { Clock, Logger, VgId } from '@tdnode/common';
 import type { CatalogChange, DnodeCommands, VnodeConfig } from '@tdnode/contracts';
 import type { MnodeConfig } from '../config.ts';
-import { stableKeepsOf, type DbState } from '../sdb/db-state.ts';
+import { supertableKeepsOf, type DbState } from '../sdb/db-state.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
 import type { Sdb } from '../sdb/sdb.ts';
-import type { SecretCourier } from './doorkeeper.ts';
-import type { AskWho } from './prober.ts';
+import type { SecretCourier } from './admission.ts';
+import type { Ping } from './prober.ts';
 
 /** The identity of the local dnode. */
 export interface DnodeInfo {
@@ -32,7 +32,7 @@ export interface ClusterContext {
   /** Whether replication currently has a connection to a dnode. */
   readonly isConnected: (dnodeId: number) => boolean;
   /** Asks an endpoint for its identity. Undefined disables probing. */
-  readonly askWho: AskWho | undefined;
+  readonly ping: Ping | undefined;
   /**
    * Delivers the cluster secret to other dnodes. If undefined, only dnodes that already have the
    * secret can join.
@@ -43,15 +43,15 @@ export interface ClusterContext {
 /** Builds the configuration for a vgroup's vnodes. */
 export function vnodeConfig(
   context: Pick<ClusterContext, 'sdb' | 'config'>,
-  db: Pick<DbState, 'name' | 'options' | 'stables' | 'feed'>,
+  db: Pick<DbState, 'name' | 'options' | 'supertables' | 'feed'>,
   vgId: number,
   replicas: readonly number[],
-  stableKeeps = stableKeepsOf(db),
+  supertableKeeps = supertableKeepsOf(db),
 ): VnodeConfig {
   const { dnodes } = context.sdb.state;
   const feedKeep = feedKeepOf(db.feed, context.config.feedKeep);
   return {
-    ...(stableKeeps.length === 0 ? {} : { stableKeeps }),
+    ...(supertableKeeps.length === 0 ? {} : { stableKeeps: supertableKeeps }),
     ...(feedKeep === undefined ? {} : { feedKeep }),
     vgId: vgId as VgId,
     db: db.name,

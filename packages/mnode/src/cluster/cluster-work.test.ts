@@ -36,11 +36,11 @@ test('lists the connections and queries of all responding dnodes, with unique id
   const { work } = cluster();
   expect((await work.connections()).map(({ id }) => id)).toEqual([1, 1_000_003]);
   expect((await work.queries()).map(({ connectionId }) => connectionId)).toEqual([1, 1_000_003]);
-  const nobody = new ClusterWork(
+  const idle = new ClusterWork(
     () => ({ ...empty, work: async () => NOTHING }),
     () => [1],
   );
-  expect(await nobody.connections()).toEqual([]);
+  expect(await idle.connections()).toEqual([]);
 });
 
 test('kill goes to the dnode that the id encodes', async () => {

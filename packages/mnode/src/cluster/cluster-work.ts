@@ -22,7 +22,7 @@ export class ClusterWork {
 
   /** Lists all connections, with cluster-wide ids. */
   async connections(): Promise<ListedConnection[]> {
-    const lists = await this.#ask();
+    const lists = await this.#collect();
     return lists.flatMap(({ dnodeId, work }) =>
       work.connections.map((one) => ({ ...one, id: clusterId(dnodeId, one.id) })),
     );
@@ -30,7 +30,7 @@ export class ClusterWork {
 
   /** Lists all queries, with cluster-wide connection ids. */
   async queries(): Promise<ListedQuery[]> {
-    const lists = await this.#ask();
+    const lists = await this.#collect();
     return lists.flatMap(({ dnodeId, work }) =>
       work.queries.map((one) => ({ ...one, connectionId: clusterId(dnodeId, one.connectionId) })),
     );
@@ -47,12 +47,12 @@ export class ClusterWork {
   }
 
   /** Queries all online dnodes, skipping those that do not respond. */
-  async #ask(): Promise<{ readonly dnodeId: number; readonly work: DnodeWork }[]> {
+  async #collect(): Promise<{ readonly dnodeId: number; readonly work: DnodeWork }[]> {
     const ids = this.#dnodeIds();
-    const answers = await Promise.allSettled(ids.map((id) => this.#operations(id).work()));
+    const responses = await Promise.allSettled(ids.map((id) => this.#operations(id).work()));
     return ids.flatMap((dnodeId, i) => {
-      const answer = answers[i]!;
-      return answer.status === 'fulfilled' ? [{ dnodeId, work: answer.value }] : [];
+      const response = responses[i]!;
+      return response.status === 'fulfilled' ? [{ dnodeId, work: response.value }] : [];
     });
   }
 }
@@ -62,7 +62,7 @@ function clusterId(dnodeId: number, id: number): number {
 }
 
 /** A stub for a dnode that has no connections or queries. */
-export const nothingRuns: DnodeOperations = {
+export const noOperations: DnodeOperations = {
   work: async () => ({ connections: [], queries: [] }),
   kill: async () => false,
   setVariable: async () => undefined,

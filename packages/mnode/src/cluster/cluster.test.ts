@@ -55,7 +55,7 @@ test('drop dnode drains and removes the dnode and refuses its old data; a new on
   await harness.sql("create dnode 'h2:6030'");
   second.isUp = true;
   await harness.run(2);
-  expect(second.lastAnswer?.kind).toBe('dropped');
+  expect(second.lastResponse?.kind).toBe('dropped');
   expect((await harness.sql('show dnodes'))[1]!.at(-1)).toBe('dnodeId not match');
   const fresh = harness.cluster.add('h2:6030');
   await harness.run(2);
@@ -80,13 +80,13 @@ test('refuses duplicate or invalid endpoints, unknown dnodes, dropping the mnode
     ['alter dnode 1 balance "vnode:2-dnode:2"', 823],
   ];
   for (const [sql, code] of codes)
-    expect([sql, (await harness.answer(sql)).code]).toEqual([sql, code]);
+    expect([sql, (await harness.response(sql)).code]).toEqual([sql, code]);
 });
 
 test('the number of dnodes is limited to what a status response can list', async () => {
   const harness = await ClusterHarness.open();
   for (let i = 2; i <= DNODES_MAX; i++) await harness.sql(`create dnode 'h${i}:6030'`);
-  expect(await harness.answer("create dnode 'late:6030'")).toMatchObject({ code: 256 });
+  expect(await harness.response("create dnode 'late:6030'")).toMatchObject({ code: 256 });
   await harness.sql("drop dnode 'h7:6030'");
   await harness.sql("create dnode 'late:6030'");
 });
@@ -128,7 +128,7 @@ test.each([
     });
     const row = (await harness.sql('show dnodes'))[1]!;
     expect([row[4], row[7]]).toEqual(['offline', reason]);
-    const detail = second.lastAnswer?.kind === 'refused' ? second.lastAnswer.detail : '';
+    const detail = second.lastResponse?.kind === 'refused' ? second.lastResponse.detail : '';
     const [value] = Object.values(change);
     expect(detail).toContain(`${name} is ${typeof value === 'string' ? `'${value}'` : value}`);
   },
@@ -136,9 +136,9 @@ test.each([
 
 test('refuses an unknown dnode, a foreign cluster, another version and an emptied dataDir', async () => {
   const harness = await ClusterHarness.open(4, oneTableEach);
-  const stranger = harness.cluster.add('h9:6030');
+  const unknownDnode = harness.cluster.add('h9:6030');
   await harness.run(2);
-  expect(stranger.lastAnswer?.kind).toBe('unknown');
+  expect(unknownDnode.lastResponse?.kind).toBe('unknown');
   await harness.join('h2:6030', (dnode) => {
     dnode.dnodeId = 1;
     dnode.clusterId = 'another';
@@ -151,7 +151,7 @@ test('refuses an unknown dnode, a foreign cluster, another version and an emptie
   fourth.isUp = false;
   const emptied = harness.cluster.add('h4:6030');
   await harness.run(4);
-  expect(emptied.lastAnswer?.kind).toBe('refused');
+  expect(emptied.lastResponse?.kind).toBe('refused');
   const reasons = (await harness.sql('show dnodes')).map((row) => row[7]);
   expect(reasons).toEqual(['', 'clusterId not match', 'version not match', 'dnodeId not match']);
 });
@@ -167,7 +167,7 @@ test('a dnode can change its endpoint once the old one is offline', async () => 
   renamed.clusterId = second.clusterId;
   for (const [vgId, replica] of second.replicas) renamed.replicas.set(vgId, replica);
   await harness.report(renamed);
-  expect(renamed.lastAnswer?.kind).toBe('refused');
+  expect(renamed.lastResponse?.kind).toBe('refused');
   await harness.run(6);
   const rows = await harness.sql('show dnodes');
   expect(rows.map((row) => [row[0], row[1], row[4]])).toEqual([
@@ -183,7 +183,7 @@ test('a dataDir that was copied to another host is refused', async () => {
   copy.dnodeId = second.dnodeId;
   copy.clusterId = second.clusterId;
   await harness.report(copy);
-  const answer = copy.lastAnswer;
+  const answer = copy.lastResponse;
   expect(answer?.kind === 'refused' ? answer.detail : '').toMatch(/dnode 2 is h2:6030 here/);
   expect((await harness.sql('show dnodes'))[1]![4]).toBe('ready');
 });
@@ -191,7 +191,7 @@ test('a dataDir that was copied to another host is refused', async () => {
 test('without dnode operations, show connections is empty and kill finds nothing', async () => {
   const harness = await ClusterHarness.open();
   expect(await harness.sql('show connections')).toEqual([]);
-  expect((await harness.answer('kill connection 7')).code).toBe(782);
+  expect((await harness.response('kill connection 7')).code).toBe(782);
 });
 
 test('a new leader waits the usual timeout before it reports a dnode as silent', async () => {
@@ -220,12 +220,12 @@ test('show dnodes reports a wrong clock and an unreachable replication port whil
   await harness.run(1);
   expect(await state()).toEqual(['ready', '']);
   second.isUp = false;
-  harness.askWho = async () => {
+  harness.ping = async () => {
     throw new TaosError(ErrorCode.RPC_INVALID_TIME_STAMP, undefined, { detail: '3600 s ahead' });
   };
   await harness.run(6);
   expect(await state()).toEqual(['offline', 'clock not match']);
-  harness.askWho = undefined; // It stops responding, so its clock is no longer known to be wrong.
+  harness.ping = undefined; // It stops responding, so its clock is no longer known to be wrong.
   await harness.run(11);
   expect(await state()).toEqual(['offline', 'status msg timeout']);
 });

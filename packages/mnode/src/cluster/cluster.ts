@@ -3,75 +3,88 @@
  * mnodes in their desired state. Reports are kept in memory; everything persistent is in the sdb. A
  * new leader starts without reports and receives them within one `statusInterval`.
  */
-import { BoundedCache, nextLife, sentenceOf } from '@tdnode/common';
+import { BoundedCache, nextIncarnation, errorMessageOf } from '@tdnode/common';
 import {
   streamsHash,
   type DnodeState,
-  type StatusAnswer,
+  type StatusResponse,
   type StatusReport,
   type StreamDefinition,
 } from '@tdnode/contracts';
-import { Runner } from '../balance/runner.ts';
+import { BalanceRunner } from '../balance/runner.ts';
 import { mnodeReplicaId } from '../sdb/state.ts';
-import { dnodeList, mnodeList, repairCommands } from './answer.ts';
+import { dnodeList, mnodeList, repairCommands } from './status-response.ts';
 import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
-import { Doorkeeper } from './doorkeeper.ts';
+import { AdmissionController } from './admission.ts';
 import { JoiningMnodes } from './joining-mnodes.ts';
 import { LevelGate } from './level-gate.ts';
 import { Liveness } from './liveness.ts';
 import { obstacleToExpiry, type Obstacle } from './obstacles.ts';
 import { Prober } from './prober.ts';
-import { runnerOf, streamDefinitions } from './stream-places.ts';
+import { runnerOf, streamDefinitions } from './stream-assignment.ts';
 import { ReportedRuns } from './stream-runs.ts';
-import { MNODE_VGID, absenceOf, dataOn, findVgroup, isLost, type ClusterView } from './view.ts';
+import {
+  MNODE_VGID,
+  unavailabilityOf,
+  dataOn,
+  findVgroup,
+  isLost,
+  type ClusterView,
+} from './view.ts';
 
 export class Cluster implements ClusterView {
   readonly liveness: Liveness;
   readonly self: number;
-  readonly doorkeeper: Doorkeeper;
+  readonly admission: AdmissionController;
   readonly joiningMnodes: JoiningMnodes;
   readonly streamRuns = new ReportedRuns();
   readonly building = new Set<number>();
   readonly #context: ClusterContext;
-  readonly #runner: Runner;
+  readonly #runner: BalanceRunner;
   readonly #levelGate: LevelGate;
   readonly #prober: Prober | undefined;
   /** The last message logged per endpoint, to suppress repeats. */
-  readonly #said = new BoundedCache<string, string>(SAID_MAX);
+  readonly #lastLogged = new BoundedCache<string, string>(LOGGED_MAX);
   /** For each dnode that reports but has no replication connection, since when. */
   readonly #cutOffSince = new Map<number, number>();
   /** Expired dnodes that are dropped as soon as another dnode can take their vnodes. */
   readonly #awaitingReplacement = new Map<number, Obstacle>();
-  #turn: Promise<void> | undefined;
+  #runningTick: Promise<void> | undefined;
   /** When this mnode became the leader. */
-  #beganAt: number;
+  #leaderSince: number;
 
   constructor(context: ClusterContext) {
     const { config, dnode, clock } = context;
     this.#context = context;
     this.self = dnode.id;
     this.liveness = new Liveness({ parameters: config.cluster, version: config.version });
-    this.#beganAt = clock.monotonic();
-    this.liveness.putSelf(dnode.id, dnode.cores, this.#beganAt);
+    this.#leaderSince = clock.monotonic();
+    this.liveness.putSelf(dnode.id, dnode.cores, this.#leaderSince);
     this.joiningMnodes = new JoiningMnodes(context, this.liveness);
-    this.#runner = new Runner(context, this);
+    this.#runner = new BalanceRunner(context, this);
     this.#levelGate = new LevelGate(context, this);
     const { sdb, logger, courier } = context;
-    this.doorkeeper = new Doorkeeper({ sdb, clock, logger, liveness: this.liveness, courier });
-    this.#prober = context.askWho === undefined ? undefined : new Prober(context.askWho);
+    this.admission = new AdmissionController({
+      sdb,
+      clock,
+      logger,
+      liveness: this.liveness,
+      courier,
+    });
+    this.#prober = context.ping === undefined ? undefined : new Prober(context.ping);
   }
 
   /** Called when this mnode becomes the leader. Discards what it learned in earlier terms. */
   begin(): void {
     const { dnode, clock } = this.#context;
-    this.#beganAt = clock.monotonic();
+    this.#leaderSince = clock.monotonic();
     this.liveness.clear();
-    this.liveness.putSelf(dnode.id, dnode.cores, this.#beganAt);
-    this.#said.clear();
+    this.liveness.putSelf(dnode.id, dnode.cores, this.#leaderSince);
+    this.#lastLogged.clear();
     this.#awaitingReplacement.clear();
     this.streamRuns.clear();
-    this.#runner.forget();
-    this.doorkeeper.begin();
+    this.#runner.reset();
+    this.admission.begin();
   }
 
   /**
@@ -80,8 +93,8 @@ export class Cluster implements ClusterView {
    */
   get isGathering(): boolean {
     const { clock, config } = this.#context;
-    const patience = GATHERING_INTERVALS * config.cluster.statusInterval * 1000;
-    if (clock.monotonic() - this.#beganAt > patience) return false;
+    const limitMs = GATHERING_INTERVALS * config.cluster.statusInterval * 1000;
+    if (clock.monotonic() - this.#leaderSince > limitMs) return false;
     return [...this.state.dnodes.values()].some(
       ({ id, hasJoined }) => id !== this.self && hasJoined && !this.liveness.of(id).hasReported,
     );
@@ -92,28 +105,28 @@ export class Cluster implements ClusterView {
   }
 
   /** Handles a status report. Resolves with the response once the resulting changes are durable. */
-  async onStatus(report: StatusReport): Promise<StatusAnswer> {
+  async onStatus(report: StatusReport): Promise<StatusResponse> {
     const { sdb, clock } = this.#context;
     const verdict = this.liveness.onStatus(sdb.state, report, clock.monotonic());
     if (verdict.kind !== 'accepted') {
       const { detail } = verdict;
       // The detail is written for the dnode's own log; this log must name the dnode.
-      const who = detail.includes(report.endPoint) ? '' : `${report.endPoint} is refused: `;
-      this.#say(report.endPoint, who + detail);
+      const prefix = detail.includes(report.endPoint) ? '' : `${report.endPoint} is refused: `;
+      this.#logOnce(report.endPoint, prefix + detail);
       return verdict;
     }
     const { dnode } = verdict;
-    if (report.dnodeId !== 0) this.doorkeeper.joined(dnode.id);
+    if (report.dnodeId !== 0) this.admission.joined(dnode.id);
     if (verdict.cameOnline) {
-      this.#say(dnode.endPoint, `dnode ${dnode.id} (${dnode.endPoint}) is online`, 'info');
+      this.#logOnce(dnode.endPoint, `dnode ${dnode.id} (${dnode.endPoint}) is online`, 'info');
       this.#runner.wake();
-      this.#sayLost(dnode.id);
+      this.#logLostVgroups(dnode.id);
     }
     this.#runner.noteReport(report.vnodes);
     // A new mnode is added to vgroup 1 once it has been reported; that must not wait for the next regular plan.
     if (this.joiningMnodes.has(dnode.id) && report.vnodes.some(({ vgId }) => vgId === MNODE_VGID))
       this.#runner.wake();
-    await this.#remember(dnode, report);
+    await this.#persistReport(dnode, report);
     await this.#renewMnode(dnode.id, report);
     const featureLevel = await this.#levelGate.committedLevel();
     const commands = repairCommands(this, dnode.id, report, ({ db, vgroup }) =>
@@ -160,14 +173,14 @@ export class Cluster implements ClusterView {
    */
   streamRunners(): readonly number[] {
     const { isGathering } = this;
-    const isThere = (id: number): boolean => {
+    const isRunning = (id: number): boolean => {
       const { isOnline, hasReported } = this.liveness.of(id);
       return isOnline || (isGathering && !hasReported);
     };
     return [...this.state.dnodes.values()]
       .filter(
         ({ id, hasJoined, isDropping }) =>
-          (hasJoined || id === this.self) && !isDropping && isThere(id),
+          (hasJoined || id === this.self) && !isDropping && isRunning(id),
       )
       .map(({ id }) => id);
   }
@@ -177,8 +190,8 @@ export class Cluster implements ClusterView {
    * tick joins that tick.
    */
   tick(): Promise<void> {
-    this.#turn ??= this.#runTurn().finally(() => (this.#turn = undefined));
-    return this.#turn;
+    this.#runningTick ??= this.#runTick().finally(() => (this.#runningTick = undefined));
+    return this.#runningTick;
   }
 
   /**
@@ -218,25 +231,25 @@ export class Cluster implements ClusterView {
   }
 
   async close(): Promise<void> {
-    await this.#turn;
+    await this.#runningTick;
     await this.#runner.close();
   }
 
-  async #runTurn(): Promise<void> {
+  async #runTick(): Promise<void> {
     const { sdb, clock, logger } = this.#context;
     try {
       const now = clock.monotonic();
       for (const id of this.liveness.tick(sdb.state, this.self, now)) {
         const endPoint = sdb.state.dnodes.get(id)?.endPoint ?? '';
-        this.#say(endPoint, `dnode ${id} (${endPoint}) is offline: status msg timeout`);
+        this.#logOnce(endPoint, `dnode ${id} (${endPoint}) is offline: status msg timeout`);
         this.#runner.wake();
       }
-      this.doorkeeper.tick();
+      this.admission.tick();
       this.#watchConnections(now);
-      this.#probeUnheard(now);
+      this.#probeSilent(now);
       await this.#dropExpired(now);
       // A dnode that has not reported yet looks offline, so a move to it would be abandoned.
-      if (!this.isGathering) await this.#runner.turn();
+      if (!this.isGathering) await this.#runner.tick();
     } catch (error) {
       logger.error('MND', `cluster maintenance failed, will retry: ${String(error)}`);
     }
@@ -252,15 +265,15 @@ export class Cluster implements ClusterView {
   }
 
   /** Probes silent dnodes to find out why they do not report. */
-  #probeUnheard(now: number): void {
+  #probeSilent(now: number): void {
     const { clusterId, dnodes } = this.state;
-    for (const id of this.liveness.unheard(this.state, this.self, now)) {
-      this.#prober?.probe(dnodes.get(id)!, clusterId, now, ({ mismatch, isThere, sentence }) => {
+    for (const id of this.liveness.overdue(this.state, this.self, now)) {
+      this.#prober?.probe(dnodes.get(id)!, clusterId, now, ({ mismatch, isRunning, message }) => {
         const endPoint = dnodes.get(id)?.endPoint;
         if (endPoint === undefined || this.liveness.isOnline(id)) return;
-        if (isThere === true) this.liveness.heard(id, this.#context.clock.monotonic());
+        if (isRunning === true) this.liveness.markSeen(id, this.#context.clock.monotonic());
         this.liveness.explain(id, mismatch?.reason);
-        this.#say(endPoint, sentence);
+        this.#logOnce(endPoint, message);
       });
     }
   }
@@ -277,11 +290,11 @@ export class Cluster implements ClusterView {
       if (dnode === undefined || dnode.isDropping) continue;
       const obstacle = obstacleToExpiry(this, id);
       if (obstacle !== undefined) {
-        const { kind, sentence } = obstacle;
+        const { kind, message } = obstacle;
         if (kind === 'noDnode') this.#awaitingReplacement.set(id, obstacle);
-        this.#say(
+        this.#logOnce(
           dnode.endPoint,
-          `dnode ${id} exceeded offlineThreshold but cannot be dropped: ${sentence}`,
+          `dnode ${id} exceeded offlineThreshold but cannot be dropped: ${message}`,
         );
         continue;
       }
@@ -296,7 +309,7 @@ export class Cluster implements ClusterView {
   /**
    * Persists what a report says about the dnode: that it knows its id, its role, and its endpoint.
    */
-  async #remember(dnode: DnodeState, report: StatusReport): Promise<void> {
+  async #persistReport(dnode: DnodeState, report: StatusReport): Promise<void> {
     const after = {
       ...dnode,
       role: report.role,
@@ -305,7 +318,8 @@ export class Cluster implements ClusterView {
     };
     const hasMoved = after.endPoint !== dnode.endPoint.toLowerCase();
     if (after.role === dnode.role && after.hasJoined === dnode.hasJoined && !hasMoved) return;
-    if (hasMoved) this.#say(dnode.endPoint, `dnode ${dnode.id} is renamed to ${after.endPoint}`);
+    if (hasMoved)
+      this.#logOnce(dnode.endPoint, `dnode ${dnode.id} is renamed to ${after.endPoint}`);
     await this.#context.sdb.propose([{ kind: 'putDnode', dnode: after }]);
     this.#runner.wake();
   }
@@ -324,27 +338,27 @@ export class Cluster implements ClusterView {
     if (mnode === undefined || dnodeId === this.self) return;
     const id = mnodeReplicaId(mnode);
     const { voters, learners } = this.#context.sdb.replica.config.config;
-    const isThere = report.vnodes.some(
+    const isRunning = report.vnodes.some(
       ({ vgId, replicaId }) => vgId === MNODE_VGID && replicaId === id,
     );
-    if (isThere || !(voters.includes(id) || learners.includes(id))) return;
-    const life = nextLife(this.state.lastMnodeLife);
+    if (isRunning || !(voters.includes(id) || learners.includes(id))) return;
+    const life = nextIncarnation(this.state.lastMnodeIncarnation);
     await this.#context.sdb.propose([{ kind: 'putMnode', mnode: { ...mnode, life } }]);
     this.#context.logger.warn('MND', `dnode ${dnodeId} has lost its mnode and gets a new one`);
     this.#runner.wake();
   }
 
   /** Logs the vgroups that are lost because a dnode returned without them. */
-  #sayLost(dnodeId: number): void {
+  #logLostVgroups(dnodeId: number): void {
     for (const place of dataOn(this.state, dnodeId)) {
       if (!isLost(this, place.vgroup)) continue;
-      this.#context.logger.error('MND', sentenceOf(absenceOf(this, place)));
+      this.#context.logger.error('MND', errorMessageOf(unavailabilityOf(this, place)));
     }
   }
 
-  #say(endPoint: string, text: string, level: 'info' | 'warn' = 'warn'): void {
-    if (this.#said.get(endPoint) === text) return;
-    this.#said.set(endPoint, text);
+  #logOnce(endPoint: string, text: string, level: 'info' | 'warn' = 'warn'): void {
+    if (this.#lastLogged.get(endPoint) === text) return;
+    this.#lastLogged.set(endPoint, text);
     this.#context.logger[level]('MND', text);
   }
 }
@@ -356,4 +370,4 @@ const CUT_OFF_MS = 5_000;
 const GATHERING_INTERVALS = 2;
 
 /** Unknown dnodes can also send reports, so the map of logged messages must be bounded. */
-const SAID_MAX = 1024;
+const LOGGED_MAX = 1024;

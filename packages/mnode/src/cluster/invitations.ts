@@ -1,6 +1,6 @@
 import type { DnodeState } from '@tdnode/contracts';
 import type { SdbState } from '../sdb/state.ts';
-import { nobodyCreated } from './liveness.ts';
+import { unknownDnodeMessage } from './liveness.ts';
 
 /** How long `create dnode` permits a dnode to join. */
 export const INVITATION_MS = 24 * 3600 * 1000;
@@ -18,25 +18,25 @@ export type Admission =
  */
 export class Invitations {
   /** Time of the last join request of each member that has lost the secret, by dnode id. */
-  readonly #knocking = new Map<number, number>();
+  readonly #requestedAt = new Map<number, number>();
   /** When each member was invited again, by dnode id. */
-  readonly #again = new Map<number, number>();
+  readonly #reinvitedAt = new Map<number, number>();
 
   /**
    * Decides on a join request. `now` is in epoch ms, like `DnodeState.created`. A request in the
    * name of an online member must come from another host and is refused.
    */
-  judge(
+  decide(
     state: SdbState,
     endPoint: string,
     { now, isOnline }: { readonly now: number; readonly isOnline: (dnodeId: number) => boolean },
   ): Admission {
     const dnode = [...state.dnodes.values()].find((one) => one.endPoint === endPoint.toLowerCase());
-    if (dnode === undefined || dnode.isDropping) return { refusal: nobodyCreated(endPoint) };
+    if (dnode === undefined || dnode.isDropping) return { refusal: unknownDnodeMessage(endPoint) };
     const { id, hasJoined, created } = dnode;
     if (hasJoined && isOnline(id)) return { refusal: `dnode ${id} of that name is online` };
-    if (hasJoined) this.#knocking.set(id, now);
-    const invited = hasJoined ? (this.#again.get(id) ?? -Infinity) : created;
+    if (hasJoined) this.#requestedAt.set(id, now);
+    const invited = hasJoined ? (this.#reinvitedAt.get(id) ?? -Infinity) : created;
     if (now - invited < INVITATION_MS) return { dnode };
     const why = hasJoined
       ? `it is dnode ${id} of this cluster and has lost the cluster's secret with its dataDir`
@@ -50,19 +50,19 @@ export class Invitations {
    */
   renew({ id, hasJoined, created }: DnodeState, now: number): boolean {
     if (!hasJoined) return now - created >= INVITATION_MS;
-    if (now - (this.#knocking.get(id) ?? -Infinity) >= INVITATION_MS) return false;
+    if (now - (this.#requestedAt.get(id) ?? -Infinity) >= INVITATION_MS) return false;
     this.invite(id, now);
     return true;
   }
 
   /** Invites a member again, for example under its new endpoint. */
   invite(dnodeId: number, now: number): void {
-    this.#again.set(dnodeId, now);
+    this.#reinvitedAt.set(dnodeId, now);
   }
 
   /** Consumes the invitation of a dnode that has joined. */
   joined(dnodeId: number): void {
-    this.#again.delete(dnodeId);
-    this.#knocking.delete(dnodeId);
+    this.#reinvitedAt.delete(dnodeId);
+    this.#requestedAt.delete(dnodeId);
   }
 }

@@ -2,7 +2,7 @@
  * Mnodes that are recorded in the metadata but are not voters of vgroup 1 yet. `show mnodes` already lists them, so an operator
  * expects one of them to take over when the leader is stopped; it can do so only once it is a voter.
  */
-import { holders } from '@tdnode/sync';
+import { votersAndStandby } from '@tdnode/sync';
 import { MNODE_TICK_MS } from '../sdb/replication.ts';
 import { mnodeReplicaId } from '../sdb/state.ts';
 import type { ClusterContext } from './cluster-context.ts';
@@ -49,16 +49,16 @@ export class JoiningMnodes {
   }
 
   get #voters(): readonly number[] {
-    return holders(this.#context.sdb.replica.config.config);
+    return votersAndStandby(this.#context.sdb.replica.config.config);
   }
 
   get #isSecondVoterExpected(): boolean {
     const { sdb } = this.#context;
-    if (!sdb.isMaster || this.#voters.length > 2) return false;
+    if (!sdb.isLeader || this.#voters.length > 2) return false;
     // The arbitrator accepts a pair of voters only once their configuration is final, and a successor cannot finalize it alone.
     if (this.#voters.length === 2) return sdb.replica.config.version > sdb.replica.finalVersion;
     return [...sdb.state.mnodes.keys()].some(
-      (id) => this.has(id) && this.#liveness.isOnline(id) && !this.#liveness.of(id).hasHungUp,
+      (id) => this.has(id) && this.#liveness.isOnline(id) && !this.#liveness.of(id).isDisconnected,
     );
   }
 }

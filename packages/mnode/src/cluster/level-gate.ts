@@ -1,5 +1,5 @@
 /** Raises the cluster's feature level. See docs/protocol/levels.md. */
-import { sentenceOf } from '@tdnode/common';
+import { errorMessageOf } from '@tdnode/common';
 import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { levelInForce } from '../sdb/state.ts';
 import type { ClusterContext } from './cluster-context.ts';
@@ -62,7 +62,10 @@ export class LevelGate {
     try {
       await sdb.propose([{ kind: 'setFeatureLevel', level }]);
     } catch (error) {
-      this.#log('warn', `feature level ${level} was not enabled, will retry: ${sentenceOf(error)}`);
+      this.#log(
+        'warn',
+        `feature level ${level} was not enabled, will retry: ${errorMessageOf(error)}`,
+      );
       return before;
     }
     if (level > before)

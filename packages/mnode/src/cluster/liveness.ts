@@ -32,14 +32,14 @@ export interface DnodeStatus {
   /** The highest feature level that the dnode accepts; 0 before its first report. */
   readonly featureLevel: number;
   /** Time of the last contact or, before the first, when the wait for it began. */
-  readonly heardAt: number;
+  readonly lastSeenAt: number;
   /**
    * Whether this status comes from a report. The local dnode is assumed to be online before its
    * first.
    */
   readonly hasReported: boolean;
   /** The connection closed and no report has arrived since, so the dnode may be down. */
-  readonly hasHungUp: boolean;
+  readonly isDisconnected: boolean;
   /** Time of the first refused report since the last accepted one. */
   readonly refusedSince?: number;
 }
@@ -75,7 +75,7 @@ function mayStillReport({ isOnline, reason }: DnodeStatus): boolean {
   return isOnline || reason === 'status reset by mnode';
 }
 
-const nobody: readonly number[] = [];
+const noDnodes: readonly number[] = [];
 const noVnodes: ReadonlyMap<number, VnodeReport> = new Map();
 
 /**
@@ -116,9 +116,9 @@ export class Liveness {
       load: idle,
       vnodes: noVnodes,
       featureLevel: 0,
-      heardAt: now,
+      lastSeenAt: now,
       hasReported: false,
-      hasHungUp: false,
+      isDisconnected: false,
     });
   }
 
@@ -142,7 +142,7 @@ export class Liveness {
           isOnline: false,
           reason: mismatch.reason,
           refusedSince: before.refusedSince ?? now,
-          heardAt: now,
+          lastSeenAt: now,
         });
       return { kind: 'refused', ...mismatch };
     }
@@ -156,9 +156,9 @@ export class Liveness {
       load: report.load,
       vnodes,
       featureLevel: levelOfVersion(report.version),
-      heardAt: now,
+      lastSeenAt: now,
       hasReported: true,
-      hasHungUp: false,
+      isDisconnected: false,
     });
     return { kind: 'accepted', dnode: dnode.dnode, cameOnline: !before.isOnline };
   }
@@ -196,13 +196,13 @@ export class Liveness {
    * online.
    */
   claimantsOf(vgId: number): readonly number[] {
-    return this.#claimants.get(vgId) ?? nobody;
+    return this.#claimants.get(vgId) ?? noDnodes;
   }
 
-  #claim(vgId: number, dnodeId: number, isMaster: boolean): void {
-    const before = this.#claimants.get(vgId) ?? nobody;
-    if (before.includes(dnodeId) === isMaster) return;
-    const after = isMaster ? [...before, dnodeId] : before.filter((id) => id !== dnodeId);
+  #claim(vgId: number, dnodeId: number, isLeader: boolean): void {
+    const before = this.#claimants.get(vgId) ?? noDnodes;
+    if (before.includes(dnodeId) === isLeader) return;
+    const after = isLeader ? [...before, dnodeId] : before.filter((id) => id !== dnodeId);
     if (after.length === 0) this.#claimants.delete(vgId);
     else this.#claimants.set(vgId, after);
   }
@@ -218,7 +218,7 @@ export class Liveness {
       status.vnodes,
       ([vgId, vnode]) => [vgId, { ...vnode, role: 'offline' }] as const,
     );
-    this.#dnodes.set(dnodeId, { ...status, vnodes: new Map(vnodes), hasHungUp: true });
+    this.#dnodes.set(dnodeId, { ...status, vnodes: new Map(vnodes), isDisconnected: true });
   }
 
   /** Applies timeouts and returns the dnodes that went offline. `self` never times out. */
@@ -229,7 +229,7 @@ export class Liveness {
       if (!state.dnodes.has(id)) {
         for (const vgId of status.vnodes.keys()) this.#claim(vgId, id, false);
         this.#dnodes.delete(id);
-      } else if (id !== self && mayStillReport(status) && now - status.heardAt > limit) {
+      } else if (id !== self && mayStillReport(status) && now - status.lastSeenAt > limit) {
         this.#dnodes.set(id, { ...status, isOnline: false, reason: 'status msg timeout' });
         if (status.isOnline) lost.push(id);
       }
@@ -254,7 +254,7 @@ export class Liveness {
   }
 
   /** Returns the dnodes whose report is overdue for no known reason. */
-  unheard(state: SdbState, self: number, now: number): number[] {
+  overdue(state: SdbState, self: number, now: number): number[] {
     const limit = MISSED_REPORTS * this.#options.parameters.statusInterval * 1000;
     return this.#silent(state, self, now, limit).filter((id) =>
       SILENT_REASONS.has(this.of(id).reason),
@@ -262,9 +262,9 @@ export class Liveness {
   }
 
   /** Records that a dnode which does not report has responded to a probe. */
-  heard(id: number, now: number): void {
+  markSeen(id: number, now: number): void {
     const status = this.#dnodes.get(id);
-    if (status !== undefined) this.#dnodes.set(id, { ...status, heardAt: now });
+    if (status !== undefined) this.#dnodes.set(id, { ...status, lastSeenAt: now });
   }
 
   /**
@@ -282,7 +282,7 @@ export class Liveness {
   #silent(state: SdbState, self: number, now: number, limitMs: number): number[] {
     return [...state.dnodes.keys()].filter((id) => {
       const status = this.#dnodes.get(id);
-      return id !== self && status?.isOnline === false && now - status.heardAt > limitMs;
+      return id !== self && status?.isOnline === false && now - status.lastSeenAt > limitMs;
     });
   }
 
@@ -296,9 +296,9 @@ export class Liveness {
         load: idle,
         vnodes: noVnodes,
         featureLevel: 0,
-        heardAt: now,
+        lastSeenAt: now,
         hasReported: false,
-        hasHungUp: false,
+        isDisconnected: false,
       }
     );
   }
@@ -317,7 +317,7 @@ export class Liveness {
   #mark(state: SdbState, endPoint: string, reason: OfflineReason, now: number): void {
     for (const { id, ...dnode } of state.dnodes.values()) {
       if (!sameEndPoint(dnode.endPoint, endPoint) || this.isOnline(id)) continue;
-      this.#dnodes.set(id, { ...this.of(id, now), reason, heardAt: now });
+      this.#dnodes.set(id, { ...this.of(id, now), reason, lastSeenAt: now });
     }
   }
 
@@ -381,12 +381,12 @@ function identify(state: SdbState, report: StatusReport): Identity {
     if (sameEndPoint(known.endPoint, endPoint)) return { kind: 'known', dnode: known };
   return {
     kind: 'unknown',
-    detail: nobodyCreated(endPoint),
+    detail: unknownDnodeMessage(endPoint),
   };
 }
 
 /** Returns the error message for an endpoint that is not in `show dnodes`. */
-export function nobodyCreated(endPoint: string): string {
+export function unknownDnodeMessage(endPoint: string): string {
   return `unknown dnode '${endPoint}' in this cluster: run create dnode '${endPoint}'; the name must match fqdn and serverPort in its taos.cfg`;
 }
 

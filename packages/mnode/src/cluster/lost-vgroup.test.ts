@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
 import { FakeVnodes } from '../testing/fake-vnodes.ts';
-import { answerOf, ensureChildren, openHarness, rootSession } from '../testing/harness.ts';
+import { responseOf, ensureChildren, openHarness, rootSession } from '../testing/harness.ts';
 import { expectAgreement } from '../testing/visible.ts';
 import { defaultParameters } from './parameters.ts';
 
@@ -70,16 +70,16 @@ test.each([
     const fs = new MemoryFileSystem();
     const vnodes = new FakeVnodes();
     const first = await openHarness({ fs, vnodes });
-    await answerOf(first.mnode, 'create database d');
-    await answerOf(first.mnode, 'create table s (ts timestamp, v int) tags (g int)', session);
-    await answerOf(first.mnode, 'create table a using s tags (1)', session);
+    await responseOf(first.mnode, 'create database d');
+    await responseOf(first.mnode, 'create table s (ts timestamp, v int) tags (g int)', session);
+    await responseOf(first.mnode, 'create table a using s tags (1)', session);
     if (isClean) await first.mnode.close();
     const vnode = vnodes.vnodes.get(2)!;
     vnodes.vnodes.delete(2);
 
     const second = await openHarness({ fs, vnodes });
     expect(vnodes.vnodes.size).toBe(0);
-    await answerOf(second.mnode, 'create table b using s tags (2)', session);
+    await responseOf(second.mnode, 'create table b using s tags (2)', session);
     const rows = ensureChildren(second.mnode, ['d', 's'], [{ name: 'c', tags: [3] }]);
     await expect(rows).rejects.toThrow(TaosError);
     await second.mnode.close();

@@ -23,17 +23,17 @@ const VNODES_ONLY: DnodeRole = 2;
 export function planMnodes(
   dnodes: readonly MnodeCandidate[],
   numOfMnodes: number,
-  master: number,
+  leader: number,
 ): MnodeChange | undefined {
   const fits = (dnode: MnodeCandidate): boolean => !dnode.isDropping && dnode.role !== VNODES_ONLY;
   const mnodes = dnodes.filter(({ hasMnode }) => hasMnode);
-  const staying = mnodes.filter((dnode) => fits(dnode) || dnode.id === master);
+  const staying = mnodes.filter((dnode) => fits(dnode) || dnode.id === leader);
   if (staying.length < numOfMnodes) {
     const next = dnodes.find((dnode) => fits(dnode) && dnode.isOnline && !dnode.hasMnode);
     if (next !== undefined) return { kind: 'add', dnodeId: next.id };
   }
   const leaving =
     mnodes.find((dnode) => !staying.includes(dnode)) ??
-    (staying.length > numOfMnodes ? staying.findLast(({ id }) => id !== master) : undefined);
+    (staying.length > numOfMnodes ? staying.findLast(({ id }) => id !== leader) : undefined);
   return leaving === undefined ? undefined : { kind: 'remove', dnodeId: leaving.id };
 }

@@ -5,12 +5,12 @@
  * A vnode leaves by being copied elsewhere or, if its host is offline, by being removed from a
  * vgroup that can continue without it.
  */
-import { sentenceOf } from '@tdnode/common';
+import { errorMessageOf } from '@tdnode/common';
 import {
-  absenceOf,
+  unavailabilityOf,
   dataOn,
-  masterOf,
-  roomyDnodes,
+  leaderOf,
+  dnodesWithDiskSpace,
   type ClusterView,
   type VgroupPlace,
 } from './view.ts';
@@ -21,7 +21,7 @@ export interface Obstacle {
   /** The first affected vgroup. */
   readonly vgId: number;
   /** Names the vgroups and the remedy. */
-  readonly sentence: string;
+  readonly message: string;
 }
 
 /** Returns the first problem that an operator must fix before the dnode can be drained, if any. */
@@ -30,19 +30,19 @@ export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undef
   const lost = places.filter((place) => isOnlyCopy(view, place, dnodeId));
   if (lost.length > 0) {
     const vgIds = idsOf(lost);
-    const sentence = `the only copy of ${vgroupsOf(lost)} is there, and it is offline: start it, or discard its data (drop vgroup ${vgIds[0]}${vgIds.length > 1 ? ', …' : ''})`;
-    return { kind: 'onlyCopy', vgId: vgIds[0]!, sentence };
+    const message = `the only copy of ${vgroupsOf(lost)} is there, and it is offline: start it, or discard its data (drop vgroup ${vgIds[0]}${vgIds.length > 1 ? ', …' : ''})`;
+    return { kind: 'onlyCopy', vgId: vgIds[0]!, message };
   }
   for (const place of places) {
-    const sentence = noMaster(view, place, dnodeId);
-    if (sentence !== undefined) return { kind: 'noMaster', vgId: place.vgroup.vgId, sentence };
+    const message = noLeader(view, place, dnodeId);
+    if (message !== undefined) return { kind: 'noMaster', vgId: place.vgroup.vgId, message };
   }
   const stuck = places.filter((place) => !canLeave(view, place, dnodeId));
   if (stuck.length === 0) return undefined;
   const needed = Math.max(...stuck.map(({ db }) => db.options.replica));
-  const left = roomyDnodes(view).filter(({ id }) => id !== dnodeId).length;
-  const sentence = `${vgroupsOf(stuck)} need ${needed} dnodes, but only ${left} others are online with free disk space: add one, or lower replica`;
-  return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, sentence };
+  const left = dnodesWithDiskSpace(view).filter(({ id }) => id !== dnodeId).length;
+  const message = `${vgroupsOf(stuck)} need ${needed} dnodes, but only ${left} others are online with free disk space: add one, or lower replica`;
+  return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, message };
 }
 
 /**
@@ -56,11 +56,11 @@ export function obstacleToExpiry(view: ClusterView, dnodeId: number): Obstacle |
     ({ db, vgroup: { replicas } }) =>
       db.options.replica > 1 &&
       replicas.length === 2 &&
-      roomyDnodes(view).every(({ id }) => replicas.includes(id)),
+      dnodesWithDiskSpace(view).every(({ id }) => replicas.includes(id)),
   );
   if (stuck.length === 0) return undefined;
-  const sentence = `${vgroupsOf(stuck)} would be left with one copy: add a dnode, or run drop dnode ${dnodeId}`;
-  return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, sentence };
+  const message = `${vgroupsOf(stuck)} would be left with one copy: add a dnode, or run drop dnode ${dnodeId}`;
+  return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, message };
 }
 
 /** Summarizes an obstacle in at most 24 characters, the column width in `show dnodes`. */
@@ -90,10 +90,10 @@ function isOnlyCopy(view: ClusterView, { vgroup }: VgroupPlace, dnodeId: number)
  * Only a leader can remove replicas. A dnode counts as offline only after longer than an election
  * takes.
  */
-function noMaster(view: ClusterView, place: VgroupPlace, dnodeId: number): string | undefined {
-  const absence = absenceOf(view, place);
-  if (absence !== undefined) return sentenceOf(absence);
-  if (view.liveness.isOnline(dnodeId) || masterOf(view, place.vgroup) !== undefined)
+function noLeader(view: ClusterView, place: VgroupPlace, dnodeId: number): string | undefined {
+  const absence = unavailabilityOf(view, place);
+  if (absence !== undefined) return errorMessageOf(absence);
+  if (view.liveness.isOnline(dnodeId) || leaderOf(view, place.vgroup) !== undefined)
     return undefined;
   return `vgroup ${place.vgroup.vgId} of ${place.db.name} has no master: too few of its replicas are online to elect one`;
 }
@@ -102,7 +102,7 @@ function canLeave(view: ClusterView, { db, vgroup }: VgroupPlace, dnodeId: numbe
   const { replicas } = vgroup;
   if (replicas.length > db.options.replica) return true;
   if (replicas.length > 1 && !view.liveness.isOnline(dnodeId)) return true;
-  return roomyDnodes(view).some(({ id }) => id !== dnodeId && !replicas.includes(id));
+  return dnodesWithDiskSpace(view).some(({ id }) => id !== dnodeId && !replicas.includes(id));
 }
 
 function idsOf(places: readonly VgroupPlace[]): number[] {

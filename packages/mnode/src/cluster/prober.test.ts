@@ -12,26 +12,26 @@ const dnode: DnodeState = {
   hasJoined: false,
 };
 
-const answer = { dnodeId: 1, endPoint: 'h2:6030', clusterId: 'other', version: '2.1.2.0' };
+const response = { dnodeId: 1, endPoint: 'h2:6030', clusterId: 'other', version: '2.1.2.0' };
 
 test('distinguishes a dnode that created its own cluster from one that only has a wrong firstEp', () => {
-  const foreign = findingOf('h2:6030', 'own', answer);
+  const foreign = findingOf('h2:6030', 'own', response);
   expect(foreign.mismatch?.reason).toBe('clusterId not match');
-  expect(foreign.sentence).toContain('h2:6030 belongs to cluster other, this one is own');
+  expect(foreign.message).toContain('h2:6030 belongs to cluster other, this one is own');
   for (const clusterId of ['', 'own']) {
-    const { mismatch, sentence } = findingOf('H2:6030', 'own', { ...answer, clusterId });
+    const { mismatch, message } = findingOf('H2:6030', 'own', { ...response, clusterId });
     expect(mismatch).toBeUndefined();
-    expect(sentence).toContain('set firstEp');
+    expect(message).toContain('set firstEp');
   }
-  const { sentence } = findingOf('h3:6030', 'own', { ...answer, clusterId: '' });
-  expect(sentence).toContain('h3:6030 resolves to a dnode that calls itself h2:6030');
+  const { message } = findingOf('h3:6030', 'own', { ...response, clusterId: '' });
+  expect(message).toContain('h3:6030 resolves to a dnode that calls itself h2:6030');
 });
 
 test('probes a dnode once per interval, and reports a failure as a message', async () => {
-  const asked: string[] = [];
+  const probed: string[] = [];
   const findings: Finding[] = [];
   const prober = new Prober(async (endPoint) => {
-    asked.push(endPoint);
+    probed.push(endPoint);
     throw new TaosError(ErrorCode.RPC_FQDN_ERROR, undefined, { detail: 'no such name' });
   });
   const probe = async (now: number): Promise<void> => {
@@ -41,9 +41,9 @@ test('probes a dnode once per interval, and reports a failure as a message', asy
   };
   await probe(0);
   await probe(4999);
-  expect(asked).toEqual(['h2:6030']);
+  expect(probed).toEqual(['h2:6030']);
   await probe(5000);
-  expect(asked).toHaveLength(2);
-  const sentence = 'h2:6030 does not report: no such name';
-  expect(findings).toEqual([{ sentence }, { sentence }]);
+  expect(probed).toHaveLength(2);
+  const message = 'h2:6030 does not report: no such name';
+  expect(findings).toEqual([{ message }, { message }]);
 });

@@ -1,19 +1,19 @@
-import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
-import type { DnodeState, PingAnswer } from '@tdnode/contracts';
+import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
+import type { DnodeState, PingResponse } from '@tdnode/contracts';
 import { foreignCluster, type Mismatch } from './parameters.ts';
 
 /** Time between two probes of one dnode. */
 const PROBE_MS = 5000;
 
 /** Asks `fqdn:port` for its identity. Rejects with a TaosError that has a readable detail. */
-export type AskWho = (endPoint: string) => Promise<PingAnswer>;
+export type Ping = (endPoint: string) => Promise<PingResponse>;
 
 /** The result of a probe. Without `mismatch`, the reason in `show dnodes` stays unchanged. */
 export interface Finding {
   readonly mismatch?: Mismatch;
   /** Set if the expected dnode is running. */
-  readonly isThere?: true;
-  readonly sentence: string;
+  readonly isRunning?: true;
+  readonly message: string;
 }
 
 /**
@@ -25,12 +25,12 @@ export interface Finding {
  * online.
  */
 export class Prober {
-  readonly #askWho: AskWho;
+  readonly #ping: Ping;
   /** Earliest time of the next probe, by dnode id; Infinity while one is in flight. */
   readonly #nextAt = new Map<number, number>();
 
-  constructor(askWho: AskWho) {
-    this.#askWho = askWho;
+  constructor(ping: Ping) {
+    this.#ping = ping;
   }
 
   /**
@@ -45,37 +45,38 @@ export class Prober {
   ): void {
     if (now < (this.#nextAt.get(id) ?? -Infinity)) return;
     this.#nextAt.set(id, Infinity);
-    void this.#ask(endPoint, clusterId).then((finding) => {
+    void this.#probeOnce(endPoint, clusterId).then((finding) => {
       this.#nextAt.set(id, now + PROBE_MS);
       return onFinding(finding);
     });
   }
 
-  async #ask(endPoint: string, clusterId: string): Promise<Finding> {
+  async #probeOnce(endPoint: string, clusterId: string): Promise<Finding> {
     try {
-      return findingOf(endPoint, clusterId, await this.#askWho(endPoint));
+      return findingOf(endPoint, clusterId, await this.#ping(endPoint));
     } catch (error) {
-      const sentence = `${endPoint} does not report: ${sentenceOf(error)}`;
+      const message = `${endPoint} does not report: ${errorMessageOf(error)}`;
       // A clock error proves that the dnode is running.
-      const isThere = error instanceof TaosError && error.code === ErrorCode.RPC_INVALID_TIME_STAMP;
-      const mismatch = { reason: 'clock not match', detail: sentence } as const;
-      return isThere ? { mismatch, isThere, sentence } : { sentence };
+      const isRunning =
+        error instanceof TaosError && error.code === ErrorCode.RPC_INVALID_TIME_STAMP;
+      const mismatch = { reason: 'clock not match', detail: message } as const;
+      return isRunning ? { mismatch, isRunning, message } : { message };
     }
   }
 }
 
 /** Interprets the ping response of a dnode that does not report. */
-export function findingOf(endPoint: string, clusterId: string, answer: PingAnswer): Finding {
-  if (answer.clusterId !== '' && answer.clusterId !== clusterId) {
-    const mismatch = foreignCluster(endPoint, answer.clusterId, clusterId);
-    return { mismatch, isThere: true, sentence: mismatch.detail };
+export function findingOf(endPoint: string, clusterId: string, response: PingResponse): Finding {
+  if (response.clusterId !== '' && response.clusterId !== clusterId) {
+    const mismatch = foreignCluster(endPoint, response.clusterId, clusterId);
+    return { mismatch, isRunning: true, message: mismatch.detail };
   }
-  if (answer.endPoint.toLowerCase() !== endPoint.toLowerCase())
+  if (response.endPoint.toLowerCase() !== endPoint.toLowerCase())
     return {
-      sentence: `${endPoint} resolves to a dnode that calls itself ${answer.endPoint}: spell its fqdn and serverPort as in create dnode, or correct DNS or the hosts file of this host`,
+      message: `${endPoint} resolves to a dnode that calls itself ${response.endPoint}: spell its fqdn and serverPort as in create dnode, or correct DNS or the hosts file of this host`,
     };
   return {
-    isThere: true,
-    sentence: `${endPoint} is running but does not report to this cluster: set firstEp in its taos.cfg to a dnode of this cluster; its log shows which dnodes it contacts`,
+    isRunning: true,
+    message: `${endPoint} is running but does not report to this cluster: set firstEp in its taos.cfg to a dnode of this cluster; its log shows which dnodes it contacts`,
   };
 }

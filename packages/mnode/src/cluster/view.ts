@@ -2,7 +2,7 @@
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
 import type { ReplicaRole, VgroupMembers } from '@tdnode/contracts';
 import type { BalanceDnode, BalanceVgroup } from '../balance/plan.ts';
-import { hasRoom } from '../balance/score.ts';
+import { hasDiskSpace } from '../balance/score.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
 import { lostVgroup } from '../sdb/refusals.ts';
 import { MNODE_VGID } from '../sdb/replication.ts';
@@ -46,7 +46,7 @@ export function vnodeCount(state: SdbState, dnodeId: number): number {
 }
 
 /** A vgroup's leader, and the membership in its log. */
-export interface Master {
+export interface Leader {
   readonly dnodeId: number;
   readonly members: VgroupMembers;
 }
@@ -55,29 +55,29 @@ export interface Master {
  * Returns the online replica that reports itself as leader with the highest term, if any. Replicas
  * that the sdb lists take precedence over other claimants.
  */
-export function masterOf(view: ClusterView, vgroup: VgroupState): Master | undefined {
+export function leaderOf(view: ClusterView, vgroup: VgroupState): Leader | undefined {
   const claimants = view.liveness.claimantsOf(vgroup.vgId);
   if (claimants.length === 0) return undefined;
   const holders = holdersOf(vgroup).filter((id) => claimants.includes(id));
-  return masterAmong(view, vgroup.vgId, holders) ?? masterAmong(view, vgroup.vgId, claimants);
+  return leaderAmong(view, vgroup.vgId, holders) ?? leaderAmong(view, vgroup.vgId, claimants);
 }
 
-function masterAmong(
+function leaderAmong(
   view: ClusterView,
   vgId: number,
   dnodeIds: readonly number[],
-): Master | undefined {
+): Leader | undefined {
   let term = -1;
-  let master: Master | undefined;
+  let leader: Leader | undefined;
   for (const dnodeId of dnodeIds) {
     const report = view.liveness.isOnline(dnodeId)
       ? view.liveness.of(dnodeId).vnodes.get(vgId)
       : undefined;
     if (report?.role !== 'master' || report.members === undefined || report.term <= term) continue;
     term = report.term;
-    master = { dnodeId, members: report.members };
+    leader = { dnodeId, members: report.members };
   }
-  return master;
+  return leader;
 }
 
 /**
@@ -90,7 +90,7 @@ export function roleOf(view: ClusterView, vgroup: VgroupState, dnodeId: number):
   const isAlone = vgroup.replicas.length === 1 && vgroup.replicas[0] === dnodeId;
   if (!hasReported && isAlone && dnodeId === view.self) return 'master';
   const role = vnodes.get(vgroup.vgId)?.role ?? 'unsynced';
-  const isDeposed = role === 'master' && masterOf(view, vgroup)?.dnodeId !== dnodeId;
+  const isDeposed = role === 'master' && leaderOf(view, vgroup)?.dnodeId !== dnodeId;
   return isDeposed ? 'unsynced' : role;
 }
 
@@ -112,12 +112,15 @@ export function hasCorruptCheckpoint({ state, liveness, self }: ClusterView): bo
 }
 
 /** Offline reasons of a dnode that a new leader is still waiting for, so it may be online. */
-const UNHEARD: ReadonlySet<string> = new Set(['status not received', 'status reset by mnode']);
+const AWAITED_REASONS: ReadonlySet<string> = new Set([
+  'status not received',
+  'status reset by mnode',
+]);
 
 /** Returns whether a dnode and its replica of this vgroup are online, as far as is known. */
-function isReached({ liveness }: ClusterView, vgId: number, dnodeId: number): boolean {
+function isReachable({ liveness }: ClusterView, vgId: number, dnodeId: number): boolean {
   const { isOnline, reason, vnodes } = liveness.of(dnodeId);
-  return (isOnline || UNHEARD.has(reason)) && vnodes.get(vgId)?.role !== 'offline';
+  return (isOnline || AWAITED_REASONS.has(reason)) && vnodes.get(vgId)?.role !== 'offline';
 }
 
 /**
@@ -135,13 +138,16 @@ export function isLost(
  * Returns the error for a vgroup that is lost or has fewer than half of its replicas reachable.
  * Returns undefined if it can serve, possibly after an election.
  */
-export function absenceOf(view: ClusterView, { db, vgroup }: VgroupPlace): TaosError | undefined {
+export function unavailabilityOf(
+  view: ClusterView,
+  { db, vgroup }: VgroupPlace,
+): TaosError | undefined {
   const { vgId, replicas } = vgroup;
   if (isLost(view, vgroup)) return lostVgroup(vgId, endPointsOf(view.state, replicas));
-  const away = replicas.filter((id) => !isReached(view, vgId, id));
-  if (away.length * 2 <= replicas.length && away.length < replicas.length) return undefined;
-  const names = endPointsOf(view.state, away).join(', ');
-  const verb = away.length === 1 ? 'is' : 'are';
+  const offline = replicas.filter((id) => !isReachable(view, vgId, id));
+  if (offline.length * 2 <= replicas.length && offline.length < replicas.length) return undefined;
+  const names = endPointsOf(view.state, offline).join(', ');
+  const verb = offline.length === 1 ? 'is' : 'are';
   const detail = `vgroup ${vgId} of ${db.name} cannot be reached: ${names} ${verb} offline`;
   return new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, { detail });
 }
@@ -152,12 +158,12 @@ export function endPointsOf({ dnodes }: SdbState, dnodeIds: readonly number[]): 
 }
 
 /** Returns the replicas in the order in which to try them, leader first. */
-export function askOrder(view: ClusterView, vgroup: VgroupState): readonly number[] {
+export function replicasLeaderFirst(view: ClusterView, vgroup: VgroupState): readonly number[] {
   const { replicas } = vgroup;
   if (replicas.length < 2) return replicas;
-  const master = masterOf(view, vgroup)?.dnodeId;
-  if (master === undefined || !replicas.includes(master) || replicas[0] === master) return replicas;
-  return [master, ...replicas.filter((id) => id !== master)];
+  const leader = leaderOf(view, vgroup)?.dnodeId;
+  if (leader === undefined || !replicas.includes(leader) || replicas[0] === leader) return replicas;
+  return [leader, ...replicas.filter((id) => id !== leader)];
 }
 
 /** Returns all dnodes as input for the balancing plan. */
@@ -187,15 +193,15 @@ export function usableDnodes(view: ClusterView): BalanceDnode[] {
 }
 
 /** Returns the usable dnodes that have free disk space. */
-export function roomyDnodes(view: ClusterView): BalanceDnode[] {
-  return usableDnodes(view).filter(hasRoom);
+export function dnodesWithDiskSpace(view: ClusterView): BalanceDnode[] {
+  return usableDnodes(view).filter(hasDiskSpace);
 }
 
 /**
  * Returns the highest replica count that a database may have: the number of dnodes that take
  * vnodes, online or not. An offline one gets its replica when it starts.
  */
-export function replicasPossible(view: ClusterView): number {
+export function maxReplicas(view: ClusterView): number {
   return balanceDnodes(view).filter(({ isDropping, takesVnodes }) => !isDropping && takesVnodes)
     .length;
 }
@@ -220,17 +226,17 @@ export function balanceVgroups(
 ): BalanceVgroup[] {
   return Array.from(allVgroups(view.state), ({ db, vgroup }) => {
     const { vgId, replicas, move } = vgroup;
-    const master = masterOf(view, vgroup);
+    const leader = leaderOf(view, vgroup);
     return {
       vgId,
       replicas,
       wanted: db.options.replica,
       move,
       isPinned: vgroup.marks.pinnedAt === view.state.nextDnodeId,
-      master: master?.dnodeId,
+      leader: leader?.dnodeId,
       lost: replicas.filter((id) => isLost(vgId, id)),
       damaged: replicas.filter((id) => view.liveness.of(id).vnodes.get(vgId)?.damaged),
-      strays: move === undefined ? (master?.members.learners ?? []).map(dnodeOf) : [],
+      strays: move === undefined ? (leader?.members.learners ?? []).map(dnodeOf) : [],
     };
   });
 }
@@ -244,7 +250,7 @@ export function isMissing(view: ClusterView, vgroup: VgroupState, dnodeId: numbe
   if (!isOnline || !hasReported) return false;
   const copy = vnodes.get(vgroup.vgId);
   if (copy === undefined || copy.damage !== undefined) return true;
-  const members = masterOf(view, vgroup)?.members;
+  const members = leaderOf(view, vgroup)?.members;
   const member = members === undefined ? undefined : memberOn(members, dnodeId);
   return member !== undefined && copy.replicaId !== 0 && copy.replicaId !== member;
 }

@@ -3,17 +3,17 @@
  * changes.
  */
 import { TaosError, type VgId } from '@tdnode/common';
-import { encodeChanges, taggedStable } from '@tdnode/contracts';
+import { encodeChanges, taggedSupertable } from '@tdnode/contracts';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { answerOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
+import { responseOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
 import { expectAgreement } from '../testing/visible.ts';
 
 const session = { ...rootSession, db: 'd' };
 
 async function run({ mnode }: Harness, ...statements: string[]) {
   for (const sql of statements)
-    expect(await answerOf(mnode, sql, session), sql).toMatchObject({ status: 'succ' });
+    expect(await responseOf(mnode, sql, session), sql).toMatchObject({ status: 'succ' });
 }
 
 async function withTables() {
@@ -28,7 +28,7 @@ async function withTables() {
 }
 
 async function tagsOf({ mnode }: Harness, name: string) {
-  const { data } = await answerOf(mnode, `show create table ${name}`, session);
+  const { data } = await responseOf(mnode, `show create table ${name}`, session);
   return /TAGS \((.*)\)/.exec(String(data![0]![1]))![1];
 }
 
@@ -50,12 +50,17 @@ test('queued changes reach a vgroup in order, even from another leader', async (
 test('tag values parsed under an older schema go to the intended tags', async () => {
   const harness = await withTables();
   const [before] = await harness.mnode.tables('d', ['s']);
-  const stable = taggedStable('s', before!.uid, before!.schema);
+  const supertable = taggedSupertable('s', before!.uid, before!.schema);
   await run(harness, 'alter table s drop tag a', 'alter table s add tag c int');
-  await harness.mnode.ensureChildTables('d', stable, [{ name: 't1', tags: [10, 20] }], session);
+  await harness.mnode.ensureChildTables('d', supertable, [{ name: 't1', tags: [10, 20] }], session);
   expect(await tagsOf(harness, 't1')).toBe('20,NULL');
   await run(harness, 'drop table s', 'create table s (ts timestamp, v int) tags (z binary(4))');
-  const late = harness.mnode.ensureChildTables('d', stable, [{ name: 't2', tags: [1] }], session);
+  const late = harness.mnode.ensureChildTables(
+    'd',
+    supertable,
+    [{ name: 't2', tags: [1] }],
+    session,
+  );
   await expect(late).rejects.toMatchObject({ code: 1536 });
 });
 
@@ -79,11 +84,11 @@ test.each([
 test('a vnode that is ahead of the metadata gets later changes and keeps its unknown tables', async () => {
   const harness = await withTables();
   const { vnodes, mnode } = harness;
-  const [stable] = await mnode.tables('d', ['s']);
+  const [supertable] = await mnode.tables('d', ['s']);
   const tables = [{ uid: 1e9, name: 'unknown', tags: [] }];
   const changes = encodeChanges([
     { kind: 'sequence', after: vnodes.vnodes.get(2)!.lastChange, last: 1000 },
-    { kind: 'createTables', schemaUid: stable!.uid, tables },
+    { kind: 'createTables', schemaUid: supertable!.uid, tables },
   ]);
   await vnodes.write(2 as VgId, 'change', changes);
   await run(harness, 'create table t1 using s tags (5, 6)');

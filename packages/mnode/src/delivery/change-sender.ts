@@ -1,4 +1,4 @@
-import { ErrorCode, TaosError, sentenceOf, type Logger, type VgId } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, type Logger, type VgId } from '@tdnode/common';
 import {
   encodeChanges,
   joinChanges,
@@ -30,7 +30,7 @@ export interface SenderServices extends CommandRoutes {
   readonly logger: Logger;
   configOf(place: VgroupPlace): VnodeConfig;
   /** Returns the error for a vgroup that cannot serve, or undefined if it may. */
-  absence(place: VgroupPlace): TaosError | undefined;
+  unavailability(place: VgroupPlace): TaosError | undefined;
   /**
    * Called when a vgroup has accepted a change. Resolves once its initial replicas can no longer be
    * recreated empty.
@@ -109,7 +109,7 @@ export class ChangeSender {
     for (const vgroup of changed) if (!before.has(vgroup)) this.#linkOf(vgroup).isNew = true;
     const marks = marksOf(changed);
     await decided;
-    if (!sdb.isMaster) return []; // The next leader sends them.
+    if (!sdb.isLeader) return []; // The next leader sends them.
     const sent = commands.map((command) =>
       sendCommand(this.#services, command).then(nothing, (error: unknown) => error),
     );
@@ -229,7 +229,7 @@ export class ChangeSender {
     const { sdb, logger } = this.#services;
     // A vgroup that was dropped meanwhile needs nothing.
     if (sdb.state.vgroups.find(vgId) === undefined) return settle(link, () => true, undefined);
-    const reason = sentenceOf(error);
+    const reason = errorMessageOf(error);
     if (reason !== link.failure && this.#links.get(vgId) === link)
       logger.warn('MND', `vgId:${vgId} will get its schema changes later: ${reason}`);
     link.failure = reason;
@@ -257,8 +257,8 @@ export class ChangeSender {
       await sendCommand(services, { kind: 'create', config: services.configOf(place) });
     link.isNew = false;
     if (!link.isInDoubt && link.target <= link.confirmed) return;
-    const absence = services.absence(place);
-    if (absence !== undefined) throw absence;
+    const unavailability = services.unavailability(place);
+    if (unavailability !== undefined) throw unavailability;
     const after = link.isInDoubt
       ? (await services.vnodes.catalog({ vgId: vgId as VgId, withTables: false })).lastChange
       : link.confirmed;

@@ -1,5 +1,5 @@
 /** Tells replicas how much of their WAL the archives or the change feed's readers still need. */
-import { sentenceOf, type VgId } from '@tdnode/common';
+import { errorMessageOf, type VgId } from '@tdnode/common';
 import type { LogReader } from '@tdnode/contracts';
 import { holdersOf } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
@@ -15,8 +15,8 @@ const HOLD_REPEAT_MS = 60_000;
 export class LogHolds {
   readonly #context: Context;
   readonly #reader: LogReader;
-  #told = new Map<string, number>();
-  #forgetAt = 0;
+  #sent = new Map<string, number>();
+  #resendAt = 0;
 
   constructor(context: Context, reader: LogReader) {
     this.#context = context;
@@ -27,26 +27,26 @@ export class LogHolds {
    * Sends each replica of the database its hold. `fromOf` returns a vgroup's first needed version.
    * A failed request is retried at the next call.
    */
-  async tell(db: DbState, fromOf: (vgId: number) => number): Promise<void> {
+  async update(db: DbState, fromOf: (vgId: number) => number): Promise<void> {
     const { clock, cluster, images, logger } = this.#context;
-    if (clock.monotonic() >= this.#forgetAt) {
-      this.#told = new Map();
-      this.#forgetAt = clock.monotonic() + HOLD_REPEAT_MS;
+    if (clock.monotonic() >= this.#resendAt) {
+      this.#sent = new Map();
+      this.#resendAt = clock.monotonic() + HOLD_REPEAT_MS;
     }
     if (stateOf(this.#context).dbs.get(db.name) !== db) return;
-    const tellOne = async (vgId: number, dnodeId: number): Promise<void> => {
+    const sendOne = async (vgId: number, dnodeId: number): Promise<void> => {
       const [key, from] = [`${vgId}:${dnodeId}`, fromOf(vgId)];
-      if (this.#told.get(key) === from || !cluster.liveness.isOnline(dnodeId)) return;
-      this.#told.set(key, from);
+      if (this.#sent.get(key) === from || !cluster.liveness.isOnline(dnodeId)) return;
+      this.#sent.set(key, from);
       try {
         await images(dnodeId).holdLog({ vgId: vgId as VgId, reader: this.#reader, from });
       } catch (error) {
-        this.#told.delete(key);
-        logger.debug('MND', () => `vgId:${vgId} on dnode ${dnodeId}: ${sentenceOf(error)}`);
+        this.#sent.delete(key);
+        logger.debug('MND', () => `vgId:${vgId} on dnode ${dnodeId}: ${errorMessageOf(error)}`);
       }
     };
     await Promise.all(
-      db.vgroups.flatMap((vgroup) => holdersOf(vgroup).map((id) => tellOne(vgroup.vgId, id))),
+      db.vgroups.flatMap((vgroup) => holdersOf(vgroup).map((id) => sendOne(vgroup.vgId, id))),
     );
   }
 }

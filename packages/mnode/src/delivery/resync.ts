@@ -67,7 +67,9 @@ function storedIn(db: DbState): {
 export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCatalog): Resync {
   const { db, vgroup } = place;
   const { schemas, visitTables } = storedIn(db);
-  const changes = [...schemas.values()].filter(({ isStable }) => isStable).map(schemaChange);
+  const changes = [...schemas.values()]
+    .filter(({ isStable: isSupertable }) => isSupertable)
+    .map(schemaChange);
   const surplus = new Set(found.tableUids);
   const versions = new Map(
     Array.from(found.schemaUids, (uid, i) => [uid, found.schemaVersions[i]!]),

@@ -33,8 +33,8 @@ export async function sendCommand(routes: CommandRoutes, command: VgroupCommand)
     if (command.kind === 'alter') return commands(id).alterVnode(command.config);
     return commands(id).createVnode({ config: command.config, life: 0 });
   };
-  const answers = await Promise.allSettled(ids.filter((id) => routes.isOnline(id)).map(send));
-  const failures = answers.filter((answer) => answer.status === 'rejected');
+  const results = await Promise.allSettled(ids.filter((id) => routes.isOnline(id)).map(send));
+  const failures = results.filter((result) => result.status === 'rejected');
   const enough = command.kind === 'create' ? Math.floor(ids.length / 2) + 1 : 1;
-  if (failures.length > 0 && answers.length - failures.length < enough) throw failures[0]!.reason;
+  if (failures.length > 0 && results.length - failures.length < enough) throw failures[0]!.reason;
 }

@@ -1,8 +1,8 @@
 /** Makes drops final: on request, when `dropGrace` has passed, and when a disk is full. */
-import { sentenceOf, type VgId } from '@tdnode/common';
+import { errorMessageOf, type VgId } from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import type { Purge } from '@tdnode/sql';
-import { hasRoom } from '../balance/score.ts';
+import { hasDiskSpace } from '../balance/score.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { marksRecord } from '../delivery/marks.ts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
@@ -10,7 +10,7 @@ import { droppedIn } from '../sdb/dropped.ts';
 import { closedPart, findDropped } from './undrop.ts';
 
 /** Maximum number of objects in one record. */
-const PURGES_AT_ONCE = 10_000;
+const PURGES_PER_RECORD = 10_000;
 /** Maximum number of objects that a log line names. */
 const NAMED = 10;
 
@@ -36,7 +36,7 @@ export async function purgeDue(context: Context, cutoff: number): Promise<void> 
   const { dnodes, vgroups } = stateOf(context);
   const { liveness } = context.cluster;
   const full = [...dnodes.keys()].filter(
-    (id) => liveness.isOnline(id) && !hasRoom(liveness.of(id)),
+    (id) => liveness.isOnline(id) && !hasDiskSpace(liveness.of(id)),
   );
   if (full.length === 0) return;
   const onFull = new Set(
@@ -65,7 +65,7 @@ async function purgeWhere(
       if (name !== undefined && db === undefined) break;
       const entries: Dropped[] = [];
       for (const entry of droppedIn(stateOf(context), db).values())
-        if (entry.what !== 'vgroup' && isDue(entry) && entries.push(entry) === PURGES_AT_ONCE)
+        if (entry.what !== 'vgroup' && isDue(entry) && entries.push(entry) === PURGES_PER_RECORD)
           break;
       if (entries.length === 0) break;
       await purge(context, db, entries, reason);
@@ -115,7 +115,7 @@ async function removeVnodes(context: Context, vgId: number): Promise<void> {
         .catch((error: unknown) =>
           logger.warn(
             'MND',
-            `vgId:${vgId} stays in vnode_bak of dnode ${id}: ${sentenceOf(error)}`,
+            `vgId:${vgId} stays in vnode_bak of dnode ${id}: ${errorMessageOf(error)}`,
           ),
         ),
     ),

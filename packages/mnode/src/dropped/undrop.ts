@@ -4,7 +4,7 @@ import {
   TaosError,
   exactText,
   invalidOperation,
-  sentenceOf,
+  errorMessageOf,
   type VgId,
 } from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
@@ -92,8 +92,8 @@ function check(context: Context, db: DbState | undefined, entry: Dropped, name: 
   if (db === undefined) return requireFreeDbName(context, name);
   checkTableName(name);
   if (nameTaken(db, name)) throw taken(`${name} exists; choose another name with: as <name>`);
-  const { what, stableUid, vgIds } = entry;
-  if (stableUid !== 0 && !db.schemaByUid.has(stableUid))
+  const { what, stableUid: supertableUid, vgIds } = entry;
+  if (supertableUid !== 0 && !db.schemaByUid.has(supertableUid))
     throw invalidOperation(
       'undrop failed',
       `the supertable of ${entry.name} is dropped; undrop it first`,
@@ -136,7 +136,7 @@ async function reopen(context: Context, db: DbState, vgroup: VgroupState): Promi
             'has no copy in vnode_bak (vnodeBak is 0, the disk was full, or a dataDir is missing)',
           );
       } catch (error) {
-        problems.set(id, `failed: ${sentenceOf(error)}`);
+        problems.set(id, `failed: ${errorMessageOf(error)}`);
       }
     }),
   );

@@ -86,7 +86,7 @@ export class Feeds {
       }
       const { topics, streams } = db.feed;
       if (topics.size + streams.size > 0)
-        await this.#holds.tell(db, (vgId) => neededFrom(db, vgId));
+        await this.#holds.update(db, (vgId) => neededFrom(db, vgId));
     }
   }
 

@@ -2,7 +2,7 @@
  * Copies retained WAL between the replicas of a vgroup. A replica that began with a snapshot, as after a move, lacks the records before
  * it, which the change feed and the archive may still need.
  */
-import { ErrorCode, TaosError, sentenceOf, type VgId } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, type VgId } from '@tdnode/common';
 import type { LogRange } from '@tdnode/contracts';
 import { findVgroup, holdersOf } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
@@ -100,7 +100,7 @@ export class LogFiller {
       if (!(error instanceof TaosError) || error.code !== ErrorCode.TDB_FILE_CORRUPTED) throw error;
       logger.warn(
         'MND',
-        `vgId:${vgId}, the WAL before version ${before} is not copied: ${sentenceOf(error)}`,
+        `vgId:${vgId}, the WAL before version ${before} is not copied: ${errorMessageOf(error)}`,
       );
       return undefined;
     }

@@ -1,7 +1,7 @@
 /** `show topics`, `show consumers` and `show subscriptions`, for the databases that the user may read. */
 import { mayAccess } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
-import { masterOf } from '../cluster/view.ts';
+import { leaderOf } from '../cluster/view.ts';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import type { TopicState } from '../sdb/feed-state.ts';
@@ -79,7 +79,7 @@ export function showSubscriptions(
       for (const vgroup of db.vgroups) {
         const { vgId } = vgroup;
         const reader = readers.find(({ vgIds }) => vgIds.includes(vgId))?.id ?? '';
-        const leader = masterOf(context.cluster, vgroup)?.dnodeId ?? 0;
+        const leader = leaderOf(context.cluster, vgroup)?.dnodeId ?? 0;
         const version = leader && context.cluster.liveness.of(leader).vnodes.get(vgId)?.version;
         const committed = offsets.get(vgId) ?? originOf(vgroup);
         const end = leader === 0 ? NaN : Math.max(committed, (version ?? NaN) + 1);

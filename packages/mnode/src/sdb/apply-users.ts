@@ -33,7 +33,7 @@ export function applyToUsers(state: SdbState, record: UserRecord): void {
  * Removes all grants on a dropped database, so that they do not apply to a new one with the same
  * name.
  */
-export function forgetGrants(state: SdbState, name: string): void {
+export function removeGrants(state: SdbState, name: string): void {
   for (const user of state.users.values()) {
     const grants = user.grants?.filter(({ db }) => db !== name);
     if (grants?.length !== user.grants?.length) put(state, { ...user, grants });

@@ -14,7 +14,7 @@ import {
 import { applyAlertRecord } from './apply-alerts.ts';
 import { applyFeedRecord } from './apply-feed.ts';
 import { applyOperation } from './apply-operations.ts';
-import { applyToUsers, forgetGrants } from './apply-users.ts';
+import { applyToUsers, removeGrants } from './apply-users.ts';
 import {
   NO_MARKS,
   emptyDb,
@@ -71,7 +71,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   },
   putMnode(state, { mnode }) {
     state.mnodes.set(mnode.dnodeId, mnode);
-    if (mnode.life > 0) state.lastMnodeLife = mnode.life;
+    if (mnode.life > 0) state.lastMnodeIncarnation = mnode.life;
   },
   dropMnode: (state, { dnodeId }) => void state.mnodes.delete(dnodeId),
   told: (state) => state.dbs.forEach(beginWithTables),
@@ -92,10 +92,10 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   dropDb(state, { name }) {
     for (const vgroup of state.dbs.get(name)?.vgroups ?? []) state.vgroups.drop(vgroup);
     state.dbs.delete(name);
-    forgetGrants(state, name);
+    removeGrants(state, name);
   },
   putSchema: inDb((db, record, state) => putSchema(state, db, record)),
-  dropStable: inDb((db, { uid }) => dropStable(db, uid)),
+  dropStable: inDb((db, { uid }) => dropSupertable(db, uid)),
   putNormal: inDb(putNormal),
   putChildren: inDb((db, { runs, created, fill }, state) => {
     for (const run of runs) addChildren(state, db, run, created);
@@ -103,8 +103,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   }),
   dropTables: inDb((db, { tables }) => tables.forEach(({ name }) => dropTable(db, name))),
   setStableKeep: inDb((db, { uid, days }) => {
-    const stable = db.schemaByUid.get(uid);
-    if (stable !== undefined) stable.keep = days;
+    const supertable = db.schemaByUid.get(uid);
+    if (supertable !== undefined) supertable.keep = days;
   }),
   putTables: operation,
 
@@ -193,7 +193,7 @@ function addVgroup(state: SdbState, db: DbState, { vgId, replicas }: RecordOf<'a
     replicas,
     membersVersion: 0,
     move: undefined,
-    lastLife: 0,
+    lastIncarnation: 0,
     hasBegun: false,
     changes: { isNumbered: false, trimmed: 0, payloads: [] },
     owed: [],
@@ -231,7 +231,8 @@ function setMembers(
   }
   if (record.kind === 'setMove') {
     state.vgroups.change(vgroup, () => (vgroup.move = record.move));
-    if (record.move !== undefined && record.move.life > 0) vgroup.lastLife = record.move.life;
+    if (record.move !== undefined && record.move.life > 0)
+      vgroup.lastIncarnation = record.move.life;
     return;
   }
   if (record.membersVersion < vgroup.membersVersion) return;
@@ -241,9 +242,9 @@ function setMembers(
 }
 
 function setLife(state: SdbState, vgId: number, life: number): void {
-  if (vgId === MNODE_VGID) state.lastMnodeLife = life;
+  if (vgId === MNODE_VGID) state.lastMnodeIncarnation = life;
   const place = state.vgroups.find(vgId);
-  if (place !== undefined) place.vgroup.lastLife = life;
+  if (place !== undefined) place.vgroup.lastIncarnation = life;
 }
 
 function setFill(db: DbState, fill: FillMark): void {
@@ -260,12 +261,12 @@ function putSchema(state: SdbState, db: DbState, record: RecordOf<'putSchema'>):
     return;
   }
   const ordinal = db.freeSchemas.pop() ?? db.schemas.length;
-  const { uid, name, isStable, created, schema, nextColId, nextTagId } = record;
+  const { uid, name, isStable: isSupertable, created, schema, nextColId, nextTagId } = record;
   const entry: SchemaState = {
     ordinal,
     uid,
     name,
-    isStable,
+    isStable: isSupertable,
     created,
     schema,
     nextColId,
@@ -275,7 +276,7 @@ function putSchema(state: SdbState, db: DbState, record: RecordOf<'putSchema'>):
   };
   db.schemas[ordinal] = entry;
   db.schemaByUid.set(uid, entry);
-  if (isStable) db.stables.set(name, entry);
+  if (isSupertable) db.supertables.set(name, entry);
   if (uid >= state.nextUid) state.nextUid = uid + 1;
 }
 
@@ -324,19 +325,19 @@ function dropTablesOf(db: DbState, vgId: number): void {
   });
 }
 
-function dropStable(db: DbState, uid: number): void {
-  const stable = db.schemaByUid.get(uid);
-  if (stable === undefined) return;
-  if (stable.tables > 0) {
+function dropSupertable(db: DbState, uid: number): void {
+  const supertable = db.schemaByUid.get(uid);
+  if (supertable === undefined) return;
+  if (supertable.tables > 0) {
     const vgroups = new Map(db.vgroups.map((vgroup) => [vgroup.vgId, vgroup]));
     db.tables.removeWhere((ordinal) => {
-      if (db.tables.schema(ordinal) !== stable.ordinal) return false;
+      if (db.tables.schema(ordinal) !== supertable.ordinal) return false;
       vgroups.get(db.tables.vgId(ordinal))!.tables--;
       return true;
     });
   }
-  db.stables.delete(stable.name);
-  forgetSchema(db, stable);
+  db.supertables.delete(supertable.name);
+  forgetSchema(db, supertable);
 }
 
 function forgetSchema(db: DbState, schema: SchemaState): void {

@@ -17,8 +17,13 @@ export function lastChangeOf({ changes }: VgroupState): number {
 export type SchemaDefinition = Pick<SchemaState, 'uid' | 'name' | 'isStable' | 'schema'>;
 
 /** The change that gives a vnode the current schema of a supertable or a normal table. */
-export function schemaChange({ uid, name, isStable, schema }: SchemaDefinition): Change {
-  return { kind: 'putSchema', uid, name, isStable, schema };
+export function schemaChange({
+  uid,
+  name,
+  isStable: isSupertable,
+  schema,
+}: SchemaDefinition): Change {
+  return { kind: 'putSchema', uid, name, isStable: isSupertable, schema };
 }
 
 /** The changes that create a normal table. */
@@ -33,7 +38,9 @@ export function normalTableChanges(entry: SchemaDefinition): Change[] {
 /** The first record of a new vgroup's queue: it begins with the schemas of all supertables. */
 export function firstChanges(db: DbState, vgId: number): SdbRecord {
   const payloads =
-    db.stables.size === 0 ? [] : [encodeChanges([...db.stables.values()].map(schemaChange))];
+    db.supertables.size === 0
+      ? []
+      : [encodeChanges([...db.supertables.values()].map(schemaChange))];
   return { kind: 'setChanges', db: db.name, vgId, trimmed: 0, payloads };
 }
 
@@ -88,9 +95,9 @@ export function append(vgroups: readonly VgroupState[], changes: readonly Change
  */
 function holdersOfSchema(
   db: DbState,
-  { isStable, name }: RecordOf<'putSchema'>,
+  { isStable: isSupertable, name }: RecordOf<'putSchema'>,
 ): readonly VgroupState[] {
-  if (isStable) return db.vgroups;
+  if (isSupertable) return db.vgroups;
   const ordinal = db.tables.findText(name);
   return ordinal < 0 ? [] : [vgroupOf(db, db.tables.vgId(ordinal))];
 }

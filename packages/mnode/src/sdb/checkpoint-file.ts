@@ -3,7 +3,7 @@ import type { FileHandle, FileSystem } from '@tdnode/common';
 import {
   CHECKPOINT_FILE,
   checkpointHeader,
-  crcOfHead,
+  crcOfHeader,
   type CheckpointImage,
 } from './checkpoint.ts';
 
@@ -30,7 +30,7 @@ export class CheckpointFile {
     this.#dir = dir;
     this.#image = image;
     this.#pieces = image.pieces()[Symbol.iterator]();
-    this.#crc = crcOfHead(image);
+    this.#crc = crcOfHeader(image);
     this.#position = checkpointHeader(image, 0).length;
     this.#handle = fs.open(this.#temporary, 'create');
   }

@@ -6,7 +6,7 @@ import { CorruptionError, type Clock, type FileSystem, type Logger } from '@tdno
 import { CHECKPOINT_FILE, verifiedBody } from './checkpoint.ts';
 
 /** Minimum interval between background checks. */
-const REST_MS = 30_000;
+const CHECK_INTERVAL_MS = 30_000;
 /**
  * Average scrub rate in bytes per ms. A check reads the whole file at once, so a large file is
  * checked less often.
@@ -29,7 +29,7 @@ export class CheckpointHealth {
 
   constructor(services: HealthServices) {
     this.#services = services;
-    this.#dueAt = services.clock.monotonic() + REST_MS;
+    this.#dueAt = services.clock.monotonic() + CHECK_INTERVAL_MS;
   }
 
   get isCorrupt(): boolean {
@@ -51,7 +51,7 @@ export class CheckpointHealth {
     if (this.#isCorrupt) return undefined;
     const { fs, dir, clock, logger } = this.#services;
     const path = `${dir}/${CHECKPOINT_FILE}`;
-    this.#dueAt = clock.monotonic() + REST_MS;
+    this.#dueAt = clock.monotonic() + CHECK_INTERVAL_MS;
     try {
       const bytes = fs.readFile(path);
       verifiedBody(bytes, path);

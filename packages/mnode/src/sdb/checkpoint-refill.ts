@@ -10,7 +10,7 @@ import {
   type Logger,
 } from '@tdnode/common';
 import {
-  holders,
+  votersAndStandby,
   inspectReplica,
   type RefillMachine,
   type Replica,
@@ -47,7 +47,7 @@ export function openCheckpoint(
   } catch (error) {
     if (!(error instanceof CorruptionError)) throw error;
     const replica = inspectReplica(fs, dir);
-    if (replica === undefined || holders(replica.config).length < 2) throw error;
+    if (replica === undefined || votersAndStandby(replica.config).length < 2) throw error;
     return { state: emptyState(), version: replica.logStart, bytes: 0, unopened: error };
   }
 }

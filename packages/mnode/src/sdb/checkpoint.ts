@@ -131,7 +131,7 @@ export function checkpointHeader(
 }
 
 /** Returns the checksum of the header's version and length, which seeds the file's checksum. */
-export function crcOfHead(image: CheckpointImage): number {
+export function crcOfHeader(image: CheckpointImage): number {
   return crc32(checkpointHeader(image, 0).subarray(16));
 }
 
@@ -140,7 +140,7 @@ export function encodeCheckpoint(state: SdbState, version: number): Uint8Array {
   const image = checkpointImage(state, version);
   const bytes = new Uint8Array(image.byteLength);
   let at = HEADER_BYTES;
-  let crc = crcOfHead(image);
+  let crc = crcOfHeader(image);
   for (const piece of image.pieces()) {
     bytes.set(piece, at);
     at += piece.length;
@@ -175,8 +175,8 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   for (const user of state.users.values()) records.push(...userRecords(user));
   for (const dnode of state.dnodes.values()) records.push({ kind: 'putDnode', dnode });
   for (const mnode of state.mnodes.values()) records.push({ kind: 'putMnode', mnode });
-  if (state.lastMnodeLife > 0)
-    records.push({ kind: 'setLife', vgId: MNODE_VGID, life: state.lastMnodeLife });
+  if (state.lastMnodeIncarnation > 0)
+    records.push({ kind: 'setLife', vgId: MNODE_VGID, life: state.lastMnodeIncarnation });
   for (const ids of state.skipped) records.push({ kind: 'skipIds', ids });
   for (const dropped of state.dropped.values())
     records.push({ kind: 'putDropped', db: '', dropped });

@@ -1,10 +1,10 @@
 /** The part of `SdbState` for one database: its vgroups, tables and continuous queries. */
-import { assert, nextLife, type DbOptions, type Schema } from '@tdnode/common';
+import { assert, nextIncarnation, type DbOptions, type Schema } from '@tdnode/common';
 import type {
   AlertRule,
   Dropped,
   Move,
-  StableKeep,
+  SupertableKeep,
   StreamState,
   VgroupMarks,
 } from '@tdnode/contracts';
@@ -51,7 +51,7 @@ export interface VgroupState {
   membersVersion: number;
   move: Move | undefined;
   /** The last incarnation given to a replica; 0 if there are only initial replicas. */
-  lastLife: number;
+  lastIncarnation: number;
   /**
    * Whether the initial replicas have accepted a change. From then on they are never recreated
    * empty, and a missing one counts as lost.
@@ -85,7 +85,7 @@ export interface DbState {
   room: number;
   /** Index of the vgroup that takes the next table. */
   current: number;
-  readonly stables: Map<string, SchemaState>;
+  readonly supertables: Map<string, SchemaState>;
   /** By ordinal, with holes where something was dropped. */
   readonly schemas: (SchemaState | undefined)[];
   readonly freeSchemas: number[];
@@ -102,10 +102,10 @@ export interface DbState {
 
 /** Creates a move whose target, if any, gets the next incarnation. */
 export function newMove(
-  { lastLife }: Pick<VgroupState, 'lastLife'>,
+  { lastIncarnation }: Pick<VgroupState, 'lastIncarnation'>,
   { target, source }: Pick<Move, 'target' | 'source'>,
 ): Move {
-  return { target, source, life: target === 0 ? 0 : nextLife(lastLife) };
+  return { target, source, life: target === 0 ? 0 : nextIncarnation(lastIncarnation) };
 }
 
 export function emptyDb(name: string, created: number, options: DbOptions): DbState {
@@ -116,7 +116,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     vgroups: [],
     room: 0,
     current: 0,
-    stables: new Map(),
+    supertables: new Map(),
     schemas: [],
     freeSchemas: [],
     schemaByUid: new Map(),
@@ -135,8 +135,10 @@ export function vgroupOf(db: DbState, vgId: number): VgroupState {
 }
 
 /** Returns the supertables that have their own retention. */
-export function stableKeepsOf({ stables }: Pick<DbState, 'stables'>): readonly StableKeep[] {
-  return [...stables.values()].flatMap(({ uid, keep }) =>
+export function supertableKeepsOf({
+  supertables,
+}: Pick<DbState, 'supertables'>): readonly SupertableKeep[] {
+  return [...supertables.values()].flatMap(({ uid, keep }) =>
     keep === undefined ? [] : [{ uid, days: keep }],
   );
 }

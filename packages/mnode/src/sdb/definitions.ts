@@ -54,9 +54,19 @@ export function schemaRecords(
   db: string,
   entry: Omit<SchemaState, 'ordinal' | 'tables'>,
 ): SdbRecord[] {
-  const { uid, name, isStable, created, nextColId, nextTagId, schema, keep } = entry;
+  const { uid, name, isStable: isSupertable, created, nextColId, nextTagId, schema, keep } = entry;
   const records: SdbRecord[] = [
-    { kind: 'putSchema', db, uid, name, isStable, created, nextColId, nextTagId, schema },
+    {
+      kind: 'putSchema',
+      db,
+      uid,
+      name,
+      isStable: isSupertable,
+      created,
+      nextColId,
+      nextTagId,
+      schema,
+    },
   ];
   if (keep !== undefined) records.push({ kind: 'setStableKeep', db, uid, days: keep });
   return records;
@@ -64,11 +74,12 @@ export function schemaRecords(
 
 /** Returns the records that recreate a vgroup with its change queue. */
 export function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
-  const { vgId, replicas, membersVersion, move, lastLife, hasBegun, changes, owed, marks } = vgroup;
+  const { vgId, replicas, membersVersion, move, lastIncarnation, hasBegun, changes, owed, marks } =
+    vgroup;
   const records: SdbRecord[] = [{ kind: 'addVgroup', db, vgId, replicas }];
   if (membersVersion > 0) records.push({ kind: 'setReplicas', db, vgId, membersVersion, replicas });
   if (move !== undefined) records.push({ kind: 'setMove', db, vgId, move });
-  if (lastLife > 0) records.push({ kind: 'setLife', vgId, life: lastLife });
+  if (lastIncarnation > 0) records.push({ kind: 'setLife', vgId, life: lastIncarnation });
   if (hasBegun) records.push({ kind: 'beginVgroup', db, vgId });
   if (owed.length > 0) records.push({ kind: 'owe', db, vgId, records: owed });
   if (marks !== NO_MARKS) records.push({ kind: 'setMarks', db, vgId, marks });

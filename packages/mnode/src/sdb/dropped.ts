@@ -30,7 +30,7 @@ type SoftDrop = RecordOf<'softDrop'>;
 type Undrop = RecordOf<'undrop'>;
 
 /** Maximum number of changes in one payload. */
-const CHANGES_AT_ONCE = 10_000;
+const CHANGES_PER_PAYLOAD = 10_000;
 
 const encoder = new TextEncoder();
 
@@ -46,10 +46,10 @@ export function closedVgroups(db: DbState, vgIds: readonly number[]): Dropped[] 
 
 /** Moves a database, supertable or table from the catalog to the dropped objects. */
 export function softDrop(state: SdbState, db: DbState, record: SoftDrop, apply: Apply): void {
-  const stable = db.stables.get(record.name);
+  const supertable = db.supertables.get(record.name);
   if (record.name === '') dropDatabase(state, db, record, apply);
-  else if (stable === undefined) dropTable(state, db, record, apply);
-  else dropStable(state, db, stable, record, apply);
+  else if (supertable === undefined) dropTable(state, db, record, apply);
+  else dropSupertable(state, db, supertable, record, apply);
 }
 
 function dropDatabase(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): void {
@@ -67,26 +67,29 @@ function dropDatabase(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply
   apply(state, { kind: 'dropDb', name, vgIds });
 }
 
-function dropStable(
+function dropSupertable(
   state: SdbState,
   db: DbState,
-  stable: SchemaState,
+  supertable: SchemaState,
   { id, name, droppedAt }: SoftDrop,
   apply: Apply,
 ): void {
   const vgIds = new Set<number>();
   const rows = encodeTableRows((add) =>
     db.tables.forEach((child, ordinal) => {
-      if (db.tables.schema(ordinal) !== stable.ordinal) return;
+      if (db.tables.schema(ordinal) !== supertable.ordinal) return;
       vgIds.add(db.tables.vgId(ordinal));
       add(entryOf(db, child, ordinal));
     }),
   );
-  const records = encodeBatch([...definitionOf(db, stable), { kind: 'putTables', db: '', rows }]);
+  const records = encodeBatch([
+    ...definitionOf(db, supertable),
+    { kind: 'putTables', db: '', rows },
+  ]);
   const what = { id, what: 'stable', name, droppedAt, stableUid: 0 } as const;
-  db.dropped.set(id, { ...what, tables: stable.tables, vgIds: [...vgIds], records });
-  apply(state, { kind: 'dropStable', db: db.name, uid: stable.uid });
-  append(db.vgroups, [{ kind: 'hide', uids: [stable.uid], isComplete: false }]);
+  db.dropped.set(id, { ...what, tables: supertable.tables, vgIds: [...vgIds], records });
+  apply(state, { kind: 'dropStable', db: db.name, uid: supertable.uid });
+  append(db.vgroups, [{ kind: 'hide', uids: [supertable.uid], isComplete: false }]);
 }
 
 function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): void {
@@ -99,9 +102,17 @@ function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): 
     ...(schema.isStable ? [] : definitionOf(db, schema)),
     { kind: 'putTables', db: '', rows: encodeTableRows((add) => add(table)) },
   ]).slice(); // without the encoder's padding: there may be very many
-  const stableUid = schema.isStable ? schema.uid : 0;
+  const supertableUid = schema.isStable ? schema.uid : 0;
   const common = { droppedAt, vgIds: [vgId] };
-  db.dropped.set(id, { ...common, id, what: 'table', name, stableUid, tables: 1, records });
+  db.dropped.set(id, {
+    ...common,
+    id,
+    what: 'table',
+    name,
+    stableUid: supertableUid,
+    tables: 1,
+    records,
+  });
   apply(state, { kind: 'dropTables', db: db.name, tables: [{ name, uid, vgId }] });
   const vgroup = vgroupOf(db, vgId);
   append([vgroup], [{ kind: 'hide', uids: [uid], isComplete: false }]);
@@ -158,8 +169,8 @@ export function undrop(
       ...reveals.get(vgroup.vgId)!,
     ];
     if (entry.what === 'stable') changes.push({ kind: 'reveal', uid: entry.id, name });
-    for (let at = 0; at < changes.length; at += CHANGES_AT_ONCE)
-      append([vgroup], changes.slice(at, at + CHANGES_AT_ONCE));
+    for (let at = 0; at < changes.length; at += CHANGES_PER_PAYLOAD)
+      append([vgroup], changes.slice(at, at + CHANGES_PER_PAYLOAD));
   }
   return undefined;
 }
@@ -168,8 +179,8 @@ export function undrop(
  * Returns a child table's name when its supertable is restored as `newSupertable`. The old names
  * stay free for a supertable that has replaced the dropped one.
  */
-export function childName(child: string, stable: string, newStable: string): string {
-  return newStable === stable ? child : `${newStable}_${child}`;
+export function childName(child: string, supertable: string, newSupertable: string): string {
+  return newSupertable === supertable ? child : `${newSupertable}_${child}`;
 }
 
 /**
@@ -218,15 +229,15 @@ export function purge(state: SdbState, db: DbState | undefined, ids: readonly nu
   const entries = ids.flatMap((id) => droppedIn(state, db).get(id) ?? []);
   for (const id of ids) droppedIn(state, db).delete(id);
   if (db === undefined) return;
-  const stables = new Set(entries.filter(({ what }) => what === 'stable').map(({ id }) => id));
-  for (const uid of stables) append(db.vgroups, [{ kind: 'dropStable', uid }]);
+  const supertables = new Set(entries.filter(({ what }) => what === 'stable').map(({ id }) => id));
+  for (const uid of supertables) append(db.vgroups, [{ kind: 'dropStable', uid }]);
   for (const vgroup of db.vgroups) {
     const own = entries.filter(({ what, vgIds }) => what === 'table' && vgIds[0] === vgroup.vgId);
     if (own.length > 0) append([vgroup], [{ kind: 'dropTables', uids: own.map(({ id }) => id) }]);
   }
   const needed = new Set<number>();
-  for (const { id, what, stableUid, vgIds } of db.dropped.values()) {
-    if (stables.has(stableUid)) db.dropped.delete(id);
+  for (const { id, what, stableUid: supertableUid, vgIds } of db.dropped.values()) {
+    if (supertables.has(supertableUid)) db.dropped.delete(id);
     else if (what !== 'vgroup') for (const vgId of vgIds) needed.add(vgId);
   }
   for (const id of db.dropped.keys()) if (id < 0 && !needed.has(-id)) db.dropped.delete(id);

@@ -6,7 +6,7 @@
 import { CorruptionError, silentLogger } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { answerOf, openHarness } from '../testing/harness.ts';
+import { responseOf, openHarness } from '../testing/harness.ts';
 import { checkMnode, readVnodeConfigs, repairMnode } from './integrity.ts';
 import { Sdb } from './sdb.ts';
 
@@ -19,13 +19,13 @@ async function makeMnode(): Promise<{ fs: MemoryFileSystem; young: MemoryFileSys
   const fs = new MemoryFileSystem();
   const first = await openHarness({ fs });
   for (const sql of ['create database d1', 'create table d1.a (ts timestamp, v int)'])
-    await answerOf(first.mnode, sql);
+    await responseOf(first.mnode, sql);
   const young = copyOf(fs);
   await first.mnode.close();
   const { mnode } = await openHarness({ fs, vnodes: first.vnodes });
   for (const name of ['b', 'c', 'd'])
-    await answerOf(mnode, `create table d1.${name} (ts timestamp, v int)`);
-  await answerOf(mnode, 'create database d2');
+    await responseOf(mnode, `create table d1.${name} (ts timestamp, v int)`);
+  await responseOf(mnode, 'create database d2');
   return { fs: copyOf(fs), young };
 }
 
@@ -58,7 +58,7 @@ const LOG = `${DIR}/wal/${logName}`;
 const isDamaged = (fs: MemoryFileSystem): boolean =>
   checkMnode(fs, DIR).some(({ state }) => state === 'damaged');
 
-function* harms(file: string, on: MemoryFileSystem): Generator<[MemoryFileSystem, string]> {
+function* corruptions(file: string, on: MemoryFileSystem): Generator<[MemoryFileSystem, string]> {
   for (let at = 0; at < on.readFile(file).length; at += STRIDE) {
     for (const kind of ['flip', 'cut']) {
       const fs = copyOf(on);
@@ -92,7 +92,7 @@ test('damage to both copies of the replica state is detected and cannot be repai
 
 test('a damaged WAL loses its tail or fails to open; repair keeps earlier records and reuses no id', () => {
   let refused = 0;
-  for (const [fs, where] of harms(LOG, disk)) {
+  for (const [fs, where] of corruptions(LOG, disk)) {
     const before = known(copyOf(fs));
     expect(before === 'corrupt', where).toBe(isDamaged(fs));
     if (before !== 'corrupt') continue;
@@ -112,7 +112,7 @@ test('a damaged WAL loses its tail or fails to open; repair keeps earlier record
 });
 
 test('a damaged checkpoint fails to open, and cannot be repaired once the WAL is trimmed', () => {
-  for (const [fs, where] of harms(CHECKPOINT, disk)) {
+  for (const [fs, where] of corruptions(CHECKPOINT, disk)) {
     expect([isDamaged(fs), known(copyOf(fs))], where).toEqual([true, 'corrupt']);
     const before = fs.list(DIR);
     expect(repairMnode(fs, DIR, () => used).failed, where).toHaveLength(1);

@@ -14,17 +14,17 @@ import {
   type VgId,
 } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
-import { damageOfState, foundReplica } from '@tdnode/sync';
+import { stateFileCorruption, bootstrapReplica } from '@tdnode/sync';
 import {
   Log,
-  OWN_TYPES,
-  beginLog,
+  FIRST_INTERNAL_TYPE,
+  createEmptyLog,
   checkLog,
   firstLogVersion,
   logFindings,
   repairLog,
   versionsText,
-  visitSound,
+  visitIntactRecords,
 } from '@tdnode/wal';
 import { applyRecord } from './apply.ts';
 import { decodeBatch } from './batch.ts';
@@ -42,7 +42,7 @@ export function checkMnode(fs: FileSystem, dir: string): FileFinding[] {
   const path = `${dir}/checkpoint`;
   const checkpoint = checkpointOf(fs, dir);
   const findings: FileFinding[] = [];
-  const state = damageOfState(fs, dir);
+  const state = stateFileCorruption(fs, dir);
   if (state !== undefined) findings.push(findingOf('replica', state, 'the mnode membership'));
   if (checkpoint instanceof CorruptionError)
     findings.push(findingOf('checkpoint', checkpoint, 'all metadata'));
@@ -85,7 +85,7 @@ export function repairMnode(fs: FileSystem, dir: string, usedIds: () => UsedIds)
     failed: [] as string[],
   };
   if (!fs.exists(`${dir}/wal`)) return report;
-  const state = damageOfState(fs, dir);
+  const state = stateFileCorruption(fs, dir);
   if (state !== undefined) {
     report.failed.push(
       `${state.message}: start taosd if another dnode has an mnode, which resynchronizes this one; otherwise restore ${dir} from a backup`,
@@ -106,10 +106,10 @@ export function repairMnode(fs: FileSystem, dir: string, usedIds: () => UsedIds)
     report.done.push(`${dir}: metadata rebuilt from the WAL, which begins with version 1`);
     checkpoint = readCheckpoint(fs, dir);
   }
-  mendLog(fs, dir, checkpoint.version, report);
+  repairWal(fs, dir, checkpoint.version, report);
   try {
-    if (report.lost.length > 0) keepIdsApart(fs, dir, usedIds());
-    demandWhole(fs, dir);
+    if (report.lost.length > 0) skipUsedIds(fs, dir, usedIds());
+    requireReadable(fs, dir);
   } catch (error) {
     if (!(error instanceof CorruptionError)) throw error;
     report.failed.push(error.message);
@@ -117,7 +117,7 @@ export function repairMnode(fs: FileSystem, dir: string, usedIds: () => UsedIds)
   return report;
 }
 
-function mendLog(
+function repairWal(
   fs: FileSystem,
   dir: string,
   version: number,
@@ -125,14 +125,14 @@ function mendLog(
 ): void {
   const wal = `${dir}/wal`;
   if (lostLog(fs, dir, version) !== undefined) {
-    beginLog(fs, wal, version);
+    createEmptyLog(fs, wal, version);
     report.lost.push(`${wal}: every change after version ${version}, if there were any`);
     return;
   }
-  const mended = repairLog(fs, wal, version);
-  if (mended === undefined) return;
-  report.aside.push(...mended.aside);
-  const { lost } = mended;
+  const repaired = repairLog(fs, wal, version);
+  if (repaired === undefined) return;
+  report.aside.push(...repaired.aside);
+  const { lost } = repaired;
   if (lost === undefined)
     report.done.push(`${wal}: removed damaged versions that were already in the checkpoint`);
   else {
@@ -144,7 +144,7 @@ function mendLog(
 }
 
 /** Writes a checkpoint whose next ids are above those in use. */
-function keepIdsApart(fs: FileSystem, dir: string, used: UsedIds): void {
+function skipUsedIds(fs: FileSystem, dir: string, used: UsedIds): void {
   const { state, version } = readState(fs, dir);
   state.nextUid = Math.max(state.nextUid, used.uid + 1);
   state.nextVgId = Math.max(state.nextVgId, used.vgId + 1);
@@ -154,18 +154,19 @@ function keepIdsApart(fs: FileSystem, dir: string, used: UsedIds): void {
     throw new CorruptionError(dir, 0, 'other mnodes have the lost data: move this folder away');
   const owner = mnode === undefined ? 1 : mnodeReplicaId(mnode);
   const config = { voters: [owner], learners: [], arbitrator: false };
-  foundReplica(fs, dir, { owner, config, filesVersion: version });
+  bootstrapReplica(fs, dir, { owner, config, filesVersion: version });
   new CheckpointFile(fs, dir, image).finish();
 }
 
 /** Throws CorruptionError unless the checkpoint and the WAL are fully readable. */
-function demandWhole(fs: FileSystem, dir: string): void {
+function requireReadable(fs: FileSystem, dir: string): void {
   const { state, version } = readCheckpoint(fs, dir);
-  const options = { clock: systemClock, logger: silentLogger, committedVersion: version };
+  const options = { clock: systemClock, logger: silentLogger, flushedVersion: version };
   const log = Log.open(fs, `${dir}/wal`, options);
   try {
     log.read(version + 1, ({ type, payload }) => {
-      if (type < OWN_TYPES) for (const record of decodeBatch(payload)) applyRecord(state, record);
+      if (type < FIRST_INTERNAL_TYPE)
+        for (const record of decodeBatch(payload)) applyRecord(state, record);
     });
   } finally {
     log.close();
@@ -197,10 +198,10 @@ function readState(
   const { state, version: from } = readCheckpoint(fs, dir);
   let version = from;
   if (fs.exists(`${dir}/wal`)) {
-    visitSound(fs, `${dir}/wal`, (record) => {
+    visitIntactRecords(fs, `${dir}/wal`, (record) => {
       if (record.version !== version + 1) return;
       version = record.version;
-      if (record.type >= OWN_TYPES) return;
+      if (record.type >= FIRST_INTERNAL_TYPE) return;
       for (const one of decodeBatch(record.payload)) applyRecord(state, one);
     });
   }

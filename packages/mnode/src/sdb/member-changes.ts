@@ -1,11 +1,11 @@
 import type { MemberChange } from '@tdnode/contracts';
-import { holders, type Config, type Refusal, type Replica } from '@tdnode/sync';
+import { votersAndStandby, type Config, type Refusal, type Replica } from '@tdnode/sync';
 import { notReady } from './refusals.ts';
 
 /**
  * A change that is not committed within this many ticks is rejected with 828, but may still commit.
  */
-const PATIENCE_TICKS = 40;
+const TIMEOUT_TICKS = 40;
 
 interface Pending {
   readonly change: MemberChange;
@@ -33,7 +33,7 @@ export class MemberChanges {
   begin(change: MemberChange): Refusal | undefined {
     const { replicaId: id, kind } = change;
     if (kind === 'transfer') return this.#replica.transfer(id);
-    return isIn(this.#replica.config.config, change)
+    return isApplied(this.#replica.config.config, change)
       ? undefined
       : this.#replica.change({ kind, id });
   }
@@ -58,7 +58,7 @@ export class MemberChanges {
 
   tick(): void {
     for (const pending of this.#pending.splice(0)) {
-      if (++pending.ticks < PATIENCE_TICKS) this.#pending.push(pending);
+      if (++pending.ticks < TIMEOUT_TICKS) this.#pending.push(pending);
       else pending.reject(notReady('the mnodes have not committed the change yet'));
     }
   }
@@ -69,12 +69,12 @@ export class MemberChanges {
 
   #isDone(change: MemberChange): boolean {
     const { version, config } = this.#replica.config;
-    return version <= this.#replica.commit && isIn(config, change);
+    return version <= this.#replica.commit && isApplied(config, change);
   }
 }
 
-function isIn(config: Config, { kind, replicaId }: MemberChange): boolean {
-  const isVoter = holders(config).includes(replicaId);
+function isApplied(config: Config, { kind, replicaId }: MemberChange): boolean {
+  const isVoter = votersAndStandby(config).includes(replicaId);
   const isLearner = config.learners.includes(replicaId);
   if (kind === 'addLearner') return isVoter || isLearner;
   return kind === 'promote' ? isVoter : !isVoter && !isLearner;

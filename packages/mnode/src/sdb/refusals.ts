@@ -6,7 +6,7 @@ import { ErrorCode, TaosError } from '@tdnode/common';
 import { RedirectError } from '@tdnode/contracts';
 import type { Refusal, RefusalReason } from '@tdnode/sync';
 
-const SENTENCES: Readonly<Record<RefusalReason, string>> = {
+const MESSAGES: Readonly<Record<RefusalReason, string>> = {
   notMaster: 'the mnodes have no master at the moment',
   noQuorum: 'too few mnodes are reachable: metadata cannot change until a majority of them is back',
   flowControl: 'too many changes are waiting for the other mnodes',
@@ -32,14 +32,14 @@ export function lostVgroup(vgId: number, hosts: readonly string[]): TaosError {
 }
 
 /** Returns the error for a request to a follower. `where` is the leader's endpoint, if known. */
-export function notMaster(where: string | undefined): TaosError {
-  if (where === undefined) return notReady(SENTENCES.notMaster);
+export function notLeader(where: string | undefined): TaosError {
+  if (where === undefined) return notReady(MESSAGES.notMaster);
   return new RedirectError([where], `the mnode at ${where} is the master`);
 }
 
 /** Returns the error for a refused proposal. Nothing was written. */
 export function refused({ reason }: Refusal, where: string | undefined): TaosError {
-  return reason === 'notMaster' ? notMaster(where) : notReady(SENTENCES[reason]);
+  return reason === 'notMaster' ? notLeader(where) : notReady(MESSAGES[reason]);
 }
 
 /** Returns the error for requests that were waiting when this mnode lost leadership. */

@@ -39,7 +39,7 @@ export interface MnodeReplication {
    * Called when this mnode gains or loses leadership, but not for the initial value of
    * `Mnode.isLeader`.
    */
-  readonly onMaster?: (isMaster: boolean) => void;
+  readonly onLeader?: (isLeader: boolean) => void;
   /** Called when the replica's role changes, and with it the result of `Mnode.report`. */
   readonly onRole?: () => void;
   /** Size of a WAL segment; the WAL's default if omitted. */
@@ -50,7 +50,7 @@ export interface MnodeReplication {
    * Schedules the end of the current batch; all writes until then share one fsync. Defaults to
    * `setImmediate`.
    */
-  readonly soon?: (endTurn: () => void) => void;
+  readonly soon?: (task: () => void) => void;
   /** Length of a tick. Simulations use shorter ones. */
   readonly tickMs?: number;
   /** Creates the replica's Raft core, so that simulations can observe it. */

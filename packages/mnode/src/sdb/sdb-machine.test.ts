@@ -16,9 +16,9 @@ const DIR = '/mnode';
 /** A state machine with one large supertable, whose checkpoint is being written. */
 class Bench {
   readonly fs = new MemoryFileSystem();
-  readonly turns: (() => void)[] = [];
+  readonly tasks: (() => void)[] = [];
   readonly machine: SdbMachine;
-  readonly told: Uint8Array;
+  readonly reported: Uint8Array;
   written = 0;
 
   constructor() {
@@ -28,7 +28,7 @@ class Bench {
       dir: DIR,
       clock: systemClock,
       logger: silentLogger,
-      soon: (turn) => void this.turns.push(turn),
+      soon: (runTask) => void this.tasks.push(runTask),
       onRole: () => {},
       checkpointBytes: 1,
     });
@@ -61,7 +61,7 @@ class Bench {
       runs: [{ vgId: 2, payload }],
     });
     this.take(5, { kind: 'told' });
-    this.told = encodeCheckpoint(this.machine.state, 5);
+    this.reported = encodeCheckpoint(this.machine.state, 5);
     this.machine.writeDue((error) => {
       if (error !== undefined) throw error;
       this.written++;
@@ -69,12 +69,12 @@ class Bench {
   }
 
   take(version: number, record: SdbRecord): void {
-    this.machine.take(version, 100, [record]);
+    this.machine.applyBatch(version, 100, [record]);
   }
 
   /** Runs the next scheduled task. Returns false if there is none. */
-  turn(): boolean {
-    const next = this.turns.shift();
+  runTask(): boolean {
+    const next = this.tasks.shift();
     next?.();
     return next !== undefined;
   }
@@ -82,31 +82,31 @@ class Bench {
 
 test('the checkpoint includes tables that are dropped while it is written', () => {
   const bench = new Bench();
-  expect(bench.turn()).toBe(true);
+  expect(bench.runTask()).toBe(true);
   bench.take(6, { kind: 'dropStable', db: 'd', uid: 5 });
   expect(bench.fs.exists(`${DIR}/checkpoint`)).toBe(false);
-  let turns = 1;
-  while (bench.turn()) turns++;
-  expect(turns).toBeGreaterThan(TABLES / 4096);
+  let tasks = 1;
+  while (bench.runTask()) tasks++;
+  expect(tasks).toBeGreaterThan(TABLES / 4096);
   expect([bench.written, bench.machine.filesVersion]).toEqual([1, 5]);
-  expect(Buffer.compare(bench.fs.readFile(`${DIR}/checkpoint`), bench.told)).toBe(0);
+  expect(Buffer.compare(bench.fs.readFile(`${DIR}/checkpoint`), bench.reported)).toBe(0);
   expect(readCheckpoint(bench.fs, DIR).state.dbs.get('d')?.tables.size).toBe(TABLES);
 });
 
 test('shutdown writes the rest of the checkpoint', () => {
   const bench = new Bench();
-  bench.turn();
+  bench.runTask();
   bench.machine.finishWriting();
-  expect(Buffer.compare(bench.fs.readFile(`${DIR}/checkpoint`), bench.told)).toBe(0);
-  while (bench.turn());
+  expect(Buffer.compare(bench.fs.readFile(`${DIR}/checkpoint`), bench.reported)).toBe(0);
+  while (bench.runTask());
   expect(bench.written).toBe(0);
 });
 
 test('a rollback abandons the checkpoint', () => {
   const bench = new Bench();
-  bench.turn();
+  bench.runTask();
   bench.machine.rollback(0, []);
-  while (bench.turn());
+  while (bench.runTask());
   expect([bench.written, bench.fs.exists(`${DIR}/checkpoint`)]).toEqual([0, false]);
   expect(bench.machine.state.dbs.size).toBe(0);
 });

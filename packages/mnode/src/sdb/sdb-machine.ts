@@ -24,13 +24,13 @@ import {
 import type { EarlyCheckpoint } from './early-checkpoint.ts';
 import { UndecidedError, deposed, undone } from './refusals.ts';
 import type { SdbState } from './state.ts';
-import { Waiting } from './waiting.ts';
+import { CommitWaiters } from './commit-waiters.ts';
 
 /** WAL bytes after which a checkpoint is written. 4 MiB replay in well under a second. */
 const CHECKPOINT_BYTES = 4 * 1024 * 1024;
 
 /** A checkpoint up to this size is written synchronously. */
-const AT_ONCE_BYTES = 512 * 1024;
+const SYNC_WRITE_BYTES = 512 * 1024;
 
 /** The dependencies of an `SdbMachine`. */
 export interface MachineOptions {
@@ -60,9 +60,9 @@ export interface MachineOptions {
  */
 export class SdbMachine implements StateMachine {
   /** Waiters that are rejected when this mnode loses leadership. */
-  readonly waiting = new Waiting();
+  readonly waiting = new CommitWaiters();
   /** Waiters that need a proposal's outcome even across a leader change. */
-  readonly fates = new Waiting();
+  readonly outcomes = new CommitWaiters();
   readonly refill: CheckpointRefill;
   /**
    * Set while the state is an empty placeholder to which nothing is applied: the error that the
@@ -111,7 +111,7 @@ export class SdbMachine implements StateMachine {
   }
 
   /** Whether the WAL has records that no checkpoint covers. */
-  get hasNews(): boolean {
+  get hasUncheckpointedRecords(): boolean {
     return this.#logBytes > 0;
   }
 
@@ -131,25 +131,25 @@ export class SdbMachine implements StateMachine {
   }
 
   /** Applies one batch, whose size in the WAL is `bytes`. */
-  take(version: number, bytes: number, records: readonly SdbRecord[]): void {
+  applyBatch(version: number, bytes: number, records: readonly SdbRecord[]): void {
     this.#logBytes += bytes;
     for (const record of records) {
       applyRecord(this.#state, record);
       queueChanges(this.#state, record);
-      if (record.kind === 'told') this.#noteTold(version);
+      if (record.kind === 'told') this.#captureImage(version);
     }
   }
 
   apply(records: readonly LogRecord[]): void {
     if (this.unopened !== undefined) return;
     for (const { version, payload } of records)
-      this.take(version, payload.length, decodeBatch(payload));
+      this.applyBatch(version, payload.length, decodeBatch(payload));
   }
 
   rollback(toVersion: number, records: Iterable<LogRecord>): void {
     if (this.unopened === undefined) this.#load(readCheckpoint(this.#fs, this.#dir));
     for (const record of records) this.apply([record]);
-    this.fates.reject(undone(), toVersion);
+    this.outcomes.reject(undone(), toVersion);
   }
 
   onRole(role: Role): void {
@@ -158,7 +158,7 @@ export class SdbMachine implements StateMachine {
 
   acknowledge(upTo: number): void {
     this.waiting.acknowledge(upTo);
-    this.fates.acknowledge(upTo);
+    this.outcomes.acknowledge(upTo);
   }
 
   /**
@@ -185,10 +185,10 @@ export class SdbMachine implements StateMachine {
         done(error);
       }
     };
-    const goOn = (file: CheckpointFile): void => {
+    const writeNext = (file: CheckpointFile): void => {
       if (this.#writing !== file) return;
       settled(() => {
-        if (file.writeSome()) this.#soon(() => goOn(file));
+        if (file.writeSome()) this.#soon(() => writeNext(file));
         else file.syncLater((error) => settled(() => install(file, error)));
       });
     };
@@ -201,7 +201,7 @@ export class SdbMachine implements StateMachine {
     settled(() => {
       const file = new CheckpointFile(this.#fs, this.#dir, image);
       this.#writing = file;
-      if (image.byteLength > AT_ONCE_BYTES) return goOn(file);
+      if (image.byteLength > SYNC_WRITE_BYTES) return writeNext(file);
       file.finish();
       this.#written(file);
       return done();
@@ -266,7 +266,7 @@ export class SdbMachine implements StateMachine {
     this.#fs.syncFolder(this.#dir);
     this.#load(readCheckpoint(this.#fs, this.#dir));
     assert(this.#filesVersion === version, 'the checkpoint is the one that was offered');
-    this.fates.reject(new UndecidedError()); // A checkpoint does not show which proposals it includes.
+    this.outcomes.reject(new UndecidedError()); // A checkpoint does not show which proposals it includes.
   }
 
   #load({ state, version, bytes, unopened }: OpenedCheckpoint): void {
@@ -280,7 +280,7 @@ export class SdbMachine implements StateMachine {
     this.#due = undefined;
   }
 
-  #noteTold(version: number): void {
+  #captureImage(version: number): void {
     this.#due = checkpointImage(this.#state, version);
     this.#logBytes = 0;
   }

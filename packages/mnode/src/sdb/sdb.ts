@@ -10,18 +10,18 @@ import {
 } from '@tdnode/common';
 import { sdbRecord, type MemberChange, type SdbRecord, type VnodeReport } from '@tdnode/contracts';
 import {
-  NOBODY,
+  NO_REPLICA,
   Replica,
   epochOf,
-  foundReplica,
+  bootstrapReplica,
   hasReplica,
-  holders,
+  votersAndStandby,
   replicas,
   type Role,
 } from '@tdnode/sync';
 import { BATCH, BatchEncoder } from './batch.ts';
 import { MemberChanges } from './member-changes.ts';
-import { UndecidedError, deposed, notMaster, refused } from './refusals.ts';
+import { UndecidedError, deposed, notLeader, refused } from './refusals.ts';
 import {
   HEARTBEAT_TICKS,
   MNODE_TICK_MS,
@@ -53,7 +53,7 @@ const RESIGN_TICKS = 2000 / MNODE_TICK_MS;
 const VERIFY_TICKS = 30_000 / MNODE_TICK_MS;
 
 /** Election timeouts for which a proposal waits to learn its outcome from the next leader. */
-const FATE_TIMEOUTS = 5;
+const OUTCOME_TIMEOUTS = 5;
 
 /** How long a planned shutdown waits for a reachable mnode to catch up: 15 s. */
 const HANDOVER_TICKS = 15_000 / MNODE_TICK_MS;
@@ -74,21 +74,21 @@ const HANDOVER_TICKS = 15_000 / MNODE_TICK_MS;
  */
 export class Sdb {
   /** Called when this mnode gains or loses leadership. */
-  onMaster: (isMaster: boolean) => void = () => {};
+  onLeader: (isLeader: boolean) => void = () => {};
   readonly #logger: Logger;
   readonly #machine: SdbMachine;
   readonly #replica: Replica;
   readonly #changes: MemberChanges;
   readonly #encoder = new BatchEncoder();
-  readonly #soon: (endTurn: () => void) => void;
+  readonly #soon: (task: () => void) => void;
   /** The term in which this mnode serves as leader, or undefined if it does not. */
   #servingTerm: number | undefined;
   /** A new leader serves once its log is committed up to this version. */
   #servesFrom = Infinity;
-  #isFlushDue = false;
+  #isPersistDue = false;
   /** Ticks for which proposals have waited for their outcome since leadership was lost. */
-  #fateTicks = 0;
-  readonly #fateTicksMax: number;
+  #outcomeTicks = 0;
+  readonly #outcomeTicksMax: number;
   #handover: { ticks: number; readonly end: () => void } | undefined;
   #isCheckpointRequested = false;
   #ticks = 0;
@@ -99,8 +99,8 @@ export class Sdb {
   constructor(options: SdbOptions) {
     const { fs, dir, logger } = options;
     this.#logger = logger;
-    this.#fateTicksMax =
-      FATE_TIMEOUTS * electionTicksOf(MNODE_TICK_MS, options.replication?.electionTimeoutMs);
+    this.#outcomeTicksMax =
+      OUTCOME_TIMEOUTS * electionTicksOf(MNODE_TICK_MS, options.replication?.electionTimeoutMs);
     this.#soon = options.replication?.soon ?? setImmediate;
     makeFolders(options);
     this.#machine = new SdbMachine({
@@ -121,7 +121,7 @@ export class Sdb {
     // A placeholder at version 0 must not vote with an empty log either.
     const gone = lostLog(fs, dir, Math.max(filesVersion, unopened === undefined ? 0 : 1));
     if (gone !== undefined) throw gone;
-    this.#replica = openReplica(options, this.#machine, () => this.#flushSoon());
+    this.#replica = openReplica(options, this.#machine, () => this.#persistSoon());
     this.#changes = new MemberChanges(this.#replica);
     try {
       this.#replica.start();
@@ -158,14 +158,14 @@ export class Sdb {
   }
 
   /** Whether this mnode is the leader and has applied every acknowledged change. */
-  get isMaster(): boolean {
+  get isLeader(): boolean {
     return this.#servingTerm !== undefined;
   }
 
   /** Whether this is the only mnode and is healthy. */
   get isAlone(): boolean {
     const members = replicas(this.#replica.config.config);
-    return this.isMaster && members.length === 1 && this.failure === undefined;
+    return this.isLeader && members.length === 1 && this.failure === undefined;
   }
 
   /** The error that requires reopening this mnode; undefined while it is healthy. */
@@ -184,15 +184,15 @@ export class Sdb {
   }
 
   /** The leader's endpoint, if another mnode is the leader. */
-  get masterEndPoint(): string | undefined {
-    const { master, id } = this.#replica;
-    if (master === NOBODY || master === id) return undefined;
-    return this.state.dnodes.get(dnodeOf(master))?.endPoint;
+  get leaderEndPoint(): string | undefined {
+    const { leader, id } = this.#replica;
+    if (leader === NO_REPLICA || leader === id) return undefined;
+    return this.state.dnodes.get(dnodeOf(leader))?.endPoint;
   }
 
   /** Unless this mnode is the leader, throws RedirectError, or 828 if no leader is known. */
-  demandMaster(): void {
-    if (!this.isMaster) throw notMaster(this.masterEndPoint);
+  requireLeader(): void {
+    if (!this.isLeader) throw notLeader(this.leaderEndPoint);
   }
 
   /**
@@ -209,7 +209,7 @@ export class Sdb {
    * only if nothing changed, and with 769 if the outcome is unknown.
    */
   async decide(records: readonly SdbRecord[]): Promise<void> {
-    if (records.length > 0) await this.#machine.fates.until(this.#log(records));
+    if (records.length > 0) await this.#machine.outcomes.until(this.#log(records));
   }
 
   /**
@@ -217,19 +217,19 @@ export class Sdb {
    * is logged that some dnode cannot read.
    */
   #log(records: readonly SdbRecord[]): number {
-    this.demandMaster();
+    this.requireLeader();
     const level = levelInForce(this.state);
     for (const record of records)
       if (record.kind !== 'setFeatureLevel') requireRepresentable(sdbRecord, record, level);
     const replica = this.#replica;
     const refusal = replica.refusal();
-    if (refusal !== undefined) throw refused(refusal, this.masterEndPoint);
+    if (refusal !== undefined) throw refused(refusal, this.leaderEndPoint);
     const { bytes, length } = this.#encoder.encode(records);
     replica.beginBatch();
     const version = replica.add(bytes, 0, length, BATCH);
     replica.writeBatch();
-    this.#machine.take(version, length, records);
-    this.#flushSoon();
+    this.#machine.applyBatch(version, length, records);
+    this.#persistSoon();
     return version;
   }
 
@@ -238,10 +238,10 @@ export class Sdb {
    * back.
    */
   async settled(): Promise<void> {
-    this.demandMaster();
+    this.requireLeader();
     const { applied, acknowledged, failure } = this.#replica;
     if (acknowledged >= applied || failure !== undefined) return undefined;
-    this.#flushSoon();
+    this.#persistSoon();
     return this.#machine.waiting.until(applied);
   }
 
@@ -250,7 +250,8 @@ export class Sdb {
    * the request is committed.
    */
   async checkpoint(records: readonly SdbRecord[] = []): Promise<void> {
-    const isNeeded = records.length > 0 || this.#machine.hasNews || this.#needsNewCheckpoint;
+    const isNeeded =
+      records.length > 0 || this.#machine.hasUncheckpointedRecords || this.#needsNewCheckpoint;
     this.#isCheckpointRequested = false;
     if (isNeeded) await this.propose([...records, { kind: 'told' }]);
   }
@@ -295,7 +296,7 @@ export class Sdb {
   /** Handles a frame from another mnode. */
   receive(frame: Uint8Array<ArrayBuffer>): void {
     this.#guarded(() => this.#replica.receive(frame));
-    this.#flushSoon();
+    this.#persistSoon();
   }
 
   /** Call every `MNODE_TICK_MS`. */
@@ -306,17 +307,17 @@ export class Sdb {
     if (this.isPlaceholder && this.#ticks % RESIGN_TICKS === 0)
       this.#guarded(() => this.#replica.resign());
     this.#changes.tick();
-    this.#watchFates();
+    this.#expireOutcomes();
     const handover = this.#handover;
-    if (handover !== undefined && (++handover.ticks > HANDOVER_TICKS || !this.#askSuccessor()))
+    if (handover !== undefined && (++handover.ticks > HANDOVER_TICKS || !this.#tryTransfer()))
       handover.end();
-    this.#flushSoon();
+    this.#persistSoon();
   }
 
   /** Called when the connection to another mnode breaks. */
   peerLost(dnodeId: number): void {
     this.#guarded(() => this.#replica.peerLost(dnodeId));
-    this.#flushSoon();
+    this.#persistSoon();
   }
 
   /**
@@ -324,10 +325,10 @@ export class Sdb {
    * the transfer has started.
    */
   async changeMembers(change: MemberChange): Promise<void> {
-    this.demandMaster();
+    this.requireLeader();
     const refusal = this.#changes.begin(change);
-    this.#flushSoon();
-    if (refusal !== undefined) throw refused(refusal, this.masterEndPoint);
+    this.#persistSoon();
+    if (refusal !== undefined) throw refused(refusal, this.leaderEndPoint);
     return this.#changes.finished(change);
   }
 
@@ -336,7 +337,7 @@ export class Sdb {
    * mnode can take it.
    */
   async handOver(): Promise<void> {
-    if (!this.isMaster || !this.#askSuccessor()) return;
+    if (!this.isLeader || !this.#tryTransfer()) return;
     await new Promise<void>((end) => (this.#handover = { ticks: 0, end }));
     this.#handover = undefined;
   }
@@ -345,17 +346,17 @@ export class Sdb {
    * Starts a transfer to the most up-to-date in-sync follower, if there is one. Returns false if no
    * other mnode is reachable.
    */
-  #askSuccessor(): boolean {
+  #tryTransfer(): boolean {
     const replica = this.#replica;
     if (replica.refusal()?.reason === 'transferring') return true;
-    const members = holders(replica.config.config);
+    const members = votersAndStandby(replica.config.config);
     const others = replica.peers.filter(
       ({ id, role }) => role !== 'offline' && members.includes(id),
     );
-    const slaves = others.filter(({ role }) => role === 'slave');
-    const [best] = slaves.toSorted((a, b) => b.matched - a.matched);
+    const followers = others.filter(({ role }) => role === 'slave');
+    const [best] = followers.toSorted((a, b) => b.matched - a.matched);
     if (best !== undefined) this.#guarded(() => void replica.transfer(best.id));
-    this.#flushSoon();
+    this.#persistSoon();
     return others.length > 0;
   }
 
@@ -375,7 +376,7 @@ export class Sdb {
       rows: 0,
       points: 0,
       storage: 0,
-      members: { version: config.version, voters: holders(config.config), learners },
+      members: { version: config.version, voters: votersAndStandby(config.config), learners },
       ...(this.#machine.isCorrupt ? { damaged } : {}),
     };
   }
@@ -387,7 +388,7 @@ export class Sdb {
       this.#replica.persist();
     });
     this.#machine.waiting.reject(deposed());
-    this.#machine.fates.reject(new UndecidedError());
+    this.#machine.outcomes.reject(new UndecidedError());
     this.#changes.reject(deposed());
     this.#finishWriting();
     this.#replica.close();
@@ -405,29 +406,30 @@ export class Sdb {
   /**
    * Times out waiting proposals, because a partitioned former leader never learns their outcome.
    */
-  #watchFates(): void {
-    const isWaiting = !this.isMaster && !this.#machine.fates.isEmpty;
-    this.#fateTicks = isWaiting ? this.#fateTicks + 1 : 0;
-    if (this.#fateTicks > this.#fateTicksMax) this.#machine.fates.reject(new UndecidedError());
+  #expireOutcomes(): void {
+    const isWaiting = !this.isLeader && !this.#machine.outcomes.isEmpty;
+    this.#outcomeTicks = isWaiting ? this.#outcomeTicks + 1 : 0;
+    if (this.#outcomeTicks > this.#outcomeTicksMax)
+      this.#machine.outcomes.reject(new UndecidedError());
   }
 
   #onRole(role: Role): void {
     this.#servesFrom = role === 'master' ? this.#replica.lastVersion : Infinity;
   }
 
-  #flushSoon(): void {
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
-    this.#soon(() => this.#flush());
+  #persistSoon(): void {
+    if (this.#isPersistDue) return;
+    this.#isPersistDue = true;
+    this.#soon(() => this.#persist());
   }
 
   /**
    * Runs at the end of an event loop iteration: syncs the WAL and resolves the waiters of committed
    * changes.
    */
-  #flush(): void {
-    if (!this.#isFlushDue) return;
-    this.#isFlushDue = false;
+  #persist(): void {
+    if (!this.#isPersistDue) return;
+    this.#isPersistDue = false;
     this.#guarded(() => this.#replica.persist());
   }
 
@@ -440,7 +442,7 @@ export class Sdb {
       work();
     } catch (error) {
       this.#machine.waiting.reject(error);
-      this.#machine.fates.reject(error);
+      this.#machine.outcomes.reject(error);
       this.#changes.reject(error);
     }
     this.#settle(); // Runs before any resolved waiter continues.
@@ -455,23 +457,23 @@ export class Sdb {
     this.#changes.settle();
     const replica = this.#replica;
     // Proposals may also be committed under another leader.
-    if (replica.role !== 'master') this.#machine.fates.acknowledge(replica.commit);
+    if (replica.role !== 'master') this.#machine.outcomes.acknowledge(replica.commit);
     const isOnly = replicas(replica.config.config).length === 1;
     const isWorking = (replica.failure === undefined || isOnly) && !this.isPlaceholder;
-    const isMaster =
+    const isLeader =
       isWorking && replica.role === 'master' && replica.acknowledged >= this.#servesFrom;
-    const term = isMaster ? replica.term : undefined;
+    const term = isLeader ? replica.term : undefined;
     if (term === this.#servingTerm) return;
     if (this.#servingTerm !== undefined) {
       this.#servingTerm = undefined;
       this.#machine.waiting.reject(deposed());
       this.#changes.reject(deposed());
       this.#handover?.end();
-      this.onMaster(false);
+      this.onLeader(false);
     }
     if (term === undefined) return;
     this.#servingTerm = term;
-    this.onMaster(true);
+    this.onLeader(true);
   }
 
   #writeDue(): void {
@@ -556,7 +558,7 @@ function makeFolders({ fs, dir, dnodeId, replication }: SdbOptions): void {
     const { replicaId: owner, dnodeIds } = join;
     const voters = dnodeIds.filter((id) => id !== dnodeId).sort((a, b) => a - b);
     const config = { voters, learners: [owner], arbitrator: false };
-    if (!hasReplica(fs, dir)) foundReplica(fs, dir, { owner, config });
+    if (!hasReplica(fs, dir)) bootstrapReplica(fs, dir, { owner, config });
   }
   fs.makeFolder(`${dir}/wal`);
   fs.syncFolder(dir);

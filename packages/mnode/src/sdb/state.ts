@@ -29,7 +29,7 @@ export interface SdbState {
   nextVgId: number;
   nextDnodeId: number;
   /** The last incarnation given to an mnode; 0 if there has only been the founder. */
-  lastMnodeLife: number;
+  lastMnodeIncarnation: number;
   readonly users: Map<string, UserState>;
   readonly dnodes: Map<number, DnodeState>;
   /** Cache of the dnode addresses for status responses; undefined when invalidated. */
@@ -60,7 +60,7 @@ export function emptyState(): SdbState {
     nextUid: 1,
     nextVgId: 2,
     nextDnodeId: 1,
-    lastMnodeLife: 0,
+    lastMnodeIncarnation: 0,
     users: new Map(),
     dnodes: new Map(),
     addresses: undefined,

@@ -103,9 +103,9 @@ export class TableIndex {
   }
 
   /** Removes the tables for which `shouldRemove` returns true. It is called once per table. */
-  removeWhere(isGone: (ordinal: number) => boolean): void {
+  removeWhere(shouldRemove: (ordinal: number) => boolean): void {
     this.#names.deleteWhere((ordinal) => {
-      if (!isGone(ordinal)) return false;
+      if (!shouldRemove(ordinal)) return false;
       this.#free.push(ordinal);
       return true;
     });
@@ -188,21 +188,21 @@ export class TableList {
   }
 
   /** Returns the name's length in bytes, or -1 for a dropped table. */
-  nameLength(place: number): number {
+  nameLength(position: number): number {
     const { lengths, values } = this.#names;
-    return values[place]! < 0 ? -1 : lengths[place]!;
+    return values[position]! < 0 ? -1 : lengths[position]!;
   }
 
   /** Returns the name as a view that stays valid, or undefined for a dropped table. */
-  name(place: number): Uint8Array | undefined {
+  name(position: number): Uint8Array | undefined {
     const { starts, lengths, values, bytes } = this.#names;
-    if (values[place]! < 0) return undefined;
-    const start = starts[place]!;
-    return bytes.subarray(start, start + lengths[place]!);
+    if (values[position]! < 0) return undefined;
+    const start = starts[position]!;
+    return bytes.subarray(start, start + lengths[position]!);
   }
 
-  row(place: number): TableRow {
-    const ordinal = this.#names.values[place]!;
+  row(position: number): TableRow {
+    const ordinal = this.#names.values[position]!;
     const { uids, vgIds, schemas, created } = this.#columns;
     return {
       uid: uids[ordinal]!,

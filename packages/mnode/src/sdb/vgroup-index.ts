@@ -33,7 +33,7 @@ export class VgroupIndex {
 
   /** Returns the vgroups that have a vnode on a dnode or are moving there. */
   on(dnodeId: number): ReadonlySet<VgroupPlace> {
-    return this.#onDnode.get(dnodeId) ?? nothing;
+    return this.#onDnode.get(dnodeId) ?? noVgroups;
   }
 
   /** Counts the vgroups whose first replica, normally the leader, is on this dnode. */
@@ -69,9 +69,9 @@ export class VgroupIndex {
 
   #enter(place: VgroupPlace): void {
     for (const id of holdersOf(place.vgroup)) {
-      const there = this.#onDnode.get(id);
-      if (there === undefined) this.#onDnode.set(id, new Set([place]));
-      else there.add(place);
+      const vgroups = this.#onDnode.get(id);
+      if (vgroups === undefined) this.#onDnode.set(id, new Set([place]));
+      else vgroups.add(place);
     }
     this.#countFirst(place, 1);
     if (place.vgroup.move !== undefined) this.#moving.add(place);
@@ -79,9 +79,9 @@ export class VgroupIndex {
 
   #leave(place: VgroupPlace): void {
     for (const id of holdersOf(place.vgroup)) {
-      const there = this.#onDnode.get(id)!;
-      there.delete(place);
-      if (there.size === 0) this.#onDnode.delete(id);
+      const vgroups = this.#onDnode.get(id)!;
+      vgroups.delete(place);
+      if (vgroups.size === 0) this.#onDnode.delete(id);
     }
     this.#countFirst(place, -1);
     this.#moving.delete(place);
@@ -93,4 +93,4 @@ export class VgroupIndex {
   }
 }
 
-const nothing: ReadonlySet<VgroupPlace> = new Set();
+const noVgroups: ReadonlySet<VgroupPlace> = new Set();

@@ -11,7 +11,7 @@ import { noRights, requireSuperRight, requireUser, type Context } from '../conte
 import { rowsResult, text } from './rows.ts';
 
 const STATEMENT_BYTES = 512;
-const nowhere = { start: 0, end: 0 };
+const noSpan = { start: 0, end: 0 };
 
 export function showCreateUser(
   context: Context,
@@ -31,10 +31,10 @@ type Printed = Exclude<Statement, { kind: 'insert' }>;
 
 function statementsOf({ name, privilege, salt, hash, grants, dialect }: UserState): Printed[] {
   const word = (content: string, quoted: boolean) =>
-    ({ kind: 'word', text: content, quoted, ...nowhere }) as const;
+    ({ kind: 'word', text: content, quoted, ...noSpan }) as const;
   const password = word(writeHash({ salt, hash }), true);
   const chosen = dialect === undefined ? {} : { dialect };
-  const statements: Printed[] = [{ kind: 'createUser', name, password, ...chosen, ...nowhere }];
+  const statements: Printed[] = [{ kind: 'createUser', name, password, ...chosen, ...noSpan }];
   if (grants === undefined) {
     const read = word('read', false);
     if (privilege === 'readable')
@@ -43,16 +43,16 @@ function statementsOf({ name, privilege, salt, hash, grants, dialect }: UserStat
         name,
         password: undefined,
         privilege: read,
-        ...nowhere,
+        ...noSpan,
       });
     return statements;
   }
   const all = ['read', 'write'] as const;
   if (grants.length === 0)
-    statements.push({ kind: 'revoke', rights: all, db: ALL_DATABASES, user: name, ...nowhere });
+    statements.push({ kind: 'revoke', rights: all, db: ALL_DATABASES, user: name, ...noSpan });
   for (const grant of grants) {
     const rights = all.filter((right) => grant[right]);
-    statements.push({ kind: 'grant', rights, db: grant.db, user: name, ...nowhere });
+    statements.push({ kind: 'grant', rights, db: grant.db, user: name, ...noSpan });
   }
   return statements;
 }

@@ -1,12 +1,12 @@
 /** `show create table` returns SQL that recreates the table, whatever its tag values. */
 import { expect, test } from 'vitest';
-import { answerOf, openHarness, rootSession } from '../testing/harness.ts';
+import { responseOf, openHarness, rootSession } from '../testing/harness.ts';
 
 const session = { ...rootSession, db: 'd' };
 
 test('tag values are printed so that they parse back', async () => {
   const { mnode } = await openHarness();
-  const run = (sql: string) => answerOf(mnode, sql, session);
+  const run = (sql: string) => responseOf(mnode, sql, session);
   await run('create database d');
   await run(
     'create table s (ts timestamp, v int) tags (b binary(20), n nchar(20), f float, d double)',

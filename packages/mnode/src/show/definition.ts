@@ -36,7 +36,7 @@ export async function showCreateTable(
 ): Promise<AdminResult> {
   const db = requireDb(context, statement.table.db, session);
   const table = requireTable(db, statement.table.name);
-  if (statement.stable && table.kind !== 'stable') {
+  if (statement.supertable && table.kind !== 'stable') {
     throw new TaosError(ErrorCode.TSC_INVALID_VALUE, undefined, {
       detail: `${table.name} is not a supertable`,
     });
@@ -64,8 +64,8 @@ async function childSql(context: Context, table: TableMeta): Promise<string> {
   await context.sender.catchUp([context.sdb.state.vgroups.find(table.vgId)!.vgroup]);
   const values = await context.vnodes.tags({ vgId: table.vgId, uid: table.uid });
   const tags = table.schema.tags.map((tag, i) => tagSql(tag, values?.[i] ?? null));
-  const stable = printName(table.stableName ?? '');
-  return `CREATE TABLE ${printName(table.name)} USING ${stable} TAGS (${tags.join(',')})`;
+  const supertable = printName(table.stableName ?? '');
+  return `CREATE TABLE ${printName(table.name)} USING ${supertable} TAGS (${tags.join(',')})`;
 }
 
 /** Prints a tag value as a SQL literal that parses back to it. */

@@ -6,14 +6,14 @@ import { showAlertStates, showAlerts } from '../alerts/show-alerts.ts';
 import type { Context } from '../context.ts';
 import { showConsumers, showSubscriptions, showTopics } from '../feed/show-feed.ts';
 import type { Leadership } from '../leadership.ts';
-import { showClusterDnodes, showClusterVnodes } from './cluster-picture.ts';
+import { showClusterDnodes, showClusterVnodes } from './cluster-overview.ts';
 import { showDatabases } from './databases.ts';
 import { showDropped } from './dropped.ts';
 import { showPrivileges } from './privileges.ts';
 import { rowsResult, text } from './rows.ts';
 import { showClusterStreams, showStreams } from './streams.ts';
 import { showTables } from './table-list.ts';
-import { showStables, showVgroups } from './tables.ts';
+import { showSupertables, showVgroups } from './tables.ts';
 import { showTokens } from './tokens.ts';
 import * as cluster from './cluster.ts';
 
@@ -40,7 +40,7 @@ const unsupported: ShowHandler = (_context, { what }) => {
 const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   databases: forUser(showDatabases),
   tables: showTables,
-  stables: showStables,
+  stables: showSupertables,
   vgroups: showVgroups,
   dropped: forUser(showDropped),
   views: () => rowsResult([text('view_name', 192)], []), // there is no `create view`

@@ -9,7 +9,7 @@ import {
   type StreamProgress,
 } from '@tdnode/contracts';
 import { printTableName } from '@tdnode/sql';
-import { runnerOf, streamDefinitions } from '../cluster/stream-places.ts';
+import { runnerOf, streamDefinitions } from '../cluster/stream-assignment.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
 import { bigint, int, rowsResult, text, time } from './rows.ts';
 

@@ -8,14 +8,14 @@ import {
   TaosError,
   exactText,
   f64Vector,
-  nextTurn,
+  yieldToEventLoop,
   type Batch,
   type F64Vector,
   type VgId,
 } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
-import { absenceOf, findVgroup } from '../cluster/view.ts';
+import { unavailabilityOf, findVgroup } from '../cluster/view.ts';
 import { requireShownDb, stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { nameFilter } from './like.ts';
@@ -34,7 +34,7 @@ const columns = [
 /** At most 4096 tables, as columns. */
 interface TablePage {
   readonly names: Uint8Array[];
-  readonly stables: Uint8Array[];
+  readonly supertables: Uint8Array[];
   readonly created: Float64Array;
   readonly widths: Float64Array;
   readonly uids: Float64Array;
@@ -57,14 +57,14 @@ export async function showTables(
   for (const page of pages) {
     await fillTids(context, page);
     batches.push(batchOf(page));
-    await nextTurn();
+    await yieldToEventLoop();
   }
   return { kind: 'rows', columns, batches };
 }
 
 /** The cells that depend only on a table's schema. */
 interface SchemaCells {
-  readonly stable: Uint8Array;
+  readonly supertable: Uint8Array;
   readonly width: number;
 }
 
@@ -78,21 +78,21 @@ async function listTables(
     schema === undefined
       ? undefined
       : {
-          stable: schema.isStable ? encoder.encode(schema.name) : noName,
+          supertable: schema.isStable ? encoder.encode(schema.name) : noName,
           width: schema.schema.columns.length,
         },
   );
   const pages: TablePage[] = [];
   for (let place = 0; place < list.length; place++) {
-    if (place > 0 && place % MAX_BATCH_ROWS === 0) await nextTurn();
+    if (place > 0 && place % MAX_BATCH_ROWS === 0) await yieldToEventLoop();
     const name = list.name(place);
     if (name === undefined || accepts?.(exactText(name)) === false) continue;
     let page = pages.at(-1);
     if (page === undefined || page.names.length === MAX_BATCH_ROWS) pages.push((page = newPage()));
     const { uid, vgId, schema, created } = list.row(place);
-    const { stable, width } = schemas[schema]!;
+    const { supertable, width } = schemas[schema]!;
     const row = page.names.push(name) - 1;
-    page.stables.push(stable);
+    page.supertables.push(supertable);
     page.created[row] = created;
     page.widths[row] = width;
     page.uids[row] = uid;
@@ -105,7 +105,7 @@ function newPage(): TablePage {
   const numbers = (): Float64Array => new Float64Array(MAX_BATCH_ROWS);
   return {
     names: [],
-    stables: [],
+    supertables: [],
     created: numbers(),
     widths: numbers(),
     uids: numbers(),
@@ -122,7 +122,7 @@ async function fillTids(context: Context, page: TablePage): Promise<void> {
     for (let row = 0; row < rows; row++) if (page.vgIds[row] === vgId) at.push(row);
     const uids = Float64Array.from(at, (row) => page.uids[row]!);
     const place = findVgroup(stateOf(context), vgId);
-    if (place !== undefined && absenceOf(context.cluster, place) !== undefined) continue;
+    if (place !== undefined && unavailabilityOf(context.cluster, place) !== undefined) continue;
     try {
       const tids = await context.vnodes.tids({ vgId: vgId as VgId, uids });
       at.forEach((row, i) => (page.tids[row] = tids[i]!));
@@ -145,7 +145,7 @@ function batchOf(page: TablePage): Batch {
       stringVector(page.names),
       whole(page.created),
       whole(page.widths),
-      stringVector(page.stables),
+      stringVector(page.supertables),
       whole(page.uids),
       whole(page.tids),
       whole(page.vgIds),

@@ -8,7 +8,7 @@ import type { DbState } from '../sdb/db-state.ts';
 import { nameFilter } from './like.ts';
 import { int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 
-const stableColumns = [
+const supertableColumns = [
   text('name', 193),
   time('created_time'),
   smallint('columns'),
@@ -16,15 +16,15 @@ const stableColumns = [
   int('tables'),
 ];
 
-export function showStables(context: Context, statement: Show, session: Session): AdminResult {
+export function showSupertables(context: Context, statement: Show, session: Session): AdminResult {
   const db = requireShownDb(context, statement.db, session);
   const accepts = nameFilter(statement.like);
   const rows: Cell[][] = [];
-  for (const { name, created, schema, tables } of db.stables.values()) {
+  for (const { name, created, schema, tables } of db.supertables.values()) {
     if (accepts !== undefined && !accepts(name)) continue;
     rows.push([name, created, schema.columns.length, schema.tags.length, tables]);
   }
-  return rowsResult(stableColumns, rows);
+  return rowsResult(supertableColumns, rows);
 }
 
 /** Roles of replicas that have all that their leader has committed. */

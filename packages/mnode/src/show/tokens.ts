@@ -15,8 +15,8 @@ const columns = [
 ];
 
 export function showTokens(context: Context, session: Session): AdminResult {
-  const asker = requireUser(context, session.user);
-  const users = asker.privilege === 'super' ? [...stateOf(context).users.values()] : [asker];
+  const caller = requireUser(context, session.user);
+  const users = caller.privilege === 'super' ? [...stateOf(context).users.values()] : [caller];
   return rowsResult(
     columns,
     users.flatMap(({ name: user, tokens = [] }) =>

@@ -1,12 +1,12 @@
 /** A test harness with an mnode on the first of several fake dnodes, in virtual time. */
 import { ErrorCode, TaosError, seededRandom, silentLogger } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
-import type { AskWho } from '../cluster/prober.ts';
+import type { Ping } from '../cluster/prober.ts';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { openMnode, type Mnode } from '../mnode.ts';
 import { FakeCluster, type FakeDnode } from './fake-cluster.ts';
 import { noImages, noJobs } from './fake-vnodes.ts';
-import { answerOf, type Answer } from './harness.ts';
+import { responseOf, type RestResponse } from './harness.ts';
 
 /** Interval of `Mnode.tick`. */
 const TICK_MS = 100;
@@ -32,7 +32,7 @@ export class ClusterHarness {
   /** Dnodes whose replication port is unreachable. */
   readonly cutOff = new Set<number>();
   /** How silent dnodes respond to a probe. If undefined, they are unreachable. */
-  askWho: AskWho | undefined;
+  ping: Ping | undefined;
   readonly #fs = new MemoryFileSystem();
   readonly #config: MnodeConfig;
   #ticks = 0;
@@ -68,7 +68,7 @@ export class ClusterHarness {
       variables: () => [],
       arbitratorSince: () => this.arbitratorSince,
       isConnected: (dnodeId) => !this.cutOff.has(dnodeId),
-      askWho: (endPoint) => (this.askWho ?? silent)(endPoint),
+      ping: (endPoint) => (this.ping ?? silent)(endPoint),
       commands: (dnodeId) => this.cluster.commandsOf(generation, dnodeId),
       images: noImages,
       openJobs: noJobs,
@@ -95,24 +95,27 @@ export class ClusterHarness {
       for (const [index, dnode] of this.cluster.dnodes.entries())
         if (dnode.isUp && (this.#ticks + index) % REPORT_TICKS === 0) await this.report(dnode);
       await this.mnode.tick();
-      await turns();
+      await drainEventLoop();
     }
   }
 
   /** Sends one status report and applies the response. */
   async report(dnode: FakeDnode): Promise<void> {
-    await this.cluster.obey(dnode, await this.mnode.onStatus(this.cluster.reportOf(dnode)));
+    await this.cluster.applyResponse(
+      dnode,
+      await this.mnode.onStatus(this.cluster.reportOf(dnode)),
+    );
   }
 
   /** Runs a statement that must succeed, and returns its rows. */
   async sql(sql: string, db?: string): Promise<readonly (readonly unknown[])[]> {
-    const answer = await this.answer(sql, db);
-    if (answer.status === 'error') throw new Error(`${sql}: ${answer.code} ${answer.desc}`);
-    return answer.data ?? [];
+    const response = await this.response(sql, db);
+    if (response.status === 'error') throw new Error(`${sql}: ${response.code} ${response.desc}`);
+    return response.data ?? [];
   }
 
-  answer(sql: string, db?: string): Promise<Answer> {
-    return answerOf(this.mnode, sql, { user: 'root', db, timezone: 'UTC', dialect: 2 });
+  response(sql: string, db?: string): Promise<RestResponse> {
+    return responseOf(this.mnode, sql, { user: 'root', db, timezone: 'UTC', dialect: 2 });
   }
 
   /** Creates a database with `vgroups` vgroups and one table in each. */
@@ -139,11 +142,11 @@ export class ClusterHarness {
   }
 }
 
-const silent: AskWho = async (endPoint) => {
+const silent: Ping = async (endPoint) => {
   throw new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, { detail: endPoint });
 };
 
 /** Yields enough event loop iterations for fsyncs and the steps that follow them. */
-async function turns(): Promise<void> {
+async function drainEventLoop(): Promise<void> {
   for (let i = 0; i < 12; i++) await new Promise((resolve) => setImmediate(resolve));
 }

@@ -9,8 +9,8 @@ import {
   ErrorCode,
   TaosError,
   dnodeOf,
-  isLaterLife,
-  lifeOf,
+  isLaterIncarnation,
+  incarnationOf,
   replicaIdOf,
   type Random,
   type VgId,
@@ -21,7 +21,7 @@ import {
   type DnodeCommands,
   type HostLoad,
   type MemberChange,
-  type StatusAnswer,
+  type StatusResponse,
   type StatusReport,
   type VgroupMembers,
   type VnodeConfig,
@@ -49,7 +49,7 @@ interface FakeReplica {
 interface FakeVgroup {
   members: VgroupMembers;
   term: number;
-  master: number | undefined;
+  leader: number | undefined;
   /** The last write that a majority has. */
   committed: number;
 }
@@ -65,7 +65,7 @@ export class FakeDnode {
   version = '2.1.2.0';
   load: HostLoad = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
   parameters: ClusterParameters = defaultParameters;
-  lastAnswer: StatusAnswer | undefined;
+  lastResponse: StatusResponse | undefined;
   readonly endPoint: string;
   readonly replicas = new Map<number, FakeReplica>();
 
@@ -123,17 +123,17 @@ export class FakeCluster {
     const dnode = this.#reach(dnodeId);
     const { vgId } = config;
     const id = replicaIdOf(life, dnodeId);
-    const there = dnode.replicas.get(vgId);
-    if (there !== undefined && !isLaterLife(life, lifeOf(there.id))) return;
-    if (there !== undefined) await this.dropVnode(dnodeId, vgId);
-    if (this.#made.has(`${vgId}:${id}`)) throw new Error(`vgId:${vgId} replica ${id} forgets`);
-    this.#made.add(`${vgId}:${id}`);
+    const existing = dnode.replicas.get(vgId);
+    if (existing !== undefined && !isLaterIncarnation(life, incarnationOf(existing.id))) return;
+    if (existing !== undefined) await this.dropVnode(dnodeId, vgId);
+    if (this.#created.has(`${vgId}:${id}`)) throw new Error(`vgId:${vgId} replica ${id} forgets`);
+    this.#created.add(`${vgId}:${id}`);
     let vgroup = this.vgroups.get(vgId);
     if (vgroup === undefined) {
       if (life > 0) throw new Error(`vgId:${vgId} begins with a learner`);
       const voters = config.replicas.map((replica) => replica.dnodeId).sort((a, b) => a - b);
       const members = { version: 0, voters, learners: [] };
-      vgroup = { members, term: 0, master: undefined, committed: 0 };
+      vgroup = { members, term: 0, leader: undefined, committed: 0 };
       this.vgroups.set(vgId, vgroup);
       await this.vnodes.create(config);
     }
@@ -162,20 +162,20 @@ export class FakeCluster {
   /** Vgroups whose database a test is dropping. */
   readonly dropping = new Set<number>();
   /** Every replica ever created, to check that no id is created twice. */
-  readonly #made = new Set<string>();
+  readonly #created = new Set<string>();
 
   async changeMembers(dnodeId: number, vgId: number, change: MemberChange): Promise<void> {
     this.#reach(dnodeId);
     const vgroup = this.vgroups.get(vgId);
-    if (vgroup?.master === undefined || dnodeOf(vgroup.master) !== dnodeId)
+    if (vgroup?.leader === undefined || dnodeOf(vgroup.leader) !== dnodeId)
       throw lost(`dnode ${dnodeId} is not master of ${vgId}`);
     const { voters, learners } = vgroup.members;
     const { kind, replicaId: id } = change;
     if (kind === 'transfer') {
-      const heir = this.#copy(vgId, id);
-      if (!voters.includes(id) || heir === undefined) throw lost('no heir');
-      heir.version = vgroup.committed;
-      vgroup.master = id;
+      const target = this.#copy(vgId, id);
+      if (!voters.includes(id) || target === undefined) throw lost('no transfer target');
+      target.version = vgroup.committed;
+      vgroup.leader = id;
       vgroup.term++;
       return;
     }
@@ -183,7 +183,7 @@ export class FakeCluster {
       this.#put(vgId, vgroup, voters, [...learners, id]);
     if (kind === 'promote' && learners.includes(id)) this.#promote(vgId, vgroup, id);
     if (kind === 'remove' && (voters.includes(id) || learners.includes(id))) {
-      if (id === vgroup.master) throw new Error('the master removes itself');
+      if (id === vgroup.leader) throw new Error('the master removes itself');
       const others = (ids: readonly number[]): number[] => ids.filter((one) => one !== id);
       if (others(voters).length === 0) throw new Error('the last voter is removed');
       this.#put(vgId, vgroup, others(voters), others(learners));
@@ -203,8 +203,8 @@ export class FakeCluster {
   }
 
   /** Applies a status response to a dnode. */
-  async obey(dnode: FakeDnode, answer: StatusAnswer): Promise<void> {
-    dnode.lastAnswer = answer;
+  async applyResponse(dnode: FakeDnode, answer: StatusResponse): Promise<void> {
+    dnode.lastResponse = answer;
     if (answer.kind === 'dropped') {
       dnode.hasExited = true;
       dnode.isUp = false;
@@ -212,7 +212,7 @@ export class FakeCluster {
     if (answer.kind !== 'welcome') return;
     dnode.dnodeId = answer.dnodeId;
     dnode.clusterId = answer.clusterId;
-    this.#obeyMnode(dnode, answer.mnodeId);
+    this.#applyMnodeId(dnode, answer.mnodeId);
     for (const command of answer.commands) {
       if (command.kind === 'create')
         await this.createVnode(dnode.dnodeId, command.config, command.life);
@@ -224,11 +224,11 @@ export class FakeCluster {
   /** Makes dnodes report the mnode's vgroup 1 too, with the first dnode as its leader. */
   replicateMnode(first: FakeDnode): void {
     const members = { version: 0, voters: [first.dnodeId], learners: [] };
-    this.vgroups.set(MNODE_VGID, { members, term: 1, master: first.dnodeId, committed: 0 });
-    this.#obeyMnode(first, first.dnodeId);
+    this.vgroups.set(MNODE_VGID, { members, term: 1, leader: first.dnodeId, committed: 0 });
+    this.#applyMnodeId(first, first.dnodeId);
   }
 
-  #obeyMnode({ replicas }: FakeDnode, id: number): void {
+  #applyMnodeId({ replicas }: FakeDnode, id: number): void {
     if (!this.vgroups.has(MNODE_VGID) || (replicas.get(MNODE_VGID)?.id ?? 0) === id) return;
     if (id === 0) replicas.delete(MNODE_VGID);
     else replicas.set(MNODE_VGID, { id, config: mnodeReplica, version: 0 });
@@ -244,10 +244,10 @@ export class FakeCluster {
       const alive = vgroup.members.voters.filter((id) => this.#copy(vgId, id) !== undefined);
       const { length: voters } = vgroup.members.voters;
       const hasMajority = alive.length * 2 + Number(this.hasArbitrator && voters === 2) > voters;
-      if (vgroup.master !== undefined && (!alive.includes(vgroup.master) || !hasMajority))
-        vgroup.master = undefined;
+      if (vgroup.leader !== undefined && (!alive.includes(vgroup.leader) || !hasMajority))
+        vgroup.leader = undefined;
       if (!hasMajority) continue;
-      if (vgroup.master === undefined) this.#elect(vgId, vgroup, alive);
+      if (vgroup.leader === undefined) this.#elect(vgId, vgroup, alive);
       vgroup.committed++;
       const slow = [...vgroup.members.voters, ...vgroup.members.learners];
       for (const id of slow) this.#replicate(vgId, vgroup, id);
@@ -256,10 +256,10 @@ export class FakeCluster {
 
   #elect(vgId: number, vgroup: FakeVgroup, alive: readonly number[]): void {
     const version = (id: number): number => this.#copy(vgId, id)!.version;
-    vgroup.master = alive.reduce((best, id) => (version(id) > version(best) ? id : best));
+    vgroup.leader = alive.reduce((best, id) => (version(id) > version(best) ? id : best));
     vgroup.term++;
-    if (version(vgroup.master) < vgroup.committed - 1)
-      throw new Error(`vgId:${vgId} loses writes: dnode ${vgroup.master} is master`);
+    if (version(vgroup.leader) < vgroup.committed - 1)
+      throw new Error(`vgId:${vgId} loses writes: dnode ${vgroup.leader} is master`);
   }
 
   #replicate(vgId: number, vgroup: FakeVgroup, id: number): void {
@@ -297,13 +297,13 @@ export class FakeCluster {
   #report(dnode: FakeDnode, vgId: number): VnodeReport {
     const vgroup = this.vgroups.get(vgId)!;
     const { id, config, version } = dnode.replicas.get(vgId)!;
-    const isMaster = vgroup.master === id;
+    const isLeader = vgroup.leader === id;
     const isVoter = vgroup.members.voters.includes(id);
     const behind = isVoter || version === vgroup.committed ? 'slave' : 'syncing';
     const sizes = { tables: 0, rows: 0, points: 0, storage: 0 };
     const common = { vgId, replicaId: id, term: vgroup.term, version, ...sizes };
     const hash = optionsHash(config.options, config.stableKeeps);
-    if (isMaster) return { ...common, role: 'master', optionsHash: hash, members: vgroup.members };
+    if (isLeader) return { ...common, role: 'master', optionsHash: hash, members: vgroup.members };
     return { ...common, role: behind, optionsHash: hash };
   }
 

@@ -8,7 +8,7 @@ import {
   type FileSystem,
 } from '@tdnode/common';
 import {
-  taggedStable,
+  taggedSupertable,
   type AdminResult,
   type ResultColumn,
   type Session,
@@ -64,16 +64,18 @@ export async function ensureChildren(
   tables: Parameters<Mnode['ensureChildTables']>[2],
 ): Promise<TableMeta[]> {
   const meta = mnode.peekTable?.(db, name) ?? (await mnode.tables(db, [name]))[0];
-  const stable =
-    meta === undefined ? { name, uid: 0, tagIds: [] } : taggedStable(name, meta.uid, meta.schema);
-  return mnode.ensureChildTables(db, stable, tables, rootSession);
+  const supertable =
+    meta === undefined
+      ? { name, uid: 0, tagIds: [] }
+      : taggedSupertable(name, meta.uid, meta.schema);
+  return mnode.ensureChildTables(db, supertable, tables, rootSession);
 }
 
 /**
  * A REST response: the status, and either an error code and message or column names, types and
  * rows.
  */
-export interface Answer {
+export interface RestResponse {
   readonly status: 'succ' | 'error';
   readonly code?: number;
   readonly desc?: string;
@@ -84,31 +86,34 @@ export interface Answer {
 }
 
 /** Runs one statement and returns the result as a REST response. */
-export async function answerOf(
+export async function responseOf(
   mnode: Mnode,
   sql: string,
   session: Session = rootSession,
-): Promise<Answer> {
+): Promise<RestResponse> {
   try {
-    return toAnswer(await mnode.execute(sql, session));
+    return toResponse(await mnode.execute(sql, session));
   } catch (error) {
     if (!(error instanceof TaosError)) throw error;
     return { status: 'error', code: error.code, desc: error.message };
   }
 }
 
-function toAnswer(result: AdminResult): Answer {
+function toResponse(result: AdminResult): RestResponse {
   if (result.kind === 'affected') {
     const columns = result.columns ?? [{ name: 'affected_rows', type: SqlType.INT, bytes: 4 }];
-    return withHead(columns, [[result.rows]]);
+    return successResponse(columns, [[result.rows]]);
   }
-  return withHead(
+  return successResponse(
     result.columns,
     result.batches.flatMap((batch) => rowsOf(batch, result.columns)),
   );
 }
 
-function withHead(columns: readonly ResultColumn[], data: readonly (readonly unknown[])[]): Answer {
+function successResponse(
+  columns: readonly ResultColumn[],
+  data: readonly (readonly unknown[])[],
+): RestResponse {
   return {
     status: 'succ',
     head: columns.map((column) => column.name),

@@ -1,17 +1,17 @@
 import { TaosError, dnodeOf, seededRandom, silentLogger, type Random } from '@tdnode/common';
-import type { DnodeCommands, StatusAnswer, VnodeCommand, VnodeReport } from '@tdnode/contracts';
+import type { DnodeCommands, StatusResponse, VnodeCommand, VnodeReport } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { openMnode, type Mnode } from '../mnode.ts';
 import { MNODE_TICK_MS, type JoinMnodes, type MnodeReplication } from '../sdb/replication.ts';
 import { FakeVnodes, noImages, noJobs } from './fake-vnodes.ts';
-import { answerOf, rootSession, type Answer } from './harness.ts';
+import { responseOf, rootSession, type RestResponse } from './harness.ts';
 
 const DIR = '/data/mnode';
 const REPORT_STEPS = 20;
 const WORK_STEPS = 2;
 /** How long `sql` looks for a leader. */
-const PATIENCE_STEPS = 400;
+const TIMEOUT_STEPS = 400;
 
 const config: MnodeConfig = {
   ...defaultMnodeConfig,
@@ -40,7 +40,7 @@ export interface Host {
   /** Set when its mnode's role has changed, so that it reports in the next step. */
   isDue: boolean;
   /** The incarnation of the process. Calls from an earlier one never complete. */
-  life: number;
+  incarnation: number;
 }
 
 interface Frame {
@@ -65,7 +65,7 @@ export class MnodeGroup {
   /** Dnodes that can neither send nor receive. */
   readonly #cut = new Set<number>();
   /** Dnodes that can send but not receive. */
-  readonly #deaf = new Set<number>();
+  readonly #incomingDropped = new Set<number>();
   #frames: Frame[] = [];
   #steps = 0;
 
@@ -95,15 +95,15 @@ export class MnodeGroup {
   }
 
   /** The leader, ignoring partitioned hosts. */
-  get master(): Host | undefined {
+  get leader(): Host | undefined {
     return this.hosts.find(
-      ({ id, isUp, mnode }) => isUp && mnode?.isMaster === true && !this.#cut.has(id),
+      ({ id, isUp, mnode }) => isUp && mnode?.isLeader === true && !this.#cut.has(id),
     );
   }
 
   /** Dnodes of the voters, according to the leader's log. */
   get voters(): readonly number[] {
-    return (this.master?.mnode?.report().members?.voters ?? []).map(dnodeOf);
+    return (this.leader?.mnode?.report().members?.voters ?? []).map(dnodeOf);
   }
 
   /** Returns the replica id of a dnode's mnode. */
@@ -126,7 +126,7 @@ export class MnodeGroup {
   kill(id: number): void {
     const host = this.host(id);
     host.isUp = false;
-    host.life++;
+    host.incarnation++;
     host.mnode = undefined;
     host.fs = host.fs.crash({ data: 'random', names: 'random', random: this.random });
     for (const { id: other, isUp, mnode } of this.hosts)
@@ -146,8 +146,8 @@ export class MnodeGroup {
   }
 
   /** Drops the frames to this dnode, but not those from it. */
-  deafen(id: number): void {
-    this.#deaf.add(id);
+  dropIncoming(id: number): void {
+    this.#incomingDropped.add(id);
   }
 
   /** Whether any dnode is partitioned. */
@@ -158,19 +158,19 @@ export class MnodeGroup {
   /** Removes all partitions. */
   heal(): void {
     this.#cut.clear();
-    this.#deaf.clear();
+    this.#incomingDropped.clear();
   }
 
   /** Runs a statement on the leader, retrying while there is none. */
-  async sql(sql: string, db?: string): Promise<Answer> {
-    let last: Answer = { status: 'error', code: 828 };
-    for (let i = 0; i < PATIENCE_STEPS; i++) {
-      const mnode = this.master?.mnode;
+  async sql(sql: string, db?: string): Promise<RestResponse> {
+    let last: RestResponse = { status: 'error', code: 828 };
+    for (let i = 0; i < TIMEOUT_STEPS; i++) {
+      const mnode = this.leader?.mnode;
       if (mnode !== undefined) {
-        const answer = await this.waitFor(answerOf(mnode, sql, { ...rootSession, db }));
-        if (answer === undefined) continue; // That leader never responded.
-        if (answer.code !== 828 && answer.code !== 1) return answer;
-        last = answer;
+        const response = await this.waitFor(responseOf(mnode, sql, { ...rootSession, db }));
+        if (response === undefined) continue; // That leader never responded.
+        if (response.code !== 828 && response.code !== 1) return response;
+        last = response;
       }
       await this.step();
     }
@@ -187,8 +187,8 @@ export class MnodeGroup {
       (value) => (result = { value }),
       (error: unknown) => (failure = error ?? new Error('failed')),
     );
-    for (let i = 0; i < PATIENCE_STEPS / 4; i++) {
-      await turns(4);
+    for (let i = 0; i < TIMEOUT_STEPS / 4; i++) {
+      await yieldIterations(4);
       if (result !== undefined) return result.value;
       if (failure !== undefined) throw failure;
       await this.step();
@@ -197,9 +197,9 @@ export class MnodeGroup {
   }
 
   /** Steps until `condition` holds and returns the elapsed ms. Throws after a minute. */
-  async until(isSo: () => boolean): Promise<number> {
+  async until(condition: () => boolean): Promise<number> {
     for (let i = 0; i < 1200; i++) {
-      if (isSo()) return i * MNODE_TICK_MS;
+      if (condition()) return i * MNODE_TICK_MS;
       await this.step();
     }
     throw new Error('waited for a minute');
@@ -210,17 +210,17 @@ export class MnodeGroup {
     this.#clock.advance(MNODE_TICK_MS);
     this.#steps++;
     for (const { isUp, mnode } of this.hosts) if (isUp) mnode?.tickReplica();
-    await turns(2);
+    await yieldIterations(2);
     // Several hops per tick, so that responses arrive within a step, as on a real network.
     for (let hop = 0; hop < 4; hop++) {
       this.#deliver();
-      await turns(2);
+      await yieldIterations(2);
     }
-    if (this.#steps % WORK_STEPS === 0) void this.master?.mnode?.tick();
+    if (this.#steps % WORK_STEPS === 0) void this.leader?.mnode?.tick();
     for (const [i, host] of this.hosts.entries())
       if (host.isUp && (host.isDue || (this.#steps + i) % REPORT_STEPS === 0))
         await this.#report(host);
-    await turns(4);
+    await yieldIterations(4);
   }
 
   #host(endPoint: string): Host {
@@ -235,15 +235,15 @@ export class MnodeGroup {
       isUp: true,
       isOpening: false,
       isDue: false,
-      life: 0,
+      incarnation: 0,
     };
     this.hosts.push(host);
     return host;
   }
 
   async #open(host: Host, join?: JoinMnodes): Promise<void> {
-    const life = ++host.life;
-    const isAlive = (): boolean => host.isUp && host.life === life;
+    const incarnation = ++host.incarnation;
+    const isAlive = (): boolean => host.isUp && host.incarnation === incarnation;
     host.isOpening = true;
     const mnode = await openMnode({
       fs: host.fs,
@@ -294,19 +294,19 @@ export class MnodeGroup {
     const ready = this.#frames.filter(({ at }) => at <= this.#steps);
     this.#frames = this.#frames.filter(({ at }) => at > this.#steps);
     for (const { from, to, bytes } of ready) {
-      if (this.#cut.has(from) || this.#cut.has(to) || this.#deaf.has(to)) continue;
+      if (this.#cut.has(from) || this.#cut.has(to) || this.#incomingDropped.has(to)) continue;
       const host = this.hosts.find(({ id }) => id === to);
       if (host?.isUp === true) host.mnode?.receiveFrame(bytes);
     }
   }
 
   async #report(host: Host): Promise<void> {
-    const mnode = this.master?.mnode;
+    const mnode = this.leader?.mnode;
     if (mnode === undefined || this.#cut.has(host.id)) return;
     host.isDue = false;
-    let answer: StatusAnswer | undefined;
+    let response: StatusResponse | undefined;
     try {
-      answer = await this.waitForReport(
+      response = await this.waitForReport(
         mnode.onStatus({
           dnodeId: host.id,
           endPoint: host.endPoint,
@@ -322,12 +322,12 @@ export class MnodeGroup {
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
     }
-    if (answer !== undefined) await this.#obey(host, answer);
+    if (response !== undefined) await this.#applyResponse(host, response);
   }
 
   /** Returns undefined if the leader dies before it responds to the report. */
   async waitForReport<T>(work: Promise<T>): Promise<T | undefined> {
-    const late = turns(40).then(() => undefined);
+    const late = yieldIterations(40).then(() => undefined);
     return Promise.race([work, late]);
   }
 
@@ -346,15 +346,15 @@ export class MnodeGroup {
     );
   }
 
-  async #obey(host: Host, answer: StatusAnswer): Promise<void> {
-    if (answer.kind === 'dropped') {
+  async #applyResponse(host: Host, response: StatusResponse): Promise<void> {
+    if (response.kind === 'dropped') {
       host.isUp = false;
       host.mnode = undefined;
-      host.life++;
+      host.incarnation++;
     }
-    if (answer.kind !== 'welcome') return;
-    host.id = answer.dnodeId;
-    const { mnodeId: replicaId } = answer;
+    if (response.kind !== 'welcome') return;
+    host.id = response.dnodeId;
+    const { mnodeId: replicaId } = response;
     const { mnode } = host;
     if (mnode !== undefined && mnode.report().replicaId !== replicaId) {
       host.mnode = undefined;
@@ -364,12 +364,12 @@ export class MnodeGroup {
     if (replicaId !== 0 && host.mnode === undefined && !host.isOpening)
       await this.#open(host, {
         replicaId,
-        dnodeIds: answer.mnodes.map(({ dnodeId }) => dnodeId),
+        dnodeIds: response.mnodes.map(({ dnodeId }) => dnodeId),
       });
-    for (const command of answer.commands) await this.#carryOut(host.id, command);
+    for (const command of response.commands) await this.#runCommand(host.id, command);
   }
 
-  async #carryOut(id: number, command: VnodeCommand): Promise<void> {
+  async #runCommand(id: number, command: VnodeCommand): Promise<void> {
     const commands = this.#commands(id);
     if (command.kind === 'create') await commands.createVnode(command);
     else if (command.kind === 'alter') await commands.alterVnode(command.config);
@@ -389,6 +389,6 @@ function guarded<T extends object>(target: T, isAlive: () => boolean): T {
   });
 }
 
-async function turns(count: number): Promise<void> {
+async function yieldIterations(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 }

@@ -2,20 +2,20 @@
 import { expect } from 'vitest';
 import type { Mnode } from '../mnode.ts';
 import type { FakeVnodes } from './fake-vnodes.ts';
-import { answerOf } from './harness.ts';
+import { responseOf } from './harness.ts';
 
 /** Serializes everything that a client can see, in an order that does not depend on history. */
 export async function visible(mnode: Mnode): Promise<string> {
   const lines: string[] = [];
-  for (const [name] of (await answerOf(mnode, 'show databases')).data as [string][]) {
+  for (const [name] of (await responseOf(mnode, 'show databases')).data as [string][]) {
     lines.push(sorted(await mnode.database(name)));
     for (const what of ['tables', 'stables', 'vgroups']) {
-      const { data } = await answerOf(mnode, `show ${name}.${what}`);
+      const { data } = await responseOf(mnode, `show ${name}.${what}`);
       lines.push(...data!.map((row) => `${name} ${what} ${JSON.stringify(row)}`));
     }
-    for (const [table] of (await answerOf(mnode, `show ${name}.tables`)).data as [string][]) {
+    for (const [table] of (await responseOf(mnode, `show ${name}.tables`)).data as [string][]) {
       lines.push(
-        JSON.stringify((await answerOf(mnode, `show create table ${name}.${table}`)).data),
+        JSON.stringify((await responseOf(mnode, `show create table ${name}.${table}`)).data),
       );
       lines.push(sorted(await mnode.tables(name, [table])));
     }
@@ -36,10 +36,10 @@ function sorted(value: unknown): string {
 export async function expectAgreement(mnode: Mnode, vnodes: FakeVnodes): Promise<void> {
   const uids = new Map<number, number>();
   const vgIds = new Set<number>();
-  for (const [db] of (await answerOf(mnode, 'show databases')).data as [string][]) {
-    for (const row of (await answerOf(mnode, `show ${db}.tables`)).data!)
+  for (const [db] of (await responseOf(mnode, 'show databases')).data as [string][]) {
+    for (const row of (await responseOf(mnode, `show ${db}.tables`)).data!)
       uids.set(Number(row[4]), Number(row[6]));
-    for (const row of (await answerOf(mnode, `show ${db}.vgroups`)).data!)
+    for (const row of (await responseOf(mnode, `show ${db}.vgroups`)).data!)
       vgIds.add(Number(row[0]));
   }
   expect([...vnodes.vnodes.keys()].toSorted((a, b) => a - b)).toEqual(

@@ -1,14 +1,14 @@
 /** Converts the mnode's listings to collections of the event stream. */
-import { answerRows } from '@tdnode/client';
+import { collectRows } from '@tdnode/client';
 import type { AdminResult } from '@tdnode/contracts';
-import { entriesOf, type Entries } from './picture.ts';
+import { entriesOf, type Entries } from './console-view.ts';
 
 /** A row's cells, by column name. */
 export type Row = Readonly<Record<string, string | number | null>>;
 
 /** Reads a result as named rows. Integers beyond 2⁵³ lose precision. */
 export async function namedRows(answer: AdminResult): Promise<Row[]> {
-  const { columns, rows } = await answerRows(
+  const { columns, rows } = await collectRows(
     answer.kind === 'rows' ? { ...answer, precision: 'ms' } : answer,
   );
   return rows.map((row) =>

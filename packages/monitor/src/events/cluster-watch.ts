@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { ErrorCode, TaosError, releaseName, sentenceOf, type Clock } from '@tdnode/common';
+import { ErrorCode, TaosError, releaseName, errorMessageOf, type Clock } from '@tdnode/common';
 import type { MnodeService, Session, UserMeta } from '@tdnode/contracts';
 import type { MemoryReport } from '../memory-report.ts';
 import type { StatementMeter } from '../statement-meter.ts';
@@ -10,7 +10,13 @@ import {
   vnodeEntries,
   type Row,
 } from './cluster-rows.ts';
-import { changeMessage, entriesOf, stateMessage, type Entries, type Picture } from './picture.ts';
+import {
+  changeMessage,
+  entriesOf,
+  stateMessage,
+  type Entries,
+  type ConsoleView,
+} from './console-view.ts';
 
 /** Dependencies of `ClusterWatch`. */
 export interface ClusterWatchOptions {
@@ -27,11 +33,11 @@ export interface ClusterWatchOptions {
 }
 
 /** Polling intervals while a vnode is moving or lagging, and otherwise. */
-const LIVELY_MS = 500;
-const QUIET_MS = 1000;
+const ACTIVE_POLL_MS = 500;
+const IDLE_POLL_MS = 1000;
 
 /** An empty line is sent at least this often, so that both sides detect a dead connection. */
-const SILENCE_MS = 10_000;
+const KEEPALIVE_MS = 10_000;
 
 /** Interval between polls of the local vnodes' compaction backlog. */
 const BACKLOG_MS = 5000;
@@ -40,7 +46,7 @@ const BACKLOG_MS = 5000;
 const MAX_WATCHERS = 200;
 
 /** The result of one poll, which is the same for all users. */
-interface Moment {
+interface PollResult {
   readonly dnodes: Entries;
   readonly vnodes: readonly Row[];
   readonly statements: Entries;
@@ -64,17 +70,17 @@ export class ClusterWatch {
   readonly #options: ClusterWatchOptions;
   readonly #closing = new AbortController();
   #watchers = 0;
-  #moment: Moment = {
+  #latest: PollResult = {
     dnodes: nothing,
     vnodes: [],
     statements: nothing,
     memory: nothing,
     trouble: '',
   };
-  #asking: Promise<void> | undefined;
-  #askedAt = -Infinity;
+  #polling: Promise<void> | undefined;
+  #polledAt = -Infinity;
   #backlog = 0;
-  #backlogAskedAt = -Infinity;
+  #backlogPolledAt = -Infinity;
 
   constructor(options: ClusterWatchOptions) {
     this.#options = options;
@@ -95,25 +101,27 @@ export class ClusterWatch {
     const login = await mnode.user(user);
     this.#watchers++;
     try {
-      let sent: Picture | undefined;
+      let sent: ConsoleView | undefined;
       let sentAt = -Infinity;
       for (let number = 1; !ended.aborted;) {
         await this.#refresh();
-        const who = await this.#present(login);
-        if (who?.passwordId !== login.passwordId) return;
-        const picture = await this.#pictureFor(who, sent);
+        const current = await this.#currentUser(login);
+        if (current?.passwordId !== login.passwordId) return;
+        const view = await this.#viewFor(current, sent);
         const now = clock.now();
         const message =
           sent === undefined
-            ? stateMessage(number, now, picture)
-            : changeMessage(number, now, sent, picture);
+            ? stateMessage(number, now, view)
+            : changeMessage(number, now, sent, view);
         if (message !== undefined) number++;
-        if (message !== undefined || clock.monotonic() - sentAt > SILENCE_MS) {
+        if (message !== undefined || clock.monotonic() - sentAt > KEEPALIVE_MS) {
           yield message ?? '\n';
           sentAt = clock.monotonic();
         }
-        sent = picture;
-        await pause(this.#isLively() ? LIVELY_MS : QUIET_MS, undefined, { signal: ended }).catch(
+        sent = view;
+        await pause(this.#isActive() ? ACTIVE_POLL_MS : IDLE_POLL_MS, undefined, {
+          signal: ended,
+        }).catch(
           () => undefined, // aborted
         );
       }
@@ -130,31 +138,31 @@ export class ClusterWatch {
   /** Polls the mnode unless that was done recently; concurrent callers share one poll. */
   #refresh(): Promise<void> {
     const now = this.#options.clock.monotonic();
-    if (this.#asking === undefined && now - this.#askedAt >= LIVELY_MS - 50) {
-      this.#askedAt = now;
-      this.#asking = this.#ask().finally(() => (this.#asking = undefined));
+    if (this.#polling === undefined && now - this.#polledAt >= ACTIVE_POLL_MS - 50) {
+      this.#polledAt = now;
+      this.#polling = this.#poll().finally(() => (this.#polling = undefined));
     }
-    return this.#asking ?? Promise.resolve();
+    return this.#polling ?? Promise.resolve();
   }
 
-  async #ask(): Promise<void> {
+  async #poll(): Promise<void> {
     const { mnode } = this.#options;
     const session = this.#session('root');
     const own = { statements: this.#statements(), memory: this.#memory() };
     try {
       const dnodes = await dnodeEntries(await mnode.execute('show cluster dnodes', session));
       const vnodes = await namedRows(await mnode.execute('show cluster vnodes', session));
-      this.#moment = { dnodes, vnodes, ...own, trouble: '' };
-      await this.#askBacklog();
+      this.#latest = { dnodes, vnodes, ...own, trouble: '' };
+      await this.#pollBacklog();
     } catch (error) {
-      this.#moment = { ...this.#moment, ...own, trouble: sentenceOf(error) };
+      this.#latest = { ...this.#latest, ...own, trouble: errorMessageOf(error) };
     }
   }
 
-  async #askBacklog(): Promise<void> {
+  async #pollBacklog(): Promise<void> {
     const now = this.#options.clock.monotonic();
-    if (now - this.#backlogAskedAt < BACKLOG_MS) return;
-    this.#backlogAskedAt = now;
+    if (now - this.#backlogPolledAt < BACKLOG_MS) return;
+    this.#backlogPolledAt = now;
     this.#backlog = await this.#options.compactionBacklog();
   }
 
@@ -162,7 +170,7 @@ export class ClusterWatch {
    * Returns the user's current metadata, or undefined if the user was dropped. If the mnode does
    * not respond, returns `login`.
    */
-  async #present(login: UserMeta): Promise<UserMeta | undefined> {
+  async #currentUser(login: UserMeta): Promise<UserMeta | undefined> {
     try {
       return await this.#options.mnode.user(login.name);
     } catch (error) {
@@ -171,9 +179,9 @@ export class ClusterWatch {
     }
   }
 
-  async #pictureFor(user: UserMeta, before: Picture | undefined): Promise<Picture> {
+  async #viewFor(user: UserMeta, before: ConsoleView | undefined): Promise<ConsoleView> {
     const { mnode, version, dnodeId } = this.#options;
-    const { dnodes, vnodes, statements, memory, trouble } = this.#moment;
+    const { dnodes, vnodes, statements, memory, trouble } = this.#latest;
     const databases = await mnode
       .execute('show databases', this.#session(user.name))
       .then(databaseEntries)
@@ -211,8 +219,8 @@ export class ClusterWatch {
     );
   }
 
-  #isLively(): boolean {
-    return this.#moment.vnodes.some(({ move, lag }) => move !== '' || Number(lag) > 0);
+  #isActive(): boolean {
+    return this.#latest.vnodes.some(({ move, lag }) => move !== '' || Number(lag) > 0);
   }
 
   #session(user: string): Session {

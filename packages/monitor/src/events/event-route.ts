@@ -16,7 +16,7 @@ export function eventRoute(watch: EventSource): WebRoute {
     paths: ['/events'],
     auth: 'rest',
     handle: async (request) => {
-      demandRoom(watch);
+      requireConsoleCapacity(watch);
       return {
         status: 200,
         headers: { 'Content-Type': 'application/x-ndjson', 'Cache-Control': 'no-store' },
@@ -27,6 +27,6 @@ export function eventRoute(watch: EventSource): WebRoute {
 }
 
 /** Throws TaosError if the limit of consoles has been reached. */
-export function demandRoom({ isFull }: Pick<EventSource, 'isFull'>): void {
+export function requireConsoleCapacity({ isFull }: Pick<EventSource, 'isFull'>): void {
   if (isFull) throw new TaosError(ErrorCode.HTTP_SESSION_FULL, 'too many consoles are connected');
 }

@@ -3,7 +3,7 @@
  * (docs/protocol/influx.md).
  */
 import { finished } from 'node:stream';
-import { nextTurn } from '@tdnode/common';
+import { yieldToEventLoop } from '@tdnode/common';
 import type { WebRequest, WebResponse, WebRoute } from '@tdnode/http';
 import {
   InfluxSyntaxError,
@@ -105,6 +105,6 @@ async function nextPiece(parts: AsyncIterator<string>): Promise<string> {
 async function* piecesOf(first: string, parts: AsyncIterator<string>): AsyncGenerator<string> {
   for (let piece = first; piece !== ''; piece = await nextPiece(parts)) {
     yield piece;
-    await nextTurn();
+    await yieldToEventLoop();
   }
 }

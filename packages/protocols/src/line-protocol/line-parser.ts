@@ -49,7 +49,7 @@ const UNITS: { readonly [U in TimeUnit]: Unit } = {
 const SECONDS_END = 2 ** 43;
 
 /** The largest copy buffer retained between requests. */
-const KEPT_BYTES = 1024 * 1024;
+const MAX_RETAINED_BYTES = 1024 * 1024;
 
 const decoder = new TextDecoder();
 
@@ -177,7 +177,7 @@ export class LineParser {
     at = this.#readFields(rows, row, at);
     if (at >= 0) at = this.#readTime(rows, row, at);
     if (at >= 0 && !this.#isUtf8 && !isUtf8(bytes.subarray(start, at))) at = this.#refuse(NOT_UTF8);
-    if (at < 0) rows.takeBack();
+    if (at < 0) rows.removeLast();
     return at;
   }
 
@@ -187,7 +187,7 @@ export class LineParser {
    */
   #readKey(start: number, batch: PointBatch): number {
     const rewrite = this.#rewrite;
-    const known = rewrite === undefined ? this.#behindKnownKey(start, batch) : -1;
+    const known = rewrite === undefined ? this.#endOfPredictedKey(start, batch) : -1;
     if (known >= 0) return known;
     const bytes = this.#bytes;
     let at = start;
@@ -211,8 +211,8 @@ export class LineParser {
    * Returns the end of the key at `start` if it matches the predicted series and that series' table
    * is known; otherwise -1.
    */
-  #behindKnownKey(start: number, { series }: PointBatch): number {
-    const at = series.follow(this.#bytes, start);
+  #endOfPredictedKey(start: number, { series }: PointBatch): number {
+    const at = series.matchPredicted(this.#bytes, start);
     if (at < 0 || this.#bytes[at] !== BLANK) return -1;
     const { last } = series;
     if (series.uids[last] === 0) return -1;
@@ -266,9 +266,9 @@ export class LineParser {
     const last = bytes[at - 1]!;
     if (last === LETTER_I || last === LETTER_U) {
       const isSigned = last === LETTER_I;
-      const value = this.#wholeOf(start, at - 1, isSigned, 64);
+      const value = this.#integerOf(start, at - 1, isSigned, 64);
       if (value === undefined) return -1;
-      return this.#putWhole(rows, row, guess, value, isSigned) ? at : -1;
+      return this.#putInteger(rows, row, guess, value, isSigned) ? at : -1;
     }
     if (last > 57) return this.#readBoolean(rows, row, guess, start, at);
     const value = readFloat(bytes, start, at);
@@ -282,7 +282,7 @@ export class LineParser {
     return field !== undefined;
   }
 
-  #putWhole(
+  #putInteger(
     rows: MeasurementRows,
     row: number,
     guess: number,
@@ -299,7 +299,7 @@ export class LineParser {
    * Parses the integer in `[start, end)`. Returns undefined after setting `#reason` if it is
    * invalid or does not fit in `bits` bits.
    */
-  #wholeOf(
+  #integerOf(
     start: number,
     end: number,
     isSigned: boolean,
@@ -321,21 +321,21 @@ export class LineParser {
     row: number,
     guess: number,
     start: number,
-    behind: number,
+    after: number,
   ): number {
-    const word = decoder.decode(this.#bytes.subarray(start, behind));
+    const word = decoder.decode(this.#bytes.subarray(start, after));
     const [, digits = '', letter, bits] = /^([^fiu]+)([fiu])(8|16|32|64)$/u.exec(word) ?? [];
     if (letter === undefined) return this.#refuse('invalid number');
     const end = start + digits.length;
     if (letter === 'f') {
       const value = readFloat(this.#bytes, start, end);
       if (value !== value || Number(bits) < 32) return this.#refuse('invalid number');
-      return this.#putFloat(rows, row, guess, value) ? behind : -1;
+      return this.#putFloat(rows, row, guess, value) ? after : -1;
     }
     const isSigned = letter === 'i';
-    const value = this.#wholeOf(start, end, isSigned, Number(bits));
+    const value = this.#integerOf(start, end, isSigned, Number(bits));
     if (value === undefined) return -1;
-    return this.#putWhole(rows, row, guess, value, isSigned) ? behind : -1;
+    return this.#putInteger(rows, row, guess, value, isSigned) ? after : -1;
   }
 
   #readBoolean(
@@ -360,8 +360,8 @@ export class LineParser {
     const bytes = this.#bytes;
     const at = this.#endOfString(start);
     if (at >= bytes.length) return this.#refuse('unbalanced quotes');
-    const behind = bytes[at + 1];
-    if (behind !== undefined && behind !== COMMA && !isEnd(behind))
+    const after = bytes[at + 1];
+    if (after !== undefined && after !== COMMA && !isEnd(after))
       return this.#refuse('invalid field format');
     const field = this.#fieldOf(rows, guess, 'string');
     if (field === undefined) return -1;
@@ -386,7 +386,7 @@ export class LineParser {
     const field = this.#nameHasEscape
       ? rows.named(unescaped(bytes, this.#nameFrom, this.#nameTo), kind)
       : rows.field(guess, bytes, this.#nameFrom, this.#nameTo, kind);
-    if (typeof field !== 'string' && field.takes(kind)) return field;
+    if (typeof field !== 'string' && field.accepts(kind)) return field;
     this.#isMalformed = false;
     this.#reason =
       typeof field === 'string'
@@ -414,13 +414,13 @@ export class LineParser {
     let part = 0;
     for (; at < split; at++) whole = whole * 10 + bytes[at]! - 48;
     for (; at < end; at++) part = part * 10 + bytes[at]! - 48;
-    const behind = this.#endOfTime(end);
-    if (behind < 0) return this.#refuse('bad timestamp');
+    const after = this.#endOfTime(end);
+    if (after < 0) return this.#refuse('bad timestamp');
     if (end === digitsAt) {
       if (from !== end) return this.#refuse('bad timestamp');
       rows.seconds[row] = this.#nowSeconds;
       rows.nanoseconds[row] = this.#nowNanoseconds;
-      return behind;
+      return after;
     }
     whole *= seconds;
     if (whole > SECONDS_END) return this.#refuse('time outside range');
@@ -428,7 +428,7 @@ export class LineParser {
     const isBorrowed = isNegative && part > 0;
     rows.seconds[row] = isNegative ? -whole - (isBorrowed ? 1 : 0) : whole;
     rows.nanoseconds[row] = isBorrowed ? 1e9 - part : part;
-    return behind;
+    return after;
   }
 
   /** Returns the end of the line if only white space precedes it; otherwise -1. */
@@ -449,7 +449,7 @@ export class LineParser {
     const { buffer, byteOffset, length } = body;
     if (body[length - 1] === NEWLINE) return Buffer.from(buffer, byteOffset, length);
     const copy = length < this.#copy.length ? this.#copy : Buffer.allocUnsafeSlow(length * 2 + 1);
-    if (copy.length <= KEPT_BYTES) this.#copy = copy;
+    if (copy.length <= MAX_RETAINED_BYTES) this.#copy = copy;
     copy.set(body);
     copy[length] = NEWLINE;
     return copy.subarray(0, length + 1);

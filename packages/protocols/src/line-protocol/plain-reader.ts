@@ -59,15 +59,15 @@ export function readPlainField(
   const first = at;
   let pointAt = 0;
   let small = 0;
-  let most = first + SMALL_DIGITS;
+  let smallEnd = first + SMALL_DIGITS;
   let digit = bytes[at]! - ZERO;
-  for (; digit >>> 0 < 10 && at < most; digit = bytes[++at]! - ZERO)
+  for (; digit >>> 0 < 10 && at < smallEnd; digit = bytes[++at]! - ZERO)
     small = (Math.imul(small, 10) + digit) | 0;
   if (digit === POINT - ZERO && at > first) {
     pointAt = at;
-    most++;
+    smallEnd++;
     digit = bytes[++at]! - ZERO;
-    for (; digit >>> 0 < 10 && at < most; digit = bytes[++at]! - ZERO)
+    for (; digit >>> 0 < 10 && at < smallEnd; digit = bytes[++at]! - ZERO)
       small = (Math.imul(small, 10) + digit) | 0;
   }
   let value = small;
@@ -141,20 +141,20 @@ export function readPlainTime(
   const first = fourDigits(view.getInt32(start, true));
   const second = fourDigits(view.getInt32(start + 4, true));
   const third = twoDigits(view.getUint16(start + 8, true));
-  let wrong = first | second | third;
+  let invalid = first | second | third;
   let part = 0;
   let at = start + SECONDS_DIGITS;
   for (; at + 4 <= end; at += 4) {
     const next = fourDigits(view.getInt32(at, true));
-    wrong |= next;
+    invalid |= next;
     part = part * 10_000 + next;
   }
   for (; at < end; at++) {
     const digit = view.getUint8(at) - ZERO;
-    wrong |= digit >>> 0 < 10 ? 0 : -1;
+    invalid |= digit >>> 0 < 10 ? 0 : -1;
     part = part * 10 + digit;
   }
-  if (wrong < 0) return -1;
+  if (invalid < 0) return -1;
   rows.seconds[row] = (first * 10_000 + second) * 100 + third;
   rows.nanoseconds[row] = part * POWERS_OF_TEN[SMALL_DIGITS - digits]!;
   return end;

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { sentenceOf } from '@tdnode/common';
+import { errorMessageOf } from '@tdnode/common';
 import { socketsWithin } from '@tdnode/rpc';
 import { readPoints, type Point } from '../add-point.ts';
 import type { ListenerOptions } from '../services.ts';
@@ -72,7 +72,7 @@ export class TelnetListener {
       await this.#take(socket, linesOf(rest));
       socket.end();
     } catch (error) {
-      socket.end(`${sentenceOf(error)}\n`).destroySoon();
+      socket.end(`${errorMessageOf(error)}\n`).destroySoon();
     }
   }
 

@@ -7,17 +7,17 @@ import type { Matcher } from './read-request.ts';
 
 /** A matcher whose regular expression is compiled. */
 export interface LabelMatcher extends Matcher {
-  readonly takes: (value: string) => boolean;
+  readonly matches: (value: string) => boolean;
 }
 
 /** Throws TaosError for an invalid regular expression. */
 export function compileMatcher(matcher: Matcher): LabelMatcher {
   const { operator, value } = matcher;
   if (operator === '=' || operator === '!=')
-    return { ...matcher, takes: (text) => (text === value) === (operator === '=') };
+    return { ...matcher, matches: (text) => (text === value) === (operator === '=') };
   compileRe2(value); // compiled alone too, so that a stray parenthesis cannot escape the anchors
   const pattern = compileRe2(anchored(value));
-  return { ...matcher, takes: (text) => pattern.test(text) === (operator === '=~') };
+  return { ...matcher, matches: (text) => pattern.test(text) === (operator === '=~') };
 }
 
 /** A pattern matches the whole value, and its dot matches a line break. */
@@ -39,7 +39,7 @@ export function labelsOf({ tags }: Schema): Map<string, Column> {
  * test.
  */
 export function matcherSql(
-  { operator, value, takes }: LabelMatcher,
+  { operator, value, matches }: LabelMatcher,
   tag: Column,
 ): string | undefined {
   if (!isTextType(tag.type)) return undefined;
@@ -48,5 +48,5 @@ export function matcherSql(
   const term = operator.endsWith('~')
     ? `${operator === '!~' ? 'not ' : ''}regexp_matches(${name}, ${quoted(anchored(value))})`
     : `${name} ${operator === '=' ? '=' : '<>'} ${quoted(value)}`;
-  return takes('') ? `(${term} or ${name} is null)` : term;
+  return matches('') ? `(${term} or ${name} is null)` : term;
 }

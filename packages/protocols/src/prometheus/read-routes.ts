@@ -5,7 +5,7 @@ import { plainFailure } from '../failure.ts';
 import type { ProtocolServices } from '../services.ts';
 import { readReadRequest, writeReadResponse, type SampleSeries } from './read-request.ts';
 import { SampleSource } from './read-samples.ts';
-import { snappy, unpacked } from './snappy.ts';
+import { snappy, decompressSnappy } from './snappy.ts';
 import { DATABASE } from './write-routes.ts';
 
 /** The path before the name of the database. */
@@ -25,7 +25,7 @@ export function remoteReadRoute(services: ProtocolServices): WebRoute {
 
 async function read(request: WebRequest, { data }: ProtocolServices): Promise<WebResponse> {
   const db = databaseOf(request, PATH, DATABASE);
-  const queries = readReadRequest(await unpacked(await request.body()));
+  const queries = readReadRequest(await decompressSnappy(await request.body()));
   const memory = data.resultMemory();
   try {
     const source = new SampleSource(data, db, request.context({ dialect: 2 }), memory);

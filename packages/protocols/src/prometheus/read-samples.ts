@@ -13,7 +13,12 @@ import {
 import type { TableMeta } from '@tdnode/contracts';
 import type { QueryMemory } from '@tdnode/query';
 import { printName, printTableName } from '@tdnode/sql';
-import { firstTexts, sentName, type DataService, type GeneratedSqlContext } from '@tdnode/taosc';
+import {
+  firstColumnStrings,
+  sentName,
+  type DataService,
+  type GeneratedSqlContext,
+} from '@tdnode/taosc';
 import { BadRequestError } from '../failure.ts';
 import { compileMatcher, labelsOf, matcherSql, type LabelMatcher } from './matchers.ts';
 import type { ReadQuery, SampleSeries } from './read-request.ts';
@@ -77,11 +82,11 @@ export class SampleSource {
     const exact = matchers.find(({ operator }) => operator === '=');
     const names =
       exact === undefined
-        ? await firstTexts(
+        ? await firstColumnStrings(
             await this.#data.query(`show ${printName(this.#db)}.stables`, this.#context),
           )
         : [exact.value];
-    return names.filter((name) => matchers.every(({ takes }) => takes(name)));
+    return names.filter((name) => matchers.every(({ matches }) => matches(name)));
   }
 
   async #readMetric(
@@ -98,7 +103,7 @@ export class SampleSource {
     const [value, isNan] = [field(VALUE), field(IS_NAN)];
     const labels = labelsOf(table.schema);
     if (table.kind !== 'stable' || value === undefined) return [];
-    if (matchers.some(({ name, takes }) => !labels.has(name) && !takes(''))) return [];
+    if (matchers.some(({ name, matches }) => !labels.has(name) && !matches(''))) return [];
     const time = printName(columns[0]!.name);
     const terms = [
       `${time} >= ${ticksOf(from, ticksPerMs)}`,
@@ -162,7 +167,7 @@ export class SampleSource {
       ([name, tag], i) => [name, labelText(batch.columns[first + i]!, row, tag)] as const,
     );
     const own = new Map([[NAME, metric] as const, ...texts.filter(([, text]) => text !== '')]);
-    if (!matchers.every(({ name, takes }) => takes(own.get(name) ?? ''))) return undefined;
+    if (!matchers.every(({ name, matches }) => matches(own.get(name) ?? ''))) return undefined;
     const key = JSON.stringify([...own]);
     let series = found.get(key);
     if (series === undefined) {

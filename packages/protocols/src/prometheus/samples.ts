@@ -130,7 +130,7 @@ export class SampleReader {
     if (value !== value && dataView.getBigUint64(valueAt, true) !== STALE_MARKER)
       reason ??= setField(rows, row, IS_NAN, true);
     if (reason === undefined) return;
-    rows.takeBack();
+    rows.removeLast();
     this.#batch.refuse(line, reason);
   }
 }

@@ -2,7 +2,7 @@
 import { BadRequestError } from '../failure.ts';
 
 /** Maximum decompressed size. It is checked against the block's header before decompressing. */
-const MAX_UNPACKED_BYTES = 32 * 1024 * 1024;
+const MAX_DECOMPRESSED_BYTES = 32 * 1024 * 1024;
 
 /**
  * The native addon. It is loaded at the start, because an upgrade may replace its files under the running server. On a platform
@@ -12,23 +12,23 @@ export const snappy = import('snappy');
 snappy.catch(() => undefined); // reported to each request that awaits it
 
 /** Decompresses a snappy block. Throws BadRequestError. */
-export async function unpacked(body: Uint8Array): Promise<Uint8Array> {
-  if (unpackedLength(body) > MAX_UNPACKED_BYTES)
+export async function decompressSnappy(body: Uint8Array): Promise<Uint8Array> {
+  if (decompressedLength(body) > MAX_DECOMPRESSED_BYTES)
     throw new BadRequestError(
-      `the body is larger than ${MAX_UNPACKED_BYTES} bytes after decompression`,
+      `the body is larger than ${MAX_DECOMPRESSED_BYTES} bytes after decompression`,
     );
   const { uncompress } = await snappy;
   try {
-    const packed = Buffer.from(body.buffer, body.byteOffset, body.length);
+    const compressed = Buffer.from(body.buffer, body.byteOffset, body.length);
     // Copying the output costs half as much as keeping the library's buffer.
-    return (await uncompress(packed, { copyOutputData: true })) as Uint8Array;
+    return (await uncompress(compressed, { copyOutputData: true })) as Uint8Array;
   } catch (error) {
     throw new BadRequestError('the body is not snappy-compressed, or is corrupt', { cause: error });
   }
 }
 
 /** Reads the decompressed length from the varint that starts the block. */
-function unpackedLength(body: Uint8Array): number {
+function decompressedLength(body: Uint8Array): number {
   let length = 0;
   for (let i = 0; i < 5; i++) {
     const byte = body[i] ?? 0;

@@ -56,7 +56,7 @@ function readSeries(
   const from = reader.pos;
   let series: number | string | undefined;
   let exemplars = 0;
-  let to = batch.series.follow(bytes, from);
+  let to = batch.series.matchPredicted(bytes, from);
   // The prediction is right only if a sample follows its labels; otherwise this series has more.
   if (
     to > 0 &&

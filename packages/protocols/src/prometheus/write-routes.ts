@@ -6,7 +6,7 @@ import { databaseOf } from '../database-name.ts';
 import { BadRequestError, plainFailure, plainResponse } from '../failure.ts';
 import type { ProtocolServices } from '../services.ts';
 import type { Unstored } from './samples.ts';
-import { unpacked } from './snappy.ts';
+import { decompressSnappy } from './snappy.ts';
 import { readWriteRequest2 } from './write-request-2.ts';
 import { readWriteRequest } from './write-request.ts';
 
@@ -45,7 +45,7 @@ async function write(
     );
   if (!/^(snappy|identity|(x-)?gzip)$/iu.test(encoding))
     return plainResponse(415, `Content-Encoding ${encoding} is not supported, only snappy`);
-  const body = await unpacked(await request.body());
+  const body = await decompressSnappy(await request.body());
   let exemplars = 0;
   const read = (batch: PointBatch): void => {
     ({ exemplars } = readRequest(message, body, batch));

@@ -20,7 +20,7 @@ interface Metric extends Pick<Point, 'measurement' | 'tags'> {
   max: number;
   readonly members: Set<string>;
   /** Flushes since its last value. */
-  silence: number;
+  idleFlushes: number;
 }
 
 /** The memory budget for keys and set members in characters, and the overhead charged for each. */
@@ -28,7 +28,7 @@ const MAX_LENGTH = 64 * 1024 * 1024;
 const METRIC_LENGTH = 512;
 const MEMBER_LENGTH = 32;
 /** Flushes without a value after which a gauge is evicted: one hour. */
-const MAX_SILENCE = 720;
+const MAX_IDLE_FLUSHES = 720;
 
 /** The values since the last flush. */
 export class StatsdCollector {
@@ -40,7 +40,7 @@ export class StatsdCollector {
     const metric = this.#metricOf(given);
     if (metric === undefined) return false;
     const { value, rate } = given;
-    metric.silence = 0;
+    metric.idleFlushes = 0;
     if (typeof value === 'string') {
       if (!metric.members.has(value) && !this.#take(value.length + MEMBER_LENGTH)) return false;
       metric.members.add(value);
@@ -56,9 +56,9 @@ export class StatsdCollector {
     this.#length = 0;
     for (const [key, metric] of this.#metrics) {
       const { measurement, tags, time, type } = metric;
-      if (metric.silence++ === 0)
+      if (metric.idleFlushes++ === 0)
         points.push({ measurement, tags, fields: fieldsOf(metric), time: time ?? nowMs });
-      if (type !== 'gauge' || time !== undefined || metric.silence > MAX_SILENCE)
+      if (type !== 'gauge' || time !== undefined || metric.idleFlushes > MAX_IDLE_FLUSHES)
         this.#metrics.delete(key);
       else this.#length += key.length + METRIC_LENGTH;
     }
@@ -80,7 +80,7 @@ export class StatsdCollector {
         min: Infinity,
         max: -Infinity,
       };
-      metric = { measurement, tags, type, time, ...totals, members: new Set(), silence: 0 };
+      metric = { measurement, tags, type, time, ...totals, members: new Set(), idleFlushes: 0 };
       this.#metrics.set(key, metric);
     }
     return metric;

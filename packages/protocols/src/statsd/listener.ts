@@ -3,7 +3,7 @@
  * replies, so refusals are logged.
  */
 import { createSocket, type Socket } from 'node:dgram';
-import { sentenceOf } from '@tdnode/common';
+import { errorMessageOf } from '@tdnode/common';
 import { readPoints } from '../add-point.ts';
 import type { ListenerOptions } from '../services.ts';
 import { StatsdCollector } from './collector.ts';
@@ -60,7 +60,7 @@ export class StatsdListener {
       for (const { line, reason } of refusals)
         this.#refuse(`${points[line - 1]!.measurement}: ${reason}`);
     } catch (error) {
-      logger.error('HTP', `StatsD: ${points.length} points are lost: ${sentenceOf(error)}`);
+      logger.error('HTP', `StatsD: ${points.length} points are lost: ${errorMessageOf(error)}`);
     }
     if (this.#refused > 0)
       logger.warn(

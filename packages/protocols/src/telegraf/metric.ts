@@ -64,9 +64,9 @@ function readMetric({ name, timestamp, tags, fields }: Fields): TelegrafMetric {
   const host = tagList[0]![1];
   if (Buffer.byteLength(host) > TABLE_MAX) throw new TaosError(ErrorCode.HTTP_TG_TABLE_SIZE);
   const table = [given, ...tagList.map(([, value]) => value)].join('_');
-  const stable = given.toLowerCase();
+  const supertable = given.toLowerCase();
   const point: Point = {
-    measurement: stable,
+    measurement: supertable,
     tags: tagList.map(([tag, value]): [string, string] => [`t_${tag.toLowerCase()}`, value]),
     fields: valuesOf(fields),
     time: time < SECONDS_END ? time * 1000 : time,

@@ -14,7 +14,7 @@ export function telegrafRoute({ data }: ProtocolServices): WebRoute {
     const read = readPoints(metrics.map(({ point }) => point));
     const { refusals } = await data.writePoints(db.toLowerCase(), read, { user: request.user });
     const reasons = new Map(refusals.map(({ line, reason }) => [line, reason]));
-    const answers = metrics.map(({ name, point, table, timestamp }, i) => {
+    const results = metrics.map(({ name, point, table, timestamp }, i) => {
       const reason = reasons.get(i + 1);
       const outcome =
         reason === undefined ? { status: 'succ' } : { status: 'error', code: 512, desc: reason };
@@ -27,7 +27,7 @@ export function telegrafRoute({ data }: ProtocolServices): WebRoute {
         ...outcome,
       };
     });
-    const body = JSON.stringify({ metrics: answers });
+    const body = JSON.stringify({ metrics: results });
     return { status: 200, headers: { 'Content-Type': 'application/json;charset=utf-8' }, body };
   };
   return { methods: ['POST', 'GET'], paths: ['/telegraf', '/telegraf/*'], auth: 'rest', handle };

@@ -20,7 +20,7 @@ export function foldNumber(expression: Expression): Constant | undefined {
       if (expression.op === 'not') return undefined;
       const operand = foldNumber(expression.operand);
       if (operand === undefined || expression.op === '+') return operand;
-      return wholeOr(operand.isInteger, -operand.value);
+      return foldedNumber(operand.isInteger, -operand.value);
     }
     case 'binary': {
       const left = foldNumber(expression.left);
@@ -43,12 +43,14 @@ function readNumber(text: string, isFloat: boolean): Constant {
   if (isFloat) return { isInteger: false, value: Number(text) };
   const value = Number(text);
   if (Number.isSafeInteger(value)) return { isInteger: true, value };
-  return /^[0-9a-fx]+$/i.test(text) ? wholeOr(true, BigInt(text)) : { isInteger: false, value };
+  return /^[0-9a-fx]+$/i.test(text)
+    ? foldedNumber(true, BigInt(text))
+    : { isInteger: false, value };
 }
 
-function wholeOr(isInteger: boolean, value: number | bigint): Constant {
-  const isOut = typeof value === 'bigint' ? !isInt64(value) : Math.abs(value) >= 2 ** 63;
-  return { isInteger: isInteger && !isOut, value };
+function foldedNumber(isInteger: boolean, value: number | bigint): Constant {
+  const overflows = typeof value === 'bigint' ? !isInt64(value) : Math.abs(value) >= 2 ** 63;
+  return { isInteger: isInteger && !overflows, value };
 }
 
 function isInt64(value: bigint): boolean {
@@ -61,15 +63,15 @@ function foldBinary(op: string, left: Constant, right: Constant): Constant | und
   const isInteger = left.isInteger && right.isInteger;
   switch (op) {
     case '+':
-      return wholeOr(isInteger, a + b);
+      return foldedNumber(isInteger, a + b);
     case '-':
-      return wholeOr(isInteger, a - b);
+      return foldedNumber(isInteger, a - b);
     case '*':
-      return wholeOr(isInteger, a * b);
+      return foldedNumber(isInteger, a * b);
     case '/':
       return { isInteger: false, value: a / b };
     case '%':
-      return wholeOr(isInteger, a % b);
+      return foldedNumber(isInteger, a % b);
     default:
       return undefined;
   }

@@ -37,7 +37,7 @@ import {
 } from './comparison.ts';
 import { foldNumber } from './constant.ts';
 import type { BindContext, Site } from './context.ts';
-import { noFunction } from './other-names.ts';
+import { explainUnknownFunction } from './unknown-function.ts';
 import { ARITHMETIC_REASON, bareInvalid } from './refuse.ts';
 import { sessionValue } from './session-values.ts';
 import { mentionsColumns } from './syntax.ts';
@@ -324,10 +324,12 @@ function bindCall(call: Call, site: Site): Expr {
     args.length > 0 ? undefined : name === 'today' ? today(context) : sessionValue(name, context);
   if (constant !== undefined) return constant;
   if (findScalar(name)?.doc === undefined) {
-    if (site.scope.members.length > 0) throw bareInvalid(noFunction(name));
+    if (site.scope.members.length > 0) throw bareInvalid(explainUnknownFunction(name));
     throw invalidOperation(
       'invalid function',
-      findFunction(name) === undefined ? noFunction(name) : `${name} requires a from clause`,
+      findFunction(name) === undefined
+        ? explainUnknownFunction(name)
+        : `${name} requires a from clause`,
     );
   }
   if ((call.distinct ?? call.filter ?? call.within ?? call.ignoresNulls) !== undefined)

@@ -7,7 +7,7 @@ import { filtered } from '../logical/nodes.ts';
 import type { AggregateNode, LogicalNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import type { TimeSplit } from '../logical/ranges.ts';
-import { hasFixedPlaces } from '../operators/window.ts';
+import { isIntervalWindow } from '../operators/window.ts';
 import type { AggregateOrder } from '../types/metadata.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import { Aggregation } from './aggregation.ts';
@@ -159,7 +159,7 @@ function checkFill(
   { window, calls }: AggregateNode,
   fills: boolean,
 ): void {
-  if (!hasFixedPlaces(window?.shape))
+  if (!isIntervalWindow(window?.shape))
     throw invalidOperation('fill only available for interval query');
   if (!fills) return;
   if (calls.some(({ name }) => findFunction(name)!.family === 'entries'))

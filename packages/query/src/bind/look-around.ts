@@ -13,7 +13,7 @@ import type {
 } from '../logical/nodes.ts';
 import { separatesTables } from '../logical/properties.ts';
 import { storedOf } from '../logical/ranges.ts';
-import { hasFixedPlaces } from '../operators/window.ts';
+import { isIntervalWindow } from '../operators/window.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
 import { constantBeside, literalBeside } from './comparison.ts';
@@ -96,7 +96,7 @@ export function bindInterp(
   const hasTime =
     window === undefined ? from === to : from > MIN_TIME && (to < MAX_TIME || mode !== 'none');
   if (!hasTime) throw invalidOperation('point interpolation query needs timestamp');
-  if (window !== undefined && !hasFixedPlaces(window.shape))
+  if (window !== undefined && !isIntervalWindow(window.shape))
     throw invalidOperation('invalid parameters', 'interp takes interval windows only');
   return {
     points: window === undefined ? { from, to, step: 1 } : undefined,
@@ -136,7 +136,7 @@ export function bindLookBack(
   const { from, to } = range;
   if (holding === undefined) return { from, to, heldTo: undefined };
   const what = holding.carries ? 'fill(locf)' : holding.name;
-  if (window !== undefined && !hasFixedPlaces(window.shape))
+  if (window !== undefined && !isIntervalWindow(window.shape))
     throw invalidOperation('invalid parameters', `${what} takes interval windows only`);
   if (tags !== undefined && !keys.every(({ expr }) => readsOnly(expr, tags)))
     throw invalidOperation('invalid parameters', `${what} can only be grouped by tbname and tags`);

@@ -72,15 +72,15 @@ function parameterOf(
   }
 }
 
-function within(value: number, least: number, most: number): number {
-  const whole = Math.trunc(value);
-  if (whole >= least && whole <= most) return whole;
-  throw outOfRange(least, most);
+function within(value: number, min: number, max: number): number {
+  const integer = Math.trunc(value);
+  if (integer >= min && integer <= max) return integer;
+  throw outOfRange(min, max);
 }
 
-function outOfRange(least: number, most: number): Error {
+function outOfRange(min: number, max: number): Error {
   // 2.1.2 reports [0, 100] for every parameter.
-  return invalidOperation('parameter is out of range [0, 100]', `from ${least} to ${most}`);
+  return invalidOperation('parameter is out of range [0, 100]', `from ${min} to ${max}`);
 }
 
 function ticksOf(argument: Expression, { precision }: PlanEnvironment): number {

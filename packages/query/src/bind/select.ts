@@ -10,7 +10,7 @@ import { aggregated, filtered, limited, NO_LIMIT, sorted } from '../logical/node
 import type { AggregateNode, LogicalNode, SortKey } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { splitByTime } from '../logical/ranges.ts';
-import { hasFixedPlaces } from '../operators/window.ts';
+import { isIntervalWindow } from '../operators/window.ts';
 import type { BindContext, BoundQuery, ResultField } from './context.ts';
 import { unsupportedCorrelation } from './dependent-join.ts';
 import { rowLimitOf } from './explicit-select.ts';
@@ -219,7 +219,7 @@ function bindFill(
     options.mode === 'none' ||
     interp !== undefined ||
     window === undefined ||
-    !hasFixedPlaces(window.shape)
+    !isIntervalWindow(window.shape)
   )
     return { node: aggregate, results, windows: binder.windows.finish((expr) => expr, outerKeys) };
   const { exprs, environment } = context;

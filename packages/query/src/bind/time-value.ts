@@ -11,7 +11,7 @@ import { bareInvalid } from './refuse.ts';
  * expression.
  */
 export function timeTicks(expression: Expression, environment: PlanEnvironment): number | bigint {
-  const ticks = literalTicks(expression, environment) ?? movedTicks(expression, environment);
+  const ticks = literalTicks(expression, environment) ?? shiftedTicks(expression, environment);
   if (ticks === undefined)
     throw bareInvalid('a time is a string, a number of ticks, or now; durations may be added');
   return ticks;
@@ -69,7 +69,7 @@ function literalTicks(
     return ticks;
   }
   refuseBareDate(expression);
-  const exact = precision === 'ns' ? foldWhole(expression) : undefined;
+  const exact = precision === 'ns' ? foldExactInteger(expression) : undefined;
   if (exact !== undefined) return exact;
   const number = foldNumber(expression);
   if (number === undefined) return undefined;
@@ -82,23 +82,23 @@ function literalTicks(
  * Folds integers and their sums and differences exactly, since nanosecond ticks exceed the
  * precision of a double.
  */
-function foldWhole(expression: Expression): bigint | undefined {
+function foldExactInteger(expression: Expression): bigint | undefined {
   if (expression.kind === 'number')
     return /^(\d+|0x[0-9a-f]+)$/i.test(expression.text) ? BigInt(expression.text) : undefined;
   if (expression.kind === 'unary') {
-    const operand = expression.op === 'not' ? undefined : foldWhole(expression.operand);
+    const operand = expression.op === 'not' ? undefined : foldExactInteger(expression.operand);
     return operand !== undefined && expression.op === '-' ? -operand : operand;
   }
   if (expression.kind !== 'binary' || (expression.op !== '+' && expression.op !== '-'))
     return undefined;
-  const left = foldWhole(expression.left);
-  const right = foldWhole(expression.right);
+  const left = foldExactInteger(expression.left);
+  const right = foldExactInteger(expression.right);
   if (left === undefined || right === undefined) return undefined;
   return expression.op === '+' ? left + right : left - right;
 }
 
 /** Evaluates `now`, or any time plus or minus durations. */
-function movedTicks(
+function shiftedTicks(
   expression: Expression,
   environment: PlanEnvironment,
 ): number | bigint | undefined {
@@ -109,17 +109,17 @@ function movedTicks(
   if (expression.right.kind !== 'duration') return undefined;
   const { left } = expression;
   const isWritten = left.kind === 'string' || left.kind === 'number';
-  const base = (isWritten ? literalTicks : movedTicks)(left, environment);
+  const base = (isWritten ? literalTicks : shiftedTicks)(left, environment);
   if (base === undefined) return undefined;
   const { unit } = expression.right;
   const amount = expression.op === '+' ? expression.right.amount : -expression.right.amount;
   if (unit === 'n' || unit === 'y')
-    return movedByMonths(base, unit === 'y' ? amount * 12 : amount, environment);
+    return shiftedByMonths(base, unit === 'y' ? amount * 12 : amount, environment);
   const ticks = durationTicks(amount, unit, precision);
   return typeof base === 'bigint' ? base + BigInt(ticks) : base + ticks;
 }
 
-function movedByMonths(
+function shiftedByMonths(
   base: number | bigint,
   months: number,
   { precision, timeZone }: PlanEnvironment,

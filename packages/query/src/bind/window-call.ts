@@ -17,7 +17,7 @@ import type { BoundCall } from './aggregate-call.ts';
 import { foldNumber } from './constant.ts';
 import type { Site } from './context.ts';
 import { bindExpression, ticksOfDuration } from './expression.ts';
-import { noFunction } from './other-names.ts';
+import { explainUnknownFunction } from './unknown-function.ts';
 import { bareInvalid } from './refuse.ts';
 
 /** The partitions and their order. */
@@ -175,10 +175,12 @@ function bindFunction(call: Call, lastKey: Expr | undefined, site: Site): Window
   }
   if (findFunction(name) === undefined)
     throw bareInvalid(
-      findScalar(name) === undefined ? noFunction(name) : `${name} is not a window function`,
+      findScalar(name) === undefined
+        ? explainUnknownFunction(name)
+        : `${name} is not a window function`,
     );
   const bound = bindAggregateCall(call, site);
-  const { family, onStables, consecutive } = bound.definition;
+  const { family, onSupertables, consecutive } = bound.definition;
   if (family === 'series' && lastKey?.type !== SqlType.TIMESTAMP)
     throw invalidOperation(
       'invalid parameters',
@@ -186,7 +188,7 @@ function bindFunction(call: Call, lastKey: Expr | undefined, site: Site): Window
     );
   const isFramed =
     (family === 'aggregate' || family === 'last_row') &&
-    onStables === 'yes' &&
+    onSupertables === 'yes' &&
     consecutive === undefined;
   if (family !== 'series' && !isFramed)
     throw invalidOperation('invalid parameters', `${name} cannot be used as a window function`);

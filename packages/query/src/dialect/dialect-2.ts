@@ -61,10 +61,10 @@ function refuseMixedSeries(select: ExplicitSelect, scope: Scope): void {
   const { window } = select;
   if (window !== undefined && window.kind !== 'interval') return;
   const definition = callsOf(select).find(
-    (call) => call.definition.onStables !== 'yes',
+    (call) => call.definition.onSupertables !== 'yes',
   )?.definition;
   if (definition === undefined || (definition.family === 'series' && window !== undefined)) return;
-  if (definition.family === 'series' || definition.onStables === 'no')
+  if (definition.family === 'series' || definition.onSupertables === 'no')
     throw invalidOperation(
       'function not support for super table query',
       'use partition by tbname to compute a series per table',

@@ -10,11 +10,11 @@ import {
 } from '@tdnode/contracts';
 import { grown, grownLength, type Aggregator } from '../functions/aggregator.ts';
 import { findFunction } from '../functions/table.ts';
-import type { WantedRows } from '../operators/block-rows.ts';
+import type { SelectedRows } from '../operators/block-rows.ts';
 import { Gatherer } from '../operators/gather.ts';
 import { isSameRow } from '../operators/vectors.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
+import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { ColumnStats, ScanBlock, ScanTable } from '../scan.ts';
 import { BlockRange } from './block-range.ts';
 import { Groups } from './groups.ts';
@@ -36,7 +36,7 @@ const STATE_BYTES = 24;
 const LOOK_UP_UNITS = 40;
 
 /** The average stretch length from which it pays to let the block compute the sums. */
-const LEAST_SUMMED = 16;
+const MIN_SUMMED_ROWS = 16;
 
 /** Slots buffered before their states are sent, if later tables may add to the same slots. */
 const SHARED_SLOTS = 262_144;
@@ -112,8 +112,8 @@ export class AggregateRun {
     this.aggregators = fragment.functions.map((call) => findFunction(call.name)!.create(call));
     for (const _ of fragment.functions) this.#gatherers.push(new Gatherer());
     const { window } = fragment;
-    this.#hasRowWindows = window !== undefined && !hasFixedPlaces(window);
-    this.#windows = hasFixedPlaces(window) ? windowCutter(window) : undefined;
+    this.#hasRowWindows = window !== undefined && !isIntervalWindow(window);
+    this.#windows = isIntervalWindow(window) ? windowCutter(window) : undefined;
     if (fragment.windowLimit !== undefined && this.#windows !== undefined)
       this.bound = new WindowBound(this, this.#windows, fragment.windowLimit);
     this.#columnKeys = fragment.groupBy.flatMap((key, at) =>
@@ -163,7 +163,7 @@ export class AggregateRun {
     const slot = this.groups.slot(group, window);
     if (slot >= this.#grownSlots) {
       this.#grownSlots = grownLength(this.#grownSlots, slot + 1);
-      this.#count();
+      this.#updateClaim();
       for (const aggregator of this.aggregators) aggregator.grow(this.#grownSlots);
     }
     return slot;
@@ -173,15 +173,15 @@ export class AggregateRun {
    * Updates the memory claim with the values that functions retain. Throws if that exceeds the
    * query's budget.
    */
-  checkHeld(): void {
+  updateHeldBytes(): void {
     let bytes = this.origins.heldBytes;
     for (const aggregator of this.aggregators) bytes += aggregator.heldBytes?.() ?? 0;
     if (bytes === this.#heldBytes) return;
     this.#heldBytes = bytes;
-    this.#count();
+    this.#updateClaim();
   }
 
-  #count(): void {
+  #updateClaim(): void {
     const states = this.#grownSlots * this.calls.length * STATE_BYTES;
     this.claim.set(this.groups.byteSize + states + this.#heldBytes);
   }
@@ -216,7 +216,7 @@ export class AggregateRun {
   }
 
   /** Adds the selected rows of a block. Returns the work done, in slice units. */
-  addBlock(block: ScanBlock, rows: WantedRows, group: number, origin: number): number {
+  addBlock(block: ScanBlock, rows: SelectedRows, group: number, origin: number): number {
     this.#range.open(block, rows);
     if (this.origins.keepsRows) this.origins.keep(block, rows);
     else if (rows.isWhole && !this.groupsByColumn && !this.#hasRowWindows) {
@@ -253,9 +253,9 @@ export class AggregateRun {
     return units;
   }
 
-  #input(i: number, block: ScanBlock, rows: WantedRows): Vector {
-    const known = this.#inputs[i];
-    if (known !== undefined) return known;
+  #input(i: number, block: ScanBlock, rows: SelectedRows): Vector {
+    const cached = this.#inputs[i];
+    if (cached !== undefined) return cached;
     const call = this.calls[i]!;
     let input: Vector;
     if (call.input === NO_INPUT) input = NO_VECTOR;
@@ -266,7 +266,7 @@ export class AggregateRun {
     return input;
   }
 
-  #addRange(block: ScanBlock, rows: WantedRows, slot: number, origin: number): void {
+  #addRange(block: ScanBlock, rows: SelectedRows, slot: number, origin: number): void {
     for (let i = 0; i < this.calls.length; i++) {
       this.#add(i, slot, this.#input(i, block, rows), origin);
     }
@@ -291,7 +291,7 @@ export class AggregateRun {
   }
 
   /** Cuts the rows of the range, all of one group, into windows. */
-  #addGroup(block: ScanBlock, rows: WantedRows, group: number, origin: number): void {
+  #addGroup(block: ScanBlock, rows: SelectedRows, group: number, origin: number): void {
     if (!this.#hasRowWindows) {
       this.#addWindows(block, rows, group, origin);
       return;
@@ -311,7 +311,7 @@ export class AggregateRun {
     });
   }
 
-  #addWindows(block: ScanBlock, rows: WantedRows, group: number, origin: number): void {
+  #addWindows(block: ScanBlock, rows: SelectedRows, group: number, origin: number): void {
     const windows = this.#windows;
     if (windows?.overlaps === true) {
       this.#addOverlapping(windows, block, rows, { group, origin });
@@ -348,7 +348,7 @@ export class AggregateRun {
     const aggregator = this.aggregators[i]!;
     const { input } = this.calls[i]!;
     if (aggregator.addSum === undefined || block.sums === undefined || input < 0) return false;
-    if (bounds[count]! - bounds[0]! < LEAST_SUMMED * count) return false;
+    if (bounds[count]! - bounds[0]! < MIN_SUMMED_ROWS * count) return false;
     if (this.#sums.length < count) this.#sums = new Float64Array(slots.length);
     if (!block.sums(input, bounds, count, this.#sums)) return false;
     for (let k = 0; k < count; k++)
@@ -359,7 +359,7 @@ export class AggregateRun {
   #addOverlapping(
     windows: WindowCutter,
     block: ScanBlock,
-    rows: WantedRows,
+    rows: SelectedRows,
     { group, origin }: { readonly group: number; readonly origin: number },
   ): void {
     const range = this.#range;
@@ -379,7 +379,7 @@ export class AggregateRun {
   }
 
   /** Adds each run of rows with equal keys to that key's group. */
-  #addByColumn(block: ScanBlock, rows: WantedRows, group: number, origin: number): void {
+  #addByColumn(block: ScanBlock, rows: SelectedRows, group: number, origin: number): void {
     const keys = this.#columnKeys;
     const vectors = keys.map((key) => block.column(key.index));
     const { selection } = rows;
@@ -389,11 +389,11 @@ export class AggregateRun {
     for (let i = first; i < end;) {
       const row = selection === undefined ? i : selection[i]!;
       const to = runEnd(vectors, selection, i, end);
-      const its = this.groups.groupBeside(group, keys, vectors, row);
+      const rowGroup = this.groups.groupWithColumns(group, keys, vectors, row);
       this.#range.from = i;
       this.#range.to = to;
-      if (isPlain) this.#addRange(block, rows, this.slot(its, NO_WINDOW), origin);
-      else this.#addGroup(block, rows, its, origin);
+      if (isPlain) this.#addRange(block, rows, this.slot(rowGroup, NO_WINDOW), origin);
+      else this.#addGroup(block, rows, rowGroup, origin);
       i = to;
     }
   }

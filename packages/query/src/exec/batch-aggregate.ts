@@ -6,10 +6,10 @@
 import type { Vector } from '@tdnode/common';
 import { NO_INPUT, type AggregateFragment, type Condition } from '@tdnode/contracts';
 import { findFunction } from '../functions/table.ts';
-import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
+import { BlockRowsFinder, type SelectedRows } from '../operators/block-rows.ts';
 import { Gatherer } from '../operators/gather.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
+import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { BatchRuns, RunBatch, ScanBlock } from '../scan.ts';
 import { inputOf, type AggregateRun } from './aggregate-run.ts';
 import { BlockRange } from './block-range.ts';
@@ -30,7 +30,7 @@ export function takesBatches(fragment: AggregateFragment): boolean {
     fragment.lookBack === undefined &&
     fragment.windowLimit === undefined &&
     fragment.groupBy.every(({ kind }) => kind !== 'column') &&
-    (window === undefined || (hasFixedPlaces(window) && !windowCutter(window).overlaps)) &&
+    (window === undefined || (isIntervalWindow(window) && !windowCutter(window).overlaps)) &&
     functions.every((call) => findFunction(call.name)!.ignoresOrder === true && !call.tracksRow)
   );
 }
@@ -71,7 +71,7 @@ export class BatchAggregate {
     const scan = { ...fragment.scan, from: -Infinity, to: Infinity };
     this.#tables = tables;
     this.#finder = new BlockRowsFinder(scan, tables[0]!.condition);
-    this.#windows = hasFixedPlaces(fragment.window) ? windowCutter(fragment.window) : undefined;
+    this.#windows = isIntervalWindow(fragment.window) ? windowCutter(fragment.window) : undefined;
     this.#isGrouped = fragment.groupBy.length > 0;
     this.#groups = new Int32Array(tables.length);
   }
@@ -95,7 +95,7 @@ export class BatchAggregate {
     return units + READ_UNITS + runs.count * RUN_UNITS + block.rows * run.calls.length;
   }
 
-  #findRanges(run: AggregateRun, runs: BatchRuns, { selection, count }: WantedRows): void {
+  #findRanges(run: AggregateRun, runs: BatchRuns, { selection, count }: SelectedRows): void {
     this.#count = 0;
     let selected = 0;
     for (let i = 0; i < runs.count; i++) {
@@ -135,7 +135,7 @@ export class BatchAggregate {
     this.#slots[this.#count++] = slot;
   }
 
-  #addRanges(run: AggregateRun, block: ScanBlock, { selection, count }: WantedRows): void {
+  #addRanges(run: AggregateRun, block: ScanBlock, { selection, count }: SelectedRows): void {
     const range = this.#range;
     if (this.#count === 0) return;
     for (let i = 0; i < run.calls.length; i++) {

@@ -5,7 +5,7 @@
  */
 import { firstRegularRow } from '@tdnode/common';
 import type { RowRange } from '../functions/aggregator.ts';
-import type { WantedRows } from '../operators/block-rows.ts';
+import type { SelectedRows } from '../operators/block-rows.ts';
 import { Gatherer } from '../operators/gather.ts';
 import type { ScanBlock } from '../scan.ts';
 
@@ -20,7 +20,7 @@ export class BlockRange implements RowRange {
   #stride = 0;
 
   /** Switches to the selected rows of a block, and sets `from` and `to` to cover all of them. */
-  open(block: ScanBlock, rows: WantedRows): void {
+  open(block: ScanBlock, rows: SelectedRows): void {
     const { selection, count } = rows;
     this.#block = block;
     this.#selection = selection;

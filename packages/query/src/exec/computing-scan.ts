@@ -12,7 +12,7 @@ import type {
   TextTest,
   ValueRange,
 } from '../scan.ts';
-import { ScanOver } from './scan-over.ts';
+import { ForwardingScan } from './forwarding-scan.ts';
 
 /**
  * Wraps a scan so that it also serves computed columns; returns it unchanged if there are none. A
@@ -25,7 +25,7 @@ export function withComputed(scan: Scan, columns: readonly ScanColumn[]): Scan {
     : scan;
 }
 
-class ComputingScan extends ScanOver {
+class ComputingScan extends ForwardingScan {
   readonly #programs: ReadonlyMap<number, Program>;
   /** The ids of the stored columns that must be read. */
   readonly #stored: readonly number[];

@@ -13,10 +13,10 @@ import {
 import type { AggregateFragment, FunctionCall, LookBackRange } from '@tdnode/contracts';
 import { isNull, valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
-import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
+import { BlockRowsFinder, type SelectedRows } from '../operators/block-rows.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
+import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import { MIN_TIME } from '../types/all-time.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
 import { inputOf, type AggregateRun } from './aggregate-run.ts';
@@ -24,7 +24,7 @@ import { BLOCK_UNITS, type Slice } from './slice.ts';
 import type { FilteredTable } from './table-list.ts';
 
 /** One call, and the last value that it has seen. */
-interface Follower {
+interface CallState {
   readonly index: number;
   readonly call: FunctionCall;
   readonly kind: 'steps' | 'spans' | 'carries';
@@ -45,7 +45,7 @@ export class ConsecutiveRows {
   readonly #slice: Slice;
   readonly #windows: WindowCutter | undefined;
   readonly #times: TimeArithmetic;
-  readonly #followers: readonly Follower[];
+  readonly #states: readonly CallState[];
 
   constructor(
     fragment: AggregateFragment,
@@ -58,9 +58,9 @@ export class ConsecutiveRows {
     this.#lookBack = lookBack;
     this.#table = table;
     this.#slice = slice;
-    this.#windows = hasFixedPlaces(window) ? windowCutter(window) : undefined;
+    this.#windows = isIntervalWindow(window) ? windowCutter(window) : undefined;
     this.#times = timeArithmetic(precisionOfTicks(functions[0]!.ticksPerSecond));
-    this.#followers = functions.flatMap((call, index) => {
+    this.#states = functions.flatMap((call, index) => {
       const kind = call.carries ? 'carries' : findFunction(call.name)!.consecutive;
       return kind === undefined
         ? []
@@ -82,9 +82,9 @@ export class ConsecutiveRows {
     try {
       for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
         const rows = finder.find(block);
-        for (const follower of this.#followers)
-          if (follower.value === null && rows.count > 0) takeLast(follower, block, rows);
-        if (this.#followers.every(({ value }) => value !== null)) return;
+        for (const state of this.#states)
+          if (state.value === null && rows.count > 0) takeLast(state, block, rows);
+        if (this.#states.every(({ value }) => value !== null)) return;
         if (this.#slice.spend(rows.units + block.rows + BLOCK_UNITS)) yield undefined;
       }
     } finally {
@@ -96,25 +96,24 @@ export class ConsecutiveRows {
    * Adds the selected rows of a block, and returns the block with the steps of call `i` as column
    * `scan.columns.length + i`.
    */
-  *add(run: AggregateRun, block: ScanBlock, rows: WantedRows): Generator<undefined, ScanBlock> {
+  *add(run: AggregateRun, block: ScanBlock, rows: SelectedRows): Generator<undefined, ScanBlock> {
     const steps: Vector[] = [];
     const ts = block.ts();
-    for (const follower of this.#followers) {
-      const input = inputOf(follower.call, block);
-      if (follower.kind === 'steps')
-        steps[follower.index] = stepsOf(follower, input, block.rows, rows);
+    for (const state of this.#states) {
+      const input = inputOf(state.call, block);
+      if (state.kind === 'steps') steps[state.index] = stepsOf(state, input, block.rows, rows);
       else {
         for (
-          let i = this.#advance(run, follower, input, ts, rows, 0);
+          let i = this.#advance(run, state, input, ts, rows, 0);
           i < rows.count;
-          i = this.#advance(run, follower, input, ts, rows, i + 1)
+          i = this.#advance(run, state, input, ts, rows, i + 1)
         ) {
           const row = rowAt(rows, i);
-          yield* this.#hold(run, follower, ts[row]!, true);
-          this.#take(run, follower, valueOf(input, row), ts[row]!);
+          yield* this.#hold(run, state, ts[row]!, true);
+          this.#take(run, state, valueOf(input, row), ts[row]!);
         }
       }
-      if (follower.value instanceof Uint8Array) follower.value = follower.value.slice();
+      if (state.value instanceof Uint8Array) state.value = state.value.slice();
     }
     const first = this.#fragment.scan.columns.length;
     const { tsFirst, tsLast } = block;
@@ -132,9 +131,8 @@ export class ConsecutiveRows {
   *end(run: AggregateRun): Generator<undefined> {
     const { heldTo } = this.#lookBack;
     if (heldTo === undefined || heldTo < this.#fragment.scan.from) return;
-    for (const follower of this.#followers)
-      if (follower.kind !== 'steps')
-        yield* this.#hold(run, follower, this.#times.add(heldTo, 1), false);
+    for (const state of this.#states)
+      if (state.kind !== 'steps') yield* this.#hold(run, state, this.#times.add(heldTo, 1), false);
   }
 
   /**
@@ -143,10 +141,10 @@ export class ConsecutiveRows {
    */
   #advance(
     run: AggregateRun,
-    follower: Follower,
+    state: CallState,
     input: Vector,
     ts: Float64Array,
-    rows: WantedRows,
+    rows: SelectedRows,
     from: number,
   ): number {
     let slot: number | undefined;
@@ -155,46 +153,41 @@ export class ConsecutiveRows {
     for (; i < rows.count; i++) {
       const row = rowAt(rows, i);
       if (isNull(input, row)) continue;
-      if (!(ts[row]! < follower.end)) break;
-      if (follower.kind === 'spans') {
-        slot ??= this.#slot(run, follower.start);
-        const value = last < 0 ? follower.value : valueOf(input, last);
-        run.aggregators[follower.index]!.addSpan!(
+      if (!(ts[row]! < state.end)) break;
+      if (state.kind === 'spans') {
+        slot ??= this.#slot(run, state.start);
+        const value = last < 0 ? state.value : valueOf(input, last);
+        run.aggregators[state.index]!.addSpan!(
           slot,
           Number(value),
-          this.#times.between(follower.time, ts[row]!),
+          this.#times.between(state.time, ts[row]!),
         );
       }
-      follower.time = ts[row]!;
+      state.time = ts[row]!;
       last = row;
     }
-    if (last >= 0) follower.value = valueOf(input, last);
+    if (last >= 0) state.value = valueOf(input, last);
     return i;
   }
 
-  #take(run: AggregateRun, follower: Follower, value: TagValue, time: number): void {
+  #take(run: AggregateRun, state: CallState, value: TagValue, time: number): void {
     const windows = this.#windows;
-    follower.value = value;
-    follower.time = time;
+    state.value = value;
+    state.time = time;
     if (windows?.overlaps === true) return;
-    follower.start = windows?.first(time) ?? NO_WINDOW;
-    follower.end = windows?.end(follower.start) ?? Infinity;
+    state.start = windows?.first(time) ?? NO_WINDOW;
+    state.end = windows?.end(state.start) ?? Infinity;
     // The window has a result even if this row is the last.
-    if (follower.kind === 'spans')
-      run.aggregators[follower.index]!.addSpan!(this.#slot(run, follower.start), 0, 0);
+    if (state.kind === 'spans')
+      run.aggregators[state.index]!.addSpan!(this.#slot(run, state.start), 0, 0);
   }
 
   /**
    * Extends the last value over the windows up to `until`: the time of the next value, or just
    * after the range.
    */
-  *#hold(
-    run: AggregateRun,
-    follower: Follower,
-    until: number,
-    isRow: boolean,
-  ): Generator<undefined> {
-    const { value, time, kind, index, call } = follower;
+  *#hold(run: AggregateRun, state: CallState, until: number, isRow: boolean): Generator<undefined> {
+    const { value, time, kind, index, call } = state;
     if (value === null) return;
     const from = Math.max(time, this.#fragment.scan.from);
     if (from >= until) return;
@@ -234,17 +227,17 @@ export class ConsecutiveRows {
   }
 }
 
-function rowAt(rows: WantedRows, i: number): number {
+function rowAt(rows: SelectedRows, i: number): number {
   return rows.selection === undefined ? rows.from + i : rows.selection[i]!;
 }
 
-function takeLast(follower: Follower, block: ScanBlock, rows: WantedRows): void {
-  const input = inputOf(follower.call, block);
+function takeLast(state: CallState, block: ScanBlock, rows: SelectedRows): void {
+  const input = inputOf(state.call, block);
   for (let i = rows.count - 1; i >= 0; i--) {
     const value = valueOf(input, rowAt(rows, i));
     if (value === null) continue;
-    follower.value = value instanceof Uint8Array ? value.slice() : value;
-    follower.time = block.ts()[rowAt(rows, i)]!;
+    state.value = value instanceof Uint8Array ? value.slice() : value;
+    state.time = block.ts()[rowAt(rows, i)]!;
     return;
   }
 }
@@ -253,9 +246,9 @@ function takeLast(follower: Follower, block: ScanBlock, rows: WantedRows): void 
  * The increase of a counter at each selected row. After a reset, it is assumed to have restarted
  * from 0.
  */
-function stepsOf(follower: Follower, input: Vector, length: number, rows: WantedRows): Vector {
+function stepsOf(state: CallState, input: Vector, length: number, rows: SelectedRows): Vector {
   const data = new Float64Array(length).fill(NaN);
-  let before = follower.value as number | bigint | null;
+  let before = state.value as number | bigint | null;
   for (let i = 0; i < rows.count; i++) {
     const row = rowAt(rows, i);
     const value = valueOf(input, row) as number | bigint | null;
@@ -269,7 +262,7 @@ function stepsOf(follower: Follower, input: Vector, length: number, rows: Wanted
           : Number(BigInt(value) - BigInt(before));
     before = value;
   }
-  follower.value = before;
+  state.value = before;
   return { kind: 'f64', data, nullCount: -1 };
 }
 

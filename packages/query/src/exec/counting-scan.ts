@@ -9,7 +9,7 @@ import type {
   ScanSpec,
   ScanTable,
 } from '../scan.ts';
-import { ScanOver } from './scan-over.ts';
+import { ForwardingScan } from './forwarding-scan.ts';
 
 /** What one fragment read. */
 export interface ScanCounts {
@@ -34,7 +34,7 @@ const COUNT_FIELDS = [
 ] as const satisfies readonly (keyof ScanCounts)[];
 
 /** A scan that counts what is read through it, for `explain analyze`. */
-export class CountingScan extends ScanOver {
+export class CountingScan extends ForwardingScan {
   #tables = 0;
   #newestRows = 0;
   #blocks = 0;

@@ -24,11 +24,11 @@ import { windowCutter } from '../operators/window.ts';
 import type { Fill, FillRole } from '../physical/nodes.ts';
 import { MIN_TIME } from '../types/all-time.ts';
 import type { QueryMemory } from './query-memory.ts';
-import { ticksOf } from './ticks-of-answer.ts';
+import { ticksOf } from './result-ticks.ts';
 import { timesOf } from './time-order.ts';
 
 /** Windows enumerated between two memory checks. */
-const WINDOWS_A_STEP = 4096;
+const WINDOWS_PER_STEP = 4096;
 
 /**
  * The filled rows of all input batches. `expect` is called with the number of result rows, and may
@@ -71,7 +71,7 @@ export function* fillRows(
   };
   const windows = windowCutter(window);
   for (let start = windows.first(first); start <= last; start = windows.next(start))
-    if (starts.push(start) % WINDOWS_A_STEP === 0) counted();
+    if (starts.push(start) % WINDOWS_PER_STEP === 0) counted();
   counted();
   const filler = new Filler(node, all, times, Float64Array.from(starts));
   for (let group = 1; group < bounds.length; group++)

@@ -8,7 +8,7 @@ export interface GroupedSlots {
   readonly slots: Uint32Array;
 }
 
-const NOTHING = new Int32Array(0);
+const EMPTY_TABLE = new Int32Array(0);
 
 /**
  * Maps group keys to group numbers, and (group, window) pairs to slots. A group is identified by
@@ -36,7 +36,7 @@ export class Groups {
    * The hash table of slots, filled lazily with the first `#hashed`. Most queries visit windows in
    * order and never need it.
    */
-  #slotTable: Int32Array = NOTHING;
+  #slotTable: Int32Array = EMPTY_TABLE;
   #hashed = 0;
   #lastSlot = 0;
   /** The greatest slot in (group, window) order. */
@@ -97,23 +97,23 @@ export class Groups {
     const codes = this.#scratch;
     for (let k = 0; k < codes.length; k++)
       codes[k] = this.#columns[k]!.knownCodeAt(vectors[k]!, row);
-    return this.#groupTable[this.#placeOf(codes)]! - 1;
+    return this.#groupTable[this.#findGroupBucket(codes)]! - 1;
   }
 
   /**
    * Returns the group whose key is that of `group`, with key column `positions[i].at` replaced by
    * row `row` of `vectors[i]`.
    */
-  groupBeside(
+  groupWithColumns(
     group: number,
-    places: readonly { readonly at: number }[],
+    positions: readonly { readonly at: number }[],
     vectors: readonly Vector[],
     row: number,
   ): number {
     const codes = this.#scratch;
     for (let k = 0; k < codes.length; k++) codes[k] = this.#codes[k]![group]!;
-    for (let i = 0; i < places.length; i++) {
-      const { at } = places[i]!;
+    for (let i = 0; i < positions.length; i++) {
+      const { at } = positions[i]!;
       codes[at] = this.#columns[at]!.codeAt(vectors[i]!, row);
     }
     return this.#groupOf(codes);
@@ -133,7 +133,7 @@ export class Groups {
     if (this.#isSlot(last + 1, group, window)) return (this.#lastSlot = last + 1);
     if (this.#isBeyondTop(group, window)) return (this.#topSlot = this.#addSlot(group, window));
     this.#hashSlots();
-    const known = this.#slotTable[this.#findSlot(group, window)]! - 1;
+    const known = this.#slotTable[this.#findSlotBucket(group, window)]! - 1;
     return known >= 0 ? (this.#lastSlot = known) : this.#addSlot(group, window);
   }
 
@@ -191,7 +191,7 @@ export class Groups {
   }
 
   /** The bucket of the group with these codes, or the free bucket where it belongs. */
-  #placeOf(codes: Float64Array): number {
+  #findGroupBucket(codes: Float64Array): number {
     const table = this.#groupTable;
     const mask = table.length - 1;
     let at = hashCodes(codes) & mask;
@@ -201,7 +201,7 @@ export class Groups {
 
   #groupOf(codes: Float64Array): number {
     const table = this.#groupTable;
-    const at = this.#placeOf(codes);
+    const at = this.#findGroupBucket(codes);
     if (table[at] !== 0) return table[at]! - 1;
     const group = this.#count++;
     table[at] = group + 1;
@@ -235,7 +235,7 @@ export class Groups {
   }
 
   /** The bucket of the slot, or the free bucket where it belongs. */
-  #findSlot(group: number, window: number): number {
+  #findSlotBucket(group: number, window: number): number {
     const table = this.#slotTable;
     const mask = table.length - 1;
     let at = slotHash(group, window) & mask;
@@ -256,16 +256,16 @@ export class Groups {
     }
     for (; this.#hashed < this.#slots; this.#hashed++) {
       const [group, window] = [this.#slotGroup[this.#hashed]!, this.#slotWindow[this.#hashed]!];
-      this.#slotTable[this.#findSlot(group, window)] = this.#hashed + 1;
+      this.#slotTable[this.#findSlotBucket(group, window)] = this.#hashed + 1;
     }
   }
 }
 
 /** Sorts indexes by their values in `numbers`. They are usually sorted already. */
-function sortByNumber(places: Uint32Array, numbers: Float64Array): void {
-  for (let i = 1; i < places.length; i++) {
-    if (numbers[places[i]!]! >= numbers[places[i - 1]!]!) continue;
-    places.sort((a, b) => numbers[a]! - numbers[b]!);
+function sortByNumber(indexes: Uint32Array, numbers: Float64Array): void {
+  for (let i = 1; i < indexes.length; i++) {
+    if (numbers[indexes[i]!]! >= numbers[indexes[i - 1]!]!) continue;
+    indexes.sort((a, b) => numbers[a]! - numbers[b]!);
     return;
   }
 }

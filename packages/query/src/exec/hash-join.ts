@@ -51,7 +51,7 @@ export async function* hashJoin(
 }
 
 /** Pairs tested between two pauses if the host has no `isDue`. */
-const PAIRS_A_PAUSE = 65_536;
+const PAIRS_PER_PAUSE = 65_536;
 
 /** Joins left batches to the buffered right rows, a bounded number of pairs at a time. */
 class Probe {
@@ -82,7 +82,7 @@ class Probe {
   }
 
   isDue(): boolean {
-    const isDue = this.pairs - this.#pausedAt >= PAIRS_A_PAUSE;
+    const isDue = this.pairs - this.#pausedAt >= PAIRS_PER_PAUSE;
     if (isDue) this.#pausedAt = this.pairs;
     return isDue;
   }

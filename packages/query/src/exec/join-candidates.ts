@@ -88,12 +88,12 @@ function keepLatest(
   times: Float64Array,
   own: Float64Array,
   takesEqual: boolean,
-  most: number,
+  limit: number,
   { from, to }: Runs,
 ): void {
   for (let row = 0, hint = 0; row < own.length; row++) {
     to[row] = hint = search(times, own[row]!, takesEqual, from[row]!, to[row]!, hint);
-    if (hint - most > from[row]!) from[row] = hint - most;
+    if (hint - limit > from[row]!) from[row] = hint - limit;
   }
 }
 
@@ -102,12 +102,12 @@ function keepEarliest(
   times: Float64Array,
   own: Float64Array,
   skipsEqual: boolean,
-  most: number,
+  limit: number,
   { from, to }: Runs,
 ): void {
   for (let row = 0, hint = 0; row < own.length; row++) {
     from[row] = hint = search(times, own[row]!, skipsEqual, from[row]!, to[row]!, hint);
-    if (hint + most < to[row]!) to[row] = hint + most;
+    if (hint + limit < to[row]!) to[row] = hint + limit;
   }
 }
 

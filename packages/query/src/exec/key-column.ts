@@ -36,7 +36,7 @@ export class KeyColumn {
       case 'str':
         if (isNullString(vector, row)) return NaN;
         this.#strings ??= new Dictionary();
-        return this.#strings.number(vector.bytes, vector.offsets[row]!, vector.offsets[row + 1]!);
+        return this.#strings.intern(vector.bytes, vector.offsets[row]!, vector.offsets[row + 1]!);
     }
   }
 
@@ -62,7 +62,7 @@ export class KeyColumn {
     if (typeof value === 'number') return value + 0;
     if (typeof value === 'bigint') return this.#codeOfInteger(value);
     this.#strings ??= new Dictionary();
-    return this.#strings.number(value, 0, value.length);
+    return this.#strings.intern(value, 0, value.length);
   }
 
   /** Decodes a code. A string is returned as a view. */

@@ -72,7 +72,7 @@ async function* piecesOf(
     held.push(batch);
     rows += batch.rows;
     bytes += 2 * batchBytes(batch);
-    if (rows < PIECE_ROWS && claim.fits(bytes)) continue;
+    if (rows < PIECE_ROWS && claim.trySet(bytes)) continue;
     yield await arrange(held, columns, partitioning, host);
     [rows, bytes] = [0, 0];
     claim.set(0);

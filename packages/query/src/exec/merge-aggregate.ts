@@ -4,7 +4,7 @@ import { grown, grownLength } from '../functions/aggregator.ts';
 import type { Aggregator } from '../functions/aggregator.ts';
 import { valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
+import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { AggregateMerge, AggregateShape } from '../physical/nodes.ts';
 import type { PlanColumn } from '../types/metadata.ts';
 import { Groups } from './groups.ts';
@@ -19,7 +19,7 @@ const COMPANION_BYTES = 64;
 /** Bytes per slot needed to order the result. */
 const ORDER_BYTES = 16;
 /** Rows or groups processed between two yield points. */
-export const STEP = 64;
+export const ROWS_PER_STEP = 64;
 
 /**
  * Merges the partial states of aggregate fragments and produces the result rows, ordered by group
@@ -49,7 +49,7 @@ export class AggregateMerger {
     this.#shape = shape;
     this.#merge = merge;
     this.#groups = new Groups(shape.groupBy.length);
-    const hasBounds = shape.window !== undefined && !hasFixedPlaces(shape.window);
+    const hasBounds = shape.window !== undefined && !isIntervalWindow(shape.window);
     this.#bounds = hasBounds
       ? { starts: new Float64Array(0), ends: new Float64Array(0) }
       : undefined;
@@ -78,17 +78,17 @@ export class AggregateMerger {
     const starts = batch.columns[keys];
     const windows =
       this.#shape.window !== undefined && starts?.kind === 'f64' ? starts.data : undefined;
-    for (let from = 0; from < batch.rows; from += STEP) {
-      if (from > 0) yield STEP;
+    for (let from = 0; from < batch.rows; from += ROWS_PER_STEP) {
+      if (from > 0) yield ROWS_PER_STEP;
       this.#addRows(batch, states, windows, from);
     }
     let held = 0;
     for (const aggregator of this.#aggregators) held += aggregator.heldBytes?.() ?? 0;
     if (held !== this.#heldBytes) {
       this.#heldBytes = held;
-      this.#count();
+      this.#updateClaim();
     }
-    yield batch.rows % STEP || STEP;
+    yield batch.rows % ROWS_PER_STEP || ROWS_PER_STEP;
   }
 
   #addRows(
@@ -97,7 +97,7 @@ export class AggregateMerger {
     windows: Float64Array | undefined,
     from: number,
   ): void {
-    const to = Math.min(batch.rows, from + STEP);
+    const to = Math.min(batch.rows, from + ROWS_PER_STEP);
     for (let row = from; row < to; row++) {
       const group = this.#groups.groupAt(batch.columns, row);
       const slot = this.#slot(group, windows?.[row] ?? 0);
@@ -138,13 +138,13 @@ export class AggregateMerger {
     const slot = this.#groups.slot(group, window);
     if (slot >= this.#grownSlots) {
       this.#grownSlots = grownLength(this.#grownSlots, slot + 1);
-      this.#count();
+      this.#updateClaim();
       for (const aggregator of this.#aggregators) aggregator.grow(this.#grownSlots);
     }
     return slot;
   }
 
-  #count(): void {
+  #updateClaim(): void {
     const companions = this.#companions.length * this.#shape.companions.length * COMPANION_BYTES;
     const states = this.#grownSlots * this.#aggregators.length * STATE_BYTES;
     this.#claim.set(this.#groups.byteSize + states + companions + this.#heldBytes);
@@ -158,7 +158,7 @@ export class AggregateMerger {
       this.#slot(this.#groups.group([]), 0);
     const slots = this.#groups.slots;
     if (slots === 0) return;
-    const isLong = slots > STEP;
+    const isLong = slots > ROWS_PER_STEP;
     this.#memory.claim().set(slots * ORDER_BYTES);
     const grouped = this.#groups.grouped();
     if (isLong) yield undefined;
@@ -185,7 +185,7 @@ export class AggregateMerger {
     if (order.groups === 'descending') numbers?.reverse();
     let waiting: number[] = [];
     for (let i = 0; i < this.#groups.count; i++) {
-      if ((i + 1) % STEP === 0) yield undefined;
+      if ((i + 1) % ROWS_PER_STEP === 0) yield undefined;
       for (const row of this.#rowsOfGroup(numbers?.[i] ?? i, grouped, source)) {
         if (waiting.push(row) < size) continue;
         yield take(waiting);
@@ -199,7 +199,7 @@ export class AggregateMerger {
   #linkWindows({ starts, slots }: GroupedSlots): void {
     const { window } = this.#shape;
     const linked = this.#aggregators.filter((aggregator) => aggregator.link !== undefined);
-    if (linked.length === 0 || !hasFixedPlaces(window)) return;
+    if (linked.length === 0 || !isIntervalWindow(window)) return;
     const windows = windowCutter(window);
     if (windows.overlaps) return;
     const { slotWindow } = this.#groups;

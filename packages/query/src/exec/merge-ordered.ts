@@ -6,7 +6,7 @@ import { mergeInOrder } from '../sort/merge-in-order.ts';
 import { RowOrder } from '../sort/row-order.ts';
 import { sortRows } from './sort-rows.ts';
 import type { RunningHost } from './plan-host.ts';
-import { saysUnordered } from './unordered.ts';
+import { isUnorderedMarker } from './unordered.ts';
 
 type Stream = AsyncIterator<Uint8Array>;
 
@@ -27,7 +27,7 @@ export async function* mergeOrdered(
   if (!areOrdered.every(Boolean)) {
     const shown = types.map((_, i) => i);
     const sorting = { keys, types: [...types, SqlType.TIMESTAMP], shown, limit: merge.limit };
-    yield* sortRows(inTurn(started), sorting, host);
+    yield* sortRows(concatenated(started), sorting, host);
     return;
   }
   const size = Math.min(batchRows(types.length), Math.max(1, merge.limit ?? Infinity));
@@ -47,7 +47,7 @@ class StartedStream implements AsyncIterator<Batch> {
   /** Reads the first batch. Returns false if the stream is unsorted. */
   async start(): Promise<boolean> {
     this.#first = await this.#stream.next();
-    return this.#first.done === true || !saysUnordered(this.#first.value);
+    return this.#first.done === true || !isUnorderedMarker(this.#first.value);
   }
 
   async next(): Promise<IteratorResult<Batch>> {
@@ -57,7 +57,7 @@ class StartedStream implements AsyncIterator<Batch> {
   }
 }
 
-async function* inTurn(streams: readonly StartedStream[]): AsyncGenerator<Batch> {
+async function* concatenated(streams: readonly StartedStream[]): AsyncGenerator<Batch> {
   for (const stream of streams)
     for (let step = await stream.next(); step.done !== true; step = await stream.next())
       if (step.value.rows > 0) yield step.value;

@@ -4,13 +4,13 @@ import type { Batch } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
 import type { AggregateMerge, Gather, Values } from '../physical/nodes.ts';
 import type { PlanColumn } from '../types/metadata.ts';
-import { AggregateMerger, STEP } from './merge-aggregate.ts';
+import { AggregateMerger, ROWS_PER_STEP } from './merge-aggregate.ts';
 import { mergeOrdered } from './merge-ordered.ts';
-import { answerOfOne } from './one-batch.ts';
+import { resultOfOneBatch } from './one-batch.ts';
 import type { RunningHost } from './plan-host.ts';
 
 /** Partial states merged between two pauses if the host has no `isDue`: a few ms of work. */
-const ROWS_A_TURN = 8192;
+const ROWS_PER_PAUSE = 8192;
 
 /** The services that a merge needs from its host. */
 type MergeHost = Omit<RunningHost, 'open'>;
@@ -80,7 +80,7 @@ async function* mergeAggregate(
   if (iterators.length === 1) {
     const first = await started[0]!;
     second = first.done ? undefined : await iterators[0]!.next();
-    const direct = second?.done === true ? answerOfOne(merge, first.value) : undefined;
+    const direct = second?.done === true ? resultOfOneBatch(merge, first.value) : undefined;
     if (direct !== undefined) return yield* direct;
   }
   const merger = new AggregateMerger(merge, memory);
@@ -90,7 +90,8 @@ async function* mergeAggregate(
     for (; !step.done; step = second ?? (await iterator.next()), second = undefined) {
       for (const added of merger.add(step.value)) {
         rows += added;
-        if (isDue === undefined ? rows < ROWS_A_TURN : rows < STEP || !isDue()) continue;
+        if (isDue === undefined ? rows < ROWS_PER_PAUSE : rows < ROWS_PER_STEP || !isDue())
+          continue;
         rows = 0;
         await pause();
       }

@@ -3,7 +3,7 @@ import type { Batch, TagValue, Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
 import { sameRowsEnd, takeBatch } from '../operators/vectors.ts';
-import { hasFixedPlaces } from '../operators/window.ts';
+import { isIntervalWindow } from '../operators/window.ts';
 import type { AggregateMerge } from '../physical/nodes.ts';
 import { compareKeys } from '../sort/row-order.ts';
 
@@ -22,20 +22,20 @@ interface KeyRun {
  * vgroup. The batch has each slot once, so its rows only have to be ordered. Returns undefined if
  * the batch needs the general merge.
  */
-export function answerOfOne(
+export function resultOfOneBatch(
   merge: AggregateMerge,
   bytes: Uint8Array,
 ): readonly Batch[] | undefined {
   const { shape, outputs, order } = merge;
   const { groupBy, window } = shape;
-  if (shape.companions.length > 0 || (window !== undefined && !hasFixedPlaces(window)))
+  if (shape.companions.length > 0 || (window !== undefined && !isIntervalWindow(window)))
     return undefined;
   const batch = decodeOwnBatch(bytes);
   const { rows, columns: states } = batch;
   const starts = window === undefined ? undefined : states[groupBy.length]!;
   if (starts !== undefined && starts.kind !== 'f64') return undefined;
   const results = resultsOf(merge, states, rows);
-  if (results === undefined || !haveAll(results, rows)) return undefined;
+  if (results === undefined || !hasResultInEveryRow(results, rows)) return undefined;
   const columns: Vector[] = [];
   for (const output of outputs) {
     if (output.kind === 'function') columns.push(results[output.index]!);
@@ -125,7 +125,7 @@ function resultsOf(
 }
 
 /** Whether the first function has a result in every row. Otherwise rows may have to be dropped. */
-function haveAll(results: readonly Vector[], rows: number): boolean {
+function hasResultInEveryRow(results: readonly Vector[], rows: number): boolean {
   const first = results[0];
   if (first?.kind !== 'f64') return false;
   const { data } = first;

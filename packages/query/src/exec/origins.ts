@@ -6,7 +6,7 @@ import type { TagValue, Vector } from '@tdnode/common';
 import type { GroupKey } from '@tdnode/contracts';
 import { valueOf } from '../functions/cells.ts';
 import { lowerBound } from '../functions/ranges.ts';
-import type { WantedRows } from '../operators/block-rows.ts';
+import type { SelectedRows } from '../operators/block-rows.ts';
 import { batchBytes, takeRows } from '../operators/vectors.ts';
 import type { ScanBlock, ScanTable } from '../scan.ts';
 
@@ -49,7 +49,7 @@ export class Origins {
   }
 
   /** Copies the selected rows of a block, which `ofRows` then refers to. */
-  keep(block: ScanBlock, { selection, from, count }: WantedRows): void {
+  keep(block: ScanBlock, { selection, from, count }: SelectedRows): void {
     const rows =
       selection?.subarray(0, count) ?? Uint32Array.from({ length: count }, (_, i) => from + i);
     const times = block.ts();

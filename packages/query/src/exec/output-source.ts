@@ -5,7 +5,7 @@ import { valueOf } from '../functions/cells.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { takeRows } from '../operators/vectors.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
+import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { AggregateOutput } from '../physical/nodes.ts';
 import type { AggregateOrder, PlanColumn } from '../types/metadata.ts';
 import type { Groups } from './groups.ts';
@@ -49,7 +49,7 @@ export class OutputSource {
     },
   ) {
     const { slots, window } = sizes;
-    if (hasFixedPlaces(window)) this.#windows = windowCutter(window);
+    if (isIntervalWindow(window)) this.#windows = windowCutter(window);
     this.#bounds = sizes.bounds;
     this.#results = aggregators.map((aggregator) => aggregator.result(slots));
     this.#groups = groups;

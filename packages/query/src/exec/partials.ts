@@ -2,7 +2,7 @@ import { SqlType, batchRows, encodeBatch, type TagValue, type Vector } from '@td
 import type { GroupKey } from '@tdnode/contracts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { sliceVector } from '../operators/vectors.ts';
-import { hasFixedPlaces } from '../operators/window.ts';
+import { isIntervalWindow } from '../operators/window.ts';
 import type { AggregateRun } from './aggregate-run.ts';
 
 /**
@@ -42,7 +42,7 @@ export function* emitPartials(run: AggregateRun, isPiece = false): Generator<Uin
       const starts = new Float64Array(to - from);
       for (let row = from; row < to; row++) starts[row - from] = groups.slotWindow[slotOf(row)]!;
       columns.push({ kind: 'f64', data: starts, nullCount: 0 });
-      if (!hasFixedPlaces(window))
+      if (!isIntervalWindow(window))
         for (const side of [0, 1])
           columns.push(column(SqlType.DOUBLE, (row) => run.boundsOf(slotOf(row))[side]!));
     }

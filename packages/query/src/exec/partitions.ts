@@ -17,7 +17,7 @@ import {
 import type { Partitioning } from '../physical/nodes.ts';
 import type { PlanColumn } from '../types/metadata.ts';
 import { RowOrder } from '../sort/row-order.ts';
-import { sortInTurns } from '../sort/sort-in-turns.ts';
+import { sortWithPauses } from '../sort/sort-with-pauses.ts';
 import { sortRows } from './sort-rows.ts';
 import { Groups } from './groups.ts';
 import type { RunningHost } from './plan-host.ts';
@@ -69,7 +69,7 @@ export async function* partitionsOf(
       rows += batch.rows;
       bytes += bytesToArrange(batch);
       if (!canSpill) claim.set(bytes);
-      else if (!claim.fits(bytes)) {
+      else if (!claim.trySet(bytes)) {
         claim.set(0);
         const sorted = sortRows(followedBy(held, source), byKeys(keys, columns), host);
         yield* partitionsOf(sorted, columns, { ...partitioning, contiguous: keys }, host);
@@ -135,34 +135,34 @@ async function* followedBy(first: Batch[], rest: AsyncIterator<Batch>): AsyncGen
 /** Partitions are ordered by their first rows, and the sort is stable. Empties `batches`. */
 export async function arrange(
   batches: Batch[],
-  heads: readonly PlanColumn[],
+  resultColumns: readonly PlanColumn[],
   { keys, order }: Pick<Partitioning, 'keys' | 'order'>,
   { pause }: Pick<RunningHost, 'pause'>,
 ): Promise<Partitions> {
   const count = batches.reduce((sum, { rows }) => sum + rows, 0);
-  const breathe = async (): Promise<void> => (count > PIECE_ROWS ? pause() : undefined);
+  const pauseIfLarge = async (): Promise<void> => (count > PIECE_ROWS ? pause() : undefined);
   const columns: Vector[] = [];
-  for (const [at, { type }] of heads.entries()) {
+  for (const [at, { type }] of resultColumns.entries()) {
     columns.push(concatColumn(batches, at, type));
-    await breathe();
+    await pauseIfLarge();
   }
   batches.length = 0;
   const rows = { rows: count, columns };
   const groups = new Groups(keys.length);
   const vectors = keys.map((at) => columns[at]!);
   const rowOrder = new RowOrder(order);
-  const asGiven = await boundsAsGiven(rows, vectors, groups, rowOrder, breathe);
+  const asGiven = await boundsAsGiven(rows, vectors, groups, rowOrder, pauseIfLarge);
   if (asGiven !== undefined) return { rows, bounds: asGiven, groups };
   const groupOf = new Uint32Array(count);
   for (let from = 0; from < count; from += PIECE_ROWS) {
     numberGroups(vectors, groups, groupOf, from, Math.min(count, from + PIECE_ROWS));
-    await breathe();
+    await pauseIfLarge();
   }
   const { bounds, selection } = byGroup(groupOf, groups.count);
   if (order.length > 0) await sortPartitions(rows, rowOrder, bounds, selection, pause);
   for (const [at, vector] of columns.entries()) {
     columns[at] = takeRows(vector, selection);
-    await breathe();
+    await pauseIfLarge();
   }
   return { rows, bounds, groups };
 }
@@ -176,7 +176,7 @@ async function boundsAsGiven(
   keys: readonly Vector[],
   groups: Groups,
   order: RowOrder,
-  breathe: () => Promise<void>,
+  pauseIfLarge: () => Promise<void>,
 ): Promise<Uint32Array | undefined> {
   let starts: Int32Array = new Int32Array(0);
   for (let row = 0, last = -1; row < rows.rows;) {
@@ -189,7 +189,7 @@ async function boundsAsGiven(
       last = group;
       row = end;
     }
-    await breathe();
+    await pauseIfLarge();
   }
   const bounds = new Uint32Array(groups.count + 1);
   bounds.set(starts.subarray(0, groups.count));
@@ -236,7 +236,7 @@ async function sortPartitions(
   for (let p = 0, paused = 0; p + 1 < bounds.length; p++) {
     const part = selection.subarray(bounds[p], bounds[p + 1]);
     if (!isInOrder(part, compare)) {
-      const sorted = await sortInTurns(
+      const sorted = await sortWithPauses(
         part.length,
         (a, b) => compare(part[a]!, part[b]!) || a - b,
         pause,

@@ -9,7 +9,7 @@ test('large queries leave memory for small ones, and the total stays within the 
   const query = (): QueryMemory => new QueryMemory(60 * MIB, pool);
   const [long, other] = [query().claim(), query().claim()];
   long.set(50 * MIB);
-  expect(other.fits(30 * MIB)).toBe(false);
+  expect(other.trySet(30 * MIB)).toBe(false);
   other.set(20 * MIB);
   const short = [1, 2, 3].map(() => query().claim());
   for (const claim of short) claim.set(3 * MIB);
@@ -31,8 +31,8 @@ test('a rejected claim changes nothing, and releasing a query returns all its me
   const memory = new QueryMemory(10 * MIB, pool);
   const [one, two] = [memory.claim(), memory.claim()];
   one.set(6 * MIB);
-  expect(two.fits(5 * MIB)).toBe(false);
-  expect(two.fits(4 * MIB)).toBe(true);
+  expect(two.trySet(5 * MIB)).toBe(false);
+  expect(two.trySet(4 * MIB)).toBe(true);
   expect(pool.takenBytes).toBe(10 * MIB);
   memory.release();
   expect(pool.takenBytes).toBe(0);

@@ -4,10 +4,10 @@ import { ErrorCode, TaosError, isHeapFull, type SharedPool } from '@tdnode/commo
  * A query of at most this size is small: it runs even if the thread's heap is nearly full and large
  * queries have used up their share.
  */
-const SHORT_BYTES = 4 * 1024 * 1024;
+const SMALL_QUERY_BYTES = 4 * 1024 * 1024;
 
 /** The share of the pool that large queries may use. */
-const SHARE_OF_LONG = 7 / 8;
+const LARGE_QUERY_SHARE = 7 / 8;
 
 /**
  * Accounts for the memory of one fragment, or of one plan at the coordinator. Each data structure
@@ -42,7 +42,7 @@ export class QueryMemory {
     const held = this.#bytes + bytes;
     const tooMuch = bytes > 0 ? this.#check(held) : undefined;
     if (tooMuch !== undefined) return tooMuch;
-    const share = held > SHORT_BYTES ? SHARE_OF_LONG : 1;
+    const share = held > SMALL_QUERY_BYTES ? LARGE_QUERY_SHARE : 1;
     if (this.#pool?.change(this.#bytes, held, share) === false) {
       const { takenBytes, limitBytes, sizeBytes } = this.#pool;
       const bound = limitBytes < sizeBytes ? 'what memoryLimit leaves them' : 'queryBufferSize';
@@ -65,7 +65,7 @@ export class QueryMemory {
       return refused(
         `the query would hold ${held} bytes, its budget is ${this.#budgetBytes}: narrow the time range, add a limit, or use fewer groups`,
       );
-    if (held > SHORT_BYTES && isHeapFull())
+    if (held > SMALL_QUERY_BYTES && isHeapFull())
       return refused(
         `the memory of this thread is nearly full, and the query would hold ${held} bytes: retry when other queries have finished, or use fewer groups`,
       );
@@ -96,7 +96,7 @@ export class MemoryClaim {
    * Like `set`, for callers that have a fallback: returns false and changes nothing instead of
    * throwing.
    */
-  fits(bytes: number): boolean {
+  trySet(bytes: number): boolean {
     return this.#change(bytes) === undefined;
   }
 

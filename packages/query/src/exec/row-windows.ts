@@ -7,7 +7,7 @@ import type { Member } from '@tdnode/codec';
 import { timeArithmetic, type TagValue, type TimeArithmetic } from '@tdnode/common';
 import type { RowWindow, Window } from '@tdnode/contracts';
 import { isNull, valueOf } from '../functions/cells.ts';
-import type { WantedRows } from '../operators/block-rows.ts';
+import type { SelectedRows } from '../operators/block-rows.ts';
 import type { ScanBlock } from '../scan.ts';
 import type { BlockRange } from './block-range.ts';
 
@@ -18,7 +18,7 @@ type Take = (window: number, from: number, to: number) => void;
 
 /** Cuts the selected rows of blocks into windows. */
 export interface RowWindows {
-  cut(block: ScanBlock, rows: WantedRows, range: BlockRange, take: Take): void;
+  cut(block: ScanBlock, rows: SelectedRows, range: BlockRange, take: Take): void;
   /** The number of a window that has not been closed, and is excluded from the result. */
   readonly unfinished?: number | undefined;
 }
@@ -47,7 +47,7 @@ class Sessions implements RowWindows {
     this.#times = timeArithmetic(window.precision);
   }
 
-  cut(_block: ScanBlock, _rows: WantedRows, { ts, from, to }: BlockRange, take: Take): void {
+  cut(_block: ScanBlock, _rows: SelectedRows, { ts, from, to }: BlockRange, take: Take): void {
     let start = from;
     for (let i = from; i < to; i++) {
       if (this.#last === this.#last && this.#times.between(this.#last, ts[i]!) > this.#gap) {
@@ -71,7 +71,7 @@ class States implements RowWindows {
     this.#index = window.index;
   }
 
-  cut(block: ScanBlock, rows: WantedRows, { from, to }: BlockRange, take: Take): void {
+  cut(block: ScanBlock, rows: SelectedRows, { from, to }: BlockRange, take: Take): void {
     const vector = block.column(this.#index);
     let start = from;
     for (let i = from; i < to; i++) {
@@ -108,7 +108,7 @@ class Events implements RowWindows {
     this.#window = window;
   }
 
-  cut(block: ScanBlock, rows: WantedRows, { from, to }: BlockRange, take: Take): void {
+  cut(block: ScanBlock, rows: SelectedRows, { from, to }: BlockRange, take: Take): void {
     const [opens, closes] = [block.column(this.#window.opens), block.column(this.#window.closes)];
     let start = from;
     for (let i = from; i < to; i++) {
@@ -135,7 +135,7 @@ class Counts implements RowWindows {
     this.#window = window;
   }
 
-  cut(_block: ScanBlock, _rows: WantedRows, { from, to }: BlockRange, take: Take): void {
+  cut(_block: ScanBlock, _rows: SelectedRows, { from, to }: BlockRange, take: Take): void {
     const { rows, step } = this.#window;
     const shift = from - this.#seen;
     const first = Math.max(0, Math.floor((this.#seen - rows) / step) + 1);
@@ -150,6 +150,6 @@ class Counts implements RowWindows {
 }
 
 /** Maps an index of the range to a row of the block. */
-function rowAt(rows: WantedRows, index: number): number {
+function rowAt(rows: SelectedRows, index: number): number {
   return rows.selection === undefined ? index : rows.selection[index]!;
 }

@@ -16,7 +16,7 @@ import { tablesOfFragment, type FilteredTable } from './table-list.ts';
  * Bounds on the tables read together: enough to pay for the setup, and few enough to keep their
  * list small.
  */
-const LEAST_TABLES = 16;
+const MIN_BATCH_TABLES = 16;
 const CHUNK_TABLES = 16_384;
 /** The cost of a scan step that returns no rows, such as reading an index page. */
 const STEP_UNITS = 10_000;
@@ -49,10 +49,11 @@ function* runTables(
   let run = first;
   for (const filtered of tables)
     if (filtered === undefined) yield undefined;
-    else if (!isKnown(run, filtered, context.scan)) run = yield* runTable(run, filtered, context);
+    else if (!tryAddWithoutScan(run, filtered, context.scan))
+      run = yield* runTable(run, filtered, context);
     else {
       if (context.slice.spend(BLOCK_UNITS)) yield undefined;
-      if (run.isFull) run = yield* beginAnew(run);
+      if (run.isFull) run = yield* emitAndRestart(run);
     }
   return run;
 }
@@ -90,15 +91,16 @@ function* runChunk(
     nullsOnly,
   };
   const tids = tables.map(({ table }) => table.tid);
-  const batches = tids.length < LEAST_TABLES ? undefined : context.scan.openBatches?.(tids, spec);
+  const batches =
+    tids.length < MIN_BATCH_TABLES ? undefined : context.scan.openBatches?.(tids, spec);
   if (batches === undefined) return yield* runTables(first, chunk, context);
   const aggregate = new BatchAggregate(fragment, tables);
   let run = first;
   for (const batch of batches) {
     if (context.slice.spend(batch === undefined ? STEP_UNITS : aggregate.add(run, batch)))
       yield undefined;
-    run.checkHeld();
-    if (run.isFull) run = yield* beginAnew(run);
+    run.updateHeldBytes();
+    if (run.isFull) run = yield* emitAndRestart(run);
   }
   return yield* runTables(
     run,
@@ -111,7 +113,11 @@ function* runChunk(
  * Aggregates a table without opening a cursor, from the cached newest row or a row count. Returns
  * false if it must be read. This is the hot path for millions of small tables.
  */
-function isKnown(run: AggregateRun, { table, condition }: FilteredTable, scan: Scan): boolean {
+function tryAddWithoutScan(
+  run: AggregateRun,
+  { table, condition }: FilteredTable,
+  scan: Scan,
+): boolean {
   if (condition !== undefined) return false;
   if (run.edge === 'newest') return !run.origins.keepsRows && readNewestRow(run, table, scan);
   if (!run.countsOnly || run.bound !== undefined) return false;
@@ -141,7 +147,7 @@ function* runTable(
   const { lookBack } = run.fragment;
   const consecutive = lookBack && new ConsecutiveRows(run.fragment, lookBack, filtered, slice);
   if (consecutive !== undefined) yield* consecutive.begin(scan);
-  finder.turnTo(scanned, filtered.condition);
+  finder.switchTable(scanned, filtered.condition);
   const cursor = scan.open(filtered.table, {
     colIds: run.colIds,
     from: scanned.from,
@@ -152,19 +158,19 @@ function* runTable(
   let group: number | undefined;
   try {
     for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
-      if (group !== undefined && run.bound?.isBehind(block, group) === true) break;
+      if (group !== undefined && run.bound?.isBeyondBound(block, group) === true) break;
       const rows = finder.find(block);
       let { units } = rows;
       if (rows.count > 0) {
         group ??= run.groupOf(filtered.table);
         const whole = consecutive === undefined ? block : yield* consecutive.add(run, block, rows);
         units += run.addBlock(whole, rows, group, origin);
-        run.checkHeld();
+        run.updateHeldBytes();
       }
       if (slice.spend(units + BLOCK_UNITS)) yield undefined;
-      if (reading !== undefined && rows.count > 0 && isSettled(run, block)) break;
+      if (reading !== undefined && rows.count > 0 && hasFoundAllRows(run, block)) break;
       if (!run.isFull) continue;
-      run = yield* beginAnew(run);
+      run = yield* emitAndRestart(run);
       origin = run.originOf(filtered.table);
       group = undefined;
     }
@@ -172,17 +178,17 @@ function* runTable(
     cursor.close();
   }
   if (consecutive !== undefined) yield* consecutive.end(run);
-  return run.isFull ? yield* beginAnew(run) : run;
+  return run.isFull ? yield* emitAndRestart(run) : run;
 }
 
 /** Sends a run's partial states, and returns a new run for the remaining rows. */
-function* beginAnew(run: AggregateRun): Generator<Uint8Array, AggregateRun> {
+function* emitAndRestart(run: AggregateRun): Generator<Uint8Array, AggregateRun> {
   yield* emitPartials(run, true);
   return new AggregateRun(run.fragment, run.claim);
 }
 
 /** Whether every call has found its row of this table in the block just read. */
-function isSettled(run: AggregateRun, block: ScanBlock): boolean {
+function hasFoundAllRows(run: AggregateRun, block: ScanBlock): boolean {
   for (const call of run.calls) {
     if (call.name === 'last_row' || call.input === TIME_INPUT) continue;
     const stats = block.stats(call.input);

@@ -5,7 +5,7 @@
  */
 import { MAX_BATCH_ROWS } from '@tdnode/common';
 import type { RowsFragment } from '@tdnode/contracts';
-import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
+import { BlockRowsFinder, type SelectedRows } from '../operators/block-rows.ts';
 import { Projector, constantBytes } from '../operators/project.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
 import type { QueryMemory } from './query-memory.ts';
@@ -19,7 +19,7 @@ const POOL_SLACK = 16;
 const MAX_POOL_BYTES = 8 << 20;
 
 /** Whether the fragment's limit is small enough for `runEarliest`. */
-export function isShort({ limit, outputs }: RowsFragment): boolean {
+export function hasSmallLimit({ limit, outputs }: RowsFragment): boolean {
   if (limit === undefined || limit > MAX_BATCH_ROWS) return false;
   return limit * (outputs.length * 8 + constantBytes(outputs)) <= MAX_POOL_BYTES;
 }
@@ -75,7 +75,7 @@ class Pool {
   readonly #fragment: RowsFragment;
   #projector: Projector;
   /** The time of the last row within the limit, as of the last pruning. */
-  #bar: number;
+  #cutoff: number;
 
   /** The memory of a pool. Two copies exist during pruning. */
   static bytesFor({ limit = MAX_BATCH_ROWS, outputs }: RowsFragment): number {
@@ -86,7 +86,7 @@ class Pool {
     this.limit = fragment.limit ?? MAX_BATCH_ROWS;
     this.#fragment = fragment;
     this.#projector = this.#newProjector();
-    this.#bar = fragment.descending ? -Infinity : Infinity;
+    this.#cutoff = fragment.descending ? -Infinity : Infinity;
   }
 
   #newProjector(): Projector {
@@ -96,19 +96,19 @@ class Pool {
 
   /** Whether a row with this time can no longer be in the result. */
   isBeyond(time: number): boolean {
-    return this.#fragment.descending ? time <= this.#bar : time >= this.#bar;
+    return this.#fragment.descending ? time <= this.#cutoff : time >= this.#cutoff;
   }
 
   /** Adds up to `maxRows` rows of a block, in query order. Returns how many were added. */
-  add(filtered: FilteredTable, block: ScanBlock, rows: WantedRows, most: number): number {
+  add(filtered: FilteredTable, block: ScanBlock, rows: SelectedRows, maxRows: number): number {
     const { descending } = this.#fragment;
-    const count = Math.min(rows.count, most);
+    const count = Math.min(rows.count, maxRows);
     const selection = new Uint32Array(count);
     for (let i = 0; i < count; i++) {
       const at = descending ? rows.count - 1 - i : i;
       selection[i] = rows.selection === undefined ? rows.from + at : rows.selection[at]!;
     }
-    if (this.#projector.room < count) this.#prune();
+    if (this.#projector.remainingCapacity < count) this.#prune();
     const vectors = this.#projector.vectorsOf(block);
     const values = this.#projector.valuesOf(filtered.table);
     this.#projector.append({ selection, from: 0, to: count }, vectors, values);
@@ -129,7 +129,7 @@ class Pool {
     const order = this.#order(times);
     const next = this.#newProjector();
     next.append({ selection: order, from: 0, to: order.length }, vectors, []);
-    if (order.length === this.limit) this.#bar = times[order.at(-1)!]!;
+    if (order.length === this.limit) this.#cutoff = times[order.at(-1)!]!;
     this.#projector = next;
   }
 
@@ -139,7 +139,7 @@ class Pool {
     const vectors = this.#projector.vectors();
     const { outputs, scan } = this.#fragment;
     const batch = new Projector(outputs, scan.columns);
-    const size = batch.room;
+    const size = batch.remainingCapacity;
     for (let from = 0; from < order.length; from += size) {
       const to = Math.min(order.length, from + size);
       batch.append({ selection: order, from, to }, vectors, []);

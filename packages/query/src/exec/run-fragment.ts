@@ -5,7 +5,7 @@ import { withComputed } from './computing-scan.ts';
 import { CountingScan, encodeCounts } from './counting-scan.ts';
 import { QueryMemory } from './query-memory.ts';
 import { runAggregate } from './run-aggregate.ts';
-import { isShort, runEarliest } from './run-earliest.ts';
+import { hasSmallLimit, runEarliest } from './run-earliest.ts';
 import { runInterp } from './run-interp.ts';
 import { runOrdered } from './run-ordered.ts';
 import { runRows } from './run-rows.ts';
@@ -48,7 +48,7 @@ function run(
   switch (work.kind) {
     case 'rows':
       if (work.order !== 'time') return runRows(work, scan, memory);
-      return isShort(work) ? runEarliest(work, scan, memory) : runOrdered(work, scan, memory);
+      return hasSmallLimit(work) ? runEarliest(work, scan, memory) : runOrdered(work, scan, memory);
     case 'counted':
       return runCounted(work, scan, memory);
     case 'tags':

@@ -17,7 +17,7 @@ import { isOnNumberLine } from '../functions/types.ts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
+import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
 import { AggregateRun, inputOf } from './aggregate-run.ts';
 import { emitPartials } from './partials.ts';
@@ -32,7 +32,7 @@ interface Sample {
 }
 
 /** A table, with the scan and the slice used to read it. */
-interface Place {
+interface TableContext {
   readonly scan: Scan;
   readonly filtered: FilteredTable;
   readonly slice: Slice;
@@ -69,12 +69,12 @@ function* atGrid(
   run: AggregateRun,
   points: Points,
   grid: NonNullable<Interpolation['points']>,
-  place: Place,
+  context: TableContext,
 ): Generator<undefined> {
   const { scan, window } = run.fragment;
   const times = arithmeticOf(run.calls[0]!);
   let at = grid.from;
-  let before = yield* firstSample(run, place, {
+  let before = yield* firstSample(run, context, {
     from: scan.from,
     to: Math.min(scan.to, times.add(at, -1)),
     descending: true,
@@ -83,12 +83,15 @@ function* atGrid(
     const last = Math.min(grid.to, after?.time ?? Infinity);
     for (; at <= last; at = times.add(at, grid.step)) {
       points.take(window === undefined ? 0 : at, at, before, after);
-      if (place.slice.spend(BLOCK_UNITS)) yield undefined;
+      if (context.slice.spend(BLOCK_UNITS)) yield undefined;
     }
   };
   const range = { from: Math.max(scan.from, at), to: Math.min(scan.to, grid.to) };
-  const finder = new BlockRowsFinder({ columns: scan.columns, ...range }, place.filtered.condition);
-  const cursor = place.scan.open(place.filtered.table, {
+  const finder = new BlockRowsFinder(
+    { columns: scan.columns, ...range },
+    context.filtered.condition,
+  );
+  const cursor = context.scan.open(context.filtered.table, {
     colIds: run.colIds,
     descending: false,
     ...range,
@@ -105,13 +108,13 @@ function* atGrid(
         yield* takeUpTo(sampleOf(run, block, rowAt(i)));
       }
       if (count > 0) before = sampleOf(run, block, rowAt(count - 1));
-      if (place.slice.spend(units + block.rows + BLOCK_UNITS)) yield undefined;
+      if (context.slice.spend(units + block.rows + BLOCK_UNITS)) yield undefined;
     }
   } finally {
     cursor.close();
   }
   if (at > grid.to) return;
-  const after = yield* firstSample(run, place, {
+  const after = yield* firstSample(run, context, {
     from: Math.max(scan.from, times.add(grid.to, 1)),
     to: scan.to,
     descending: false,
@@ -121,13 +124,13 @@ function* atGrid(
 
 function* firstSample(
   run: AggregateRun,
-  place: Place,
+  context: TableContext,
   range: { readonly from: number; readonly to: number; readonly descending: boolean },
 ): Generator<undefined, Sample | undefined> {
-  const { table, condition } = place.filtered;
+  const { table, condition } = context.filtered;
   const { columns } = run.fragment.scan;
   const finder = new BlockRowsFinder({ columns, from: range.from, to: range.to }, condition);
-  const cursor = place.scan.open(table, { colIds: run.colIds, ...range });
+  const cursor = context.scan.open(table, { colIds: run.colIds, ...range });
   try {
     for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
       const { count, selection, from, units } = finder.find(block);
@@ -135,7 +138,7 @@ function* firstSample(
         const at = range.descending ? count - 1 : 0;
         return sampleOf(run, block, selection === undefined ? from + at : selection[at]!);
       }
-      if (place.slice.spend(units + BLOCK_UNITS)) yield undefined;
+      if (context.slice.spend(units + BLOCK_UNITS)) yield undefined;
     }
     return undefined;
   } finally {
@@ -143,15 +146,19 @@ function* firstSample(
   }
 }
 
-function* atWindows(run: AggregateRun, points: Points, place: Place): Generator<undefined> {
-  const { table, condition } = place.filtered;
+function* atWindows(
+  run: AggregateRun,
+  points: Points,
+  context: TableContext,
+): Generator<undefined> {
+  const { table, condition } = context.filtered;
   const { fragment } = run;
   const { window } = fragment;
-  if (!hasFixedPlaces(window)) return;
+  if (!isIntervalWindow(window)) return;
   const windows = windowCutter(window);
   const finder = new BlockRowsFinder(fragment.scan, condition);
   const { from, to } = fragment.scan;
-  const cursor = place.scan.open(table, { colIds: run.colIds, from, to, descending: false });
+  const cursor = context.scan.open(table, { colIds: run.colIds, from, to, descending: false });
   let before: Sample | undefined;
   let start = NaN;
   try {
@@ -159,12 +166,13 @@ function* atWindows(run: AggregateRun, points: Points, place: Place): Generator<
       const { count, selection, from: first, units } = finder.find(block);
       for (let i = 0; i < count; i++) {
         const sample = sampleOf(run, block, selection === undefined ? first + i : selection[i]!);
-        const its = windows.first(sample.time);
-        if (its !== start) yield* points.takeUpTo(its, { windows, start, before, after: sample });
-        start = its;
+        const windowStart = windows.first(sample.time);
+        if (windowStart !== start)
+          yield* points.takeUpTo(windowStart, { windows, start, before, after: sample });
+        start = windowStart;
         before = sample;
       }
-      if (place.slice.spend(units + block.rows * 8 + BLOCK_UNITS)) yield undefined;
+      if (context.slice.spend(units + block.rows * 8 + BLOCK_UNITS)) yield undefined;
     }
   } finally {
     cursor.close();

@@ -8,7 +8,7 @@ import type { QueryMemory } from './query-memory.ts';
 import { runRows } from './run-rows.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
 import { tablesOfFragment, type FilteredTable } from './table-list.ts';
-import { unordered } from './unordered.ts';
+import { unorderedMarker } from './unordered.ts';
 
 /** Iterates over a table's rows in query order. */
 class TableReader {
@@ -69,8 +69,8 @@ class TableReader {
    * The end of the run of at most `maxRows` rows, starting at `at`, whose times do not pass
    * `bound`.
    */
-  runEnd(bound: number, most: number): number {
-    const end = Math.min(this.count, this.at + most);
+  runEnd(bound: number, maxRows: number): number {
+    const end = Math.min(this.count, this.at + maxRows);
     let i = this.at + 1;
     if (this.#descending) while (i < end && this.ts[this.selection[i]!]! >= bound) i++;
     else while (i < end && this.ts[this.selection[i]!]! <= bound) i++;
@@ -94,7 +94,7 @@ export function* runOrdered(
   scan: Scan,
   memory: QueryMemory,
 ): Generator<Uint8Array | undefined> {
-  const held = memory.claim();
+  const claim = memory.claim();
   const slice = new Slice();
   const readers: TableReader[] = [];
   let isOrdered = true;
@@ -113,7 +113,7 @@ export function* runOrdered(
       if (yield* load(reader, slice)) {
         heap.push(reader);
         heldRows += reader.block!.rows;
-        isOrdered = held.fits(heldRows * columns * 8);
+        isOrdered = claim.trySet(heldRows * columns * 8);
         if (!isOrdered) break;
       } else reader.close();
     }
@@ -122,8 +122,8 @@ export function* runOrdered(
     for (const reader of readers) reader.close();
   }
   if (isOrdered) return;
-  held.set(0);
-  yield unordered();
+  claim.set(0);
+  yield unorderedMarker();
   yield* runRows({ ...fragment, order: 'none', limit: undefined }, scan, memory);
 }
 
@@ -149,13 +149,16 @@ function* mergeReaders(
     if (reader === undefined) break;
     reader.values ??= projector.valuesOf(reader.filtered.table);
     reader.vectors ??= projector.vectorsOf(reader.block!);
-    const end = reader.runEnd(heap.peek()?.time ?? far, Math.min(projector.room, left));
+    const end = reader.runEnd(
+      heap.peek()?.time ?? far,
+      Math.min(projector.remainingCapacity, left),
+    );
     const rows = { selection: reader.selection, from: reader.at, to: end };
     projector.append(rows, reader.vectors, reader.values);
     left -= end - reader.at;
     if (slice.spend((end - reader.at) * 16 + 64)) yield undefined;
     reader.at = end;
-    if (projector.room === 0) yield projector.take();
+    if (projector.remainingCapacity === 0) yield projector.take();
     if (reader.at < reader.count || (yield* load(reader, slice))) heap.push(reader);
     else reader.close();
   }

@@ -13,12 +13,12 @@ import { QueryMemory } from './query-memory.ts';
 import { rowStepOf } from './row-steps.ts';
 import type { RowStep } from './row-steps.ts';
 import { compareSets } from './set-operation.ts';
-import { withTicks } from './ticks-of-answer.ts';
+import { withTicks } from './result-ticks.ts';
 
 /**
  * Values that an operator consumes between two pauses if the host has no `isDue`: a few ms of work.
  */
-const CELLS_A_PAUSE = 65_536;
+const CELLS_PER_PAUSE = 65_536;
 
 type Rows = AsyncIterable<Batch>;
 
@@ -98,7 +98,7 @@ async function* paced(
     if (batch.rows === 0) continue;
     yield batch;
     cells += batch.rows * (batch.columns.length + 1);
-    if (!(host.isDue?.() ?? cells >= CELLS_A_PAUSE)) continue;
+    if (!(host.isDue?.() ?? cells >= CELLS_PER_PAUSE)) continue;
     cells = 0;
     await host.pause();
   }

@@ -1,6 +1,6 @@
 import type { TagValue } from '@tdnode/common';
 import type { RowsFragment } from '@tdnode/contracts';
-import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
+import { BlockRowsFinder, type SelectedRows } from '../operators/block-rows.ts';
 import { Projector } from '../operators/project.ts';
 import type { Scan, ScanBlock, ScanSpec } from '../scan.ts';
 import type { QueryMemory } from './query-memory.ts';
@@ -52,7 +52,7 @@ function* runTable(
   scan: Scan,
 ): Generator<Uint8Array | undefined> {
   const { fragment, projector, slice, finder, spec } = run;
-  finder.turnTo(fragment.scan, filtered.condition);
+  finder.switchTable(fragment.scan, filtered.condition);
   const cursor = scan.open(filtered.table, spec);
   const values = projector.valuesOf(filtered.table);
   run.leftOfTable = Math.min(run.left, fragment.tableLimit ?? Infinity);
@@ -72,7 +72,7 @@ function* runTable(
 function* appendRows(
   run: Run,
   block: ScanBlock,
-  rows: WantedRows,
+  rows: SelectedRows,
   values: readonly TagValue[],
 ): Generator<Uint8Array | undefined> {
   const { projector } = run;
@@ -81,17 +81,17 @@ function* appendRows(
   const base = selection === undefined ? rows.from : 0;
   let at = 0;
   while (at < rows.count && run.leftOfTable > 0) {
-    const take = Math.min(projector.room, rows.count - at, run.leftOfTable);
+    const take = Math.min(projector.remainingCapacity, rows.count - at, run.leftOfTable);
     projector.append({ selection, from: base + at, to: base + at + take }, vectors, values);
     at += take;
     run.left -= take;
     run.leftOfTable -= take;
-    if (projector.room === 0) yield projector.take();
+    if (projector.remainingCapacity === 0) yield projector.take();
   }
 }
 
 /** The selected rows, in reverse order. */
-function reversed(rows: WantedRows): Uint32Array {
+function reversed(rows: SelectedRows): Uint32Array {
   const { count, from, selection } = rows;
   const backward = new Uint32Array(count);
   for (let i = 0; i < count; i++) {

@@ -3,7 +3,7 @@ import type { RowOutput, SeriesFragment } from '@tdnode/contracts';
 import type { Series } from '../functions/aggregator.ts';
 import { isNull, wideValue } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
-import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
+import { BlockRowsFinder, type SelectedRows } from '../operators/block-rows.ts';
 import { Projector } from '../operators/project.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
 import { inputOf } from './aggregate-run.ts';
@@ -58,10 +58,10 @@ function* runTable(run: Run, filtered: FilteredTable): Generator<Uint8Array | un
       left -= end;
       const vectors = projector.vectorsOf(made.block);
       for (let at = 0; at < end;) {
-        const stop = Math.min(end, at + projector.room);
+        const stop = Math.min(end, at + projector.remainingCapacity);
         projector.append({ selection: made.selection, from: at, to: stop }, vectors, values);
         at = stop;
-        if (projector.room === 0) yield projector.take();
+        if (projector.remainingCapacity === 0) yield projector.take();
       }
       if (slice.spend(rows.units + block.rows * functions.length + BLOCK_UNITS)) yield undefined;
     }
@@ -77,7 +77,7 @@ function seriesOfBlock(
   { functions, types, scan }: SeriesFragment,
   series: readonly Series[],
   block: ScanBlock,
-  rows: WantedRows,
+  rows: SelectedRows,
 ): { readonly block: ScanBlock; readonly selection: Uint32Array; readonly count: number } {
   const inputs = functions.map((call) => inputOf(call, block));
   const made = types.map((type) => new RowNumbers(block.rows, isUnsignedType(type)));
@@ -104,14 +104,14 @@ function seriesOfBlock(
 }
 
 interface Rows {
-  readonly rows: WantedRows;
+  readonly rows: SelectedRows;
   readonly times: Float64Array;
   /** Filled with the rows that have a value. */
   readonly selection: Uint32Array;
 }
 
 /** The block row of the `i`th selected row. */
-function rowAt(rows: WantedRows, i: number): number {
+function rowAt(rows: SelectedRows, i: number): number {
   return rows.selection === undefined ? rows.from + i : rows.selection[i]!;
 }
 

@@ -19,7 +19,7 @@ export function* runTags(
   scan: Scan,
   memory: QueryMemory,
 ): Generator<Uint8Array | undefined> {
-  const held = memory.claim();
+  const claim = memory.claim();
   const slice = new Slice();
   const projector = new Projector(fragment.outputs, []);
   const seen = fragment.distinct ? new Set<string | null>() : undefined;
@@ -35,11 +35,11 @@ export function* runTags(
       const key = keyOf(fragment, table);
       if (seen.has(key)) continue;
       seen.add(key);
-      held.set(seen.size * VALUE_BYTES);
+      claim.set(seen.size * VALUE_BYTES);
     }
     projector.append(ONE_ROW, [], projector.valuesOf(table));
     left--;
-    if (projector.room === 0) yield projector.take();
+    if (projector.remainingCapacity === 0) yield projector.take();
   }
   if (projector.rows > 0) yield projector.take();
 }

@@ -2,12 +2,12 @@ import type { Vector } from '@tdnode/common';
 import type { Fragment } from '@tdnode/contracts';
 import { sliceVector } from '../operators/vectors.ts';
 import type { BlockCursor, Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
-import { ScanOver } from './scan-over.ts';
+import { ForwardingScan } from './forwarding-scan.ts';
 
 /** Values computed at a time: a few ms of work, and 8 MiB. */
 const CELLS = 1024 * 1024;
 /** The most rows that a block can have. */
-const WHOLE_ROWS = 4096;
+const MAX_BLOCK_ROWS = 4096;
 
 /**
  * Wraps a scan so that it splits blocks into short ones, if the fragment computes very many values
@@ -16,7 +16,7 @@ const WHOLE_ROWS = 4096;
  */
 export function withShortBlocks(scan: Scan, fragment: Fragment): Scan {
   const rows = Math.floor(CELLS / Math.max(1, computedValues(fragment)));
-  return rows < WHOLE_ROWS ? new ShortBlocks(scan, Math.max(1, rows)) : scan;
+  return rows < MAX_BLOCK_ROWS ? new ShortBlocks(scan, Math.max(1, rows)) : scan;
 }
 
 /** The number of values that a fragment computes per row. */
@@ -27,7 +27,7 @@ function computedValues(fragment: Fragment): number {
   return count;
 }
 
-class ShortBlocks extends ScanOver {
+class ShortBlocks extends ForwardingScan {
   readonly #rows: number;
 
   constructor(scan: Scan, rows: number) {
@@ -37,7 +37,7 @@ class ShortBlocks extends ScanOver {
 
   override open(table: ScanTable, spec: ScanSpec): BlockCursor {
     const cursor = this.scan.open(table, spec);
-    const most = this.#rows;
+    const maxRows = this.#rows;
     let block: ScanBlock | undefined;
     let left = 0;
     return {
@@ -46,11 +46,11 @@ class ShortBlocks extends ScanOver {
           block = cursor.next();
           left = block?.rows ?? 0;
         }
-        if (block === undefined || (left === block.rows && left <= most)) {
+        if (block === undefined || (left === block.rows && left <= maxRows)) {
           left = 0;
           return block;
         }
-        const rows = Math.min(most, left);
+        const rows = Math.min(maxRows, left);
         const from = spec.descending ? left - rows : block.rows - left;
         left -= rows;
         return new PartOfBlock(block, from, rows);

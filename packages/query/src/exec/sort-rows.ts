@@ -2,7 +2,7 @@ import { batchRows, MAX_BATCH_ROWS } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
 import { LimitCut } from './limit-cut.ts';
 import type { RunningHost } from './plan-host.ts';
-import { HeldRows, type RowShape } from '../sort/held-rows.ts';
+import { SortBuffer, type RowShape } from '../sort/sort-buffer.ts';
 import { SortedRuns } from '../sort/sorted-runs.ts';
 
 /** Rows buffered beyond the limit before the excess is discarded. */
@@ -35,27 +35,27 @@ export async function* sortRows(
   const { types, limit } = sorting;
   const { memory, newFile, pause } = host;
   const size = batchRows(types.length);
-  const most = limit ?? Infinity;
-  const held = new HeldRows(sorting, pause);
+  const maxRows = limit ?? Infinity;
+  const buffer = new SortBuffer(sorting, pause);
   const claim = memory.claim();
   const memoryBytes = memory.budgetBytes * SHARE_OF_RUN;
   const runs = newFile && new SortedRuns(sorting, { newFile, pause, memoryBytes });
   try {
     for await (const batch of rows) {
-      held.add(batch);
-      if (held.rows > most + SPARE_ROWS) await held.keepFirst(most, size);
-      if (runs === undefined) claim.set(held.bytes);
-      else if (held.bytes > memoryBytes || !claim.fits(held.bytes)) {
-        await runs.add(held, most);
+      buffer.add(batch);
+      if (buffer.rows > maxRows + SPARE_ROWS) await buffer.keepFirst(maxRows, size);
+      if (runs === undefined) claim.set(buffer.bytes);
+      else if (buffer.bytes > memoryBytes || !claim.trySet(buffer.bytes)) {
+        await runs.add(buffer, maxRows);
         claim.set(0);
       }
     }
     if (runs === undefined || runs.isEmpty) {
-      for await (const batch of held.sorted({ from: 0, to: most, size }))
+      for await (const batch of buffer.sorted({ from: 0, to: maxRows, size }))
         yield shownOf(batch, sorting);
       return;
     }
-    await runs.add(held, most);
+    await runs.add(buffer, maxRows);
     claim.set(runs.mergeBytes);
     const cut = new LimitCut({ limit, offset: 0 });
     for await (const batch of runs.merged(size)) {

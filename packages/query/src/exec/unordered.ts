@@ -7,13 +7,13 @@ import { encodeBatch } from '@tdnode/common';
 /**
  * Encodes the marker. Each call returns a new buffer, since ownership of a batch is transferred.
  */
-export function unordered(): Uint8Array {
+export function unorderedMarker(): Uint8Array {
   return encodeBatch({ rows: 0, columns: [] });
 }
 
-const { length } = unordered();
+const { length } = unorderedMarker();
 
 /** Whether a stream's first batch is the marker. */
-export function saysUnordered(first: Uint8Array): boolean {
+export function isUnorderedMarker(first: Uint8Array): boolean {
   return first.length === length;
 }

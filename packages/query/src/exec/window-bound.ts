@@ -48,7 +48,7 @@ export class WindowBound {
   }
 
   /** Whether this block, and so every block read after it, lies beyond the group's bound. */
-  isBehind(block: ScanBlock, group: number): boolean {
+  isBeyondBound(block: ScanBlock, group: number): boolean {
     const time = this.#timeOf(group);
     return this.#limit.descending ? block.tsLast < time : block.tsFirst > time;
   }
@@ -58,7 +58,7 @@ export class WindowBound {
    * enough have accumulated.
    */
   #timeOf(group: number): number {
-    this.#look();
+    this.#collectNewSlots();
     const { count, descending } = this.#limit;
     const bound = this.#boundOf(group);
     const { starts } = bound;
@@ -76,7 +76,7 @@ export class WindowBound {
     });
   }
 
-  #look(): void {
+  #collectNewSlots(): void {
     const { aggregators, groups } = this.#state;
     const { slots, slotGroup, slotWindow } = groups;
     for (; this.#seen < slots; this.#seen++) {

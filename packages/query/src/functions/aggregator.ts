@@ -112,7 +112,7 @@ export type ParameterKind =
 /** A function's entry in the SQL reference. */
 export interface FunctionDoc {
   readonly usage: string;
-  readonly says: string;
+  readonly description: string;
   /** How it uses block statistics to avoid decoding. */
   readonly statistics: string;
   /** A statement over the reference's example tables; tests run it. */
@@ -142,7 +142,7 @@ export interface FunctionDefinition {
   /** It takes the steps between a table's consecutive values, or each value with how long it held, instead of rows. */
   readonly consecutive?: 'steps' | 'spans';
   /** Whether it may run over a supertable; `by-name` means only when grouped by tbname. */
-  readonly onStables: 'yes' | 'no' | 'by-name';
+  readonly onSupertables: 'yes' | 'no' | 'by-name';
   readonly doc: FunctionDoc;
   /**
    * Whether it accepts a column of this type. `isTime` is true for the primary timestamp column.

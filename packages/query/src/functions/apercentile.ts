@@ -68,10 +68,11 @@ export const apercentile: FunctionDefinition = {
   isExpandable: false,
   parameters: ['percent', 'algorithm'],
   optional: 1,
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: "apercentile(column, p), apercentile(column, p, 't-digest')",
-    says: 'Approximate percentile, also on supertables. Exact up to 65,536 values per group; above that the rank is within 1 %. Deterministic. The algorithm name is ignored.',
+    description:
+      'Approximate percentile, also on supertables. Exact up to 65,536 values per group; above that the rank is within 1 %. Deterministic. The algorithm name is ignored.',
     statistics: 'none',
     example: 'select apercentile(a, 50) from st',
   },

@@ -87,11 +87,11 @@ export const avg: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   ignoresOrder: true,
   doc: {
     usage: 'avg(column)',
-    says: 'Arithmetic mean, as DOUBLE.',
+    description: 'Arithmetic mean, as DOUBLE.',
     statistics: 'block sums',
     example: 'select avg(a) from t1',
   },

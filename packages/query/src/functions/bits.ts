@@ -104,7 +104,11 @@ function resultType(type: SqlType): SqlType {
   return isUnsignedType(type) ? SqlType.UBIGINT : SqlType.BIGINT;
 }
 
-function define(of: 'bit' | 'bool', operator: 'and' | 'or', says: string): FunctionDefinition {
+function define(
+  of: 'bit' | 'bool',
+  operator: 'and' | 'or',
+  description: string,
+): FunctionDefinition {
   const name = `${of}_${operator}`;
   return {
     name,
@@ -112,10 +116,10 @@ function define(of: 'bit' | 'bool', operator: 'and' | 'or', says: string): Funct
     family: 'aggregate',
     isExpandable: false,
     parameters: [],
-    onStables: 'yes',
+    onSupertables: 'yes',
     doc: {
       usage: `${name}(${of === 'bit' ? 'column' : 'condition'})`,
-      says,
+      description,
       statistics: 'none',
       example: `select ${name}(${of === 'bit' ? 'a' : 'a > 3'}) from ${of === 'bit' ? 't2' : 'st'}`,
     },

@@ -9,10 +9,11 @@ export const bottom: FunctionDefinition = {
   family: 'entries',
   isExpandable: false,
   parameters: ['entries'],
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: 'bottom(column, k)',
-    says: 'The k smallest values, 1 ≤ k ≤ 100, with their timestamps. Only tags and `tbname` may accompany it.',
+    description:
+      'The k smallest values, 1 ≤ k ≤ 100, with their timestamps. Only tags and `tbname` may accompany it.',
     statistics: 'skips blocks',
     example: 'select bottom(a, 2) from t1',
   },

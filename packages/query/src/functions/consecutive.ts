@@ -76,7 +76,7 @@ const shared = {
   isExpandable: false,
   parameters: [],
   needsTime: true,
-  onStables: 'yes',
+  onSupertables: 'yes',
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
 } as const;
 
@@ -86,7 +86,8 @@ export const increase: FunctionDefinition = {
   consecutive: 'steps',
   doc: {
     usage: 'increase(counter)',
-    says: "How much a counter has grown, as DOUBLE. Each row adds its difference from the table's previous value, even if that lies in an earlier window or before the range. A smaller value is a reset, and adds itself. Tables of a group are added up.",
+    description:
+      "How much a counter has grown, as DOUBLE. Each row adds its difference from the table's previous value, even if that lies in an earlier window or before the range. A smaller value is a reset, and adds itself. Tables of a group are added up.",
     statistics: 'none',
     example: 'select increase(a) from t1 interval(10s)',
   },
@@ -103,7 +104,8 @@ export const timeInState: FunctionDefinition = {
   optional: 1,
   doc: {
     usage: 'time_in_state(condition), time_in_state(condition, unit)',
-    says: 'How long the condition held, as DOUBLE, in ticks or a unit such as `1h`. A row holds until the next one that is not NULL, across windows and from before the range. The last row holds to the end of the range, if that has one, but not beyond now. Tables of a group are added up.',
+    description:
+      'How long the condition held, as DOUBLE, in ticks or a unit such as `1h`. A row holds until the next one that is not NULL, across windows and from before the range. The last row holds to the end of the range, if that has one, but not beyond now. Tables of a group are added up.',
     statistics: 'none',
     example: 'select time_in_state(a > 1, 1s) from t1 interval(10s)',
   },
@@ -118,7 +120,8 @@ export const twaStep: FunctionDefinition = {
   consecutive: 'spans',
   doc: {
     usage: 'twa_step(column)',
-    says: 'Time-weighted average of a value that is reported on change: rows hold as for `time_in_state`, while `twa` draws lines between them.',
+    description:
+      'Time-weighted average of a value that is reported on change: rows hold as for `time_in_state`, while `twa` draws lines between them.',
     statistics: 'none',
     example: 'select twa_step(a) from t1 interval(10s)',
   },

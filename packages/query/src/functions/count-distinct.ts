@@ -3,7 +3,7 @@ import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { stringVector, valueOf } from './cells.ts';
-import { keyBytes, keyOf, readKey, writtenKey } from './value-key.ts';
+import { keyBytes, keyOf, decodeKey, encodeKey } from './value-key.ts';
 import type { Key } from './value-key.ts';
 
 class CountDistinct implements Aggregator {
@@ -45,7 +45,7 @@ class CountDistinct implements Aggregator {
   partial(slots: number): Vector[] {
     const states = this.#sets
       .slice(0, slots)
-      .map((set) => Buffer.from(JSON.stringify(Array.from(set, writtenKey))));
+      .map((set) => Buffer.from(JSON.stringify(Array.from(set, encodeKey))));
     return [stringVector(states, slots)];
   }
 
@@ -54,7 +54,7 @@ class CountDistinct implements Aggregator {
     if (states?.kind !== 'str') return false;
     const bytes = states.bytes.subarray(states.offsets[row], states.offsets[row + 1]);
     const values = JSON.parse(Buffer.from(bytes).toString()) as (number | string)[];
-    for (const value of values) this.#insert(this.#sets[slot]!, readKey(value));
+    for (const value of values) this.#insert(this.#sets[slot]!, decodeKey(value));
     return false;
   }
 
@@ -78,10 +78,11 @@ export const countDistinct: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: 'count(distinct x)',
-    says: 'Exact number of distinct values of a column, tag or expression. Holds each value in memory; `hyperloglog` does not.',
+    description:
+      'Exact number of distinct values of a column, tag or expression. Holds each value in memory; `hyperloglog` does not.',
     statistics: 'none',
     example: 'select count(distinct s), count(distinct tbname) from st',
   },

@@ -70,11 +70,12 @@ export const count: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   ignoresOrder: true,
   doc: {
     usage: 'count(*), count(column)',
-    says: 'Number of rows, or of non-NULL values. In dialect 2, `count` of `tbname` or of a tag counts tables.',
+    description:
+      'Number of rows, or of non-NULL values. In dialect 2, `count` of `tbname` or of a tag counts tables.',
     statistics: 'row counts',
     example: 'select count(*), count(a) from st',
   },

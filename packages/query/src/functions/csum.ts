@@ -1,13 +1,13 @@
 /** `csum(column)`: the sum of all values up to each row. */
 import { isFloatType, isUnsignedType, SqlType } from '@tdnode/common';
 import { seriesFunction } from './series.ts';
-import { wholeResult } from './whole-result.ts';
+import { checkedInteger } from './checked-integer.ts';
 
 export const csum = seriesFunction({
   name: 'csum',
   doc: {
     usage: 'csum(column)',
-    says: 'Cumulative sum. Types and overflow as for `sum`.',
+    description: 'Cumulative sum. Types and overflow as for `sum`.',
     example: 'select ts, csum(a) from t1',
   },
   result(type) {
@@ -16,14 +16,14 @@ export const csum = seriesFunction({
   },
   start({ type }) {
     let sum: number | bigint = 0;
-    const whole = isUnsignedType(type) ? SqlType.UBIGINT : SqlType.BIGINT;
+    const integerType = isUnsignedType(type) ? SqlType.UBIGINT : SqlType.BIGINT;
     if (isFloatType(type)) return { next: (value) => (sum = Number(sum) + Number(value)) };
     return {
       next(value) {
         const near = typeof sum === 'number' && typeof value === 'number' ? sum + value : NaN;
         sum = Number.isSafeInteger(near)
           ? near
-          : wholeResult('csum', BigInt(sum) + BigInt(value), whole);
+          : checkedInteger('csum', BigInt(sum) + BigInt(value), integerType);
         return sum;
       },
     };

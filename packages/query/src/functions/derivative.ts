@@ -8,7 +8,8 @@ export const derivative = seriesFunction({
   optional: 1,
   doc: {
     usage: 'derivative(column, unit, 0)',
-    says: 'Change between consecutive values per time unit (`1s`, `1m`, …). A third argument of 1 omits negative results.',
+    description:
+      'Change between consecutive values per time unit (`1s`, `1m`, …). A third argument of 1 omits negative results.',
     example: 'select ts, derivative(f, 1s, 0) from t1',
   },
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),

@@ -2,7 +2,7 @@
 import { isFloatType, isUnsignedType, SqlType, typeWidth } from '@tdnode/common';
 import { seriesFunction } from './series.ts';
 import { isNumeric } from './types.ts';
-import { wholeResult } from './whole-result.ts';
+import { checkedInteger } from './checked-integer.ts';
 
 export const diff = seriesFunction({
   name: 'diff',
@@ -10,7 +10,8 @@ export const diff = seriesFunction({
   optional: 1,
   doc: {
     usage: 'diff(column), diff(column, 1)',
-    says: 'Difference between consecutive signed integer or floating-point values. A second argument of 1 omits negative results. TINYINT and SMALLINT give INT; integer overflow is an error.',
+    description:
+      'Difference between consecutive signed integer or floating-point values. A second argument of 1 omits negative results. TINYINT and SMALLINT give INT; integer overflow is an error.',
     example: 'select diff(a) from t1',
   },
   accepts: (type) => isNumeric(type) && !isUnsignedType(type),
@@ -42,11 +43,11 @@ function isSmall(type: SqlType): boolean {
 function subtraction(type: SqlType): (a: number | bigint, b: number | bigint) => number | bigint {
   if (type === SqlType.FLOAT) return (a, b) => Math.fround(Number(a) - Number(b));
   if (isFloatType(type)) return (a, b) => Number(a) - Number(b);
-  const whole = type === SqlType.BIGINT ? SqlType.BIGINT : SqlType.INT;
+  const integerType = type === SqlType.BIGINT ? SqlType.BIGINT : SqlType.INT;
   const limit = 2 ** (type === SqlType.BIGINT ? 52 : 31);
   return (a, b) => {
     const difference = typeof a === 'number' && typeof b === 'number' ? a - b : NaN;
     if (difference > -limit && difference < limit) return difference;
-    return wholeResult('diff', BigInt(a) - BigInt(b), whole);
+    return checkedInteger('diff', BigInt(a) - BigInt(b), integerType);
   };
 }

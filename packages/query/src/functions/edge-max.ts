@@ -13,7 +13,7 @@ function define(edge: FunctionDefinition): FunctionDefinition {
     doc: {
       ...edge.doc,
       usage: `${name}(column)`,
-      says: `As \`${edge.name}\`, and the largest value if several tables have a row at that time.`,
+      description: `As \`${edge.name}\`, and the largest value if several tables have a row at that time.`,
       example: `select ${name}(a) from st where ts between 1609459201000 and 1609459201999`,
     },
     create: (call) => new Edge(call, edge === first ? 'first' : 'last', true),

@@ -89,10 +89,11 @@ export const elapsed: FunctionDefinition = {
   isExpandable: false,
   parameters: ['duration'],
   optional: 1,
-  onStables: 'by-name',
+  onSupertables: 'by-name',
   doc: {
     usage: 'elapsed(ts), elapsed(ts, unit)',
-    says: 'Time from the first row to the last, as DOUBLE, in ticks or a unit such as `1s`. An `interval` window with rows before and after it counts in full.',
+    description:
+      'Time from the first row to the last, as DOUBLE, in ticks or a unit such as `1s`. An `interval` window with rows before and after it counts in full.',
     statistics: 'first and last times',
     example: 'select elapsed(ts, 1s) from t1',
   },

@@ -8,10 +8,10 @@ export const first: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: true,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: 'first(column), first(*)',
-    says: 'Oldest non-NULL value.',
+    description: 'Oldest non-NULL value.',
     statistics: 'skips blocks',
     example: 'select first(a), first(s) from st',
   },

@@ -16,11 +16,11 @@ const LINE_BYTES = 128;
 
 class Histogram implements Aggregator {
   readonly #edges: readonly number[];
-  readonly #isShare: boolean;
+  readonly #isNormalized: boolean;
   readonly #counts: Float64Array[] = [];
 
-  constructor({ parameters: [isShare, ...edges] }: FunctionCall) {
-    this.#isShare = isShare === 1;
+  constructor({ parameters: [normalized, ...edges] }: FunctionCall) {
+    this.#isNormalized = normalized === 1;
     this.#edges = edges;
   }
 
@@ -74,7 +74,7 @@ class Histogram implements Aggregator {
 
   result(slots: number): Vector {
     const lines = this.#counts.slice(0, slots).flatMap((counts) => {
-      const all = this.#isShare ? counts.reduce((a, b) => a + b, 0) : 1;
+      const all = this.#isNormalized ? counts.reduce((a, b) => a + b, 0) : 1;
       return Array.from(counts, (count, i) => this.#line(i, all === 0 ? 0 : count / all));
     });
     return stringVector(lines, lines.length);
@@ -141,10 +141,11 @@ export const histogram: FunctionDefinition = {
     if (normalized !== 0 && normalized !== 1) refuse('normalized must be 0 or 1');
     return [normalized, ...edges];
   },
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: "histogram(column, 'user_input', '[1, 3, 5]', 0)",
-    says: 'Count of values per bin (lower, upper], one JSON row per bin. A last argument of 1 returns fractions. `linear_bin` takes `{"start": 0, "width": 5, "count": 3, "infinity": true}`; `log_bin` takes `factor` instead of `width`; `infinity` adds a bin at each end. Must be selected alone.',
+    description:
+      'Count of values per bin (lower, upper], one JSON row per bin. A last argument of 1 returns fractions. `linear_bin` takes `{"start": 0, "width": 5, "count": 3, "infinity": true}`; `log_bin` takes `factor` instead of `width`; `infinity` adds a bin at each end. Must be selected alone.',
     statistics: 'none',
     example: "select histogram(a, 'user_input', '[0, 2, 10]', 0) from t1",
   },

@@ -91,7 +91,7 @@ function mixed(value: number): number {
  * Adds a value given as two 32-bit words. Of its 64-bit hash, 14 bits choose the register and 50
  * give the leading zeros.
  */
-function enter(sketch: Sketch, a: number, b: number): void {
+function addHash(sketch: Sketch, a: number, b: number): void {
   const high = mixed(a ^ Math.imul(b, 0x9e3779b1));
   const low = mixed(b ^ Math.imul(high, 0x27d4eb2f));
   const rest = high >>> BITS;
@@ -110,11 +110,11 @@ class HyperLogLog implements Aggregator {
   add(slot: number, input: Vector, { from, to }: RowRange): void {
     const sketch = this.#sketches[slot]!;
     this.#held -= sketch.heldBytes;
-    for (let i = from; i < to; i++) if (!isNull(input, i)) this.#enterRow(sketch, input, i);
+    for (let i = from; i < to; i++) if (!isNull(input, i)) this.#addRow(sketch, input, i);
     this.#held += sketch.heldBytes;
   }
 
-  #enterRow(sketch: Sketch, input: Vector, row: number): void {
+  #addRow(sketch: Sketch, input: Vector, row: number): void {
     if (input.kind === 'str') {
       let a = 0x811c9dc5;
       let b = 0;
@@ -122,7 +122,7 @@ class HyperLogLog implements Aggregator {
         a = Math.imul(a ^ input.bytes[at]!, 0x01000193);
         b = Math.imul(b + input.bytes[at]! + 1, 0x5bd1e995);
       }
-      return enter(sketch, a, b);
+      return addHash(sketch, a, b);
     }
     // An integer hashes alike in f64 and i64 vectors. One that a double cannot represent is hashed
     // by its 64 bits.
@@ -131,7 +131,7 @@ class HyperLogLog implements Aggregator {
     const value = Number(exact);
     if (typeof exact === 'number' || Number.isSafeInteger(value)) scratch.setFloat64(0, value + 0);
     else scratch.setBigUint64(0, BigInt.asUintN(64, exact));
-    enter(sketch, scratch.getInt32(0), scratch.getInt32(4));
+    addHash(sketch, scratch.getInt32(0), scratch.getInt32(4));
   }
 
   addStats(): boolean {
@@ -177,10 +177,10 @@ export const hyperloglog: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: 'hyperloglog(column)',
-    says: 'Approximate number of distinct values, usually within 1 %. Uses 16 KB per group.',
+    description: 'Approximate number of distinct values, usually within 1 %. Uses 16 KB per group.',
     statistics: 'none',
     example: 'select hyperloglog(a) from st',
   },

@@ -11,11 +11,12 @@ export const interp: FunctionDefinition = {
   family: 'interp',
   isExpandable: true,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   needsTime: true,
   doc: {
     usage: 'interp(column), interp(*)',
-    says: 'Value at the times given by `range(from, to) every(step)`, `range(time)` or `where ts = …`. Between rows, `fill` decides; without it there is no result. With `interval`, evaluated at each window start from the first row to the last. On a supertable without `group by tbname`, the first table with a value is used.',
+    description:
+      'Value at the times given by `range(from, to) every(step)`, `range(time)` or `where ts = …`. Between rows, `fill` decides; without it there is no result. With `interval`, evaluated at each window start from the first row to the last. On a supertable without `group by tbname`, the first table with a value is used.',
     statistics: 'none',
     example: 'select interp(a) from t1 where ts = 1609459206000 fill(linear)',
   },

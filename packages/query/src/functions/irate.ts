@@ -151,11 +151,12 @@ export const irate: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'by-name',
+  onSupertables: 'by-name',
   needsTime: true,
   doc: {
     usage: 'irate(column)',
-    says: 'Per-second increase of a counter between its last two values. A decrease counts as a reset to 0.',
+    description:
+      'Per-second increase of a counter between its last two values. A decrease counts as a reset to 0.',
     statistics: 'none',
     example: 'select irate(f) from t1',
   },

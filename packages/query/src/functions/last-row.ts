@@ -8,10 +8,10 @@ export const lastRow: FunctionDefinition = {
   family: 'last_row',
   isExpandable: true,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: 'last_row(column), last_row(*)',
-    says: 'Value in the newest row, even if NULL.',
+    description: 'Value in the newest row, even if NULL.',
     statistics: 'newest row',
     example: 'select last_row(a) from t1',
   },

@@ -8,10 +8,10 @@ export const last: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: true,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: 'last(column), last(*)',
-    says: 'Newest non-NULL value.',
+    description: 'Newest non-NULL value.',
     statistics: 'newest row',
     example: 'select last(a) from t1',
   },

@@ -120,10 +120,11 @@ export const leastsquares: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: ['number', 'number'],
-  onStables: 'no',
+  onSupertables: 'no',
   doc: {
     usage: 'leastsquares(column, start, step)',
-    says: 'Slope and intercept of the least-squares line, as a string. The non-NULL values are placed at x = start, start + step, ….',
+    description:
+      'Slope and intercept of the least-squares line, as a string. The non-NULL values are placed at x = start, start + step, ….',
     statistics: 'none',
     example: 'select leastsquares(f, 1, 1) from t1',
   },

@@ -7,7 +7,7 @@ export const mavg = seriesFunction({
   parameters: ['rows'],
   doc: {
     usage: 'mavg(column, k)',
-    says: 'Moving average of k values, 1 ≤ k ≤ 1000, from the k-th value on.',
+    description: 'Moving average of k values, 1 ≤ k ≤ 1000, from the k-th value on.',
     example: 'select ts, mavg(a, 2) from t1',
   },
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),

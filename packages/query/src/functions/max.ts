@@ -11,11 +11,12 @@ export const max: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   ignoresOrder: true,
   doc: {
     usage: 'max(column)',
-    says: 'Largest number, timestamp, BOOL or string (in byte order). Columns selected beside it are those of its row.',
+    description:
+      'Largest number, timestamp, BOOL or string (in byte order). Columns selected beside it are those of its row.',
     statistics: 'block maxima',
     example: 'select max(a), tbname from st',
   },

@@ -6,10 +6,11 @@ export const median: FunctionDefinition = {
   ...percentile,
   name: 'median',
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: 'median(column)',
-    says: 'The middle value, or the mean of the two middle values, as DOUBLE. Holds 8 bytes per value in memory.',
+    description:
+      'The middle value, or the mean of the two middle values, as DOUBLE. Holds 8 bytes per value in memory.',
     statistics: 'none',
     example: 'select median(a) from st',
   },

@@ -11,11 +11,12 @@ export const min: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   ignoresOrder: true,
   doc: {
     usage: 'min(column)',
-    says: 'Smallest number, timestamp, BOOL or string (in byte order). A selector, like `max`.',
+    description:
+      'Smallest number, timestamp, BOOL or string (in byte order). A selector, like `max`.',
     statistics: 'block minima',
     example: 'select min(a), tbname from st',
   },

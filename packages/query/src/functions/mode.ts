@@ -7,7 +7,7 @@ import type { FunctionCall } from '@tdnode/contracts';
 import { ColumnBuilder } from '../column-builder.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { stringVector, valueOf } from './cells.ts';
-import { keyBytes, keyOf, readKey, valueOfKey, writtenKey, type Key } from './value-key.ts';
+import { keyBytes, keyOf, decodeKey, valueOfKey, encodeKey, type Key } from './value-key.ts';
 
 class Mode implements Aggregator {
   readonly #type: SqlType;
@@ -42,7 +42,7 @@ class Mode implements Aggregator {
 
   partial(slots: number): Vector[] {
     const states = this.#counts.slice(0, slots).map((counts) => {
-      const entries = Array.from(counts, ([key, count]) => [writtenKey(key), count]);
+      const entries = Array.from(counts, ([key, count]) => [encodeKey(key), count]);
       return Buffer.from(JSON.stringify(entries));
     });
     return [stringVector(states, slots)];
@@ -53,7 +53,7 @@ class Mode implements Aggregator {
     if (states?.kind !== 'str') return false;
     const bytes = states.bytes.subarray(states.offsets[row], states.offsets[row + 1]);
     const entries = JSON.parse(Buffer.from(bytes).toString()) as [number | string, number][];
-    for (const [key, count] of entries) this.#count(slot, readKey(key), count);
+    for (const [key, count] of entries) this.#count(slot, decodeKey(key), count);
     return false;
   }
 
@@ -92,10 +92,10 @@ export const mode: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: 'mode(column)',
-    says: 'Most frequent value; the smallest one in a tie.',
+    description: 'Most frequent value; the smallest one in a tie.',
     statistics: 'none',
     example: 'select mode(s) from st',
   },

@@ -64,9 +64,9 @@ function bySample(values: Float64Array, rank: number): Bucket | undefined {
   const sample = new Float64Array(SAMPLE);
   for (let i = 0; i < SAMPLE; i++) sample[i] = values[i * step]!;
   sample.sort();
-  const place = Math.floor((rank / values.length) * SAMPLE);
-  const from = place < SAMPLE_MARGIN ? -Infinity : sample[place - SAMPLE_MARGIN]!;
-  const to = place + SAMPLE_MARGIN >= SAMPLE ? Infinity : sample[place + SAMPLE_MARGIN]!;
+  const position = Math.floor((rank / values.length) * SAMPLE);
+  const from = position < SAMPLE_MARGIN ? -Infinity : sample[position - SAMPLE_MARGIN]!;
+  const to = position + SAMPLE_MARGIN >= SAMPLE ? Infinity : sample[position + SAMPLE_MARGIN]!;
   const inside = new Float64Array(values.length >> 1);
   let count = 0;
   let below = 0;
@@ -94,9 +94,9 @@ function bucketOf(values: Float64Array, least: number, scale: number, rank: numb
   let above = Infinity;
   for (let i = 0; i < values.length; i++) {
     const value = values[i]!;
-    const its = ((value - least) * scale) | 0;
-    if (its < bucket) continue;
-    if (its === bucket) inside[at++] = value;
+    const valueBucket = ((value - least) * scale) | 0;
+    if (valueBucket < bucket) continue;
+    if (valueBucket === bucket) inside[at++] = value;
     else if (value < above) above = value;
   }
   return { values: inside, below, above: above === Infinity ? NaN : above };

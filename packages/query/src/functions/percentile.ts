@@ -94,10 +94,11 @@ export const percentile: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: ['percent'],
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: 'percentile(column, p)',
-    says: 'Exact p-th percentile, 0 ≤ p ≤ 100, interpolated between neighbouring values. Holds 8 bytes per value in memory.',
+    description:
+      'Exact p-th percentile, 0 ≤ p ≤ 100, interpolated between neighbouring values. Holds 8 bytes per value in memory.',
     statistics: 'none',
     example: 'select percentile(a, 50), percentile(a, 75) from t1',
   },
@@ -112,7 +113,8 @@ export const percentileNearest: FunctionDefinition = {
   name: 'percentile_nearest',
   doc: {
     usage: 'percentile_nearest(column, p)',
-    says: 'Of n values in ascending order, the one at position n × p / 100, rounded, as DOUBLE; NULL if that is 0. Holds 8 bytes per value in memory.',
+    description:
+      'Of n values in ascending order, the one at position n × p / 100, rounded, as DOUBLE; NULL if that is 0. Holds 8 bytes per value in memory.',
     statistics: 'none',
     example: 'select percentile_nearest(a, 50), percentile_nearest(a, 10) from t1',
   },

@@ -8,7 +8,7 @@ import { numbersOf, ValueLists } from './value-lists.ts';
 const EXACT_MAX = 65_536;
 /** The first number of an encoded tree. It is unambiguous, since no value is NaN. */
 const TREE_MARK = NaN;
-const NUMBERS_A_STRETCH = 3;
+const NUMBERS_PER_STRETCH = 3;
 
 /**
  * One quantile sketch per slot. It is exact up to 65,536 values, which are stored as they are;
@@ -65,7 +65,7 @@ export class QuantileSketches {
     }
     this.#widen(slot, numbers[1]!, numbers[2]!);
     this.#changeTree(slot, (tree) => {
-      for (let i = 3; i < numbers.length; i += NUMBERS_A_STRETCH) {
+      for (let i = 3; i < numbers.length; i += NUMBERS_PER_STRETCH) {
         const key = numbers[i]!;
         const [level, count] = [numbers[i + 1]!, numbers[i + 2]!];
         tree.addStretch({ key, level, count, low: key, high: key });
@@ -91,9 +91,11 @@ export class QuantileSketches {
   at(slot: number, share: number): number {
     if (this.#keepsEnds && share <= 0) return this.#least[slot]!;
     if (this.#keepsEnds && share >= 1) return this.#greatest[slot]!;
-    const place = share * this.count(slot);
+    const rank = share * this.count(slot);
     const tree = this.#trees.get(slot);
-    return tree === undefined ? atPlace(this.#values.values(slot), place) : atStretch(tree, place);
+    return tree === undefined
+      ? valueAtRank(this.#values.values(slot), rank)
+      : treeValueAtRank(tree, rank);
   }
 
   #widen(slot: number, least: number, greatest: number): void {
@@ -115,11 +117,11 @@ export class QuantileSketches {
   }
 }
 
-function atStretch(tree: RankTree, place: number): number {
+function treeValueAtRank(tree: RankTree, rank: number): number {
   let before = 0;
   let last = NaN;
   for (const { low, high, count } of tree.spread()) {
-    if (before + count >= place) return low + (high - low) * ((place - before) / count);
+    if (before + count >= rank) return low + (high - low) * ((rank - before) / count);
     before += count;
     last = high;
   }
@@ -131,8 +133,8 @@ function atStretch(tree: RankTree, place: number): number {
  * interpolated linearly from the next smaller distinct value, over at most 1 % of all ranks, so
  * that a rank within a long run of equal values gives that value.
  */
-function atPlace(values: Float64Array, place: number): number {
-  const [value] = neighbours(values, Math.max(0, Math.ceil(place) - 1));
+function valueAtRank(values: Float64Array, rank: number): number {
+  const [value] = neighbours(values, Math.max(0, Math.ceil(rank) - 1));
   let below = 0;
   let before = -Infinity;
   for (let i = 0; i < values.length; i++) {
@@ -142,6 +144,6 @@ function atPlace(values: Float64Array, place: number): number {
     if (other > before) before = other;
   }
   if (below === 0) return value;
-  const share = (place - below) / Math.max(1, values.length / 100);
+  const share = (rank - below) / Math.max(1, values.length / 100);
   return share >= 1 ? value : before + (value - before) * share;
 }

@@ -59,7 +59,7 @@ export class RankTree {
   readonly #offsets = new Int32Array(ROOTS).fill(-1);
   /** The cells of all root pages, concatenated, and the overflow id of each cell (0 for none). */
   #cells: Float64Array = new Float64Array(0);
-  #below: Int32Array = new Int32Array(0);
+  #overflowIds: Int32Array = new Int32Array(0);
   /**
    * The overflow of full root cells, by id: the exactly counted value, its count, and the page
    * below.
@@ -98,7 +98,7 @@ export class RankTree {
     const offsets = this.#offsets;
     const limit = this.#limit;
     let cells = this.#cells;
-    let below = this.#below;
+    let below = this.#overflowIds;
     let values = this.#values;
     let counts = this.#counts;
     for (let i = from; i < to; i++) {
@@ -107,7 +107,7 @@ export class RankTree {
       if (offset < 0) {
         offset = this.#rootPage(high >>> 20);
         cells = this.#cells;
-        below = this.#below;
+        below = this.#overflowIds;
       }
       const cell = offset + ((high >>> 8) & 4095);
       const count = cells[cell]!;
@@ -120,7 +120,7 @@ export class RankTree {
       if (values[id] === value) counts[id]!++;
       else if (id > 0) this.#addToPage((this.#lower[id] ??= this.#page(1)), value, 1);
       else {
-        const added = this.#newBelow(cell, value);
+        const added = this.#newOverflow(cell, value);
         values = this.#values;
         counts = this.#counts;
         counts[added] = 1;
@@ -139,7 +139,7 @@ export class RankTree {
       this.#cells[cell]! += count;
       return;
     }
-    const id = this.#below[cell]! || this.#newBelow(cell, level === LEVELS ? key : NaN);
+    const id = this.#overflowIds[cell]! || this.#newOverflow(cell, level === LEVELS ? key : NaN);
     if (level === LEVELS && this.#values[id] === key) this.#counts[id]! += count;
     else this.#addStretchTo((this.#lower[id] ??= this.#page(1)), { key, level, count });
   }
@@ -186,7 +186,7 @@ export class RankTree {
       const counts = this.#cells.subarray(offset, offset + CELLS[0]);
       const nodes: (Node | undefined)[] = [];
       for (let cell = 0; cell < CELLS[0]; cell++) {
-        const id = this.#below[offset + cell]!;
+        const id = this.#overflowIds[offset + cell]!;
         if (id === 0) continue;
         nodes[cell] = { value: this.#values[id]!, count: this.#counts[id]!, page: this.#lower[id] };
       }
@@ -209,20 +209,20 @@ export class RankTree {
     cells.set(this.#cells);
     this.#cells = cells;
     const below = new Int32Array(offset + CELLS[0]);
-    below.set(this.#below);
-    this.#below = below;
+    below.set(this.#overflowIds);
+    this.#overflowIds = below;
     this.#offsets[top] = offset;
     this.heldBytes += CELLS[0] * 12;
     return offset;
   }
 
   /** Creates the overflow of a full root cell, and returns its id. */
-  #newBelow(cell: number, value: number): number {
+  #newOverflow(cell: number, value: number): number {
     const id = this.#lower.push(undefined) - 1;
     this.#values = grown(this.#values, id + 1, NaN);
     this.#counts = grown(this.#counts, id + 1, 0);
     this.#values[id] = value;
-    this.#below[cell] = id;
+    this.#overflowIds[cell] = id;
     this.heldBytes += 24;
     return id;
   }

@@ -22,7 +22,7 @@ export class Ranking implements Aggregator {
   readonly #type: SqlType;
   readonly #entries: Entry[][] = [];
   /** The value to beat once a slot is full; until then, the worst possible value. */
-  #bars: Float64Array = new Float64Array(0);
+  #thresholds: Float64Array = new Float64Array(0);
 
   constructor(call: FunctionCall, isTop: boolean) {
     this.#isTop = isTop;
@@ -32,7 +32,7 @@ export class Ranking implements Aggregator {
 
   grow(slots: number): void {
     while (this.#entries.length < slots) this.#entries.push([]);
-    this.#bars = grown(this.#bars, slots, this.#isTop ? -Infinity : Infinity);
+    this.#thresholds = grown(this.#thresholds, slots, this.#isTop ? -Infinity : Infinity);
   }
 
   add(slot: number, input: Vector, range: RowRange, origin: number): void {
@@ -57,7 +57,9 @@ export class Ranking implements Aggregator {
     if (stats === undefined) return false;
     if (stats.nullCount >= block.rows) return true;
     if (this.#entries[slot]!.length < this.#size) return false;
-    return this.#isTop ? stats.max <= this.#bars[slot]! : stats.min >= this.#bars[slot]!;
+    return this.#isTop
+      ? stats.max <= this.#thresholds[slot]!
+      : stats.min >= this.#thresholds[slot]!;
   }
 
   partial(slots: number): Vector[] {
@@ -104,8 +106,10 @@ export class Ranking implements Aggregator {
 
   /** The next row from `from` on that could enter; `to` if none. */
   #next(slot: number, data: Float64Array, from: number, to: number): number {
-    const bar = this.#bars[slot]!;
-    return this.#isTop ? nextAbove(data, from, to, bar) : nextBelow(data, from, to, bar);
+    const threshold = this.#thresholds[slot]!;
+    return this.#isTop
+      ? nextAbove(data, from, to, threshold)
+      : nextBelow(data, from, to, threshold);
   }
 
   #insert(slot: number, entry: Entry): boolean {
@@ -117,7 +121,7 @@ export class Ranking implements Aggregator {
     let at = entries.length;
     while (at > 0 && this.#beats(entries[at - 1]!.value, entry.value)) at--;
     entries.splice(at, 0, entry);
-    if (entries.length === this.#size) this.#bars[slot] = Number(entries[0]!.value);
+    if (entries.length === this.#size) this.#thresholds[slot] = Number(entries[0]!.value);
     return true;
   }
 
@@ -126,14 +130,14 @@ export class Ranking implements Aggregator {
   }
 }
 
-function nextAbove(data: Float64Array, from: number, to: number, bar: number): number {
+function nextAbove(data: Float64Array, from: number, to: number, threshold: number): number {
   let i = from;
-  while (i < to && !(data[i]! > bar)) i++;
+  while (i < to && !(data[i]! > threshold)) i++;
   return i;
 }
 
-function nextBelow(data: Float64Array, from: number, to: number, bar: number): number {
+function nextBelow(data: Float64Array, from: number, to: number, threshold: number): number {
   let i = from;
-  while (i < to && !(data[i]! < bar)) i++;
+  while (i < to && !(data[i]! < threshold)) i++;
   return i;
 }

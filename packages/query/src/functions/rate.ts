@@ -120,11 +120,11 @@ export const rate: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'by-name',
+  onSupertables: 'by-name',
   needsTime: true,
   doc: {
     usage: 'rate(column)',
-    says: 'Per-second increase of a counter. A decrease counts as a reset to 0.',
+    description: 'Per-second increase of a counter. A decrease counts as a reset to 0.',
     statistics: 'none',
     example: 'select rate(f) from t1',
   },

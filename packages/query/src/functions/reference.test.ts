@@ -53,7 +53,7 @@ const world: World = {
 };
 
 /** Statements on groups, windows and fill, which belong to no single function. */
-const clauses: readonly (readonly [title: string, says: string, sql: string])[] = [
+const clauses: readonly (readonly [title: string, description: string, sql: string])[] = [
   [
     'interval',
     'Fixed-width time windows; empty ones return no row. Units: b (ns), u, a (ms), s, m, h, d, w, n (month), y. A second duration is the offset; `sliding(…)` sets the step. Days and longer units follow the local clock; with a last argument `local`, as in `interval(6h, local)`, so do widths from an hour up.',
@@ -105,7 +105,7 @@ function printed(value: Value, type: SqlType): string {
   return new Date(Number(value)).toISOString().replace('T', ' ').replace('Z', '');
 }
 
-const STABLES: { readonly [kind in FunctionDefinition['onStables']]: string } = {
+const SUPERTABLES: { readonly [kind in FunctionDefinition['onSupertables']]: string } = {
   yes: 'yes',
   no: 'no',
   'by-name': '`group by tbname`',
@@ -121,15 +121,15 @@ async function page(): Promise<string> {
     '| function | on supertables | statistics |\n|---|---|---|',
   ];
   const rows = allFunctions.map(
-    ({ name, doc, onStables }) =>
-      `| [${name}](#${name.replaceAll(' ', '-')}) | ${STABLES[onStables]} | ${doc.statistics} |`,
+    ({ name, doc, onSupertables }) =>
+      `| [${name}](#${name.replaceAll(' ', '-')}) | ${SUPERTABLES[onSupertables]} | ${doc.statistics} |`,
   );
   parts[parts.length - 1] += `\n${rows.join('\n')}`;
   for (const { name, aliases, doc } of allFunctions) {
     parts.push(
       `## ${name}`,
       `\`${doc.usage}\``,
-      described(doc.says, aliases),
+      described(doc.description, aliases),
       ...(await example(doc.example)),
     );
   }
@@ -143,19 +143,19 @@ async function page(): Promise<string> {
       parts.push(
         `## ${name}`,
         `\`${doc.usage}\``,
-        described(doc.says, aliases),
+        described(doc.description, aliases),
         ...(await example(doc.example)),
       );
   }
   parts.push('# Groups and windows');
-  for (const [title, says, sql] of clauses)
-    parts.push(`## ${title}`, says, ...(await example(sql)));
+  for (const [title, description, sql] of clauses)
+    parts.push(`## ${title}`, description, ...(await example(sql)));
   return `${parts.join('\n\n')}\n`;
 }
 
-function described(says: string, aliases: readonly string[] = []): string {
-  if (aliases.length === 0) return says;
-  return `${says} Also named ${aliases.map((name) => `\`${name}\``).join(' and ')}.`;
+function described(description: string, aliases: readonly string[] = []): string {
+  if (aliases.length === 0) return description;
+  return `${description} Also named ${aliases.map((name) => `\`${name}\``).join(' and ')}.`;
 }
 
 async function example(sql: string): Promise<string[]> {
@@ -170,8 +170,8 @@ function exampleTables(): string {
       `insert into ${name} values ${values.join(' ')};`,
     ];
   });
-  const stable = 'create table st (ts timestamp, a int, f double, s binary(8)) tags (g int);';
-  return `\`\`\`sql\n${[stable, ...lines].join('\n')}\n\`\`\``;
+  const supertable = 'create table st (ts timestamp, a int, f double, s binary(8)) tags (g int);';
+  return `\`\`\`sql\n${[supertable, ...lines].join('\n')}\n\`\`\``;
 }
 
 test('docs/sql/functions.md is up to date', async () => {

@@ -19,7 +19,7 @@ interface Row {
 
 export interface RowRule {
   /** The most rows kept per slot; Infinity keeps all. */
-  readonly most: number;
+  readonly maxRows: number;
   /** The number of leading kept rows that are omitted from the result. */
   readonly skipped: number;
   /** Lower ranks are preferred. */
@@ -118,27 +118,27 @@ export class RowList implements Aggregator {
 
   /** Returns whether the row is kept, at least until a better one evicts it. */
   #insert(slot: number, value: TagValue, time: number, origin: number): boolean {
-    const { most, rank, isDistinct, takesNull } = this.#rule;
+    const { maxRows, rank, isDistinct, takesNull } = this.#rule;
     if (value === null && !takesNull) return false;
-    const its = rank(time, value);
+    const rowRank = rank(time, value);
     if (isDistinct && value !== null) {
       const key = keyOf(value);
       const rows = this.#byValue[slot]!;
       const known = rows.get(key);
-      if (known !== undefined && known.rank <= its) return false;
+      if (known !== undefined && known.rank <= rowRank) return false;
       if (known === undefined) this.#held += bytesOf(value);
-      rows.set(key, { value: copied(value), time, origin, rank: its });
+      rows.set(key, { value: copied(value), time, origin, rank: rowRank });
       return true;
     }
     const rows = this.#rows[slot]!;
-    if (rows.length >= most) {
-      if (rows.at(-1)!.rank <= its) return false;
+    if (rows.length >= maxRows) {
+      if (rows.at(-1)!.rank <= rowRank) return false;
       this.#held -= bytesOf(rows.pop()!.value);
     }
     this.#held += bytesOf(value);
     let at = rows.length;
-    while (at > 0 && rows[at - 1]!.rank > its) at--;
-    rows.splice(at, 0, { value: copied(value), time, origin, rank: its });
+    while (at > 0 && rows[at - 1]!.rank > rowRank) at--;
+    rows.splice(at, 0, { value: copied(value), time, origin, rank: rowRank });
     return true;
   }
 }
@@ -162,7 +162,7 @@ export function rowListFunction(
     isExpandable: false,
     parameters,
     optional,
-    onStables: 'yes',
+    onSupertables: 'yes',
     doc: { ...doc, statistics: 'none' },
     partialColumns: 2,
     accepts: (_, isTime) => !isTime,

@@ -12,7 +12,7 @@ export interface SeriesParts {
   readonly name: string;
   readonly parameters?: readonly ParameterKind[];
   readonly optional?: number;
-  readonly doc: Pick<FunctionDoc, 'usage' | 'says' | 'example'>;
+  readonly doc: Pick<FunctionDoc, 'usage' | 'description' | 'example'>;
   readonly accepts?: (type: SqlType) => boolean;
   readonly refusal?: (type: SqlType) => string | undefined;
   readonly result: FunctionDefinition['result'];
@@ -30,7 +30,7 @@ export function seriesFunction(parts: SeriesParts): FunctionDefinition {
     parameters,
     optional,
     needsTime: true,
-    onStables: 'by-name',
+    onSupertables: 'by-name',
     doc: { ...doc, statistics: 'none' },
     partialColumns: 0,
     accepts: (type) => accepts(type),

@@ -138,11 +138,11 @@ export const spread: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   ignoresOrder: true,
   doc: {
     usage: 'spread(column)',
-    says: 'Largest minus smallest value or timestamp, as DOUBLE.',
+    description: 'Largest minus smallest value or timestamp, as DOUBLE.',
     statistics: 'block minima and maxima',
     example: 'select spread(a), spread(ts) from t1',
   },

@@ -29,7 +29,7 @@ export const statecount = seriesFunction({
   parameters: ['operator', 'number'],
   doc: {
     usage: "statecount(column, 'gt', value)",
-    says: `Number of consecutive rows that have met the condition, or -1 if this row does not. Operators: ${OPERATORS}.`,
+    description: `Number of consecutive rows that have met the condition, or -1 if this row does not. Operators: ${OPERATORS}.`,
     example: "select ts, statecount(a, 'gt', 1) from t1",
   },
   result: () => ({ type: SqlType.BIGINT, bytes: 8 }),
@@ -51,7 +51,8 @@ export const stateduration = seriesFunction({
   optional: 1,
   doc: {
     usage: "stateduration(column, 'gt', value, unit)",
-    says: 'Time for which the condition has held, from 0, or -1 if this row does not meet it. In ticks or whole units such as `1s`. Operators as for `statecount`.',
+    description:
+      'Time for which the condition has held, from 0, or -1 if this row does not meet it. In ticks or whole units such as `1s`. Operators as for `statecount`.',
     example: "select ts, stateduration(a, 'gt', 1, 1s) from t1",
   },
   result: () => ({ type: SqlType.BIGINT, bytes: 8 }),

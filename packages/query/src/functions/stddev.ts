@@ -141,11 +141,11 @@ function define(
     family: 'aggregate',
     isExpandable: false,
     parameters: [],
-    onStables: 'yes',
+    onSupertables: 'yes',
     ignoresOrder: true,
     doc: {
       usage: `${name}(column)`,
-      says: `${of} ${measure}, as DOUBLE${of === 'Sample' ? '; NULL for a single value' : ''}.`,
+      description: `${of} ${measure}, as DOUBLE${of === 'Sample' ? '; NULL for a single value' : ''}.`,
       statistics: 'none',
       example: `select ${name}(a) from t1`,
     },

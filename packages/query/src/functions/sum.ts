@@ -12,7 +12,7 @@ import { grown, type Aggregator, type FunctionDefinition, type RowRange } from '
 import { wideValue } from './cells.ts';
 import { countValues, sumDense, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
-import { wholeResult } from './whole-result.ts';
+import { checkedInteger } from './checked-integer.ts';
 
 const MAX_EXACT = 2 ** 53;
 
@@ -137,8 +137,12 @@ class IntegerSum implements Aggregator {
       const sum = this.#sums[slot]!;
       if (sum !== sum) data[slot] = this.#unsigned ? -1n : -(2n ** 63n);
       else {
-        const whole = BigInt(sum) + (this.#carried.get(slot) ?? 0n);
-        data[slot] = wholeResult('sum', whole, this.#unsigned ? SqlType.UBIGINT : SqlType.BIGINT);
+        const total = BigInt(sum) + (this.#carried.get(slot) ?? 0n);
+        data[slot] = checkedInteger(
+          'sum',
+          total,
+          this.#unsigned ? SqlType.UBIGINT : SqlType.BIGINT,
+        );
       }
     }
     return { kind: 'i64', data, unsigned: this.#unsigned, nullCount: -1 };
@@ -188,11 +192,12 @@ export const sum: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'yes',
+  onSupertables: 'yes',
   ignoresOrder: true,
   doc: {
     usage: 'sum(column)',
-    says: 'Sum: BIGINT for integers (overflow is an error), DOUBLE for floating-point values.',
+    description:
+      'Sum: BIGINT for integers (overflow is an error), DOUBLE for floating-point values.',
     statistics: 'block sums',
     example: 'select sum(a) from st group by g',
   },

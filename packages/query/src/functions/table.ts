@@ -27,7 +27,7 @@ import { min } from './min.ts';
 import { mode } from './mode.ts';
 import { percentile, percentileNearest } from './percentile.ts';
 import { rate } from './rate.ts';
-import { sample, tail, unique } from './some-rows.ts';
+import { sample, tail, unique } from './row-subsets.ts';
 import { spread } from './spread.ts';
 import { statecount, stateduration } from './state-series.ts';
 import { stddev, stddevSamp, varPop, varSamp } from './stddev.ts';

@@ -9,10 +9,11 @@ export const top: FunctionDefinition = {
   family: 'entries',
   isExpandable: false,
   parameters: ['entries'],
-  onStables: 'yes',
+  onSupertables: 'yes',
   doc: {
     usage: 'top(column, k)',
-    says: 'The k largest values, 1 ≤ k ≤ 100, with their timestamps. Only tags and `tbname` may accompany it.',
+    description:
+      'The k largest values, 1 ≤ k ≤ 100, with their timestamps. Only tags and `tbname` may accompany it.',
     statistics: 'skips blocks',
     example: 'select top(a, 2) from t1',
   },

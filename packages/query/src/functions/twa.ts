@@ -176,11 +176,12 @@ export const twa: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: [],
-  onStables: 'by-name',
+  onSupertables: 'by-name',
   needsTime: true,
   doc: {
     usage: 'twa(column)',
-    says: 'Time-weighted average, with linear interpolation between values. With `interval` but no `sliding`, interpolation extends to the window boundaries.',
+    description:
+      'Time-weighted average, with linear interpolation between values. With `interval` but no `sliding`, interpolation extends to the window boundaries.',
     statistics: 'none',
     example: 'select twa(f) from st group by tbname',
   },

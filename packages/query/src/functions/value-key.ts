@@ -29,13 +29,13 @@ export function valueOfKey(key: Key): Exclude<TagValue, null> {
  * The JSON form of a key: a number as it is, a string prefixed with `t`, a bigint prefixed with
  * `i`.
  */
-export function writtenKey(key: Key): number | string {
+export function encodeKey(key: Key): number | string {
   if (typeof key === 'number') return key;
   return typeof key === 'string' ? `t${key}` : `i${key}`;
 }
 
 /** The inverse of `encodeKey`. */
-export function readKey(written: number | string): Key {
+export function decodeKey(written: number | string): Key {
   if (typeof written === 'number') return written;
   const rest = written.slice(1);
   return written.startsWith('t') ? rest : BigInt(rest);

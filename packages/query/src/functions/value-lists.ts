@@ -5,16 +5,16 @@ import { grown, grownInts } from './aggregator.ts';
  * The largest block, in numbers. Blocks start small and double, since most queries have only one
  * list.
  */
-const BLOCK = 65_536;
-const FIRST_BLOCK = 64;
+const MAX_BLOCK_LENGTH = 65_536;
+const MIN_BLOCK_LENGTH = 64;
 /** The largest capacity of a list that is stored in a block. */
-const SHORT = 1024;
+const MAX_SHORT_CAPACITY = 1024;
 /** The initial capacity of a list, which then doubles. */
-const FIRST = 4;
+const MIN_CAPACITY = 4;
 /** Up to this count, a loop copies faster than `set`. */
-const FEW = 16;
+const LOOP_COPY_MAX = 16;
 
-const NOWHERE = new Float64Array(0);
+const EMPTY = new Float64Array(0);
 
 /**
  * A growable list of non-NULL numbers per slot, as percentiles need. Short lists share blocks:
@@ -24,27 +24,27 @@ const NOWHERE = new Float64Array(0);
 export class ValueLists {
   #lengths: Float64Array = new Float64Array(0);
   /** The capacity of each list; -1 if it was never used. */
-  #rooms: Int32Array = new Int32Array(0);
+  #capacities: Int32Array = new Int32Array(0);
   /**
    * The address of a short list: `MAX_BLOCK_LENGTH` times its block number, plus its offset in the
    * block.
    */
-  #places: Float64Array = new Float64Array(0);
+  #addresses: Float64Array = new Float64Array(0);
   readonly #long = new Map<number, Float64Array>();
   readonly #blocks: Float64Array[] = [];
   /** The first free offset of the last block. */
   #end = 0;
   /** Free lists: the addresses that lists have vacated, by capacity. */
-  readonly #left = new Map<number, number[]>();
+  readonly #freeLists = new Map<number, number[]>();
   /** The array of the list that was opened last, and the list's offset in it. */
-  #array: Float64Array = NOWHERE;
+  #array: Float64Array = EMPTY;
   #base = 0;
   heldBytes = 0;
 
   grow(slots: number): void {
     this.#lengths = grown(this.#lengths, slots, 0);
-    this.#rooms = grownInts(this.#rooms, slots);
-    this.#places = grown(this.#places, slots, 0);
+    this.#capacities = grownInts(this.#capacities, slots);
+    this.#addresses = grown(this.#addresses, slots, 0);
   }
 
   length(slot: number): number {
@@ -62,9 +62,9 @@ export class ValueLists {
 
   /** Empties a slot and frees its storage. */
   clear(slot: number): void {
-    this.#giveBack(slot, this.#rooms[slot]!, this.#places[slot]!);
+    this.#release(slot, this.#capacities[slot]!, this.#addresses[slot]!);
     this.#lengths[slot] = 0;
-    this.#rooms[slot] = 0;
+    this.#capacities[slot] = 0;
   }
 
   /** Appends the numbers of `data[from, to)`. */
@@ -73,7 +73,7 @@ export class ValueLists {
     this.#reserve(slot, length + to - from);
     const list = this.#array;
     let at = this.#base + length;
-    if (isDense && to - from > FEW) {
+    if (isDense && to - from > LOOP_COPY_MAX) {
       list.set(data.subarray(from, to), at);
       at += to - from;
     } else {
@@ -106,7 +106,7 @@ export class ValueLists {
 
   #copy(slot: number, target: Float64Array, at: number): void {
     const length = this.#lengths[slot]!;
-    if (length > FEW) {
+    if (length > LOOP_COPY_MAX) {
       target.set(this.values(slot), at);
       return;
     }
@@ -115,16 +115,16 @@ export class ValueLists {
   }
 
   #open(slot: number): void {
-    const room = this.#rooms[slot]!;
-    if (room > SHORT) {
+    const capacity = this.#capacities[slot]!;
+    if (capacity > MAX_SHORT_CAPACITY) {
       this.#array = this.#long.get(slot)!;
       this.#base = 0;
-    } else if (room > 0) {
-      const place = this.#places[slot]!;
-      this.#array = this.#blocks[Math.floor(place / BLOCK)]!;
-      this.#base = place % BLOCK;
+    } else if (capacity > 0) {
+      const address = this.#addresses[slot]!;
+      this.#array = this.#blocks[Math.floor(address / MAX_BLOCK_LENGTH)]!;
+      this.#base = address % MAX_BLOCK_LENGTH;
     } else {
-      this.#array = NOWHERE;
+      this.#array = EMPTY;
       this.#base = 0;
     }
   }
@@ -132,27 +132,27 @@ export class ValueLists {
   /** Opens a list, growing it to a capacity of at least `length`. */
   #reserve(slot: number, length: number): void {
     this.#open(slot);
-    const room = this.#rooms[slot]!;
-    if (length <= room) return;
-    const [array, base, place] = [this.#array, this.#base, this.#places[slot]!];
-    let larger = Math.max(FIRST, room * 2);
+    const capacity = this.#capacities[slot]!;
+    if (length <= capacity) return;
+    const [array, base, address] = [this.#array, this.#base, this.#addresses[slot]!];
+    let larger = Math.max(MIN_CAPACITY, capacity * 2);
     while (larger < length) larger *= 2;
-    const long = larger > SHORT ? this.#newArray(larger) : undefined;
-    if (long === undefined) this.#places[slot] = this.#newPlace(larger);
-    this.#giveBack(slot, room, place);
+    const long = larger > MAX_SHORT_CAPACITY ? this.#newArray(larger) : undefined;
+    if (long === undefined) this.#addresses[slot] = this.#allocate(larger);
+    this.#release(slot, capacity, address);
     if (long !== undefined) this.#long.set(slot, long);
-    this.#rooms[slot] = larger;
+    this.#capacities[slot] = larger;
     this.#open(slot);
     const used = this.#lengths[slot]!;
     for (let i = 0; i < used; i++) this.#array[this.#base + i] = array[base + i]!;
   }
 
   /** Frees the storage of a list that has moved or been cleared. */
-  #giveBack(slot: number, room: number, place: number): void {
-    if (room > SHORT) {
-      this.heldBytes -= room * 8;
+  #release(slot: number, capacity: number, address: number): void {
+    if (capacity > MAX_SHORT_CAPACITY) {
+      this.heldBytes -= capacity * 8;
       this.#long.delete(slot);
-    } else if (room > 0) this.#leave(room, place);
+    } else if (capacity > 0) this.#addToFreeList(capacity, address);
   }
 
   #newArray(length: number): Float64Array {
@@ -160,23 +160,25 @@ export class ValueLists {
     return new Float64Array(length);
   }
 
-  #newPlace(room: number): number {
-    const left = this.#left.get(room)?.pop();
-    if (left !== undefined) return left;
+  #allocate(capacity: number): number {
+    const free = this.#freeLists.get(capacity)?.pop();
+    if (free !== undefined) return free;
     const size = this.#blocks.at(-1)?.length ?? 0;
-    if (this.#end + room > size) {
-      this.#blocks.push(this.#newArray(Math.min(BLOCK, Math.max(FIRST_BLOCK, size * 2, room))));
+    if (this.#end + capacity > size) {
+      this.#blocks.push(
+        this.#newArray(Math.min(MAX_BLOCK_LENGTH, Math.max(MIN_BLOCK_LENGTH, size * 2, capacity))),
+      );
       this.#end = 0;
     }
-    const place = (this.#blocks.length - 1) * BLOCK + this.#end;
-    this.#end += room;
-    return place;
+    const address = (this.#blocks.length - 1) * MAX_BLOCK_LENGTH + this.#end;
+    this.#end += capacity;
+    return address;
   }
 
-  #leave(room: number, place: number): void {
-    const left = this.#left.get(room);
-    if (left === undefined) this.#left.set(room, [place]);
-    else left.push(place);
+  #addToFreeList(capacity: number, address: number): void {
+    const free = this.#freeLists.get(capacity);
+    if (free === undefined) this.#freeLists.set(capacity, [address]);
+    else free.push(address);
   }
 }
 

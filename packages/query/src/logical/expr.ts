@@ -67,7 +67,7 @@ const MAX_TEXT_BYTES = 65_536;
 const NO_TABLE = { name: '', tag: (): null => null };
 
 /** An interned call, and the expression that represents it: itself or its folded value. */
-interface KnownCall {
+interface InternedCall {
   readonly call: Call;
   readonly result: Expr;
 }
@@ -84,7 +84,7 @@ export class Exprs {
    * third to the time of binding a condition.
    */
   readonly #constants = new Map<Key | null, Constant[]>();
-  readonly #calls = new Map<number, KnownCall[]>();
+  readonly #calls = new Map<number, InternedCall[]>();
 
   readonly #featureLevel: number;
 
@@ -203,10 +203,11 @@ export class Exprs {
    */
   program(expr: Expr, leafOf: (part: Expr) => Step | undefined): Program {
     const steps: Step[] = [];
-    const places = new Map<Expr, number>();
+    const positions = new Map<Expr, number>();
     const add = (part: Expr): number => {
-      let at = places.get(part);
-      if (at === undefined) places.set(part, (at = steps.push(leafOf(part) ?? stepOf(part)) - 1));
+      let at = positions.get(part);
+      if (at === undefined)
+        positions.set(part, (at = steps.push(leafOf(part) ?? stepOf(part)) - 1));
       return at;
     };
     const stepOf = (part: Expr): Step => {

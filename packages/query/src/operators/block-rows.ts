@@ -4,7 +4,7 @@ import type { ScanBlock } from '../scan.ts';
 import { RowFilter, isTextMissing, judgeBlock } from './filter.ts';
 
 /** The selected rows: `[from, to)` of the block, or `selection[0, count)`. */
-export interface WantedRows {
+export interface SelectedRows {
   from: number;
   to: number;
   /**
@@ -26,7 +26,7 @@ export class BlockRowsFinder {
   #condition: Condition | undefined;
   #filter: RowFilter | undefined;
   #tests = 0;
-  readonly #rows: WantedRows = {
+  readonly #rows: SelectedRows = {
     from: 0,
     to: 0,
     selection: undefined,
@@ -39,14 +39,14 @@ export class BlockRowsFinder {
   constructor(scan: ScanPart, condition?: Condition, countsOnly = false) {
     this.#scan = scan;
     this.#countsOnly = countsOnly;
-    this.turnTo(scan, condition);
+    this.switchTable(scan, condition);
   }
 
   /**
    * Switches to another table. Most tables of a query have the same condition, so its filter is
    * reused.
    */
-  turnTo(scan: ScanPart, condition: Condition | undefined): void {
+  switchTable(scan: ScanPart, condition: Condition | undefined): void {
     this.#scan = scan;
     if (condition === this.#condition) return;
     this.#condition = condition;
@@ -55,7 +55,7 @@ export class BlockRowsFinder {
   }
 
   /** Selects the rows of a block. The returned object is reused. */
-  find(block: ScanBlock): WantedRows {
+  find(block: ScanBlock): SelectedRows {
     const rows = this.#rows;
     const { from, to } = this.#scan;
     rows.from = block.tsFirst >= from ? 0 : lowerBound(block.ts(), from, 0, block.rows);

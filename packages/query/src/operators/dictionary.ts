@@ -21,9 +21,9 @@ export class Dictionary {
   }
 
   /** Returns the number of `source[from, to)`, adding a copy if it is new. */
-  number(source: Uint8Array, from: number, to: number): number {
+  intern(source: Uint8Array, from: number, to: number): number {
     const hash = hashBytes(source, from, to);
-    const at = this.#placeOf(hash, source, from, to);
+    const at = this.#findBucket(hash, source, from, to);
     if (this.#table[at] !== 0) return this.#table[at]! - 1;
     this.#table[at] = this.#size + 1;
     return this.#add(hash, source.subarray(from, to));
@@ -31,24 +31,24 @@ export class Dictionary {
 
   /** The number of `source[from, to)`, or -1 if it has none. */
   find(source: Uint8Array, from: number, to: number): number {
-    return this.#table[this.#placeOf(hashBytes(source, from, to), source, from, to)]! - 1;
+    return this.#table[this.#findBucket(hashBytes(source, from, to), source, from, to)]! - 1;
   }
 
   /** The bucket of the string, or the free bucket where it belongs. */
-  #placeOf(hash: number, source: Uint8Array, from: number, to: number): number {
+  #findBucket(hash: number, source: Uint8Array, from: number, to: number): number {
     const table = this.#table;
     const mask = table.length - 1;
     let at = hash & mask;
     for (let entry = table[at]!; entry !== 0; entry = table[at]!) {
-      if (this.#hashes[entry - 1] === hash && this.#is(entry - 1, source, from, to)) break;
+      if (this.#hashes[entry - 1] === hash && this.#equals(entry - 1, source, from, to)) break;
       at = (at + 1) & mask;
     }
     return at;
   }
 
   /** The string with this number, as a view that must not be modified. */
-  bytes(number: number): Uint8Array {
-    return this.#bytes.subarray(this.#starts[number], this.#starts[number + 1]);
+  bytes(id: number): Uint8Array {
+    return this.#bytes.subarray(this.#starts[id], this.#starts[id + 1]);
   }
 
   /** Orders two strings by their bytes. */
@@ -63,18 +63,18 @@ export class Dictionary {
     return end - at - (otherEnd - other);
   }
 
-  #is(number: number, source: Uint8Array, from: number, to: number): boolean {
-    const start = this.#starts[number]!;
-    if (this.#starts[number + 1]! - start !== to - from) return false;
+  #equals(id: number, source: Uint8Array, from: number, to: number): boolean {
+    const start = this.#starts[id]!;
+    if (this.#starts[id + 1]! - start !== to - from) return false;
     const bytes = this.#bytes;
     for (let i = from; i < to; i++) if (bytes[start + i - from] !== source[i]) return false;
     return true;
   }
 
   #add(hash: number, value: Uint8Array): number {
-    const number = this.#size++;
-    if (number === this.#hashes.length) this.#growLists();
-    const start = this.#starts[number]!;
+    const id = this.#size++;
+    if (id === this.#hashes.length) this.#growLists();
+    const start = this.#starts[id]!;
     const end = start + value.length;
     if (end > this.#bytes.length) {
       const bytes = new Uint8Array(Math.max(end, this.#bytes.length * 2));
@@ -82,10 +82,10 @@ export class Dictionary {
       this.#bytes = bytes;
     }
     this.#bytes.set(value, start);
-    this.#starts[number + 1] = end;
-    this.#hashes[number] = hash;
+    this.#starts[id + 1] = end;
+    this.#hashes[id] = hash;
     if (this.#size * 2 > this.#table.length) this.#growTable();
-    return number;
+    return id;
   }
 
   #growLists(): void {
@@ -100,10 +100,10 @@ export class Dictionary {
   #growTable(): void {
     const table = new Int32Array(this.#table.length * 2);
     const mask = table.length - 1;
-    for (let number = 0; number < this.#size; number++) {
-      let at = this.#hashes[number]! & mask;
+    for (let id = 0; id < this.#size; id++) {
+      let at = this.#hashes[id]! & mask;
       while (table[at] !== 0) at = (at + 1) & mask;
-      table[at] = number + 1;
+      table[at] = id + 1;
     }
     this.#table = table;
   }

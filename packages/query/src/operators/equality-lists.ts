@@ -1,7 +1,7 @@
 import type { Condition } from '@tdnode/contracts';
 
 /** The list length from which a lookup is cheaper. */
-const LONG = 16;
+const MIN_LIST_LENGTH = 16;
 
 /** The numbers that a column must equal, or must differ from. */
 export interface EqualityList {
@@ -31,7 +31,7 @@ export class EqualityLists {
   /** The cost of a condition per row, in tests. A lookup counts as `MIN_LIST_LENGTH`. */
   testsOf(condition: Condition): number {
     if (condition.kind !== 'and' && condition.kind !== 'or') return 1;
-    if (this.#lists.has(condition)) return LONG;
+    if (this.#lists.has(condition)) return MIN_LIST_LENGTH;
     return condition.parts.reduce((sum, part) => sum + this.testsOf(part), 0);
   }
 
@@ -56,7 +56,7 @@ export class EqualityLists {
       list.numbers.add(number);
     }
     for (const [index, { parts, numbers }] of byColumn) {
-      if (parts.length < LONG) {
+      if (parts.length < MIN_LIST_LENGTH) {
         others.push(...parts);
         continue;
       }

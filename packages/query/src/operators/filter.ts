@@ -126,7 +126,7 @@ export class RowFilter {
   /** Finds the rows of `[from, to)` that pass; returns how many. */
   select(block: ScanBlock, from: number, to: number): number {
     this.#reserve(block.rows);
-    const parts = this.#openParts(block);
+    const parts = this.#undecidedParts(block);
     if (parts.length === 0) return this.#selectAll(from, to);
     const counted = to - from === block.rows ? this.#countBits(parts, block) : undefined;
     if (counted !== undefined) return counted === 0 ? 0 : this.#selectBits(block.rows);
@@ -139,7 +139,7 @@ export class RowFilter {
 
   /** Counts the rows of `[from, to)` that pass. Invalidates `selection`. */
   count(block: ScanBlock, from: number, to: number): number {
-    const parts = this.#openParts(block);
+    const parts = this.#undecidedParts(block);
     const isWhole = to - from === block.rows;
     const counted = isWhole
       ? (countNulls(parts, block) ?? this.#countBits(parts, block))
@@ -195,7 +195,7 @@ export class RowFilter {
   /**
    * The conjuncts that must be tested per row, because statistics do not show that all rows pass.
    */
-  #openParts(block: ScanBlock): Condition[] {
+  #undecidedParts(block: ScanBlock): Condition[] {
     const condition = this.#condition;
     const isList = this.#lists.of(condition) !== undefined;
     const parts = condition.kind === 'and' && !isList ? condition.parts : [condition];

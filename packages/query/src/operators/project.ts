@@ -77,7 +77,7 @@ export class Projector {
   }
 
   /** The number of rows that may be appended. At 0, `take` must be called. */
-  get room(): number {
+  get remainingCapacity(): number {
     const rows = this.#capacity - this.#rows;
     if (this.#texts.length === 0) return rows;
     let bytes = 0;

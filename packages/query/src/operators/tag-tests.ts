@@ -14,9 +14,9 @@ export function tagTestsOf(filter: Condition | undefined): readonly TagTest[] {
   const colId = onlyTag(filter);
   if (colId === undefined) return [];
   const equal = equalValues(filter);
-  if (equal !== undefined) return [{ colId, passes: askedOf(filter), equal }];
+  if (equal !== undefined) return [{ colId, passes: predicateOf(filter), equal }];
   // Names are unique, so testing each one is no cheaper than a scan.
-  return colId === TABLE_NAME ? [] : [{ colId, passes: askedOf(filter) }];
+  return colId === TABLE_NAME ? [] : [{ colId, passes: predicateOf(filter) }];
 }
 
 /** The tag that alone decides a condition. */
@@ -31,11 +31,11 @@ function onlyTag(condition: Condition): number | undefined {
   return others.every((colId) => colId === first) ? first : undefined;
 }
 
-function askedOf(condition: Condition): TagTest['passes'] {
-  let asked: TagValue = null;
-  const table: ScanTable = { uid: 0, tid: 0, name: '', tag: () => asked };
+function predicateOf(condition: Condition): TagTest['passes'] {
+  let current: TagValue = null;
+  const table: ScanTable = { uid: 0, tid: 0, name: '', tag: () => current };
   return (value) => {
-    asked = value;
+    current = value;
     return filterOfTable(condition, table) === true;
   };
 }

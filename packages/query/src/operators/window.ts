@@ -8,7 +8,7 @@ import { clockCutter } from './clock-windows.ts';
 import type { WindowCutter } from './window-cutter.ts';
 
 /** Whether the window boundaries are independent of the rows. */
-export function hasFixedPlaces(
+export function isIntervalWindow(
   window: { readonly kind: Window['kind'] } | undefined,
 ): window is IntervalWindow {
   return window?.kind === 'fixed' || window?.kind === 'days' || window?.kind === 'calendar';

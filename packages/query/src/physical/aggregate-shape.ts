@@ -10,7 +10,7 @@ import {
 import { findFunction } from '../functions/table.ts';
 import type { Expr } from '../logical/expr.ts';
 import type { AggregateCall, AggregateNode, WindowShape } from '../logical/nodes.ts';
-import { hasFixedPlaces } from '../operators/window.ts';
+import { isIntervalWindow } from '../operators/window.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import type { FragmentColumns } from './fragment-columns.ts';
 import type { AggregateMerge, AggregateOutput } from './nodes.ts';
@@ -42,9 +42,9 @@ export function needsWholeGroups(
   { window, interp, lookBack, followsTables }: AggregateNode,
   calls: readonly Call[],
 ): boolean {
-  if (window !== undefined && !hasFixedPlaces(window.shape)) return true;
+  if (window !== undefined && !isIntervalWindow(window.shape)) return true;
   if ((interp ?? lookBack) !== undefined && !followsTables) return true;
-  return calls.some(({ name }) => findFunction(name)!.onStables !== 'yes');
+  return calls.some(({ name }) => findFunction(name)!.onSupertables !== 'yes');
 }
 
 /** The merge for these fields. `isWhole`: one fragment has all rows of a group. */

@@ -9,7 +9,7 @@ export class FragmentColumns {
   readonly list: ScanColumn[];
   readonly sources: ReadonlyMap<Expr, Source>;
   readonly exprs: Exprs;
-  readonly #places = new Map<Expr, number>();
+  readonly #positions = new Map<Expr, number>();
 
   /** `known` lists the columns that the scan already has. */
   constructor(sources: ReadonlyMap<Expr, Source>, exprs: Exprs, known: readonly ScanColumn[] = []) {
@@ -20,8 +20,8 @@ export class FragmentColumns {
 
   /** The position of a column with the expression's value in each row. */
   index(expr: Expr): number {
-    let at = this.#places.get(expr);
-    if (at === undefined) this.#places.set(expr, (at = this.#add(expr)));
+    let at = this.#positions.get(expr);
+    if (at === undefined) this.#positions.set(expr, (at = this.#add(expr)));
     return at;
   }
 

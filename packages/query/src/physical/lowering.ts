@@ -27,20 +27,20 @@ export type PushDown = (
 /** The columns of an operator's input: each expression once, in order of first use. */
 export class Layout {
   readonly exprs: Expr[] = [];
-  readonly #places = new Map<Expr, number>();
+  readonly #positions = new Map<Expr, number>();
 
   constructor(exprs: readonly Expr[] = []) {
     for (const expr of exprs) this.add(expr);
   }
 
   add(expr: Expr): number {
-    let at = this.#places.get(expr);
-    if (at === undefined) this.#places.set(expr, (at = this.exprs.push(expr) - 1));
+    let at = this.#positions.get(expr);
+    if (at === undefined) this.#positions.set(expr, (at = this.exprs.push(expr) - 1));
     return at;
   }
 
   find(expr: Expr): number | undefined {
-    return this.#places.get(expr);
+    return this.#positions.get(expr);
   }
 
   sortColumns(keys: readonly SortKey[]): SortColumn[] {
@@ -50,7 +50,7 @@ export class Layout {
   /** The program of an expression over these columns. */
   program(expr: Expr, exprs: Exprs): Program {
     return exprs.program(expr, (part) => {
-      const colId = this.#places.get(part);
+      const colId = this.#positions.get(part);
       return colId === undefined ? undefined : { kind: 'column', colId, type: part.type };
     });
   }

@@ -57,5 +57,5 @@ export function* planInSteps(
 
 function planColumnOf({ name, field: { type, bytes }, isComputed }: ResultField): PlanColumn {
   const column = { name, type, bytes: Math.max(1, bytes) };
-  return isComputed ? { isReckoned: true, ...column } : column;
+  return isComputed ? { isComputed: true, ...column } : column;
 }

@@ -12,7 +12,7 @@ import { bindTable } from '../bind/from.ts';
 import type { Scope } from '../bind/scope.ts';
 import { callsOf, columnNamed, windowPartOf } from '../bind/syntax.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
+import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import type { PlanColumn, PlanEnvironment } from '../types/metadata.ts';
 import { timeRangeOf } from './plan-delete.ts';
@@ -75,11 +75,11 @@ export function planStream(select: SelectStatement, environment: PlanEnvironment
   const source = bindTable(onlyTable(branch), environment);
   const { scope } = source;
   const fillsNull = isFilledWithNull(branch);
-  const tags = branch.partitionBy.length > 0 ? tagsOfParts(branch, scope) : undefined;
+  const tags = branch.partitionBy.length > 0 ? partitionTags(branch, scope) : undefined;
   const bare =
     tags === undefined
       ? withStart({ ...branch, fill: undefined }, environment)
-      : withParts(branch, tags);
+      : withPartitionColumns(branch, tags);
   const functions = callsOf(branch).map(({ definition }) => definition);
   if (functions.length === 0)
     throw invalidOperation('column projection is not compatible with interval');
@@ -93,10 +93,12 @@ export function planStream(select: SelectStatement, environment: PlanEnvironment
   while (node.kind === 'project') node = node.input;
   const window =
     'merge' in node && node.merge.kind === 'aggregate' ? node.merge.shape.window : undefined;
-  if (!hasFixedPlaces(window)) throw invalidOperation(NEEDS_INTERVAL);
+  if (!isIntervalWindow(window)) throw invalidOperation(NEEDS_INTERVAL);
   const { from, to } = timeRangeOf(branch.where, source, environment);
   return {
-    columns: namesOf(tags === undefined ? plan.columns : withoutParts(plan.columns, tags)),
+    columns: namesOf(
+      tags === undefined ? plan.columns : withoutPartitionColumns(plan.columns, tags),
+    ),
     tags,
     hasStar: branch.items.some(expandsStar),
     windows: windowCutter(window),
@@ -176,7 +178,7 @@ function onlyTable({ from }: SelectBranch): FromTable {
 }
 
 /** Validates `partition by tbname` on a supertable, and returns its tags. */
-function tagsOfParts({ partitionBy, fill }: SelectBranch, scope: Scope): readonly Column[] {
+function partitionTags({ partitionBy, fill }: SelectBranch, scope: Scope): readonly Column[] {
   const [key, second] = partitionBy;
   const isByTable = key?.kind === 'column' && key.name === 'tbname' && second === undefined;
   if (!isByTable || !scope.isSupertable)
@@ -193,7 +195,7 @@ function tagsOfParts({ partitionBy, fill }: SelectBranch, scope: Scope): readonl
 }
 
 /** Rewrites the select list to the window's start, the results, the table name and its tags. */
-function withParts(branch: SelectBranch, tags: readonly Column[]): SelectBranch {
+function withPartitionColumns(branch: SelectBranch, tags: readonly Column[]): SelectBranch {
   const span = { start: branch.start, end: branch.end };
   const columnOf = (name: string): Expression => ({
     kind: 'column',
@@ -219,8 +221,11 @@ function withParts(branch: SelectBranch, tags: readonly Column[]): SelectBranch 
   };
 }
 
-function withoutParts(heads: readonly PlanColumn[], tags: readonly Column[]): PlanColumn[] {
-  const [start, ...results] = heads.slice(0, heads.length - 1 - tags.length);
+function withoutPartitionColumns(
+  resultColumns: readonly PlanColumn[],
+  tags: readonly Column[],
+): PlanColumn[] {
+  const [start, ...results] = resultColumns.slice(0, resultColumns.length - 1 - tags.length);
   return [{ ...start!, name: 'ts' }, ...results];
 }
 
@@ -235,8 +240,8 @@ function isFilledWithNull({ fill }: SelectBranch): boolean {
   return mode === 'null';
 }
 
-function namesOf(heads: readonly PlanColumn[]): PlanColumn[] {
-  const columns = heads.map((head) => ({ ...head, name: columnName(head.name) }));
+function namesOf(resultColumns: readonly PlanColumn[]): PlanColumn[] {
+  const columns = resultColumns.map((column) => ({ ...column, name: columnName(column.name) }));
   if (new Set(columns.map(({ name }) => name)).size < columns.length)
     throw invalidOperation(
       'duplicated column name in new table',
@@ -246,8 +251,8 @@ function namesOf(heads: readonly PlanColumn[]): PlanColumn[] {
 }
 
 /** The target column for a result: `avg(current)` is stored in `avg_current_`. */
-function columnName(head: string): string {
-  const name = head.toLowerCase().replace(NOT_IN_NAMES, '_');
+function columnName(resultName: string): string {
+  const name = resultName.toLowerCase().replace(NOT_IN_NAMES, '_');
   return Buffer.from(name).subarray(0, NAME_BYTES_MAX).toString();
 }
 

@@ -3,7 +3,7 @@ import type { WindowLimit } from '@tdnode/contracts';
 import { findFunction } from '../functions/table.ts';
 import type { AggregateNode, LimitNode, LogicalNode } from '../logical/nodes.ts';
 import { isPerTable } from '../logical/properties.ts';
-import { hasFixedPlaces } from '../operators/window.ts';
+import { isIntervalWindow } from '../operators/window.ts';
 import type { Rule } from './rule.ts';
 
 export const limitIntoInput: Rule = (node) => {
@@ -55,12 +55,16 @@ const READ_BACKWARDS: ReadonlySet<string> = new Set([
 /** The windows of each group that must be computed; undefined: all. */
 function windowLimitOf(node: AggregateNode, limit: number): WindowLimit | undefined {
   const { input, window, keys, calls, companions, order, lookBack, interp } = node;
-  if (input.kind !== 'scan' || !hasFixedPlaces(window?.shape) || (lookBack ?? interp) !== undefined)
+  if (
+    input.kind !== 'scan' ||
+    !isIntervalWindow(window?.shape) ||
+    (lookBack ?? interp) !== undefined
+  )
     return undefined;
   if (!keys.every(({ expr }) => isPerTable(input, expr))) return undefined;
   const descending = order.windowsDescending;
   const canStop = calls.every(({ name }) =>
-    descending ? READ_BACKWARDS.has(name) : findFunction(name)?.onStables === 'yes',
+    descending ? READ_BACKWARDS.has(name) : findFunction(name)?.onSupertables === 'yes',
   );
   return canStop && !(descending && companions.length > 0)
     ? { count: Math.max(1, limit), descending }

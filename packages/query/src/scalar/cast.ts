@@ -85,7 +85,8 @@ export const cast: ScalarFunction = {
   name: 'cast',
   doc: {
     usage: 'cast(x as type)',
-    says: 'Converts to `int`, `bigint unsigned`, `double`, `bool`, `timestamp`, `varchar(20)`, `nchar(20)` and so on. Unconvertible and out-of-range values become NULL. Fractions and overlong strings are truncated.',
+    description:
+      'Converts to `int`, `bigint unsigned`, `double`, `bool`, `timestamp`, `varchar(20)`, `nchar(20)` and so on. Unconvertible and out-of-range values become NULL. Fractions and overlong strings are truncated.',
     example: "select cast(f as int), cast('12' as bigint), cast(a as varchar(8)) from t1 limit 1",
   },
   arity: [1, 1],
@@ -150,10 +151,10 @@ function numberIn(type: SqlType, value: number | bigint): number | bigint | null
     return Number.isFinite(number) ? number : null;
   }
   if (typeof value === 'number' && !Number.isFinite(value)) return null;
-  const whole = typeof value === 'number' ? Math.trunc(value) : value;
+  const integer = typeof value === 'number' ? Math.trunc(value) : value;
   const [low, high] = sqlTypes[type].range!;
-  if (whole < low || whole > high) return null;
-  return Number.isSafeInteger(Number(whole)) ? Number(whole) + 0 : BigInt(whole);
+  if (integer < low || integer > high) return null;
+  return Number.isSafeInteger(Number(integer)) ? Number(integer) + 0 : BigInt(integer);
 }
 
 function textOf(value: Exclude<TagValue, null>, source: SqlType, target: Evaluation): Uint8Array {

@@ -12,7 +12,7 @@ export const choose: ScalarFunction = {
   name: 'case',
   doc: {
     usage: 'case when condition then x … else y end, case x when value then y … end',
-    says: 'Result of the first matching branch, otherwise the `else` value or NULL.',
+    description: 'Result of the first matching branch, otherwise the `else` value or NULL.',
     example:
       "select a, case when a > 3 then 'high' when a > 1 then 'middle' else 'low' end from t1",
   },

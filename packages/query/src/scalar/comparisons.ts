@@ -18,7 +18,7 @@ function flags(data: Float64Array): Vector {
 /**
  * Each comparison's result if the left side is less, equal or greater, or if either side is NULL.
  */
-const ANSWERS: { readonly [op: string]: readonly [number, number, number, number] } = {
+const RESULTS: { readonly [op: string]: readonly [number, number, number, number] } = {
   '=': [0, 1, 0, NaN],
   '<>': [1, 0, 1, NaN],
   '<': [1, 0, 0, NaN],
@@ -36,7 +36,7 @@ function areComparable([a, b]: readonly ValueType[]): boolean {
 }
 
 function comparison(op: string): ScalarFunction {
-  const answers = Float64Array.from(ANSWERS[op]!);
+  const results = Float64Array.from(RESULTS[op]!);
   return {
     name: op,
     arity: [2, 2],
@@ -45,8 +45,8 @@ function comparison(op: string): ScalarFunction {
       const [left, right] = [a!.vector, b!.vector];
       const data = new Float64Array(to);
       if (left.kind === 'f64' && right.kind === 'f64')
-        compareNumbers(left.data, right.data, answers, { data, from });
-      else for (let i = from; i < to; i++) data[i] = answers[orderOf(left, right, i)]!;
+        compareNumbers(left.data, right.data, results, { data, from });
+      else for (let i = from; i < to; i++) data[i] = results[orderOf(left, right, i)]!;
       return flags(data);
     },
   };
@@ -55,13 +55,13 @@ function comparison(op: string): ScalarFunction {
 function compareNumbers(
   left: Float64Array,
   right: Float64Array,
-  answers: Float64Array,
+  results: Float64Array,
   { data, from }: { readonly data: Float64Array; readonly from: number },
 ): void {
   for (let i = from; i < data.length; i++) {
     const x = left[i]!;
     const y = right[i]!;
-    data[i] = answers[x < y ? 0 : x === y ? 1 : x > y ? 2 : 3]!;
+    data[i] = results[x < y ? 0 : x === y ? 1 : x > y ? 2 : 3]!;
   }
 }
 
@@ -180,9 +180,9 @@ const isIn: ScalarFunction = {
 };
 
 /** Defines a pattern operator such as `like` or `match`. */
-function form(
+function patternOperator(
   name: string,
-  formOf: (
+  matcherOf: (
     pattern: Argument,
     evaluation: Evaluation,
   ) => (bytes: Uint8Array, start: number, end: number, row: number) => boolean,
@@ -196,10 +196,10 @@ function form(
       const { vector } = text!;
       const data = new Float64Array(to).fill(NaN);
       if (vector.kind !== 'str' || isNull(pattern!.vector, from)) return flags(data);
-      const hasForm = formOf(pattern!, evaluation);
+      const isMatch = matcherOf(pattern!, evaluation);
       for (let i = from; i < to; i++) {
         if (isNullString(vector, i)) continue;
-        data[i] = hasForm(vector.bytes, vector.offsets[i]!, vector.offsets[i + 1]!, i) ? 1 : 0;
+        data[i] = isMatch(vector.bytes, vector.offsets[i]!, vector.offsets[i + 1]!, i) ? 1 : 0;
       }
       return flags(data);
     },
@@ -213,19 +213,19 @@ function bytesOf({ constant }: Argument): Uint8Array {
 }
 
 function like(name: string, characters: boolean): ScalarFunction {
-  return form(name, (pattern) => {
+  return patternOperator(name, (pattern) => {
     const bytes = bytesOf(pattern);
     return (text, from, to) => matchesLike(bytes, { bytes: text, from, to }, characters);
   });
 }
 
-const match = form('match', (pattern, { compiled }) => {
+const match = patternOperator('match', (pattern, { compiled }) => {
   const machine = compiled(() => new Pattern(new TextDecoder().decode(bytesOf(pattern))));
   return (bytes, start, end) => machine.matches(bytes, start, end);
 });
 
 export const comparisons: readonly ScalarFunction[] = [
-  ...Object.keys(ANSWERS).map(comparison),
+  ...Object.keys(RESULTS).map(comparison),
   junction('and'),
   junction('or'),
   not,

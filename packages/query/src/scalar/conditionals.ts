@@ -72,7 +72,8 @@ const coalesce: ScalarFunction = {
   aliases: ['ifnull', 'nvl'],
   doc: {
     usage: 'coalesce(x, y, …)',
-    says: 'The first argument that is not NULL. Beside a timestamp, strings and integers are read as times; beside a string, numbers become strings. The same holds for `if`, `nvl2`, `nullif`, `greatest` and `least`.',
+    description:
+      'The first argument that is not NULL. Beside a timestamp, strings and integers are read as times; beside a string, numbers become strings. The same holds for `if`, `nvl2`, `nullif`, `greatest` and `least`.',
     example: 'select a, coalesce(a, 0) from t1',
   },
   arity: [1, Infinity],
@@ -94,7 +95,7 @@ const nvl2: ScalarFunction = {
   name: 'nvl2',
   doc: {
     usage: 'nvl2(x, y, z)',
-    says: 'y if x is not NULL, otherwise z.',
+    description: 'y if x is not NULL, otherwise z.',
     example: "select a, nvl2(a, 'measured', 'missing') from t1",
   },
   arity: [3, 3],
@@ -113,7 +114,7 @@ const iif: ScalarFunction = {
   aliases: ['if'],
   doc: {
     usage: 'iif(condition, x, y)',
-    says: 'x if the condition is true; y if it is false or NULL.',
+    description: 'x if the condition is true; y if it is false or NULL.',
     example: "select a, iif(a > 3, 'high', 'low') from t1",
   },
   arity: [3, 3],
@@ -132,7 +133,7 @@ const nullif: ScalarFunction = {
   name: 'nullif',
   doc: {
     usage: 'nullif(x, y)',
-    says: 'NULL if x equals y, otherwise x.',
+    description: 'NULL if x equals y, otherwise x.',
     example: 'select a, nullif(a, 4) from t1',
   },
   arity: [2, 2],
@@ -152,12 +153,12 @@ const nullif: ScalarFunction = {
   },
 };
 
-function extreme(name: string, better: number, says: string): ScalarFunction {
+function extreme(name: string, better: number, description: string): ScalarFunction {
   return {
     name,
     doc: {
       usage: `${name}(x, y, …)`,
-      says: `${says} NULL if any is NULL, as in TDengine 3; PostgreSQL skips NULL.`,
+      description: `${description} NULL if any is NULL, as in TDengine 3; PostgreSQL skips NULL.`,
       example: `select a, f, ${name}(a, f, 3) from t1`,
     },
     arity: [1, Infinity],

@@ -90,7 +90,8 @@ const datePart: ScalarFunction = {
   name: 'date_part',
   doc: {
     usage: "date_part('unit', time)",
-    says: 'A field of the time: `year`, `quarter`, `month`, `day`, `doy` (1 to 366), `week` and `isoyear` (ISO 8601), `dow` (Sunday is 0), `isodow` (Monday is 1), `hour`, `minute` or `second`. `millisecond` and `microsecond` include the seconds. `epoch` is the seconds since 1970, with their fraction.',
+    description:
+      'A field of the time: `year`, `quarter`, `month`, `day`, `doy` (1 to 366), `week` and `isoyear` (ISO 8601), `dow` (Sunday is 0), `isodow` (Monday is 1), `hour`, `minute` or `second`. `millisecond` and `microsecond` include the seconds. `epoch` is the seconds since 1970, with their fraction.',
     example: "select date_part('isodow', ts), date_part('epoch', ts) from t1 limit 1",
   },
   arity: [2, 2],
@@ -111,7 +112,8 @@ const week: ScalarFunction = {
   name: 'week',
   doc: {
     usage: 'week(time), week(time, mode)',
-    says: 'Week of the year. Weeks start on Sunday in the even modes (the default is 0) and on Monday in the odd ones. Week 1 is the first with four days in the year in modes 1, 3, 4 and 6, otherwise the first that starts in the year. Earlier days are in week 0 in modes 0, 1, 4 and 5, otherwise in the last week of the previous year.',
+    description:
+      'Week of the year. Weeks start on Sunday in the even modes (the default is 0) and on Monday in the odd ones. Week 1 is the first with four days in the year in modes 1, 3, 4 and 6, otherwise the first that starts in the year. Earlier days are in week 0 in modes 0, 1, 4 and 5, otherwise in the last week of the previous year.',
     example: 'select week(ts), week(ts, 3) from t1 limit 1',
   },
   arity: [1, 2],
@@ -127,10 +129,10 @@ const week: ScalarFunction = {
   },
 };
 
-function shortForm(name: string, part: Part, says: string): ScalarFunction {
+function shortForm(name: string, part: Part, description: string): ScalarFunction {
   return {
     name,
-    doc: { usage: `${name}(time)`, says, example: `select ts, ${name}(ts) from t2 limit 1` },
+    doc: { usage: `${name}(time)`, description, example: `select ts, ${name}(ts) from t2 limit 1` },
     arity: [1, 1],
     result: ([time]) => (isTimeLike(time!) ? BIGINT : undefined),
     evaluate: ([time], evaluation) => part(time!, evaluation),

@@ -83,7 +83,7 @@ const toJson: ScalarFunction = {
   name: 'to_json',
   doc: {
     usage: "to_json('text')",
-    says: 'A string literal as JSON, by the rules of a JSON tag.',
+    description: 'A string literal as JSON, by the rules of a JSON tag.',
     example: `select to_json('{"kw": 7.5}') from t1 limit 1`,
   },
   arity: [1, 1],

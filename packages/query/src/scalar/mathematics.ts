@@ -12,10 +12,14 @@ import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-f
 import { DOUBLE, isNumber, typeOf } from './value-types.ts';
 
 /** Defines a function of one number that returns a DOUBLE. */
-function ofOne(name: string, says: string, apply: (x: number) => number): ScalarFunction {
+function unaryFunction(
+  name: string,
+  description: string,
+  apply: (x: number) => number,
+): ScalarFunction {
   return {
     name,
-    doc: { usage: `${name}(x)`, says, example: `select ${name}(f / 20) from t1 limit 2` },
+    doc: { usage: `${name}(x)`, description, example: `select ${name}(f / 20) from t1 limit 2` },
     arity: [1, 1],
     result: ([x]) => (isNumber(x!) ? DOUBLE : undefined),
     evaluate: ([x], { from, to }) => mapNumbers(x!.vector, from, to, apply),
@@ -59,7 +63,7 @@ const abs: ScalarFunction = {
   name: 'abs',
   doc: {
     usage: 'abs(x)',
-    says: 'Absolute value, in the input type.',
+    description: 'Absolute value, in the input type.',
     example: 'select a, abs(a - 3) from t1',
   },
   arity: [1, 1],
@@ -77,10 +81,14 @@ const abs: ScalarFunction = {
 };
 
 /** Defines a rounding function. Integers pass through unchanged. */
-function toWhole(name: string, says: string, apply: (x: number) => number): ScalarFunction {
+function roundingFunction(
+  name: string,
+  description: string,
+  apply: (x: number) => number,
+): ScalarFunction {
   return {
     name,
-    doc: { usage: `${name}(x)`, says, example: `select f, ${name}(f) from t1 limit 2` },
+    doc: { usage: `${name}(x)`, description, example: `select f, ${name}(f) from t1 limit 2` },
     arity: [1, 1],
     result: sameType,
     evaluate: ([x], { from, to }) =>
@@ -90,8 +98,8 @@ function toWhole(name: string, says: string, apply: (x: number) => number): Scal
 
 /** Rounds halves away from 0. */
 function roundHalf(x: number): number {
-  const whole = Math.trunc(x);
-  return Math.abs(x - whole) >= 0.5 ? whole + Math.sign(x) : whole;
+  const integer = Math.trunc(x);
+  return Math.abs(x - integer) >= 0.5 ? integer + Math.sign(x) : integer;
 }
 
 /** 10²⁰ is more than twice any 64-bit integer. */
@@ -130,7 +138,8 @@ const round: ScalarFunction = {
   name: 'round',
   doc: {
     usage: 'round(x), round(x, digits)',
-    says: 'Rounds to an integer or to the given decimal places; halves round away from 0. Negative digits round to tens, hundreds and so on; an integer that outgrows its type becomes NULL.',
+    description:
+      'Rounds to an integer or to the given decimal places; halves round away from 0. Negative digits round to tens, hundreds and so on; an integer that outgrows its type becomes NULL.',
     example: 'select round(f), round(f / 3, 2) from t1 limit 2',
   },
   arity: [1, 2],
@@ -155,7 +164,7 @@ const log: ScalarFunction = {
   name: 'log',
   doc: {
     usage: 'log(x), log(x, base)',
-    says: 'Natural logarithm, or logarithm to the given base.',
+    description: 'Natural logarithm, or logarithm to the given base.',
     example: 'select log(f), log(8, 2) from t1 limit 1',
   },
   arity: [1, 2],
@@ -178,7 +187,7 @@ const pow: ScalarFunction = {
   aliases: ['power'],
   doc: {
     usage: 'pow(x, y)',
-    says: 'x to the power of y.',
+    description: 'x to the power of y.',
     example: 'select pow(f, 2) from t1 limit 2',
   },
   arity: [2, 2],
@@ -190,7 +199,7 @@ const atan2: ScalarFunction = {
   name: 'atan2',
   doc: {
     usage: 'atan2(y, x)',
-    says: 'Angle of the point (x, y), from -π to π.',
+    description: 'Angle of the point (x, y), from -π to π.',
     example: 'select degrees(atan2(1, -1)) from t1 limit 1',
   },
   arity: [2, 2],
@@ -202,7 +211,7 @@ const div0: ScalarFunction = {
   name: 'div0',
   doc: {
     usage: 'div0(x, y)',
-    says: 'x / y, and 0 if y is 0.',
+    description: 'x / y, and 0 if y is 0.',
     example: 'select a, div0(f, a - 1) from t1 limit 2',
   },
   arity: [2, 2],
@@ -213,7 +222,7 @@ const div0: ScalarFunction = {
 
 const pi: ScalarFunction = {
   name: 'pi',
-  doc: { usage: 'pi()', says: 'The number π.', example: 'select f * pi() from t1 limit 1' },
+  doc: { usage: 'pi()', description: 'The number π.', example: 'select f * pi() from t1 limit 1' },
   arity: [0, 0],
   result: () => DOUBLE,
   evaluate: (_, { to }) => ({
@@ -227,7 +236,8 @@ const mod: ScalarFunction = {
   name: 'mod',
   doc: {
     usage: 'mod(x, y)',
-    says: 'Remainder of x / y with the sign of x, as DOUBLE; NULL if y is 0. Integers are divided exactly.',
+    description:
+      'Remainder of x / y with the sign of x, as DOUBLE; NULL if y is 0. Integers are divided exactly.',
     example: 'select a, mod(a, 3) from t1',
   },
   arity: [2, 2],
@@ -244,7 +254,7 @@ const sign: ScalarFunction = {
   name: 'sign',
   doc: {
     usage: 'sign(x)',
-    says: '-1, 0 or 1, in the input type.',
+    description: '-1, 0 or 1, in the input type.',
     example: 'select a, sign(a - 2) from t1',
   },
   arity: [1, 1],
@@ -276,7 +286,8 @@ const truncate: ScalarFunction = {
   aliases: ['trunc'],
   doc: {
     usage: 'truncate(x), truncate(x, digits)',
-    says: 'Rounds towards 0, to an integer or to the given decimal places, in the input type. Negative digits cut to tens, hundreds and so on.',
+    description:
+      'Rounds towards 0, to an integer or to the given decimal places, in the input type. Negative digits cut to tens, hundreds and so on.',
     example: 'select truncate(f), truncate(f / 7, 2) from t1 limit 2',
   },
   arity: [1, 2],
@@ -295,28 +306,28 @@ const truncate: ScalarFunction = {
 
 export const mathematics: readonly ScalarFunction[] = [
   abs,
-  ofOne('acos', 'Arc cosine, in radians.', Math.acos),
-  ofOne('asin', 'Arc sine, in radians.', Math.asin),
-  ofOne('atan', 'Arc tangent, in radians.', Math.atan),
+  unaryFunction('acos', 'Arc cosine, in radians.', Math.acos),
+  unaryFunction('asin', 'Arc sine, in radians.', Math.asin),
+  unaryFunction('atan', 'Arc tangent, in radians.', Math.atan),
   atan2,
-  { ...toWhole('ceil', 'Rounds up, in the input type.', Math.ceil), aliases: ['ceiling'] },
-  ofOne('cos', 'Cosine of x radians.', Math.cos),
-  ofOne('degrees', 'Converts radians to degrees.', (x) => x * (180 / Math.PI)),
+  { ...roundingFunction('ceil', 'Rounds up, in the input type.', Math.ceil), aliases: ['ceiling'] },
+  unaryFunction('cos', 'Cosine of x radians.', Math.cos),
+  unaryFunction('degrees', 'Converts radians to degrees.', (x) => x * (180 / Math.PI)),
   div0,
-  ofOne('exp', 'e to the power of x.', Math.exp),
-  toWhole('floor', 'Rounds down, in the input type.', Math.floor),
-  ofOne('ln', 'Natural logarithm.', Math.log),
+  unaryFunction('exp', 'e to the power of x.', Math.exp),
+  roundingFunction('floor', 'Rounds down, in the input type.', Math.floor),
+  unaryFunction('ln', 'Natural logarithm.', Math.log),
   log,
-  ofOne('log10', 'Logarithm to base 10.', Math.log10),
-  ofOne('log2', 'Logarithm to base 2.', Math.log2),
+  unaryFunction('log10', 'Logarithm to base 10.', Math.log10),
+  unaryFunction('log2', 'Logarithm to base 2.', Math.log2),
   mod,
   pi,
   pow,
-  ofOne('radians', 'Converts degrees to radians.', (x) => x * (Math.PI / 180)),
+  unaryFunction('radians', 'Converts degrees to radians.', (x) => x * (Math.PI / 180)),
   round,
   sign,
-  ofOne('sin', 'Sine of x radians.', Math.sin),
-  ofOne('sqrt', 'Square root.', Math.sqrt),
-  ofOne('tan', 'Tangent of x radians.', Math.tan),
+  unaryFunction('sin', 'Sine of x radians.', Math.sin),
+  unaryFunction('sqrt', 'Square root.', Math.sqrt),
+  unaryFunction('tan', 'Tangent of x radians.', Math.tan),
   truncate,
 ];

@@ -10,7 +10,8 @@ export const rand: ScalarFunction = {
   aliases: ['random'],
   doc: {
     usage: 'rand(), rand(seed)',
-    says: 'A random number from 0 up to 1 for each row. A literal seed starts a fixed sequence in each vgroup. Any other seed gives the first number of its sequence, so equal seeds give equal numbers.',
+    description:
+      'A random number from 0 up to 1 for each row. A literal seed starts a fixed sequence in each vgroup. Any other seed gives the first number of its sequence, so equal seeds give equal numbers.',
     example: 'select a, rand(a) from t2',
   },
   arity: [0, 1],

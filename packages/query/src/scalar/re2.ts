@@ -41,7 +41,8 @@ export const regexpMatches: ScalarFunction = {
   name: 'regexp_matches',
   doc: {
     usage: 'regexp_matches(text, pattern)',
-    says: 'Whether a part of the text matches a regular expression in RE2 syntax, of up to 16,000 bytes. The `match` operator takes POSIX syntax.',
+    description:
+      'Whether a part of the text matches a regular expression in RE2 syntax, of up to 16,000 bytes. The `match` operator takes POSIX syntax.',
     example: "select s, regexp_matches(s, '(?i)^[a-m]') from t1 limit 2",
   },
   arity: [2, 2],

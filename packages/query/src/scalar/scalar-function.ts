@@ -43,7 +43,7 @@ export interface Evaluation extends ValueType {
 
 export interface ScalarDoc {
   readonly usage: string;
-  readonly says: string;
+  readonly description: string;
   /** A statement over the reference's example tables; tests run it. */
   readonly example: string;
 }

@@ -35,7 +35,7 @@ const left = part(
   [isNumber],
   {
     usage: 'left(text, n)',
-    says: 'The first n characters; for a negative n, all but the last -n.',
+    description: 'The first n characters; for a negative n, all but the last -n.',
     example: "select left('current', 3), left('current', -3) from t1 limit 1",
   },
   (builder, text, n) => builder.append(text.bytes, text.start, boundary(text, n.integer)),
@@ -46,7 +46,7 @@ const right = part(
   [isNumber],
   {
     usage: 'right(text, n)',
-    says: 'The last n characters; for a negative n, all but the first -n.',
+    description: 'The last n characters; for a negative n, all but the first -n.',
     example: "select right('current', 3), right('current', -3) from t1 limit 1",
   },
   (builder, text, n) => {
@@ -59,7 +59,8 @@ const substringIndex = part(
   [isText, isNumber],
   {
     usage: 'substring_index(text, delimiter, n)',
-    says: 'The text before the n-th delimiter; for a negative n, the text after the n-th from the end. The whole text if there are fewer.',
+    description:
+      'The text before the n-th delimiter; for a negative n, the text after the n-th from the end. The whole text if there are fewer.',
     example: "select substring_index('plant.line.motor', '.', 2) from t1 limit 1",
   },
   (builder, text, delimiter, { integer: n }) => {
@@ -79,7 +80,8 @@ const splitPart = part(
   [isText, isNumber],
   {
     usage: 'split_part(text, delimiter, n)',
-    says: 'The n-th field between delimiters, counted from the end for a negative n. Empty if there is no such field.',
+    description:
+      'The n-th field between delimiters, counted from the end for a negative n. Empty if there is no such field.',
     example: "select split_part('plant.line.motor', '.', 2) from t1 limit 1",
   },
   (builder, text, delimiter, { integer: n }) => {
@@ -114,7 +116,7 @@ function trim(name: 'trim' | 'ltrim' | 'rtrim', where: string): ScalarFunction {
     name,
     doc: {
       usage: `${name}(text), ${name}(text, affix)`,
-      says: `Removes ${where} spaces, or repetitions of the whole affix.`,
+      description: `Removes ${where} spaces, or repetitions of the whole affix.`,
       example: `select ${name}('  a  '), ${name}('--a--', '-') from t1 limit 1`,
     },
     arity: [1, 2],
@@ -156,7 +158,8 @@ export const substrings: readonly ScalarFunction[] = [
     BIGINT,
     {
       usage: 'position(part, text)',
-      says: 'Position of the first occurrence of the part, in characters from 1; 0 if there is none.',
+      description:
+        'Position of the first occurrence of the part, in characters from 1; 0 if there is none.',
       example: "select position('r', 'current') from t1 limit 1",
     },
     (sought, text) => positionIn(text, sought),
@@ -166,7 +169,7 @@ export const substrings: readonly ScalarFunction[] = [
     BIGINT,
     {
       usage: 'strpos(text, part)',
-      says: '`position` with the argument order of PostgreSQL.',
+      description: '`position` with the argument order of PostgreSQL.',
       example: "select strpos('current', 'r') from t1 limit 1",
     },
     positionIn,
@@ -176,7 +179,7 @@ export const substrings: readonly ScalarFunction[] = [
     BOOL,
     {
       usage: 'starts_with(text, prefix)',
-      says: 'Whether the text begins with the prefix; case-sensitive.',
+      description: 'Whether the text begins with the prefix; case-sensitive.',
       example: "select starts_with('current', 'cur') from t1 limit 1",
     },
     (text, prefix) => (text.hasAt(prefix, text.start) ? 1 : 0),

@@ -12,7 +12,7 @@ import { rand } from './rand.ts';
 import { regexpMatches } from './re2.ts';
 import type { ScalarFunction } from './scalar-function.ts';
 import { substrings } from './substrings.ts';
-import { sums } from './sums.ts';
+import { arithmeticOperators } from './arithmetic-operators.ts';
 import { textConstruction } from './text-construction.ts';
 import { texts } from './texts.ts';
 import { timeBuckets } from './time-buckets.ts';
@@ -38,7 +38,7 @@ export const allScalars: readonly ScalarFunction[] = [
   regexpMatches,
   ...comparisons.map(withJson),
   ...jsonFunctions,
-  ...sums,
+  ...arithmeticOperators,
   ...integerOperators,
 ];
 const byName = new Map<string, ScalarFunction>(

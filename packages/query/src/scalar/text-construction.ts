@@ -55,7 +55,8 @@ const replace: ScalarFunction = {
   name: 'replace',
   doc: {
     usage: 'replace(text, old, new)',
-    says: 'Replaces every occurrence; case-sensitive. A result that grows beyond 16,384 bytes (4,096 characters of NCHAR) is an error.',
+    description:
+      'Replaces every occurrence; case-sensitive. A result that grows beyond 16,384 bytes (4,096 characters of NCHAR) is an error.',
     example: "select replace('plant.line.motor', '.', '/') from t1 limit 1",
   },
   arity: [3, 3],
@@ -85,7 +86,8 @@ const repeat: ScalarFunction = {
   name: 'repeat',
   doc: {
     usage: 'repeat(text, n)',
-    says: 'The text n times; empty if n is less than 1. The size limit of `replace` applies.',
+    description:
+      'The text n times; empty if n is less than 1. The size limit of `replace` applies.',
     example: "select a, repeat('*', a) from t1",
   },
   arity: [2, 2],
@@ -105,7 +107,8 @@ const char: ScalarFunction = {
   name: 'char',
   doc: {
     usage: 'char(code, …)',
-    says: 'The bytes with these codes. A code above 255 gives up to four bytes, the most significant first. NULL is skipped.',
+    description:
+      'The bytes with these codes. A code above 255 gives up to four bytes, the most significant first. NULL is skipped.',
     example: 'select char(84, 68) from t1 limit 1',
   },
   arity: [1, Infinity],
@@ -140,7 +143,7 @@ const ascii: ScalarFunction = {
   name: 'ascii',
   doc: {
     usage: 'ascii(text)',
-    says: 'Code of the first byte; 0 for an empty string.',
+    description: 'Code of the first byte; 0 for an empty string.',
     example: 'select s, ascii(s) from t2',
   },
   arity: [1, 1],
@@ -154,7 +157,7 @@ const checksum: ScalarFunction = {
   name: 'crc32',
   doc: {
     usage: 'crc32(x)',
-    says: 'CRC-32 of a string, or of another value as `cast` prints it.',
+    description: 'CRC-32 of a string, or of another value as `cast` prints it.',
     example: 'select s, crc32(s) from t2',
   },
   arity: [1, 1],

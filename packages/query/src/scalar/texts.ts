@@ -30,7 +30,7 @@ const charLength: ScalarFunction = {
   name: 'char_length',
   doc: {
     usage: 'char_length(text)',
-    says: 'Length in characters.',
+    description: 'Length in characters.',
     example: "select char_length('电表') from t1 limit 1",
   },
   arity: [1, 1],
@@ -42,7 +42,8 @@ const length: ScalarFunction = {
   name: 'length',
   doc: {
     usage: 'length(text)',
-    says: 'Length of a string or a VARBINARY in bytes; NCHAR counts four per character, as in TDengine.',
+    description:
+      'Length of a string or a VARBINARY in bytes; NCHAR counts four per character, as in TDengine.',
     example: 'select s, length(s) from t1 limit 1',
   },
   arity: [1, 1],
@@ -54,13 +55,17 @@ const length: ScalarFunction = {
 };
 
 /** `lower` and `upper`: bytewise for ASCII strings, and by Unicode's rules otherwise. */
-function changeCase(name: 'lower' | 'upper', says: string): ScalarFunction {
+function changeCase(name: 'lower' | 'upper', description: string): ScalarFunction {
   const first = name === 'lower' ? 65 : 97;
   const change = (text: string): string =>
     name === 'lower' ? text.toLowerCase() : text.toUpperCase();
   return {
     name,
-    doc: { usage: `${name}(text)`, says, example: `select ${name}('Meter 1') from t1 limit 1` },
+    doc: {
+      usage: `${name}(text)`,
+      description,
+      example: `select ${name}('Meter 1') from t1 limit 1`,
+    },
     arity: [1, 1],
     result: sameText,
     evaluate: ([text], rows) =>
@@ -111,7 +116,7 @@ const concat: ScalarFunction = {
   name: 'concat',
   doc: {
     usage: 'concat(text, text, …)',
-    says: 'Concatenates strings; NULL if any is NULL.',
+    description: 'Concatenates strings; NULL if any is NULL.',
     example: "select concat(s, '-', tbname) from t1 limit 1",
   },
   arity: [2, 64],
@@ -123,7 +128,7 @@ const concatWs: ScalarFunction = {
   name: 'concat_ws',
   doc: {
     usage: 'concat_ws(separator, text, text, …)',
-    says: 'Concatenates strings with a separator; NULL if any is NULL.',
+    description: 'Concatenates strings with a separator; NULL if any is NULL.',
     example: "select concat_ws('/', 'plant', tbname, s) from t1 limit 1",
   },
   arity: [3, 65],
@@ -139,7 +144,7 @@ const substr: ScalarFunction = {
   aliases: ['substring'],
   doc: {
     usage: 'substr(text, position), substr(text, position, length)',
-    says: 'Substring, in characters. Position 1 is the first, -1 the last.',
+    description: 'Substring, in characters. Position 1 is the first, -1 the last.',
     example: "select substr('current', 2, 3), substr('current', -3) from t1 limit 1",
   },
   arity: [2, 3],

@@ -122,7 +122,8 @@ const dateTrunc: ScalarFunction = {
   name: 'date_trunc',
   doc: {
     usage: "date_trunc('unit', time)",
-    says: 'Start of the `year`, `quarter`, `month`, `week` (Monday), `day`, `hour`, `minute`, `second`, `millisecond` or `microsecond`.',
+    description:
+      'Start of the `year`, `quarter`, `month`, `week` (Monday), `day`, `hour`, `minute`, `second`, `millisecond` or `microsecond`.',
     example: "select date_trunc('week', ts), date_trunc('minute', ts) from t2 limit 1",
   },
   arity: [2, 2],
@@ -142,7 +143,8 @@ const date: ScalarFunction = {
   name: 'date',
   doc: {
     usage: 'date(time)',
-    says: "Start of the day, as a TIMESTAMP. For the string that TDengine 3 returns, use `to_char(time, 'yyyy-mm-dd')`.",
+    description:
+      "Start of the day, as a TIMESTAMP. For the string that TDengine 3 returns, use `to_char(time, 'yyyy-mm-dd')`.",
     example: "select date(ts), date('2024-03-01 12:30:00') from t2 limit 1",
   },
   arity: [1, 1],
@@ -212,7 +214,8 @@ const timeBucket: ScalarFunction = {
   name: 'time_bucket',
   doc: {
     usage: 'time_bucket(width, time), time_bucket(width, time, origin)',
-    says: "Start of the bucket that holds the time. The width is a duration (`15m`) or a string (`'15 minutes'`, `'1 day'`, `'3 months'`). Whole days and months follow the local clock; other widths are fixed. Buckets are aligned to the origin, by default local midnight of Monday, 2000-01-03. Buckets of months start on the first, counted from the month of the origin.",
+    description:
+      "Start of the bucket that holds the time. The width is a duration (`15m`) or a string (`'15 minutes'`, `'1 day'`, `'3 months'`). Whole days and months follow the local clock; other widths are fixed. Buckets are aligned to the origin, by default local midnight of Monday, 2000-01-03. Buckets of months start on the first, counted from the month of the origin.",
     example:
       "select ts, time_bucket(2s, ts), time_bucket('1 day', ts, '2020-01-01 06:00:00') from t2",
   },

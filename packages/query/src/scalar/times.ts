@@ -65,7 +65,7 @@ export function ticksOf({ vector, constant }: Argument, evaluation: Evaluation):
  * Applies a binary integer function: in doubles if both vectors are f64, otherwise exactly in 64
  * bits.
  */
-export function combineWhole(
+export function combineIntegers(
   left: Vector,
   right: Vector,
   { from, to }: Pick<Evaluation, 'from' | 'to'>,
@@ -83,12 +83,12 @@ export function combineWhole(
   for (let i = from; i < to; i++) {
     const [x, y] = [valueOf(left, i), valueOf(right, i)];
     const isKnown = x !== null && y !== null && typeof x !== 'object' && typeof y !== 'object';
-    data[i] = isKnown ? combine.wide(whole(x), whole(y)) : -(2n ** 63n);
+    data[i] = isKnown ? combine.wide(toBigInt(x), toBigInt(y)) : -(2n ** 63n);
   }
   return { kind: 'i64', data, unsigned: false, nullCount: -1 };
 }
 
-function whole(value: number | bigint): bigint {
+function toBigInt(value: number | bigint): bigint {
   return typeof value === 'bigint' ? value : BigInt(Math.trunc(value));
 }
 
@@ -101,7 +101,7 @@ const timediff: ScalarFunction = {
   name: 'timediff',
   doc: {
     usage: 'timediff(time, time), timediff(time, time, unit)',
-    says: 'First time minus the second, in ticks or whole units such as `1s`.',
+    description: 'First time minus the second, in ticks or whole units such as `1s`.',
     example: "select timediff(ts, '2021-01-01', 1s) from t1",
   },
   arity: [2, 3],
@@ -111,7 +111,7 @@ const timediff: ScalarFunction = {
   evaluate([a, b, unit], evaluation) {
     const length = lengthOf(unit);
     const wideLength = BigInt(length);
-    return combineWhole(ticksOf(a!, evaluation), ticksOf(b!, evaluation), evaluation, {
+    return combineIntegers(ticksOf(a!, evaluation), ticksOf(b!, evaluation), evaluation, {
       numbers: (x, y) => Math.trunc((x - y) / length),
       wide: (x, y) => (x - y) / wideLength,
     });
@@ -122,7 +122,8 @@ const timetruncate: ScalarFunction = {
   name: 'timetruncate',
   doc: {
     usage: 'timetruncate(time, unit), timetruncate(time, unit, 0)',
-    says: 'Truncates a time to a unit (`1s`, `1m`, `1h`, `1d`, …) in the session time zone, or in UTC with a third argument of 0.',
+    description:
+      'Truncates a time to a unit (`1s`, `1m`, `1h`, `1d`, …) in the session time zone, or in UTC with a third argument of 0.',
     example: 'select ts, timetruncate(ts, 2s) from t1 limit 2',
   },
   arity: [2, 3],
@@ -139,7 +140,7 @@ const timetruncate: ScalarFunction = {
     const startMs = (ms: number): number => startOfMs(ms, length / perMs, zone);
     const isFine = length < perMs;
     const times = ticksOf(time!, evaluation);
-    return combineWhole(times, times, evaluation, {
+    return combineIntegers(times, times, evaluation, {
       numbers: (ticks) =>
         isFine ? Math.floor(ticks / length) * length : startMs(Math.floor(ticks / perMs)) * perMs,
       wide(ticks) {
@@ -171,7 +172,7 @@ const toIso8601: ScalarFunction = {
   name: 'to_iso8601',
   doc: {
     usage: "to_iso8601(time), to_iso8601(time, '+08:00')",
-    says: 'Formats a time as ISO 8601, in the session time zone or the given one.',
+    description: 'Formats a time as ISO 8601, in the session time zone or the given one.',
     example: "select to_iso8601(ts), to_iso8601(ts, '+08:00') from t1 limit 1",
   },
   arity: [1, 2],
@@ -185,7 +186,7 @@ const toIso8601: ScalarFunction = {
   evaluate([time, zone], evaluation) {
     const { from, to, precision } = evaluation;
     const name = zone?.constant instanceof Uint8Array ? decoder.decode(zone.constant) : undefined;
-    const its = name === undefined ? evaluation.zone : zoneOfOffset(name);
+    const outputZone = name === undefined ? evaluation.zone : zoneOfOffset(name);
     const builder = new TextBuilder(from, to, (to - from) * 28);
     for (let i = from; i < to; i++) {
       const ticks = valueOf(time!.vector, i);
@@ -193,7 +194,7 @@ const toIso8601: ScalarFunction = {
         builder.endNull();
         continue;
       }
-      const text = encoder.encode(formatTimestamp(ticks, precision, its, 'utc'));
+      const text = encoder.encode(formatTimestamp(ticks, precision, outputZone, 'utc'));
       builder.append(text, 0, text.length);
       builder.end();
     }
@@ -216,7 +217,8 @@ const toUnixTimestamp: ScalarFunction = {
   name: 'to_unixtimestamp',
   doc: {
     usage: 'to_unixtimestamp(text), to_unixtimestamp(text, 1)',
-    says: 'Parses a time string to ticks since 1970; NULL if it is invalid. The result is a BIGINT, or a TIMESTAMP with a second argument of 1.',
+    description:
+      'Parses a time string to ticks since 1970; NULL if it is invalid. The result is a BIGINT, or a TIMESTAMP with a second argument of 1.',
     example:
       "select to_unixtimestamp('2021-01-01T00:00:00Z'), to_unixtimestamp('soon') from t1 limit 1",
   },

@@ -78,7 +78,8 @@ export const toChar: ScalarFunction = {
   name: 'to_char',
   doc: {
     usage: "to_char(time, 'format')",
-    says: 'Formats a time. Numbers, in upper or lower case: `YYYY`, `YYY`, `YY`, `Y`, `MM`, `DD`, `DDD` (day of the year), `D` (Sunday is 1), `HH24`, `HH12` or `HH`, `MI`, `SS`, `MS`, `US`, `NS`, `TZH` and `TZM` (zone offset). Names, printed in the case of the pattern: `Month` and `Day` (padded to nine characters), `Mon`, `Dy`, `AM` or `PM`, `A.M.` or `P.M.`. Other characters, and text in double quotes, are copied.',
+    description:
+      'Formats a time. Numbers, in upper or lower case: `YYYY`, `YYY`, `YY`, `Y`, `MM`, `DD`, `DDD` (day of the year), `D` (Sunday is 1), `HH24`, `HH12` or `HH`, `MI`, `SS`, `MS`, `US`, `NS`, `TZH` and `TZM` (zone offset). Names, printed in the case of the pattern: `Month` and `Day` (padded to nine characters), `Mon`, `Dy`, `AM` or `PM`, `A.M.` or `P.M.`. Other characters, and text in double quotes, are copied.',
     example: "select to_char(ts, 'Dy DD Mon YYYY, HH24:MI:SS.MS') from t2",
   },
   arity: [2, 2],

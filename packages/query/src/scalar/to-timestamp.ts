@@ -257,7 +257,8 @@ export const toTimestamp: ScalarFunction = {
   name: 'to_timestamp',
   doc: {
     usage: "to_timestamp(text, 'format'), to_timestamp(seconds)",
-    says: 'Parses a string with the patterns of `to_char`, or converts seconds since 1970. Spaces, separators and leading zeros need not match, and text after the last pattern is ignored. Missing fields are those of 1970-01-01 00:00:00. A string that does not match, or names an impossible date, is an error.',
+    description:
+      'Parses a string with the patterns of `to_char`, or converts seconds since 1970. Spaces, separators and leading zeros need not match, and text after the last pattern is ignored. Missing fields are those of 1970-01-01 00:00:00. A string that does not match, or names an impossible date, is an error.',
     example:
       "select to_timestamp('1.3.2024 6:30 pm +01', 'dd.mm.yyyy hh:mi am tzh'), to_timestamp(1700000000.5) from t1 limit 1",
   },

@@ -27,7 +27,7 @@ export async function* mergeInOrder(
   { types, size, pause }: MergedRows,
 ): AsyncGenerator<Batch> {
   const heap = new Heap<Head>(
-    (a, b) => order.compare(a.batch, a.row, b.batch, b.row) || a.place - b.place,
+    (a, b) => order.compare(a.batch, a.row, b.batch, b.row) || a.sourceIndex - b.sourceIndex,
   );
   const heads = sources.map((source, i) => new Head(source, i));
   const loaded = await Promise.all(heads.map((head) => head.load()));
@@ -65,13 +65,13 @@ function append(builders: readonly ColumnBuilder[], batch: Batch, from: number, 
 /** The current batch and row of one source. */
 class Head {
   readonly #source: AsyncIterator<Batch>;
-  readonly place: number;
+  readonly sourceIndex: number;
   batch: Batch = { rows: 0, columns: [] };
   row = 0;
 
-  constructor(source: AsyncIterator<Batch>, place: number) {
+  constructor(source: AsyncIterator<Batch>, sourceIndex: number) {
     this.#source = source;
-    this.place = place;
+    this.sourceIndex = sourceIndex;
   }
 
   /**
@@ -79,7 +79,7 @@ class Head {
    * row.
    */
   runEnd(order: RowOrder, to: number, other: Head): number {
-    const isFirst = this.place < other.place;
+    const isFirst = this.sourceIndex < other.sourceIndex;
     return order.runEnd(this.batch, [this.row + 1, to], { b: other.batch, j: other.row, isFirst });
   }
 

@@ -57,7 +57,7 @@ export class RowOrder {
     other: { readonly b: Batch; readonly j: number; readonly isFirst: boolean },
   ): number {
     const { b, j, isFirst } = other;
-    const bar = isFirst ? 1 : 0;
+    const threshold = isFirst ? 1 : 0;
     let i = from;
     const [key] = this.#keys;
     const column = a.columns[key!.column]!;
@@ -70,7 +70,7 @@ export class RowOrder {
       else while (i < to && sign * (column.data[i]! - value) < 0) i++;
       return i;
     }
-    while (i < to && this.compare(a, i, b, j) < bar) i++;
+    while (i < to && this.compare(a, i, b, j) < threshold) i++;
     return i;
   }
 }

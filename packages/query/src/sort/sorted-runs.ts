@@ -1,23 +1,23 @@
 import { MAX_BATCH_ROWS, decodeBatch, encodeBatch } from '@tdnode/common';
 import type { Batch, ScratchFile } from '@tdnode/common';
 import { mergeInOrder } from './merge-in-order.ts';
-import type { HeldRows, RowShape } from './held-rows.ts';
+import type { SortBuffer, RowShape } from './sort-buffer.ts';
 import { RowOrder } from './row-order.ts';
 
 /** The fan-in of a merge. */
-const MERGED_RUNS = 48;
+const MAX_FAN_IN = 48;
 
 /** The approximate size of a batch on disk; smaller if memory is scarce. */
-const MOST_BATCH_BYTES = 64 * 1024;
+const MAX_SPILL_BATCH_BYTES = 64 * 1024;
 
 /** The location of a batch in the file. */
-interface Piece {
+interface BatchLocation {
   readonly position: number;
   readonly length: number;
 }
 
 /** The services that `SortedRuns` needs. */
-export interface RunSurroundings {
+export interface SpillHost {
   readonly newFile: () => ScratchFile;
   readonly pause: () => Promise<void>;
   /** The memory budget of a merge. */
@@ -31,18 +31,18 @@ export interface RunSurroundings {
 export class SortedRuns {
   readonly #shape: RowShape;
   readonly #order: RowOrder;
-  readonly #surroundings: RunSurroundings;
+  readonly #host: SpillHost;
   #file: ScratchFile | undefined;
-  #runs: Piece[][] = [];
+  #runs: BatchLocation[][] = [];
   /** Rows per batch on disk. */
   #size = 1;
   /** The size of the largest batch on disk, in bytes. */
   #longest = 0;
 
-  constructor(shape: RowShape, surroundings: RunSurroundings) {
+  constructor(shape: RowShape, host: SpillHost) {
     this.#shape = shape;
     this.#order = new RowOrder(shape.keys);
-    this.#surroundings = surroundings;
+    this.#host = host;
   }
 
   get isEmpty(): boolean {
@@ -51,23 +51,23 @@ export class SortedRuns {
 
   /** The memory that the merge needs: one batch per run. */
   get mergeBytes(): number {
-    return Math.min(MERGED_RUNS, this.#runs.length) * this.#longest;
+    return Math.min(MAX_FAN_IN, this.#runs.length) * this.#longest;
   }
 
   /** Writes the buffer's first `maxRows` sorted rows to disk as a new run, and clears it. */
-  async add(held: HeldRows, most: number): Promise<void> {
-    if (held.rows === 0) return;
-    const batchBytes = Math.min(MOST_BATCH_BYTES, this.#surroundings.memoryBytes / MERGED_RUNS);
-    const size = Math.min(MAX_BATCH_ROWS, Math.ceil((batchBytes * held.rows) / held.bytes));
+  async add(buffer: SortBuffer, maxRows: number): Promise<void> {
+    if (buffer.rows === 0) return;
+    const batchBytes = Math.min(MAX_SPILL_BATCH_BYTES, this.#host.memoryBytes / MAX_FAN_IN);
+    const size = Math.min(MAX_BATCH_ROWS, Math.ceil((batchBytes * buffer.rows) / buffer.bytes));
     this.#size = Math.max(this.#size, size);
-    this.#file ??= this.#surroundings.newFile();
-    this.#runs.push(await this.#write(held.sorted({ from: 0, to: most, size }), this.#file));
-    held.clear();
+    this.#file ??= this.#host.newFile();
+    this.#runs.push(await this.#write(buffer.sorted({ from: 0, to: maxRows, size }), this.#file));
+    buffer.clear();
   }
 
   /** All rows in order, in batches of `size`. Ties go to the earlier run. */
   async *merged(size: number): AsyncGenerator<Batch> {
-    while (this.#runs.length > MERGED_RUNS) await this.#joinRuns();
+    while (this.#runs.length > MAX_FAN_IN) await this.#mergePass();
     yield* this.#merge(this.#runs, size);
   }
 
@@ -79,12 +79,12 @@ export class SortedRuns {
   }
 
   /** One merge pass: combines groups of adjacent runs into a new file. */
-  async #joinRuns(): Promise<void> {
-    const file = this.#surroundings.newFile();
-    const joined: Piece[][] = [];
+  async #mergePass(): Promise<void> {
+    const file = this.#host.newFile();
+    const joined: BatchLocation[][] = [];
     try {
-      for (let from = 0; from < this.#runs.length; from += MERGED_RUNS) {
-        const part = this.#runs.slice(from, from + MERGED_RUNS);
+      for (let from = 0; from < this.#runs.length; from += MAX_FAN_IN) {
+        const part = this.#runs.slice(from, from + MAX_FAN_IN);
         joined.push(await this.#write(this.#merge(part, this.#size), file));
       }
     } catch (error) {
@@ -96,8 +96,8 @@ export class SortedRuns {
     this.#runs = joined;
   }
 
-  async #write(run: AsyncIterable<Batch>, file: ScratchFile): Promise<Piece[]> {
-    const pieces: Piece[] = [];
+  async #write(run: AsyncIterable<Batch>, file: ScratchFile): Promise<BatchLocation[]> {
+    const pieces: BatchLocation[] = [];
     for await (const batch of run) {
       const bytes = encodeBatch(batch);
       pieces.push({ position: file.append(bytes), length: bytes.length });
@@ -106,10 +106,10 @@ export class SortedRuns {
     return pieces;
   }
 
-  #merge(runs: readonly (readonly Piece[])[], size: number): AsyncGenerator<Batch> {
+  #merge(runs: readonly (readonly BatchLocation[])[], size: number): AsyncGenerator<Batch> {
     const file = this.#file!;
     const { types } = this.#shape;
-    const { pause } = this.#surroundings;
+    const { pause } = this.#host;
     return mergeInOrder(
       runs.map((run) => read(run, file)),
       this.#order,
@@ -118,7 +118,7 @@ export class SortedRuns {
   }
 }
 
-async function* read(run: readonly Piece[], file: ScratchFile): AsyncGenerator<Batch> {
+async function* read(run: readonly BatchLocation[], file: ScratchFile): AsyncGenerator<Batch> {
   for (const { position, length } of run) {
     const bytes = new Uint8Array(length);
     file.read(bytes, position);

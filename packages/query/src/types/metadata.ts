@@ -66,7 +66,7 @@ export interface PlanColumn {
    * For DOUBLE only: the value is computed rather than stored, so its last digits may be rounding
    * error.
    */
-  readonly isReckoned?: boolean;
+  readonly isComputed?: boolean;
 }
 
 export interface RowLimit {

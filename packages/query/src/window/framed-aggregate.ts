@@ -10,8 +10,8 @@ import { concatColumn, takeRows } from '../operators/vectors.ts';
 import type { Frames } from './frames.ts';
 
 /** Rows aggregated between two yield points, and the most frames that have a state at once. */
-const ROWS_A_STEP = 65_536;
-const FRAMES_A_STEP = 1024;
+const ROWS_PER_STEP = 65_536;
+const FRAMES_PER_STEP = 1024;
 
 /**
  * The result for each row; `input` is undefined for `count(*)`. Yields its current memory use at
@@ -96,10 +96,10 @@ function* byAggregator(
   const results: Batch[] = [];
   for (let row = 0, known = 0; row < rows;) {
     const [partial, merged] = [definition.create(call), definition.create(call)];
-    partial.grow(FRAMES_A_STEP);
-    merged.grow(FRAMES_A_STEP);
+    partial.grow(FRAMES_PER_STEP);
+    merged.grow(FRAMES_PER_STEP);
     let slots = 0;
-    for (let work = 0; row < rows && slots < FRAMES_A_STEP && work < ROWS_A_STEP; slots++) {
+    for (let work = 0; row < rows && slots < FRAMES_PER_STEP && work < ROWS_PER_STEP; slots++) {
       [range.from, range.to] = [from[row]!, to[row]!];
       if (range.to > range.from) partial.add(slots, input, range, 0);
       work += to[row]! - from[row]!;

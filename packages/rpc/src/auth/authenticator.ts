@@ -25,7 +25,7 @@ export interface NodeIdentity {
  * Returns the current keys of one protocol. The first key signs, and all of them are accepted. The
  * list is empty while this process has no secret, so it can neither sign nor verify.
  */
-export type WireKeys = () => readonly Uint8Array[];
+export type SigningKeys = () => readonly Uint8Array[];
 
 /** The verified sender of a request. */
 export interface Caller {
@@ -74,7 +74,7 @@ const NAMES = ['to', 'from', 'cluster', 'time', 'signer', 'seq', 'start', 'body'
 
 /** Signs this process's RPC requests, and verifies those it receives. */
 export class Authenticator {
-  readonly #keys: WireKeys;
+  readonly #keys: SigningKeys;
   readonly #identity: NodeIdentity;
   readonly #clock: Clock;
   readonly #guard = new ReplayGuard();
@@ -86,7 +86,7 @@ export class Authenticator {
   readonly start = randomBytes(12).toString('hex');
   #sequence = 0;
 
-  constructor(keys: WireKeys, identity: NodeIdentity, clock: Clock) {
+  constructor(keys: SigningKeys, identity: NodeIdentity, clock: Clock) {
     this.#keys = keys;
     this.#identity = identity;
     this.#clock = clock;
@@ -129,14 +129,14 @@ export class Authenticator {
     const [to, from, clusterId, time, signer, sequence, start] = fields as string[];
     const keys = this.#keys();
     const key = keys.find((one) =>
-      sameText(mac, proofOf(one, 'request', method, path, ...(fields as string[]))),
+      constantTimeEquals(mac, proofOf(one, 'request', method, path, ...(fields as string[]))),
     );
     if (key === undefined) {
       throw refusal(
         ErrorCode.RPC_AUTH_FAILURE,
         keys.length === 0
           ? `${this.#identity.endPoint} has not joined a cluster yet and rejects requests from ${printable(from!)}`
-          : this.#unproved(printable(from!), printable(clusterId!)),
+          : this.#explainBadSignature(printable(from!), printable(clusterId!)),
       );
     }
     return {
@@ -159,15 +159,15 @@ export class Authenticator {
    */
   admit(caller: Caller, cluster: 'same' | 'any'): void {
     this.#checkFresh(caller);
-    if (cluster === 'same') this.#checkPlace(caller);
+    if (cluster === 'same') this.#checkDestination(caller);
   }
 
   /** Explains a bad signature, based on the sender's unverified claims. */
-  #unproved(who: string, clusterId: string): string {
+  #explainBadSignature(sender: string, clusterId: string): string {
     const own = this.#identity.clusterId();
     return own === '' || clusterId === '' || clusterId === own
-      ? `the request of ${who} is not signed with this cluster's secret: clusterSecret must be equal on all dnodes`
-      : `${who} belongs to cluster ${clusterId}, this dnode to cluster ${own}, and they have different secrets`;
+      ? `the request of ${sender} is not signed with this cluster's secret: clusterSecret must be equal on all dnodes`
+      : `${sender} belongs to cluster ${clusterId}, this dnode to cluster ${own}, and they have different secrets`;
   }
 
   #checkFresh({ from, time, signer, sequence }: Caller): void {
@@ -192,7 +192,7 @@ export class Authenticator {
       );
   }
 
-  #checkPlace({ from, clusterId, dialled }: Caller): void {
+  #checkDestination({ from, clusterId, dialled }: Caller): void {
     const own = this.#identity.clusterId();
     if (own !== '' && clusterId !== own) {
       const other = clusterId === '' ? 'no cluster yet' : `cluster ${clusterId}`;
@@ -225,7 +225,7 @@ export function hashOf(body: Uint8Array): string {
 }
 
 /** Compares two strings in a time that depends only on their length. */
-export function sameText(a: string, b: string): boolean {
+export function constantTimeEquals(a: string, b: string): boolean {
   const left = Buffer.from(a);
   const right = Buffer.from(b);
   return left.length === right.length && timingSafeEqual(left, right);

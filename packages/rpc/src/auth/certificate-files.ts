@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import {
   ErrorCode,
-  sentenceOf,
+  errorMessageOf,
   TaosError,
   type Clock,
   type Config,
@@ -72,7 +72,7 @@ export class CertificateFiles {
       this.#lastFailure = '';
       return isChanged ? 'reloaded' : 'unchanged';
     } catch (error) {
-      const failure = sentenceOf(error);
+      const failure = errorMessageOf(error);
       if (failure !== this.#lastFailure)
         this.#logger.error(
           'UTL',
@@ -123,7 +123,7 @@ export class CertificateFiles {
     } catch (cause) {
       const { tlsCert, tlsCa } = this.#config;
       const files = tlsCa === '' ? `tlsCert ${tlsCert}` : `tlsCert ${tlsCert} or tlsCa ${tlsCa}`;
-      const detail = `${files} holds an unusable certificate: ${sentenceOf(cause)}`;
+      const detail = `${files} holds an unusable certificate: ${errorMessageOf(cause)}`;
       throw new TaosError(ErrorCode.COM_INVALID_CFG_MSG, undefined, { detail, cause });
     }
   }

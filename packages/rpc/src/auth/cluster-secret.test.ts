@@ -18,20 +18,20 @@ const open = (fs: MemoryFileSystem, isMember = false, preset = ''): ClusterSecre
   new ClusterSecret({ fs, file: FILE, preset, isMember });
 
 /** Whether `other` accepts the signatures of `signer`. */
-const believes = (signer: ClusterSecret, other: ClusterSecret): boolean =>
+const isAcceptedBy = (signer: ClusterSecret, other: ClusterSecret): boolean =>
   other.rpc().some((key) => Buffer.compare(key, signer.rpc()[0]!) === 0);
 
 test('a founder generates a random secret, which survives a restart', () => {
   const fs = disk();
   const founder = open(fs);
   expect([founder.isMissing, founder.forMembers]).toEqual([true, undefined]);
-  founder.found();
+  founder.ensureOwnSecret();
   expect(founder.forMembers).toMatch(/^[\w-]{32}$/u);
   expect(open(fs, true).forMembers).toBe(founder.forMembers);
   const other = open(disk());
-  other.found();
-  expect(believes(founder, other)).toBe(false);
-  expect(() => other.take(founder.forMembers!)).toThrow(
+  other.ensureOwnSecret();
+  expect(isAcceptedBy(founder, other)).toBe(false);
+  expect(() => other.store(founder.forMembers!)).toThrow(
     expect.objectContaining({ detail: 'this process already has a different secret' }),
   );
 });
@@ -39,7 +39,7 @@ test('a founder generates a random secret, which survives a restart', () => {
 test('taos.cfg overrides the file, unless it sets the public secret', () => {
   const fs = disk();
   const preset = open(fs, false, 'plum-lantern');
-  preset.found();
+  preset.ensureOwnSecret();
   expect([preset.forMembers, fs.exists(FILE)]).toEqual(['plum-lantern', false]);
   expect(open(fs, false, PUBLIC_SECRET).isMissing).toBe(true);
   expect(open(fs, true, PUBLIC_SECRET).isPublic).toBe(true);
@@ -51,31 +51,31 @@ test('the public secret is replaced in compatible stages, and rejected at the en
   const public_ = open(disk(), true);
   const text = dnodes[0]!.replacement();
   const check = (): void => {
-    for (const a of dnodes) for (const b of dnodes) expect(believes(a, b)).toBe(true);
+    for (const a of dnodes) for (const b of dnodes) expect(isAcceptedBy(a, b)).toBe(true);
   };
   check();
   for (const stage of SECRET_STAGES)
     for (const i of [0, 1, 2]) {
       expect(dnodes[i]!.forMembers).toBeUndefined();
-      dnodes[i]!.take(text, stage);
+      dnodes[i]!.store(text, stage);
       check();
       dnodes = files.map((fs) => open(fs, true)); // all of them restart
       check();
     }
   for (const dnode of dnodes) {
     expect([dnode.isPublic, dnode.forMembers]).toEqual([false, text]);
-    expect(believes(public_, dnode)).toBe(false);
-    dnode.take(text, 'offered'); // a new leader cannot undo a stage
+    expect(isAcceptedBy(public_, dnode)).toBe(false);
+    dnode.store(text, 'offered'); // a new leader cannot undo a stage
     expect(dnode.isPublic).toBe(false);
   }
 });
 
 test('a later offer replaces an earlier one, but not a secret in use', () => {
   const dnode = open(disk(), true);
-  dnode.take('first', 'offered');
-  dnode.take('second', 'offered');
-  dnode.take('second', 'used');
-  expect(() => dnode.take('first', 'offered')).toThrow(/invalid|config/iu);
+  dnode.store('first', 'offered');
+  dnode.store('second', 'offered');
+  dnode.store('second', 'used');
+  expect(() => dnode.store('first', 'offered')).toThrow(/invalid|config/iu);
   expect(dnode.replacement()).toBe('second');
 });
 

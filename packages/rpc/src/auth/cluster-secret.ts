@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { ErrorCode, TaosError, replaceFile, type FileSystem } from '@tdnode/common';
-import type { WireKeys } from './authenticator.ts';
+import type { SigningKeys } from './authenticator.ts';
 import { deriveClusterKeys, type ClusterKeys } from './cluster-key.ts';
 
 /** The well-known default of older clusters that never set a secret, used until it is replaced. */
@@ -17,7 +17,7 @@ export const SECRET_STAGES = ['offered', 'used', 'only'] as const;
 export type SecretStage = (typeof SECRET_STAGES)[number];
 
 /** The sources of the secret. */
-export interface SecretPlace {
+export interface ClusterSecretOptions {
   readonly fs: FileSystem;
   readonly file: string;
   /** `clusterSecret` from taos.cfg; empty if not set. */
@@ -40,7 +40,7 @@ interface Stored {
  * all reject the old one.
  */
 export class ClusterSecret {
-  readonly #place: SecretPlace;
+  readonly #options: ClusterSecretOptions;
   #stored: Stored | undefined;
   #rpc: readonly Uint8Array[] = [];
   #transport: readonly Uint8Array[] = [];
@@ -49,20 +49,20 @@ export class ClusterSecret {
   #own: ClusterKeys | undefined;
 
   /** Throws TaosError if the file exists but cannot be read. */
-  constructor(place: SecretPlace) {
-    this.#place = place;
-    if (this.isPreset) this.#believe([deriveClusterKeys(place.preset)]);
+  constructor(options: ClusterSecretOptions) {
+    this.#options = options;
+    if (this.isPreset) this.#setKeys([deriveClusterKeys(options.preset)]);
     else this.#use(this.#read());
   }
 
   /** The keys for calls on serverPort. */
-  readonly rpc: WireKeys = () => this.#rpc;
+  readonly rpc: SigningKeys = () => this.#rpc;
   /** The keys for replication. */
-  readonly transport: WireKeys = () => this.#transport;
+  readonly transport: SigningKeys = () => this.#transport;
 
   /** Whether taos.cfg sets the secret, which overrides the file. */
   get isPreset(): boolean {
-    const { preset } = this.#place;
+    const { preset } = this.#options;
     return preset !== '' && preset !== PUBLIC_SECRET;
   }
 
@@ -81,7 +81,7 @@ export class ClusterSecret {
    * accepted.
    */
   get forMembers(): string | undefined {
-    if (this.isPreset) return this.#place.preset;
+    if (this.isPreset) return this.#options.preset;
     return this.isPublic ? undefined : this.#stored?.secret;
   }
 
@@ -94,22 +94,22 @@ export class ClusterSecret {
   }
 
   /** Gives a single-dnode cluster its own secret, unless taos.cfg sets one. */
-  found(): void {
-    if (!this.isPreset) this.take(this.replacement(), 'only');
+  ensureOwnSecret(): void {
+    if (!this.isPreset) this.store(this.replacement(), 'only');
   }
 
   /**
    * Stores the secret durably and starts using it at `stage`; a stage never moves backwards. Throws
    * TaosError if a different secret is past the `offered` stage.
    */
-  take(secret: string, stage: SecretStage = 'only'): void {
+  store(secret: string, stage: SecretStage = 'only'): void {
     const known = this.#stored;
     if (known !== undefined && known.secret !== secret && known.stage !== 'offered')
       throw refusal('this process already has a different secret');
     const isBehind = known?.secret === secret && rankOf(stage) <= rankOf(known.stage);
     if (isBehind) return;
     const text = `${JSON.stringify({ secret, stage })}\n`;
-    const { fs, file } = this.#place;
+    const { fs, file } = this.#options;
     replaceFile(fs, file, new TextEncoder().encode(text), OWNER_ONLY);
     this.#use({ secret, stage });
   }
@@ -119,22 +119,22 @@ export class ClusterSecret {
     this.#stored = stored;
     if (stored !== undefined) this.#own ??= deriveClusterKeys(stored.secret);
     const own = this.#own === undefined ? [] : [this.#own];
-    if (stored === undefined ? !this.#place.isMember : stored.stage === 'only') {
-      this.#believe(own);
+    if (stored === undefined ? !this.#options.isMember : stored.stage === 'only') {
+      this.#setKeys(own);
       return;
     }
     this.#public ??= deriveClusterKeys(PUBLIC_SECRET);
-    this.#believe(stored?.stage === 'used' ? [...own, this.#public] : [this.#public, ...own]);
+    this.#setKeys(stored?.stage === 'used' ? [...own, this.#public] : [this.#public, ...own]);
   }
 
   /** Sets the accepted keys. The first one signs. */
-  #believe(keys: readonly ClusterKeys[]): void {
+  #setKeys(keys: readonly ClusterKeys[]): void {
     this.#rpc = keys.map(({ rpc }) => rpc);
     this.#transport = keys.map(({ transport }) => transport);
   }
 
   #read(): Stored | undefined {
-    const { fs, file } = this.#place;
+    const { fs, file } = this.#options;
     if (!fs.exists(file)) return undefined;
     try {
       const value = JSON.parse(new TextDecoder().decode(fs.readFile(file))) as Partial<Stored>;

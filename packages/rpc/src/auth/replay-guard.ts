@@ -29,7 +29,7 @@ export class ReplayGuard {
       this.#signers.set(name, signer);
     }
     signer.lastSeenMs = nowMs;
-    return take(signer, sequence) ? 'new' : 'replayed';
+    return markSeen(signer, sequence) ? 'new' : 'replayed';
   }
 
   /**
@@ -44,7 +44,7 @@ export class ReplayGuard {
   }
 }
 
-function take(signer: Signer, sequence: number): boolean {
+function markSeen(signer: Signer, sequence: number): boolean {
   if (sequence + REPLAY_WINDOW <= signer.highest) return false;
   if (sequence > signer.highest) {
     clear(signer.seen, signer.highest + 1, sequence);

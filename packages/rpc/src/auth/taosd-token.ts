@@ -24,13 +24,13 @@ export function decodeToken(token: string): { user: string; password: string } |
   if (sealed.length !== 2 * FIELD_BYTES) return undefined;
   const decipher = createDecipheriv('des-ede3', tripleKey, null).setAutoPadding(false);
   const plain = Buffer.concat([decipher.update(sealed), decipher.final()]);
-  const user = zeroEnded(plain.subarray(0, FIELD_BYTES));
-  const password = zeroEnded(plain.subarray(FIELD_BYTES));
+  const user = readCString(plain.subarray(0, FIELD_BYTES));
+  const password = readCString(plain.subarray(FIELD_BYTES));
   return user === '' || password === '' ? undefined : { user, password };
 }
 
 /** Decodes a NUL-terminated string. */
-function zeroEnded(bytes: Buffer): string {
+function readCString(bytes: Buffer): string {
   const end = bytes.indexOf(0);
   return bytes.toString('utf8', 0, end < 0 ? bytes.length : end);
 }

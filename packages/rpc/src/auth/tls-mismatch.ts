@@ -16,16 +16,16 @@ const NO_TLS = 'ERR_SSL_HTTP_REQUEST';
 export function watchTls(
   server: Server,
   hasTls: boolean,
-  onMismatch: (address: string, sentence: string) => void,
+  onMismatch: (address: string, message: string) => void,
 ): void {
   if (hasTls) {
     server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: Socket) => {
       const { code = error.message } = error;
-      const sentence =
+      const message =
         code === NO_TLS
           ? 'it does not use TLS: set tlsCert, tlsKey and tlsCa on all dnodes'
           : `it closed the connection during the TLS handshake (${code}): its log says whether it accepts the certificate of this dnode`;
-      onMismatch(hostOf(socket) || 'a host that has gone', sentence);
+      onMismatch(hostOf(socket) || 'a host that has gone', message);
     });
     return;
   }

@@ -24,7 +24,7 @@ test.each([
   [{ tlsCert: 'c', tlsKey: '', tlsCa: '' }, nothing, 'tlsCert and tlsKey go together'],
   [{ tlsCert: 'c', tlsKey: 'k', tlsCa: '' }, nothing, 'tlsCert c cannot be read: no file c'],
   [{ tlsCert: 'c', tlsKey: 'k', tlsCa: '' }, (file: string) => file, 'tlsKey k holds no private'],
-])('%j is rejected with an explanation', (config, readFile, sentence) => {
+])('%j is rejected with an explanation', (config, readFile, message) => {
   const load = (): unknown => loadTls(config, readFile);
-  expect(load).toThrow(expect.objectContaining({ detail: expect.stringContaining(sentence) }));
+  expect(load).toThrow(expect.objectContaining({ detail: expect.stringContaining(message) }));
 });

@@ -52,10 +52,12 @@ export function loadTls(
 ): TlsPem | undefined {
   if (tlsCert === '' && tlsKey === '') {
     if (tlsCa === '') return undefined;
-    throw wrong('tlsCa alone is for clients: a server that uses TLS needs tlsCert and tlsKey');
+    throw configError(
+      'tlsCa alone is for clients: a server that uses TLS needs tlsCert and tlsKey',
+    );
   }
   if (tlsCert === '' || tlsKey === '')
-    throw wrong('tlsCert and tlsKey go together: set both or none');
+    throw configError('tlsCert and tlsKey go together: set both or none');
   const cert = read('tlsCert', tlsCert, readFile);
   const key = read('tlsKey', tlsKey, readFile);
   const privateKey = parsed(`tlsKey ${tlsKey} holds no private key`, () => createPrivateKey(key));
@@ -64,7 +66,7 @@ export function loadTls(
     () => new X509Certificate(cert),
   );
   if (!certificate.checkPrivateKey(privateKey))
-    throw wrong(`tlsKey ${tlsKey} is not the key of the certificate in tlsCert ${tlsCert}`);
+    throw configError(`tlsKey ${tlsKey} is not the key of the certificate in tlsCert ${tlsCert}`);
   if (tlsCa === '') return { cert, key };
   return { cert, key, ca: readCa(tlsCa, readFile) };
 }
@@ -88,10 +90,10 @@ function parsed<T>(otherwise: string, make: () => T): T {
     return make();
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    throw wrong(`${otherwise}: ${reason}`, cause);
+    throw configError(`${otherwise}: ${reason}`, cause);
   }
 }
 
-function wrong(detail: string, cause?: unknown): TaosError {
+function configError(detail: string, cause?: unknown): TaosError {
   return new TaosError(ErrorCode.COM_INVALID_CFG_MSG, undefined, { detail, cause });
 }

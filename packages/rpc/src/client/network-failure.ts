@@ -30,7 +30,7 @@ export function networkFailure(endPoint: string, cause: unknown): NetworkError {
   return new NetworkError(
     isNameError(code) ? ErrorCode.RPC_FQDN_ERROR : ErrorCode.RPC_NETWORK_UNAVAIL,
     !NEVER_SENT.has(code),
-    sentenceOf(endPoint, code || String(cause)),
+    describeFailure(endPoint, code || String(cause)),
     cause,
   );
 }
@@ -40,7 +40,7 @@ function isNameError(code: string): boolean {
 }
 
 /** Describes the failure and what to check. */
-function sentenceOf(endPoint: string, code: string): string {
+function describeFailure(endPoint: string, code: string): string {
   if (isNameError(code))
     return `the name in ${endPoint} cannot be resolved (${code}): check DNS or the hosts file`;
   if (code === 'ECONNREFUSED')

@@ -18,7 +18,7 @@ import type { Dispatcher } from 'undici';
 import {
   hashOf,
   proofOf,
-  sameText,
+  constantTimeEquals,
   type Authenticator,
   type Signature,
 } from '../auth/authenticator.ts';
@@ -62,7 +62,7 @@ const CONTENT_TYPE = 'application/octet-stream';
 type Body = Dispatcher.ResponseData['body'];
 
 /** A response and the signature of its request, which is undefined for an unsigned call. */
-type Answer = Pick<Dispatcher.ResponseData, 'statusCode' | 'headers' | 'body'> & {
+type RpcResponse = Pick<Dispatcher.ResponseData, 'statusCode' | 'headers' | 'body'> & {
   readonly signature: Signature | undefined;
 };
 
@@ -81,9 +81,9 @@ export class RpcClient implements CallClient {
   /**
    * The last known incarnation (`Authenticator.start`) of each endpoint, which requests must name.
    */
-  readonly #starts = new Map<string, string>();
+  readonly #incarnations = new Map<string, string>();
   /** The errors created by `drop`. Calls that fail with one are not retried. */
-  readonly #gone = new WeakSet<Error>();
+  readonly #dropErrors = new WeakSet<Error>();
 
   constructor({ auth, clock, tls, level = () => Level.base }: RpcClientOptions) {
     this.#level = level;
@@ -147,7 +147,7 @@ export class RpcClient implements CallClient {
       true,
       `${endPoint} disconnected`,
     );
-    this.#gone.add(reason);
+    this.#dropErrors.add(reason);
     this.#connections.drop(endPoint, reason);
   }
 
@@ -179,12 +179,12 @@ export class RpcClient implements CallClient {
     limits.signal?.addEventListener('abort', onAbort, { once: true });
     if (limits.signal?.aborted === true) controller.abort();
     try {
-      const answer = await this.#send(endPoint, call, message, controller.signal);
-      const { statusCode } = answer;
+      const response = await this.#send(endPoint, call, message, controller.signal);
+      const { statusCode } = response;
       const maxBytes = statusCode === 200 ? call.maxBytes : MAX_SMALL_BYTES;
-      const bytes = await this.#readProved(endPoint, answer, maxBytes);
+      const bytes = await this.#readVerified(endPoint, response, maxBytes);
       if (statusCode !== 200) throw errorOf(decode(failureShape, bytes));
-      return decode(call.response, bytes, levelIn(answer.headers[LEVEL_HEADER]));
+      return decode(call.response, bytes, levelIn(response.headers[LEVEL_HEADER]));
     } catch (error) {
       if (isLate) throw tooSlow(endPoint, call.name, limits.deadlineMs);
       throw error instanceof TaosError ? error : networkFailure(endPoint, error);
@@ -208,16 +208,16 @@ export class RpcClient implements CallClient {
     const counted = call.lane === 'feed' ? `the change feed of ${endPoint}` : endPoint;
     try {
       this.#enter(counted);
-      const answer = await this.#send(endPoint, call, message, controller.signal);
-      const { statusCode, signature } = answer;
+      const response = await this.#send(endPoint, call, message, controller.signal);
+      const { statusCode, signature } = response;
       if (statusCode === 200 && signature !== undefined) {
-        this.#checkProof(endPoint, answer, 'stream');
+        this.#checkProof(endPoint, response, 'stream');
         const tags = this.#hasTls
           ? undefined
           : new MessageTags(signature.key, signature.mac, 'stream');
-        return { body: answer.body, tags };
+        return { body: response.body, tags };
       }
-      const bytes = await this.#readProved(endPoint, answer, MAX_SMALL_BYTES);
+      const bytes = await this.#readVerified(endPoint, response, MAX_SMALL_BYTES);
       throw errorOf(decode(failureShape, bytes));
     } catch (error) {
       if (isLate) throw tooSlow(endPoint, call.name, call.deadlineMs);
@@ -237,17 +237,17 @@ export class RpcClient implements CallClient {
     call: AnyCall,
     message: Message,
     signal: AbortSignal,
-  ): Promise<Answer> {
-    const answer = await this.#sendOnce(endPoint, call, message, signal);
-    const start = answer.headers['x-td-start'];
-    if (answer.statusCode !== 401 || typeof start !== 'string') return answer;
-    const bytes = await this.#readProved(endPoint, answer, MAX_SMALL_BYTES);
+  ): Promise<RpcResponse> {
+    const response = await this.#sendOnce(endPoint, call, message, signal);
+    const start = response.headers['x-td-start'];
+    if (response.statusCode !== 401 || typeof start !== 'string') return response;
+    const bytes = await this.#readVerified(endPoint, response, MAX_SMALL_BYTES);
     const refusal = errorOf(decode(failureShape, bytes));
     // Resend only on this error code, and only if the proof covers it. Otherwise a man in the
     // middle could have a request executed twice.
-    const isProved = answer.headers['x-td-proof'] !== undefined;
+    const isProved = response.headers['x-td-proof'] !== undefined;
     if (!isProved || refusal.code !== ErrorCode.RPC_INVALID_SESSION_ID) throw refusal;
-    this.#starts.set(endPoint, start);
+    this.#incarnations.set(endPoint, start);
     return this.#sendOnce(endPoint, call, message, signal);
   }
 
@@ -256,11 +256,11 @@ export class RpcClient implements CallClient {
     { lane, cluster }: AnyCall,
     { path, body }: Message,
     signal: AbortSignal,
-  ): Promise<Answer> {
-    const request = { method: 'POST', path, to: endPoint, start: this.#starts.get(endPoint) };
+  ): Promise<RpcResponse> {
+    const request = { method: 'POST', path, to: endPoint, start: this.#incarnations.get(endPoint) };
     const signature =
       cluster === 'unsigned' ? undefined : this.#auth.sign({ ...request, bodyHash: hashOf(body) });
-    const answer = await this.#connections.request(endPoint, lane, {
+    const response = await this.#connections.request(endPoint, lane, {
       path,
       method: 'POST',
       headers: {
@@ -272,13 +272,22 @@ export class RpcClient implements CallClient {
       body,
       signal,
     });
-    return { statusCode: answer.statusCode, headers: answer.headers, body: answer.body, signature };
+    return {
+      statusCode: response.statusCode,
+      headers: response.headers,
+      body: response.body,
+      signature,
+    };
   }
 
-  async #readProved(endPoint: string, answer: Answer, maxBytes: number): Promise<Uint8Array> {
-    const bytes = await readAnswer(answer.body, maxBytes);
-    const level = levelIn(answer.headers[LEVEL_HEADER]);
-    this.#checkProof(endPoint, answer, provedContent(hashOf(bytes), level));
+  async #readVerified(
+    endPoint: string,
+    response: RpcResponse,
+    maxBytes: number,
+  ): Promise<Uint8Array> {
+    const bytes = await readResponseBody(response.body, maxBytes);
+    const level = levelIn(response.headers[LEVEL_HEADER]);
+    this.#checkProof(endPoint, response, provedContent(hashOf(bytes), level));
     return bytes;
   }
 
@@ -286,15 +295,20 @@ export class RpcClient implements CallClient {
    * Throws unless the response is authentic. A proof may be absent only for an unsigned call, or
    * for a refusal, which an attacker could cause anyway.
    */
-  #checkProof(endPoint: string, { signature, statusCode, headers }: Answer, content: string): void {
+  #checkProof(
+    endPoint: string,
+    { signature, statusCode, headers }: RpcResponse,
+    content: string,
+  ): void {
     if (signature === undefined) {
       if (headers['content-type'] === CONTENT_TYPE) return;
     } else {
       const proof = headers['x-td-proof'];
       const { key, mac } = signature;
       const expected = proofOf(key, 'answer', mac, String(statusCode), content);
-      if (typeof proof === 'string' && sameText(proof, expected)) return;
-      const isRefusal = UNPROVED.has(statusCode) && headers['content-type'] === CONTENT_TYPE;
+      if (typeof proof === 'string' && constantTimeEquals(proof, expected)) return;
+      const isRefusal =
+        UNSIGNED_STATUSES.has(statusCode) && headers['content-type'] === CONTENT_TYPE;
       if (proof === undefined && isRefusal) return;
     }
     throw new TaosError(ErrorCode.RPC_AUTH_FAILURE, undefined, {
@@ -304,7 +318,7 @@ export class RpcClient implements CallClient {
 
   /** Whether the socket broke, in which case a retry on a new one may succeed immediately. */
   #isBroken(error: unknown): boolean {
-    if (!(error instanceof NetworkError) || this.#gone.has(error)) return false;
+    if (!(error instanceof NetworkError) || this.#dropErrors.has(error)) return false;
     return error.code === ErrorCode.RPC_NETWORK_UNAVAIL && error.wasSent;
   }
 
@@ -328,10 +342,10 @@ export class RpcClient implements CallClient {
 }
 
 /** Statuses of refusals that precede verification of the sender, and so carry no proof. */
-const UNPROVED = new Set([401, 404, 426, 431, 503]);
+const UNSIGNED_STATUSES = new Set([401, 404, 426, 431, 503]);
 
 /** Reads the whole body; throws as soon as it exceeds `maxBytes`. */
-async function readAnswer(body: Body, maxBytes: number): Promise<Uint8Array> {
+async function readResponseBody(body: Body, maxBytes: number): Promise<Uint8Array> {
   const pieces: Buffer[] = [];
   let size = 0;
   for await (const piece of body as AsyncIterable<Buffer>) {

@@ -7,8 +7,8 @@ import { ErrorCode, TaosError } from '@tdnode/common';
  * than declared.
  */
 export async function readBody(request: IncomingMessage, maxBytes: number): Promise<Uint8Array> {
-  const said = request.headers['content-length'];
-  const length = said === undefined ? Number.NaN : Number(said);
+  const declared = request.headers['content-length'];
+  const length = declared === undefined ? Number.NaN : Number(declared);
   if (!Number.isSafeInteger(length) || length < 0)
     throw refused('the request has no Content-Length');
   if (length > maxBytes)

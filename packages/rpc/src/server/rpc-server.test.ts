@@ -20,14 +20,14 @@ afterEach(async () => {
 });
 
 /** The incarnation of each test server, which raw requests must name. */
-const starts = new Map<string, string>();
+const incarnations = new Map<string, string>();
 
 async function serve(
   register: (server: RpcServer) => void,
   settings?: NodeSettings,
 ): Promise<string> {
   const { server, endPoint, start } = await listeningServer(register, settings);
-  starts.set(endPoint, start);
+  incarnations.set(endPoint, start);
   closing.push(() => server.close());
   return endPoint;
 }
@@ -40,7 +40,7 @@ function client(settings?: NodeSettings): ReturnType<typeof newClient> {
 
 const word: Shape<{ word: string }> = struct<{ word: string }>({ word: text(100) });
 const echo = call({ name: 'test.echo', request: word, response: word, isIdempotent: true });
-const knock = call({ ...echo, name: 'test.knock', cluster: 'any' });
+const joinRequest = call({ ...echo, name: 'test.knock', cluster: 'any' });
 const small = call({
   name: 'test.small',
   request: struct<{ bytes: Uint8Array }>({ bytes: blob(1_000_000) }),
@@ -65,9 +65,9 @@ function refusalOf(promise: Promise<unknown>): Promise<TaosError> {
 
 test('concurrent calls each get their response', async () => {
   const endPoint = await serve((server) => server.handle(echo, async (request) => request));
-  const { client: asker } = client();
+  const { client: rpcClient } = client();
   const words = Array.from({ length: 300 }, (_, i) => ({ word: `w${i}` }));
-  expect(await Promise.all(words.map((w) => asker.call(endPoint, echo, w)))).toEqual(words);
+  expect(await Promise.all(words.map((w) => rpcClient.call(endPoint, echo, w)))).toEqual(words);
 });
 
 test('errors and redirect targets arrive unchanged', async () => {
@@ -78,9 +78,9 @@ test('errors and redirect targets arrive unchanged', async () => {
       throw new TaosError(534, 'Syntax error in SQL', { detail: 'near "x"', position: 7 });
     }),
   );
-  const { client: asker } = client();
+  const { client: rpcClient } = client();
   const ask = (what: string): Promise<TaosError> =>
-    refusalOf(asker.call(endPoint, echo, { word: what }));
+    refusalOf(rpcClient.call(endPoint, echo, { word: what }));
   const { code, message, detail, position } = await ask('error');
   expect({ code, message, detail, position }).toEqual({
     code: 534,
@@ -104,9 +104,9 @@ test('a wrong secret is refused on both sides, with one line in the log', async 
   };
   const handler = vi.fn(async (request: { word: string }) => request);
   const endPoint = await serve((server) => server.handle(echo, handler), { logger });
-  const { client: stranger } = client({ key: new Uint8Array(32).fill(8) });
+  const { client: outsider } = client({ key: new Uint8Array(32).fill(8) });
   for (let i = 0; i < 3; i++) {
-    const error = await refusalOf(stranger.call(endPoint, echo, { word: 'a' }));
+    const error = await refusalOf(outsider.call(endPoint, echo, { word: 'a' }));
     expect(error).toMatchObject({ code: 3, detail: expect.stringContaining('clusterSecret') });
   }
   expect(handler).not.toHaveBeenCalled();
@@ -120,20 +120,20 @@ test('a response from a server without the secret is rejected', async () => {
       response.end(encode(word, { word: 'trust me' }));
     }),
   );
-  const { client: asker } = client();
-  const error = await refusalOf(asker.call(endPoint, echo, { word: 'a' }));
+  const { client: rpcClient } = client();
+  const error = await refusalOf(rpcClient.call(endPoint, echo, { word: 'a' }));
   expect(error).toMatchObject({ code: 3, detail: expect.stringContaining(endPoint) });
 });
 
 test('a foreign cluster is refused, except for join requests', async () => {
   const endPoint = await serve((server) => {
     server.handle(echo, async (request) => request);
-    server.handle(knock, async (_request, { caller }) => ({ word: caller.clusterId }));
+    server.handle(joinRequest, async (_request, { caller }) => ({ word: caller.clusterId }));
   });
   const { client: foreign } = client({ clusterId: 'c2' });
   const error = await refusalOf(foreign.call(endPoint, echo, { word: 'a' }));
   expect(error.detail).toBe(`asker:6030 belongs to cluster c2, ${endPoint} to cluster c1`);
-  expect(await foreign.call(endPoint, knock, { word: '' })).toEqual({ word: 'c2' });
+  expect(await foreign.call(endPoint, joinRequest, { word: '' })).toEqual({ word: 'c2' });
 });
 
 test('a name that resolves to the wrong host is reported', async () => {
@@ -165,7 +165,7 @@ test('clocks may differ by at most five minutes', async () => {
 });
 
 /** Sends a signed request over a raw socket, after `change` has tampered with its header lines. */
-function byHand(
+function sendTampered(
   endPoint: string,
   change: (lines: string[]) => void,
   body = encode(word, { word: 'a' }),
@@ -175,7 +175,7 @@ function byHand(
     method: 'POST',
     path: '/rpc/test.echo',
     to: endPoint,
-    start: starts.get(endPoint),
+    start: incarnations.get(endPoint),
     bodyHash: hashOf(body),
   });
   const lines = [
@@ -205,17 +205,17 @@ function raw(endPoint: string, bytes: Uint8Array): Promise<string> {
 test('a request cannot be replayed or modified', async () => {
   const endPoint = await serve((server) => server.handle(echo, async (request) => request));
   let first: string[] = [];
-  expect(await byHand(endPoint, (lines) => (first = [...lines]))).toContain('200');
+  expect(await sendTampered(endPoint, (lines) => (first = [...lines]))).toContain('200');
   const replay = (lines: string[]): void => void lines.splice(0, lines.length, ...first);
-  expect(await byHand(endPoint, replay)).toContain('401');
+  expect(await sendTampered(endPoint, replay)).toContain('401');
   for (const header of ['to', 'from', 'cluster', 'time', 'signer', 'seq', 'start', 'body', 'mac']) {
     const change = (lines: string[]): void => {
       const i = lines.findIndex((line) => line.startsWith(`x-td-${header}:`));
       lines[i] = `${lines[i]!.slice(0, -1)}${lines[i]!.endsWith('1') ? '2' : '1'}`;
     };
-    expect(await byHand(endPoint, change), header).toContain('401');
+    expect(await sendTampered(endPoint, change), header).toContain('401');
     expect(
-      await byHand(
+      await sendTampered(
         endPoint,
         (lines) =>
           void lines.splice(
@@ -232,34 +232,34 @@ test('a request cannot be replayed or modified', async () => {
     method: 'POST',
     path: '/rpc/test.echo',
     to: endPoint,
-    start: starts.get(endPoint),
+    start: incarnations.get(endPoint),
     bodyHash: hashOf(encode(word, { word: 'a' })),
   });
   const signedForA = (lines: string[]): void => {
     for (const [name, value] of Object.entries(forA))
       lines[lines.findIndex((line) => line.startsWith(`${name}:`))] = `${name}: ${value}`;
   };
-  expect(await byHand(endPoint, signedForA, otherBody)).toContain('401');
+  expect(await sendTampered(endPoint, signedForA, otherBody)).toContain('401');
 });
 
 test('a request recorded before a restart is rejected after it, and clients recover transparently', async () => {
   const handler = vi.fn(async (request: { word: string }) => request);
   const before = await listeningServer((server) => server.handle(echo, handler));
-  starts.set(before.endPoint, before.start);
-  const { client: asker } = client();
-  await asker.call(before.endPoint, echo, { word: 'a' });
+  incarnations.set(before.endPoint, before.start);
+  const { client: rpcClient } = client();
+  await rpcClient.call(before.endPoint, echo, { word: 'a' });
   let recorded: string[] = [];
-  await byHand(before.endPoint, (lines) => (recorded = [...lines]));
+  await sendTampered(before.endPoint, (lines) => (recorded = [...lines]));
   await before.server.close();
   const port = Number(before.endPoint.split(':')[1]);
   const again = await listeningServer((server) => server.handle(echo, handler), {}, port);
   closing.push(() => again.server.close());
   handler.mockClear();
   const replay = (lines: string[]): void => void lines.splice(0, lines.length, ...recorded);
-  expect(await byHand(before.endPoint, replay)).toContain('401');
+  expect(await sendTampered(before.endPoint, replay)).toContain('401');
   expect(handler).not.toHaveBeenCalled();
   const large = { word: 'b'.repeat(100) };
-  expect(await asker.call(before.endPoint, echo, large)).toEqual(large);
+  expect(await rpcClient.call(before.endPoint, echo, large)).toEqual(large);
   expect(handler).toHaveBeenCalledTimes(1);
 });
 
@@ -278,7 +278,7 @@ test('a man in the middle cannot have a request executed twice by faking a rejec
       response.writeHead(answer.status, {
         'content-type': 'application/octet-stream',
         'x-td-proof': answer.headers.get('x-td-proof')!,
-        'x-td-start': starts.get(real)!,
+        'x-td-start': incarnations.get(real)!,
       });
       response.end(new Uint8Array(await answer.arrayBuffer()));
     })();
@@ -287,11 +287,11 @@ test('a man in the middle cannot have a request executed twice by faking a rejec
   await once(middle, 'listening');
   const endPoint = `127.0.0.1:${(middle.address() as AddressInfo).port}`;
   real = await serve((server) => server.handle(echo, handler), { endPoint });
-  const { client: asker } = client();
-  await asker.call(endPoint, echo, { word: 'a' });
+  const { client: rpcClient } = client();
+  await rpcClient.call(endPoint, echo, { word: 'a' });
   isHostile = true;
   handler.mockClear();
-  await refusalOf(asker.call(endPoint, echo, { word: 'b' }));
+  await refusalOf(rpcClient.call(endPoint, echo, { word: 'b' }));
   expect(handler).toHaveBeenCalledTimes(1);
 });
 
@@ -301,9 +301,9 @@ test('unauthenticated clients can make only unsigned calls', async () => {
     server.handle(echo, async (request) => request);
     server.handleUnsigned(open, async (request) => request);
   });
-  const nobody = client({ key: undefined }).client;
-  expect(await nobody.call(endPoint, open, { word: 'a' })).toEqual({ word: 'a' });
-  expect(await refusalOf(nobody.call(endPoint, echo, { word: 'a' }))).toMatchObject({
+  const keyless = client({ key: undefined }).client;
+  expect(await keyless.call(endPoint, open, { word: 'a' })).toEqual({ word: 'a' });
+  expect(await refusalOf(keyless.call(endPoint, echo, { word: 'a' }))).toMatchObject({
     detail: 'asker:6030 has no cluster secret yet',
   });
 });
@@ -314,16 +314,16 @@ test('a wrong protocol version, an unknown call, and a missing or excessive leng
     server.handle(small, async () => ({ word: '' }));
   });
   expect(
-    await byHand(endPoint, (lines) => (lines[2] = `x-td-protocol: ${PROTOCOL_VERSION + 1}`)),
+    await sendTampered(endPoint, (lines) => (lines[2] = `x-td-protocol: ${PROTOCOL_VERSION + 1}`)),
   ).toContain('426');
-  expect(await byHand(endPoint, (lines) => (lines[0] = 'POST /rpc/test.other HTTP/1.1'))).toContain(
-    '404',
-  );
-  expect(await byHand(endPoint, (lines) => (lines[0] = 'GET /rpc/test.echo HTTP/1.1'))).toContain(
-    '404',
-  );
   expect(
-    await byHand(
+    await sendTampered(endPoint, (lines) => (lines[0] = 'POST /rpc/test.other HTTP/1.1')),
+  ).toContain('404');
+  expect(
+    await sendTampered(endPoint, (lines) => (lines[0] = 'GET /rpc/test.echo HTTP/1.1')),
+  ).toContain('404');
+  expect(
+    await sendTampered(
       endPoint,
       (lines) => (lines[lines.length - 1] = 'transfer-encoding: chunked'),
       new Uint8Array(Buffer.from('1\r\na\r\n0\r\n\r\n')),
@@ -334,7 +334,7 @@ test('a wrong protocol version, an unknown call, and a missing or excessive leng
   );
   expect(error.detail).toMatch(/request body of \d+ bytes exceeds the limit of 1000/);
   expect(
-    await byHand(endPoint, () => {}, new Uint8Array([200, 1]) as Uint8Array<ArrayBuffer>),
+    await sendTampered(endPoint, () => {}, new Uint8Array([200, 1]) as Uint8Array<ArrayBuffer>),
   ).toContain('400');
 });
 
@@ -364,16 +364,18 @@ test("a call times out, and its handler's signal is aborted", async () => {
 });
 
 test('a refused connection is reported as not sent, and a broken socket as possibly sent', async () => {
-  const { client: asker } = client();
+  const { client: rpcClient } = client();
   const { server, endPoint } = await listeningServer(() => {});
   await server.close();
-  expect(await refusalOf(asker.call(endPoint, small, { bytes: new Uint8Array(1) }))).toMatchObject({
+  expect(
+    await refusalOf(rpcClient.call(endPoint, small, { bytes: new Uint8Array(1) })),
+  ).toMatchObject({
     wasSent: false,
   });
   const breaking = await serve((s) =>
     s.handleRaw('/rpc/test.small', async (_q, response) => void response.destroy()),
   );
-  const error = await refusalOf(asker.call(breaking, small, { bytes: new Uint8Array(1) }));
+  const error = await refusalOf(rpcClient.call(breaking, small, { bytes: new Uint8Array(1) }));
   expect(error).toBeInstanceOf(NetworkError);
   expect(error).toMatchObject({ wasSent: true });
 });
@@ -387,10 +389,10 @@ test('only an idempotent call is retried when its socket breaks', async () => {
         response.destroy();
       });
   });
-  const { client: asker } = client();
-  await refusalOf(asker.call(endPoint, echo, { word: 'a' }));
+  const { client: rpcClient } = client();
+  await refusalOf(rpcClient.call(endPoint, echo, { word: 'a' }));
   expect(asked).toBe(2);
-  await refusalOf(asker.call(endPoint, small, { bytes: new Uint8Array(1) }));
+  await refusalOf(rpcClient.call(endPoint, small, { bytes: new Uint8Array(1) }));
   expect(asked).toBe(3);
 });
 
@@ -402,10 +404,12 @@ test('drop fails the pending calls', async () => {
       return new Promise(() => {});
     }),
   );
-  const { client: asker } = client();
-  const answer = refusalOf(asker.call(endPoint, { ...echo, isIdempotent: false }, { word: 'a' }));
+  const { client: rpcClient } = client();
+  const answer = refusalOf(
+    rpcClient.call(endPoint, { ...echo, isIdempotent: false }, { word: 'a' }),
+  );
   await reached;
-  asker.drop(endPoint);
+  rpcClient.drop(endPoint);
   expect(await answer).toBeInstanceOf(NetworkError);
 });
 
@@ -415,18 +419,18 @@ function counted(
   limit: number,
 ): {
   items: AsyncIterable<Uint8Array> & { cancel(): void };
-  drawn: () => number;
+  produced: () => number;
   cancelled: Promise<void>;
 } {
-  let drawn = 0;
+  let produced = 0;
   const { promise, resolve } = deferred();
   const items = {
     async *[Symbol.asyncIterator]() {
-      for (; drawn < limit; drawn++) yield new Uint8Array(size).fill(drawn & 255);
+      for (; produced < limit; produced++) yield new Uint8Array(size).fill(produced & 255);
     },
     cancel: () => resolve(),
   };
-  return { items, drawn: () => drawn, cancelled: promise };
+  return { items, produced: () => produced, cancelled: promise };
 }
 
 test('a stream delivers its frames in order, in aligned buffers', async () => {
@@ -442,7 +446,7 @@ test('a stream delivers its frames in order, in aligned buffers', async () => {
 });
 
 test('a slow reader applies back-pressure, and leaving the loop cancels the sender', async () => {
-  const { items, drawn, cancelled } = counted(1_000_000, 1000);
+  const { items, produced, cancelled } = counted(1_000_000, 1000);
   const endPoint = await serve((server) => server.handleStream(rows, () => items));
   const stream = client().client.stream(endPoint, rows, { word: '' });
   for await (const frame of stream) {
@@ -450,7 +454,7 @@ test('a slow reader applies back-pressure, and leaving the loop cancels the send
     break;
   }
   await cancelled;
-  expect(drawn()).toBeLessThan(100);
+  expect(produced()).toBeLessThan(100);
 });
 
 test('errors before and during a stream reach the reader', async () => {
@@ -467,9 +471,10 @@ test('errors before and during a stream reach the reader', async () => {
       throw new RedirectError(['h2:6030']);
     });
   });
-  const { client: asker } = client();
+  const { client: rpcClient } = client();
   const read = async (name: string): Promise<void> => {
-    for await (const frame of asker.stream(endPoint, { ...rows, name }, { word: '' })) void frame;
+    for await (const frame of rpcClient.stream(endPoint, { ...rows, name }, { word: '' }))
+      void frame;
   };
   expect(await refusalOf(read('test.rows'))).toMatchObject({ code: 528 });
   expect(await refusalOf(read('test.refused'))).toBeInstanceOf(RedirectError);
@@ -477,8 +482,8 @@ test('errors before and during a stream reach the reader', async () => {
 
 test('keys are compared by value', async () => {
   const endPoint = await serve((server) => server.handle(echo, async (request) => request));
-  const { client: asker } = client({ key: new Uint8Array(TEST_KEY) });
-  expect(await asker.call(endPoint, echo, { word: 'ä' })).toEqual({ word: 'ä' });
+  const { client: rpcClient } = client({ key: new Uint8Array(TEST_KEY) });
+  expect(await rpcClient.call(endPoint, echo, { word: 'ä' })).toEqual({ word: 'ä' });
 });
 
 test('idle connections of one address do not lock out other addresses', async () => {

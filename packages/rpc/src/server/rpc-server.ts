@@ -16,7 +16,7 @@ import {
 import {
   hashOf,
   proofOf,
-  sameText,
+  constantTimeEquals,
   type Authenticator,
   type Caller,
 } from '../auth/authenticator.ts';
@@ -34,8 +34,8 @@ import {
   SHARE_OF_FILES,
 } from '../limits/limits.ts';
 import { socketsWithin } from '../limits/open-files.ts';
-import { RareLog } from '../limits/rare-log.ts';
-import { SocketShares } from '../limits/socket-shares.ts';
+import { RateLimitedLog } from '../limits/rate-limited-log.ts';
+import { ConnectionLimiter } from '../limits/connection-limiter.ts';
 import {
   LEVEL_HEADER,
   PROTOCOL_VERSION,
@@ -45,7 +45,7 @@ import {
   provedContent,
   requestLevels,
 } from '../wire/version.ts';
-import { sendStream } from './answer-stream.ts';
+import { sendStream } from './send-stream.ts';
 import { hostOf } from './client-address.ts';
 import { readBody } from './request-body.ts';
 
@@ -70,7 +70,7 @@ export interface CallContext {
 }
 
 /** An HTTP handler that does its own authentication. It must always respond. */
-export type RawDoor = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
+export type RawHandler = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
 
 /** A call at one level of its request. */
 interface Route {
@@ -88,7 +88,7 @@ interface Exchange extends CallContext {
 }
 
 /** The route of an unsigned call. */
-interface OpenEntry extends Route {
+interface UnsignedEntry extends Route {
   readonly call: Call<unknown, unknown>;
   readonly answer: (request: unknown, address: string) => Promise<unknown>;
 }
@@ -102,22 +102,22 @@ interface OpenEntry extends Route {
 export class RpcServer implements CallServer {
   readonly #options: RpcServerOptions;
   readonly #entries = new Map<string, Entry>();
-  readonly #openEntries = new Map<string, OpenEntry>();
-  readonly #doors = new Map<string, RawDoor>();
-  readonly #log: RareLog;
+  readonly #unsignedEntries = new Map<string, UnsignedEntry>();
+  readonly #rawHandlers = new Map<string, RawHandler>();
+  readonly #log: RateLimitedLog;
   #server: Server | undefined;
   #running = 0;
   /**
    * The remote ports of connections with a running request. Two hosts that use the same port both
    * count as busy.
    */
-  readonly #atWork = new Set<number>();
+  readonly #busyPorts = new Set<number>();
   /** Set by `close`; called when the last request finishes. */
   #onIdle: (() => void) | undefined;
 
   constructor(options: RpcServerOptions) {
     this.#options = options;
-    this.#log = new RareLog(options.logger, 'DND', options.clock);
+    this.#log = new RateLimitedLog(options.logger, 'DND', options.clock);
   }
 
   /**
@@ -142,7 +142,7 @@ export class RpcServer implements CallServer {
     call: Call<Q, R>,
     answer: (request: Q, address: string) => Promise<R>,
   ): void {
-    addRoutes(this.#openEntries, { call, answer: answer as OpenEntry['answer'] });
+    addRoutes(this.#unsignedEntries, { call, answer: answer as UnsignedEntry['answer'] });
   }
 
   /**
@@ -159,7 +159,7 @@ export class RpcServer implements CallServer {
         const { response, caller } = exchange;
         response.writeHead(200, {
           'content-type': 'application/octet-stream',
-          'x-td-proof': proofOfAnswer(caller, 200, 'stream'),
+          'x-td-proof': proofOfResponse(caller, 200, 'stream'),
         });
         const { tls } = this.#options;
         const tags = new MessageTags(caller.key, caller.signature, 'stream');
@@ -169,8 +169,8 @@ export class RpcServer implements CallServer {
   }
 
   /** Registers a handler for a path, bypassing signature verification. */
-  handleRaw(path: string, door: RawDoor): void {
-    this.#doors.set(path, door);
+  handleRaw(path: string, rawHandler: RawHandler): void {
+    this.#rawHandlers.set(path, rawHandler);
   }
 
   /** Listens on `port`, or on any free port if it is 0, and returns the port number. */
@@ -178,28 +178,28 @@ export class RpcServer implements CallServer {
     const server = await openServer((request, response) => {
       this.#running++;
       const port = request.socket.remotePort!;
-      this.#atWork.add(port);
+      this.#busyPorts.add(port);
       response.once('close', () => {
-        this.#atWork.delete(port);
+        this.#busyPorts.delete(port);
         if (--this.#running === 0) this.#onIdle?.();
       });
       void this.#serve(request, response);
     }, this.#options.tls);
     this.#server = server;
-    const shares = this.#shares();
-    server.on('connection', (socket: Socket) => shares.enter(socket));
-    watchTls(server, this.#options.tls !== undefined, (address, sentence) =>
-      this.#log.warn(`${address} tls`, `a connection from ${address} is refused: ${sentence}`),
+    const limiter = this.#newLimiter();
+    server.on('connection', (socket: Socket) => limiter.enter(socket));
+    watchTls(server, this.#options.tls !== undefined, (address, message) =>
+      this.#log.warn(`${address} tls`, `a connection from ${address} is refused: ${message}`),
     );
     await listenEverywhere(host, (address) => listening(server, port, address));
     return (server.address() as AddressInfo).port;
   }
 
-  #shares(): SocketShares {
+  #newLimiter(): ConnectionLimiter {
     const { maxSockets = socketsWithin(MAX_SERVER_SOCKETS, SHARE_OF_FILES) } = this.#options;
-    return new SocketShares({
+    return new ConnectionLimiter({
       max: maxSockets,
-      isWorking: (socket) => this.#atWork.has(socket.remotePort!),
+      isWorking: (socket) => this.#busyPorts.has(socket.remotePort!),
       onFull: (address) =>
         this.#log.warn('full', `all ${maxSockets} connections are taken, most by ${address}`),
     });
@@ -223,10 +223,10 @@ export class RpcServer implements CallServer {
     response.on('error', () => undefined); // handled by the 'close' event that follows
     if (this.#onIdle !== undefined) response.setHeader('connection', 'close');
     const path = request.url ?? '/';
-    const door = this.#doors.get(path);
-    if (door !== undefined) return door(request, response);
-    const openEntry = this.#openEntries.get(path);
-    if (openEntry !== undefined) return this.#serveUnsigned(request, response, openEntry);
+    const rawHandler = this.#rawHandlers.get(path);
+    if (rawHandler !== undefined) return rawHandler(request, response);
+    const unsignedEntry = this.#unsignedEntries.get(path);
+    if (unsignedEntry !== undefined) return this.#serveUnsigned(request, response, unsignedEntry);
     const { auth } = this.#options;
     let caller: Caller | undefined;
     try {
@@ -242,14 +242,14 @@ export class RpcServer implements CallServer {
       }
       auth.admit(caller, entry.call.cluster === 'any' ? 'any' : 'same');
       const body = await readBody(request, entry.call.maxBytes);
-      if (!sameText(hashOf(body), String(request.headers['x-td-body']))) {
+      if (!constantTimeEquals(hashOf(body), String(request.headers['x-td-body']))) {
         throw new TaosError(ErrorCode.RPC_AUTH_FAILURE, undefined, {
           detail: `the body of a request from ${caller.from} was modified in transit`,
         });
       }
-      threadWatch.at(`(${path} for another dnode)`, this.#options.clock.monotonic());
+      threadWatch.begin(`(${path} for another dnode)`, this.#options.clock.monotonic());
       const message = decode(entry.call.request, body, entry.level);
-      await entry.serve(message, { caller, response, signal: goneSignal(response) });
+      await entry.serve(message, { caller, response, signal: disconnectSignal(response) });
     } catch (error) {
       this.#refuse(request, response, error, caller);
     }
@@ -258,7 +258,7 @@ export class RpcServer implements CallServer {
   async #serveUnsigned(
     request: IncomingMessage,
     response: ServerResponse,
-    { call, level, answer }: OpenEntry,
+    { call, level, answer }: UnsignedEntry,
   ): Promise<void> {
     try {
       checkRequest(request, { call });
@@ -327,7 +327,7 @@ export class RpcServer implements CallServer {
       ...(level === Level.base ? {} : { [LEVEL_HEADER]: level }),
       ...(caller === undefined
         ? {}
-        : { 'x-td-proof': proofOfAnswer(caller, status, provedContent(hashOf(body), level)) }),
+        : { 'x-td-proof': proofOfResponse(caller, status, provedContent(hashOf(body), level)) }),
     });
     response.end(body);
   }
@@ -340,7 +340,7 @@ function addRoutes<R extends Route>(routes: Map<string, R>, route: Omit<R, 'leve
 }
 
 /** Proves that the response comes from a holder of the key and belongs to this request. */
-function proofOfAnswer({ key, signature }: Caller, status: number, body: string): string {
+function proofOfResponse({ key, signature }: Caller, status: number, body: string): string {
   return proofOf(key, 'answer', signature, String(status), body);
 }
 
@@ -428,7 +428,7 @@ const STATUS: ReadonlyMap<number, number> = new Map([
   [ErrorCode.RPC_INVALID_VALUE, 400],
 ]);
 
-function goneSignal(response: ServerResponse): AbortSignal {
+function disconnectSignal(response: ServerResponse): AbortSignal {
   const controller = new AbortController();
   response.once('close', () => {
     if (!response.writableFinished) controller.abort();

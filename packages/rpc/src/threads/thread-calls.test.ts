@@ -6,7 +6,7 @@ import { count, text } from '@tdnode/codec';
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import { NetworkError, call, stream, vnodeWrite, type ResponseStream } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import { ThreadCalls, type Parcel } from './thread-calls.ts';
+import { ThreadCalls, type ThreadMessage } from './thread-calls.ts';
 import { STREAM_CREDIT } from './thread-stream.ts';
 
 const double = call({
@@ -24,20 +24,24 @@ const fail = call({
 const listing = stream({ name: 'test.items', request: count, isIdempotent: true });
 
 /** Two connected ends, and a record of the batches that they post. */
-function pair(): { asker: ThreadCalls; answerer: ThreadCalls; posted: (readonly Parcel[])[] } {
-  const posted: (readonly Parcel[])[] = [];
+function pair(): {
+  caller: ThreadCalls;
+  callee: ThreadCalls;
+  posted: (readonly ThreadMessage[])[];
+} {
+  const posted: (readonly ThreadMessage[])[] = [];
   const ends: ThreadCalls[] = [];
   const endTo = (other: number): ThreadCalls =>
     new ThreadCalls({
-      post: (parcels, transfer) => {
-        const message = structuredClone(parcels, { transfer: [...transfer] });
+      post: (messages, transfer) => {
+        const message = structuredClone(messages, { transfer: [...transfer] });
         posted.push(message);
         ends[other]!.receive(message);
       },
       soon: (task) => void setImmediate(task),
     });
   ends.push(endTo(1), endTo(0));
-  return { asker: ends[0]!, answerer: ends[1]!, posted };
+  return { caller: ends[0]!, callee: ends[1]!, posted };
 }
 
 /** A stream of `items` one-byte items, which records in `taken` those it has produced. */
@@ -53,47 +57,47 @@ function source(items: number, taken: number[], onCancel: () => void = () => {})
   };
 }
 
-const turn = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
+const settle = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
 
 test('the calls of one event loop iteration are posted together, as are their responses', async () => {
-  const { asker, answerer, posted } = pair();
-  answerer.handle(double, async (value) => value * 2);
-  const answers = await Promise.all([1, 2, 3].map((value) => asker.call('', double, value)));
+  const { caller, callee, posted } = pair();
+  callee.handle(double, async (value) => value * 2);
+  const answers = await Promise.all([1, 2, 3].map((value) => caller.call('', double, value)));
   expect(answers).toEqual([2, 4, 6]);
-  expect(posted.map((parcels) => parcels.length)).toEqual([3, 3]);
+  expect(posted.map((messages) => messages.length)).toEqual([3, 3]);
 });
 
 test('a payload that is a view into a larger buffer arrives intact and leaves that buffer usable', async () => {
-  const { asker, answerer } = pair();
+  const { caller, callee } = pair();
   const written: string[] = [];
-  answerer.handle(vnodeWrite, async ({ payload }) => {
+  callee.handle(vnodeWrite, async ({ payload }) => {
     written.push(Buffer.from(payload).toString());
     return { version: 7 };
   });
   const memory = Buffer.from('..rows..');
   const write = { vgId: 2 as VgId, kind: 'submit', payload: memory.subarray(2, 6) } as const;
-  expect(await asker.call('', vnodeWrite, write)).toEqual({ version: 7 });
+  expect(await caller.call('', vnodeWrite, write)).toEqual({ version: 7 });
   expect([written, memory.toString()]).toEqual([['rows'], '..rows..']);
 });
 
 test('an error arrives unchanged, and an unknown call fails', async () => {
-  const { asker, answerer } = pair();
-  answerer.handle(fail, async (why) => {
+  const { caller, callee } = pair();
+  callee.handle(fail, async (why) => {
     throw new TaosError(ErrorCode.VND_IS_FULL, undefined, { detail: why });
   });
-  await expect(asker.call('', fail, 'full')).rejects.toMatchObject({
+  await expect(caller.call('', fail, 'full')).rejects.toMatchObject({
     code: ErrorCode.VND_IS_FULL,
     detail: 'full',
   });
-  await expect(asker.call('', double, 1)).rejects.toThrow(TaosError);
+  await expect(caller.call('', double, 1)).rejects.toThrow(TaosError);
 });
 
 test('a stream runs ahead of its reader by a bounded number of items', async () => {
-  const { asker, answerer } = pair();
+  const { caller, callee } = pair();
   const taken: number[] = [];
-  answerer.handleStream(listing, () => source(30, taken));
-  const stream = asker.stream('', listing, 0);
-  await turn();
+  callee.handleStream(listing, () => source(30, taken));
+  const stream = caller.stream('', listing, 0);
+  await settle();
   expect(taken).toHaveLength(STREAM_CREDIT + 1);
   const read: number[] = [];
   for await (const item of stream) read.push(item[0]!);
@@ -101,18 +105,18 @@ test('a stream runs ahead of its reader by a bounded number of items', async () 
 });
 
 test('a reader that stops cancels the source', async () => {
-  const { asker, answerer } = pair();
+  const { caller, callee } = pair();
   let isCancelled = false;
   const taken: number[] = [];
-  answerer.handleStream(listing, () => source(100, taken, () => (isCancelled = true)));
-  for await (const item of asker.stream('', listing, 0)) if (item[0] === 3) break;
-  await turn();
+  callee.handleStream(listing, () => source(100, taken, () => (isCancelled = true)));
+  for await (const item of caller.stream('', listing, 0)) if (item[0] === 3) break;
+  await settle();
   expect([isCancelled, taken.length < 100]).toEqual([true, true]);
 });
 
 test('an error after the first items reaches the reader', async () => {
-  const { asker, answerer } = pair();
-  answerer.handleStream(listing, () => ({
+  const { caller, callee } = pair();
+  callee.handleStream(listing, () => ({
     cancel: () => {},
     async *[Symbol.asyncIterator]() {
       yield Uint8Array.of(1);
@@ -121,36 +125,36 @@ test('an error after the first items reaches the reader', async () => {
   }));
   const read: number[] = [];
   const reading = async (): Promise<void> => {
-    for await (const item of asker.stream('', listing, 0)) read.push(item[0]!);
+    for await (const item of caller.stream('', listing, 0)) read.push(item[0]!);
   };
   await expect(reading()).rejects.toMatchObject({ code: ErrorCode.VND_NOT_SYNCED });
   expect(read).toEqual([1]);
 });
 
 test("aborting a call aborts its handler's signal", async () => {
-  const { asker, answerer } = pair();
+  const { caller, callee } = pair();
   let gone: AbortSignal | undefined;
-  answerer.handle(double, (_value, { signal }) => {
+  callee.handle(double, (_value, { signal }) => {
     gone = signal;
     return new Promise<number>(() => {});
   });
   const controller = new AbortController();
-  const calling = asker.call('', double, 1, { signal: controller.signal });
-  await turn();
+  const calling = caller.call('', double, 1, { signal: controller.signal });
+  await settle();
   controller.abort();
   await expect(calling).rejects.toThrow(NetworkError);
-  await turn();
+  await settle();
   expect(gone?.aborted).toBe(true);
 });
 
 test('pending and later calls fail once the other thread has exited', async () => {
-  const { asker, answerer } = pair();
-  answerer.handle(double, () => new Promise<number>(() => {}));
-  answerer.handleStream(listing, () => source(1, []));
-  const calling = asker.call('', double, 1);
-  const stream = asker.stream('', listing, 0);
-  asker.end('it has ended');
+  const { caller, callee } = pair();
+  callee.handle(double, () => new Promise<number>(() => {}));
+  callee.handleStream(listing, () => source(1, []));
+  const calling = caller.call('', double, 1);
+  const stream = caller.stream('', listing, 0);
+  caller.end('it has ended');
   await expect(calling).rejects.toMatchObject({ wasSent: true, detail: 'it has ended' });
-  await expect(asker.call('', double, 2)).rejects.toThrow(NetworkError);
+  await expect(caller.call('', double, 2)).rejects.toThrow(NetworkError);
   await expect(stream[Symbol.asyncIterator]().next()).rejects.toThrow(NetworkError);
 });

@@ -17,7 +17,7 @@ import {
 import { STREAM_CREDIT, ThreadStream, sendItems } from './thread-stream.ts';
 
 /** One message between the threads. `id` is the caller's id for the call. */
-export type Parcel =
+export type ThreadMessage =
   | {
       readonly kind: 'call' | 'open';
       readonly id: number;
@@ -36,12 +36,12 @@ export type Parcel =
 
 /** The channel to the other thread. */
 export interface ThreadPort {
-  post(parcels: readonly Parcel[], transfer: readonly ArrayBuffer[]): void;
+  post(messages: readonly ThreadMessage[], transfer: readonly ArrayBuffer[]): void;
   /** Runs `task` after the pending I/O events. */
   soon(task: () => void): void;
 }
 
-interface Waiting {
+interface PendingCall {
   readonly call: Call<never, unknown>;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
@@ -51,7 +51,7 @@ type Handler = (request: unknown, context: HandlerContext) => unknown;
 type StreamHandler = (request: unknown, context: HandlerContext) => ResponseStream;
 
 /** A call from the other thread that is running here. Its abort signal is created lazily. */
-class Asked implements HandlerContext {
+class IncomingCall implements HandlerContext {
   #controller: AbortController | undefined;
   #isGone = false;
   /** For a stream, how many more items may be sent. */
@@ -69,7 +69,7 @@ class Asked implements HandlerContext {
     return this.#isGone;
   }
 
-  leave(): void {
+  cancel(): void {
     this.#isGone = true;
     this.#controller?.abort();
     this.wake();
@@ -88,13 +88,13 @@ const NOTHING = new Uint8Array(0);
  */
 export class ThreadCalls implements CallClient, CallServer {
   readonly #port: ThreadPort;
-  #parcels: Parcel[] = [];
+  #outbox: ThreadMessage[] = [];
   #lastId = 0;
-  readonly #waiting = new InFlightMap<Waiting>();
+  readonly #waiting = new InFlightMap<PendingCall>();
   readonly #streams = new InFlightMap<ThreadStream>();
   readonly #handlers = new Map<string, { readonly call: Call<unknown, unknown>; run: Handler }>();
   readonly #sources = new Map<string, { readonly call: StreamCall<unknown>; run: StreamHandler }>();
-  readonly #asked = new InFlightMap<Asked>();
+  readonly #incoming = new InFlightMap<IncomingCall>();
   /** The error for all calls once the other thread has exited. */
   #ended: NetworkError | undefined;
 
@@ -110,14 +110,14 @@ export class ThreadCalls implements CallClient, CallServer {
   ): Promise<R> {
     if (this.#ended !== undefined) return Promise.reject(this.#ended);
     const id = ++this.#lastId;
-    this.#say({
+    this.#enqueue({
       kind: 'call',
       id,
       name: call.name,
       bytes: encode(call.request, request, BUILD_LEVEL),
     });
     const answer = new Promise<R>((resolve, reject) => {
-      this.#waiting.set(id, { call, resolve, reject } as unknown as Waiting);
+      this.#waiting.set(id, { call, resolve, reject } as unknown as PendingCall);
     });
     return signal === undefined ? answer : this.#unlessAborted(id, signal, answer);
   }
@@ -127,7 +127,7 @@ export class ThreadCalls implements CallClient, CallServer {
       this.#waiting
         .take(id)
         ?.reject(new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, true, 'the call was cancelled'));
-      this.#say({ kind: 'cancel', id });
+      this.#enqueue({ kind: 'cancel', id });
     };
     signal.addEventListener('abort', giveUp);
     if (signal.aborted) giveUp();
@@ -141,14 +141,14 @@ export class ThreadCalls implements CallClient, CallServer {
   stream<Q>(_endPoint: string, call: StreamCall<Q>, request: Q): ResponseStream {
     const id = ++this.#lastId;
     const stream = new ThreadStream({
-      taken: (count) => this.#say({ kind: 'taken', id, count }),
-      left: () => {
-        if (this.#streams.take(id) !== undefined) this.#say({ kind: 'cancel', id });
+      taken: (count) => this.#enqueue({ kind: 'taken', id, count }),
+      onCancel: () => {
+        if (this.#streams.take(id) !== undefined) this.#enqueue({ kind: 'cancel', id });
       },
     });
     if (this.#ended === undefined) {
       this.#streams.set(id, stream);
-      this.#say({
+      this.#enqueue({
         kind: 'open',
         id,
         name: call.name,
@@ -181,8 +181,8 @@ export class ThreadCalls implements CallClient, CallServer {
   }
 
   /** Handles messages from the other thread. */
-  receive(parcels: readonly Parcel[]): void {
-    for (const parcel of parcels) this.#take(parcel);
+  receive(messages: readonly ThreadMessage[]): void {
+    for (const message of messages) this.#dispatch(message);
   }
 
   /**
@@ -196,37 +196,37 @@ export class ThreadCalls implements CallClient, CallServer {
     this.#waiting.clear();
     for (const stream of this.#streams.values()) stream.end(error);
     this.#streams.clear();
-    for (const asked of this.#asked.values()) asked.leave();
+    for (const incoming of this.#incoming.values()) incoming.cancel();
   }
 
-  #take(parcel: Parcel): void {
-    const { id } = parcel;
-    switch (parcel.kind) {
+  #dispatch(message: ThreadMessage): void {
+    const { id } = message;
+    switch (message.kind) {
       case 'call':
-        void this.#answer(id, parcel.name, parcel.bytes);
+        void this.#serveCall(id, message.name, message.bytes);
         return;
       case 'open':
-        void this.#send(id, parcel.name, parcel.bytes);
+        void this.#serveStream(id, message.name, message.bytes);
         return;
       case 'cancel':
-        this.#asked.get(id)?.leave();
+        this.#incoming.get(id)?.cancel();
         return;
       case 'taken': {
-        const asked = this.#asked.get(id);
-        if (asked === undefined) return;
-        asked.credit += parcel.count;
-        asked.wake();
+        const incoming = this.#incoming.get(id);
+        if (incoming === undefined) return;
+        incoming.credit += message.count;
+        incoming.wake();
         return;
       }
       case 'item':
-        this.#streams.get(id)?.push(parcel.bytes);
+        this.#streams.get(id)?.push(message.bytes);
         return;
       case 'end':
         this.#closeStream(id, undefined);
         return;
       case 'answer':
       case 'failure':
-        this.#settle(id, parcel.kind, parcel.bytes);
+        this.#settle(id, message.kind, message.bytes);
     }
   }
 
@@ -245,56 +245,56 @@ export class ThreadCalls implements CallClient, CallServer {
     this.#streams.take(id)?.end(error);
   }
 
-  async #answer(id: number, name: string, bytes: Uint8Array): Promise<void> {
-    const asked = new Asked();
-    this.#asked.set(id, asked);
+  async #serveCall(id: number, name: string, bytes: Uint8Array): Promise<void> {
+    const incoming = new IncomingCall();
+    this.#incoming.set(id, incoming);
     try {
       const handler = this.#handlers.get(name);
       if (handler === undefined) throw unknownCall(name);
       const { call, run } = handler;
-      const value = await run(decode(call.request, bytes, BUILD_LEVEL), asked);
-      this.#say({ kind: 'answer', id, bytes: encode(call.response, value, BUILD_LEVEL) });
+      const value = await run(decode(call.request, bytes, BUILD_LEVEL), incoming);
+      this.#enqueue({ kind: 'answer', id, bytes: encode(call.response, value, BUILD_LEVEL) });
     } catch (error) {
-      this.#say({ kind: 'failure', id, bytes: encode(failureShape, failureOf(error)) });
+      this.#enqueue({ kind: 'failure', id, bytes: encode(failureShape, failureOf(error)) });
     } finally {
-      this.#asked.take(id);
+      this.#incoming.take(id);
     }
   }
 
-  async #send(id: number, name: string, bytes: Uint8Array): Promise<void> {
-    const asked = new Asked();
-    this.#asked.set(id, asked);
+  async #serveStream(id: number, name: string, bytes: Uint8Array): Promise<void> {
+    const incoming = new IncomingCall();
+    this.#incoming.set(id, incoming);
     try {
       const source = this.#sources.get(name);
       if (source === undefined) throw unknownCall(name);
-      const items = source.run(decode(source.call.request, bytes, BUILD_LEVEL), asked);
-      await sendItems(items, asked, (item) => this.#say({ kind: 'item', id, bytes: item }));
-      this.#say({ kind: 'end', id, bytes: NOTHING });
+      const items = source.run(decode(source.call.request, bytes, BUILD_LEVEL), incoming);
+      await sendItems(items, incoming, (item) => this.#enqueue({ kind: 'item', id, bytes: item }));
+      this.#enqueue({ kind: 'end', id, bytes: NOTHING });
     } catch (error) {
-      this.#say({ kind: 'failure', id, bytes: encode(failureShape, failureOf(error)) });
+      this.#enqueue({ kind: 'failure', id, bytes: encode(failureShape, failureOf(error)) });
     } finally {
-      this.#asked.take(id);
+      this.#incoming.take(id);
     }
   }
 
-  #say(parcel: Parcel): void {
+  #enqueue(message: ThreadMessage): void {
     if (this.#ended !== undefined) return;
-    if (this.#parcels.push(parcel) === 1) this.#port.soon(() => this.#flush());
+    if (this.#outbox.push(message) === 1) this.#port.soon(() => this.#postQueued());
   }
 
   /**
    * Posts the queued messages. Their buffers are transferred, so each `bytes` must own its whole
    * buffer.
    */
-  #flush(): void {
-    const parcels = this.#parcels;
-    this.#parcels = [];
+  #postQueued(): void {
+    const messages = this.#outbox;
+    this.#outbox = [];
     const transfer = new Set<ArrayBuffer>();
-    for (const parcel of parcels) {
-      if (!('bytes' in parcel) || parcel.bytes.length === 0) continue;
-      transfer.add(parcel.bytes.buffer as ArrayBuffer);
+    for (const message of messages) {
+      if (!('bytes' in message) || message.bytes.length === 0) continue;
+      transfer.add(message.bytes.buffer as ArrayBuffer);
     }
-    this.#port.post(parcels, [...transfer]);
+    this.#port.post(messages, [...transfer]);
   }
 }
 

@@ -8,7 +8,7 @@ export const STREAM_CREDIT = 8;
 export interface ReaderEvents {
   readonly taken: (count: number) => void;
   /** Called once, when the reader stops reading. */
-  readonly left: () => void;
+  readonly onCancel: () => void;
 }
 
 /**
@@ -44,7 +44,7 @@ export class ThreadStream implements ResponseStream {
     if (this.#isCancelled) return;
     this.#isCancelled = true;
     this.#wake();
-    this.#events.left();
+    this.#events.onCancel();
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {

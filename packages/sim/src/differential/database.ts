@@ -37,7 +37,7 @@ import {
 /** A value in a query result. */
 export type Value = null | number | bigint | string;
 
-const STABLE = 1000;
+const SUPERTABLE = 1000;
 function optionsOf({ precision }: Sample, update: number): DbOptions {
   return {
     replica: 1,
@@ -101,7 +101,7 @@ export class Database {
   #environmentOf(): PlanEnvironment {
     const { precision, zone, tables } = this.#sample;
     const known = new Map<string, PlanTable>([
-      ['st', { uid: STABLE, db: 'd', name: 'st', kind: 'stable', vgId: 0, schema }],
+      ['st', { uid: SUPERTABLE, db: 'd', name: 'st', kind: 'stable', vgId: 0, schema }],
     ]);
     for (const { name, uid, vgId } of tables)
       known.set(name, { uid, db: 'd', name, kind: 'child', vgId, schema });
@@ -225,10 +225,10 @@ function createTables(tables: readonly Table[]): Uint8Array {
   const text = (value: string | null): Uint8Array | null =>
     value === null ? null : new TextEncoder().encode(value);
   return encodeChanges([
-    { kind: 'putSchema', uid: STABLE, name: 'st', isStable: true, schema },
+    { kind: 'putSchema', uid: SUPERTABLE, name: 'st', isStable: true, schema },
     {
       kind: 'createTables',
-      schemaUid: STABLE,
+      schemaUid: SUPERTABLE,
       tables: tables.map(({ uid, name, g, p }) => ({ uid, name, tags: [g, text(p)] })),
     },
   ]);
@@ -238,7 +238,7 @@ function write(vnode: Vnode, kind: 'submit' | 'change', payload: Uint8Array): vo
   const bytes = new Uint8Array(recordBytes(payload.length));
   bytes.set(payload, RECORD_HEADER_BYTES);
   const state = { version: 0, error: undefined, isWaiting: false, isPosted: false };
-  const place = { at: 0, length: payload.length, flush: 0, index: 0 };
+  const place = { at: 0, length: payload.length, batchId: 0, index: 0 };
   const one: VnodeWrite = { kind, bytes, ...place, ...state };
   runWrites(vnode, [one]);
   if (one.error !== undefined) throw one.error;
@@ -250,7 +250,7 @@ function submit(sample: Sample, tables: readonly Table[], rows: readonly Written
     .filter((part) => part.length > 0);
   const all = parts.flat();
   const source = {
-    schemaUid: STABLE,
+    schemaUid: SUPERTABLE,
     schemaVersion: 1,
     rows: all.length,
     segments: parts.length,

@@ -14,12 +14,12 @@ const FIRST_SEED = Number(process.env['TDNODE_SEED'] ?? 20_210_801);
 const DATABASES = process.env['TDNODE_FULL'] === '1' ? 4000 : 400;
 const CASES = 25;
 /** The timeout of one part, generous enough for a busy machine. */
-const PATIENCE = 600_000;
+const TIMEOUT_MS = 600_000;
 /** Databases per test, so that no test runs for long. */
 const SHARE = DATABASES / 8;
 
 /** Moves doubles away from rounding ties, on which many sums of quarters lie. */
-const OFF_THE_MIDDLE = 1 + 1e-11 * Math.PI;
+const TIE_BREAK_FACTOR = 1 + 1e-11 * Math.PI;
 
 /**
  * Doubles are compared to nine digits, and small ones to a millionth. Integers and timestamps are
@@ -29,7 +29,7 @@ function canonical(value: Value): string {
   if (typeof value !== 'number')
     return typeof value === 'bigint' ? String(value) : JSON.stringify(value);
   if (Number.isInteger(value)) return String(BigInt(value));
-  const moved = value * OFF_THE_MIDDLE;
+  const moved = value * TIE_BREAK_FACTOR;
   return String(Number(Math.abs(value) < 1000 ? moved.toFixed(6) : moved.toPrecision(9)) + 0);
 }
 
@@ -58,5 +58,5 @@ test.each([0, 1, 2, 3, 4, 5, 6, 7])(
   async (part) => {
     for (let n = 0; n < SHARE; n++) await checkDatabase(FIRST_SEED + part * SHARE + n);
   },
-  PATIENCE,
+  TIMEOUT_MS,
 );

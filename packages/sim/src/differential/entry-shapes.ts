@@ -6,7 +6,7 @@ import { sorted, sourceOf, ticks, type Case, type Subject } from './source.ts';
 const EDGES = [-20, -3.5, 0, 7, 20];
 
 /** `histogram`. A value on an edge belongs to the bin below it. */
-export function counted(subject: Subject): Case {
+export function histogramCase(subject: Subject): Case {
   const { name, filter, rows } = sourceOf(subject);
   const values = rows.flatMap(({ i }) => i ?? []);
   return {
@@ -24,7 +24,7 @@ export function counted(subject: Subject): Case {
 }
 
 /** `elapsed`, in ticks and in a unit. */
-export function elapsing(subject: Subject): Case {
+export function elapsedCase(subject: Subject): Case {
   const { sample } = subject;
   const { name, filter, rows } = sourceOf(subject, true);
   const [first, last] = [rows[0], rows.at(-1)];

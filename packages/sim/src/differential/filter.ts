@@ -1,6 +1,14 @@
 /** Random WHERE conditions, as SQL and as predicates on a row. */
 import { formatTimestamp, timeZone, type Random } from '@tdnode/common';
-import { BEGIN_MS, PLACES, TICKS_PER_MS, below, oneOf, type Row, type Sample } from './sample.ts';
+import {
+  BEGIN_MS,
+  GRID_POINTS,
+  TICKS_PER_MS,
+  below,
+  oneOf,
+  type Row,
+  type Sample,
+} from './sample.ts';
 
 /** A condition. */
 export interface Filter {
@@ -68,7 +76,7 @@ export function timeLiteral(random: Random, { precision, zone }: Sample, ticks: 
 
 /** A random timestamp on the sample's grid, or one tick off it. */
 export function someTime(random: Random, { base, step }: Sample): bigint {
-  return base + BigInt(below(random, PLACES)) * step + BigInt(below(random, 3) - 1);
+  return base + BigInt(below(random, GRID_POINTS)) * step + BigInt(below(random, 3) - 1);
 }
 
 function timeRange(random: Random, sample: Sample, { prefix }: FilterSubjects): Filter {

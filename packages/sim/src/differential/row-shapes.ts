@@ -67,7 +67,7 @@ export function scalars(subject: Subject): Case {
 }
 
 /** Time functions, in the sample's time zone. */
-export function clocks(subject: Subject): Case {
+export function timeFunctions(subject: Subject): Case {
   const { random, sample } = subject;
   const { name, filter, rows } = sourceOf(subject, true);
   const perMs = TICKS_PER_MS[sample.precision];
@@ -88,7 +88,7 @@ export function clocks(subject: Subject): Case {
 }
 
 /** `order by` with several keys, where NULL is the smallest value, and `distinct`. */
-export function arranged(subject: Subject): Case {
+export function multiKeyOrder(subject: Subject): Case {
   const { random } = subject;
   const { name, filter, rows } = sourceOf(subject);
   const valueOf = ({ i }: Row): number => i ?? -Infinity;

@@ -64,7 +64,7 @@ export interface Deletion {
 /** Milliseconds since 1970 around which all rows lie. */
 export const BEGIN_MS = 1_600_000_000_000;
 /** The number of points on the grid. */
-export const PLACES = 60;
+export const GRID_POINTS = 60;
 
 /**
  * The last three have a daylight saving change within 60 days of `BEGIN_MS`, each on a different
@@ -123,7 +123,7 @@ export function makeSample(random: Random, isFleet = false): Sample {
     rowsOf(random, table, { base, step }, isFleet ? 6 : 40),
   );
   const deletes = Array.from({ length: below(random, 3) }, (): Deletion => {
-    const from = base + BigInt(below(random, PLACES)) * step + BigInt(below(random, 3) - 1);
+    const from = base + BigInt(below(random, GRID_POINTS)) * step + BigInt(below(random, 3) - 1);
     return { table: oneOf(random, tables), from, to: from + BigInt(below(random, 12)) * step };
   });
   const isDeleted = (row: Row): boolean =>
@@ -139,7 +139,7 @@ function rowsOf(
   most: number,
 ): Row[] {
   const places = new Set<number>();
-  for (let n = below(random, most); n > 0; n--) places.add(below(random, PLACES));
+  for (let n = below(random, most); n > 0; n--) places.add(below(random, GRID_POINTS));
   return [...places]
     .sort((a, b) => a - b)
     .map((place) => ({
@@ -158,7 +158,7 @@ function rowsOf(
         () => oneOf(random, [0n, 2n ** 53n, 2n ** 64n - 9n]) + BigInt(below(random, 7)),
       ),
       n: maybe(random, () => oneOf(random, ['', 'é', '电表', 'a b'])),
-      w: maybe(random, () => base + BigInt(below(random, PLACES)) * step),
+      w: maybe(random, () => base + BigInt(below(random, GRID_POINTS)) * step),
     }));
 }
 

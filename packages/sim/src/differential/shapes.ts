@@ -14,8 +14,8 @@ import {
   type Case,
   type Subject,
 } from './source.ts';
-import { arranged, clocks, neighbours, scalars } from './row-shapes.ts';
-import { counted, elapsing, someRows } from './entry-shapes.ts';
+import { multiKeyOrder, timeFunctions, neighbours, scalars } from './row-shapes.ts';
+import { histogramCase, elapsedCase, someRows } from './entry-shapes.ts';
 import {
   filled,
   fixedWindows,
@@ -47,11 +47,11 @@ function ordered(subject: Subject): Case {
   const limit = limitOf(random);
   // Across tables, rows with equal timestamps may come in any order, so only timestamps are
   // compared.
-  const heads = table === undefined ? 'ts' : 'ts, i, b';
+  const columns = table === undefined ? 'ts' : 'ts, i, b';
   const all = sorted(rows);
   const list = limit.of(isDescending ? all.reverse() : all);
   return {
-    sql: `select ${heads} from ${name}${whereOf(filter)} order by ts${isDescending ? ' desc' : ''}${limit.sql}`,
+    sql: `select ${columns} from ${name}${whereOf(filter)} order by ts${isDescending ? ' desc' : ''}${limit.sql}`,
     rows: list.map((row) => (table === undefined ? [row.ts] : [row.ts, row.i, row.b])),
     isOrdered: true,
   };
@@ -70,7 +70,7 @@ function arithmetic(subject: Subject): Case {
   };
 }
 
-function whole(subject: Subject): Case {
+function aggregated(subject: Subject): Case {
   const { name, table, filter, rows } = sourceOf(subject);
   const calls = callsOf(subject.random, table !== undefined);
   return {
@@ -319,7 +319,7 @@ const shapes: readonly ((subject: Subject) => Case)[] = [
   projection,
   ordered,
   arithmetic,
-  whole,
+  aggregated,
   grouped,
   ofTables,
   groupedByColumn,
@@ -345,10 +345,10 @@ const shapes: readonly ((subject: Subject) => Case)[] = [
   neighbours,
   neighbours,
   scalars,
-  clocks,
-  arranged,
-  counted,
-  elapsing,
+  timeFunctions,
+  multiKeyOrder,
+  histogramCase,
+  elapsedCase,
   someRows,
 ];
 

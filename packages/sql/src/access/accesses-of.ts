@@ -14,7 +14,7 @@ type Named = Pick<TableName, 'db'>;
  */
 function databasesOf(entries: readonly ChildTableEntry[]): readonly Named[] {
   const databases = new Set<string | undefined>();
-  for (const { table, stable } of entries) databases.add(table.db).add(stable.db);
+  for (const { table, stable: supertable } of entries) databases.add(table.db).add(supertable.db);
   return Array.from(databases, (db) => ({ db }));
 }
 

@@ -129,7 +129,7 @@ export interface ShowCreateUser extends Span {
 export interface ShowCreateTable extends Span {
   readonly kind: 'showCreateTable';
   /** Written `show create stable`. */
-  readonly stable: boolean;
+  readonly supertable: boolean;
   readonly table: TableName;
 }
 

@@ -25,7 +25,7 @@ export type Statement =
 
 /** Statements on tables and supertables. */
 export type TableStatement =
-  | table.CreateStable
+  | table.CreateSupertable
   | table.CreateTable
   | table.CreateChildTables
   | table.CreateStream

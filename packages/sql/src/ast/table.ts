@@ -4,7 +4,7 @@ import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 
 /** `create stable s (…) tags (…)`, also spelt `create table`. */
-export interface CreateStable extends Span {
+export interface CreateSupertable extends Span {
   readonly kind: 'createStable';
   readonly ifNotExists: boolean;
   readonly table: TableName;
@@ -66,7 +66,7 @@ export interface StreamClauses {
 export interface DropTable extends Span {
   readonly kind: 'dropTable';
   /** Written `drop stable`. */
-  readonly stable: boolean;
+  readonly supertable: boolean;
   readonly ifExists: boolean;
   readonly table: TableName;
 }
@@ -75,7 +75,7 @@ export interface DropTable extends Span {
 export interface AlterTable extends Span {
   readonly kind: 'alterTable';
   /** Written `alter stable`. */
-  readonly stable: boolean;
+  readonly supertable: boolean;
   readonly table: TableName;
   readonly action: AlterTableAction;
 }

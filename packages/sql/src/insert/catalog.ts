@@ -36,7 +36,7 @@ export interface InsertCatalog {
   /** The ordinal of a table or supertable, or -1 if it is not cached. */
   findTable(database: number, name: InsertName): number;
   databaseName(database: number): string;
-  isStable(table: number): boolean;
+  isSupertable(table: number): boolean;
   uid(table: number): number;
   vgId(table: number): number;
   schema(table: number): TableSchema;
@@ -56,10 +56,10 @@ export interface InsertNeeds {
 /** A child table to create. */
 export interface ChildTable {
   readonly db: string;
-  readonly stable: string;
+  readonly supertable: string;
   readonly name: string;
   /** The supertable's schema at the time the tags were converted. */
-  readonly stableSchema: TableSchema;
+  readonly supertableSchema: TableSchema;
   /** One value per tag of the supertable, in schema order. */
   readonly tags: readonly TagValue[];
 }

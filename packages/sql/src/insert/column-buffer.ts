@@ -82,7 +82,7 @@ export class ColumnBuffer {
 
   /** Discards all rows but keeps the memory. */
   reset(): void {
-    if (this.isBig) this.#holdIn(this.f64);
+    if (this.isBig) this.#setActiveArray(this.f64);
     this.isBig = false;
     if (isStringType(this.type)) this.nulls.fill(0);
   }
@@ -95,39 +95,40 @@ export class ColumnBuffer {
   reserve(rows: number): void {
     if (rows <= this.#capacity) return;
     this.#capacity = rows;
-    const room = (rows + 8) & ~7; // whole words for any type, plus the end offset
+    const length = (rows + 8) & ~7; // whole words for any type, plus the end offset
     switch (this.type) {
       case SqlType.BOOL:
       case SqlType.UTINYINT:
-        return this.#holdIn((this.u8 = grown(this.u8, new Uint8Array(room))));
+        return this.#setActiveArray((this.u8 = grown(this.u8, new Uint8Array(length))));
       case SqlType.TINYINT:
-        return this.#holdIn((this.i8 = grown(this.i8, new Int8Array(room))));
+        return this.#setActiveArray((this.i8 = grown(this.i8, new Int8Array(length))));
       case SqlType.SMALLINT:
-        return this.#holdIn((this.i16 = grown(this.i16, new Int16Array(room))));
+        return this.#setActiveArray((this.i16 = grown(this.i16, new Int16Array(length))));
       case SqlType.USMALLINT:
-        return this.#holdIn((this.u16 = grown(this.u16, new Uint16Array(room))));
+        return this.#setActiveArray((this.u16 = grown(this.u16, new Uint16Array(length))));
       case SqlType.INT:
-        return this.#holdIn((this.i32 = grown(this.i32, new Int32Array(room))));
+        return this.#setActiveArray((this.i32 = grown(this.i32, new Int32Array(length))));
       case SqlType.UINT:
-        return this.#holdIn((this.u32 = grown(this.u32, new Uint32Array(room))));
+        return this.#setActiveArray((this.u32 = grown(this.u32, new Uint32Array(length))));
       case SqlType.FLOAT:
-        return this.#holdIn((this.f32 = grown(this.f32, new Float32Array(room))));
+        return this.#setActiveArray((this.f32 = grown(this.f32, new Float32Array(length))));
       case SqlType.BINARY:
       case SqlType.NCHAR:
       case SqlType.VARBINARY:
       case SqlType.JSON:
-        this.nulls = grown(this.nulls, new Uint8Array(room >> 3));
-        return this.#holdIn((this.u32 = grown(this.u32, new Uint32Array(room))));
+        this.nulls = grown(this.nulls, new Uint8Array(length >> 3));
+        return this.#setActiveArray((this.u32 = grown(this.u32, new Uint32Array(length))));
       case SqlType.BIGINT:
       case SqlType.UBIGINT:
       case SqlType.TIMESTAMP:
       case SqlType.DOUBLE:
-        this.#holdIn((this.f64 = grown(this.f64, new Float64Array(room))));
-        if (this.isBig) this.#holdIn((this.i64 = grown(this.i64, new BigInt64Array(room))));
+        this.#setActiveArray((this.f64 = grown(this.f64, new Float64Array(length))));
+        if (this.isBig)
+          this.#setActiveArray((this.i64 = grown(this.i64, new BigInt64Array(length))));
     }
   }
 
-  #holdIn({ buffer }: { readonly buffer: ArrayBuffer }): void {
+  #setActiveArray({ buffer }: { readonly buffer: ArrayBuffer }): void {
     this.bytes = new Uint8Array(buffer);
     this.words = new Int32Array(buffer);
   }
@@ -230,7 +231,7 @@ export class ColumnBuffer {
 
   #widen(rows: number): void {
     if (this.i64.length < this.#capacity) this.i64 = new BigInt64Array(this.#capacity);
-    this.#holdIn(this.i64);
+    this.#setActiveArray(this.i64);
     const missing = this.#bigNull();
     for (let i = 0; i < rows; i++) {
       const value = this.f64[i]!;

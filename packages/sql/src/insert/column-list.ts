@@ -1,6 +1,6 @@
 import { syntaxError, type Column } from '@tdnode/common';
 import { operationAt } from './skip.ts';
-import { NameToken, spelled } from './name-token.ts';
+import { NameToken, decodeName } from './name-token.ts';
 import { skipBlanks } from './token.ts';
 
 /**
@@ -19,7 +19,7 @@ export function readColumnList(
   while (at < end && sql[at] !== 41) {
     const next = token.read(sql, at, end);
     if (next < 0) throw syntaxError('expected the name of a column', at);
-    const name = spelled(token);
+    const name = decodeName(token);
     const index = columns.findIndex((column) => column.name === name);
     if (index < 0) throw operationAt(sql, at, 'invalid column/tag name');
     if (found.includes(index)) throw operationAt(sql, at, 'duplicated column name');

@@ -13,7 +13,7 @@ import {
 import { expect, test } from 'vitest';
 import type { InsertCatalog, TableSchema } from './catalog.ts';
 import { InsertParser, type InsertResult } from './insert-parser.ts';
-import { spelled } from './name-token.ts';
+import { decodeName } from './name-token.ts';
 
 const types = Object.values(SqlType).filter((type) => type !== SqlType.JSON);
 const columns: Column[] = [
@@ -29,7 +29,7 @@ const schema: TableSchema = {
   database: 0,
 };
 const tag: Column = { name: 'g', type: SqlType.INT, bytes: 4, colId: 1 };
-const stable: TableSchema = {
+const supertable: TableSchema = {
   ...schema,
   ordinal: 1,
   schemaUid: 8,
@@ -38,15 +38,15 @@ const stable: TableSchema = {
 
 /** Tables t0 … in d, with t<i> in vgroup 2 + i % 2; st is a supertable. */
 const catalog: InsertCatalog = {
-  findDatabase: (name) => (spelled(name) === 'd' ? 0 : -1),
+  findDatabase: (name) => (decodeName(name) === 'd' ? 0 : -1),
   generation: 0,
   findTable: (_database, name) =>
-    ['t0', 't1', 't2', 't3', 't4', 'st', 'T `1`'].indexOf(spelled(name)),
+    ['t0', 't1', 't2', 't3', 't4', 'st', 'T `1`'].indexOf(decodeName(name)),
   databaseName: () => 'd',
-  isStable: (table) => table === 5,
+  isSupertable: (table) => table === 5,
   uid: (table) => 100 + table,
   vgId: (table) => 2 + (table & 1),
-  schema: (table) => (table === 5 ? stable : schema),
+  schema: (table) => (table === 5 ? supertable : schema),
 };
 
 const decoder = new TextDecoder();
@@ -381,13 +381,13 @@ test('all missing names are reported at once, with converted tags', () => {
   const parser = new InsertParser(catalog);
   const sql =
     "insert into x.a values (1) new1 using st tags (0x10) values (1) new2 values ('(') NEW1 using st tags (2) values (2)";
-  const stableSchema = stable;
+  const supertableSchema = supertable;
   expect(parse(parser, sql)).toEqual({
     kind: 'needs',
     needs: {
       databases: ['x'],
       tables: [{ db: 'd', name: 'new2' }],
-      children: [{ db: 'd', stable: 'st', stableSchema, name: 'new1', tags: [16] }],
+      children: [{ db: 'd', supertable: 'st', supertableSchema, name: 'new1', tags: [16] }],
     },
   });
 });

@@ -11,7 +11,7 @@ import { mayBeginStatement } from '../lexer/characters.ts';
 import { noTableComments } from '../parser/other-dialects.ts';
 import type { InsertCatalog, InsertNeeds } from './catalog.ts';
 import { GroupPool, RepeatedTable, type SubmitPart } from './group-pool.ts';
-import { NameToken, spelled, type InsertName } from './name-token.ts';
+import { NameToken, decodeName, type InsertName } from './name-token.ts';
 import { NeedList } from './needs.ts';
 import { RowReader } from './row-reader.ts';
 import { operationAt, skipComments, skipParentheses, skipSeparators } from './skip.ts';
@@ -83,7 +83,7 @@ export class InsertParser {
   };
   /** The table name read last, the ordinal of its database, and whether the name was qualified. */
   #database = -1;
-  #isNamed = false;
+  #isQualified = false;
   readonly #name = new NameToken();
   /** The database named last, cached because statements repeat it. */
   #lastDatabase = -1;
@@ -102,7 +102,7 @@ export class InsertParser {
 
   /** Parses a statement. Throws TaosError. The payloads are valid until the next call. */
   parse(sql: Uint8Array, context: InsertContext): InsertResult {
-    this.#sql = withStop(sql);
+    this.#sql = withSentinel(sql);
     this.#end = this.#sql.length;
     this.#context = context;
     this.#order.begin(this.#sql);
@@ -120,10 +120,10 @@ export class InsertParser {
     this.#needs.clear();
     this.#supertableRows = undefined;
     this.#lastDatabase = -1;
-    let pos = this.#readHead();
+    let pos = this.#readInsertInto();
     let clauses = 0;
     for (;;) {
-      pos = clauses > 0 ? skipSeparators(this.#sql, pos, this.#end) : this.#blanks(pos);
+      pos = clauses > 0 ? skipSeparators(this.#sql, pos, this.#end) : this.#skipBlanks(pos);
       if (pos >= this.#end) break;
       if (this.#sql[pos] === SEMICOLON) {
         this.#checkEnd(pos);
@@ -146,18 +146,18 @@ export class InsertParser {
    */
   #checkEnd(pos: number): void {
     let at = pos;
-    while (at < this.#end && this.#sql[at] === SEMICOLON) at = this.#blanks(at + 1);
+    while (at < this.#end && this.#sql[at] === SEMICOLON) at = this.#skipBlanks(at + 1);
     if (at < this.#end && mayBeginStatement(this.#sql[at]!))
       throw syntaxError('only one statement per request is allowed: another follows the ;', at);
   }
 
   /** Reads `insert into` or `import into`. */
-  #readHead(): number {
-    const start = this.#blanks(0);
+  #readInsertInto(): number {
+    const start = this.#skipBlanks(0);
     const verb = endOfName(this.#sql, start, this.#end);
     const isInsert =
       isWord(this.#sql, start, verb, 'insert') || isWord(this.#sql, start, verb, 'import');
-    const pos = this.#keyword(this.#blanks(verb), 'into');
+    const pos = this.#keyword(this.#skipBlanks(verb), 'into');
     if (!isInsert || pos < 0) throw syntaxError('expected INSERT INTO', start);
     return pos;
   }
@@ -171,7 +171,7 @@ export class InsertParser {
   }
 
   /** Skips whitespace and comments. */
-  #blanks(pos: number): number {
+  #skipBlanks(pos: number): number {
     return skipComments(this.#sql, pos, this.#end);
   }
 
@@ -180,10 +180,11 @@ export class InsertParser {
    * names cannot continue.
    */
   #readClause(start: number): number {
-    const pos = this.#blanks(this.#readTableName(start));
+    const pos = this.#skipBlanks(this.#readTableName(start));
     const table = this.#database < 0 ? -1 : this.#catalog.findTable(this.#database, this.#name);
     if (pos >= this.#end) throw syntaxError('keyword VALUES or FILE is missing', start);
-    const values = table < 0 || this.#catalog.isStable(table) ? -1 : this.#keyword(pos, 'values');
+    const values =
+      table < 0 || this.#catalog.isSupertable(table) ? -1 : this.#keyword(pos, 'values');
     if (values < 0) return this.#readLongClause(table, pos);
     this.#noteOrder(table, start, values);
     return this.#readRows(table, 0, values);
@@ -195,8 +196,8 @@ export class InsertParser {
     const { database, mayWrite } = this.#context;
     // Write access was already checked for the database named last. For the session's database it
     // is checked per name.
-    const named = placeOf(this.#lastDatabase, true);
-    const bare = mayWrite === undefined ? placeOf(database, false) : NOWHERE;
+    const named = scopeOf(this.#lastDatabase, true);
+    const bare = mayWrite === undefined ? scopeOf(database, false) : NO_SCOPE;
     const order = this.#order;
     const sql = this.#sql;
     const end = this.#end;
@@ -213,7 +214,7 @@ export class InsertParser {
     const { generation } = this.#catalog;
     if (this.#generation !== generation) this.#order.clear();
     this.#generation = generation;
-    this.#order.learn(table, placeOf(this.#database, this.#isNamed), from, to);
+    this.#order.learn(table, scopeOf(this.#database, this.#isQualified), from, to);
   }
 
   /**
@@ -221,11 +222,11 @@ export class InsertParser {
    */
   #readLongClause(table: number, start: number): number {
     let pos = start;
-    const name = this.#nameOfNow();
+    const name = this.#copyName();
     let columns = 0;
     if (this.#sql[pos] === OPEN) {
       columns = pos;
-      pos = this.#blanks(this.#skipGroup(pos));
+      pos = this.#skipBlanks(this.#skipGroup(pos));
     }
     const using = this.#keyword(pos, 'using');
     if (using >= 0) {
@@ -234,12 +235,12 @@ export class InsertParser {
       if (this.#sql[pos] === OPEN) {
         if (columns > 0) throw syntaxError('columns are listed twice', pos);
         columns = pos;
-        pos = this.#blanks(this.#skipGroup(pos));
+        pos = this.#skipBlanks(this.#skipGroup(pos));
       }
     } else if (table < 0) {
       if (this.#database >= 0)
         this.#needs.addTable(this.#catalog.databaseName(this.#database), name);
-    } else if (this.#catalog.isStable(table)) {
+    } else if (this.#catalog.isSupertable(table)) {
       return this.#readSupertableRows({ supertable: table, name, list: columns }, pos);
     }
     return this.#readData(table, columns, pos);
@@ -293,40 +294,42 @@ export class InsertParser {
     table: number,
     start: number,
   ): number {
-    const stableAt = this.#blanks(start);
-    const behind = this.#readTableName(stableAt, name.database);
-    let pos = this.#blanks(behind);
+    const supertableAt = this.#skipBlanks(start);
+    const nameEnd = this.#readTableName(supertableAt, name.database);
+    let pos = this.#skipBlanks(nameEnd);
     const database = this.#database;
-    const stable = database < 0 ? -1 : this.#catalog.findTable(database, this.#name);
-    if (stable >= 0 && !this.#catalog.isStable(stable)) {
-      throw operationAt(this.#sql, stableAt, 'create table only from super table is allowed');
+    const supertable = database < 0 ? -1 : this.#catalog.findTable(database, this.#name);
+    if (supertable >= 0 && !this.#catalog.isSupertable(supertable)) {
+      throw operationAt(this.#sql, supertableAt, 'create table only from super table is allowed');
     }
     if (database !== name.database)
       throw invalidOperation('table and super table are in different databases');
-    const stableName = this.#nameOfNow();
+    const supertableName = this.#copyName();
     const listed = this.#sql[pos] === OPEN ? pos : 0;
-    if (listed > 0) pos = this.#blanks(this.#skipGroup(pos));
+    if (listed > 0) pos = this.#skipBlanks(this.#skipGroup(pos));
     const tags = this.#keyword(pos, 'tags');
-    if (tags < 0) return this.#stop('expected TAGS', pos);
-    pos = this.#blanks(tags);
-    if (this.#sql[pos] !== OPEN) return this.#stop('expected the values of the tags', pos);
-    if (database < 0) return this.#blanks(this.#skipGroup(pos));
+    if (tags < 0) return this.#failUnlessIncomplete('expected TAGS', pos);
+    pos = this.#skipBlanks(tags);
+    if (this.#sql[pos] !== OPEN)
+      return this.#failUnlessIncomplete('expected the values of the tags', pos);
+    if (database < 0) return this.#skipBlanks(this.#skipGroup(pos));
     const db = this.#catalog.databaseName(database);
-    if (stable < 0) {
-      this.#needs.addTable(db, stableName);
-      return this.#blanks(this.#skipGroup(pos));
+    if (supertable < 0) {
+      this.#needs.addTable(db, supertableName);
+      return this.#skipBlanks(this.#skipGroup(pos));
     }
-    const known = this.#catalog.schema(stable);
+    const known = this.#catalog.schema(supertable);
     const read = this.#tags.read(known.schema, this.#sql, { listed, values: pos, end: this.#end });
-    if (table < 0) this.#needs.addChild(db, { table: name, stable: stableName }, known, read);
-    return this.#blanks(this.#tags.next);
+    if (table < 0)
+      this.#needs.addChild(db, { table: name, supertable: supertableName }, known, read);
+    return this.#skipBlanks(this.#tags.next);
   }
 
   /**
    * Throws a syntax error. If names are already missing, returns -1 instead, deferring the error
    * until they are resolved.
    */
-  #stop(what: string, pos: number): number {
+  #failUnlessIncomplete(what: string, pos: number): number {
     if (this.#needs.isEmpty) throw syntaxError(what, pos);
     return -1;
   }
@@ -366,8 +369,8 @@ export class InsertParser {
 
   #readNames(start: number, owner: number | undefined): number {
     let pos = this.#readName(start, start);
-    this.#isNamed = this.#sql[pos] === 46 && pos < this.#end;
-    if (this.#isNamed) {
+    this.#isQualified = this.#sql[pos] === 46 && pos < this.#end;
+    if (this.#isQualified) {
       this.#database = this.#findDatabase();
       pos = this.#readName(pos + 1, start);
     } else {
@@ -382,9 +385,9 @@ export class InsertParser {
   #findDatabase(): number {
     const name = this.#name;
     if (this.#lastDatabase >= 0 && this.#lastDatabaseName.equals(name)) return this.#lastDatabase;
-    this.#context.mayWrite?.(spelled(name));
+    this.#context.mayWrite?.(decodeName(name));
     const database = this.#catalog.findDatabase(name);
-    if (database < 0) this.#needs.addDatabase(spelled(name));
+    if (database < 0) this.#needs.addDatabase(decodeName(name));
     this.#lastDatabase = database;
     this.#lastDatabaseName.set(name);
     return database;
@@ -413,7 +416,7 @@ export class InsertParser {
   }
 
   /** A copy of the table name read last, which stays valid while others are read. */
-  #nameOfNow(): InsertName & { readonly database: number } {
+  #copyName(): InsertName & { readonly database: number } {
     const { bytes, from, to, isFolded } = this.#name;
     return { database: this.#database, bytes, from, to, isFolded };
   }
@@ -422,7 +425,7 @@ export class InsertParser {
     const groups = this.#groups.used;
     let affectedRows = 0;
     for (let i = 0; i < groups.length; i++) {
-      groups[i]!.settle();
+      groups[i]!.normalize();
       affectedRows += groups[i]!.rows;
     }
     return { kind: 'rows', affectedRows, parts: this.#groups.writeParts(this.#writer) };
@@ -430,14 +433,14 @@ export class InsertParser {
 }
 
 /** A scope that matches no name. */
-const NOWHERE = -2;
+const NO_SCOPE = -2;
 
 /**
  * Encodes the scope in which a table name is resolved: its database, and whether the name is
  * qualified.
  */
-function placeOf(database: number, isNamed: boolean): number {
-  return database < 0 ? NOWHERE : database * 2 + (isNamed ? 1 : 0);
+function scopeOf(database: number, isQualified: boolean): number {
+  return database < 0 ? NO_SCOPE : database * 2 + (isQualified ? 1 : 0);
 }
 
 /** The server never opens a file that a client names, and reports every such file as missing. */
@@ -451,7 +454,7 @@ function noFile(position: number): TaosError {
  * The statement with a sentinel last byte that stops every scan (see row-reader.ts). A copy is
  * rarely needed.
  */
-function withStop(sql: Uint8Array): Uint8Array {
+function withSentinel(sql: Uint8Array): Uint8Array {
   const last = sql.length > 0 ? sql[sql.length - 1]! : 0;
   if (last === 41 || last === SEMICOLON || last === 32 || last === 10 || last === 13 || last === 9)
     return sql;

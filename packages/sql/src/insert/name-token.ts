@@ -64,8 +64,8 @@ export class NameToken implements InsertName {
       isDoubled = true;
       to = sql.indexOf(BACKQUOTE, to + 2);
     }
-    if (to < 0 || to >= end || !isAnyName(sql.subarray(from, to))) return -1;
-    this.bytes = isDoubled ? withoutDoubles(sql.subarray(from, to)) : sql;
+    if (to < 0 || to >= end || !isValidQuotedName(sql.subarray(from, to))) return -1;
+    this.bytes = isDoubled ? unescapeBackquotes(sql.subarray(from, to)) : sql;
     this.from = isDoubled ? 0 : from;
     this.to = isDoubled ? this.bytes.length : to;
     this.isFolded = false;
@@ -79,7 +79,7 @@ const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
  * Whether a backquoted name is valid, as in all other statements: non-empty UTF-8 without control
  * characters.
  */
-export function isAnyName(name: Uint8Array): boolean {
+export function isValidQuotedName(name: Uint8Array): boolean {
   if (name.length === 0) return false;
   try {
     return !/\p{Cc}/u.test(strictUtf8.decode(name));
@@ -89,7 +89,7 @@ export function isAnyName(name: Uint8Array): boolean {
 }
 
 /** Replaces each doubled backquote by a single one. */
-function withoutDoubles(name: Uint8Array): Uint8Array {
+function unescapeBackquotes(name: Uint8Array): Uint8Array {
   const single = new Uint8Array(name.length);
   let length = 0;
   for (let i = 0; i < name.length; i++) {
@@ -102,7 +102,7 @@ function withoutDoubles(name: Uint8Array): Uint8Array {
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** The name as a string in catalog form. */
-export function spelled({ bytes, from, to, isFolded }: InsertName): string {
+export function decodeName({ bytes, from, to, isFolded }: InsertName): string {
   const text = utf8.decode(bytes.subarray(from, to));
   return isFolded ? text.toLowerCase() : text;
 }

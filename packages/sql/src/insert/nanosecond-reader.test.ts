@@ -50,7 +50,7 @@ const catalog: InsertCatalog = {
   generation: 0,
   findTable: () => 0,
   databaseName: () => 'd',
-  isStable: () => false,
+  isSupertable: () => false,
   uid: () => 100,
   vgId: () => 2,
   schema: () => schema,

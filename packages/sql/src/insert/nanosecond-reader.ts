@@ -7,19 +7,19 @@ import type { ColumnBuffer } from './column-buffer.ts';
 
 const TWO_32 = 2 ** 32;
 /** The number of digits in the prefix, and the ticks per unit of its value. */
-const HEAD_DIGITS = 9;
-const HEAD_UNIT = 10_000_000_000n;
+const PREFIX_DIGITS = 9;
+const PREFIX_UNIT = 10_000_000_000n;
 const DIGITS = 19;
 /** From this prefix on a time might exceed NS_TIME_MAX, so the general path decides. */
-const HEAD_END = 460_718_241;
+const PREFIX_LIMIT = 460_718_241;
 
 const double = new Float64Array(1);
 const halves = new Uint32Array(double.buffer);
 
 /** The prefix read last, and its ticks. */
-let head = -1;
-let headLow = 0;
-let headHigh = 0;
+let prefix = -1;
+let prefixLow = 0;
+let prefixHigh = 0;
 
 /**
  * Reads 19 digits at `start` as the time of `row`. Returns the position after them, or -1 if there
@@ -36,22 +36,22 @@ export function readNanoseconds(
   for (let i = 0; i < DIGITS; i++) {
     const digit = sql[start + i]! - 48;
     if (!(digit >= 0 && digit <= 9)) return -1;
-    if (i < HEAD_DIGITS) first = first * 10 + digit;
+    if (i < PREFIX_DIGITS) first = first * 10 + digit;
     else rest = rest * 10 + digit;
   }
-  if (first >= HEAD_END) return -1;
-  if (first !== head) remember(first);
-  const low = headLow + rest;
+  if (first >= PREFIX_LIMIT) return -1;
+  if (first !== prefix) cachePrefix(first);
+  const low = prefixLow + rest;
   const carry = Math.floor(low / TWO_32);
   halves[0] = low - carry * TWO_32;
-  halves[1] = headHigh + carry;
+  halves[1] = prefixHigh + carry;
   column.f64[row] = double[0]!;
   return start + DIGITS;
 }
 
-function remember(first: number): void {
-  const ticks = BigInt(first) * HEAD_UNIT;
-  head = first;
-  headLow = Number(ticks % BigInt(TWO_32));
-  headHigh = Number(ticks / BigInt(TWO_32));
+function cachePrefix(first: number): void {
+  const ticks = BigInt(first) * PREFIX_UNIT;
+  prefix = first;
+  prefixLow = Number(ticks % BigInt(TWO_32));
+  prefixHigh = Number(ticks / BigInt(TWO_32));
 }

@@ -1,6 +1,6 @@
 import { tableKey, type TagValue } from '@tdnode/common';
 import type { ChildTable, InsertNeeds, TableSchema } from './catalog.ts';
-import { spelled, type InsertName } from './name-token.ts';
+import { decodeName, type InsertName } from './name-token.ts';
 
 /**
  * Collects the databases and tables that must be fetched or created before a statement can be
@@ -27,22 +27,28 @@ export class NeedList {
 
   addTable(db: string, table: InsertName): void {
     this.isEmpty = false;
-    const name = spelled(table);
+    const name = decodeName(table);
     this.#tables.set(tableKey(db, name), { db, name });
   }
 
   /** If a table has several clauses, the first one's tags are used. */
   addChild(
     db: string,
-    names: { readonly table: InsertName; readonly stable: InsertName },
-    stableSchema: TableSchema,
+    names: { readonly table: InsertName; readonly supertable: InsertName },
+    supertableSchema: TableSchema,
     tags: readonly TagValue[],
   ): void {
     this.isEmpty = false;
-    const name = spelled(names.table);
+    const name = decodeName(names.table);
     const key = tableKey(db, name);
     if (!this.#children.has(key))
-      this.#children.set(key, { db, stable: spelled(names.stable), stableSchema, name, tags });
+      this.#children.set(key, {
+        db,
+        supertable: decodeName(names.supertable),
+        supertableSchema,
+        name,
+        tags,
+      });
   }
 
   take(): InsertNeeds {

@@ -102,7 +102,7 @@ test('a statement cut anywhere is refused, or has its complete rows', () => {
   const parser = new InsertParser({
     generation: 0,
     findTable: () => 0,
-    isStable: () => false,
+    isSupertable: () => false,
     uid: () => 1,
     vgId: () => 2,
     schema: () => schema,

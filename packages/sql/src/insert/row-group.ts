@@ -55,7 +55,7 @@ export class RowGroup {
   #countedBytes = 0;
   #earlier: EarlierRows | undefined;
   /** A segment is out of order, or a table has several segments. */
-  #unsettled = false;
+  #needsSort = false;
   /** The next row whose time must be compared with its predecessor's. */
   #unchecked = 0;
 
@@ -91,7 +91,7 @@ export class RowGroup {
     this.segments = 0;
     this.order = undefined;
     this.#earlier = undefined;
-    this.#unsettled = false;
+    this.#needsSort = false;
     for (const column of this.columns) column.reset();
     if (this.unbound.length > 0) this.bind(this.layout.bound);
   }
@@ -133,11 +133,11 @@ export class RowGroup {
   closeSegment(): void {
     const { rows } = this;
     this.rowFrom[this.segments] = rows;
-    if (this.#unsettled) return;
+    if (this.#needsSort) return;
     const times = this.time.f64;
     for (let row = this.#unchecked; row < rows; row++) {
       if (!(times[row]! > times[row - 1]!)) {
-        this.#unsettled = true;
+        this.#needsSort = true;
         return;
       }
     }
@@ -145,12 +145,12 @@ export class RowGroup {
 
   /** Records that a table has appeared earlier in the statement. */
   noteRepeat(): void {
-    this.#unsettled = true;
+    this.#needsSort = true;
   }
 
   /** Puts the rows in payload order. */
-  settle(): void {
-    if (this.#unsettled) this.#sort();
+  normalize(): void {
+    if (this.#needsSort) this.#sort();
   }
 
   /** Appends the rows to a payload. Call `normalize` first. */
@@ -173,7 +173,7 @@ export class RowGroup {
   }
 
   #sort(): void {
-    const order = this.#joinSegments();
+    const order = this.#mergeSegments();
     const { update } = this.layout.schema;
     this.#earlier = orderByTime(order, this.rowFrom, this.segments, this.time.f64, update);
     this.rows = this.rowFrom[this.segments]!;
@@ -181,7 +181,7 @@ export class RowGroup {
   }
 
   /** Merges each table's segments into one, and returns the rows in that order. */
-  #joinSegments(): Uint32Array {
+  #mergeSegments(): Uint32Array {
     const segmentsByUid = new Map<number, number[]>();
     for (let segment = 0; segment < this.segments; segment++) {
       const segments = segmentsByUid.get(this.uids[segment]!);

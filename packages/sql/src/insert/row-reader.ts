@@ -1,6 +1,6 @@
 import { SqlType, syntaxError, type Precision, type TaosError } from '@tdnode/common';
 import type { DurationUnit } from '../ast/query.ts';
-import { wholeDuration } from '../lexer/duration.ts';
+import { integerDuration } from '../lexer/duration.ts';
 import type { ColumnBuffer } from './column-buffer.ts';
 import { readNanoseconds } from './nanosecond-reader.ts';
 import { NumberReader, readLongNumber } from './number-reader.ts';
@@ -201,7 +201,7 @@ function readFraction(
 ): ReturnType<typeof readDuration> {
   const text = latin1.decode(sql.subarray(start, Math.min(end, start + MAX_DURATION)));
   const [all = '', number = '', letter = ''] = /^(\d+\.\d+)([buasmhdw])\b/i.exec(text) ?? [];
-  const whole = wholeDuration(number, letter.toLowerCase() as DurationUnit);
+  const whole = integerDuration(number, letter.toLowerCase() as DurationUnit);
   if (whole === undefined) return { amount: 0, unit: '', next: start + Math.max(1, all.length) };
   return { amount: sign * whole.amount, unit: whole.unit, next: start + all.length };
 }

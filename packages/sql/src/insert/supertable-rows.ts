@@ -7,7 +7,7 @@
  */
 import { invalidOperation, syntaxError } from '@tdnode/common';
 import type { InsertCatalog } from './catalog.ts';
-import { NameToken, isAnyName, spelled, type InsertName } from './name-token.ts';
+import { NameToken, isValidQuotedName, decodeName, type InsertName } from './name-token.ts';
 import type { NeedList } from './needs.ts';
 import { endOfQuoted, operationAt, skipComments } from './skip.ts';
 import type { TagReader } from './tag-reader.ts';
@@ -103,7 +103,7 @@ export class SupertableRows {
       const end = token.read(sql, at, sql.length);
       if (end < 0 || skipBlanks(sql, end, sql.length) !== this.#marks[i + 1])
         throw syntaxError('expected the name of a column', at);
-      const name = spelled(token);
+      const name = decodeName(token);
       return name === 'tbname'
         ? 'tbname'
         : tags.some((tag) => tag.name === name)
@@ -167,14 +167,17 @@ export class SupertableRows {
     const catalog = this.#catalog;
     const schema = catalog.schema(clause.supertable);
     const row = this.#marks[0]!;
-    if (name.to - name.from > MAX_NAME_BYTES || !isAnyName(name.bytes.subarray(name.from, name.to)))
+    if (
+      name.to - name.from > MAX_NAME_BYTES ||
+      !isValidQuotedName(name.bytes.subarray(name.from, name.to))
+    )
       throw operationAt(this.#sql, row, 'table name invalid');
     if (
       table >= 0 &&
-      (catalog.isStable(table) || catalog.schema(table).schemaUid !== schema.schemaUid)
+      (catalog.isSupertable(table) || catalog.schema(table).schemaUid !== schema.schemaUid)
     )
       throw invalidOperation(
-        `table ${spelled(name)} exists and is not a child table of ${spelled(clause.name)}`,
+        `table ${decodeName(name)} exists and is not a child table of ${decodeName(clause.name)}`,
       );
     this.#keepOnly('tag', roles, this.#onlyTags);
     const tags = roles.includes('tag')
@@ -187,7 +190,7 @@ export class SupertableRows {
     if (table < 0)
       this.#needs.addChild(
         catalog.databaseName(schema.database),
-        { table: name, stable: clause.name },
+        { table: name, supertable: clause.name },
         schema,
         tags,
       );

@@ -3,7 +3,7 @@ import { SqlType, seededRandom, timeZone } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import type { InsertCatalog, TableSchema } from './catalog.ts';
 import { InsertParser, type InsertContext, type InsertResult } from './insert-parser.ts';
-import { spelled } from './name-token.ts';
+import { decodeName } from './name-token.ts';
 
 const schema: TableSchema = {
   ordinal: 0,
@@ -28,13 +28,13 @@ class Tables implements InsertCatalog {
   generation = 0;
   shift = 0;
   findDatabase = (name: Parameters<InsertCatalog['findDatabase']>[0]): number =>
-    ['a', 'b'].indexOf(spelled(name));
+    ['a', 'b'].indexOf(decodeName(name));
   findTable = (database: number, name: Parameters<InsertCatalog['findTable']>[1]): number => {
-    const index = NAMES.indexOf(spelled(name));
+    const index = NAMES.indexOf(decodeName(name));
     return index < 0 ? -1 : database * NAMES.length + ((index + this.shift) % NAMES.length);
   };
   databaseName = (database: number): string => 'ab'[database]!;
-  isStable = (): boolean => false;
+  isSupertable = (): boolean => false;
   uid = (table: number): number => 100 + table;
   vgId = (): number => 2;
   schema = (): TableSchema => schema;

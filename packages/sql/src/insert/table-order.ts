@@ -6,7 +6,7 @@ const MAX_TEXT_BYTES = 16 * 1024 * 1024;
 
 /** Fields of an entry. Entries are identified by the index of their first field. */
 const TABLE = 0;
-const PLACE = 1;
+const SCOPE = 1;
 const TEXT = 2;
 const LENGTH = 3;
 const CAPACITY = 4;
@@ -55,12 +55,12 @@ export class TableOrder {
    * If the predicted clause head is at `from` and belongs to one of the two scopes, returns the
    * position after it; otherwise -1.
    */
-  match(from: number, end: number, place: number, otherPlace: number): number {
+  match(from: number, end: number, scope: number, otherScope: number): number {
     if (this.#current === NONE) return -1;
     const entries = this.#entries;
     const entry = entries[this.#current + NEXT]!;
     if (entry === NONE) return -1;
-    if (entries[entry + PLACE] !== place && entries[entry + PLACE] !== otherPlace) return -1;
+    if (entries[entry + SCOPE] !== scope && entries[entry + SCOPE] !== otherScope) return -1;
     const to = from + entries[entry + LENGTH]!;
     if (to >= end || !this.#hasText(entry, from, to) || isNameByte(this.#sql.getUint8(to)))
       return -1;
@@ -72,14 +72,14 @@ export class TableOrder {
    * Records that the next clause, whose head is `[from, to)`, is for `table`. `scope` identifies
    * the database in which the name was resolved.
    */
-  learn(table: number, place: number, from: number, to: number): void {
+  learn(table: number, scope: number, from: number, to: number): void {
     const before = this.#current;
     let entry = table < this.#entryOf.length ? this.#entryOf[table]! : this.#entriesEnd;
     if (entry >= this.#entriesEnd || this.#entries[entry + TABLE] !== table)
-      entry = this.#add(table, place, from, to);
+      entry = this.#add(table, scope, from, to);
     // The table was predicted, but its text may have changed.
     else if (before !== NONE && this.#entries[before + NEXT] === entry)
-      this.#setHead(entry, place, from, to);
+      this.#setHead(entry, scope, from, to);
     if (before !== NONE) this.#entries[before + NEXT] = entry;
     this.#current = entry;
   }
@@ -95,11 +95,11 @@ export class TableOrder {
     return sql.getInt32(last, true) === texts.getInt32((last + shift) | 0, true);
   }
 
-  #add(table: number, place: number, from: number, to: number): number {
+  #add(table: number, scope: number, from: number, to: number): number {
     const entry = this.#entriesEnd;
     if (entry === this.#entries.length) this.#entries = grown(this.#entries, entry * 2);
     this.#entries[entry + CAPACITY] = 0;
-    if (!this.#setHead(entry, place, from, to)) return NONE;
+    if (!this.#setHead(entry, scope, from, to)) return NONE;
     if (table >= this.#entryOf.length) this.#entryOf = grown(this.#entryOf, table * 2);
     this.#entryOf[table] = entry;
     this.#entries[entry + TABLE] = table;
@@ -109,7 +109,7 @@ export class TableOrder {
   }
 
   /** Returns false, and changes nothing, if the text exceeds the limits. */
-  #setHead(entry: number, place: number, from: number, to: number): boolean {
+  #setHead(entry: number, scope: number, from: number, to: number): boolean {
     const entries = this.#entries;
     const length = to - from;
     if (length > entries[entry + CAPACITY]!) {
@@ -122,7 +122,7 @@ export class TableOrder {
       entries[entry + CAPACITY] = length;
       this.#textsEnd += length;
     }
-    entries[entry + PLACE] = place;
+    entries[entry + SCOPE] = scope;
     entries[entry + LENGTH] = length;
     const start = entries[entry + TEXT]!;
     for (let i = 0; i < length; i++) this.#texts.setUint8(start + i, this.#sql.getUint8(from + i));

@@ -317,8 +317,8 @@ const MAX_INTEGER_DIGITS = 512;
 function toInteger(token: TokenReader, type: SqlType): Converted {
   const exact = integerOf(token);
   if (exact === undefined) return { reason: `invalid ${wordOf(type)} data` };
-  const [least, most] = sqlTypes[type].range!;
-  if (exact < least || exact > most) return { reason: `${wordOf(type)} data overflow` };
+  const [min, max] = sqlTypes[type].range!;
+  if (exact < min || exact > max) return { reason: `${wordOf(type)} data overflow` };
   return { value: narrow(exact) };
 }
 
@@ -329,10 +329,10 @@ const EXACT_LENGTH = 15;
  * The fast path for short non-negative integer literals. Undefined if the general path is needed.
  */
 function plainInteger(text: string, type: SqlType): number | undefined {
-  const most = integerRange(type)?.[1];
-  if (most === undefined || text.length > EXACT_LENGTH) return undefined;
+  const max = integerRange(type)?.[1];
+  if (max === undefined || text.length > EXACT_LENGTH) return undefined;
   const value = Number(text) + 0; // normalize -0
-  return value >= 0 && value <= Number(most) ? value : undefined;
+  return value >= 0 && value <= Number(max) ? value : undefined;
 }
 
 /** The integer in the token, or undefined. */
@@ -348,8 +348,8 @@ function integerOf(token: TokenReader): bigint | undefined {
       return /^\s*[+-]?\d+$/.test(text) ? decimal(text.trim()) : undefined;
     case TokenKind.FLOAT: {
       const value = Number(text);
-      const whole = Math.trunc(value);
-      const rounded = Math.abs(value - whole) >= 0.5 ? whole + Math.sign(value) : whole;
+      const truncated = Math.trunc(value);
+      const rounded = Math.abs(value - truncated) >= 0.5 ? truncated + Math.sign(value) : truncated;
       return Number.isFinite(rounded) ? BigInt(rounded) : undefined;
     }
     default:

@@ -20,7 +20,7 @@ const UNITS: readonly (readonly [unit: DurationUnit, nanoseconds: bigint])[] = [
  * The duration in the longest unit, up to its own, that makes the amount an integer. Undefined for
  * months, years and fractions of a nanosecond.
  */
-export function wholeDuration(
+export function integerDuration(
   number: string,
   unit: DurationUnit,
 ): { readonly amount: number; readonly unit: DurationUnit } | undefined {
@@ -67,15 +67,15 @@ export function unitOfWord(word: string): DurationUnit | undefined {
  * Parses a string such as `10s`, `1.5 hours` or `1 day 2 hours`. Months and years cannot be mixed
  * with other units.
  */
-export function durationOfText(text: string): ReturnType<typeof wholeDuration> {
+export function durationOfText(text: string): ReturnType<typeof integerDuration> {
   const parts = [...text.toLowerCase().matchAll(/\s*(\d{1,18}(?:\.\d{1,18})?)\s*([a-z]+)\s*/gy)];
   if (parts.reduce((length, [part]) => length + part.length, 0) !== text.length) return undefined;
-  let total: ReturnType<typeof wholeDuration>;
+  let total: ReturnType<typeof integerDuration>;
   for (const [, number = '', word = ''] of parts) {
     const unit = unitOfWord(word);
     if (unit === undefined) return undefined;
     const part = number.includes('.')
-      ? wholeDuration(number, unit)
+      ? integerDuration(number, unit)
       : { amount: Number(number), unit };
     total = part === undefined || total === undefined ? part : sumOf(total, part);
     if (total === undefined) return undefined;
@@ -83,7 +83,7 @@ export function durationOfText(text: string): ReturnType<typeof wholeDuration> {
   return total;
 }
 
-type Duration = NonNullable<ReturnType<typeof wholeDuration>>;
+type Duration = NonNullable<ReturnType<typeof integerDuration>>;
 
 function sumOf(a: Duration, b: Duration): Duration | undefined {
   const [first, second] = [a, b].map(({ unit }) => UNITS.find(([known]) => known === unit)?.[1]);

@@ -1,5 +1,5 @@
 /** The grammar of alert rules, and their printed form. */
-import { sentenceOf } from '@tdnode/common';
+import { errorMessageOf } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { printStatement } from '../printer/statement.ts';
 import { parseStatement } from './statement.ts';
@@ -14,7 +14,7 @@ function refusalOf(sql: string): string {
   try {
     return `accepted: ${reprint(sql)}`;
   } catch (error) {
-    return sentenceOf(error);
+    return errorMessageOf(error);
   }
 }
 

@@ -8,10 +8,14 @@ import { parseColumn, parseName, parseSigned, parseTableName, parseTag } from '.
 import { refuseComment } from './other-dialects.ts';
 
 /** alterTable ::= tableName action */
-export function parseAlterTable(cursor: Cursor, start: number, stable: boolean): ast.AlterTable {
+export function parseAlterTable(
+  cursor: Cursor,
+  start: number,
+  supertable: boolean,
+): ast.AlterTable {
   const table = parseTableName(cursor);
   const action = parseAction(cursor);
-  return { kind: 'alterTable', stable, table, action, start, end: cursor.previousEnd };
+  return { kind: 'alterTable', supertable, table, action, start, end: cursor.previousEnd };
 }
 
 /** action ::= add | drop | modify | change | rename | set | 'keep' signed */

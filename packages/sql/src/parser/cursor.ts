@@ -124,7 +124,7 @@ export class Cursor {
   }
 
   /** A new lexer at the current token, for the few decisions that need more lookahead. */
-  scout(): Lexer {
+  forkLexer(): Lexer {
     const lexer = new Lexer(this.lexer.text);
     lexer.end = this.start;
     lexer.advance();

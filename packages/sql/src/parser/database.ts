@@ -6,7 +6,7 @@ import { Keyword } from '../lexer/keyword.ts';
 import type { KeywordName } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
-import { parseDays, parseLaterOption } from './later-options.ts';
+import { parseDays, parseTdengine3Option } from './tdengine3-options.ts';
 import { parseIfExists, parseIfNotExists, parseLiteral, parseName } from './name.ts';
 
 /** Options that `alter database` takes too. */
@@ -54,7 +54,7 @@ export function parseCreateDatabase(cursor: Cursor, start: number): ast.CreateDa
 }
 
 /** The options of a `create topic` without `as`. */
-export function parseOlderTopic(
+export function parseLegacyTopic(
   cursor: Cursor,
   head: Pick<ast.CreateDatabase, 'ifNotExists' | 'name' | 'quoted' | 'start'>,
 ): ast.CreateDatabase {
@@ -146,10 +146,10 @@ export function parseOptions(cursor: Cursor, names: OptionNames, splits = false)
       options.push({ kind: 'option', name: 'vgroups', values, start, end: cursor.previousEnd });
       continue;
     }
-    const later = isOfDatabase ? parseLaterOption(cursor) : undefined;
-    if (later === 'idle') continue;
-    if (later !== undefined) {
-      const { name, value } = later;
+    const tdengine3Option = isOfDatabase ? parseTdengine3Option(cursor) : undefined;
+    if (tdengine3Option === 'idle') continue;
+    if (tdengine3Option !== undefined) {
+      const { name, value } = tdengine3Option;
       options.push({ kind: 'option', name, values: [value], start, end: cursor.previousEnd });
       continue;
     }

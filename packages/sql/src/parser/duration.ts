@@ -1,6 +1,6 @@
 /** Productions for durations: `10s`, `'10s'` and `interval '1 day'`. */
 import type { DurationLiteral, DurationUnit } from '../ast/query.ts';
-import { durationOfText, unitOfWord, wholeDuration } from '../lexer/duration.ts';
+import { durationOfText, unitOfWord, integerDuration } from '../lexer/duration.ts';
 import { dequote } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
@@ -17,7 +17,7 @@ export function parseDuration(cursor: Cursor): DurationLiteral {
   cursor.expect(TokenKind.DURATION, 'a duration such as 10s');
   const unit = text.slice(-1).toLowerCase() as DurationUnit;
   if (text.includes('.')) {
-    const whole = wholeDuration(text.slice(0, -1), unit);
+    const whole = integerDuration(text.slice(0, -1), unit);
     if (whole === undefined) cursor.failAt(start, 'a duration of whole nanoseconds');
     return { kind: 'duration', amount: whole.amount, unit: whole.unit, start, end };
   }

@@ -6,7 +6,7 @@ import type { CreateStream, StreamClauses } from '../ast/table.ts';
 import { millisecondsOf } from '../lexer/duration.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
-import { parseOlderTopic } from './database.ts';
+import { parseLegacyTopic } from './database.ts';
 import { parseDuration } from './duration.ts';
 import { parseExpression } from './expression.ts';
 import { parseColumnList, parseIfExists, parseIfNotExists } from './name.ts';
@@ -21,7 +21,7 @@ export function parseCreateTopic(cursor: Cursor, start: number): ast.CreateTopic
   if (cursor.atWord('with') || cursor.atWord('only'))
     throw unsupported(`${cursor.text().toLowerCase()} meta`, 'topics deliver rows only');
   if (!cursor.optionalKeyword('as'))
-    return parseOlderTopic(cursor, { ifNotExists, name, quoted, start });
+    return parseLegacyTopic(cursor, { ifNotExists, name, quoted, start });
   const source = parseTopicSource(cursor);
   return { kind: 'createTopic', ifNotExists, name, source, start, end: cursor.previousEnd };
 }

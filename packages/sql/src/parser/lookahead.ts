@@ -44,7 +44,7 @@ function skip(lexer: Lexer): void {
 /** Whether a query in parentheses begins here: `(select`, `(with name`, or `((select …) union`. */
 export function atSubquery(cursor: Cursor): boolean {
   if (cursor.kind !== TokenKind.LEFT_PAREN) return false;
-  const lexer = cursor.scout();
+  const lexer = cursor.forkLexer();
   let depth = 0;
   let innermost = lexer.start;
   for (; lexer.kind === TokenKind.LEFT_PAREN; depth++) {
@@ -56,7 +56,7 @@ export function atSubquery(cursor: Cursor): boolean {
     (wordOf(lexer) === 'with' &&
       /^\(\s*with\s+(\w+|`[^`]+`)\s*(as\b|\()/i.test(cursor.slice(innermost, innermost + 512)));
   if (!isQuery || depth === 1) return isQuery;
-  const after = cursor.scout();
+  const after = cursor.forkLexer();
   after.advance();
   skip(after);
   return QUERY_WORDS.has(wordOf(after));
@@ -66,7 +66,7 @@ export function atSubquery(cursor: Cursor): boolean {
 export function atSignedSubject(cursor: Cursor): boolean {
   const { kind } = cursor;
   if (kind !== TokenKind.MINUS && kind !== TokenKind.PLUS) return false;
-  for (const lexer = cursor.scout(); !isOver(lexer); skip(lexer)) {
+  for (const lexer = cursor.forkLexer(); !isOver(lexer); skip(lexer)) {
     const word = wordOf(lexer);
     if (word === 'when') return true;
     const isEnd = lexer.kind === TokenKind.COMMA || lexer.kind === TokenKind.RIGHT_PAREN;

@@ -83,10 +83,10 @@ export function parseNewTableName(cursor: Cursor): TableName {
 export function parseAfterDot(cursor: Cursor): string {
   const blankBefore = cursor.start > cursor.previousEnd;
   cursor.expect(TokenKind.DOT, '.');
-  const blankBehind = cursor.start > cursor.previousEnd;
+  const blankAfter = cursor.start > cursor.previousEnd;
   const name = parseName(cursor, 'a table name');
   if (blankBefore) throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME);
-  if (blankBehind) throw invalidOperation('invalid table name', 'no space may follow the dot');
+  if (blankAfter) throw invalidOperation('invalid table name', 'no space may follow the dot');
   return name;
 }
 

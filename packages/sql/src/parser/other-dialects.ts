@@ -3,7 +3,7 @@ import { syntaxError, type TaosError } from '@tdnode/common';
 import type { Cursor } from './cursor.ts';
 
 /** Hints by a statement's first word. */
-const INSTEAD: ReadonlyMap<string, string> = new Map([
+const HINTS: ReadonlyMap<string, string> = new Map([
   ['begin', 'transactions are not supported'],
   ['commit', 'transactions are not supported'],
   ['rename', 'tables cannot be renamed'],
@@ -17,9 +17,9 @@ const INSTEAD: ReadonlyMap<string, string> = new Map([
 /**
  * The "expected" text of the syntax error for a statement that begins with this lower-case word.
  */
-export function statementInsteadOf(word: string): string {
-  const instead = INSTEAD.get(word);
-  return instead === undefined ? 'a statement' : `a statement (${instead})`;
+export function expectedStatement(word: string): string {
+  const hint = HINTS.get(word);
+  return hint === undefined ? 'a statement' : `a statement (${hint})`;
 }
 
 /** The error for TDengine 3's table option `comment '…'`, which would not be stored. */

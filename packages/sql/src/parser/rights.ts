@@ -15,13 +15,13 @@ export function parseRevoke(cursor: Cursor): ast.RevokeRights {
   return { kind: 'revoke', ...parseRights(cursor, 'from') };
 }
 
-function parseRights(cursor: Cursor, behind: 'to' | 'from'): Omit<ast.GrantRights, 'kind'> {
+function parseRights(cursor: Cursor, preposition: 'to' | 'from'): Omit<ast.GrantRights, 'kind'> {
   const start = cursor.start;
   cursor.next();
   const rights = [...new Set(cursor.list(parseRight).flat())];
   cursor.expectWord('on');
   const db = parseDatabases(cursor);
-  if (behind === 'from') cursor.expectKeyword('from');
+  if (preposition === 'from') cursor.expectKeyword('from');
   else cursor.expectWord('to');
   const user = parseName(cursor, 'a user name');
   return { rights, db, user, start, end: cursor.previousEnd };

@@ -20,7 +20,7 @@ const MAX_BRANCHES = 500;
 /** The most items in a select; no table has more columns. */
 const MAX_ITEMS = 4096;
 /** The deepest nesting of selects. Each level plans all columns of its input again. */
-const MAX_INNER = 16;
+const MAX_SELECT_DEPTH = 16;
 
 /** query ::= with? select (setOperator select)* — after a select in parentheses: order? limit? */
 export function parseSelectStatement(cursor: Cursor): ast.SelectStatement {
@@ -77,8 +77,8 @@ function parseWith(cursor: Cursor): void {
 /** subquery ::= '(' query ')' */
 function parseSubquery(cursor: Cursor): ast.SelectStatement {
   cursor.expect(TokenKind.LEFT_PAREN, '(');
-  if (++cursor.selects > MAX_INNER)
-    throw invalidOperation('too many nested subqueries', `at most ${MAX_INNER}`);
+  if (++cursor.selects > MAX_SELECT_DEPTH)
+    throw invalidOperation('too many nested subqueries', `at most ${MAX_SELECT_DEPTH}`);
   const select = cursor.nested(parseSelectStatement);
   cursor.selects--;
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
@@ -216,7 +216,7 @@ function parseItem(cursor: Cursor): ast.SelectItem {
     return { expression, alias: undefined, text: '*', start, end };
   }
   const expression = parseExpression(cursor);
-  const text = headOf(cursor, expression);
+  const text = defaultColumnName(cursor, expression);
   const alias = parseAlias(cursor);
   return { expression, alias, text, start, end: cursor.previousEnd };
 }
@@ -225,7 +225,7 @@ function parseItem(cursor: Cursor): ast.SelectItem {
  * The name of a column without an alias: a string's content, or any other expression's text in
  * lower case.
  */
-function headOf(cursor: Cursor, expression: ast.Expression): string {
+function defaultColumnName(cursor: Cursor, expression: ast.Expression): string {
   if (expression.kind === 'string') return expression.value;
   return lowerOutsideQuotes(cursor.slice(expression.start, expression.end));
 }

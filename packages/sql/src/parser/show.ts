@@ -146,8 +146,8 @@ function parseShowCreate(cursor: Cursor, start: number): ShowStatement {
     const name = parseName(cursor, 'a user name');
     return { kind: 'showCreateUser', name, start, end: cursor.previousEnd };
   }
-  const stable = cursor.optionalKeyword('stable');
-  if (!stable) cursor.expect(Keyword.table, 'database, user, table or stable');
+  const supertable = cursor.optionalKeyword('stable');
+  if (!supertable) cursor.expect(Keyword.table, 'database, user, table or stable');
   const table = parseTableName(cursor);
-  return { kind: 'showCreateTable', stable, table, start, end: cursor.previousEnd };
+  return { kind: 'showCreateTable', supertable, table, start, end: cursor.previousEnd };
 }

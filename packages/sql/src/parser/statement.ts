@@ -16,7 +16,7 @@ import { parseExpression } from './expression.ts';
 import * as feed from './feed.ts';
 import { parseName, parseTableName } from './name.ts';
 import { parseExplainBalance, parseOperation } from './operations.ts';
-import { statementInsteadOf } from './other-dialects.ts';
+import { expectedStatement } from './other-dialects.ts';
 import { parseGrant, parseRevoke } from './rights.ts';
 import { parseSelectStatement } from './select.ts';
 import { parseShow } from './show.ts';
@@ -87,7 +87,7 @@ function parseOne(cursor: Cursor): Statement {
       if (cursor.atWord('grant')) return parseGrant(cursor);
       if (cursor.atWord('revoke')) return parseRevoke(cursor);
       if (cursor.atWord('subscribe')) return feed.parseSubscribe(cursor);
-      return parseOperation(cursor) ?? cursor.fail(statementInsteadOf(cursor.text().toLowerCase()));
+      return parseOperation(cursor) ?? cursor.fail(expectedStatement(cursor.text().toLowerCase()));
   }
 }
 
@@ -105,7 +105,7 @@ function parseCreate(cursor: Cursor): Statement {
     case Keyword.table:
       return table.parseCreateTable(cursor, start);
     case Keyword.stable:
-      return table.parseCreateStable(cursor, start);
+      return table.parseCreateSupertable(cursor, start);
     case Keyword.database:
       return database.parseCreateDatabase(cursor, start);
     case Keyword.topic:

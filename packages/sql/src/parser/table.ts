@@ -16,7 +16,7 @@ import { noTableComments, refuseComment } from './other-dialects.ts';
 import { parseSelectStatement } from './select.ts';
 
 type CreateStatement =
-  | ast.CreateStable
+  | ast.CreateSupertable
   | ast.CreateTable
   | ast.CreateChildTables
   | ast.CreateStream;
@@ -44,8 +44,8 @@ export function parseCreateTable(cursor: Cursor, start: number): CreateStatement
 /** tags ::= columns (keep | stream)? */
 function parseTags(
   cursor: Cursor,
-  head: Pick<ast.CreateStable, 'ifNotExists' | 'table' | 'columns' | 'start'>,
-): ast.CreateStable | ast.CreateStream {
+  head: Pick<ast.CreateSupertable, 'ifNotExists' | 'table' | 'columns' | 'start'>,
+): ast.CreateSupertable | ast.CreateStream {
   const { columns } = head;
   const tags = parseColumnList(cursor);
   if (cursor.atKeyword('as')) return parseStream(cursor, head, { columns, tags });
@@ -72,10 +72,10 @@ function parseKeep(cursor: Cursor): number | undefined {
 }
 
 /** createStable ::= ifNotExists tableName (stream | columns 'tags' tags) */
-export function parseCreateStable(
+export function parseCreateSupertable(
   cursor: Cursor,
   start: number,
-): ast.CreateStable | ast.CreateStream {
+): ast.CreateSupertable | ast.CreateStream {
   const ifNotExists = parseIfNotExists(cursor);
   const table = parseNewTableName(cursor);
   if (cursor.atKeyword('as')) return parseStream(cursor, { ifNotExists, table, start }, {});
@@ -107,13 +107,21 @@ function parseUsing(
   head: Pick<ast.ChildTableEntry, 'ifNotExists' | 'table' | 'start'>,
 ): ast.ChildTableEntry {
   cursor.expectKeyword('using');
-  const stable = parseTableName(cursor);
+  const supertable = parseTableName(cursor);
   const tagNames =
     cursor.kind === TokenKind.LEFT_PAREN ? cursor.listInParens(parseTagName) : undefined;
   cursor.expectKeyword('tags');
   const tagValues = cursor.listInParens(parseTag);
   const { ifNotExists, table, start } = head;
-  return { ifNotExists, table, stable, tagNames, tagValues, start, end: cursor.previousEnd };
+  return {
+    ifNotExists,
+    table,
+    stable: supertable,
+    tagNames,
+    tagValues,
+    start,
+    end: cursor.previousEnd,
+  };
 }
 
 function parseTagName(cursor: Cursor): string {
@@ -121,10 +129,10 @@ function parseTagName(cursor: Cursor): string {
 }
 
 /** dropTable ::= ifExists tableName */
-export function parseDropTable(cursor: Cursor, start: number, stable: boolean): ast.DropTable {
+export function parseDropTable(cursor: Cursor, start: number, supertable: boolean): ast.DropTable {
   const ifExists = parseIfExists(cursor);
   const table = parseTableName(cursor);
-  return { kind: 'dropTable', stable, ifExists, table, start, end: cursor.previousEnd };
+  return { kind: 'dropTable', supertable, ifExists, table, start, end: cursor.previousEnd };
 }
 
 /** describe ::= ('describe' | 'desc') tableName */

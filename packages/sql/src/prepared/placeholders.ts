@@ -10,10 +10,10 @@ import { printLiteral } from '../printer/name.ts';
 /** The positions of a statement's `?` placeholders, excluding those in quotes and comments. */
 export function placeholdersOf(sql: string): number[] {
   const lexer = new Lexer(sql);
-  const places: number[] = [];
+  const positions: number[] = [];
   for (lexer.advance(); lexer.kind !== TokenKind.END; lexer.advance())
-    if (lexer.kind === TokenKind.ILLEGAL && sql[lexer.start] === '?') places.push(lexer.start);
-  return places;
+    if (lexer.kind === TokenKind.ILLEGAL && sql[lexer.start] === '?') positions.push(lexer.start);
+  return positions;
 }
 
 /** Replaces each `?` by a literal. Throws TaosError 512 if the number of values differs. */
@@ -21,17 +21,17 @@ export function fillPlaceholders(
   sql: string,
   values: readonly Pick<Literal, 'form' | 'text'>[],
 ): string {
-  const places = placeholdersOf(sql);
-  if (places.length !== values.length)
+  const positions = placeholdersOf(sql);
+  if (positions.length !== values.length)
     throw invalidOperation(
       'invalid parameters',
-      `the statement has ${places.length} placeholders, but ${values.length} values are bound`,
+      `the statement has ${positions.length} placeholders, but ${values.length} values are bound`,
     );
   let filled = '';
   let from = 0;
-  places.forEach((place, i) => {
-    filled += sql.slice(from, place) + printLiteral(values[i]!);
-    from = place + 1;
+  positions.forEach((position, i) => {
+    filled += sql.slice(from, position) + printLiteral(values[i]!);
+    from = position + 1;
   });
   return filled + sql.slice(from);
 }
@@ -43,10 +43,10 @@ export function fillPlaceholders(
 export function boundTableName(text: string): Pick<TableName, 'db' | 'name'> {
   const [, db, name] = /^(?:(`(?:[^`]|``)+`|\w+)\.)?(`(?:[^`]|``)+`|\w+)$/u.exec(text) ?? [];
   if (name === undefined) return { db: undefined, name: text };
-  return { db: db === undefined ? undefined : spelled(db), name: spelled(name) };
+  return { db: db === undefined ? undefined : normalizeName(db), name: normalizeName(name) };
 }
 
-function spelled(name: string): string {
+function normalizeName(name: string): string {
   if (name.startsWith('`')) return dequoteName(name);
   return isIdentifier(name) ? name.toLowerCase() : name;
 }

@@ -22,7 +22,7 @@ export interface PreparedInsert {
   readonly table: TableName | undefined;
   readonly using:
     | {
-        readonly stable: TableName;
+        readonly supertable: TableName;
         /** Undefined means all tags in schema order. */
         readonly tagNames: readonly string[] | undefined;
         /** An element is undefined for a `?`. */
@@ -59,11 +59,11 @@ export function parsePreparedInsert(sql: string, options?: ParseOptions): Prepar
 }
 
 function parseUsing(cursor: Cursor): PreparedInsert['using'] {
-  const stable = parseTableName(cursor);
+  const supertable = parseTableName(cursor);
   const tagNames = parseNames(cursor);
   cursor.expectKeyword('tags');
   const tags = cursor.listInParens((one) => (takePlaceholder(one) ? undefined : parseTag(one)));
-  return { stable, tagNames, tags };
+  return { supertable, tagNames, tags };
 }
 
 function parseNames(cursor: Cursor): string[] | undefined {

@@ -11,7 +11,7 @@ describe('a prepared insert', () => {
       "insert into ? using s (place, n) tags (?, 'x') values (?, ?, ?)",
     );
     expect(open.table).toBeUndefined();
-    expect(open.using).toMatchObject({ stable: { name: 's' }, tagNames: ['place', 'n'] });
+    expect(open.using).toMatchObject({ supertable: { name: 's' }, tagNames: ['place', 'n'] });
     expect(open.using!.tags).toMatchObject([undefined, { form: 'string', text: 'x' }]);
     expect(open.values).toBe(3);
   });

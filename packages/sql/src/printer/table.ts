@@ -20,19 +20,19 @@ export function printTableStatement(statement: TableStatement): string {
       return `${printStreamHead(statement)} as ${printSelect(statement.select)}`;
     case 'dropTable': {
       const condition = statement.ifExists ? 'if exists ' : '';
-      return `drop ${tableOrStable(statement)} ${condition}${printTableName(statement.table)}`;
+      return `drop ${tableOrSupertable(statement)} ${condition}${printTableName(statement.table)}`;
     }
     case 'alterTable': {
       const action = printAction(statement.action);
-      return `alter ${tableOrStable(statement)} ${printTableName(statement.table)} ${action}`;
+      return `alter ${tableOrSupertable(statement)} ${printTableName(statement.table)} ${action}`;
     }
     case 'describe':
       return `describe ${printTableName(statement.table)}`;
   }
 }
 
-function tableOrStable({ stable }: { readonly stable: boolean }): string {
-  return stable ? 'stable' : 'table';
+function tableOrSupertable({ supertable }: { readonly supertable: boolean }): string {
+  return supertable ? 'stable' : 'table';
 }
 
 function printNew({

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Message } from '../messages/message.ts';
 import { ArbitratorCore, type ArbitratorOutput, type ArbitratorState } from './arbitrator.ts';
-import { NOBODY } from './types.ts';
+import { NO_REPLICA } from './types.ts';
 
 /** Term 3, voted for 1, with both replicas in sync in era 7. */
 const KNOWN: ArbitratorState = {
@@ -102,7 +102,7 @@ test('counts accepting a leader as its vote in that term', () => {
 });
 
 test('does not rewrite an unchanged state', () => {
-  const core = new ArbitratorCore({ ...KNOWN, votedFor: NOBODY }, {});
+  const core = new ArbitratorCore({ ...KNOWN, votedFor: NO_REPLICA }, {});
   expect(answer(core, heartbeat(3)).state).toBeDefined();
   expect(answer(core, heartbeat(3)).state).toBeUndefined();
 });

@@ -2,7 +2,7 @@ import { assert } from '@tdnode/common';
 import type { Envelope } from '../messages/envelope.ts';
 import type { Message } from '../messages/message.ts';
 import type { Vote } from '../messages/vote.ts';
-import { ARBITRATOR, NOBODY, type HardState, type InSyncSet, type ReplicaId } from './types.ts';
+import { ARBITRATOR, NO_REPLICA, type HardState, type InSyncSet, type ReplicaId } from './types.ts';
 
 /** The state that the arbitrator persists per vgroup. It is synced before any response is sent. */
 export interface ArbitratorState extends HardState {
@@ -26,7 +26,7 @@ export type ArbitratorInput =
 /** The initial state for a vgroup that has never contacted the arbitrator. */
 export const NEW_ARBITRATOR_STATE: ArbitratorState = {
   term: 0,
-  votedFor: NOBODY,
+  votedFor: NO_REPLICA,
   inSync: { members: [], epoch: 0, era: -1 },
 };
 
@@ -47,7 +47,7 @@ export class ArbitratorCore {
   readonly #electionTicks: number;
   #state: ArbitratorState;
   #saved: ArbitratorState;
-  #master: ReplicaId = NOBODY;
+  #leader: ReplicaId = NO_REPLICA;
   /** Ticks since the last message from the leader. */
   #silentTicks = 0;
   #messages: Message[] = [];
@@ -64,7 +64,7 @@ export class ArbitratorCore {
     this.#messages = [];
     if (input.kind === 'tick') this.#silentTicks++;
     else if (input.kind === 'message') this.#onMessage(input.message);
-    else if (input.peer === this.#master) this.#master = NOBODY;
+    else if (input.peer === this.#leader) this.#leader = NO_REPLICA;
     const messages = this.#messages;
     if (this.#saved === this.#state) return { messages };
     this.#saved = this.#state;
@@ -76,17 +76,17 @@ export class ArbitratorCore {
   }
 
   /** The last known leader, or NO_REPLICA. */
-  get master(): ReplicaId {
-    return this.#master;
+  get leader(): ReplicaId {
+    return this.#leader;
   }
 
   #onMessage(message: Message): void {
-    assert(message.to === ARBITRATOR, 'a message reaches whom it is for');
+    assert(message.to === ARBITRATOR, 'a message is delivered to its recipient');
     if (message.kind === 'vote') {
       this.#onVote(message);
     } else if (message.kind === 'heartbeat' || message.kind === 'inSync') {
-      if (message.term >= this.#state.term) this.#hear(message);
-      if (message.kind === 'heartbeat') this.#answerHeartbeat(message.from);
+      if (message.term >= this.#state.term) this.#acceptLeader(message);
+      if (message.kind === 'heartbeat') this.#sendHeartbeatAck(message.from);
       else this.#onInSync(message.from, message.term, message.inSync);
     }
   }
@@ -95,14 +95,14 @@ export class ArbitratorCore {
    * Adopts a leader's term. The leader may have been elected without the arbitrator's vote, so
    * accepting it counts as the vote for that term.
    */
-  #hear({ from, term }: Envelope): void {
-    const isNew = term > this.#state.term || this.#state.votedFor === NOBODY;
+  #acceptLeader({ from, term }: Envelope): void {
+    const isNew = term > this.#state.term || this.#state.votedFor === NO_REPLICA;
     if (isNew) this.#state = { ...this.#state, term, votedFor: from };
-    this.#master = from;
+    this.#leader = from;
     this.#silentTicks = 0;
   }
 
-  #answerHeartbeat(to: ReplicaId): void {
+  #sendHeartbeatAck(to: ReplicaId): void {
     const { term, inSync } = this.#state;
     this.#messages.push({
       kind: 'heartbeatAck',
@@ -132,27 +132,27 @@ export class ArbitratorCore {
   }
 
   #onVote(message: Vote): void {
-    const hearsMaster = this.#master !== NOBODY && this.#silentTicks < this.#electionTicks;
-    const isWelcome =
-      (!hearsMaster || message.isTransfer) &&
+    const hasLiveLeader = this.#leader !== NO_REPLICA && this.#silentTicks < this.#electionTicks;
+    const isEligible =
+      (!hasLiveLeader || message.isTransfer) &&
       this.#state.inSync.era === message.era &&
       this.#state.inSync.members.includes(message.from);
     if (message.isPreVote) {
-      this.#answerVote(message, isWelcome && message.term > this.#state.term);
+      this.#sendVoteAck(message, isEligible && message.term > this.#state.term);
       return;
     }
     // Adopt a higher term only when granting the vote, so that an ineligible candidate cannot
     // depose a healthy leader.
-    if (isWelcome && message.term > this.#state.term) {
+    if (isEligible && message.term > this.#state.term) {
       this.#state = { ...this.#state, term: message.term, votedFor: message.from };
-      this.#master = NOBODY;
+      this.#leader = NO_REPLICA;
     }
     const isGranted =
-      isWelcome && message.term === this.#state.term && this.#state.votedFor === message.from;
-    this.#answerVote(message, isGranted);
+      isEligible && message.term === this.#state.term && this.#state.votedFor === message.from;
+    this.#sendVoteAck(message, isGranted);
   }
 
-  #answerVote({ from, term, isPreVote }: Vote, isGranted: boolean): void {
+  #sendVoteAck({ from, term, isPreVote }: Vote, isGranted: boolean): void {
     this.#messages.push({
       kind: 'voteAck',
       from: ARBITRATOR,

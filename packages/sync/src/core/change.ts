@@ -9,13 +9,13 @@
  * A sole voter transfers leadership by writing a config that moves its vote to the standby, once
  * the standby has the whole log. It then leads only until the standby has that entry too.
  */
-import { applyChange, holders, leavesArbitrator } from './config.ts';
-import { isAnswering } from './commit.ts';
+import { applyChange, votersAndStandby, leavesArbitrator } from './config.ts';
+import { isResponsive } from './commit.ts';
 import { isSoleInSync } from './in-sync.ts';
 import { majority } from './quorum.ts';
-import { currentConfig, envelope, refusalOf, type CoreState, type MasterState } from './state.ts';
+import { currentConfig, envelope, refusalOf, type CoreState, type LeaderState } from './state.ts';
 import {
-  NOBODY,
+  NO_REPLICA,
   type Config,
   type ConfigChange,
   type RefusalReason,
@@ -25,20 +25,20 @@ import {
 /** Returns why `change` cannot start now, or undefined if it can. */
 function changeRefusal(
   state: CoreState,
-  leading: MasterState,
+  leading: LeaderState,
   change: ConfigChange,
 ): RefusalReason | undefined {
-  if (leading.transferTo !== NOBODY) return 'transferring';
+  if (leading.transferTo !== NO_REPLICA) return 'transferring';
   const last = state.configs.at(-1)!;
   const hasCommitted = state.final >= leading.termStart || last.config.voters.length === 1;
   if (leading.isWriting || leading.waitingChange !== undefined) return 'changePending';
   if (last.version > state.final || !hasCommitted) return 'changePending';
   const next = applyChange(last.config, change);
   if (next === undefined || !next.voters.includes(state.settings.id)) return 'invalidChange';
-  const riser = change.kind === 'setArbitrator' ? last.config.standby : promotedBy(change);
-  if (riser !== undefined && !isUpToDate(state, leading, riser)) return 'changePending';
-  const mayStrand = change.kind === 'remove' || change.kind === 'setArbitrator';
-  if (mayStrand && !canServe(state, leading, next)) return 'noQuorum';
+  const newVoter = change.kind === 'setArbitrator' ? last.config.standby : promotedBy(change);
+  if (newVoter !== undefined && !isUpToDate(state, leading, newVoter)) return 'changePending';
+  const mayLoseQuorum = change.kind === 'remove' || change.kind === 'setArbitrator';
+  if (mayLoseQuorum && !canServe(state, leading, next)) return 'noQuorum';
   return undefined;
 }
 
@@ -51,25 +51,25 @@ function promotedBy(change: ConfigChange): ReplicaId | undefined {
  * enough: after all hosts lose power, a follower's log may have entries that the leader lacks, and
  * its copy may be unusable.
  */
-function canServe(state: CoreState, leading: MasterState, config: Config): boolean {
+function canServe(state: CoreState, leading: LeaderState, config: Config): boolean {
   const following = config.voters.filter((id) => {
     const follower = leading.followers.get(id);
     if (follower === undefined) return true;
-    return follower.progress === 'stream' && isAnswering(state, follower);
+    return follower.progress === 'stream' && isResponsive(state, follower);
   });
   return following.length >= majority(config.voters.length);
 }
 
-function isUpToDate(state: CoreState, leading: MasterState, id: ReplicaId): boolean {
+function isUpToDate(state: CoreState, leading: LeaderState, id: ReplicaId): boolean {
   const follower = leading.followers.get(id);
-  if (follower?.progress !== 'stream' || !isAnswering(state, follower)) return false;
+  if (follower?.progress !== 'stream' || !isResponsive(state, follower)) return false;
   // Under continuous writes a follower is never fully caught up, so a small lag is enough.
   const isClose = follower.hasCaughtUp && follower.lagTicks <= state.settings.electionTicks;
   return follower.matched >= state.commit || isClose;
 }
 
 /** Starts a membership change, or sets `draft.refused`. */
-export function onChange(state: CoreState, leading: MasterState, change: ConfigChange): void {
+export function onChange(state: CoreState, leading: LeaderState, change: ConfigChange): void {
   const reason = changeRefusal(state, leading, change);
   if (reason !== undefined) {
     state.draft.refused = refusalOf(state, reason);
@@ -82,10 +82,10 @@ export function onChange(state: CoreState, leading: MasterState, change: ConfigC
 /**
  * Starts automatic promotions and demotions, and writes the pending change as soon as that is safe.
  */
-export function settleChange(state: CoreState, leading: MasterState): void {
+export function advanceChange(state: CoreState, leading: LeaderState): void {
   if (leading.isWriting) return;
   promoteLearner(state, leading);
-  freeFromSecond(state, leading);
+  demoteSecondVoter(state, leading);
   const change = leading.waitingChange;
   if (change === undefined) return;
   const config = currentConfig(state);
@@ -98,7 +98,7 @@ export function settleChange(state: CoreState, leading: MasterState): void {
   }
 }
 
-function writeConfig(state: CoreState, leading: MasterState, config: Config): void {
+function writeConfig(state: CoreState, leading: LeaderState, config: Config): void {
   leading.isWriting = true;
   leading.writingConfig = config;
   (state.draft.write ??= []).push({ kind: 'config', config });
@@ -107,32 +107,32 @@ function writeConfig(state: CoreState, leading: MasterState, config: Config): vo
 /**
  * In a group of two, starts a change that makes the config match this host's arbitrator setting.
  */
-function followHost(state: CoreState, leading: MasterState): void {
+function reconcileArbitratorSetting(state: CoreState, leading: LeaderState): void {
   const { hasArbitrator } = state.settings;
   const config = currentConfig(state);
   if (hasArbitrator === undefined || hasArbitrator === config.arbitrator) return;
-  if (holders(config).length === 2)
-    begin(state, leading, { kind: 'setArbitrator', isUsed: hasArbitrator });
+  if (votersAndStandby(config).length === 2)
+    tryStartChange(state, leading, { kind: 'setArbitrator', isUsed: hasArbitrator });
 }
 
 /**
  * Without an arbitrator, each of two voters would depend on the other, so the follower is demoted
  * to standby.
  */
-function freeFromSecond(state: CoreState, leading: MasterState): void {
+function demoteSecondVoter(state: CoreState, leading: LeaderState): void {
   const { voters, arbitrator } = currentConfig(state);
   if (voters.length !== 2 || arbitrator || state.settings.hasArbitrator === true) return;
   const id = voters.find((one) => one !== state.settings.id)!;
-  begin(state, leading, { kind: 'demote', id });
+  tryStartChange(state, leading, { kind: 'demote', id });
 }
 
-function promoteLearner(state: CoreState, leading: MasterState): void {
+function promoteLearner(state: CoreState, leading: LeaderState): void {
   for (const id of currentConfig(state).learners)
-    if (begin(state, leading, { kind: 'promote', id })) return;
+    if (tryStartChange(state, leading, { kind: 'promote', id })) return;
 }
 
 /** Starts an automatic change if it is allowed now. Returns whether it started. */
-function begin(state: CoreState, leading: MasterState, change: ConfigChange): boolean {
+function tryStartChange(state: CoreState, leading: LeaderState, change: ConfigChange): boolean {
   if (changeRefusal(state, leading, change) !== undefined) return false;
   leading.waitingChange = change;
   leading.waitingElapsed = 0;
@@ -143,39 +143,40 @@ function begin(state: CoreState, leading: MasterState, change: ConfigChange): bo
  * Abandons a change or a leadership transfer that has been pending for an election timeout; the
  * requester must retry. Also reconciles the config with this host's arbitrator setting.
  */
-export function tickChange(state: CoreState, leading: MasterState): void {
+export function tickChange(state: CoreState, leading: LeaderState): void {
   const { electionTicks, id } = state.settings;
   if (leading.waitingChange !== undefined && ++leading.waitingElapsed >= electionTicks)
     leading.waitingChange = undefined;
-  if (leading.transferTo !== NOBODY) leading.transferElapsed++;
+  if (leading.transferTo !== NO_REPLICA) leading.transferElapsed++;
   // A transfer cannot be abandoned once the config that gives up the vote is in the log or is being
   // written.
-  if (!currentConfig(state).voters.includes(id)) leading.transferTo = nearestVoter(state, leading);
+  if (!currentConfig(state).voters.includes(id))
+    leading.transferTo = mostUpToDateVoter(state, leading);
   else if (leading.transferElapsed >= electionTicks && leading.writingConfig === undefined)
-    leading.transferTo = NOBODY;
-  followHost(state, leading);
+    leading.transferTo = NO_REPLICA;
+  reconcileArbitratorSetting(state, leading);
 }
 
 /**
  * Chooses the transfer target of a leader that is not a voter: the responsive voter with the
  * highest match index.
  */
-function nearestVoter(state: CoreState, { followers, transferTo }: MasterState): ReplicaId {
-  let nearest = followers.get(transferTo);
+function mostUpToDateVoter(state: CoreState, { followers, transferTo }: LeaderState): ReplicaId {
+  let best = followers.get(transferTo);
   for (const id of currentConfig(state).voters) {
     const follower = followers.get(id);
-    if (follower === undefined || !isAnswering(state, follower)) continue;
-    const isNearer = nearest === undefined || follower.matched > nearest.matched;
-    if (isNearer || !isAnswering(state, nearest!)) nearest = follower;
+    if (follower === undefined || !isResponsive(state, follower)) continue;
+    const isAhead = best === undefined || follower.matched > best.matched;
+    if (isAhead || !isResponsive(state, best!)) best = follower;
   }
-  return nearest?.id ?? transferTo;
+  return best?.id ?? transferTo;
 }
 
 /** Starts a leadership transfer: proposals are refused while the target catches up. */
-export function onTransfer(state: CoreState, leading: MasterState, to: ReplicaId): void {
+export function onTransfer(state: CoreState, leading: LeaderState, to: ReplicaId): void {
   const follower = leading.followers.get(to);
-  const isHolder = holders(currentConfig(state)).includes(to);
-  if (follower === undefined || !isHolder || !isAnswering(state, follower)) {
+  const isVoterOrStandby = votersAndStandby(currentConfig(state)).includes(to);
+  if (follower === undefined || !isVoterOrStandby || !isResponsive(state, follower)) {
     state.draft.refused = refusalOf(state, 'invalidChange');
     return;
   }
@@ -193,7 +194,7 @@ export function onTransfer(state: CoreState, leading: MasterState, to: ReplicaId
  * Once the transfer target has the whole log, moves the vote to it if it is the standby, and then
  * sends it `timeoutNow`.
  */
-export function settleTransfer(state: CoreState, leading: MasterState): void {
+export function advanceTransfer(state: CoreState, leading: LeaderState): void {
   const follower = leading.followers.get(leading.transferTo);
   if (follower === undefined || follower.matched < state.log.lastVersion) return;
   const config = currentConfig(state);
@@ -206,6 +207,6 @@ export function settleTransfer(state: CoreState, leading: MasterState): void {
   // Repeat on every `heartbeatTicks`-th tick. The target's higher term eventually makes this leader
   // step down.
   if (leading.transferElapsed % state.settings.heartbeatTicks !== 0) return;
-  leading.hasAbdicated = true;
+  leading.hasSentTimeoutNow = true;
   state.draft.messages.push({ kind: 'timeoutNow', ...envelope(state, follower.id) });
 }

@@ -21,10 +21,10 @@
  * - With `majority` (metadata), the entry must be committed. A sole voter commits alone, but still
  *   waits for a standby that keeps up.
  */
-import { holders, usesArbitrator } from './config.ts';
+import { votersAndStandby, usesArbitrator } from './config.ts';
 import type { Follower } from './follower.ts';
-import { effectiveQuorum, majority, versionHeldBy } from './quorum.ts';
-import { currentConfig, type CoreState, type MasterState } from './state.ts';
+import { effectiveQuorum, majority, quorumVersion } from './quorum.ts';
+import { currentConfig, type CoreState, type LeaderState } from './state.ts';
 import type { ReplicaId } from './types.ts';
 
 /**
@@ -34,13 +34,13 @@ import type { ReplicaId } from './types.ts';
 export const STUCK_TIMEOUTS = 4;
 
 /** Advances `commit`, `final`, `acknowledged` and `appliable` as far as the rules allow. */
-export function advanceCommit(state: CoreState, leading: MasterState): void {
-  const commit = agreedOn(state, leading, heldBy);
+export function advanceCommit(state: CoreState, leading: LeaderState): void {
+  const commit = quorumMark(state, leading, persistedOn);
   if (commit > state.commit) {
     state.commit = commit;
     forgetCommitted(leading, commit);
   }
-  state.final = Math.max(state.final, agreedOn(state, leading, syncedBy));
+  state.final = Math.max(state.final, quorumMark(state, leading, syncedOn));
   const acknowledged = acknowledgeable(state, leading);
   leading.acknowledged = Math.max(leading.acknowledged, acknowledged);
   const own = state.settings.applyOn === 'persisted' ? state.persisted : 0;
@@ -51,21 +51,21 @@ export function advanceCommit(state: CoreState, leading: MasterState): void {
  * The highest version that a quorum has according to `has`, or 0 if it precedes the leader's term
  * and there are several voters.
  */
-function agreedOn(state: CoreState, leading: MasterState, has: typeof heldBy): number {
+function quorumMark(state: CoreState, leading: LeaderState, has: typeof persistedOn): number {
   const config = currentConfig(state);
   const { voters } = config;
   const hasUpTo = (id: ReplicaId): number => has(state, leading, id);
-  const held = usesArbitrator(config)
+  const replicated = usesArbitrator(config)
     ? Math.min(...leading.required.map(hasUpTo))
-    : versionHeldBy(voters.map(hasUpTo), majority(voters.length));
+    : quorumVersion(voters.map(hasUpTo), majority(voters.length));
   // The quorum always includes the leader, so it never flushes an entry that its own log could
   // lose.
-  const agreed = Math.min(held, hasUpTo(state.settings.id));
+  const agreed = Math.min(replicated, hasUpTo(state.settings.id));
   return agreed >= leading.termStart || voters.length === 1 ? agreed : 0;
 }
 
 /** The fast path of `advanceCommit` for a single-replica group, where persisted means committed. */
-export function commitAlone(state: CoreState, leading: MasterState): void {
+export function commitAlone(state: CoreState, leading: LeaderState): void {
   const { persisted } = state;
   state.commit = persisted;
   state.final = state.synced;
@@ -74,12 +74,12 @@ export function commitAlone(state: CoreState, leading: MasterState): void {
   forgetCommitted(leading, persisted);
 }
 
-function heldBy(state: CoreState, leading: MasterState, id: ReplicaId): number {
+function persistedOn(state: CoreState, leading: LeaderState, id: ReplicaId): number {
   if (id === state.settings.id) return state.persisted;
   return leading.followers.get(id)?.matched ?? 0;
 }
 
-function syncedBy(state: CoreState, leading: MasterState, id: ReplicaId): number {
+function syncedOn(state: CoreState, leading: LeaderState, id: ReplicaId): number {
   if (id === state.settings.id) return state.synced;
   return leading.followers.get(id)?.synced ?? 0;
 }
@@ -89,23 +89,23 @@ function syncedBy(state: CoreState, leading: MasterState, id: ReplicaId): number
  * an arbitrator this is 1, because the commit itself waits until the other replica is removed from
  * the in-sync set.
  */
-export function neededHolders(state: CoreState): number {
+export function writeQuorum(state: CoreState): number {
   const config = currentConfig(state);
   const { quorum } = state.settings;
-  if (quorum !== 'majority') return effectiveQuorum(quorum, holders(config).length);
+  if (quorum !== 'majority') return effectiveQuorum(quorum, votersAndStandby(config).length);
   return usesArbitrator(config) ? 1 : majority(config.voters.length);
 }
 
-function acknowledgeable(state: CoreState, leading: MasterState): number {
+function acknowledgeable(state: CoreState, leading: LeaderState): number {
   const config = currentConfig(state);
   if (state.settings.quorum === 'majority')
-    return Math.min(state.commit, heldByStandby(state, leading));
-  const quorum = neededHolders(state);
+    return Math.min(state.commit, standbyLimit(state, leading));
+  const quorum = writeQuorum(state);
   if (quorum > 1) {
-    const held = holders(config).map((id) => heldBy(state, leading, id));
-    return Math.min(versionHeldBy(held, quorum), state.commit);
+    const replicated = votersAndStandby(config).map((id) => persistedOn(state, leading, id));
+    return Math.min(quorumVersion(replicated, quorum), state.commit);
   }
-  if (leading.hasAbdicated) return state.commit;
+  if (leading.hasSentTimeoutNow) return state.commit;
   // Before acknowledging alone, wait until the arbitrator has removed the unresponsive replica from
   // the in-sync set.
   if (usesArbitrator(config))
@@ -116,13 +116,13 @@ function acknowledgeable(state: CoreState, leading: MasterState): number {
 /** Whether every other voter is responsive and streaming. */
 function isFollowedByAll(
   state: CoreState,
-  leading: MasterState,
+  leading: LeaderState,
   voters: readonly ReplicaId[],
 ): boolean {
   for (const id of voters) {
     if (id === state.settings.id) continue;
     const follower = leading.followers.get(id);
-    if (follower?.progress !== 'stream' || !isAnswering(state, follower)) return false;
+    if (follower?.progress !== 'stream' || !isResponsive(state, follower)) return false;
   }
   return true;
 }
@@ -131,17 +131,17 @@ function isFollowedByAll(
  * The standby's match index, which limits metadata acknowledgements. Infinity if there is no
  * standby, or it is unresponsive, stuck or far behind.
  */
-function heldByStandby(state: CoreState, { followers }: MasterState): number {
+function standbyLimit(state: CoreState, { followers }: LeaderState): number {
   const { standby } = currentConfig(state);
   const follower = standby === undefined ? undefined : followers.get(standby);
-  if (follower === undefined || !isAnswering(state, follower)) return Infinity;
+  if (follower === undefined || !isResponsive(state, follower)) return Infinity;
   const isFollowing = follower.lagTicks < STUCK_TIMEOUTS * state.settings.electionTicks;
   return isFollowing ? follower.matched : Infinity;
 }
 
-function hasSilentRequired(state: CoreState, leading: MasterState): boolean {
+function hasSilentRequired(state: CoreState, leading: LeaderState): boolean {
   for (const follower of leading.followers.values()) {
-    const isSilent = !follower.hasAnswered || !isAnswering(state, follower);
+    const isSilent = !follower.hasResponded || !isResponsive(state, follower);
     if (isSilent && leading.required.includes(follower.id)) return true;
   }
   return false;
@@ -151,11 +151,11 @@ function hasSilentRequired(state: CoreState, leading: MasterState): boolean {
  * Whether a follower has responded within the election timeout and its connection is not known to
  * be broken.
  */
-export function isAnswering(state: CoreState, follower: Follower): boolean {
+export function isResponsive(state: CoreState, follower: Follower): boolean {
   return !follower.isLost && follower.silentTicks < state.settings.electionTicks;
 }
 
-function forgetCommitted(leading: MasterState, commit: number): void {
+function forgetCommitted(leading: LeaderState, commit: number): void {
   const { uncommitted } = leading;
   let count = 0;
   while (count < uncommitted.length && uncommitted[count]!.version <= commit)

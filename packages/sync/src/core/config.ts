@@ -28,13 +28,13 @@ export function electorate(config: Config): readonly ReplicaId[] {
 }
 
 /** The replicas that count towards `quorum`, in ascending order. */
-export function holders({ voters, standby }: Config): readonly ReplicaId[] {
+export function votersAndStandby({ voters, standby }: Config): readonly ReplicaId[] {
   return standby === undefined ? voters : ascending([...voters, standby]);
 }
 
 /** All replicas that receive the log, including learners. */
 export function replicas(config: Config): readonly ReplicaId[] {
-  return [...holders(config), ...config.learners];
+  return [...votersAndStandby(config), ...config.learners];
 }
 
 /** Whether both configs use the arbitrator with the same two voters. */
@@ -85,7 +85,7 @@ export function applyChange(config: Config, change: ConfigChange): Config | unde
       };
     case 'setArbitrator':
       if (arbitrator === change.isUsed) return undefined;
-      return { voters: holders(config), learners, arbitrator: change.isUsed };
+      return { voters: votersAndStandby(config), learners, arbitrator: change.isUsed };
     case 'demote':
       if (arbitrator || voters.length !== 2 || !voters.includes(change.id)) return undefined;
       return { voters: without(voters, change.id), learners, arbitrator, standby: change.id };
@@ -102,9 +102,9 @@ export function applyChange(config: Config, change: ConfigChange): Config | unde
 function promoted(config: Config, id: ReplicaId): Config {
   const { voters, arbitrator } = config;
   const learners = without(config.learners, id);
-  if (holders(config).length === 1 && !arbitrator)
+  if (votersAndStandby(config).length === 1 && !arbitrator)
     return { voters, learners, arbitrator, standby: id };
-  return { voters: ascending([...holders(config), id]), learners, arbitrator };
+  return { voters: ascending([...votersAndStandby(config), id]), learners, arbitrator };
 }
 
 function ascending(ids: readonly ReplicaId[]): ReplicaId[] {

@@ -1,11 +1,11 @@
 import { assert } from '@tdnode/common';
 import type { Message } from '../messages/message.ts';
-import { onChange, onTransfer, settleTransfer } from './change.ts';
-import { isAnswering } from './commit.ts';
-import { arbitratorEra, holders } from './config.ts';
+import { onChange, onTransfer, advanceTransfer } from './change.ts';
+import { isResponsive } from './commit.ts';
+import { arbitratorEra, votersAndStandby } from './config.ts';
 import {
-  answerVote,
-  hearsMaster,
+  sendVoteAck,
+  hasLiveLeader,
   onTimeoutNow,
   onVote,
   onVoteAck,
@@ -14,9 +14,9 @@ import {
 } from './election.ts';
 import { epochOf } from './epoch.ts';
 import type { Follower } from './follower.ts';
-import { onArbitratorSays } from './in-sync.ts';
+import { onInSyncReported } from './in-sync.ts';
 import { wantFinal } from './replicate.ts';
-import { becomeMaster, becomeSlave, becomeUnsynced, mayCampaign, takeOver } from './roles.ts';
+import { becomeLeader, becomeFollower, becomeUnsynced, mayCampaign, takeOver } from './roles.ts';
 import {
   createState,
   currentConfig,
@@ -27,27 +27,27 @@ import {
   type Draft,
 } from './state.ts';
 import {
-  beginMastership,
+  beginLeadership,
   hasQuorum,
   onAppendAck,
   onAppended,
-  onFilesSent,
+  onSnapshotSent,
   onFollowerLost,
   onHeartbeatAck,
-  onMasterPersisted,
-  settle,
-  tickMaster,
-} from './step-master.ts';
+  onLeaderPersisted,
+  reconcile,
+  tickLeader,
+} from './step-leader.ts';
 import {
   onAppend,
   onAppendFailed,
-  onFilesInstalled,
+  onSnapshotInstalled,
   onHeartbeat,
-  onSlavePersisted,
-} from './step-slave.ts';
+  onFollowerPersisted,
+} from './step-follower.ts';
 import type { Input, Output } from './step-types.ts';
 import {
-  NOBODY,
+  NO_REPLICA,
   NO_IN_SYNC,
   type ConfigAt,
   type CoreOptions,
@@ -99,7 +99,7 @@ export class ReplicaCore {
     } else if (isAlone(state)) {
       state.term++;
       state.votedFor = state.settings.id;
-      becomeMaster(state);
+      becomeLeader(state);
     } else if (currentConfig(state).voters.length === 1 && mayCampaign(state)) {
       preCampaign(state);
     }
@@ -125,13 +125,13 @@ export class ReplicaCore {
     const leading = state.leading!;
     switch (input.kind) {
       case 'tick':
-        if (!isAlone(state)) tickMaster(state, leading, input.passed);
+        if (!isAlone(state)) tickLeader(state, leading, input.elapsedTicks);
         break;
       case 'appended':
         onAppended(state, leading, input);
         break;
       case 'persisted':
-        if (this.#takePersisted(input)) onMasterPersisted(state, leading);
+        if (this.#takePersisted(input)) onLeaderPersisted(state, leading);
         break;
       case 'wantFinal':
         wantFinal(state, leading, input.version);
@@ -140,19 +140,19 @@ export class ReplicaCore {
         onFollowerLost(state, leading, input.peer);
         break;
       case 'filesSent':
-        onFilesSent(state, leading, input);
+        onSnapshotSent(state, leading, input);
         break;
       case 'change':
         onChange(state, leading, input.change);
-        settle(state, leading);
+        reconcile(state, leading);
         break;
       case 'quorum':
         state.settings.quorum = input.quorum;
-        settle(state, leading);
+        reconcile(state, leading);
         break;
       case 'transfer':
         onTransfer(state, leading, input.to);
-        settleTransfer(state, leading);
+        advanceTransfer(state, leading);
         break;
       case 'appendFailed':
       case 'filesInstalled':
@@ -168,10 +168,10 @@ export class ReplicaCore {
         tickElection(state, input);
         break;
       case 'appended':
-        assert(state.role === 'master', 'only a master writes entries of its own');
+        assert(state.role === 'master', 'only a leader appends internal entries');
         break;
       case 'persisted':
-        if (this.#takePersisted(input)) onSlavePersisted(state);
+        if (this.#takePersisted(input)) onFollowerPersisted(state);
         break;
       case 'wantFinal':
         state.wanted = Math.max(state.wanted, input.version); // reported to the leader in the next heartbeatAck
@@ -181,10 +181,10 @@ export class ReplicaCore {
         break;
       case 'peerLost':
         state.lostPeers.add(input.peer);
-        if (input.peer === state.master) hurryElection(state);
+        if (input.peer === state.leader) expediteElection(state);
         break;
       case 'filesInstalled':
-        onFilesInstalled(state, input);
+        onSnapshotInstalled(state, input);
         break;
       case 'quorum':
         state.settings.quorum = input.quorum;
@@ -216,7 +216,7 @@ export class ReplicaCore {
   /** Applies Raft's term rules to every message before dispatching it. */
   #onMessage(message: Message): void {
     const state = this.#state;
-    assert(message.to === state.settings.id, 'a message reaches whom it is for');
+    assert(message.to === state.settings.id, 'a message is delivered to its recipient');
     state.lostPeers.delete(message.from);
     if (epochOf(message.term) > epochOf(state.term) && state.log.lastVersion > 0) {
       state.draft.superseded = `replica ${message.from} took over the vgroup while this replica was offline`;
@@ -225,35 +225,35 @@ export class ReplicaCore {
     if (message.kind === 'vote') {
       // A replica with a live leader neither adopts the term nor votes, so that a rejoining replica
       // cannot disrupt the group.
-      const isUnwelcome = hearsMaster(state) && !message.isTransfer;
-      if (message.term > state.term && isUnwelcome) {
-        answerVote(state, message, false);
+      const isDisruptive = hasLiveLeader(state) && !message.isTransfer;
+      if (message.term > state.term && isDisruptive) {
+        sendVoteAck(state, message, false);
         return;
       }
       if (message.term > state.term && !message.isPreVote) becomeUnsynced(state, message.term);
       onVote(state, message);
       return;
     }
-    const isPromise = message.kind === 'voteAck' && message.isPreVote && message.isGranted;
-    if (isPromise) {
+    const isPreVoteGrant = message.kind === 'voteAck' && message.isPreVote && message.isGranted;
+    if (isPreVoteGrant) {
       if (message.term === state.term + 1) onVoteAck(state, message);
     } else if (message.term < state.term) {
-      this.#onStale(message);
+      this.#onStaleTerm(message);
     } else {
       if (message.term > state.term) this.#onHigherTerm(message);
-      this.#onPresent(message);
+      this.#onCurrentTerm(message);
     }
   }
 
   #onHigherTerm(message: Message): void {
-    const isMaster =
+    const isLeader =
       message.kind === 'append' || message.kind === 'heartbeat' || message.kind === 'timeoutNow';
-    if (isMaster) becomeSlave(this.#state, message.term, message.from);
+    if (isLeader) becomeFollower(this.#state, message.term, message.from);
     else becomeUnsynced(this.#state, message.term);
   }
 
   /** Responds to a leader of an older term with the current term, so that it steps down. */
-  #onStale(message: Message): void {
+  #onStaleTerm(message: Message): void {
     if (message.kind !== 'append' && message.kind !== 'heartbeat') return;
     const state = this.#state;
     state.draft.messages.push({
@@ -268,7 +268,7 @@ export class ReplicaCore {
     });
   }
 
-  #onPresent(message: Message): void {
+  #onCurrentTerm(message: Message): void {
     const state = this.#state;
     const { leading } = state;
     switch (message.kind) {
@@ -292,8 +292,8 @@ export class ReplicaCore {
         break;
       case 'inSyncAck':
         if (leading === undefined) break;
-        onArbitratorSays(leading, message.inSync);
-        settle(state, leading);
+        onInSyncReported(leading, message.inSync);
+        reconcile(state, leading);
         break;
       case 'vote':
       case 'inSync':
@@ -304,7 +304,7 @@ export class ReplicaCore {
   #finish(before: CoreState['leading']): Output {
     const state = this.#state;
     const { leading } = state;
-    if (leading !== undefined && leading !== before) beginMastership(state, leading);
+    if (leading !== undefined && leading !== before) beginLeadership(state, leading);
     const { draft, savedTerm, savedVote, term, votedFor } = state;
     const output: Output = {
       messages: draft.messages,
@@ -315,7 +315,7 @@ export class ReplicaCore {
       commit: state.commit,
     };
     // Skip the copy on the hot path: most steps produce only messages.
-    if (hasOrders(draft)) Object.assign(output, draft);
+    if (hasActions(draft)) Object.assign(output, draft);
     const isSaved = term === savedTerm && votedFor === savedVote;
     // A single-replica group can recover its term from the log, and no peer relies on its vote.
     if (isSaved || (isAlone(state) && output.messages.length === 0)) return output;
@@ -332,7 +332,7 @@ export class ReplicaCore {
     const state = this.#state;
     const { leading } = state;
     if (leading === undefined) return refusalOf(state, 'notMaster');
-    if (leading.transferTo !== NOBODY) return refusalOf(state, 'transferring');
+    if (leading.transferTo !== NO_REPLICA) return refusalOf(state, 'transferring');
     if (!hasQuorum(state, leading)) return refusalOf(state, 'noQuorum');
     if (leading.uncommittedBytes > state.settings.uncommittedBytesMax)
       return refusalOf(state, 'flowControl');
@@ -340,11 +340,11 @@ export class ReplicaCore {
   }
 
   get role(): Role {
-    const { role, master, isCaughtUp, settings } = this.#state;
+    const { role, leader, isCaughtUp, settings } = this.#state;
     if (role === 'master') return 'master';
-    if (master === NOBODY) return 'unsynced';
-    const isHolder = holders(currentConfig(this.#state)).includes(settings.id);
-    return isHolder && isCaughtUp ? 'slave' : 'syncing';
+    if (leader === NO_REPLICA) return 'unsynced';
+    const isVoterOrStandby = votersAndStandby(currentConfig(this.#state)).includes(settings.id);
+    return isVoterOrStandby && isCaughtUp ? 'slave' : 'syncing';
   }
 
   get term(): number {
@@ -352,8 +352,8 @@ export class ReplicaCore {
   }
 
   /** The known leader, or NO_REPLICA. */
-  get master(): ReplicaId {
-    return this.#state.master;
+  get leader(): ReplicaId {
+    return this.#state.leader;
   }
 
   get commit(): number {
@@ -400,7 +400,7 @@ export class ReplicaCore {
    * has that entry, because later entries may have been acknowledged. Call this immediately before
    * discarding the log.
    */
-  wantsFiles(version: number, term: number): boolean {
+  needsSnapshot(version: number, term: number): boolean {
     const { final, log, leading } = this.#state;
     if (leading !== undefined || version <= final) return false;
     return version > log.lastVersion || log.termOf(version) !== term;
@@ -416,7 +416,7 @@ export class ReplicaCore {
    * live leader.
    */
   get isReadable(): boolean {
-    return this.role === 'master' || (this.role === 'slave' && hearsMaster(this.#state));
+    return this.role === 'master' || (this.role === 'slave' && hasLiveLeader(this.#state));
   }
 
   /**
@@ -427,7 +427,7 @@ export class ReplicaCore {
     const { leading, log } = this.#state;
     let from = log.lastVersion + 1;
     for (const follower of leading?.followers.values() ?? []) {
-      if (isAnswering(this.#state, follower) && follower.progress !== 'files')
+      if (isResponsive(this.#state, follower) && follower.progress !== 'files')
         from = Math.min(from, follower.matched + 1);
     }
     return from;
@@ -446,13 +446,13 @@ export class ReplicaCore {
   }
 
   #peerRole(follower: Follower): Role {
-    if (!isAnswering(this.#state, follower)) return 'offline';
-    const isHolder = holders(currentConfig(this.#state)).includes(follower.id);
-    return isHolder && follower.progress === 'stream' ? 'slave' : 'syncing';
+    if (!isResponsive(this.#state, follower)) return 'offline';
+    const isVoterOrStandby = votersAndStandby(currentConfig(this.#state)).includes(follower.id);
+    return isVoterOrStandby && follower.progress === 'stream' ? 'slave' : 'syncing';
   }
 }
 
-function hasOrders(draft: Draft): boolean {
+function hasActions(draft: Draft): boolean {
   const { truncateAfter, append, write, files, refused, superseded } = draft;
   return (truncateAfter ?? append ?? write ?? files ?? refused ?? superseded) !== undefined;
 }
@@ -461,7 +461,7 @@ function hasOrders(draft: Draft): boolean {
  * Called when the connection to the leader breaks. Allows votes for other candidates immediately,
  * and campaigns after a few ticks of jitter.
  */
-function hurryElection(state: CoreState): void {
+function expediteElection(state: CoreState): void {
   const { electionTicks, heartbeatTicks } = state.settings;
   state.electionElapsed = electionTicks;
   state.electionTimeout = 0;

@@ -14,13 +14,13 @@ import { arbitratorEra, electorate } from './config.ts';
 import { countVotes } from './quorum.ts';
 import {
   becomeCandidate,
-  becomeMaster,
+  becomeLeader,
   becomePreCandidate,
   becomeUnsynced,
   mayCampaign,
 } from './roles.ts';
 import { currentConfig, envelope, isOnlyVoter, type CoreState } from './state.ts';
-import { ARBITRATOR, NOBODY, NO_IN_SYNC, type ReplicaId } from './types.ts';
+import { ARBITRATOR, NO_REPLICA, NO_IN_SYNC, type ReplicaId } from './types.ts';
 import type { Vote } from '../messages/vote.ts';
 import type { VoteAck } from '../messages/vote-ack.ts';
 
@@ -39,21 +39,21 @@ const STANDBY_TIMEOUTS = 3;
  */
 export function tickElection(
   state: CoreState,
-  { luck, passed }: { readonly luck: number; readonly passed: number },
+  { jitter, elapsedTicks }: { readonly jitter: number; readonly elapsedTicks: number },
 ): void {
-  state.electionElapsed += passed;
+  state.electionElapsed += elapsedTicks;
   if (state.electionTimeout === 0)
-    state.electionTimeout = state.electionBase + Math.floor(luck * state.electionSpread) + 1;
+    state.electionTimeout = state.electionBase + Math.floor(jitter * state.electionSpread) + 1;
   // This replica was paused, so messages from the leader may still be waiting to be read.
-  if (passed >= PAUSE_TICKS) {
-    const patience = state.electionElapsed + 2 * state.settings.heartbeatTicks;
-    state.electionTimeout = Math.max(state.electionTimeout, patience);
+  if (elapsedTicks >= PAUSE_TICKS) {
+    const graceTimeout = state.electionElapsed + 2 * state.settings.heartbeatTicks;
+    state.electionTimeout = Math.max(state.electionTimeout, graceTimeout);
   }
-  if (state.role === 'preCandidate') state.unheardTicks += passed;
+  if (state.role === 'preCandidate') state.preCandidateTicks += elapsedTicks;
   // Votes queued during a long pause are stale: another leader may have been elected, and even
   // deposed, since.
   const isCampaigning = state.role === 'candidate' || state.role === 'preCandidate';
-  if (isCampaigning && passed >= state.settings.electionTicks) {
+  if (isCampaigning && elapsedTicks >= state.settings.electionTicks) {
     becomeUnsynced(state, state.term);
     return;
   }
@@ -67,7 +67,7 @@ export function tickElection(
  */
 export function preCampaign(state: CoreState): void {
   becomePreCandidate(state);
-  if (!settleVotes(state)) askForVotes(state, state.term + 1);
+  if (!tallyVotes(state)) requestVotes(state, state.term + 1);
 }
 
 /**
@@ -76,14 +76,14 @@ export function preCampaign(state: CoreState): void {
  */
 export function campaign(state: CoreState, isTransfer: boolean): void {
   becomeCandidate(state, isTransfer);
-  if (!settleVotes(state)) askForVotes(state, state.term);
+  if (!tallyVotes(state)) requestVotes(state, state.term);
 }
 
-function askForVotes(state: CoreState, term: number): void {
+function requestVotes(state: CoreState, term: number): void {
   const { log } = state;
   const standby = awaitedStandby(state);
-  const asked = electorate(currentConfig(state));
-  for (const to of standby === undefined ? asked : [standby]) {
+  const recipients = electorate(currentConfig(state));
+  for (const to of standby === undefined ? recipients : [standby]) {
     if (to === state.settings.id) continue;
     state.draft.messages.push({
       kind: 'vote',
@@ -105,25 +105,25 @@ function awaitedStandby(state: CoreState): ReplicaId | undefined {
   const isWaiting =
     state.role === 'preCandidate' &&
     isOnlyVoter(state) &&
-    state.unheardTicks < STANDBY_TIMEOUTS * electionTicks;
+    state.preCandidateTicks < STANDBY_TIMEOUTS * electionTicks;
   return standby !== undefined && isWaiting && !state.votes.has(standby) ? standby : undefined;
 }
 
 /** Counts the votes so far. Returns true if the replica advanced to candidate or leader. */
-function settleVotes(state: CoreState): boolean {
+function tallyVotes(state: CoreState): boolean {
   if (awaitedStandby(state) !== undefined) return false;
   const result = countVotes(electorate(currentConfig(state)), state.votes);
   // After a lost vote, the replica retries at its next election timeout.
   if (result !== 'won') return false;
   if (state.role === 'preCandidate') campaign(state, false);
-  else becomeMaster(state);
+  else becomeLeader(state);
   return true;
 }
 
 /** Whether this replica is the leader or has had a message from it within the election timeout. */
-export function hearsMaster(state: CoreState): boolean {
+export function hasLiveLeader(state: CoreState): boolean {
   if (state.role === 'master') return true;
-  return state.master !== NOBODY && state.electionElapsed < state.settings.electionTicks;
+  return state.leader !== NO_REPLICA && state.electionElapsed < state.settings.electionTicks;
 }
 
 /**
@@ -136,33 +136,34 @@ export function hearsMaster(state: CoreState): boolean {
  */
 export function onVote(state: CoreState, message: Vote): void {
   if (message.isPreVote) {
-    const mayMove = !hearsMaster(state) && !hasNoVoice(state);
+    const mayParticipate = !hasLiveLeader(state) && !isEmptyLearner(state);
     const isAhead = !isUpToDate(state, message);
-    const isGranted = mayMove && message.term > state.term && !isAhead;
-    answerVote(state, message, isGranted);
+    const isGranted = mayParticipate && message.term > state.term && !isAhead;
+    sendVoteAck(state, message, isGranted);
     const isWaiting = state.role === 'learner' || state.role === 'follower';
-    if (mayMove && isAhead && isWaiting) {
+    if (mayParticipate && isAhead && isWaiting) {
       becomeUnsynced(state, Math.max(state.term, message.term - 1));
       preCampaign(state);
     }
     return;
   }
   const isFree =
-    state.votedFor === message.from || (state.votedFor === NOBODY && state.master === NOBODY);
-  const mayVote = isFree && !hasNoVoice(state);
+    state.votedFor === message.from ||
+    (state.votedFor === NO_REPLICA && state.leader === NO_REPLICA);
+  const mayVote = isFree && !isEmptyLearner(state);
   const isGranted = message.term === state.term && mayVote && isUpToDate(state, message);
   if (isGranted) {
     state.votedFor = message.from;
     state.electionElapsed = 0;
   }
-  answerVote(state, message, isGranted);
+  sendVoteAck(state, message, isGranted);
 }
 
 /**
  * Responds to a vote request. A granted pre-vote carries the proposed term. A rejected one carries
  * at least the pre-candidate's current term, so that it is not dropped as stale.
  */
-export function answerVote(state: CoreState, message: Vote, isGranted: boolean): void {
+export function sendVoteAck(state: CoreState, message: Vote, isGranted: boolean): void {
   state.draft.messages.push({
     kind: 'voteAck',
     ...envelope(state, message.from),
@@ -178,7 +179,7 @@ export function answerVote(state: CoreState, message: Vote, isGranted: boolean):
  * Whether this is a learner with an empty log. It must not vote, because its vote says nothing
  * about the candidate's log.
  */
-function hasNoVoice({ role, log }: CoreState): boolean {
+function isEmptyLearner({ role, log }: CoreState): boolean {
   return role === 'learner' && log.lastVersion === 0;
 }
 
@@ -194,7 +195,7 @@ function isUpToDate(state: CoreState, { lastTerm, lastVersion }: Vote): boolean 
 
 /** Handles `timeoutNow` from the leader by campaigning immediately, without a pre-vote. */
 export function onTimeoutNow(state: CoreState, from: ReplicaId): void {
-  if (state.role === 'follower' && from === state.master) campaign(state, true);
+  if (state.role === 'follower' && from === state.leader) campaign(state, true);
 }
 
 /** Handles a vote response on a candidate or pre-candidate. */
@@ -202,10 +203,10 @@ export function onVoteAck(state: CoreState, message: VoteAck): void {
   if (message.isPreVote !== (state.role === 'preCandidate')) return;
   // The standby is ahead and will campaign itself, so keep waiting.
   if (message.isBehind && message.from === awaitedStandby(state)) return;
-  if (message.isBehind && giveWay(state)) return;
+  if (message.isBehind && deferToNewerLog(state)) return;
   state.votes.set(message.from, message.isGranted);
   rememberInSync(state, message);
-  settleVotes(state);
+  tallyVotes(state);
 }
 
 /**
@@ -213,9 +214,9 @@ export function onVoteAck(state: CoreState, message: VoteAck): void {
  * happens only once until a leader is accepted, because that replica may be unable to reach a
  * majority or may not be in the in-sync set.
  */
-function giveWay(state: CoreState): boolean {
-  if (state.role !== 'preCandidate' || state.hasGivenWay) return false;
-  state.hasGivenWay = true;
+function deferToNewerLog(state: CoreState): boolean {
+  if (state.role !== 'preCandidate' || state.hasDeferred) return false;
+  state.hasDeferred = true;
   becomeUnsynced(state, state.term);
   return true;
 }

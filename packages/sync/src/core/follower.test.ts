@@ -15,7 +15,7 @@ test('probe sends one append and switches to stream once it is accepted', () => 
 
 test('the snapshot state ends when the follower reaches the start of the log', () => {
   const follower = new Follower(2, 1);
-  follower.becomeFiles();
+  follower.becomeSnapshot();
   expect(follower.mayStream(WINDOW)).toBe(false);
   follower.accepted(5, 10);
   expect(follower.progress).toBe('files');
@@ -45,7 +45,7 @@ test('in-flight appends stay within the window, but one can always be sent', () 
           follower.accepted(Math.min(follower.next - 1, follower.matched + e.ahead), 1);
         } else if (follower.mayStream(WINDOW)) {
           const isFirst = follower.inFlightCount === 0;
-          const bytes = isFirst ? e.bytes : Math.min(e.bytes, follower.roomBytes(WINDOW));
+          const bytes = isFirst ? e.bytes : Math.min(e.bytes, follower.availableBytes(WINDOW));
           follower.sent(follower.next, bytes);
           expect(isFirst || follower.inFlightBytes <= WINDOW.bytesMax).toBe(true);
         } else {

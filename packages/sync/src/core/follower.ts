@@ -39,7 +39,7 @@ export class Follower {
   /** In `probe`, pauses sending until the follower responds to the probe or to a heartbeat. */
   isProbeSent = false;
   /** Whether the follower has responded in this term. */
-  hasAnswered = false;
+  hasResponded = false;
   /** Ticks since its last response in this term. */
   silentTicks = 0;
   /** Ticks for which it has been behind without making progress. */
@@ -83,8 +83,8 @@ export class Follower {
   }
 
   /** Records a response from the follower. */
-  heard(): void {
-    this.hasAnswered = true;
+  onResponse(): void {
+    this.hasResponded = true;
     this.silentTicks = 0;
     this.isLost = false;
   }
@@ -100,7 +100,7 @@ export class Follower {
     this.#clearInFlight();
   }
 
-  becomeFiles(): void {
+  becomeSnapshot(): void {
     assert(this.progress !== 'files', 'files are asked for once');
     this.progress = 'files';
     this.#clearInFlight();
@@ -140,7 +140,7 @@ export class Follower {
   }
 
   /** The bytes left in the window. */
-  roomBytes(window: Window): number {
+  availableBytes(window: Window): number {
     return Math.max(0, window.bytesMax - this.#inFlightBytes);
   }
 

@@ -8,74 +8,75 @@
  * request is pending at a time, and is resent with each heartbeat until confirmed.
  */
 import { applyChange, arbitratorEra, leavesArbitrator, usesArbitrator } from './config.ts';
-import { STUCK_TIMEOUTS, isAnswering } from './commit.ts';
+import { STUCK_TIMEOUTS, isResponsive } from './commit.ts';
 import { wantFinal } from './replicate.ts';
-import { currentConfig, envelope, type CoreState, type MasterState } from './state.ts';
+import { currentConfig, envelope, type CoreState, type LeaderState } from './state.ts';
 import { ARBITRATOR, type InSyncSet, type ReplicaId } from './types.ts';
 
 /**
  * Records the set that the arbitrator reported in this term. It stays valid until this leader
  * changes it.
  */
-export function onArbitratorSays(leading: MasterState, said: InSyncSet): void {
+export function onInSyncReported(leading: LeaderState, reported: InSyncSet): void {
   leading.arbitratorSilentTicks = 0;
-  if (leading.registered !== undefined && said.epoch < leading.registered.epoch) return;
-  leading.registered = said;
-  if (leading.asked !== undefined && said.epoch >= leading.asked.epoch) leading.asked = undefined;
+  if (leading.registered !== undefined && reported.epoch < leading.registered.epoch) return;
+  leading.registered = reported;
+  if (leading.requested !== undefined && reported.epoch >= leading.requested.epoch)
+    leading.requested = undefined;
 }
 
 /**
  * Recomputes `required`, and sends the arbitrator a new in-sync set if the registered one is
  * outdated.
  */
-export function settleInSync(state: CoreState, leading: MasterState): void {
+export function reconcileInSync(state: CoreState, leading: LeaderState): void {
   const { voters } = currentConfig(state);
   const { registered } = leading;
   if (!usesArbitrator(currentConfig(state)) || registered === undefined) {
     leading.required = voters;
-    leading.asked = undefined;
+    leading.requested = undefined;
     return;
   }
   const era = arbitratorEra(state.configs);
   // A set is registered only after its era's config is final, so a matching era proves that even to
   // a leader that has just restarted.
   const isAgreed = era <= state.final || registered.era === era;
-  if (leading.asked === undefined && isAgreed) {
+  if (leading.requested === undefined && isAgreed) {
     const wanted = wantedMembers(state, leading);
     if (registered.era !== era || wanted.join() !== registered.members.join()) {
-      leading.asked = { members: wanted, epoch: registered.epoch + 1, era };
-      askArbitrator(state, leading);
+      leading.requested = { members: wanted, epoch: registered.epoch + 1, era };
+      sendInSyncRequest(state, leading);
     }
   }
   if (registered.era !== era) {
     leading.required = voters;
     return;
   }
-  const { asked } = leading;
+  const { requested } = leading;
   leading.required = voters.filter(
     (id) =>
       id === state.settings.id ||
       registered.members.includes(id) ||
-      asked?.members.includes(id) === true,
+      requested?.members.includes(id) === true,
   );
 }
 
 /** Sends or resends the pending in-sync request. */
-export function askArbitrator(state: CoreState, { asked }: MasterState): void {
-  if (asked === undefined) return;
-  state.draft.messages.push({ kind: 'inSync', ...envelope(state, ARBITRATOR), inSync: asked });
+export function sendInSyncRequest(state: CoreState, { requested }: LeaderState): void {
+  if (requested === undefined) return;
+  state.draft.messages.push({ kind: 'inSync', ...envelope(state, ARBITRATOR), inSync: requested });
 }
 
-function wantedMembers(state: CoreState, leading: MasterState): readonly ReplicaId[] {
+function wantedMembers(state: CoreState, leading: LeaderState): readonly ReplicaId[] {
   return currentConfig(state).voters.filter(
     (id) => id === state.settings.id || isWanted(state, leading, id),
   );
 }
 
-function isWanted(state: CoreState, leading: MasterState, id: ReplicaId): boolean {
+function isWanted(state: CoreState, leading: LeaderState, id: ReplicaId): boolean {
   if (isLeaving(state, leading)) return false;
   const follower = leading.followers.get(id);
-  if (follower === undefined || !isAnswering(state, follower)) return false;
+  if (follower === undefined || !isResponsive(state, follower)) return false;
   const { registered, termStart } = leading;
   const isIn = registered!.era === arbitratorEra(state.configs) && registered!.members.includes(id);
   if (isIn) return follower.stuckTicks < STUCK_TIMEOUTS * state.settings.electionTicks;
@@ -91,7 +92,7 @@ function isWanted(state: CoreState, leading: MasterState, id: ReplicaId): boolea
  * Whether a pending or half-written config change ends the era. The in-sync set must then contain
  * only the leader until the change is in the log.
  */
-function isLeaving(state: CoreState, { waitingChange, writingConfig }: MasterState): boolean {
+function isLeaving(state: CoreState, { waitingChange, writingConfig }: LeaderState): boolean {
   const config = currentConfig(state);
   const next =
     writingConfig ?? (waitingChange === undefined ? undefined : applyChange(config, waitingChange));
@@ -99,9 +100,9 @@ function isLeaving(state: CoreState, { waitingChange, writingConfig }: MasterSta
 }
 
 /** Whether the registered set of this era contains only the leader, and no request is pending. */
-export function isSoleInSync(state: CoreState, { registered, asked }: MasterState): boolean {
+export function isSoleInSync(state: CoreState, { registered, requested }: LeaderState): boolean {
   return (
-    asked === undefined &&
+    requested === undefined &&
     registered !== undefined &&
     registered.era === arbitratorEra(state.configs) &&
     registered.members.join() === String(state.settings.id)

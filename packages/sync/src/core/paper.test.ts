@@ -7,7 +7,7 @@ import type { Message } from '../messages/message.ts';
 import { Model } from '../../test/model.ts';
 import { ReplicaCore } from './core.ts';
 import type { Output } from './step-types.ts';
-import { NOBODY, NO_IN_SYNC, type Config, type LogView } from './types.ts';
+import { NO_REPLICA, NO_IN_SYNC, type Config, type LogView } from './types.ts';
 
 const THREE: Config = { voters: [1, 2, 3], learners: [], arbitrator: false };
 
@@ -24,7 +24,7 @@ function logOf(terms: readonly number[]): LogView {
 function coreOf(
   terms: readonly number[],
   term: number,
-  votedFor: number = NOBODY,
+  votedFor: number = NO_REPLICA,
   commit = 0,
 ): ReplicaCore {
   const configs = [{ version: 0, config: THREE }];
@@ -144,10 +144,10 @@ test('5.4.2, figure 8: an entry of an earlier term is not committed by counting 
     const replica = model.replica(id);
     replica.crash();
     replica.log.entries.push({ term: 2, data: 'old' });
-    replica.hardState = { term: 3, votedFor: NOBODY };
+    replica.hardState = { term: 3, votedFor: NO_REPLICA };
     replica.boot();
   }
-  const master = model.replica(1);
+  const leader = model.replica(1);
   const ack = (kind: 'pre' | 'vote'): void => {
     const message: Message = {
       kind: 'voteAck',
@@ -159,12 +159,12 @@ test('5.4.2, figure 8: an entry of an earlier term is not committed by counting 
       isBehind: false,
       inSync: NO_IN_SYNC,
     };
-    master.step({ kind: 'message', message });
+    leader.step({ kind: 'message', message });
   };
   for (let i = 0; i < 30 && model.network.length === 0; i++) model.tick(1);
   ack('pre');
   ack('vote');
-  expect(master.core.role).toBe('master');
+  expect(leader.core.role).toBe('master');
   const holds = (version: number): void => {
     const message: Message = {
       kind: 'appendAck',
@@ -177,14 +177,14 @@ test('5.4.2, figure 8: an entry of an earlier term is not committed by counting 
       hintVersion: 0,
       hintTerm: 0,
     };
-    master.step({ kind: 'message', message });
+    leader.step({ kind: 'message', message });
   };
-  master.persist();
+  leader.persist();
   holds(1);
-  expect(master.core.commit).toBe(0);
+  expect(leader.core.commit).toBe(0);
   model.replica(2).log.entries.push(log.at(2)!);
   holds(2);
-  expect(master.core.commit).toBe(2);
+  expect(leader.core.commit).toBe(2);
 });
 
 test('6: a server with a live leader ignores vote requests, except during a transfer', () => {
@@ -201,7 +201,7 @@ test('4.2.1 of the thesis: a learner with an empty log does not vote', () => {
   const core = new ReplicaCore(
     {
       log: logOf([]),
-      hardState: { term: 0, votedFor: NOBODY },
+      hardState: { term: 0, votedFor: NO_REPLICA },
       configs: [{ version: 0, config }],
       commit: 0,
     },
@@ -223,17 +223,17 @@ test.each([
 ] as const)(
   '5.4: never truncates final entries, and is superseded if the leader lacks %s',
   (_, prev, terms) => {
-    const core = coreOf([1, 1, 1, 1], 1, NOBODY, 3);
+    const core = coreOf([1, 1, 1, 1], 1, NO_REPLICA, 3);
     const output = step(core, append(2, prev, terms));
     expect([output.append, output.truncateAfter]).toEqual([undefined, undefined]);
     expect(output.superseded).toContain('went on without version 3');
-    const same = step(coreOf([1, 1, 1, 1], 1, NOBODY, 3), append(2, [2, 1], [1, 2]));
+    const same = step(coreOf([1, 1, 1, 1], 1, NO_REPLICA, 3), append(2, [2, 1], [1, 2]));
     expect(same.truncateAfter).toBe(3);
   },
 );
 
 test('5.3: acknowledges final entries only as far as the new leader has sent them', () => {
-  const core = coreOf([1, 1, 1, 1], 1, NOBODY, 3);
+  const core = coreOf([1, 1, 1, 1], 1, NO_REPLICA, 3);
   const versions = [append(2, [1, 1], [1]), append(2, [2, 1], [1])].map((message) =>
     step(core, message).messages.map((answer) => 'version' in answer && answer.version),
   );

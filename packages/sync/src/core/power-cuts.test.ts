@@ -26,32 +26,32 @@ function randomEvent(model: Model, next: number): void {
   const pick = (): number => ids[Math.floor(random.next() * ids.length)]!;
   const id = pick();
   const replica = model.replica(id);
-  const luck = random.next() * 1000;
-  if (luck < 500) {
+  const roll = random.next() * 1000;
+  if (roll < 500) {
     for (let count = 6; count > 0 && model.network.length > 0; count--) {
       const isLate = random.next() < 0.1;
       model.deliverAt(isLate ? Math.floor(random.next() * model.network.length) : 0);
     }
-  } else if (luck < 620) {
+  } else if (roll < 620) {
     if (replica.isUp) replica.persist();
-  } else if (luck < 780) {
+  } else if (roll < 780) {
     model.tickAll();
-  } else if (luck < 880) {
-    model.master?.propose(`w${next}`);
-  } else if (luck < 920) {
+  } else if (roll < 880) {
+    model.leader?.propose(`w${next}`);
+  } else if (roll < 920) {
     if (replica.isUp) replica.compact(Math.floor(random.next() * 6));
-  } else if (luck < 940) {
+  } else if (roll < 940) {
     if (replica.isUp) replica.cutPower(random);
-  } else if (luck < 945) {
+  } else if (roll < 945) {
     for (const one of model.replicas.values()) if (one.isUp) one.cutPower(random);
-  } else if (luck < 970) {
+  } else if (roll < 970) {
     if (!replica.isUp) replica.boot();
-  } else if (luck < 980) {
+  } else if (roll < 980) {
     model.cut.add(`${id}>${pick()}`);
-  } else if (luck < 990) {
+  } else if (roll < 990) {
     model.cut.clear();
   } else {
-    model.master?.step({ kind: 'transfer', to: id });
+    model.leader?.step({ kind: 'transfer', to: id });
   }
 }
 
@@ -59,15 +59,15 @@ function randomEvent(model: Model, next: number): void {
  * Runs until all members have committed the leader's log. Returns the leader, or undefined if they
  * do not converge.
  */
-function agree(model: Model): number | undefined {
+function converge(model: Model): number | undefined {
   for (let round = 0; round < 400; round++) {
     model.tickAll();
     model.stabilize();
-    const { master } = model;
-    if (round < 40 || master === undefined) continue;
-    const { lastVersion } = master.log;
-    const members = replicas(master.core.config.config);
-    if (members.every((id) => model.replica(id).core.commit === lastVersion)) return master.id;
+    const { leader } = model;
+    if (round < 40 || leader === undefined) continue;
+    const { lastVersion } = leader.log;
+    const members = replicas(leader.core.config.config);
+    if (members.every((id) => model.replica(id).core.commit === lastVersion)) return leader.id;
   }
   return undefined;
 }
@@ -81,21 +81,21 @@ function run(shape: ModelOptions, seed: number): void {
   for (const { superseded } of model.replicas.values())
     expect(superseded, `seed ${seed}`).toBeUndefined();
   for (const replica of model.replicas.values()) if (!replica.isUp) replica.boot();
-  const master = agree(model);
-  expect(master, `seed ${seed}: all are back`).toBeDefined();
+  const leader = converge(model);
+  expect(leader, `seed ${seed}: all are back`).toBeDefined();
   model.checkLogs();
-  const { voters, arbitrator } = model.replica(master!).core.config.config;
+  const { voters, arbitrator } = model.replica(leader!).core.config.config;
   if (voters.length > 2 || arbitrator) {
     for (let round = 0; round < 12; round++) {
       model.tickAll(); // lets the leader register the in-sync set
       model.stabilize();
     }
-    model.master!.crash();
-    for (let round = 0; round < 200 && model.master === undefined; round++) {
+    model.leader!.crash();
+    for (let round = 0; round < 200 && model.leader === undefined; round++) {
       model.tickAll();
       model.stabilize();
     }
-    expect(model.master, `seed ${seed}: the master is gone`).toBeDefined();
+    expect(model.leader, `seed ${seed}: the master is gone`).toBeDefined();
   }
   for (const { superseded } of model.replicas.values())
     expect(superseded, `seed ${seed}`).toBeUndefined();

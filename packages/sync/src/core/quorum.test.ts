@@ -1,12 +1,12 @@
 /** Compares the quorum arithmetic with brute-force enumeration of all subsets. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { countVotes, effectiveQuorum, majority, versionHeldBy } from './quorum.ts';
+import { countVotes, effectiveQuorum, majority, quorumVersion } from './quorum.ts';
 
 const versions = fc.array(fc.nat(20), { minLength: 1, maxLength: 7 });
 
 /** The highest version that all replicas in some subset of size `count` have. */
-function slowVersionHeldBy(matched: readonly number[], count: number): number {
+function slowQuorumVersion(matched: readonly number[], count: number): number {
   let best = 0;
   for (let subset = 0; subset < 1 << matched.length; subset++) {
     const chosen = matched.filter((_, i) => (subset & (1 << i)) !== 0);
@@ -18,7 +18,7 @@ function slowVersionHeldBy(matched: readonly number[], count: number): number {
 test('quorumVersion is the highest version that any subset of that size has', () => {
   fc.assert(
     fc.property(versions, fc.integer({ min: 0, max: 8 }), (matched, count) => {
-      expect(versionHeldBy(matched, count)).toBe(slowVersionHeldBy(matched, count));
+      expect(quorumVersion(matched, count)).toBe(slowQuorumVersion(matched, count));
     }),
   );
 });

@@ -9,7 +9,7 @@ export function majority(count: number): number {
 /**
  * The highest version that at least `count` replicas have. `matched` has one element per replica.
  */
-export function versionHeldBy(matched: readonly number[], count: number): number {
+export function quorumVersion(matched: readonly number[], count: number): number {
   if (count < 1 || count > matched.length) return 0;
   if (matched.length === 1) return matched[0]!;
   return matched.toSorted((a, b) => b - a)[count - 1]!;

@@ -2,11 +2,11 @@
 import type { TermRun } from '../messages/append.ts';
 import { usesArbitrator } from './config.ts';
 import type { Follower } from './follower.ts';
-import { currentConfig, envelope, type CoreState, type MasterState } from './state.ts';
+import { currentConfig, envelope, type CoreState, type LeaderState } from './state.ts';
 import { ARBITRATOR } from './types.ts';
 
 /** Calls `sendAppends` for every follower. */
-export function sendAll(state: CoreState, leading: MasterState): void {
+export function sendAll(state: CoreState, leading: LeaderState): void {
   for (const follower of leading.followers.values()) sendAppends(state, leading, follower);
 }
 
@@ -14,10 +14,10 @@ export function sendAll(state: CoreState, leading: MasterState): void {
  * Sends appends until the follower has everything or its window is full. Requests a snapshot if the
  * log starts too late for it.
  */
-export function sendAppends(state: CoreState, leading: MasterState, follower: Follower): void {
+export function sendAppends(state: CoreState, leading: LeaderState, follower: Follower): void {
   if (follower.progress === 'files' || follower.isProbeSent) return;
   if (follower.next < state.log.firstVersion) {
-    askForFiles(state, follower);
+    requestSnapshot(state, follower);
     return;
   }
   if (follower.progress === 'probe') {
@@ -27,12 +27,12 @@ export function sendAppends(state: CoreState, leading: MasterState, follower: Fo
   while (follower.next <= sendLimit(state, leading) && follower.mayStream(state.settings))
     sendOne(state, leading, follower);
   // Appends carry the commit and final marks. If none is in flight, send new marks in a heartbeat.
-  const hasNews = follower.commitSent < state.commit || follower.finalSent < state.final;
-  if (follower.inFlightCount === 0 && hasNews) sendHeartbeat(state, follower);
+  const hasNewMarks = follower.commitSent < state.commit || follower.finalSent < state.final;
+  if (follower.inFlightCount === 0 && hasNewMarks) sendHeartbeat(state, follower);
 }
 
 /** Asks all replicas to sync up to `version` now. Heartbeats repeat the request. */
-export function wantFinal(state: CoreState, leading: MasterState, version: number): void {
+export function wantFinal(state: CoreState, leading: LeaderState, version: number): void {
   const wanted = Math.min(version, state.log.lastVersion);
   if (wanted <= state.wanted) return;
   state.wanted = wanted;
@@ -41,8 +41,8 @@ export function wantFinal(state: CoreState, leading: MasterState, version: numbe
 }
 
 /** Asks the driver to send a snapshot to a follower that cannot catch up from the log. */
-function askForFiles(state: CoreState, follower: Follower): void {
-  follower.becomeFiles();
+function requestSnapshot(state: CoreState, follower: Follower): void {
+  follower.becomeSnapshot();
   (state.draft.files ??= []).push(follower.id);
 }
 
@@ -50,19 +50,19 @@ function askForFiles(state: CoreState, follower: Follower): void {
  * The last version that may be sent. A config entry is sent only once it is durable locally, so the
  * leader cannot lose a config that others already use.
  */
-function sendLimit({ log, persisted }: CoreState, { unsentConfig }: MasterState): number {
+function sendLimit({ log, persisted }: CoreState, { unsentConfig }: LeaderState): number {
   return unsentConfig > persisted ? unsentConfig - 1 : log.lastVersion;
 }
 
-function sendOne(state: CoreState, leading: MasterState, follower: Follower): void {
+function sendOne(state: CoreState, leading: LeaderState, follower: Follower): void {
   const { log, settings, commit, final } = state;
   const from = follower.next;
   const limit = sendLimit(state, leading);
   let to = from - 1;
   let bytes = 0;
   if (from <= limit) {
-    const room = Math.min(settings.appendBytesMax, follower.roomBytes(settings));
-    ({ to, bytes } = log.take(from, room));
+    const maxBytes = Math.min(settings.appendBytesMax, follower.availableBytes(settings));
+    ({ to, bytes } = log.take(from, maxBytes));
     to = Math.min(to, limit);
   }
   state.draft.messages.push({
@@ -96,7 +96,7 @@ function termRuns({ log }: CoreState, from: number, to: number): readonly TermRu
 }
 
 /** Sends a heartbeat to every follower, and to the arbitrator if it is in use. */
-export function sendHeartbeats(state: CoreState, leading: MasterState): void {
+export function sendHeartbeats(state: CoreState, leading: LeaderState): void {
   for (const follower of leading.followers.values()) sendHeartbeat(state, follower);
   if (!usesArbitrator(currentConfig(state))) return;
   state.draft.messages.push({

@@ -24,39 +24,39 @@ import {
   isAlone,
   otherReplicas,
   type CoreState,
-  type MasterState,
+  type LeaderState,
 } from './state.ts';
-import { NOBODY, type ReplicaId } from './types.ts';
+import { NO_REPLICA, type ReplicaId } from './types.ts';
 
 /** Becomes a follower or learner without a known leader, in `term`. */
 export function becomeUnsynced(state: CoreState, term: number): void {
   assert(term >= state.term, 'terms never fall');
   if (term > state.term) {
     state.term = term;
-    state.votedFor = NOBODY;
+    state.votedFor = NO_REPLICA;
   }
-  follow(state, NOBODY);
+  follow(state, NO_REPLICA);
 }
 
 /** Becomes a follower or learner of `leader`, and resets the election timer. */
-export function becomeSlave(state: CoreState, term: number, master: ReplicaId): void {
+export function becomeFollower(state: CoreState, term: number, leader: ReplicaId): void {
   assert(term >= state.term, 'terms never fall');
-  if (term === state.term && state.master === master && state.role !== 'master') {
+  if (term === state.term && state.leader === leader && state.role !== 'master') {
     resetElection(state, state.settings.electionTicks, state.settings.electionTicks);
     return;
   }
   assert(
-    term > state.term || state.master === NOBODY || state.master === master,
-    'a term has one master',
+    term > state.term || state.leader === NO_REPLICA || state.leader === leader,
+    'a term has one leader',
   );
-  if (term > state.term) state.votedFor = NOBODY;
+  if (term > state.term) state.votedFor = NO_REPLICA;
   state.term = term;
   // Accepting a leader counts as a vote, so a replica that lost its stored vote cannot elect a
   // second leader in this term.
-  if (state.votedFor === NOBODY) state.votedFor = master;
-  state.unheardTicks = 0;
-  state.hasGivenWay = false;
-  follow(state, master);
+  if (state.votedFor === NO_REPLICA) state.votedFor = leader;
+  state.preCandidateTicks = 0;
+  state.hasDeferred = false;
+  follow(state, leader);
 }
 
 /**
@@ -74,7 +74,7 @@ export function mayCampaign(state: CoreState): boolean {
 
 /** Becomes a pre-candidate, without changing the term. */
 export function becomePreCandidate(state: CoreState): void {
-  assert(state.role !== 'master', 'a master does not campaign');
+  assert(state.role !== 'master', 'a leader does not campaign');
   leaveRole(state);
   state.role = 'preCandidate';
   state.votes.set(state.settings.id, true);
@@ -83,7 +83,7 @@ export function becomePreCandidate(state: CoreState): void {
 
 /** Increments the term and votes for itself. */
 export function becomeCandidate(state: CoreState, isTransfer: boolean): void {
-  assert(state.role !== 'master', 'a master does not campaign');
+  assert(state.role !== 'master', 'a leader does not campaign');
   leaveRole(state);
   state.role = 'candidate';
   state.term++;
@@ -94,15 +94,18 @@ export function becomeCandidate(state: CoreState, isTransfer: boolean): void {
 }
 
 /** Becomes leader, with every follower in the `probe` state. */
-export function becomeMaster(state: CoreState): void {
-  assert(state.role === 'candidate' || isAlone(state), 'a master was elected, or is alone');
+export function becomeLeader(state: CoreState): void {
+  assert(
+    state.role === 'candidate' || isAlone(state),
+    'a leader was elected, or is the only replica',
+  );
   const { log, voteInSync } = state;
   const { voters } = currentConfig(state);
   leaveRole(state);
   state.role = 'master';
-  state.master = state.settings.id;
-  state.unheardTicks = 0;
-  const leading: MasterState = {
+  state.leader = state.settings.id;
+  state.preCandidateTicks = 0;
+  const leading: LeaderState = {
     followers: new Map(),
     termStart: log.lastVersion + 1,
     heartbeatElapsed: 0,
@@ -111,14 +114,14 @@ export function becomeMaster(state: CoreState): void {
     isWriting: false,
     writingConfig: undefined,
     unsentConfig: 0,
-    transferTo: voters.includes(state.settings.id) ? NOBODY : voters[0]!,
+    transferTo: voters.includes(state.settings.id) ? NO_REPLICA : voters[0]!,
     transferElapsed: 0,
-    hasAbdicated: false,
+    hasSentTimeoutNow: false,
     waitingChange: undefined,
     waitingElapsed: 0,
     required: voters,
     registered: voteInSync,
-    asked: undefined,
+    requested: undefined,
     uncommitted: [],
     uncommittedBytes: 0,
   };
@@ -140,7 +143,7 @@ export function takeOver(state: CoreState): void {
   state.configs.push({ version: log.lastVersion, config });
   state.term = firstTermOfNextEpoch(state.term);
   state.votedFor = settings.id;
-  becomeMaster(state);
+  becomeLeader(state);
   state.leading!.isWriting = true;
   state.leading!.writingConfig = config;
   state.draft.write = [{ kind: 'config', config }];
@@ -161,7 +164,7 @@ export function adoptConfig(state: CoreState): void {
     return;
   }
   if (!isVoter) {
-    assert(voters.length === 1, 'a master without a vote is there for the only voter');
+    assert(voters.length === 1, 'a leader without a vote stands in for the sole voter');
     leading.transferTo = voters[0]!;
   }
   const others = otherReplicas(state);
@@ -173,7 +176,7 @@ export function adoptConfig(state: CoreState): void {
   leading.required = voters;
   // Cancel a transfer to a removed replica here: a single-replica group does not tick, so it would
   // never time out.
-  if (isVoter && !leading.followers.has(leading.transferTo)) leading.transferTo = NOBODY;
+  if (isVoter && !leading.followers.has(leading.transferTo)) leading.transferTo = NO_REPLICA;
 }
 
 /** Restarts the election timer with a timeout of `base` ticks plus a random 1 to `spread` ticks. */
@@ -184,10 +187,10 @@ export function resetElection(state: CoreState, base: number, spread: number): v
   state.electionSpread = spread;
 }
 
-function follow(state: CoreState, master: ReplicaId): void {
+function follow(state: CoreState, leader: ReplicaId): void {
   leaveRole(state);
   state.role = currentConfig(state).voters.includes(state.settings.id) ? 'follower' : 'learner';
-  state.master = master;
+  state.leader = leader;
   state.matched = 0;
   state.isCaughtUp = false;
   state.knownCommit = state.commit;
@@ -196,7 +199,7 @@ function follow(state: CoreState, master: ReplicaId): void {
 
 function leaveRole(state: CoreState): void {
   state.leading = undefined;
-  state.master = NOBODY;
+  state.leader = NO_REPLICA;
   state.isTransferCampaign = false;
   state.voteInSync = undefined;
   state.votes = new Map();

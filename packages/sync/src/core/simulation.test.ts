@@ -33,42 +33,42 @@ function randomEvent(model: Model, next: number): void {
   const ids = [...model.replicas.keys()];
   const id = pick(ids);
   const replica = model.replica(id);
-  const luck = random.next() * 1000;
-  if (luck < 500) {
+  const roll = random.next() * 1000;
+  if (roll < 500) {
     for (let count = Math.ceil(random.next() * 8); count > 0; count--) deliverOne(model);
-  } else if (luck < 600) {
+  } else if (roll < 600) {
     if (replica.isUp) replica.persist();
-  } else if (luck < 780) {
+  } else if (roll < 780) {
     model.tickAll();
-  } else if (luck < 800) {
+  } else if (roll < 800) {
     model.tick(id);
-  } else if (luck < 920) {
-    const writer = random.next() < 0.9 ? model.master : replica.isUp ? replica : undefined;
+  } else if (roll < 920) {
+    const writer = random.next() < 0.9 ? model.leader : replica.isUp ? replica : undefined;
     // A disk that refused an internal entry only rarely accepts a client's.
     if (writer?.isFull !== true || random.next() < 0.1) writer?.propose(`w${next}`);
-  } else if (luck < 935) {
+  } else if (roll < 935) {
     if (replica.isUp) replica.compact(Math.floor(random.next() * 4));
     replica.isFull = random.next() < 0.2;
-  } else if (luck < 950) {
+  } else if (roll < 950) {
     if (replica.isUp) replica.crash(random);
     if (random.next() < 0.5) replica.boot();
-  } else if (luck < 965) {
+  } else if (roll < 965) {
     if (!replica.isUp) replica.boot();
     if (random.next() < 0.1) model.restartArbitrator();
-  } else if (luck < 972) {
+  } else if (roll < 972) {
     if (random.next() < 0.5) isolate(model, id);
     else cutOne(model, id, pick([...ids, 0]));
-  } else if (luck < 982) {
+  } else if (roll < 982) {
     model.cut.clear();
-  } else if (luck < 988) {
-    model.master?.step({ kind: 'transfer', to: id });
-  } else if (luck < 992) {
-    model.master?.step({ kind: 'change', change: { kind: 'addLearner', id } });
-  } else if (luck < 996) {
+  } else if (roll < 988) {
+    model.leader?.step({ kind: 'transfer', to: id });
+  } else if (roll < 992) {
+    model.leader?.step({ kind: 'change', change: { kind: 'addLearner', id } });
+  } else if (roll < 996) {
     const isUsed = random.next() < 0.5;
-    model.master?.step({ kind: 'change', change: { kind: 'setArbitrator', isUsed } });
+    model.leader?.step({ kind: 'change', change: { kind: 'setArbitrator', isUsed } });
   } else {
-    model.master?.step({ kind: 'change', change: { kind: 'remove', id } });
+    model.leader?.step({ kind: 'change', change: { kind: 'remove', id } });
   }
 }
 
@@ -120,13 +120,13 @@ function heal(model: Model): void {
   for (let round = 0; round < 400; round++) {
     model.tickAll();
     model.stabilize();
-    const { master } = model;
-    if (round < 60 || master === undefined) continue;
-    const { config } = master.core.config;
+    const { leader } = model;
+    if (round < 60 || leader === undefined) continue;
+    const { config } = leader.core.config;
     const { learners } = config;
-    const last = master.log.lastVersion;
-    const isEven = replicas(config).every((id) => model.replica(id).core.commit === last);
-    if (isEven && learners.length === 0) return;
+    const last = leader.log.lastVersion;
+    const hasConverged = replicas(config).every((id) => model.replica(id).core.commit === last);
+    if (hasConverged && learners.length === 0) return;
   }
   const roles = [...model.replicas.values()].map(
     ({ id, core, log }) =>

@@ -9,9 +9,9 @@
 import type { Message } from '../messages/message.ts';
 import { replicas } from './config.ts';
 import type { Follower, Window } from './follower.ts';
-import type { AppendOrder, OwnEntry } from './step-types.ts';
+import type { AppendRange, InternalEntry } from './step-types.ts';
 import {
-  NOBODY,
+  NO_REPLICA,
   type Config,
   type ConfigAt,
   type ConfigChange,
@@ -43,14 +43,14 @@ export interface Draft {
   messages: Message[];
   superseded?: string;
   truncateAfter?: number;
-  append?: AppendOrder;
-  write?: OwnEntry[];
+  append?: AppendRange;
+  write?: InternalEntry[];
   files?: ReplicaId[];
   refused?: Refusal;
 }
 
 /** Raft's volatile leader state, created anew for each term in which the replica leads. */
-export interface MasterState {
+export interface LeaderState {
   readonly followers: Map<ReplicaId, Follower>;
   /**
    * The version of this term's first entry. Earlier entries are committed only together with it.
@@ -75,7 +75,7 @@ export interface MasterState {
    * Whether `timeoutNow` was sent in this term. The target may then be elected at any time, because
    * voters ignore a live leader during a transfer.
    */
-  hasAbdicated: boolean;
+  hasSentTimeoutNow: boolean;
   /**
    * A change that is accepted but not yet written. It may have to wait until the in-sync set
    * contains only the leader.
@@ -90,7 +90,7 @@ export interface MasterState {
   /** The in-sync set that the arbitrator last reported in this term. */
   registered: InSyncSet | undefined;
   /** The in-sync set that was sent to the arbitrator and is not confirmed yet. */
-  asked: InSyncSet | undefined;
+  requested: InSyncSet | undefined;
   /** The last version and size of each uncommitted batch. */
   uncommitted: { readonly version: number; readonly bytes: number }[];
   uncommittedBytes: number;
@@ -104,7 +104,7 @@ export interface CoreState {
   votedFor: ReplicaId;
   savedTerm: number;
   savedVote: ReplicaId;
-  master: ReplicaId;
+  leader: ReplicaId;
   configs: ConfigAt[];
   /**
    * Persisted on a majority, possibly only in page caches, so a power failure on several hosts can
@@ -136,7 +136,7 @@ export interface CoreState {
    * Ticks spent as pre-candidate since the last leader. Limits how long a sole voter waits for its
    * standby.
    */
-  unheardTicks: number;
+  preCandidateTicks: number;
   /** The randomized election timeout in ticks, or 0 if the next tick must choose one. */
   electionTimeout: number;
   /** The next timeout is `electionBase` plus a jitter of up to `electionSpread`. */
@@ -145,10 +145,10 @@ export interface CoreState {
   votes: Map<ReplicaId, boolean>;
   isTransferCampaign: boolean;
   /** Whether it has deferred to a replica with a newer log since it last followed a leader. */
-  hasGivenWay: boolean;
+  hasDeferred: boolean;
   /** The in-sync set that came with the arbitrator's vote. */
   voteInSync: InSyncSet | undefined;
-  leading: MasterState | undefined;
+  leading: LeaderState | undefined;
   /**
    * Peers that have sent nothing since their connection broke. A new leader does not wait for them.
    */
@@ -161,7 +161,7 @@ const MIB = 1024 * 1024;
  * The designated first leader of a new group waits this many ticks, plus one, so that the other
  * replicas can be created.
  */
-const FIRST_MASTER_TICKS = 1;
+const FIRST_LEADER_TICKS = 1;
 
 /** Returns the initial state: a follower or learner without a leader. */
 export function createState(start: CoreStart, options: CoreOptions): CoreState {
@@ -186,10 +186,10 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
     log: start.log,
     role: start.configs.at(-1)!.config.voters.includes(options.id) ? 'follower' : 'learner',
     term: Math.max(term, start.log.termOf(start.log.lastVersion)),
-    votedFor: start.log.termOf(start.log.lastVersion) > term ? NOBODY : votedFor,
+    votedFor: start.log.termOf(start.log.lastVersion) > term ? NO_REPLICA : votedFor,
     savedTerm: term,
     savedVote: votedFor,
-    master: NOBODY,
+    leader: NO_REPLICA,
     configs: [...start.configs],
     commit: start.commit,
     final: start.commit,
@@ -202,13 +202,13 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
     knownFinal: start.commit,
     isCaughtUp: false,
     electionElapsed: 0,
-    unheardTicks: 0,
+    preCandidateTicks: 0,
     electionTimeout: 0,
-    electionBase: leadsNow ? FIRST_MASTER_TICKS : electionTicks,
+    electionBase: leadsNow ? FIRST_LEADER_TICKS : electionTicks,
     electionSpread: leadsNow ? 0 : electionTicks,
     votes: new Map(),
     isTransferCampaign: false,
-    hasGivenWay: false,
+    hasDeferred: false,
     voteInSync: undefined,
     leading: undefined,
     lostPeers: new Set(),
@@ -240,7 +240,7 @@ export function otherReplicas(state: CoreState): readonly ReplicaId[] {
 
 /** Builds a refusal that names the known leader. */
 export function refusalOf(state: CoreState, reason: RefusalReason): Refusal {
-  return { reason, master: state.master };
+  return { reason, leader: state.leader };
 }
 
 /** Builds the envelope of an outgoing message. */

@@ -18,7 +18,7 @@ export type Input =
    * stepped before any other event. `jitter`, in [0, 1), randomizes election timeouts. A
    * single-replica group needs no ticks.
    */
-  | { readonly kind: 'tick'; readonly luck: number; readonly passed: number }
+  | { readonly kind: 'tick'; readonly jitter: number; readonly elapsedTicks: number }
   /**
    * A message arrived. The driver keeps the payloads of its entries until `Output.append` requests
    * them.
@@ -81,12 +81,12 @@ export type Input =
   | { readonly kind: 'transfer'; readonly to: ReplicaId };
 
 /** A log entry that Raft itself creates. The driver encodes it with a reserved record type. */
-export type OwnEntry =
+export type InternalEntry =
   | { readonly kind: 'noop' }
   | { readonly kind: 'config'; readonly config: Config };
 
 /** The entries of the stepped message that must be appended: versions `from` to `to`, inclusive. */
-export interface AppendOrder {
+export interface AppendRange {
   readonly from: number;
   readonly to: number;
 }
@@ -123,9 +123,9 @@ export interface Output {
   readonly superseded?: string;
   readonly hardState?: HardState;
   readonly truncateAfter?: number;
-  readonly append?: AppendOrder;
+  readonly append?: AppendRange;
   readonly messages: readonly Message[];
-  readonly write?: readonly OwnEntry[];
+  readonly write?: readonly InternalEntry[];
   readonly files?: readonly ReplicaId[];
   /** Set if a `change` or `transfer` is refused. */
   readonly refused?: Refusal;

@@ -16,7 +16,7 @@ export type ReplicaId = number;
 export const ARBITRATOR: ReplicaId = 0;
 
 /** Stands for no vote or no known leader. */
-export const NOBODY: ReplicaId = -1;
+export const NO_REPLICA: ReplicaId = -1;
 
 /**
  * A replica's role within the core. A learner replicates the log but is not a voter; a standby is a
@@ -208,5 +208,5 @@ export type RefusalReason =
 /** A refusal, with the known leader as a hint. */
 export interface Refusal {
   readonly reason: RefusalReason;
-  readonly master: ReplicaId;
+  readonly leader: ReplicaId;
 }

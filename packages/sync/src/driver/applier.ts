@@ -1,4 +1,4 @@
-import { OWN_TYPES, type LogRecord } from '@tdnode/wal';
+import { FIRST_INTERNAL_TYPE, type LogRecord } from '@tdnode/wal';
 import type { ReplicaLog } from './replica-log.ts';
 import type { StateMachine } from './state-machine.ts';
 
@@ -26,7 +26,7 @@ export class Applier {
     if (version <= this.applied) return;
     let run: LogRecord[] = [];
     for (const record of this.#log.read(this.applied + 1, version)) {
-      if (record.type < OWN_TYPES) run.push(record);
+      if (record.type < FIRST_INTERNAL_TYPE) run.push(record);
       if (run.length < RUN_RECORDS) continue;
       this.#machine.apply(run, record.version);
       this.applied = record.version;
@@ -40,14 +40,14 @@ export class Applier {
    * Rolls the machine back if it has applied entries above `version`, after which the log was
    * truncated.
    */
-  cutAfter(version: number): void {
+  truncateAfter(version: number): void {
     if (this.applied <= version) return;
-    const records = ownless(this.#log.read(this.#machine.filesVersion + 1, version));
+    const records = withoutInternal(this.#log.read(this.#machine.filesVersion + 1, version));
     this.#machine.rollback(version, records);
     this.applied = version;
   }
 }
 
-function* ownless(records: Iterable<LogRecord>): Generator<LogRecord, void> {
-  for (const record of records) if (record.type < OWN_TYPES) yield record;
+function* withoutInternal(records: Iterable<LogRecord>): Generator<LogRecord, void> {
+  for (const record of records) if (record.type < FIRST_INTERNAL_TYPE) yield record;
 }

@@ -16,7 +16,7 @@ import {
 } from '../core/arbitrator.ts';
 import { ARBITRATOR } from '../core/types.ts';
 import { decodeMessage } from '../messages/codec.ts';
-import { messageHead } from './frames.ts';
+import { encodeFrameHead } from './frames.ts';
 
 const MAGIC = 0x42_52_41_54;
 const HEADER_BYTES = 8;
@@ -68,20 +68,20 @@ export class Arbitrator {
     if (decoded === undefined || decoded.message.to !== ARBITRATOR) return;
     const { vgId, message } = decoded;
     const core = this.#cores.get(vgId) ?? this.#open(vgId, NEW_ARBITRATOR_STATE);
-    this.#carryOut(vgId, core.step({ kind: 'message', message }));
+    this.#execute(vgId, core.step({ kind: 'message', message }));
   }
 
   /** Advances the timers of all vgroups by one tick. */
   tick(): void {
-    for (const [vgId, core] of this.#cores) this.#carryOut(vgId, core.step({ kind: 'tick' }));
+    for (const [vgId, core] of this.#cores) this.#execute(vgId, core.step({ kind: 'tick' }));
   }
 
   /** Called when the connection to a dnode breaks. */
   peerLost(dnodeId: number): void {
     for (const [vgId, core] of this.#cores) {
-      const { master } = core;
-      if (dnodeOf(master) === dnodeId)
-        this.#carryOut(vgId, core.step({ kind: 'peerLost', peer: master }));
+      const { leader } = core;
+      if (dnodeOf(leader) === dnodeId)
+        this.#execute(vgId, core.step({ kind: 'peerLost', peer: leader }));
     }
   }
 
@@ -92,10 +92,10 @@ export class Arbitrator {
     return core;
   }
 
-  #carryOut(vgId: number, { state, messages }: ArbitratorOutput): void {
+  #execute(vgId: number, { state, messages }: ArbitratorOutput): void {
     const { fs, folder, send } = this.#services;
     if (state !== undefined) writeState(fs, folder, vgId, state);
-    for (const message of messages) send(dnodeOf(message.to), [messageHead(vgId, message)]);
+    for (const message of messages) send(dnodeOf(message.to), [encodeFrameHead(vgId, message)]);
   }
 }
 

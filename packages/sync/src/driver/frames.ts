@@ -12,7 +12,7 @@ import { checkRecords, type ReplicaLog } from './replica-log.ts';
 import type { SendLane } from '../transport/send-queue.ts';
 
 /** Frame kinds from this one on belong to snapshot transfers and refills. */
-export const RESTORE_KINDS = 64;
+export const FIRST_SNAPSHOT_KIND = 64;
 
 /** The offset of the kind byte in a frame. */
 const KIND_OFFSET = 4;
@@ -25,15 +25,15 @@ export interface ReplicaFrame {
 }
 
 /** Whether the frame belongs to a snapshot transfer or a refill. */
-export function isRestoreFrame(frame: Uint8Array): boolean {
-  return (frame[KIND_OFFSET] ?? 0) >= RESTORE_KINDS;
+export function isSnapshotFrame(frame: Uint8Array): boolean {
+  return (frame[KIND_OFFSET] ?? 0) >= FIRST_SNAPSHOT_KIND;
 }
 
 /** A scratch buffer. Each message is encoded here and then copied at its exact length. */
 const writer = new ByteWriter(256);
 
 /** Encodes a message with its padding, without records. */
-export function messageHead(vgId: number, message: Message): Uint8Array<ArrayBuffer> {
+export function encodeFrameHead(vgId: number, message: Message): Uint8Array<ArrayBuffer> {
   writer.reset();
   encodeMessage(writer, vgId, message);
   writer.align(8);
@@ -49,7 +49,7 @@ export function frameParts(
   message: Message,
   log: Pick<ReplicaLog, 'bytes'>,
 ): readonly Uint8Array[] | undefined {
-  const head = messageHead(vgId, message);
+  const head = encodeFrameHead(vgId, message);
   if (message.kind !== 'append' || message.prevVersion === message.lastVersion) return [head];
   try {
     return [head, ...log.bytes(message.prevVersion + 1, message.lastVersion)];

@@ -1,9 +1,9 @@
 /** Reads the folder of a replica that is not open, without modifying it. */
 import { ByteReader, CorruptionError, type FileSystem } from '@tdnode/common';
-import { firstLogVersion, visitSound } from '@tdnode/wal';
+import { firstLogVersion, visitIntactRecords } from '@tdnode/wal';
 import { decodeConfig } from '../core/config-codec.ts';
 import type { Config } from '../core/types.ts';
-import { OwnRecordType } from './replica-log.ts';
+import { InternalRecordType } from './replica-log.ts';
 import { loadState } from './replica-state.ts';
 
 /** The membership and log range found in a replica's folder. */
@@ -23,17 +23,18 @@ export interface ReplicaSummary {
 export function inspectReplica(fs: FileSystem, folder: string): ReplicaSummary | undefined {
   const state = loadState(fs, folder);
   if (state === undefined) return undefined;
-  const anchor = state.anchors.at(-1)!;
-  let { config } = anchor.config;
-  let lastVersion = anchor.version;
-  visitSound(fs, `${folder}/wal`, ({ version, type, payload }) => {
-    if (version <= anchor.version) return;
+  const snapshotMeta = state.snapshotMetas.at(-1)!;
+  let { config } = snapshotMeta.config;
+  let lastVersion = snapshotMeta.version;
+  visitIntactRecords(fs, `${folder}/wal`, ({ version, type, payload }) => {
+    if (version <= snapshotMeta.version) return;
     lastVersion = version;
-    if (type === OwnRecordType.config) config = decodeConfig(new ByteReader(payload));
+    if (type === InternalRecordType.config) config = decodeConfig(new ByteReader(payload));
   });
   // Opening a log removes flushed segments but leaves their snapshot metadata.
   const first = fs.exists(`${folder}/wal`) ? firstLogVersion(fs, `${folder}/wal`) : undefined;
-  const start = state.anchors.find(({ version }) => version >= (first ?? 0) - 1) ?? anchor;
+  const start =
+    state.snapshotMetas.find(({ version }) => version >= (first ?? 0) - 1) ?? snapshotMeta;
   return { config, lastVersion, logStart: start.version };
 }
 

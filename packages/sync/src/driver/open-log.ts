@@ -1,19 +1,19 @@
 import { CorruptionError, dnodeOf, type Clock, type FileSystem, type Logger } from '@tdnode/common';
 import { Log, repairLogWithoutLoss } from '@tdnode/wal';
 import { replicas } from '../core/config.ts';
-import { NOBODY, type Config, type ReplicaId } from '../core/types.ts';
+import { NO_REPLICA, type Config, type ReplicaId } from '../core/types.ts';
 import { ReplicaLog } from './replica-log.ts';
 import type { StateMachine } from './state-machine.ts';
 import {
   STATE_FILE,
   loadState,
   saveState,
-  type Anchor,
+  type SnapshotMeta,
   type ReplicaState,
 } from './replica-state.ts';
 
 /** The arguments of `openLog`. */
-export interface OpenLog {
+export interface OpenLogOptions {
   readonly fs: FileSystem;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -49,30 +49,31 @@ export interface OpenedLog {
  * - A single-replica group saves metadata only when the term or config changes (see `StateFile`),
  *   so the last saved term and config also apply at its flushed version.
  */
-export function openLog(options: OpenLog): OpenedLog {
+export function openLog(options: OpenLogOptions): OpenedLog {
   const { fs, folder, machine } = options;
   const { filesVersion } = machine;
   // The previous process may have been killed between a rename and its sync, so make the folder
   // durable before reading it.
   fs.syncFolder(folder);
-  const found = ownState(options, loadState(fs, folder) ?? firstState(options));
-  const noted = found.anchors.findLast(({ version }) => version === filesVersion);
-  const last = found.anchors.at(-1)!;
-  if (noted === undefined && !isOnly(last.config.config, found.owner))
+  const found = withCheckedOwner(options, loadState(fs, folder) ?? initialState(options));
+  const saved = found.snapshotMetas.findLast(({ version }) => version === filesVersion);
+  const last = found.snapshotMetas.at(-1)!;
+  if (saved === undefined && !isOnlyMember(last.config.config, found.owner))
     throw new CorruptionError(
       `${folder}/${STATE_FILE}`,
       0,
       `no record of version ${filesVersion}, where the data files end`,
     );
-  const anchor = noted ?? { ...last, version: filesVersion };
-  const older = found.anchors.filter(({ version }) => version < filesVersion);
-  const state = { ...found, anchors: [...older, anchor] };
+  const snapshotMeta = saved ?? { ...last, version: filesVersion };
+  const older = found.snapshotMetas.filter(({ version }) => version < filesVersion);
+  const state = { ...found, snapshotMetas: [...older, snapshotMeta] };
   if (last.version > filesVersion) saveState(fs, folder, state);
-  const log = openWal(options, !isOnly(last.config.config, found.owner));
+  const log = openWal(options, !isOnlyMember(last.config.config, found.owner));
   log.raiseTime(state.snapshotTime ?? 0);
   try {
-    if (noted !== undefined && contradicts(log, noted)) log.reset(filesVersion);
-    const base = state.anchors.find(({ version }) => version >= log.firstVersion - 1) ?? anchor;
+    if (saved !== undefined && contradicts(log, saved)) log.reset(filesVersion);
+    const base =
+      state.snapshotMetas.find(({ version }) => version >= log.firstVersion - 1) ?? snapshotMeta;
     return { state, log: new ReplicaLog(log, base) };
   } catch (error) {
     log.close();
@@ -84,14 +85,14 @@ export function openLog(options: OpenLog): OpenedLog {
  * Opens the WAL. A replica with peers automatically repairs damage that loses no record, because it
  * could not vote otherwise.
  */
-function openWal(options: OpenLog, hasPeers: boolean): Log {
+function openWal(options: OpenLogOptions, hasPeers: boolean): Log {
   const { fs, folder, clock, logger, segmentBytes, machine } = options;
   const open = (keepsFlushed = false): Log =>
     Log.open(fs, `${folder}/wal`, {
       clock,
       logger,
       keepsFlushed,
-      committedVersion: machine.filesVersion,
+      flushedVersion: machine.filesVersion,
       ...(segmentBytes === undefined ? {} : { segmentBytes }),
     });
   try {
@@ -111,16 +112,16 @@ function openWal(options: OpenLog, hasPeers: boolean): Log {
 }
 
 /** The state of a newly created group. */
-function firstState({ id, config }: OpenLog): ReplicaState {
+function initialState({ id, config }: OpenLogOptions): ReplicaState {
   return {
     owner: id,
-    hardState: { term: 0, votedFor: NOBODY },
-    anchors: [{ version: 0, term: 0, config: { version: 0, config } }],
+    hardState: { term: 0, votedFor: NO_REPLICA },
+    snapshotMetas: [{ version: 0, term: 0, config: { version: 0, config } }],
   };
 }
 
 /** Whether replica `id` is the group's only member. */
-function isOnly(config: Config, id: ReplicaId): boolean {
+function isOnlyMember(config: Config, id: ReplicaId): boolean {
   return replicas(config).length === 1 && config.voters[0] === id;
 }
 
@@ -128,7 +129,7 @@ function isOnly(config: Config, id: ReplicaId): boolean {
  * Fills in and checks the state's owner. A state file of another dnode means that its folder was
  * copied, and two replicas with one identity and vote would break majority overlap.
  */
-function ownState({ folder, id }: OpenLog, state: ReplicaState): ReplicaState {
+function withCheckedOwner({ folder, id }: OpenLogOptions, state: ReplicaState): ReplicaState {
   const owner = state.owner === 0 ? dnodeOf(id) : state.owner;
   if (dnodeOf(owner) === dnodeOf(id)) return { ...state, owner };
   const what = `this is the copy of dnode ${dnodeOf(owner)}, and this is dnode ${dnodeOf(id)}`;
@@ -136,7 +137,7 @@ function ownState({ folder, id }: OpenLog, state: ReplicaState): ReplicaState {
 }
 
 /** Whether the log conflicts with the flushed files that the snapshot metadata describes. */
-function contradicts(log: Log, { version, term }: Anchor): boolean {
+function contradicts(log: Log, { version, term }: SnapshotMeta): boolean {
   if (log.firstVersion <= version) return log.termOf(version) !== term;
   return log.lastVersion > version && log.termOf(version + 1) < term;
 }

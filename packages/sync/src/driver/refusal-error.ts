@@ -15,11 +15,11 @@ const ERRORS: Readonly<Record<RefusalReason, readonly [number, string]>> = {
 };
 
 /** The error for a refused proposal or change. Nothing was written. */
-export function refusalError({ reason, master }: Refusal): TaosError {
+export function refusalError({ reason, leader }: Refusal): TaosError {
   const [code, text] = ERRORS[reason];
   const hint =
-    reason === 'notMaster' && master >= 0
-      ? `; the last known master is dnode ${dnodeOf(master)}`
+    reason === 'notMaster' && leader >= 0
+      ? `; the last known master is dnode ${dnodeOf(leader)}`
       : '';
   return new TaosError(code as never, undefined, { detail: `${text}${hint}` });
 }

@@ -7,15 +7,15 @@ import {
   type Log,
   type LogRecord,
 } from '@tdnode/wal';
-import type { AppendOrder } from '../core/step-types.ts';
+import type { AppendRange } from '../core/step-types.ts';
 import { decodeConfig } from '../core/config-codec.ts';
 import type { ConfigAt, LogView } from '../core/types.ts';
 import { RecordTail, recordsOf } from './record-tail.ts';
 import { isRefusal } from './refusal-error.ts';
-import type { Anchor } from './replica-state.ts';
+import type { SnapshotMeta } from './replica-state.ts';
 
 /** The record types of Raft's internal entries. State machines use lower ones. */
-export const OwnRecordType = { noop: 0xf0, config: 0xf1 } as const;
+export const InternalRecordType = { noop: 0xf0, config: 0xf1 } as const;
 
 /** The approximate size of one read from the WAL. */
 const READ_BYTES = 4 * 1024 * 1024;
@@ -37,9 +37,9 @@ export class ReplicaLog implements LogView {
    * started.
    */
   #sealedTo: number | undefined;
-  base: Anchor;
+  base: SnapshotMeta;
 
-  constructor(log: Log, base: Anchor) {
+  constructor(log: Log, base: SnapshotMeta) {
     this.log = log;
     this.base = base;
   }
@@ -76,10 +76,10 @@ export class ReplicaLog implements LogView {
   /** The config of `base`, followed by the log's config entries. */
   configs(): ConfigAt[] {
     const configs = [this.base.config];
-    for (const version of this.log.ownedVersions()) {
+    for (const version of this.log.internalVersions()) {
       if (version <= this.base.version) continue;
       for (const record of this.read(version, version)) {
-        if (record.type === OwnRecordType.config) configs.push(configOf(record, this.log));
+        if (record.type === InternalRecordType.config) configs.push(configOf(record, this.log));
       }
     }
     return configs;
@@ -99,7 +99,7 @@ export class ReplicaLog implements LogView {
    * Appends the records [from, to] of a validated frame in one write. Throws TaosError if the disk
    * refuses it.
    */
-  append(records: Uint8Array<ArrayBuffer>, { from, to }: AppendOrder): void {
+  append(records: Uint8Array<ArrayBuffer>, { from, to }: AppendRange): void {
     const { log } = this;
     assert(from === log.lastVersion + 1, 'entries follow the log');
     log.beginBatch();
@@ -137,9 +137,9 @@ export class ReplicaLog implements LogView {
    * Drops whole segments below `version`. `saveBase` is called first, to save the snapshot metadata
    * for the new start of the log.
    */
-  dropBefore(version: number, noteBase: (version: number) => Anchor): void {
+  dropBefore(version: number, saveBase: (version: number) => SnapshotMeta): void {
     const last = this.log.firstVersionAfterDrop(version) - 1;
-    if (last > this.base.version) this.base = noteBase(last);
+    if (last > this.base.version) this.base = saveBase(last);
     this.log.dropBefore(version);
   }
 
@@ -151,7 +151,7 @@ export class ReplicaLog implements LogView {
   }
 
   /** Discards the log and continues after the snapshot that `base` describes. */
-  reset(base: Anchor): void {
+  reset(base: SnapshotMeta): void {
     this.log.reset(base.version);
     this.#tail.clear();
     this.#damage = undefined;

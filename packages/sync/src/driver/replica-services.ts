@@ -3,7 +3,7 @@ import type { SendLane } from '../transport/send-queue.ts';
 import type { Clock, FileSystem, Logger, Random } from '@tdnode/common';
 import type { ReplicaCore } from '../core/core.ts';
 import type { Config, CoreOptions, CoreStart, ReplicaId } from '../core/types.ts';
-import type { Bandwidth } from '../restore/bandwidth.ts';
+import type { Bandwidth } from '../snapshot/bandwidth.ts';
 import type { StateMachine } from './state-machine.ts';
 
 /** The part of the core's API that the driver uses. */
@@ -14,14 +14,14 @@ export type Core = Pick<
   | 'refusal'
   | 'role'
   | 'term'
-  | 'master'
+  | 'leader'
   | 'commit'
   | 'final'
   | 'synced'
   | 'wanted'
   | 'config'
   | 'configAt'
-  | 'wantsFiles'
+  | 'needsSnapshot'
   | 'isAlone'
   | 'isReadable'
   | 'keepLogFrom'

@@ -9,7 +9,7 @@ const config = { version: 0, config: { voters: [1, 2], learners: [], arbitrator:
 const example: ReplicaState = {
   owner: 65_538,
   hardState: { term: 7, votedFor: 2 },
-  anchors: [{ version: 5, term: 3, config }],
+  snapshotMetas: [{ version: 5, term: 3, config }],
 };
 
 test('the example of docs/format/replica.md', () => {

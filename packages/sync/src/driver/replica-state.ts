@@ -14,7 +14,7 @@ import type { ConfigAt, HardState, ReplicaId } from '../core/types.ts';
 /**
  * Raft's snapshot metadata: the last included version, its term, and the config in effect there.
  */
-export interface Anchor {
+export interface SnapshotMeta {
   readonly version: number;
   readonly term: number;
   readonly config: ConfigAt;
@@ -29,7 +29,7 @@ export interface ReplicaState {
   readonly owner: ReplicaId;
   readonly hardState: HardState;
   /** Sorted by version and never empty. The first describes the start of the log. */
-  readonly anchors: readonly Anchor[];
+  readonly snapshotMetas: readonly SnapshotMeta[];
   /** An upper bound on the write times in the last received snapshot. Omitted if there was none. */
   readonly snapshotTime?: number;
 }
@@ -162,17 +162,22 @@ function readCopy(path: string, bytes: Uint8Array, at: number): Copy | Corruptio
     return new CorruptionError(path, at + 8, 'checksum mismatch');
   const sequence = isOld ? 0 : reader.f64();
   const hardState = { term: reader.f64(), votedFor: reader.i32() };
-  const anchors = Array.from({ length: reader.u8() }, () => readAnchor(reader));
+  const snapshotMetas = Array.from({ length: reader.u8() }, () => readSnapshotMeta(reader));
   const snapshotTime = format === FORMAT_VERSION ? reader.f64() : 0;
-  if (reader.error !== undefined || anchors.length === 0)
+  if (reader.error !== undefined || snapshotMetas.length === 0)
     return new CorruptionError(path, at + reader.offset, reader.error ?? 'no snapshot metadata');
-  const state = { owner, hardState, anchors, ...(snapshotTime === 0 ? {} : { snapshotTime }) };
+  const state = {
+    owner,
+    hardState,
+    snapshotMetas,
+    ...(snapshotTime === 0 ? {} : { snapshotTime }),
+  };
   return { state, sequence, at };
 }
 
 /** Encodes one copy, padded with zeros. */
 export function encodeState(
-  { owner, hardState, anchors, snapshotTime = 0 }: ReplicaState,
+  { owner, hardState, snapshotMetas, snapshotTime = 0 }: ReplicaState,
   sequence: number,
 ): Uint8Array {
   const body = new ByteWriter(COPY_BYTES);
@@ -180,8 +185,8 @@ export function encodeState(
   body.f64(sequence);
   body.f64(hardState.term);
   body.i32(hardState.votedFor);
-  body.u8(anchors.length);
-  for (const anchor of anchors) writeAnchor(body, anchor);
+  body.u8(snapshotMetas.length);
+  for (const snapshotMeta of snapshotMetas) writeSnapshotMeta(body, snapshotMeta);
   body.f64(snapshotTime);
   const copy = new Uint8Array(COPY_BYTES);
   copy.set(body.view(), CHECKED_OFFSET);
@@ -194,7 +199,10 @@ export function encodeState(
 }
 
 /** Writes the version, the term and the config's version (each f64), followed by the config. */
-export function writeAnchor(writer: ByteWriter, { version, term, config }: Anchor): void {
+export function writeSnapshotMeta(
+  writer: ByteWriter,
+  { version, term, config }: SnapshotMeta,
+): void {
   writer.f64(version);
   writer.f64(term);
   writer.f64(config.version);
@@ -202,7 +210,7 @@ export function writeAnchor(writer: ByteWriter, { version, term, config }: Ancho
 }
 
 /** Reads what `writeSnapshotMeta` wrote. The caller must check `reader.error`. */
-export function readAnchor(reader: ByteReader): Anchor {
+export function readSnapshotMeta(reader: ByteReader): SnapshotMeta {
   const version = reader.f64();
   const term = reader.f64();
   return { version, term, config: { version: reader.f64(), config: decodeConfig(reader) } };

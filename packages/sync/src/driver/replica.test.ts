@@ -11,8 +11,8 @@ import {
   assertNothingOpen,
 } from '@tdnode/testkit';
 import { RECORD_HEADER_BYTES, readRecordHeader, recordBytes, type LogRecord } from '@tdnode/wal';
-import { NOBODY, type ReplicaId } from '../core/types.ts';
-import { messageHead, readFrame } from './frames.ts';
+import { NO_REPLICA, type ReplicaId } from '../core/types.ts';
+import { encodeFrameHead, readFrame } from './frames.ts';
 import type { ReplicaOptions } from './replica-services.ts';
 import { Replica } from './replica.ts';
 import type { StateMachine } from './state-machine.ts';
@@ -24,10 +24,10 @@ class Machine implements StateMachine {
   readonly events: string[] = [];
   acknowledged = 0;
   /** The number of `unsynced` calls. */
-  told = 0;
+  unsyncedCalls = 0;
 
   unsynced(): void {
-    this.told++;
+    this.unsyncedCalls++;
   }
   apply(records: readonly LogRecord[]): void {
     for (const { payload } of records) this.applied.push(payload[0]!);
@@ -112,7 +112,7 @@ class Host {
 }
 
 /** Delivers frames and persists until no more are sent. */
-function talk(hosts: readonly Host[]): void {
+function exchange(hosts: readonly Host[]): void {
   for (let isQuiet = false; !isQuiet;) {
     isQuiet = true;
     for (const host of hosts) {
@@ -133,7 +133,7 @@ function pair(options: Partial<ReplicaOptions> = {}): [Host, Host] {
   ];
   for (let i = 0; i < 100 && hosts.every(({ replica }) => replica.role !== 'master'); i++) {
     hosts[0].replica.tick();
-    talk(hosts);
+    exchange(hosts);
   }
   expect(hosts[0].replica.role).toBe('master');
   return hosts;
@@ -155,13 +155,13 @@ test('a single replica leads immediately, with one write per batch and one sync 
 });
 
 test("records keep the leader's write time, which never goes back", () => {
-  const [master, slave] = pair();
-  const start = master.clock.now();
-  slave.clock.jump(-60_000);
+  const [leader, follower] = pair();
+  const start = leader.clock.now();
+  follower.clock.jump(-60_000);
   for (const step of [5, -1000, 2000]) {
-    master.clock.jump(step);
-    master.write(1);
-    talk([master, slave]);
+    leader.clock.jump(step);
+    leader.write(1);
+    exchange([leader, follower]);
   }
   const lastTimes = ({ disk }: Host, count: number) => {
     const bytes = disk.readFile(`/wal/${disk.list('/wal')[0]}`);
@@ -171,8 +171,8 @@ test("records keep the leader's write time, which never goes back", () => {
     );
     return starts.map((at) => (readRecordHeader(bytes, at) as { time: number }).time - start);
   };
-  expect(lastTimes(master, 3)).toEqual([5, 5, 1005]);
-  expect(lastTimes(slave, 3)).toEqual([5, 5, 1005]);
+  expect(lastTimes(leader, 3)).toEqual([5, 5, 1005]);
+  expect(lastTimes(follower, 3)).toEqual([5, 5, 1005]);
 
   const alone = new Host(1);
   alone.clock.jump(500);
@@ -184,40 +184,40 @@ test("records keep the leader's write time, which never goes back", () => {
 });
 
 test('a write is sent before it is synced, and acknowledged once the follower has it', () => {
-  const [master, slave] = pair();
-  const before = master.fs.operations;
-  master.write(7);
-  expect(master.fs.operations - before).toBe(1);
-  expect(master.sent).toHaveLength(1);
-  const version = master.replica.lastVersion;
-  master.replica.persist();
-  expect(master.machine.acknowledged).toBeLessThan(version);
-  talk([master, slave]);
-  expect(master.machine.acknowledged).toBe(version);
-  for (let i = 0; i < 4; i++) master.replica.tick();
-  talk([master, slave]);
-  expect(slave.machine.applied).toEqual([7]);
+  const [leader, follower] = pair();
+  const before = leader.fs.operations;
+  leader.write(7);
+  expect(leader.fs.operations - before).toBe(1);
+  expect(leader.sent).toHaveLength(1);
+  const version = leader.replica.lastVersion;
+  leader.replica.persist();
+  expect(leader.machine.acknowledged).toBeLessThan(version);
+  exchange([leader, follower]);
+  expect(leader.machine.acknowledged).toBe(version);
+  for (let i = 0; i < 4; i++) leader.replica.tick();
+  exchange([leader, follower]);
+  expect(follower.machine.applied).toEqual([7]);
 });
 
 test('a leader whose sync outlasts the election timeout steps down without acknowledging', () => {
   const config = { voters: [1, 2, 3], learners: [], arbitrator: false };
   const hosts = [1, 2, 3].map((id) => new Host(id, { config, quorum: 1 }));
-  const master = hosts[0]!;
-  for (let i = 0; i < 100 && master.replica.role !== 'master'; i++) {
-    master.replica.tick();
-    talk(hosts);
+  const leader = hosts[0]!;
+  for (let i = 0; i < 100 && leader.replica.role !== 'master'; i++) {
+    leader.replica.tick();
+    exchange(hosts);
   }
-  master.write(7);
-  master.replica.persist();
-  expect(master.machine.acknowledged).toBe(master.replica.lastVersion);
-  master.write(8);
-  master.fs.onOperation = (operation) => {
-    if (operation === 'sync') master.clock.advance(5000);
+  leader.write(7);
+  leader.replica.persist();
+  expect(leader.machine.acknowledged).toBe(leader.replica.lastVersion);
+  leader.write(8);
+  leader.fs.onOperation = (operation) => {
+    if (operation === 'sync') leader.clock.advance(5000);
   };
-  master.replica.persist();
-  expect(master.replica.role).toBe('unsynced');
-  expect(master.machine.acknowledged).toBe(master.replica.lastVersion - 1);
-  expect(master.machine.events.at(-2)).toBe('reject');
+  leader.replica.persist();
+  expect(leader.replica.role).toBe('unsynced');
+  expect(leader.machine.acknowledged).toBe(leader.replica.lastVersion - 1);
+  expect(leader.machine.events.at(-2)).toBe('reject');
 });
 
 test('a former leader serves no reads while it has applied uncommitted entries', () => {
@@ -226,12 +226,12 @@ test('a former leader serves no reads while it has applied uncommitted entries',
   const old = hosts[0]!;
   for (let i = 0; i < 100 && old.replica.role !== 'master'; i++) {
     old.replica.tick();
-    talk(hosts);
+    exchange(hosts);
   }
   const { commit, term } = old.replica;
   old.write(7);
   old.sent.length = 0;
-  const question = {
+  const probe = {
     kind: 'append',
     from: 2,
     to: 1,
@@ -244,27 +244,27 @@ test('a former leader serves no reads while it has applied uncommitted entries',
     terms: [],
     configs: [],
   } as const;
-  old.replica.receive(messageHead(2, question));
+  old.replica.receive(encodeFrameHead(2, probe));
   expect(old.replica.role).toBe('slave');
   expect(old.replica.applied).toBeGreaterThan(commit);
   expect(old.replica.isReadable).toBe(false);
 });
 
 test('a config written at the end of a slow sync is sent only after its own sync', () => {
-  const [master] = pair({ hasArbitrator: true });
+  const [leader] = pair({ hasArbitrator: true });
   const configsSent = (): number =>
-    master.sent.filter(({ frame }) => {
+    leader.sent.filter(({ frame }) => {
       const message = readFrame(frame, 2)?.message;
       return message?.kind === 'append' && message.configs.length > 0;
     }).length;
-  master.write(7);
+  leader.write(7);
   const sentBefore: number[] = [];
-  master.fs.onOperation = (operation) => {
+  leader.fs.onOperation = (operation) => {
     if (operation !== 'sync') return;
-    master.clock.advance(300);
+    leader.clock.advance(300);
     sentBefore.push(configsSent());
   };
-  master.replica.persist();
+  leader.replica.persist();
   expect(sentBefore).toEqual([0, 0]);
   expect(configsSent()).toBe(1);
 });
@@ -295,78 +295,78 @@ test('acknowledges after a background sync, and writes made meanwhile share the 
 });
 
 test('a follower does not acknowledge entries before they are persisted', () => {
-  const [master, slave] = pair();
-  master.write(7);
-  for (const { frame } of master.sent.splice(0)) slave.replica.receive(frame);
-  expect(slave.sent).toEqual([]);
-  slave.replica.persist();
-  expect(slave.sent).toHaveLength(1);
+  const [leader, follower] = pair();
+  leader.write(7);
+  for (const { frame } of leader.sent.splice(0)) follower.replica.receive(frame);
+  expect(follower.sent).toEqual([]);
+  follower.replica.persist();
+  expect(follower.sent).toHaveLength(1);
 });
 
 test('walLevel 1: a follower schedules a sync of appended entries before they are committed', () => {
-  const [master, slave] = pair({ durability: 'written' });
-  slave.machine.told = 0;
-  master.write(7);
-  for (const { frame } of master.sent.splice(0)) slave.replica.receive(frame);
-  slave.replica.persist();
-  expect([slave.machine.applied, slave.machine.told]).toEqual([[], 1]);
+  const [leader, follower] = pair({ durability: 'written' });
+  follower.machine.unsyncedCalls = 0;
+  leader.write(7);
+  for (const { frame } of leader.sent.splice(0)) follower.replica.receive(frame);
+  follower.replica.persist();
+  expect([follower.machine.applied, follower.machine.unsyncedCalls]).toEqual([[], 1]);
 });
 
 test('walLevel 1: a write commits without a sync, and any replica can request that it become final', () => {
   const config = { voters: [1, 2, 3], learners: [], arbitrator: false };
   const hosts = [1, 2, 3].map((id) => new Host(id, { config, quorum: 2, durability: 'written' }));
-  const [master, , late] = hosts as [Host, Host, Host];
-  for (let i = 0; i < 100 && master.replica.role !== 'master'; i++) {
-    master.replica.tick();
-    talk(hosts);
+  const [leader, , late] = hosts as [Host, Host, Host];
+  for (let i = 0; i < 100 && leader.replica.role !== 'master'; i++) {
+    leader.replica.tick();
+    exchange(hosts);
   }
   const syncs: string[] = [];
   late.fs.onOperation = (operation) => {
     if (operation === 'sync') syncs.push(operation);
   };
-  master.replica.tick(); // its first heartbeat asks for the sync of the term's first entry
-  talk(hosts);
+  leader.replica.tick(); // its first heartbeat asks for the sync of the term's first entry
+  exchange(hosts);
   syncs.length = 0;
-  master.write(7);
-  talk(hosts);
-  expect(late.replica.lastVersion).toBe(master.replica.lastVersion);
+  leader.write(7);
+  exchange(hosts);
+  expect(late.replica.lastVersion).toBe(leader.replica.lastVersion);
   expect(syncs).toEqual([]);
-  const { lastVersion } = master.replica;
-  expect(master.machine.acknowledged).toBe(lastVersion);
-  master.replica.sync();
-  master.replica.persist();
-  expect(master.replica.finalVersion).toBe(lastVersion - 1);
+  const { lastVersion } = leader.replica;
+  expect(leader.machine.acknowledged).toBe(lastVersion);
+  leader.replica.sync();
+  leader.replica.persist();
+  expect(leader.replica.finalVersion).toBe(lastVersion - 1);
   late.replica.requestFinal(lastVersion);
   for (let i = 0; i < 3; i++) {
-    master.replica.tick();
-    talk(hosts);
+    leader.replica.tick();
+    exchange(hosts);
   }
   expect(hosts.map(({ replica }) => replica.finalVersion)).toEqual(hosts.map(() => lastVersion));
   expect(syncs).toEqual(['sync']);
 });
 
 test('a frame with a flipped bit is dropped, and the entry is resent', () => {
-  const [master, slave] = pair();
-  master.write(7);
-  const { frame } = master.sent.splice(0)[0]!;
-  const last = slave.replica.lastVersion;
+  const [leader, follower] = pair();
+  leader.write(7);
+  const { frame } = leader.sent.splice(0)[0]!;
+  const last = follower.replica.lastVersion;
   for (let at = frame.length - recordBytes(8); at < frame.length; at++) {
     const damaged = new Uint8Array(frame);
     damaged[at]! ^= 16;
-    slave.replica.receive(damaged);
-    expect(slave.replica.lastVersion).toBe(last);
+    follower.replica.receive(damaged);
+    expect(follower.replica.lastVersion).toBe(last);
   }
   for (let i = 0; i < 20; i++) {
-    master.replica.tick();
-    talk([master, slave]);
+    leader.replica.tick();
+    exchange([leader, follower]);
   }
-  expect(slave.replica.lastVersion).toBe(master.replica.lastVersion);
+  expect(follower.replica.lastVersion).toBe(leader.replica.lastVersion);
 });
 
 test('a follower refuses writes and names the leader', () => {
-  const [, slave] = pair();
-  expect(() => slave.write(1)).toThrow(TaosError);
-  expect(slave.replica.refusal()).toEqual({ reason: 'notMaster', master: 1 });
+  const [, follower] = pair();
+  expect(() => follower.write(1)).toThrow(TaosError);
+  expect(follower.replica.refusal()).toEqual({ reason: 'notMaster', leader: 1 });
 });
 
 test('a full disk refuses the batch without stopping the replica', () => {
@@ -379,50 +379,50 @@ test('a full disk refuses the batch without stopping the replica', () => {
 });
 
 test('a new leader applies its whole log immediately, even if it cannot write', () => {
-  const [master, slave] = pair({ hasArbitrator: true });
-  master.write(7);
-  for (const { frame } of master.sent.splice(0)) slave.replica.receive(frame);
-  for (const { replica } of [master, slave]) replica.persist();
-  for (const { frame } of slave.sent.splice(0)) master.replica.receive(frame);
-  master.sent.length = 0;
-  expect(master.machine.acknowledged).toBe(master.replica.lastVersion);
-  expect(slave.machine.applied).toEqual([]);
-  slave.fs.fail({ operation: 'write', code: 'ENOSPC', times: 1000, pathPart: '.log' });
-  expect(master.replica.transfer(2)).toBeUndefined();
-  talk([master, slave]);
-  expect(slave.replica.role).toBe('master');
-  expect(slave.machine.applied).toEqual([7]);
+  const [leader, follower] = pair({ hasArbitrator: true });
+  leader.write(7);
+  for (const { frame } of leader.sent.splice(0)) follower.replica.receive(frame);
+  for (const { replica } of [leader, follower]) replica.persist();
+  for (const { frame } of follower.sent.splice(0)) leader.replica.receive(frame);
+  leader.sent.length = 0;
+  expect(leader.machine.acknowledged).toBe(leader.replica.lastVersion);
+  expect(follower.machine.applied).toEqual([]);
+  follower.fs.fail({ operation: 'write', code: 'ENOSPC', times: 1000, pathPart: '.log' });
+  expect(leader.replica.transfer(2)).toBeUndefined();
+  exchange([leader, follower]);
+  expect(follower.replica.role).toBe('master');
+  expect(follower.machine.applied).toEqual([7]);
 });
 
 test('a failed sync stops the replica, which sends nothing more', () => {
-  const [master] = pair();
-  master.write(1);
-  master.sent.length = 0;
-  const { acknowledged } = master.machine;
-  master.fs.fail({ operation: 'sync', code: 'EIO' });
-  expect(() => master.replica.persist()).toThrow(TaosError);
-  expect(master.replica.failure).toBeInstanceOf(TaosError);
-  master.replica.tick();
-  expect(master.sent).toEqual([]);
-  expect(master.machine.acknowledged).toBe(acknowledged);
-  expect(() => master.write(2)).toThrow(TaosError);
+  const [leader] = pair();
+  leader.write(1);
+  leader.sent.length = 0;
+  const { acknowledged } = leader.machine;
+  leader.fs.fail({ operation: 'sync', code: 'EIO' });
+  expect(() => leader.replica.persist()).toThrow(TaosError);
+  expect(leader.replica.failure).toBeInstanceOf(TaosError);
+  leader.replica.tick();
+  expect(leader.sent).toEqual([]);
+  expect(leader.machine.acknowledged).toBe(acknowledged);
+  expect(() => leader.write(2)).toThrow(TaosError);
 });
 
 test('a vote is on the disk before it is sent', () => {
-  const [master, slave] = pair({ hasArbitrator: true });
-  expect(master.replica.master).not.toBe(NOBODY);
-  const { term } = slave.replica;
-  slave.fs.fail({ operation: 'write', code: 'EIO', pathPart: '/replica' });
+  const [leader, follower] = pair({ hasArbitrator: true });
+  expect(leader.replica.leader).not.toBe(NO_REPLICA);
+  const { term } = follower.replica;
+  follower.fs.fail({ operation: 'write', code: 'EIO', pathPart: '/replica' });
   expect(() => {
     // Let both time out, so that the next election needs a vote.
-    for (const { replica } of [master, slave]) for (let i = 0; i < 30; i++) replica.tick();
+    for (const { replica } of [leader, follower]) for (let i = 0; i < 30; i++) replica.tick();
     for (let i = 0; i < 60; i++) {
-      for (const { replica } of [master, slave]) replica.tick();
-      talk([master, slave]);
+      for (const { replica } of [leader, follower]) replica.tick();
+      exchange([leader, follower]);
     }
   }).toThrow('EIO');
-  expect(slave.replica.failure).toBeDefined();
+  expect(follower.replica.failure).toBeDefined();
   expect(
-    slave.sent.every(({ frame }) => new DataView(frame.buffer).getFloat64(16, true) <= term + 1),
+    follower.sent.every(({ frame }) => new DataView(frame.buffer).getFloat64(16, true) <= term + 1),
   ).toBe(true);
 });

@@ -1,24 +1,24 @@
 import { assert, dnodeOf } from '@tdnode/common';
-import { OWN_TYPES, type LogPiece, type LogRecord } from '@tdnode/wal';
-import { holders } from '../core/config.ts';
+import { FIRST_INTERNAL_TYPE, type LogPiece, type LogRecord } from '@tdnode/wal';
+import { votersAndStandby } from '../core/config.ts';
 import { ReplicaCore, type PeerView } from '../core/core.ts';
-import type { AppendOrder, Input, Output } from '../core/step-types.ts';
+import type { AppendRange, Input, Output } from '../core/step-types.ts';
 import type { ConfigAt, ConfigChange, Refusal, ReplicaId, Role } from '../core/types.ts';
 import type { Message } from '../messages/message.ts';
-import { Restore } from '../restore/restore.ts';
+import { SnapshotTransfer } from '../snapshot/snapshot-transfer.ts';
 import { Applier } from './applier.ts';
-import { Damage } from './damage.ts';
-import { checkedFrame, frameParts, isRestoreFrame, laneOf } from './frames.ts';
-import { Holding } from './holding.ts';
+import { WalDamageHandler } from './wal-damage-handler.ts';
+import { checkedFrame, frameParts, isSnapshotFrame, laneOf } from './frames.ts';
+import { DurabilityTracker } from './durability-tracker.ts';
 import { openLog } from './open-log.ts';
-import { OwnWriter } from './own-writer.ts';
-import { Promises } from './promises.ts';
+import { InternalEntryWriter } from './internal-entry-writer.ts';
+import { AckTracker } from './ack-tracker.ts';
 import { SupersededError, deposedError, isRefusal, refusalError } from './refusal-error.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { Core, ReplicaOptions, ReplicaServices } from './replica-services.ts';
 import { replicasOn } from './replicas-on.ts';
-import { STATE_FILE, type Anchor } from './replica-state.ts';
-import { StableState } from './stable-state.ts';
+import { STATE_FILE, type SnapshotMeta } from './replica-state.ts';
+import { StateFile } from './state-file.ts';
 import type { StagedFile } from './state-machine.ts';
 import { TickClock } from './tick-clock.ts';
 import { endTakeOver, isTakeOverOrdered } from './take-over.ts';
@@ -45,14 +45,14 @@ export class Replica {
   #options: ReplicaOptions;
   readonly #log: ReplicaLog;
   readonly #core: Core;
-  readonly #restore: Restore;
-  readonly #stable: StableState;
+  readonly #snapshots: SnapshotTransfer;
+  readonly #stateFile: StateFile;
   readonly #applier: Applier;
-  readonly #promises: Promises;
-  readonly #holding: Holding;
-  readonly #own: OwnWriter;
+  readonly #acks: AckTracker;
+  readonly #durability: DurabilityTracker;
+  readonly #internalWriter: InternalEntryWriter;
   readonly #ticks: TickClock;
-  readonly #damage: Damage;
+  readonly #damage: WalDamageHandler;
   #configVersion = -1;
   #role: Role = 'unsynced';
   #term = 0;
@@ -76,33 +76,35 @@ export class Replica {
     this.#services = services;
     this.#options = options;
     this.id = options.id;
-    this.#stable = new StableState(services.fs, options.folder, state);
+    this.#stateFile = new StateFile(services.fs, options.folder, state);
     this.#log = log;
-    this.#own = new OwnWriter(log);
-    this.#holding = new Holding(log, services.machine, (held) => this.#noteHeld(held));
+    this.#internalWriter = new InternalEntryWriter(log);
+    this.#durability = new DurabilityTracker(log, services.machine, (held) =>
+      this.#onDurable(held),
+    );
     if (services.onSynced !== undefined) log.log.onSynced = services.onSynced;
     this.#ticks = new TickClock(services.clock, options.tickMs);
-    this.#damage = new Damage({ ...services, ...options });
+    this.#damage = new WalDamageHandler({ ...services, ...options });
     this.#applier = new Applier(services.machine, log);
-    this.#promises = new Promises(log.lastVersion);
+    this.#acks = new AckTracker(log.lastVersion);
     const takesOver = isTakeOverOrdered(services.fs, options.folder);
     const commit = services.machine.filesVersion;
     const start = { log, configs: log.configs(), commit, takesOver, ...state };
     this.#core = services.createCore?.(start, options) ?? new ReplicaCore(start, options);
-    this.#restore = new Restore({
-      anchorOf: (version) => this.#anchorOf(version),
+    this.#snapshots = new SnapshotTransfer({
+      snapshotMetaAt: (version) => this.#snapshotMetaAt(version),
       ...services,
       ...options,
       send: (to, parts, lane) => services.send(dnodeOf(to), parts, lane),
       term: () => this.#core.term,
-      wants: ({ version, term }) => this.#core.wantsFiles(version, term),
-      install: (files, anchor, time) => this.#install(files, anchor, time),
+      wants: ({ version, term }) => this.#core.needsSnapshot(version, term),
+      install: (files, snapshotMeta, time) => this.#install(files, snapshotMeta, time),
       lastTime: () => log.log.lastTime,
-      peers: () => holders(this.#core.config.config).filter((id) => id !== this.id),
-      isMaster: () => this.#role === 'master',
+      peers: () => votersAndStandby(this.#core.config.config).filter((id) => id !== this.id),
+      isLeader: () => this.#role === 'master',
       sent: (to, version) => this.#step({ kind: 'filesSent', to, version }),
     });
-    this.#noteMembers();
+    this.#onConfigChanged();
   }
 
   /**
@@ -136,8 +138,8 @@ export class Replica {
   }
 
   /** The known leader, or NO_REPLICA. */
-  get master(): ReplicaId {
-    return this.#core.master;
+  get leader(): ReplicaId {
+    return this.#core.leader;
   }
 
   /** The commit index: versions up to this one are persisted on a majority. */
@@ -147,12 +149,16 @@ export class Replica {
 
   /** Whether this replica is the group's only member. */
   get isAlone(): boolean {
-    return this.#stable.isAlone;
+    return this.#stateFile.isAlone;
   }
 
   /** Whether `tick` has anything to do. */
   get needsTicks(): boolean {
-    return !this.isAlone || this.#own.isWaiting || (this.logFailure ?? this.#failure) !== undefined;
+    return (
+      !this.isAlone ||
+      this.#internalWriter.isWaiting ||
+      (this.logFailure ?? this.#failure) !== undefined
+    );
   }
 
   /**
@@ -160,7 +166,7 @@ export class Replica {
    * record can be dropped.
    */
   get isDamaged(): boolean {
-    return this.#damage.needsFiles && this.#log.damage !== undefined;
+    return this.#damage.needsFlush && this.#log.damage !== undefined;
   }
 
   /** Set once a WAL sync has failed, after which the WAL's contents on disk are unknown. */
@@ -200,15 +206,15 @@ export class Replica {
 
   /** Clients that wait for versions up to this one may get their response. */
   get acknowledged(): number {
-    return this.#promises.acknowledged;
+    return this.#acks.acknowledged;
   }
 
   /**
    * The highest version that may have been acknowledged to a client but is not committed, or 0 if
    * there is none.
    */
-  get owedVersion(): number {
-    return this.#promises.owedAbove(this.#core.commit, this.#log.log);
+  get uncommittedAckedVersion(): number {
+    return this.#acks.acknowledgedAbove(this.#core.commit, this.#log.log);
   }
 
   get lastVersion(): number {
@@ -247,8 +253,8 @@ export class Replica {
     if (this.#failure !== undefined) throw this.#failure;
     const refused = this.#core.refusal();
     if (refused !== undefined) throw refusalError(refused);
-    this.#retryOwn();
-    this.#applyOwn();
+    this.#retryInternalEntries();
+    this.#applyLocalEntries();
     this.#log.log.term = this.#core.term;
     this.#log.log.beginBatch();
   }
@@ -258,7 +264,7 @@ export class Replica {
    * payload.
    */
   add(bytes: Uint8Array, at: number, length: number, type: number): number {
-    assert(type < OWN_TYPES, 'record types of the group are its own');
+    assert(type < FIRST_INTERNAL_TYPE, 'record types of the group are its own');
     return this.#log.log.add(bytes, at, length, type);
   }
 
@@ -269,7 +275,7 @@ export class Replica {
   writeBatch(): void {
     const bytes = this.#log.writeBatch();
     if (bytes === 0) return;
-    this.#holding.isDue = true;
+    this.#durability.hasUnreportedRecords = true;
     const { lastVersion } = this.#log; // the caller applies the batch immediately
     if (this.#options.applyOn === 'persisted') this.#applier.applied = lastVersion;
     if (!this.isAlone) this.#guard(() => this.#step({ kind: 'appended', lastVersion, bytes }));
@@ -291,7 +297,7 @@ export class Replica {
   receive(frame: Uint8Array<ArrayBuffer>): void {
     this.wake();
     this.#guard(() => {
-      if (isRestoreFrame(frame)) return this.#restore.receive(frame);
+      if (isSnapshotFrame(frame)) return this.#snapshots.receive(frame);
       const read = checkedFrame(frame, this.#options);
       if (typeof read === 'object')
         this.#step({ kind: 'message', message: read.message }, read.records);
@@ -304,11 +310,11 @@ export class Replica {
   tick(): void {
     this.#guard(() => {
       if (this.logFailure !== undefined) throw this.logFailure;
-      this.#retryOwn();
+      this.#retryInternalEntries();
       this.#tick();
-      const heir = this.#damage.heir(this.#log.damage, this.#core, this.#log.lastVersion);
-      if (heir !== undefined) this.#step({ kind: 'transfer', to: heir });
-      this.#restore.tick();
+      const target = this.#damage.tick(this.#log.damage, this.#core, this.#log.lastVersion);
+      if (target !== undefined) this.#step({ kind: 'transfer', to: target });
+      this.#snapshots.tick();
     });
   }
 
@@ -342,15 +348,15 @@ export class Replica {
     // Other replicas will rely on the term and vote, so save them first. If that fails, the change
     // does not start.
     if (this.isAlone) {
-      this.#stable.saveHardState({ term: this.term, votedFor: this.#options.id });
+      this.#stateFile.saveHardState({ term: this.term, votedFor: this.#options.id });
       this.#guard(() => this.sync()); // the flushed files may be ahead of the synced WAL
     }
-    return this.#ask({ kind: 'change', change });
+    return this.#request({ kind: 'change', change });
   }
 
   /** Starts a leadership transfer to `to`, or returns why it is refused. */
   transfer(to: ReplicaId): Refusal | undefined {
-    return this.#ask({ kind: 'transfer', to });
+    return this.#request({ kind: 'transfer', to });
   }
 
   /** For a leader that cannot serve: transfers leadership to a random follower that is in sync, if there is one. */
@@ -362,7 +368,7 @@ export class Replica {
 
   /** Rewrites the state file from memory if one of its copies is corrupt. Throws on I/O errors. */
   verifyState(): void {
-    if (!this.#stable.restore()) return;
+    if (!this.#stateFile.repair()) return;
     const { vgId, folder } = this.#options;
     const what = `corrupt ${folder}/${STATE_FILE} was rewritten`;
     this.#services.logger.error('SYN', `vgId:${vgId}, ${what}`);
@@ -374,7 +380,10 @@ export class Replica {
    */
   noteFiles(version: number): void {
     assert(version <= this.flushLimit, 'only what is final goes into files');
-    this.#stable.filesWillEnd(this.#anchorOf(version), this.#services.machine.filesVersion);
+    this.#stateFile.prepareFlush(
+      this.#snapshotMetaAt(version),
+      this.#services.machine.filesVersion,
+    );
   }
 
   /**
@@ -397,14 +406,14 @@ export class Replica {
    */
   dropLog(): void {
     const { filesVersion } = this.#services.machine;
-    this.#guard(() => this.#holding.inFiles());
+    this.#guard(() => this.#durability.reportFlushed());
     this.#log.flushed(filesVersion);
     const { sizeBytes } = this.#log.log;
-    const copied = this.#restore.keepLogFrom(sizeBytes);
+    const copied = this.#snapshots.keepLogFrom(sizeBytes);
     const held = this.#services.heldFrom?.(sizeBytes) ?? Infinity;
     const needed = this.#log.neededFrom(Math.min(this.#core.keepLogFrom, copied, held));
     this.#log.dropBefore(Math.min(filesVersion + 1, needed), (version) =>
-      this.#stable.logBegins(this.#anchorOf(version)),
+      this.#stateFile.setLogBase(this.#snapshotMetaAt(version)),
     );
   }
 
@@ -474,7 +483,7 @@ export class Replica {
 
   /** Closes the WAL and any transfers. The owner closes the state machine. */
   close(): void {
-    this.#restore.close();
+    this.#snapshots.close();
     this.#log.log.close();
   }
 
@@ -492,10 +501,14 @@ export class Replica {
   }
 
   #tick(): void {
-    this.#step({ kind: 'tick', luck: this.#services.random.next(), passed: this.#ticks.take() });
+    this.#step({
+      kind: 'tick',
+      jitter: this.#services.random.next(),
+      elapsedTicks: this.#ticks.take(),
+    });
   }
 
-  #ask(input: Extract<Input, { kind: 'change' | 'transfer' }>): Refusal | undefined {
+  #request(input: Extract<Input, { kind: 'change' | 'transfer' }>): Refusal | undefined {
     this.#refused = undefined;
     this.#guard(() => this.#step(input));
     return this.#refused;
@@ -510,43 +523,45 @@ export class Replica {
   #runQueue(first?: Output): void {
     this.#isStepping = true;
     try {
-      if (first !== undefined) this.#carryOut(first, undefined);
+      if (first !== undefined) this.#execute(first, undefined);
       for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift())
-        this.#carryOut(this.#core.step(next[0]), next[1]);
+        this.#execute(this.#core.step(next[0]), next[1]);
     } finally {
       this.#isStepping = false;
     }
   }
 
   /** Performs the core's actions in the order that `Output` specifies. */
-  #carryOut(output: Output, records: Uint8Array<ArrayBuffer> | undefined): void {
+  #execute(output: Output, records: Uint8Array<ArrayBuffer> | undefined): void {
     if (output.superseded !== undefined) throw new SupersededError(output.superseded);
     if (output.refused !== undefined) this.#refused = output.refused;
-    if (output.hardState !== undefined) this.#stable.saveHardState(output.hardState);
-    else if (output.messages.length > 0) this.#stable.settle();
+    if (output.hardState !== undefined) this.#stateFile.saveHardState(output.hardState);
+    else if (output.messages.length > 0) this.#stateFile.saveDeferred();
     if (this.#role === 'master' && (output.role !== 'master' || output.term !== this.#term))
       this.#services.machine.reject(deposedError());
     if (output.truncateAfter !== undefined) this.#truncateAfter(output.truncateAfter);
     if (output.append !== undefined) this.#append(output.append, records);
     for (const message of output.messages) this.#send(message);
     if (output.write !== undefined)
-      this.#noteOwn(this.#own.write({ entries: output.write, term: output.term }));
-    for (const to of output.files ?? []) this.#restore.offer(to);
+      this.#onInternalAppended(
+        this.#internalWriter.write({ entries: output.write, term: output.term }),
+      );
+    for (const to of output.files ?? []) this.#snapshots.offer(to);
     this.#applier.apply(output.appliable);
     this.#report(output);
   }
 
   #truncateAfter(version: number): void {
     this.#log.truncateAfter(version);
-    this.#promises.cutAfter(version);
-    this.#applier.cutAfter(version);
+    this.#acks.truncateAfter(version);
+    this.#applier.truncateAfter(version);
   }
 
-  #append(order: AppendOrder, records: Uint8Array<ArrayBuffer> | undefined): void {
+  #append(range: AppendRange, records: Uint8Array<ArrayBuffer> | undefined): void {
     assert(records !== undefined, 'entries came with a message');
     try {
-      this.#log.append(records!, order);
-      this.#holding.isDue = true;
+      this.#log.append(records!, range);
+      this.#durability.hasUnreportedRecords = true;
     } catch (error) {
       if (!isRefusal(error)) throw error;
       this.#queue.push([{ kind: 'appendFailed' }]);
@@ -560,35 +575,36 @@ export class Replica {
       this.#services.send(dnodeOf(message.to), parts, laneOf(message, quorum));
   }
 
-  #retryOwn(): void {
-    if (!this.#own.isWaiting) return;
+  #retryInternalEntries(): void {
+    if (!this.#internalWriter.isWaiting) return;
     const { role, term } = this.#core;
-    this.#noteOwn(this.#own.retry(role === 'master' ? term : undefined));
+    this.#onInternalAppended(this.#internalWriter.retry(role === 'master' ? term : undefined));
     if (!this.#isStepping) this.#runQueue();
   }
 
-  #noteOwn(input: Input | undefined): void {
+  #onInternalAppended(input: Input | undefined): void {
     if (input === undefined) return;
-    this.#holding.isDue = true;
+    this.#durability.hasUnreportedRecords = true;
     this.#queue.push([input]);
   }
 
-  #persist(mayBeLater = false): void {
-    if (mayBeLater && this.#options.durability === 'synced') this.#holding.later();
-    else this.#holding.now(() => this.#secure());
+  #persist(maySyncInBackground = false): void {
+    if (maySyncInBackground && this.#options.durability === 'synced')
+      this.#durability.syncInBackground();
+    else this.#durability.reportNow(() => this.#makeDurable());
     this.#syncWanted();
     const { syncedVersion } = this.#log.log;
     // A single-replica group may have flushed and dropped more of its log than it has synced.
     if (syncedVersion <= this.#core.synced || syncedVersion < this.#log.firstVersion - 1) return;
-    this.#noteHeld(syncedVersion);
-    if (this.#holding.isDue) this.#persist(mayBeLater); // a membership change was waiting for this sync
+    this.#onDurable(syncedVersion);
+    if (this.#durability.hasUnreportedRecords) this.#persist(maySyncInBackground); // a membership change was waiting for this sync
   }
 
   /**
    * Syncs the WAL if required. A config entry is synced at any `durability`, because it determines
    * the quorum.
    */
-  #secure(): void {
+  #makeDurable(): void {
     const hasConfigOnDisk = this.#core.config.version <= this.#log.log.syncedVersion;
     if (this.#options.durability === 'written' && hasConfigOnDisk)
       this.#services.machine.unsynced?.();
@@ -607,41 +623,41 @@ export class Replica {
     if (!log.isSyncing) log.syncLater();
   }
 
-  #noteHeld(version: number): void {
+  #onDurable(version: number): void {
     if (this.#ticks.isOverdue) this.#tick(); // the group may have moved on; entries that this tick writes are not synced yet
     const synced = this.#log.log.syncedVersion;
     this.#step({ kind: 'persisted', version, term: this.#log.termOf(version), synced });
   }
 
-  #applyOwn(): void {
+  #applyLocalEntries(): void {
     if (this.#options.applyOn === 'persisted') this.#applier.apply(this.#log.lastVersion);
   }
 
   #report({ role, term, acknowledged }: Output): void {
     const { machine } = this.#services;
     if (role === 'master') machine.finalize?.(this.#core.final);
-    if (role === 'master' && acknowledged > this.#promises.acknowledged) {
-      this.#promises.acknowledged = acknowledged;
+    if (role === 'master' && acknowledged > this.#acks.acknowledged) {
+      this.#acks.acknowledged = acknowledged;
       machine.acknowledge(acknowledged);
     }
-    if (this.#core.config.version !== this.#configVersion) this.#noteMembers();
+    if (this.#core.config.version !== this.#configVersion) this.#onConfigChanged();
     if (role === this.#role && term === this.#term) return;
     // A new leader serves reads immediately, even before its first entry is persisted.
-    if (role === 'master') this.#applyOwn();
+    if (role === 'master') this.#applyLocalEntries();
     this.#role = role;
     this.#term = term;
     machine.onRole(role, term);
   }
 
   /** Called after a config change. A single-replica group caches no records for followers. */
-  #noteMembers(): void {
+  #onConfigChanged(): void {
     this.#configVersion = this.#core.config.version;
-    this.#stable.isAlone = this.#core.isAlone;
+    this.#stateFile.isAlone = this.#core.isAlone;
     this.#log.keepsTail = !this.isAlone;
   }
 
-  #anchorOf(version: number): Anchor {
-    const known = this.#stable.anchor(version);
+  #snapshotMetaAt(version: number): SnapshotMeta {
+    const known = this.#stateFile.snapshotMetaAt(version);
     if (known !== undefined) return known;
     return { version, term: this.#log.termOf(version), config: this.#core.configAt(version) };
   }
@@ -650,17 +666,21 @@ export class Replica {
    * Installs a complete snapshot, which replaces the machine's state and the log. See DESIGN.md for
    * the order of the steps.
    */
-  #install(files: readonly StagedFile[], anchor: Anchor, time: number): void {
+  #install(files: readonly StagedFile[], snapshotMeta: SnapshotMeta, time: number): void {
     const { machine } = this.#services;
-    const { version, term, config } = anchor;
+    const { version, term, config } = snapshotMeta;
     this.#log.log.raiseTime(time);
-    this.#stable.filesWillBeReplaced(anchor, machine.filesVersion, this.#log.log.lastTime);
+    this.#stateFile.prepareSnapshotInstall(
+      snapshotMeta,
+      machine.filesVersion,
+      this.#log.log.lastTime,
+    );
     machine.install(files, version);
-    this.#log.reset(anchor);
-    this.#stable.logBegins(anchor);
+    this.#log.reset(snapshotMeta);
+    this.#stateFile.setLogBase(snapshotMeta);
     this.#applier.applied = version;
-    this.#promises.cutAfter(version);
-    this.#holding.isDue = false;
+    this.#acks.truncateAfter(version);
+    this.#durability.hasUnreportedRecords = false;
     this.#step({ kind: 'filesInstalled', version, term, config });
   }
 }

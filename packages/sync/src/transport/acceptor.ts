@@ -3,7 +3,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import {
-  SocketShares,
+  ConnectionLimiter,
   hostOf,
   socketsWithin,
   followCertificate,
@@ -116,9 +116,9 @@ export class Acceptor {
     return (server.address() as AddressInfo).port;
   }
 
-  #shares(): SocketShares {
+  #shares(): ConnectionLimiter {
     const { maxSockets = socketsWithin(MAX_SOCKETS, SHARE_OF_FILES), onRefused } = this.#options;
-    return new SocketShares({
+    return new ConnectionLimiter({
       max: maxSockets,
       isWorking: (socket) => this.#proved.has(nameOf(socket)),
       onFull: (address) =>

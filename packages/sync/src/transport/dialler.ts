@@ -75,7 +75,7 @@ export function dial(
       socket.terminate();
     });
   });
-  socket.on('error', (error) => fail(sentenceOf(place, error)));
+  socket.on('error', (error) => fail(describeError(place, error)));
   return {
     abort() {
       isDone = true;
@@ -87,7 +87,7 @@ export function dial(
 /**
  * Describes a dial error. Node's error codes are translated; errors from `ws` are already readable.
  */
-function sentenceOf(place: string, error: Error): string {
+function describeError(place: string, error: Error): string {
   if (!('code' in error)) return `${place}: ${error.message}`;
   const { detail, message } = networkFailure(place, error);
   return detail ?? message;

@@ -10,8 +10,8 @@
  * Each side is a pure state machine; the nonces are arguments. `receive` takes a message and
  * returns what to send and whether the peer is authenticated.
  */
-import { proofOf, sameText } from '@tdnode/rpc';
-import { WireError, WireKind, encodeWords, parseWords } from './wire-message.ts';
+import { proofOf, constantTimeEquals } from '@tdnode/rpc';
+import { WireError, WireKind, encodeStrings, parseStrings } from './wire-message.ts';
 
 /** The inputs of one side of a handshake. */
 export interface HandshakeContext {
@@ -51,41 +51,41 @@ export interface Handshake {
 }
 
 /** The fields that the HMACs cover. */
-function transcript(context: HandshakeContext, words: readonly string[]): readonly string[] {
-  return [String(context.dialler), String(context.acceptor), context.clusterId, ...words];
+function transcript(context: HandshakeContext, fields: readonly string[]): readonly string[] {
+  return [String(context.dialler), String(context.acceptor), context.clusterId, ...fields];
 }
 
 /** Creates the dialler's side of a handshake. */
 export function diallerHandshake(context: HandshakeContext, connectionId: string): Handshake {
-  let words: readonly string[] | undefined;
+  let fields: readonly string[] | undefined;
   return {
     opening: undefined,
     receive(message) {
-      if (words === undefined) {
+      if (fields === undefined) {
         expectKind(message, WireKind.challenge);
-        const [nonceA, instanceA] = parseWords(message, 2) as [string, string];
-        words = transcript(context, [
+        const [nonceA, instanceA] = parseStrings(message, 2) as [string, string];
+        fields = transcript(context, [
           nonceA,
           instanceA,
           context.nonce,
           context.instance,
           connectionId,
         ]);
-        const mac = proofOf(context.key, 'dial', ...words);
+        const mac = proofOf(context.key, 'dial', ...fields);
         return {
-          send: encodeWords(WireKind.proof, [context.nonce, context.instance, connectionId, mac]),
+          send: encodeStrings(WireKind.proof, [context.nonce, context.instance, connectionId, mac]),
         };
       }
       expectKind(message, WireKind.welcome);
-      const [mac] = parseWords(message, 1) as [string];
-      if (!sameText(mac, proofOf(context.key, 'accept', ...words)))
+      const [mac] = parseStrings(message, 1) as [string];
+      if (!constantTimeEquals(mac, proofOf(context.key, 'accept', ...fields)))
         throw new WireError('the peer does not have the cluster secret');
-      const session = words.join(' ');
-      return { proved: { connectionId, peerInstance: words[4]!, seen: '', session } };
+      const session = fields.join(' ');
+      return { proved: { connectionId, peerInstance: fields[4]!, seen: '', session } };
     },
     ready(seen) {
-      const mac = proofOf(context.key, 'ready', ...words!, seen);
-      return encodeWords(WireKind.ready, [seen, mac]);
+      const mac = proofOf(context.key, 'ready', ...fields!, seen);
+      return encodeStrings(WireKind.ready, [seen, mac]);
     },
   };
 }
@@ -93,35 +93,37 @@ export function diallerHandshake(context: HandshakeContext, connectionId: string
 /** Creates the acceptor's side of a handshake. */
 export function acceptorHandshake(context: HandshakeContext): Handshake {
   let dialled: { connectionId: string; peerInstance: string } | undefined;
-  let words: readonly string[] = [];
+  let fields: readonly string[] = [];
   return {
-    opening: encodeWords(WireKind.challenge, [context.nonce, context.instance]),
+    opening: encodeStrings(WireKind.challenge, [context.nonce, context.instance]),
     receive(message) {
       if (dialled === undefined) {
         expectKind(message, WireKind.proof);
-        const [nonceD, instanceD, connectionId, mac] = parseWords(message, 4) as [
+        const [nonceD, instanceD, connectionId, mac] = parseStrings(message, 4) as [
           string,
           string,
           string,
           string,
         ];
-        words = transcript(context, [
+        fields = transcript(context, [
           context.nonce,
           context.instance,
           nonceD,
           instanceD,
           connectionId,
         ]);
-        if (!sameText(mac, proofOf(context.key, 'dial', ...words)))
+        if (!constantTimeEquals(mac, proofOf(context.key, 'dial', ...fields)))
           throw new WireError('the peer does not have the cluster secret');
         dialled = { connectionId, peerInstance: instanceD };
-        return { send: encodeWords(WireKind.welcome, [proofOf(context.key, 'accept', ...words)]) };
+        return {
+          send: encodeStrings(WireKind.welcome, [proofOf(context.key, 'accept', ...fields)]),
+        };
       }
       expectKind(message, WireKind.ready);
-      const [seen, mac] = parseWords(message, 2) as [string, string];
-      if (!sameText(mac, proofOf(context.key, 'ready', ...words, seen)))
+      const [seen, mac] = parseStrings(message, 2) as [string, string];
+      if (!constantTimeEquals(mac, proofOf(context.key, 'ready', ...fields, seen)))
         throw new WireError('the last handshake message was modified in transit');
-      return { proved: { ...dialled, seen, session: words.join(' ') } };
+      return { proved: { ...dialled, seen, session: fields.join(' ') } };
     },
     ready: () => new Uint8Array(0), // only the dialler sends READY
   };

@@ -44,7 +44,7 @@ export interface LinkOptions {
   readonly bulkRate: TokenBucket;
   readonly onProved: (link: Link, proved: NonNullable<HandshakeStep['proved']>) => void;
   readonly onFrame: (link: Link, vgId: number, bytes: Uint8Array, lane: Lane) => void;
-  readonly onRoom: (link: Link) => void;
+  readonly onDrain: (link: Link) => void;
   readonly onEnd: (link: Link, reason: string) => void;
 }
 
@@ -69,8 +69,8 @@ export class Link {
   #isEnded = false;
   #bulkSent = 0;
   #bulkAcked = 0;
-  #bulkTaken = 0;
-  #bulkTakenSaid = 0;
+  #bulkReceived = 0;
+  #bulkReceivedAcked = 0;
   #bulkTimer: NodeJS.Timeout | undefined;
 
   constructor(options: LinkOptions) {
@@ -108,7 +108,7 @@ export class Link {
     if (this.isDialled) this.#options.socket.send(this.#options.handshake.ready(seen));
     const pace = { silenceMs: timing.silenceMs, tickMs: timing.heartbeatMs };
     this.#liveness = new Liveness(pace, clock.monotonic());
-    this.#beat(raw.bytesRead);
+    this.#sendHeartbeat(raw.bytesRead);
   }
 
   /**
@@ -143,7 +143,7 @@ export class Link {
       return;
     }
     const verdict = this.#liveness.tick(raw.bytesRead, now);
-    if (verdict === 'alive') this.#beat(raw.bytesRead);
+    if (verdict === 'alive') this.#sendHeartbeat(raw.bytesRead);
     else this.terminate(verdict);
   }
 
@@ -169,7 +169,7 @@ export class Link {
     this.#options.onEnd(this, reason);
   }
 
-  #beat(bytesRead: number): void {
+  #sendHeartbeat(bytesRead: number): void {
     this.#send(encodeNumber(WireKind.heartbeat, bytesRead));
   }
 
@@ -183,7 +183,7 @@ export class Link {
   #afterSend(): void {
     if (this.#isEnded) return;
     this.pump();
-    if (this.#queue.takeRoomAgain()) this.#options.onRoom(this);
+    if (this.#queue.takeDrained()) this.#options.onDrain(this);
   }
 
   #pumpBulk(): void {
@@ -191,8 +191,8 @@ export class Link {
     if (this.#bulkTimer !== undefined) return;
     while (this.#queue.hasBulk && !this.#queue.hasLive && !this.#isEnded) {
       const size = this.#queue.nextBulkBytes;
-      const onTheWay = this.#bulkSent - this.#bulkAcked;
-      if (onTheWay > 0 && onTheWay + size > BULK_WINDOW_BYTES) return; // resumed by the next bulkAck
+      const inFlightBytes = this.#bulkSent - this.#bulkAcked;
+      if (inFlightBytes > 0 && inFlightBytes + size > BULK_WINDOW_BYTES) return; // resumed by the next bulkAck
       if (socket.bufferedAmount > BULK_CHUNK_BYTES) return; // resumed by the send callback
       const waitMs = bulkRate.take(size, clock.monotonic());
       if (waitMs > 0) {
@@ -210,14 +210,14 @@ export class Link {
   #receive(data: Buffer): void {
     if (this.#isEnded) return;
     try {
-      if (this.#facts === undefined) this.#shake(data);
+      if (this.#facts === undefined) this.#continueHandshake(data);
       else this.#dispatch(aligned(this.#checked(data)));
     } catch (error) {
       this.close(CloseCode.malformed, error instanceof Error ? error.message : String(error));
     }
   }
 
-  #shake(data: Uint8Array): void {
+  #continueHandshake(data: Uint8Array): void {
     const { handshake, socket, isDialledByLower, onProved } = this.#options;
     const { send, proved } = handshake.receive(data);
     if (send !== undefined) socket.send(send);
@@ -268,11 +268,12 @@ export class Link {
   #takeBulk(message: Uint8Array): void {
     const chunk = parseBulk(message);
     const whole = this.#assembly.add(chunk);
-    this.#bulkTaken += chunk.bytes.length;
+    this.#bulkReceived += chunk.bytes.length;
     if (whole !== undefined) this.#options.onFrame(this, whole.vgId, whole.bytes, 'bulk');
-    if (whole === undefined && this.#bulkTaken - this.#bulkTakenSaid < BULK_ACK_BYTES) return;
-    this.#bulkTakenSaid = this.#bulkTaken;
-    if (!this.#isEnded) this.#send(encodeNumber(WireKind.bulkAck, this.#bulkTaken));
+    if (whole === undefined && this.#bulkReceived - this.#bulkReceivedAcked < BULK_ACK_BYTES)
+      return;
+    this.#bulkReceivedAcked = this.#bulkReceived;
+    if (!this.#isEnded) this.#send(encodeNumber(WireKind.bulkAck, this.#bulkReceived));
   }
 }
 

@@ -14,7 +14,7 @@ export class Liveness {
   readonly #silenceMs: number;
   readonly #tickMs: number;
   #bytesRead = 0;
-  #heardAt: number;
+  #receivedAt: number;
   #reported = 0;
   #reportedAt: number;
   #tickedAt: number;
@@ -22,7 +22,7 @@ export class Liveness {
   constructor(options: { readonly silenceMs: number; readonly tickMs: number }, now: number) {
     this.#silenceMs = options.silenceMs;
     this.#tickMs = options.tickMs;
-    this.#heardAt = now;
+    this.#receivedAt = now;
     this.#reportedAt = now;
     this.#tickedAt = now;
   }
@@ -39,14 +39,14 @@ export class Liveness {
     const late = now - this.#tickedAt - this.#tickMs;
     this.#tickedAt = now;
     if (late > this.#tickMs) {
-      this.#heardAt += late;
+      this.#receivedAt += late;
       this.#reportedAt += late;
     }
     if (bytesRead > this.#bytesRead) {
       this.#bytesRead = bytesRead;
-      this.#heardAt = now;
+      this.#receivedAt = now;
     }
-    if (now - this.#heardAt > this.#silenceMs) return 'peer is silent';
+    if (now - this.#receivedAt > this.#silenceMs) return 'peer is silent';
     if (now - this.#reportedAt > this.#silenceMs) return 'peer does not hear us';
     return 'alive';
   }

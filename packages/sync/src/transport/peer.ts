@@ -130,12 +130,12 @@ export class Peer {
 
   #pauseMs(): number {
     const { timing, random, selfId } = this.#options;
-    const luck = 0.5 + random.next() / 2;
+    const jitter = 0.5 + random.next() / 2;
     const isFirst = selfId < this.dnodeId || this.#address!.neverDials === true;
     const backoff = { firstMs: timing.dialPauseMs, maxMs: timing.dialPauseMaxMs };
     const pause = backoffMs(backoff, this.#failures + 1);
-    if (isFirst) return this.#failures === 0 ? 0 : pause * luck;
-    return Math.max(pause, timing.standbyMs) * (0.5 + luck);
+    if (isFirst) return this.#failures === 0 ? 0 : pause * jitter;
+    return Math.max(pause, timing.standbyMs) * (0.5 + jitter);
   }
 
   #dial(): void {

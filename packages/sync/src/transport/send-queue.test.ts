@@ -17,10 +17,10 @@ import {
   addLive,
   beginLive,
   encodeBulk,
-  encodeWords,
+  encodeStrings,
   parseBulk,
   parseLive,
-  parseWords,
+  parseStrings,
 } from './wire-message.ts';
 
 test('preserves frames and their order, in messages near the batch size', () => {
@@ -62,10 +62,10 @@ test('bounds the live queue, reserves space for small frames and reports drainin
   let count = 0;
   while (queue.offer(2, [small], 'live')) count++;
   expect(count).toBe(Math.floor(SMALL_RESERVE_BYTES / (SMALL_FRAME_BYTES + 8)));
-  expect(queue.takeRoomAgain()).toBe(false);
+  expect(queue.takeDrained()).toBe(false);
   for (let message = queue.takeLive(); message !== undefined; message = queue.takeLive())
     queue.sent(message);
-  expect([queue.takeRoomAgain(), queue.takeRoomAgain()]).toEqual([true, false]);
+  expect([queue.takeDrained(), queue.takeDrained()]).toEqual([true, false]);
 });
 
 test('splits bulk frames into chunks and reassembles them', () => {
@@ -121,10 +121,10 @@ test('a truncated live message is rejected unless it ends between frames', () =>
 });
 
 test('strings round-trip, and a wrong count is rejected', () => {
-  const message = encodeWords(2, ['a', '', 'ü']);
-  expect(parseWords(message, 3)).toEqual(['a', '', 'ü']);
-  expect(() => parseWords(message, 2)).toThrow(WireError);
-  expect(() => parseWords(message, 4)).toThrow(WireError);
+  const message = encodeStrings(2, ['a', '', 'ü']);
+  expect(parseStrings(message, 3)).toEqual(['a', '', 'ü']);
+  expect(() => parseStrings(message, 2)).toThrow(WireError);
+  expect(() => parseStrings(message, 4)).toThrow(WireError);
 });
 
 test('the token bucket enforces its rate over time', () => {

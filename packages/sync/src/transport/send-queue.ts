@@ -142,10 +142,10 @@ export class SendQueue {
    * Returns true, once, when a frame was refused and the queue has since drained to half its
    * limits.
    */
-  takeRoomAgain(): boolean {
-    const hasRoom =
+  takeDrained(): boolean {
+    const isDrained =
       this.#liveBytes <= LIVE_QUEUE_BYTES / 2 && this.#bulkBytes <= BULK_QUEUE_BYTES / 2;
-    if (!this.#hasRefused || !hasRoom) return false;
+    if (!this.#hasRefused || !isDrained) return false;
     this.#hasRefused = false;
     return true;
   }

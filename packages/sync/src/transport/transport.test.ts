@@ -14,7 +14,14 @@ import { seededRandom, silentLogger, systemClock, type Logger } from '@tdnode/co
 import { Authenticator, hashOf } from '@tdnode/rpc';
 import { afterEach, expect, test } from 'vitest';
 import { BULK_CHUNK_BYTES, LIVE_QUEUE_BYTES, MAX_FRAME_BYTES } from './limits.ts';
-import { ALERT, CALM, openCable, openNode, type Cable, type TestNode } from '../../test/cables.ts';
+import {
+  STRICT_TIMING,
+  LENIENT_TIMING,
+  openProxy,
+  openNode,
+  type FaultProxy,
+  type TestNode,
+} from '../../test/transport-helpers.ts';
 import type { TransportOptions } from './transport.ts';
 
 const closing: (() => Promise<void>)[] = [];
@@ -28,8 +35,8 @@ async function node(dnodeId: number, options?: Partial<TransportOptions>): Promi
   return made;
 }
 
-async function cable(port: number): Promise<Cable> {
-  const made = await openCable(port);
+async function proxy(port: number): Promise<FaultProxy> {
+  const made = await openProxy(port);
   closing.push(() => made.close());
   return made;
 }
@@ -46,9 +53,9 @@ const isDown = (events: TestNode['events']): boolean => events.at(-1)?.kind === 
 /** Two connected dnodes; 1 dials 2 through a proxy. */
 async function pair(
   options?: Partial<TransportOptions>,
-): Promise<{ a: TestNode; b: TestNode; wire: Cable }> {
+): Promise<{ a: TestNode; b: TestNode; wire: FaultProxy }> {
   const [a, b] = [await node(1, options), await node(2, options)];
-  const wire = await cable(b.port);
+  const wire = await proxy(b.port);
   b.transport.setPeers([at(1, 1)]); // nothing listens there, so only 1 can connect
   a.transport.setPeers([at(2, wire.port)]);
   await Promise.all([a.until(() => isUp(a.events)), b.until(() => isUp(b.events))]);
@@ -134,7 +141,7 @@ test.each([
   ['what the dialler sends', { forth: false, back: true }],
   ['what the acceptor sends', { forth: true, back: false }],
 ])('both sides detect silent loss of %s and reconnect', async (_name, cut) => {
-  const { a, b, wire } = await pair({ timing: ALERT });
+  const { a, b, wire } = await pair({ timing: STRICT_TIMING });
   Object.assign(wire.passes, cut);
   await Promise.all([a.until(() => isDown(a.events)), b.until(() => isDown(b.events))]);
   expect(a.transport.send(2, 2, [bytesOf('lost')], 'live')).toBe(false);
@@ -163,7 +170,7 @@ test('reconnects to a peer that restarted on another port', async () => {
 
 test('when both dial at once, both keep the same connection', async () => {
   for (let round = 0; round < 8; round++) {
-    const timing = { ...CALM, standbyMs: 0, dialPauseMs: 0 };
+    const timing = { ...LENIENT_TIMING, standbyMs: 0, dialPauseMs: 0 };
     const [a, b] = [await node(1, { timing }), await node(2, { timing })];
     a.transport.setPeers([at(2, b.port)]);
     b.transport.setPeers([at(1, a.port)]);
@@ -222,8 +229,8 @@ test('refuses a wrong secret, cluster or target and an unknown dnode, and logs w
   expect(foreign.far).toContain('belongs to cluster c2, this dnode to cluster c1');
   const misled = await refusal({}, 3);
   expect(misled.far).toMatch(/tried to connect to dnode 3 at 127\.0\.0\.1:\d+ but reached dnode 2/);
-  const stranger = await refusal({ self: { dnodeId: 9, endPoint: 'h9:6030' } });
-  expect(stranger.far).toContain('dnode 9 (h9:6030) is not in the list of dnodes here');
+  const outsider = await refusal({ self: { dnodeId: 9, endPoint: 'h9:6030' } });
+  expect(outsider.far).toContain('dnode 9 (h9:6030) is not in the list of dnodes here');
 });
 
 test.each([
@@ -244,7 +251,7 @@ test.each([
 });
 
 test('an arbitrator accepts any authenticated dnode, and is dialled immediately', async () => {
-  const arbitrator = await node(0, { clusterId: '', refusalOfStranger: () => undefined });
+  const arbitrator = await node(0, { clusterId: '', refusalOfUnknownDnode: () => undefined });
   const a = await node(1);
   a.transport.setPeers([{ ...at(0, arbitrator.port), neverDials: true }]);
   await arbitrator.until(() => isUp(arbitrator.events));
@@ -318,10 +325,10 @@ test('a replayed or incomplete upgrade request establishes no connection', async
 
 test('unauthenticated connections neither lock out nor evict a dnode', async () => {
   const [a, b] = [await node(1), await node(2, { maxSockets: 3 })];
-  const stranger = { port: b.port, host: '127.0.0.1', localAddress: '127.0.0.3' };
+  const outsider = { port: b.port, host: '127.0.0.1', localAddress: '127.0.0.3' };
   const crowd = (): Promise<unknown>[] =>
     Array.from({ length: 6 }, () => {
-      const socket = connect(stranger).on('error', () => {}); // evicted by the acceptor
+      const socket = connect(outsider).on('error', () => {}); // evicted by the acceptor
       closing.push(async () => void socket.destroy());
       return once(socket, 'connect').catch(() => undefined);
     });

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Clock, Logger, Random } from '@tdnode/common';
-import { Authenticator, RareLog, type TlsOptions, type WireKeys } from '@tdnode/rpc';
+import { Authenticator, RateLimitedLog, type TlsOptions, type SigningKeys } from '@tdnode/rpc';
 import type * as Ws from 'ws';
 import { Acceptor, type AcceptorOptions, type SyncCaller } from './acceptor.ts';
 import { dial } from './dialler.ts';
@@ -19,7 +19,7 @@ export interface TransportOptions {
   /** Port 0 selects any free port. */
   readonly listen: { readonly host?: string; readonly port: number };
   /** The cluster's `transport` keys (see `deriveClusterKeys`). */
-  readonly keys: WireKeys;
+  readonly keys: SigningKeys;
   /** Empty to accept dnodes of any cluster, as the arbitrator does. */
   readonly clusterId: string;
   readonly clock: Clock;
@@ -32,7 +32,7 @@ export interface TransportOptions {
    * If set, authenticated dnodes need not be in `setPeers`, and are accepted unless this returns an
    * error message. Used by the arbitrator.
    */
-  readonly refusalOfStranger?: (caller: SyncCaller) => string | undefined;
+  readonly refusalOfUnknownDnode?: (caller: SyncCaller) => string | undefined;
   /**
    * Returns the error message for a caller that fails authentication, based on its claimed
    * identity. Undefined selects the default message.
@@ -74,7 +74,7 @@ export class Transport {
   readonly #options: TransportOptions;
   readonly #timing: TransportTiming;
   readonly #auth: Authenticator;
-  readonly #log: RareLog;
+  readonly #log: RateLimitedLog;
   readonly #acceptor: Acceptor;
   readonly #bulkRate: TokenBucket;
   readonly #instance = randomBytes(12).toString('hex');
@@ -100,7 +100,7 @@ export class Transport {
       { clusterId: () => clusterId, endPoint: self.endPoint },
       clock,
     );
-    this.#log = new RareLog(logger, 'SYN', clock);
+    this.#log = new RateLimitedLog(logger, 'SYN', clock);
     this.#bulkRate = new TokenBucket(
       options.bulkBytesPerSecond ?? BULK_BYTES_PER_SECOND,
       clock.monotonic(),
@@ -197,8 +197,8 @@ export class Transport {
   }
 
   #refusalOf(caller: SyncCaller): string | undefined {
-    const { refusalOfStranger } = this.#options;
-    if (refusalOfStranger !== undefined) return refusalOfStranger(caller);
+    const { refusalOfUnknownDnode } = this.#options;
+    if (refusalOfUnknownDnode !== undefined) return refusalOfUnknownDnode(caller);
     if (this.#peers.has(caller.dnodeId)) return undefined;
     return `dnode ${caller.dnodeId} (${caller.endPoint}) is not in the list of dnodes here`;
   }
@@ -228,15 +228,15 @@ export class Transport {
         timing: this.#timing,
         random: this.#options.random,
         dial: (address) => this.#dial(address),
-        onUp: () => this.#tell({ kind: 'up', dnodeId }),
-        onDown: (reason) => this.#tell({ kind: 'down', dnodeId, reason }),
+        onUp: () => this.#emit({ kind: 'up', dnodeId }),
+        onDown: (reason) => this.#emit({ kind: 'down', dnodeId, reason }),
       });
       this.#peers.set(dnodeId, peer);
     }
     return peer;
   }
 
-  #tell(event: PeerEvent): void {
+  #emit(event: PeerEvent): void {
     if (!this.#isClosed) {
       const what = event.kind === 'down' ? `down: ${event.reason}` : event.kind;
       this.#options.logger.debug('SYN', () => `connection to dnode ${event.dnodeId} is ${what}`);
@@ -317,7 +317,7 @@ export class Transport {
       onFrame: (_link, vgId, bytes, lane) => {
         for (const listener of this.#frameListeners) listener(peer.dnodeId, vgId, bytes, lane);
       },
-      onRoom: () => this.#tell({ kind: 'room', dnodeId: peer.dnodeId }),
+      onDrain: () => this.#emit({ kind: 'room', dnodeId: peer.dnodeId }),
       onEnd: (ended, reason) => {
         this.#links.delete(ended);
         if (ended.facts === undefined) onUnproved(reason);

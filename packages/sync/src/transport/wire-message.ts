@@ -44,20 +44,20 @@ export function parseNumber(message: Uint8Array): number {
 }
 
 /** Encodes a handshake message, which is a list of strings. */
-export function encodeWords(kind: number, words: readonly string[]): Uint8Array {
+export function encodeStrings(kind: number, strings: readonly string[]): Uint8Array {
   const writer = new ByteWriter(256);
   writeHeader(writer, kind);
-  for (const word of words) writer.string(word);
+  for (const word of strings) writer.string(word);
   return writer.view();
 }
 
 /** Parses exactly `count` strings. Throws WireError otherwise. */
-export function parseWords(message: Uint8Array, count: number): string[] {
+export function parseStrings(message: Uint8Array, count: number): string[] {
   const reader = new ByteReader(message);
   reader.skip(HEADER_BYTES);
-  const words = Array.from({ length: count }, () => reader.string());
+  const strings = Array.from({ length: count }, () => reader.string());
   if (reader.remaining > 0) throw new WireError('unexpected bytes after the handshake');
-  return checked(reader, words);
+  return checked(reader, strings);
 }
 
 /** Resets `writer` and starts a message of live frames in it. */

@@ -3,7 +3,7 @@
  * another dnode; tests use stubs.
  */
 import type { SqlDialect } from '@tdnode/common';
-import type { SqlAnswer } from '@tdnode/contracts';
+import type { SqlCallResult } from '@tdnode/contracts';
 
 /** How one statement runs. */
 export interface StatementSettings {
@@ -17,6 +17,6 @@ export interface Server {
   /** The database in use. */
   readonly db: string | undefined;
   /** Runs a statement; throws TaosError. Aborting the signal also cancels it on the server. */
-  execute(sql: string, settings: StatementSettings): Promise<SqlAnswer>;
+  execute(sql: string, settings: StatementSettings): Promise<SqlCallResult>;
   close(): Promise<void>;
 }

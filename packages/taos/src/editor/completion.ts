@@ -31,7 +31,7 @@ export class Completer {
   }
 
   /** Clears the cached names if `statement` may have changed them. */
-  forget(statement: string): void {
+  invalidate(statement: string): void {
     if (CHANGES.test(statement)) this.#names.clear();
   }
 
@@ -43,8 +43,8 @@ export class Completer {
     if (open !== undefined) return [[], part];
     const hits = await this.#candidates(statement, part);
     const lower = part.toLowerCase();
-    const fitting = hits.filter((hit) => hit.toLowerCase().startsWith(lower));
-    return [[...new Set(fitting)].toSorted(), part];
+    const matches = hits.filter((hit) => hit.toLowerCase().startsWith(lower));
+    return [[...new Set(matches)].toSorted(), part];
   }
 
   async #candidates(statement: string, part: string): Promise<readonly string[]> {
@@ -57,10 +57,10 @@ export class Completer {
       const [tables, databases] = await Promise.all([this.#tables(undefined), this.#databases()]);
       return [...tables, ...databases.map((name) => `${name}.`), ...inCaseOf(keywords, part)];
     }
-    const known = await Promise.all(
+    const columns = await Promise.all(
       [...statement.matchAll(TABLE_OF)].map((found) => this.#columns(found[1]!)),
     );
-    return [...known.flat(), ...inCaseOf(keywords, part)];
+    return [...columns.flat(), ...inCaseOf(keywords, part)];
   }
 
   async #qualified(part: string): Promise<readonly string[]> {
@@ -69,43 +69,43 @@ export class Completer {
   }
 
   #databases(): Promise<readonly string[]> {
-    return this.#remembered('show databases');
+    return this.#cachedNames('show databases');
   }
 
   async #tables(db: string | undefined): Promise<readonly string[]> {
     const prefix = db === undefined ? '' : `${db}.`;
-    const [stables, tables] = await Promise.all([
-      this.#remembered(`show ${prefix}stables`),
-      this.#remembered(`show ${prefix}tables`),
+    const [supertables, tables] = await Promise.all([
+      this.#cachedNames(`show ${prefix}stables`),
+      this.#cachedNames(`show ${prefix}tables`),
     ]);
-    return [...stables, ...tables];
+    return [...supertables, ...tables];
   }
 
   #columns(table: string): Promise<readonly string[]> {
-    return this.#remembered(`describe ${table}`);
+    return this.#cachedNames(`describe ${table}`);
   }
 
-  #remembered(sql: string): Promise<readonly string[]> {
+  #cachedNames(sql: string): Promise<readonly string[]> {
     const key = `${this.#server.db ?? ''}\n${sql}`;
-    const known = this.#names.get(key);
-    if (known !== undefined) return known;
-    const asked = this.#firstColumn(sql).catch((): readonly string[] => {
+    const cached = this.#names.get(key);
+    if (cached !== undefined) return cached;
+    const pending = this.#firstColumn(sql).catch((): readonly string[] => {
       // No current database, no such table or no server: offer nothing rather than print an error.
       this.#names.delete(key);
       return [];
     });
-    this.#names.set(key, asked);
-    return asked;
+    this.#names.set(key, pending);
+    return pending;
   }
 
   async #firstColumn(sql: string): Promise<readonly string[]> {
-    const answer = await this.#server.execute(sql, {
+    const result = await this.#server.execute(sql, {
       dialect: 2,
       signal: AbortSignal.timeout(DEADLINE_MS),
     });
     const names: string[] = [];
-    if (answer.kind !== 'rows') return names;
-    for await (const batch of answer.batches) {
+    if (result.kind !== 'rows') return names;
+    for await (const batch of result.batches) {
       for (let row = 0; row < batch.rows; row++) {
         const value = vectorValue(batch.columns[0]!, row);
         if (value instanceof Uint8Array) names.push(decoder.decode(value));

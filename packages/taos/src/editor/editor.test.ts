@@ -16,8 +16,8 @@ import { PasteFilter } from './paste-filter.ts';
 const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-taos-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function fail(sentence: string): never {
-  throw new Error(sentence);
+function fail(message: string): never {
+  throw new Error(message);
 }
 
 test('history persists across sessions, one line per statement, readable only by its owner', () => {
@@ -37,13 +37,13 @@ test('history persists across sessions, one line per statement, readable only by
 });
 
 test('a history that cannot be saved warns once and continues in memory', () => {
-  const said: string[] = [];
-  const history = new History(path.join(folder, 'nowhere', 'history'), (one) => said.push(one));
+  const printed: string[] = [];
+  const history = new History(path.join(folder, 'nowhere', 'history'), (one) => printed.push(one));
   history.add('show dnodes;');
   history.add('show mnodes;');
   history.close();
   expect(history.newestFirst).toEqual(['show mnodes;', 'show dnodes;']);
-  expect(said).toEqual([expect.stringMatching(/^cannot save the history: ENOENT/)]);
+  expect(printed).toEqual([expect.stringMatching(/^cannot save the history: ENOENT/)]);
 });
 
 test('history is trimmed to its newest entries', () => {
@@ -91,11 +91,11 @@ test('names are fetched once, and again after a change', async () => {
   const completer = new Completer(server);
   await completer.complete('', 'use p');
   await completer.complete('', 'use l');
-  expect(server.asked).toEqual(['show databases']);
-  completer.forget('select 1');
-  completer.forget('drop database log');
+  expect(server.statements).toEqual(['show databases']);
+  completer.invalidate('select 1');
+  completer.invalidate('drop database log');
   await completer.complete('', 'use p');
-  expect(server.asked).toEqual(['show databases', 'show databases']);
+  expect(server.statements).toEqual(['show databases', 'show databases']);
 });
 
 test('a paste becomes one line however it is chunked, and keys pass through', () => {

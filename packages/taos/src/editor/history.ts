@@ -12,11 +12,11 @@ const OWNER_ONLY = 0o600;
  */
 export class History {
   readonly #file: string;
-  readonly #warn: (sentence: string) => void;
+  readonly #warn: (message: string) => void;
   #entries: string[] = [];
   #isOnDisk = true;
 
-  constructor(file: string, warn: (sentence: string) => void) {
+  constructor(file: string, warn: (message: string) => void) {
     this.#file = file;
     this.#warn = warn;
     this.#onDisk(() => (this.#entries = readEntries(file).slice(-MAX_HISTORY)));

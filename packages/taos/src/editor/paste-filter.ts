@@ -55,8 +55,8 @@ export class PasteFilter extends Transform {
  * key press.
  */
 function partialMark(text: string, mark: string, isPasting: boolean): number {
-  const least = isPasting ? 1 : 2;
-  for (let length = Math.min(mark.length - 1, text.length); length >= least; length--) {
+  const minLength = isPasting ? 1 : 2;
+  for (let length = Math.min(mark.length - 1, text.length); length >= minLength; length--) {
     if (text.endsWith(mark.slice(0, length))) return length;
   }
   return 0;

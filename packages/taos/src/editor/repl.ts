@@ -9,7 +9,7 @@ import { MAX_HISTORY, type History } from './history.ts';
 import { PASTE_MARKS_OFF, PASTE_MARKS_ON, PasteFilter } from './paste-filter.ts';
 
 /** The prompt for the further lines of a statement. */
-const GOES_ON = '   -> ';
+const CONTINUATION_PROMPT = '   -> ';
 
 /** Dependencies of the `Repl`. */
 export interface ReplOptions {
@@ -19,7 +19,7 @@ export interface ReplOptions {
   readonly output: WriteStream;
 }
 
-type CompletionTaker = (error: null, completion: Completion) => void;
+type CompletionCallback = (error: null, completion: Completion) => void;
 
 interface Key {
   readonly name?: string;
@@ -43,7 +43,7 @@ export class Repl {
   readonly #waiting: string[] = [];
   #typed = '';
   #isBusy = false;
-  #isOver = false;
+  #isExiting = false;
   #search: { readonly part: string; readonly found: string; readonly skip: number } | undefined;
   #end: (() => void) | undefined;
 
@@ -61,7 +61,7 @@ export class Repl {
       history: history.newestFirst,
       historySize: MAX_HISTORY,
       removeHistoryDuplicates: true,
-      completer: (line: string, done: CompletionTaker) => void this.#offer(line, done),
+      completer: (line: string, done: CompletionCallback) => void this.#complete(line, done),
     });
   }
 
@@ -75,7 +75,7 @@ export class Repl {
       if (!this.#isBusy) void this.#work();
     });
     this.#line.on('SIGINT', () => this.#interrupt());
-    this.#line.on('close', () => this.#leave());
+    this.#line.on('close', () => this.#exit());
     this.#filter.on('keypress', (_text: string | undefined, key: Key) => this.#onKey(key));
     output.write(PASTE_MARKS_ON);
     this.#prompt();
@@ -86,7 +86,7 @@ export class Repl {
   }
 
   #prompt(): void {
-    this.#line.setPrompt(this.#joiner.isOpen ? GOES_ON : PROMPT);
+    this.#line.setPrompt(this.#joiner.isOpen ? CONTINUATION_PROMPT : PROMPT);
     this.#line.prompt();
   }
 
@@ -96,26 +96,26 @@ export class Repl {
     for (let line = this.#waiting.shift(); line !== undefined; line = this.#waiting.shift()) {
       this.#typed += `${line}\n`;
       const statements = this.#joiner.add(line);
-      if (statements.length > 0) await this.#withoutKeys(() => this.#runAll(statements));
-      if (this.#isOver) break;
-      if (!this.#joiner.isOpen) this.#remember();
+      if (statements.length > 0) await this.#inCookedMode(() => this.#runAll(statements));
+      if (this.#isExiting) break;
+      if (!this.#joiner.isOpen) this.#saveHistory();
     }
     this.#isBusy = false;
-    if (this.#isOver) this.#end?.();
+    if (this.#isExiting) this.#end?.();
     else this.#prompt();
   }
 
   async #runAll(statements: readonly string[]): Promise<void> {
     for (const statement of statements) {
       const outcome: Outcome = await this.#options.session.run(statement);
-      this.#completer.forget(statement);
-      if (outcome === 'quit') this.#isOver = true;
-      if (this.#isOver || outcome === 'interrupted') break;
+      this.#completer.invalidate(statement);
+      if (outcome === 'quit') this.#isExiting = true;
+      if (this.#isExiting || outcome === 'interrupted') break;
     }
-    this.#remember();
+    this.#saveHistory();
   }
 
-  async #withoutKeys(work: () => Promise<void>): Promise<void> {
+  async #inCookedMode(work: () => Promise<void>): Promise<void> {
     const { input, output } = this.#options;
     this.#line.pause();
     input.pause();
@@ -124,7 +124,7 @@ export class Repl {
     try {
       await work();
     } finally {
-      if (!this.#isOver) {
+      if (!this.#isExiting) {
         output.write(PASTE_MARKS_ON);
         input.setRawMode(true);
         input.resume();
@@ -133,7 +133,7 @@ export class Repl {
     }
   }
 
-  async #offer(line: string, done: CompletionTaker): Promise<void> {
+  async #complete(line: string, done: CompletionCallback): Promise<void> {
     done(null, await this.#completer.complete(this.#joiner.pending, line));
   }
 
@@ -141,7 +141,7 @@ export class Repl {
    * Saves the typed lines as one entry of the history file. readline keeps its own per-line
    * history.
    */
-  #remember(): void {
+  #saveHistory(): void {
     this.#options.history.add(this.#typed);
     this.#typed = '';
   }
@@ -161,8 +161,8 @@ export class Repl {
     this.#prompt();
   }
 
-  #leave(): void {
-    this.#isOver = true;
+  #exit(): void {
+    this.#isExiting = true;
     if (this.#isBusy) {
       this.#options.session.cancel();
       return;

@@ -1,7 +1,7 @@
 /** `insert into t file 'x.csv'`: connects the importer to a file, the server and the screen. */
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { answerRows } from '@tdnode/client';
+import { collectRows } from '@tdnode/client';
 import { ErrorCode, TaosError, type Clock, type TimeZone } from '@tdnode/common';
 import {
   ImportError,
@@ -94,11 +94,13 @@ async function currentDatabase(server: Server, database: Database): Promise<stri
 function databaseOf(server: Server, signal: AbortSignal): Database {
   return {
     async execute(sql) {
-      const answer = await server.execute(sql, { dialect: 2, signal });
-      return answer.kind === 'affected' ? answer.rows : 0;
+      const result = await server.execute(sql, { dialect: 2, signal });
+      return result.kind === 'affected' ? result.rows : 0;
     },
     async query(sql) {
-      const { columns, rows } = await answerRows(await server.execute(sql, { dialect: 2, signal }));
+      const { columns, rows } = await collectRows(
+        await server.execute(sql, { dialect: 2, signal }),
+      );
       return rows.map((row) => Object.fromEntries(columns.map(({ name }, i) => [name, row[i]])));
     },
   };

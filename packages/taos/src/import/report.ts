@@ -26,14 +26,14 @@ export class ProgressLine {
   }
 
   update({ phase, bytes, rows }: ImportProgress): void {
-    const { hasReader } = this.#screen;
+    const { isTerminal } = this.#screen;
     const nowMs = this.#clock.monotonic();
-    if (nowMs - this.#shownAtMs < (hasReader ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS)) return;
+    if (nowMs - this.#shownAtMs < (isTerminal ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS)) return;
     this.#shownAtMs = nowMs;
     const share = this.#size === 0 ? '' : ` ${Math.floor((100 * bytes) / this.#size)}%,`;
     const text = `${this.#file}: ${phase === 'scan' ? 'detecting types' : 'importing'},${share} ${rows} rows`;
-    this.#screen.warn(hasReader ? `\r\x1b[K${text}` : `${text}\n`);
-    this.#isVisible = hasReader;
+    this.#screen.warn(isTerminal ? `\r\x1b[K${text}` : `${text}\n`);
+    this.#isVisible = isTerminal;
   }
 
   clear(): void {

@@ -4,10 +4,10 @@
  */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { ImportTarget, TableName } from '@tdnode/csv';
-import { BLOT, masked } from '../statement/mask.ts';
+import { MASKED_CHAR, masked } from '../statement/mask.ts';
 
 /** These patterns apply to the masked text, in which quoted characters are `MASKED_CHAR`. */
-const NAME = `[\\w${BLOT}]+`;
+const NAME = `[\\w${MASKED_CHAR}]+`;
 const TABLE = `${NAME}(?:\\.${NAME})?`;
 const LIST = String.raw`\([^()]*\)`;
 const TARGET = new RegExp(

@@ -1,6 +1,6 @@
 /** The echo test on loopback. Ports in use by other programs are reported. */
 import { expect, test } from 'vitest';
-import { TESTED_PORTS, openEcho, tcpConnects, testEcho } from './echo.ts';
+import { TESTED_PORTS, openEcho, probeTcp, testEcho } from './echo.ts';
 
 /** Below the ephemeral range and away from test servers. A port in use does not fail the test. */
 const PORT = 9_100;
@@ -22,5 +22,5 @@ test('every open port echoes a packet, and none does after close', async () => {
   } finally {
     echo.close();
   }
-  expect(await tcpConnects('127.0.0.1', 1)).toBe('ECONNREFUSED');
+  expect(await probeTcp('127.0.0.1', 1)).toBe('ECONNREFUSED');
 });

@@ -68,7 +68,7 @@ export async function* testEcho({
 }
 
 /** Tries a TCP connection. Resolves with the reason for failure, or undefined on success. */
-export async function tcpConnects(host: string, port: number): Promise<string | undefined> {
+export async function probeTcp(host: string, port: number): Promise<string | undefined> {
   const socket = net.connect({ host, port });
   try {
     await once(socket, 'connect', { signal: AbortSignal.timeout(DEADLINE_MS) });

@@ -6,7 +6,7 @@ import { ErrorCode, TaosError } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 import type { NetRole } from '../options/arguments.ts';
 import type { Screen } from '../run/screen.ts';
-import { TESTED_PORTS, openEcho, tcpConnects, testEcho } from './echo.ts';
+import { TESTED_PORTS, openEcho, probeTcp, testEcho } from './echo.ts';
 
 /** Offsets of a dnode's ports from serverPort. */
 const SYNC_OFFSET = 10;
@@ -81,7 +81,7 @@ async function ports(
 ): Promise<number> {
   let failed = 0;
   for (const [name, port] of Object.entries(named)) {
-    const failure = await tcpConnects(host, port);
+    const failure = await probeTcp(host, port);
     if (failure !== undefined) failed++;
     await screen.write(`${name} ${host}:${port}: ${failure ?? 'ok'}\n`);
   }

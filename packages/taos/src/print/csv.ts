@@ -34,7 +34,7 @@ export function csvPrinter(
     };
   });
   return {
-    head: `${columns.map(({ name }) => csvField(name)).join(',')}\n`,
+    header: `${columns.map(({ name }) => csvField(name)).join(',')}\n`,
     rows(batch: Batch, from: number, to: number) {
       let text = '';
       for (let row = from; row < to; row++) {

@@ -28,7 +28,7 @@ export function displayWidth(text: string): number {
  * Pads `text`, or truncates it with `...`, to exactly `width` columns. Width 0 only strips control
  * characters.
  */
-export function fitted(text: string, width: number): string {
+export function fitToWidth(text: string, width: number): string {
   if (PLAIN.test(text)) return fittedPlain(text, width);
   const clean = withoutControls(text);
   if (width === 0) return clean;

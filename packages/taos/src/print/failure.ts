@@ -29,7 +29,7 @@ function grammarText(position: number, sql: string): string {
 }
 
 function valueText({ position, detail = '' }: TaosError, sql: string): string {
-  const rest = behind(sql, position!);
+  const rest = textFromByte(sql, position!);
   const reason = /^[^:]*/.exec(detail)![0];
   if (reason === 'string data overflow') {
     const value = /^(?:'[^']*'|"[^"]*"|[^\s,)]*)/.exec(rest)![0].slice(0, MAX_VALUE_NEAR);
@@ -44,7 +44,7 @@ function valueText({ position, detail = '' }: TaosError, sql: string): string {
  * Returns the text from `position` on. Inserts are parsed as bytes, so their positions are byte
  * offsets.
  */
-function behind(sql: string, position: number): string {
+function textFromByte(sql: string, position: number): string {
   return decoder.decode(encoder.encode(sql).subarray(position));
 }
 
@@ -60,7 +60,7 @@ function isInsert(sql: string): boolean {
 export function failureHint(error: TaosError, sql: string): string {
   const { detail, position } = error;
   if (position === undefined) return detail === undefined ? '' : `          ${detail}\n`;
-  const rest = isInsert(sql) ? behind(sql, position) : sql.slice(position);
+  const rest = isInsert(sql) ? textFromByte(sql, position) : sql.slice(position);
   const at = sql.length - rest.length;
   const line = sql.slice(sql.lastIndexOf('\n', at - 1) + 1).split('\n', 1)[0]!;
   const column = at - (sql.lastIndexOf('\n', at - 1) + 1);

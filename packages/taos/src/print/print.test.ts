@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { strings } from '../testing/fakes.ts';
 import type { Style } from './cell.ts';
 import { csvPrinter } from './csv.ts';
-import { displayWidth, fitted } from './display-width.ts';
+import { displayWidth, fitToWidth } from './display-width.ts';
 import { exact, fixed, fixedWithin } from './number.ts';
 import { tablePrinter, verticalPrinter } from './table.ts';
 
@@ -39,7 +39,7 @@ test.each([
   ['two\nlines', 10, 'twolines  '],
   ['as it is', 0, 'as it is'],
 ])('%j in %d columns', (text, width, expected) => {
-  expect(fitted(text, width)).toBe(expected);
+  expect(fitToWidth(text, width)).toBe(expected);
 });
 
 test('any text fills its column exactly', () => {
@@ -48,7 +48,7 @@ test('any text fills its column exactly', () => {
   });
   fc.assert(
     fc.property(anyText, fc.integer({ min: 1, max: 40 }), (text, width) => {
-      expect(displayWidth(fitted(text, width))).toBe(width);
+      expect(displayWidth(fitToWidth(text, width))).toBe(width);
     }),
     { seed: 7, numRuns: 50 },
   );
@@ -100,7 +100,7 @@ const batch: Batch = {
 
 test('table layout', () => {
   const printer = tablePrinter(columns, 'ms', style);
-  expect(printer.head + printer.rows(batch, 0, 2, 1)).toBe(
+  expect(printer.header + printer.rows(batch, 0, 2, 1)).toBe(
     `           ts            |  bo   |          f           |   us   |   名称   |
 =============================================================================
  2020-09-13 12:26:40.000 |  true |              3.25000 |  65534 | 北'京    |
@@ -130,7 +130,7 @@ test('vertical layout, starting at any row', () => {
 
 test('file layout', () => {
   const printer = csvPrinter(columns, 'ms', style);
-  expect(printer.head + printer.rows(batch, 0, 2, 1)).toBe(
+  expect(printer.header + printer.rows(batch, 0, 2, 1)).toBe(
     `ts,bo,f,us,名称
 '2020-09-13 12:26:40.000',1,3.25000,65534,'北''京'
 '2020-09-13 12:26:42.000',NULL,NULL,NULL,NULL

@@ -13,12 +13,12 @@ import {
   type CellReader,
   type Style,
 } from './cell.ts';
-import { displayWidth, fitted } from './display-width.ts';
+import { displayWidth, fitToWidth } from './display-width.ts';
 
 /** Formats the rows of one result, batch by batch. */
 export interface RowPrinter {
   /** Printed before the first row. */
-  readonly head: string;
+  readonly header: string;
   /** Formats rows `[from, to)` of a batch. `number` is the 1-based row number of the first. */
   rows(batch: Batch, from: number, to: number, number: number): string;
 }
@@ -41,7 +41,7 @@ export function tablePrinter(
     read: cellReader(column, precision, style, 'table'),
   }));
   return {
-    head: headOf(laidOut),
+    header: headerOf(laidOut),
     rows(batch, from, to) {
       let text = '';
       for (let row = from; row < to; row++) {
@@ -54,13 +54,13 @@ export function tablePrinter(
   };
 }
 
-function headOf(columns: readonly TableColumn[]): string {
+function headerOf(columns: readonly TableColumn[]): string {
   let names = '';
   let width = 0;
   for (const { column, width: ownWidth } of columns) {
     const padding = ownWidth - displayWidth(column.name);
     const left = Math.floor(padding / 2);
-    names += ` ${' '.repeat(left)}${fitted(column.name, 0)}${' '.repeat(padding - left)} |`;
+    names += ` ${' '.repeat(left)}${fitToWidth(column.name, 0)}${' '.repeat(padding - left)} |`;
     width += ownWidth + 3;
   }
   return `${names}\n${'='.repeat(width)}\n`;
@@ -68,7 +68,7 @@ function headOf(columns: readonly TableColumn[]): string {
 
 function cell({ column, width }: TableColumn, text: string | undefined): string {
   if (isRightAligned(column.type, text === undefined)) return (text ?? NULL_TEXT).padStart(width);
-  return fitted(text ?? NULL_TEXT, width);
+  return fitToWidth(text ?? NULL_TEXT, width);
 }
 
 /** Returns the layout with one line per value. */
@@ -79,19 +79,19 @@ export function verticalPrinter(
 ): RowPrinter {
   const widest = Math.max(...columns.map(({ name }) => displayWidth(name)));
   const labels = columns.map(
-    ({ name }) => `${' '.repeat(widest - displayWidth(name))}${fitted(name, 0)}: `,
+    ({ name }) => `${' '.repeat(widest - displayWidth(name))}${fitToWidth(name, 0)}: `,
   );
   const readers = columns.map((column) => cellReader(column, precision, style, 'line'));
   const stars = '*'.repeat(27);
   return {
-    head: '',
+    header: '',
     rows(batch, from, to, number) {
       let text = '';
       for (let row = from; row < to; row++) {
         text += `${stars} ${number + row - from}.row ${stars}\n`;
         for (let i = 0; i < readers.length; i++) {
           const value = readers[i]!(batch.columns[i]!, row);
-          text += `${labels[i]}${fitted(value ?? NULL_TEXT, 0)}\n`;
+          text += `${labels[i]}${fitToWidth(value ?? NULL_TEXT, 0)}\n`;
         }
       }
       return text;

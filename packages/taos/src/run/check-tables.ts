@@ -43,9 +43,9 @@ export async function checkTables(
 
 async function tableNames(server: Server): Promise<string[]> {
   const names: string[] = [];
-  const answer = await server.execute('show tables', { dialect: 2 });
-  if (answer.kind !== 'rows') return names;
-  for await (const batch of answer.batches) {
+  const result = await server.execute('show tables', { dialect: 2 });
+  if (result.kind !== 'rows') return names;
+  for await (const batch of result.batches) {
     for (let row = 0; row < batch.rows; row++) {
       const name = vectorValue(batch.columns[0]!, row);
       if (name instanceof Uint8Array) names.push(decoder.decode(name));
@@ -55,8 +55,8 @@ async function tableNames(server: Server): Promise<string[]> {
 }
 
 async function drain(server: Server, sql: string): Promise<void> {
-  const answer = await server.execute(sql, { dialect: 2 });
-  if (answer.kind === 'affected') return;
+  const result = await server.execute(sql, { dialect: 2 });
+  if (result.kind === 'affected') return;
   let rows = 0;
-  for await (const batch of answer.batches) rows += batch.rows;
+  for await (const batch of result.batches) rows += batch.rows;
 }

@@ -18,6 +18,6 @@ export function processScreen(): Screen {
     warn(text) {
       stderr.write(text);
     },
-    hasReader: stderr.isTTY,
+    isTerminal: stderr.isTTY,
   };
 }

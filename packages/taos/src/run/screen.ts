@@ -5,5 +5,5 @@ export interface Screen {
   /** Standard error. */
   warn(text: string): void;
   /** Whether standard error is a terminal. If so, errors get hints beyond 2.1.2's single line. */
-  readonly hasReader: boolean;
+  readonly isTerminal: boolean;
 }

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ErrorCode, SqlType, TaosError, timeZone, type Batch } from '@tdnode/common';
-import type { SqlAnswer } from '@tdnode/contracts';
+import type { SqlCallResult } from '@tdnode/contracts';
 import { afterEach, expect, test } from 'vitest';
 import { FakeScreen, FakeServer, numbers, oneColumn, rowsOf } from '../testing/fakes.ts';
 import { checkTables } from './check-tables.ts';
@@ -25,7 +25,7 @@ function folder(): string {
   return made;
 }
 
-type Answer = (sql: string, signal: AbortSignal | undefined) => SqlAnswer;
+type Answer = (sql: string, signal: AbortSignal | undefined) => SqlCallResult;
 
 /** The clock advances 1.604 ms on every reading. */
 function session(
@@ -79,7 +79,7 @@ Database changed.
 
 `,
   );
-  expect(server.asked).toHaveLength(4);
+  expect(server.statements).toHaveLength(4);
 });
 
 test.each<[string, TaosError, string, string]>([
@@ -132,7 +132,7 @@ test.each<[string, TaosError, string, string]>([
   expect(await run.run(sql)).toBe('failed');
   expect(screen.err).toBe(`\nDB error: ${text} (0.001604s)\n`);
   screen.err = '';
-  screen.hasReader = true;
+  screen.isTerminal = true;
   await run.run(sql);
   expect(screen.err).toBe(`\nDB error: ${text} (0.001604s)\n${hint}`);
   expect(screen.out).toBe('');
@@ -197,11 +197,11 @@ test('sourced files echo their statements, may nest, and continue after errors u
   };
   const lax = session(answer);
   expect(await lax.run.run(`source ${outer}`)).toBe('failed');
-  expect(lax.server.asked).toEqual(['bad', 'show\n dnodes', 'create database d', 'use d']);
+  expect(lax.server.statements).toEqual(['bad', 'show\n dnodes', 'create database d', 'use d']);
   expect(lax.screen.out).toContain('taos> create database d;\nQuery OK, 0 of 0 row(s) in database');
   const strict = session(answer, { isStrict: true });
   expect(await strict.run.run(`source ${outer}`)).toBe('failed');
-  expect(strict.server.asked).toEqual(['bad']);
+  expect(strict.server.statements).toEqual(['bad']);
   writeFileSync(inner, `source ${inner};`);
   expect(await lax.run.run(`source ${inner}`)).toBe('failed');
   expect(lax.screen.err).toContain('source is nested more than 16 levels deep');
@@ -215,7 +215,7 @@ test("taosdump's escapes are decoded in dump files and left alone in other scrip
     const file = path.join(folder(), name);
     writeFileSync(file, `#!UTF-8\ninsert into t values (1, '${text}');\n`);
     expect(await run.run(`source ${file}`)).toBe('ok');
-    return /'(.*)'\)$/s.exec(server.asked.at(-1)!)![1]!;
+    return /'(.*)'\)$/s.exec(server.statements.at(-1)!)![1]!;
   };
   const windows = String.raw`c:\temp\new \\x41 it\'s`;
   expect(await source('mine.sql', windows)).toBe(windows);

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { TaosError, type Clock, type SqlDialect, type TimeZone } from '@tdnode/common';
-import type { SqlAnswer } from '@tdnode/contracts';
+import type { SqlCallResult } from '@tdnode/contracts';
 import { elapsed } from '../connection/connect.ts';
 import type { Server } from '../connection/server.ts';
 import { importFile } from '../import/import-file.ts';
@@ -40,7 +40,7 @@ export interface SessionOptions {
   readonly dialect?: SqlDialect | undefined;
 }
 
-type Rows = Extract<SqlAnswer, { readonly kind: 'rows' }>;
+type Rows = Extract<SqlCallResult, { readonly kind: 'rows' }>;
 type SqlStatement = Extract<Statement, { readonly kind: 'sql' }>;
 
 const NOTICE = `
@@ -167,7 +167,7 @@ export class Session {
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
       screen.warn(`\nDB error: ${failureText(error, sql)} (${elapsed(clock, startedMs)}s)\n`);
-      if (screen.hasReader) screen.warn(failureHint(error, sql));
+      if (screen.isTerminal) screen.warn(failureHint(error, sql));
       return running.signal.aborted ? 'interrupted' : 'failed';
     } finally {
       this.#running = undefined;
@@ -180,28 +180,28 @@ export class Session {
     startedMs: number,
   ): Promise<Outcome> {
     const { server, screen, clock, isInteractive } = this.#options;
-    const answer = await server.execute(sql, { dialect: this.#dialect, signal });
-    if (answer.kind === 'affected') {
-      const { rows } = answer;
-      const sentence = `Query OK, ${rows} of ${rows} row(s) in database (${elapsed(clock, startedMs)}s)`;
-      await screen.write(`${isUse ? 'Database changed.' : sentence}\n\n`);
+    const result = await server.execute(sql, { dialect: this.#dialect, signal });
+    if (result.kind === 'affected') {
+      const { rows } = result;
+      const message = `Query OK, ${rows} of ${rows} row(s) in database (${elapsed(clock, startedMs)}s)`;
+      await screen.write(`${isUse ? 'Database changed.' : message}\n\n`);
       return 'ok';
     }
     const style = this.#style();
     if (output.kind === 'file')
-      return this.#intoFile(answer, csvPrinter(answer.columns, answer.precision, style), {
+      return this.#intoFile(result, csvPrinter(result.columns, result.precision, style), {
         file: output.path,
         startedMs,
         isLive,
       });
     const printer = (output.kind === 'vertical' ? verticalPrinter : tablePrinter)(
-      answer.columns,
-      answer.precision,
+      result.columns,
+      result.precision,
       style,
     );
-    const most = isInteractive && isLong ? SHOWN_ROWS : Infinity;
+    const maxRows = isInteractive && isLong ? SHOWN_ROWS : Infinity;
     const write = (text: string): Promise<void> => screen.write(text);
-    return this.#show(answer, { printer, most, startedMs, isLive, write });
+    return this.#show(result, { printer, maxRows, startedMs, isLive, write });
   }
 
   /**
@@ -212,24 +212,24 @@ export class Session {
     { batches }: Rows,
     to: {
       readonly printer: RowPrinter;
-      readonly most: number;
+      readonly maxRows: number;
       readonly startedMs: number;
       readonly isLive: boolean;
       readonly write: (text: string) => Promise<void>;
     },
   ): Promise<Outcome> {
     const { clock, screen } = this.#options;
-    const { printer, most, startedMs, isLive } = to;
+    const { printer, maxRows, startedMs, isLive } = to;
     let rows = 0;
     let interruption: TaosError | undefined;
     try {
-      if (isLive) await to.write(printer.head);
+      if (isLive) await to.write(printer.header);
       for await (const batch of batches) {
         if (batch.rows === 0) continue;
-        if (rows === 0 && !isLive) await to.write(printer.head);
-        const shown = Math.max(0, Math.min(batch.rows, most - rows));
+        if (rows === 0 && !isLive) await to.write(printer.header);
+        const shown = Math.max(0, Math.min(batch.rows, maxRows - rows));
         if (shown > 0) await to.write(printer.rows(batch, 0, shown, rows + 1));
-        if (rows <= most && rows + batch.rows > most) await screen.write(NOTICE);
+        if (rows <= maxRows && rows + batch.rows > maxRows) await screen.write(NOTICE);
         rows += batch.rows;
       }
     } catch (error) {
@@ -243,12 +243,12 @@ export class Session {
       return interruption === undefined ? 'ok' : 'interrupted';
     }
     await screen.write(`Query interrupted (${interruption.message}), ${end}\n\n`);
-    if (screen.hasReader) screen.warn(failureHint(interruption, ''));
+    if (screen.isTerminal) screen.warn(failureHint(interruption, ''));
     return isCancelled ? 'interrupted' : 'failed';
   }
 
   async #intoFile(
-    answer: Rows,
+    result: Rows,
     printer: RowPrinter,
     {
       file,
@@ -260,7 +260,7 @@ export class Session {
       const opened = await open(fullPath(file), 'w');
       handle = opened;
       const write = async (text: string): Promise<void> => void (await opened.write(text));
-      return await this.#show(answer, { printer, most: Infinity, write, ...how });
+      return await this.#show(result, { printer, maxRows: Infinity, write, ...how });
     } catch (error) {
       if (systemCodeOf(error) === undefined) throw error;
       const what = handle === undefined ? 'open' : 'write';

@@ -8,7 +8,7 @@ export type LineSource = 'terminal' | 'file';
 const FIRST_WORD =
   /^\s*(?:alter|clear|compact|create|delete|desc|describe|drop|exit|explain|flush|help|import|insert|kill|q|quit|reset|select|set|show|source|subscribe|use)\b/i;
 /** Tokens that cannot end a statement. */
-const GOES_ON =
+const CONTINUES =
   /(?:[,(=<>+*/-]|\b(?:all|and|as|by|explain|from|in|into|or|select|subscribe|tags|using|values|where))\s*$/i;
 
 /**
@@ -23,7 +23,7 @@ export class LineJoiner {
   readonly #source: LineSource;
   #rest = '';
   /** The separator before the next line; empty after a backslash. */
-  #joint = '\n';
+  #separator = '\n';
 
   constructor(source: LineSource) {
     this.#source = source;
@@ -41,24 +41,24 @@ export class LineJoiner {
 
   /** Adds a line, without its line feed, and returns the statements that it completes. */
   add(line: string): string[] {
-    const whole: string[] = [];
+    const complete: string[] = [];
     if (this.#source === 'file') {
-      if (line.startsWith('#') && masked(this.#rest).open === undefined) return whole;
-      if (this.#endsBefore(line)) whole.push(...this.finish());
+      if (line.startsWith('#') && masked(this.#rest).open === undefined) return complete;
+      if (this.#endsBefore(line)) complete.push(...this.finish());
     }
-    const goesOn = this.#source === 'file' && line.endsWith('\\');
-    const piece = goesOn ? `${line.slice(0, -1)} ` : line;
+    const isContinued = this.#source === 'file' && line.endsWith('\\');
+    const piece = isContinued ? `${line.slice(0, -1)} ` : line;
     const isWithin = this.#rest !== '';
-    this.#rest = isWithin ? this.#rest + this.#joint + piece : piece;
-    this.#joint = goesOn ? '' : '\n';
+    this.#rest = isWithin ? this.#rest + this.#separator + piece : piece;
+    this.#separator = isContinued ? '' : '\n';
     // Rescan a multi-line statement only at lines that could end it.
-    if (goesOn || (isWithin && !/;|\\g\s*$/i.test(line))) return whole;
+    if (isContinued || (isWithin && !/;|\\g\s*$/i.test(line))) return complete;
     const { statements, rest } = splitStatements(this.#rest);
     this.#rest = rest;
-    whole.push(...statements);
-    if (standsAlone(rest)) whole.push(...this.finish());
+    complete.push(...statements);
+    if (standsAlone(rest)) complete.push(...this.finish());
     else if (!this.isOpen) this.#rest = '';
-    return whole;
+    return complete;
   }
 
   /** Ends the input, and returns the pending statement if there is one. */
@@ -78,6 +78,6 @@ export class LineJoiner {
     if (outlineOf(line).verb === 'select' && awaitsSelect(this.#rest)) return false;
     const { mask, open } = masked(this.#rest);
     const isNested = mask.replaceAll(/[^(]/g, '').length > mask.replaceAll(/[^)]/g, '').length;
-    return open === undefined && !isNested && !GOES_ON.test(mask);
+    return open === undefined && !isNested && !CONTINUES.test(mask);
   }
 }

@@ -5,7 +5,7 @@
  */
 
 /** Replaces each quoted character in a mask. */
-export const BLOT = '\u{1}';
+export const MASKED_CHAR = '\u{1}';
 
 /** A text and its mask. */
 export interface Masked {
@@ -33,7 +33,7 @@ export function masked(text: string): Masked {
       return ' '.repeat(part.length);
     }
     if (!isClosed(part)) open = first as "'" | '"' | '`';
-    return BLOT.repeat(part.length);
+    return MASKED_CHAR.repeat(part.length);
   });
   return { text, mask, open };
 }

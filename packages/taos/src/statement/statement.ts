@@ -4,7 +4,7 @@
  */
 import { parseSqlDialect, type SqlDialect } from '@tdnode/common';
 import { isInsertSelect, outlineOf } from '@tdnode/sql';
-import { BLOT, masked, type Masked } from './mask.ts';
+import { MASKED_CHAR, masked, type Masked } from './mask.ts';
 
 /** How and where a result is printed. */
 export type Output =
@@ -128,7 +128,7 @@ function fileImport({ text, mask }: Masked): Statement | undefined {
   const sources: FileSource[] = [];
   let from = into[0].length;
   const clause = new RegExp(
-    `(?<=[\\s)${BLOT}])file(?:\\s+|(?=${BLOT}))(?<path>${BLOT}+|[^\\s,;()]+)\\s*(?:with\\s*\\((?<list>[^()]*)\\)\\s*)?,?`,
+    `(?<=[\\s)${MASKED_CHAR}])file(?:\\s+|(?=${MASKED_CHAR}))(?<path>${MASKED_CHAR}+|[^\\s,;()]+)\\s*(?:with\\s*\\((?<list>[^()]*)\\)\\s*)?,?`,
     'dgi',
   );
   for (const found of mask.matchAll(clause)) {

@@ -1,22 +1,25 @@
 /** A fake server and screen for tests, and builders for results. */
 import { SqlType, f64Vector, type Batch, type StrVector } from '@tdnode/common';
-import type { ResultColumn, SqlAnswer } from '@tdnode/contracts';
+import type { ResultColumn, SqlCallResult } from '@tdnode/contracts';
 import type { Server } from '../connection/server.ts';
 import type { Screen } from '../run/screen.ts';
 
 /** Records statements and computes their results with a callback. */
 export class FakeServer implements Server {
-  readonly asked: string[] = [];
-  readonly #answer: (sql: string, signal: AbortSignal | undefined) => SqlAnswer;
+  readonly statements: string[] = [];
+  readonly #respond: (sql: string, signal: AbortSignal | undefined) => SqlCallResult;
   db: string | undefined;
 
-  constructor(answer: (sql: string, signal: AbortSignal | undefined) => SqlAnswer) {
-    this.#answer = answer;
+  constructor(respond: (sql: string, signal: AbortSignal | undefined) => SqlCallResult) {
+    this.#respond = respond;
   }
 
-  async execute(sql: string, settings: { readonly signal?: AbortSignal } = {}): Promise<SqlAnswer> {
-    this.asked.push(sql);
-    return this.#answer(sql, settings.signal);
+  async execute(
+    sql: string,
+    settings: { readonly signal?: AbortSignal } = {},
+  ): Promise<SqlCallResult> {
+    this.statements.push(sql);
+    return this.#respond(sql, settings.signal);
   }
 
   async close(): Promise<void> {}
@@ -26,7 +29,7 @@ export class FakeServer implements Server {
 export class FakeScreen implements Screen {
   out = '';
   err = '';
-  hasReader = false;
+  isTerminal = false;
 
   async write(text: string): Promise<void> {
     this.out += text;
@@ -50,7 +53,7 @@ export function strings(values: readonly (string | null)[]): StrVector {
 }
 
 /** A result with one string column. */
-export function oneColumn(name: string, values: readonly string[], bytes = 32): SqlAnswer {
+export function oneColumn(name: string, values: readonly string[], bytes = 32): SqlCallResult {
   return rowsOf(
     [{ name, type: SqlType.BINARY, bytes }],
     [{ rows: values.length, columns: [strings(values)] }],
@@ -58,12 +61,12 @@ export function oneColumn(name: string, values: readonly string[], bytes = 32): 
 }
 
 /** A result with the given columns and batches. */
-export function rowsOf(columns: readonly ResultColumn[], batches: Iterable<Batch>): SqlAnswer {
+export function rowsOf(columns: readonly ResultColumn[], batches: Iterable<Batch>): SqlCallResult {
   return { kind: 'rows', columns, precision: 'ms', batches };
 }
 
 /** `count` rows of one INT column `v`: 0, 1, 2, … */
-export function numbers(count: number, rowsInBatch = 64): SqlAnswer {
+export function numbers(count: number, rowsInBatch = 64): SqlCallResult {
   const batches: Batch[] = [];
   for (let from = 0; from < count; from += rowsInBatch) {
     const rows = Math.min(rowsInBatch, count - from);

@@ -24,7 +24,7 @@ export interface AlertColumn {
 export interface AlertPlan {
   readonly select: SelectStatement;
   /** The column names of the query's result. */
-  readonly heads: readonly string[];
+  readonly columnNames: readonly string[];
   /** The alert's columns, without duplicates. */
   readonly columns: readonly AlertColumn[];
 }
@@ -51,8 +51,8 @@ export async function planAlert(
     source.what === 'select' ? source.select : await noDataSelect(source, text, session, mnode);
   await requireRights(select, session, mnode);
   const known = await planEnvironmentOf(select, session, environment);
-  const heads = planSelect(select, known).columns.map(({ name }) => name);
-  return { select, heads, columns: namedColumns(planIdentity(select, known)) };
+  const columnNames = planSelect(select, known).columns.map(({ name }) => name);
+  return { select, columnNames, columns: namedColumns(planIdentity(select, known)) };
 }
 
 function namedColumns(identities: readonly ColumnIdentity[]): AlertColumn[] {
@@ -73,7 +73,7 @@ function namedColumns(identities: readonly ColumnIdentity[]): AlertColumn[] {
 }
 
 /** `avg(current)` becomes `avg_current`. Empty if the name has no ASCII letter, digit or `_`. */
-function labelName(head: string): string {
-  const name = (head.match(/\w+/g) ?? []).join('_');
+function labelName(columnName: string): string {
+  const name = (columnName.match(/\w+/g) ?? []).join('_');
   return /^\d/.test(name) ? `_${name}` : name;
 }

@@ -3,7 +3,7 @@ import { encode } from '@tdnode/codec';
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import { NetworkError, RedirectError, replicaDigest, type ReplicaDigest } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import { Stop } from '../stop-signal.ts';
+import { StopController } from '../stop-signal.ts';
 import { compareReplicas, type CompareEnvironment } from './compare-replicas.ts';
 
 const sound: ReplicaDigest = { tables: 1, rows: 2, schemaHash: 3n, tableHash: 4n, rowHash: 5n };
@@ -17,7 +17,7 @@ const otherTags = { ...sound, tableHash: 6n };
 async function compare(
   answers: (ReplicaDigest | TaosError)[][],
   overrides: Partial<CompareEnvironment['vnodes']> = {},
-  signal = new Stop(),
+  signal = new StopController(),
 ): Promise<string[]> {
   let version = 0;
   let now = 0;
@@ -87,7 +87,7 @@ test('if the vgroup accepts no write, all its replicas are unavailable', async (
 });
 
 test('a killed statement rejects with the kill reason', async () => {
-  const signal = new Stop();
+  const signal = new StopController();
   signal.abort(new Error('killed'));
   await expect(compare([[sound]], {}, signal)).rejects.toThrow('killed');
 });

@@ -1,7 +1,7 @@
 /** Collects the digests of all replicas of one vgroup at one version, and compares them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decode } from '@tdnode/codec';
-import { ErrorCode, TaosError, sentenceOf, type Clock, type VgId } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, type Clock, type VgId } from '@tdnode/common';
 import {
   RedirectError,
   replicaDigest,
@@ -42,7 +42,7 @@ export interface ReplicaCheck {
   readonly detail: string;
 }
 
-type Answer = ReplicaDigest | TaosError;
+type DigestResult = ReplicaDigest | TaosError;
 
 const PARTS = [
   ['schemaHash', 'schemas'],
@@ -60,33 +60,33 @@ export async function compareReplicas(
     if (written instanceof TaosError)
       return replicas.map((dnodeId) => ({ vgId, dnodeId, version: undefined, ...failed(written) }));
     const { version } = written;
-    const answers = await Promise.all(
-      replicas.map((dnodeId) => askReplica({ vgId, dnodeId, version }, environment)),
+    const results = await Promise.all(
+      replicas.map((dnodeId) => requestDigest({ vgId, dnodeId, version }, environment)),
     );
     environment.signal.throwIfAborted();
     const checks = replicas.map((dnodeId, i) => ({
       vgId,
       dnodeId,
       version,
-      ...judge(answers[i]!, answers),
+      ...judge(results[i]!, results),
     }));
     const isDoubtful =
-      checks.some(({ status }) => status === 'differs') || answers.some(hasLostView);
+      checks.some(({ status }) => status === 'differs') || results.some(hasLostView);
     if (!isDoubtful || round === MAX_ROUNDS) return checks;
   }
 }
 
 /** Requests one replica's digest, retrying while it has not applied the version. */
-async function askReplica(
+async function requestDigest(
   request: DigestRequest,
   environment: CompareEnvironment,
-): Promise<Answer> {
+): Promise<DigestResult> {
   const { clock, signal } = environment;
   const deadline = clock.monotonic() + CATCH_UP_MS;
   for (;;) {
     signal.throwIfAborted();
-    const answer = await orError(readDigest(request, environment));
-    if (!(answer instanceof RedirectError)) return answer;
+    const result = await orError(readDigest(request, environment));
+    if (!(result instanceof RedirectError)) return result;
     if (clock.monotonic() >= deadline)
       return notReady(`the replica has not reached version ${request.version}, or has no leader`);
     await sleep(POLL_MS);
@@ -116,23 +116,23 @@ async function readDigest(
 type Verdict = Pick<ReplicaCheck, 'status' | 'digest' | 'detail'>;
 
 /** A digest is `ok` if more than half of those that were obtained equal it; without such a majority all differ. */
-function judge(answer: Answer, all: readonly Answer[]): Verdict {
-  if (answer instanceof TaosError) return failed(answer);
+function judge(result: DigestResult, all: readonly DigestResult[]): Verdict {
+  if (result instanceof TaosError) return failed(result);
   const digests = all.filter((one): one is ReplicaDigest => !(one instanceof TaosError));
-  const others = digests.filter((one) => PARTS.some(([part]) => one[part] !== answer[part]));
-  if (others.length * 2 < digests.length) return { status: 'ok', digest: answer, detail: '' };
-  const parts = PARTS.filter(([part]) => others.some((one) => one[part] !== answer[part]));
+  const others = digests.filter((one) => PARTS.some(([part]) => one[part] !== result[part]));
+  if (others.length * 2 < digests.length) return { status: 'ok', digest: result, detail: '' };
+  const parts = PARTS.filter(([part]) => others.some((one) => one[part] !== result[part]));
   const detail = `${parts.map(([, name]) => name).join(', ')} differ`;
-  return { status: 'differs', digest: answer, detail };
+  return { status: 'differs', digest: result, detail };
 }
 
 function failed(error: TaosError): Verdict {
   const status = error.code === ErrorCode.TDB_FILE_CORRUPTED ? 'damaged' : 'unavailable';
-  return { status, digest: undefined, detail: sentenceOf(error) };
+  return { status, digest: undefined, detail: errorMessageOf(error) };
 }
 
-function hasLostView(answer: Answer): boolean {
-  return answer instanceof TaosError && answer.code === ErrorCode.VND_NOT_SYNCED;
+function hasLostView(result: DigestResult): boolean {
+  return result instanceof TaosError && result.code === ErrorCode.VND_NOT_SYNCED;
 }
 
 function notReady(detail: string): TaosError {

@@ -34,7 +34,7 @@ const QUOTED_CHARACTERS = 64;
  * Whether the typed write converts every value as SQL does. It stores numbers exactly or refuses
  * them, whereas SQL rounds fractions and large integers, and accepts any number as a BOOL.
  */
-export function isWrittenAsItIs({ type }: Source, { type: target }: Column): boolean {
+export function needsNoConversion({ type }: Source, { type: target }: Column): boolean {
   if (type === target) return true;
   const { family: from, range } = sqlTypes[type];
   const to = sqlTypes[target].family;
@@ -56,7 +56,7 @@ export function convertValue(
 ): TagValue {
   if (value === null) return null;
   const isText = value instanceof Uint8Array;
-  if (isText && isWrittenAsItIs(source, target)) return Uint8Array.from(value);
+  if (isText && needsNoConversion(source, target)) return Uint8Array.from(value);
   if (!isText && source.type === SqlType.TIMESTAMP && target.type === SqlType.TIMESTAMP)
     return rescaled(BigInt(value), source.precision, target, context.precision);
   const literal = literalOf(value, source.type, target.type);

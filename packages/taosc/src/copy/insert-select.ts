@@ -56,7 +56,7 @@ export async function executeInsertSelect(
   const memory = new QueryMemory(select.memoryBudgetBytes, select.merges?.pool);
   try {
     const copies = copiesOf(result.batches, signal);
-    for await (const copy of mustWait ? await held(copies, memory, table) : copies) {
+    for await (const copy of mustWait ? await bufferAll(copies, memory, table) : copies) {
       writes.add(mapping.rowSetOf(copy.batch), copy.bytes);
       if (writes.isFull) await writes.send();
     }
@@ -143,7 +143,7 @@ async function* copiesOf(
 }
 
 /** Buffers the whole result. Throws 1803 if it exceeds the query's memory. */
-async function held(
+async function bufferAll(
   copies: AsyncIterable<Copy>,
   memory: QueryMemory,
   { name }: TableMeta,

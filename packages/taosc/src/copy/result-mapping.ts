@@ -10,9 +10,9 @@ import {
   type Vector,
 } from '@tdnode/common';
 import type { RowSet, RowSetTable, TableMeta } from '@tdnode/contracts';
-import { isAnyName, type ValueContext } from '@tdnode/sql';
+import { isValidQuotedName, type ValueContext } from '@tdnode/sql';
 import { pickRows } from '../pick-rows.ts';
-import { convertValue, convertVector, isWrittenAsItIs, type Source } from './convert-values.ts';
+import { convertValue, convertVector, needsNoConversion, type Source } from './convert-values.ts';
 
 /** A column of the result, and the column or tag that gets its values. */
 interface Link {
@@ -60,7 +60,7 @@ export class ResultMapping {
     this.#context = context;
     this.#columns = links.map((link) => ({
       ...link,
-      isConverted: times.includes(link) ? !isUniform : !isWrittenAsItIs(link.source, link.target),
+      isConverted: times.includes(link) ? !isUniform : !needsNoConversion(link.source, link.target),
     }));
     this.#tags = linksTo(tags);
     this.#nameAt = names.indexOf('tbname');
@@ -155,7 +155,7 @@ function rowsByTable(names: Vector, count: number): Map<string, number[]> {
 
 function checkedName(bytes: Uint8Array): string {
   const name = Buffer.from(bytes).toString();
-  if (bytes.length <= TABLE_NAME_BYTES && isAnyName(bytes)) return name;
+  if (bytes.length <= TABLE_NAME_BYTES && isValidQuotedName(bytes)) return name;
   throw invalidOperation(
     'table name invalid',
     `tbname ${JSON.stringify(name.slice(0, TABLE_NAME_BYTES))} must be 1 to ${TABLE_NAME_BYTES} bytes of UTF-8 without control characters`,

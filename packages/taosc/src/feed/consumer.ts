@@ -3,7 +3,13 @@
  * assigned vgroups.
  */
 import { randomBytes } from 'node:crypto';
-import { ErrorCode, TaosError, invalidOperation, sentenceOf, type Logger } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  invalidOperation,
+  errorMessageOf,
+  type Logger,
+} from '@tdnode/common';
 import type { ConsumerReport, FeedOffsets } from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select.ts';
 import type { RequestContext } from '../sql-service.ts';
@@ -118,7 +124,7 @@ class GroupConsumer implements Consumer, GroupMember {
     const { clock } = this.environment;
     this.#polledAt = clock.now();
     this.#idleSince = Infinity;
-    for (const topic of this.#topics.values()) topic.noteProcessed();
+    for (const topic of this.#topics.values()) topic.markProcessed();
     try {
       return await this.#polling.poll(waitMs);
     } finally {
@@ -178,7 +184,7 @@ class GroupConsumer implements Consumer, GroupMember {
         const level = isTransient(error) ? 'warn' : 'info';
         this.#logger[level](
           'QRY',
-          `consumer ${this.id} did not leave its group cleanly: ${sentenceOf(error)}`,
+          `consumer ${this.id} did not leave its group cleanly: ${errorMessageOf(error)}`,
         );
       });
   }

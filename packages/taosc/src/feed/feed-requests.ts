@@ -52,7 +52,7 @@ export async function openResponse(
 }
 
 /** Sends a request that selects no rows, and returns the response's header. */
-export async function headOf(
+export async function fetchFeedHeader(
   vnodes: Vnodes,
   vgId: number,
   request: Omit<FeedRequest, 'vgId' | 'waitMs'>,
@@ -82,7 +82,7 @@ export function boundsOf(
   start: FeedStart = 'latest',
 ): Promise<FeedHead> {
   const from = start === 'earliest' ? OLDEST_OFFSET : Number.MAX_SAFE_INTEGER;
-  return headOf(vnodes, vgId, { selection: { kind: 'bounds' }, from, splits });
+  return fetchFeedHeader(vnodes, vgId, { selection: { kind: 'bounds' }, from, splits });
 }
 
 /**

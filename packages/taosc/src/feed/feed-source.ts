@@ -9,7 +9,7 @@ import {
   assert,
   decodeOwnBatch,
   invalidOperation,
-  nextTurn,
+  yieldToEventLoop,
   timeZone,
   type Batch,
   type Precision,
@@ -94,7 +94,8 @@ export async function planSource(
     source.what === 'stable' ? source.table : subscribedTable(source.select),
     environment,
   );
-  const select = source.what === 'select' ? source.select : stableSelect(source, table, session);
+  const select =
+    source.what === 'select' ? source.select : supertableSelect(source, table, session);
   const clock = { now: () => now, monotonic: () => environment.clock.monotonic() };
   const zoned = { ...session, zone: timeZone(session.timezone) };
   const known = await planEnvironmentOf(select, zoned, { ...environment, clock });
@@ -122,7 +123,7 @@ export async function planSource(
 }
 
 function resultOf(plan: QueryPlan, frames: AsyncIterable<Uint8Array>): AsyncGenerator<Batch> {
-  return runPlan(plan, { open: () => frames, pause: () => nextTurn() });
+  return runPlan(plan, { open: () => frames, pause: () => yieldToEventLoop() });
 }
 
 async function tableOf(
@@ -144,7 +145,7 @@ async function tableOf(
 }
 
 /** All columns, without tags, and then the table's name. */
-function stableSelect(
+function supertableSelect(
   { where }: Extract<TopicSource, { what: 'stable' }>,
   table: TableMeta,
   { dialect }: Session,

@@ -1,10 +1,10 @@
 /** The change feed's interface for protocol adapters (docs/protocol/feed.md). */
 import type { Batch, Precision, StrVector } from '@tdnode/common';
-import type { AnswerColumn } from '../sql-service.ts';
+import type { SqlResultColumn } from '../sql-service.ts';
 
 /** Rows of one schema from one vgroup. Those of each table are in the order in which they were written. */
 export interface FeedRows {
-  readonly columns: readonly AnswerColumn[];
+  readonly columns: readonly SqlResultColumn[];
   readonly precision: Precision;
   /** Never empty. Times are ticks, as in query results. */
   readonly batch: Batch;

@@ -55,7 +55,7 @@ export class GroupTopic {
   }
 
   /** Marks all returned messages as processed. Called at the start of each poll. */
-  noteProcessed(): void {
+  markProcessed(): void {
     this.#processed = new Map(
       Array.from(this.reader.readers.values(), (one) => [one, one.position]),
     );

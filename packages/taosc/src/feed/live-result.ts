@@ -13,12 +13,16 @@ import {
 import type { Session } from '@tdnode/contracts';
 import type { Subscribe } from '@tdnode/sql';
 import type { SelectEnvironment, SelectResult } from '../select.ts';
-import type { AnswerColumn } from '../sql-service.ts';
+import type { SqlResultColumn } from '../sql-service.ts';
 import type { StopSignal } from '../stop-signal.ts';
 import type { Subscription } from './feed-types.ts';
 import { openSubscription } from './subscription.ts';
 
-const TABLE_COLUMN: AnswerColumn = { name: 'tbname', type: SqlType.BINARY, bytes: TABLE_NAME_MAX };
+const TABLE_COLUMN: SqlResultColumn = {
+  name: 'tbname',
+  type: SqlType.BINARY,
+  bytes: TABLE_NAME_MAX,
+};
 
 /** Runs the statement. A supertable's topic gets `tbname` as its last column. Throws TaosError. */
 export async function executeSubscribe(
@@ -47,7 +51,7 @@ export async function executeSubscribe(
 
 async function* batchesOf(
   subscription: Subscription,
-  columns: readonly AnswerColumn[],
+  columns: readonly SqlResultColumn[],
   signal: StopSignal,
 ): AsyncGenerator<Batch> {
   const described = JSON.stringify(columns);

@@ -16,13 +16,13 @@ const lookups = new WeakMap<MnodeService, Map<string, Promise<unknown>>>();
 export function sharedLookup<T>(
   mnode: MnodeService,
   key: readonly string[],
-  ask: () => Promise<T>,
+  lookUp: () => Promise<T>,
 ): Promise<T> {
   const known = lookups.get(mnode) ?? new Map<string, Promise<unknown>>();
   lookups.set(mnode, known);
   const text = JSON.stringify(key);
   if (!known.has(text)) {
-    known.set(text, ask());
+    known.set(text, lookUp());
     setTimeout(() => known.delete(text), SHARED_MS).unref();
   }
   return known.get(text) as Promise<T>;

@@ -7,7 +7,7 @@ import {
 } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test, vi } from 'vitest';
-import { Stop } from '../stop-signal.ts';
+import { StopController } from '../stop-signal.ts';
 import { flushReplicas } from './flush-replicas.ts';
 
 vi.mock('node:timers/promises', () => ({ setTimeout: async () => {} }));
@@ -15,7 +15,10 @@ vi.mock('node:timers/promises', () => ({ setTimeout: async () => {} }));
 const MINUTE = 60_000;
 
 /** Compacts one vgroup. Dnode 1 is done at once; each poll of dnode 2 takes a minute. */
-async function compact(progressAt: (minute: number) => FlushProgress, signal = new Stop()) {
+async function compact(
+  progressAt: (minute: number) => FlushProgress,
+  signal = new StopController(),
+) {
   const clock = new ManualClock();
   let minutes = 0;
   const vnodes = {
@@ -59,7 +62,7 @@ test.each<[FlushProgress, number, string]>([
 });
 
 test('a killed statement stops polling', async () => {
-  const stop = new Stop();
+  const stop = new StopController();
   const killed = new TaosError(527);
   const result = await compact((minute) => {
     if (minute === 3) stop.abort(killed);
@@ -82,7 +85,7 @@ test.each([
       return { kind: 'done' };
     },
   } as unknown as VnodeService;
-  const environment = { vnodes, clock, signal: new Stop(), compacts: true, skipsOffline };
+  const environment = { vnodes, clock, signal: new StopController(), compacts: true, skipsOffline };
   const result = await flushReplicas([{ vgId: 2 as VgId, replicas: [1, 2] }], environment).then(
     () => 'done',
     (error: TaosError) => error.detail,

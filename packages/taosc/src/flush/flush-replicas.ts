@@ -3,7 +3,7 @@
  * Both happen in the background while writes go on; the coordinator polls the replicas.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import {
   RedirectError,
   encodeChanges,
@@ -42,7 +42,7 @@ export interface FlushEnvironment extends CompareEnvironment {
 }
 
 /** The error for a replica that has not responded for `CATCH_UP_MS`. */
-class SilentReplica extends TaosError {}
+class UnresponsiveReplica extends TaosError {}
 
 /** Resolves when all replicas are done. Otherwise it finishes those that it can, and throws an error that names the others. */
 export async function flushReplicas(
@@ -74,7 +74,7 @@ async function flushVgroup(
   const failures: TaosError[] = [];
   const note = (what: string, error: unknown): void => {
     if (!(error instanceof TaosError)) throw error;
-    const detail = `${what} was not ${compacts ? 'compacted' : 'flushed'}: ${sentenceOf(error)}`;
+    const detail = `${what} was not ${compacts ? 'compacted' : 'flushed'}: ${errorMessageOf(error)}`;
     failures.push(new TaosError(error.code, error.message, { detail }));
   };
   try {
@@ -99,22 +99,22 @@ async function flushVgroup(
 async function flushReplica(request: FlushRequest, environment: CompareEnvironment): Promise<void> {
   const { clock, signal } = environment;
   const startedAt = clock.monotonic();
-  let answeredAt = startedAt;
+  let respondedAt = startedAt;
   let progressedAt = startedAt;
   /** Undefined while the replica flushes. */
   let backlog: number | undefined;
   for (;;) {
     signal.throwIfAborted();
-    const progress = await askReplica(request, environment);
+    const progress = await pollReplica(request, environment);
     if (progress?.kind === 'done') return;
     const now = clock.monotonic();
-    if (progress !== undefined) answeredAt = now;
+    if (progress !== undefined) respondedAt = now;
     if (progress?.kind === 'compacting') {
       if (progress.backlog < (backlog ?? Infinity)) progressedAt = now;
       backlog = progress.backlog;
     }
-    if (now - answeredAt >= CATCH_UP_MS)
-      throw new SilentReplica(ErrorCode.APP_NOT_READY, undefined, {
+    if (now - respondedAt >= CATCH_UP_MS)
+      throw new UnresponsiveReplica(ErrorCode.APP_NOT_READY, undefined, {
         detail: `the replica is silent, behind version ${request.version}, or has no leader`,
       });
     const limitMs = STALL_MS + Math.floor((backlog ?? 0) / SLOWEST_BYTES_PER_MS);
@@ -130,7 +130,7 @@ async function flushReplica(request: FlushRequest, environment: CompareEnvironme
 }
 
 /** Polls a replica's progress. Returns undefined if it cannot respond now. */
-async function askReplica(
+async function pollReplica(
   request: FlushRequest,
   { vnodes }: CompareEnvironment,
 ): Promise<FlushProgress | undefined> {
@@ -149,7 +149,7 @@ async function askReplica(
 }
 
 function isOffline(error: unknown): boolean {
-  if (error instanceof SilentReplica) return true;
+  if (error instanceof UnresponsiveReplica) return true;
   return error instanceof TaosError && error.code === ErrorCode.RPC_NETWORK_UNAVAIL;
 }
 

@@ -3,7 +3,7 @@ export interface QueueListener {
   /** Called with the number of batches consumed since the last call. */
   readonly taken: (count: number) => void;
   /** Called when the reader stops reading. */
-  readonly left?: () => void;
+  readonly closed?: () => void;
 }
 
 /**
@@ -57,7 +57,7 @@ export class BatchQueue implements AsyncIterable<Uint8Array> {
       }
     } finally {
       this.#batches = [];
-      this.#listener.left?.();
+      this.#listener.closed?.();
     }
   }
 }

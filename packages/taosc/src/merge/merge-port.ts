@@ -5,14 +5,14 @@
 import { Worker } from 'node:worker_threads';
 import { threadEntry } from '@tdnode/common';
 import type { FromMerge, ToMerge } from './protocol.ts';
-import type { QueryRoom } from './query-room.ts';
+import type { QueryResources } from './query-resources.ts';
 
 /** A handle to a merge thread. */
 export interface MergePort {
   post(message: ToMerge, transfer: readonly ArrayBuffer[]): void;
   listen(receive: (message: FromMerge) => void): void;
   /** Calls `listener` if the thread exits without `terminate`. */
-  onGone(gone: (error: Error) => void): void;
+  onExit(listener: (error: Error) => void): void;
   terminate(): void;
 }
 
@@ -24,24 +24,24 @@ export interface MergePort {
 const YOUNG_GENERATION_MIB = 4;
 
 /** Starts a merge thread that draws its memory and spill space from `resources`. */
-export function startMergeThread(room: QueryRoom): MergePort {
-  const share = room.newShare();
+export function startMergeThread(resources: QueryResources): MergePort {
+  const share = resources.newShare();
   const worker = new Worker(threadEntry(new URL('./merge-thread.js', import.meta.url)), {
     workerData: share,
     execArgv: [],
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB },
   });
-  worker.once('exit', () => room.forget(share));
+  worker.once('exit', () => resources.releaseShare(share));
   worker.unref();
   let isEnding = false;
   return {
     post: (message, transfer) => worker.postMessage(message, transfer as ArrayBuffer[]),
     listen: (receive) => void worker.on('message', (message: FromMerge) => receive(message)),
-    onGone: (gone) => {
+    onExit: (listener) => {
       let cause: Error | undefined;
       worker.on('error', (error: Error) => (cause = error));
       worker.on('exit', (code) => {
-        if (!isEnding) gone(cause ?? new Error(`exit code ${code}`));
+        if (!isEnding) listener(cause ?? new Error(`exit code ${code}`));
       });
     },
     terminate: () => {

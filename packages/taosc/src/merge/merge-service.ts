@@ -2,10 +2,10 @@ import { encodeBatch, type ScratchFile, type SharedPool } from '@tdnode/common';
 import { errorOf, failureOf } from '@tdnode/contracts';
 import { runPlan, targetsOfPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
 import { BatchQueue } from './batch-queue.ts';
-import { BATCHES_UNDER_WAY, CREDIT_STEP, type FromMerge, type ToMerge } from './protocol.ts';
+import { MAX_BATCHES_IN_FLIGHT, CREDIT_STEP, type FromMerge, type ToMerge } from './protocol.ts';
 
 /** The dependencies of a `MergeService`. */
-export interface MergeSurroundings {
+export interface MergeEnvironment {
   readonly post: (message: FromMerge, transfer: readonly ArrayBuffer[]) => void;
   /** Yields to the event loop, so that pending messages are handled. */
   readonly pause: () => Promise<void>;
@@ -20,13 +20,13 @@ export interface MergeSurroundings {
  * sends.
  */
 export class MergeService {
-  readonly #surroundings: MergeSurroundings;
+  readonly #environment: MergeEnvironment;
   #inputs = new Map<number, BatchQueue>();
   #credit = 0;
   #onCredit: (() => void) | undefined;
 
-  constructor(surroundings: MergeSurroundings) {
-    this.#surroundings = surroundings;
+  constructor(environment: MergeEnvironment) {
+    this.#environment = environment;
   }
 
   /** Handles a message from the main thread. */
@@ -49,12 +49,12 @@ export class MergeService {
   }
 
   async #run(plan: QueryPlan): Promise<void> {
-    const { post, ...host } = this.#surroundings;
+    const { post, ...host } = this.#environment;
     const run = { isOver: false };
     this.#inputs = new Map();
-    this.#credit = BATCHES_UNDER_WAY;
-    const places = new Map(targetsOfPlan(plan).map((target, i) => [target, i]));
-    const open = (target: PlanTarget): BatchQueue => this.#open(places.get(target)!, run);
+    this.#credit = MAX_BATCHES_IN_FLIGHT;
+    const targetIndexes = new Map(targetsOfPlan(plan).map((target, i) => [target, i]));
+    const open = (target: PlanTarget): BatchQueue => this.#open(targetIndexes.get(target)!, run);
     try {
       for await (const batch of runPlan(plan, { open, ...host })) {
         while (this.#credit === 0) await new Promise<void>((resolve) => (this.#onCredit = resolve));
@@ -76,11 +76,11 @@ export class MergeService {
    */
   #open(target: number, run: { readonly isOver: boolean }): BatchQueue {
     const post = (message: FromMerge): void => {
-      if (!run.isOver) this.#surroundings.post(message, []);
+      if (!run.isOver) this.#environment.post(message, []);
     };
     const listener = {
       taken: (count: number) => post({ kind: 'taken', target, count }),
-      left: () => post({ kind: 'closed', target }),
+      closed: () => post({ kind: 'closed', target }),
     };
     const input = new BatchQueue(listener, CREDIT_STEP);
     this.#inputs.set(target, input);

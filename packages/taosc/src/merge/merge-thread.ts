@@ -4,7 +4,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { assert, nodeFileSystem } from '@tdnode/common';
 import { MergeService } from './merge-service.ts';
 import type { ToMerge } from './protocol.ts';
-import { QueryRoom, type RoomShare } from './query-room.ts';
+import { QueryResources, type QueryResourcesShare } from './query-resources.ts';
 
 /**
  * Runs below the latency-sensitive threads. It is set only on Linux, where priority is per thread
@@ -15,11 +15,11 @@ const NICENESS = 5;
 const port = parentPort;
 assert(port !== null, 'merge-thread is the entry of a worker thread');
 if (process.platform === 'linux') setPriority(0, NICENESS);
-const room = QueryRoom.shared(workerData as RoomShare);
-const disk = room.disk(nodeFileSystem);
+const resources = QueryResources.shared(workerData as QueryResourcesShare);
+const disk = resources.disk(nodeFileSystem);
 const service = new MergeService({
   post: (message, transfer) => port.postMessage(message, transfer as ArrayBuffer[]),
-  pool: room.memory,
+  pool: resources.memory,
   ...(disk === undefined ? {} : { newFile: () => disk.newFile() }),
   pause: () => new Promise((resolve) => setImmediate(resolve)),
 });

@@ -10,27 +10,27 @@ import { errorOf } from '@tdnode/contracts';
 import type { QueryPlan } from '@tdnode/query';
 import type { StopSignal } from '../stop-signal.ts';
 import { BatchQueue } from './batch-queue.ts';
-import { Feeds } from './feeds.ts';
+import { InputForwarder } from './input-forwarder.ts';
 import { startMergeThread, type MergePort } from './merge-port.ts';
-import { Places } from './places.ts';
+import { FairSemaphore } from './fair-semaphore.ts';
 import type { PlanInputs } from './plan-inputs.ts';
 import { CREDIT_STEP, type FromMerge } from './protocol.ts';
-import type { QueryRoom } from './query-room.ts';
+import type { QueryResources } from './query-resources.ts';
 
 /** The maximum number of threads in use. Each takes about 15 MiB. */
-const MOST_THREADS = 32;
+const MAX_THREADS = 32;
 /**
  * The maximum number of threads that have not yet produced a batch. With eight, untracked memory
  * (copies during array growth, V8's own) reached 300 MiB.
  */
-const MOST_AT_WORK = 4;
+const MAX_COMPUTING = 4;
 /** How long an idle thread is kept. */
 const IDLE_MS = 10_000;
 /** A thread that received more input than this is not reused, so that its memory is freed. */
-const KEPT_AFTER_BYTES = 32 * 1024 * 1024;
+const MAX_REUSE_BYTES = 32 * 1024 * 1024;
 
 /** The user that runs a query, and the signal that cancels it. */
-export interface Asker {
+export interface QueryOwner {
   readonly user: string;
   readonly signal: StopSignal;
 }
@@ -38,7 +38,7 @@ export interface Asker {
 interface Thread {
   readonly port: MergePort;
   receive: (message: FromMerge) => void;
-  gone: (error: Error) => void;
+  onExit: (error: Error) => void;
   idleTimer?: NodeJS.Timeout;
 }
 
@@ -56,8 +56,8 @@ export class MergeThreads {
   readonly #logger: Logger;
   readonly #start: () => MergePort;
   readonly #idle: Thread[] = [];
-  readonly #threads = new Places(MOST_THREADS);
-  readonly #work = new Places(MOST_AT_WORK);
+  readonly #threads = new FairSemaphore(MAX_THREADS);
+  readonly #computing = new FairSemaphore(MAX_COMPUTING);
 
   constructor(logger: Logger, pool: SharedPool, start: () => MergePort) {
     this.#logger = logger;
@@ -66,20 +66,24 @@ export class MergeThreads {
   }
 
   /** Creates a pool of worker threads whose queries share `resources`. */
-  static over(room: QueryRoom, logger: Logger): MergeThreads {
-    return new MergeThreads(logger, room.memory, () => startMergeThread(room));
+  static over(resources: QueryResources, logger: Logger): MergeThreads {
+    return new MergeThreads(logger, resources.memory, () => startMergeThread(resources));
   }
 
   /**
    * Runs a plan on a merge thread, replaying its inputs from the first batch. Aborting `signal`
    * terminates the thread at once.
    */
-  async *run(plan: QueryPlan, inputs: PlanInputs, { user, signal }: Asker): AsyncGenerator<Batch> {
-    const end = await this.#threads.take(user, signal);
+  async *run(
+    plan: QueryPlan,
+    inputs: PlanInputs,
+    { user, signal }: QueryOwner,
+  ): AsyncGenerator<Batch> {
+    const end = await this.#threads.acquire(user, signal);
     try {
-      const endWork = await this.#work.take(user, signal);
+      const endWork = await this.#computing.acquire(user, signal);
       try {
-        for await (const bytes of this.#answer(plan, inputs, signal)) {
+        for await (const bytes of this.#runOnThread(plan, inputs, signal)) {
           endWork();
           yield decodeOwnBatch(bytes);
         }
@@ -100,7 +104,7 @@ export class MergeThreads {
   }
 
   /** Runs the plan on an idle or new thread, and yields the encoded result. */
-  async *#answer(
+  async *#runOnThread(
     plan: QueryPlan,
     inputs: PlanInputs,
     signal: StopSignal,
@@ -109,36 +113,36 @@ export class MergeThreads {
     clearTimeout(thread.idleTimer);
     const { port } = thread;
     const taken = (count: number): void => port.post({ kind: 'credit', count }, []);
-    const answer = new BatchQueue({ taken }, CREDIT_STEP);
-    const feeds = new Feeds(port, plan, inputs);
+    const output = new BatchQueue({ taken }, CREDIT_STEP);
+    const forwarder = new InputForwarder(port, plan, inputs);
     let isDone = false;
     thread.receive = (message) => {
-      if (message.kind !== 'answer') return feeds.receive(message);
-      answer.push(message.batches);
+      if (message.kind !== 'answer') return forwarder.receive(message);
+      output.push(message.batches);
       if (!message.isLast) return undefined;
       isDone = true;
-      return answer.end(message.failure === undefined ? undefined : errorOf(message.failure));
+      return output.end(message.failure === undefined ? undefined : errorOf(message.failure));
     };
-    thread.gone = (error) => answer.end(this.#ended(error));
-    const onAbort = (): void => answer.end(signal.reason);
+    thread.onExit = (error) => output.end(this.#exitError(error));
+    const onAbort = (): void => output.end(signal.reason);
     signal.addEventListener('abort', onAbort);
     try {
       signal.throwIfAborted();
       port.post({ kind: 'run', plan }, []);
-      yield* answer;
+      yield* output;
     } finally {
       signal.removeEventListener('abort', onAbort);
-      feeds.end();
-      this.#release(thread, isDone && feeds.sentBytes <= KEPT_AFTER_BYTES);
+      forwarder.end();
+      this.#release(thread, isDone && forwarder.sentBytes <= MAX_REUSE_BYTES);
     }
   }
 
   #begin(): Thread {
     const port = this.#start();
     const nothing = (): void => undefined;
-    const thread: Thread = { port, receive: nothing, gone: nothing };
+    const thread: Thread = { port, receive: nothing, onExit: nothing };
     port.listen((message) => thread.receive(message));
-    port.onGone((error) => thread.gone(error));
+    port.onExit((error) => thread.onExit(error));
     return thread;
   }
 
@@ -147,7 +151,7 @@ export class MergeThreads {
       const at = this.#idle.indexOf(thread);
       if (at >= 0) this.#idle.splice(at, 1);
     };
-    thread.gone = forget;
+    thread.onExit = forget;
     if (!isKept) {
       thread.port.terminate();
       return;
@@ -159,7 +163,7 @@ export class MergeThreads {
     }, IDLE_MS).unref();
   }
 
-  #ended(cause: Error): TaosError {
+  #exitError(cause: Error): TaosError {
     const isFull = 'code' in cause && cause.code === 'ERR_WORKER_OUT_OF_MEMORY';
     this.#logger.error('QRY', `the merge thread of a query exited: ${cause.message}`);
     const code = isFull ? ErrorCode.QRY_NOT_ENOUGH_BUFFER : ErrorCode.QRY_APP_ERROR;

@@ -1,9 +1,9 @@
 import type { PlanTarget } from '@tdnode/query';
 
 /** The maximum input bytes to merge on the calling thread: a few milliseconds of work. */
-const KEPT_BYTES = 1024 * 1024;
+const MAX_LOCAL_BYTES = 1024 * 1024;
 /** The maximum number of rows that an operator may generate there. */
-const MADE_ROWS = 32_768;
+const MAX_LOCAL_ROWS = 32_768;
 
 /** Aborts a merge on the calling thread so that it can restart on a merge thread. */
 export class TooLargeHere extends Error {
@@ -18,7 +18,7 @@ export class TooLargeHere extends Error {
 export class PlanInputs {
   readonly #open: (target: PlanTarget) => AsyncIterable<Uint8Array>;
   readonly #arrived: () => void;
-  readonly #streams = new Map<PlanTarget, KeptStream>();
+  readonly #streams = new Map<PlanTarget, ReplayableStream>();
   #bytes = 0;
   #state: 'open' | 'settled' | 'moved' = 'open';
 
@@ -29,10 +29,10 @@ export class PlanInputs {
   }
 
   /** Returns a target's stream, starting its fragment on first use. */
-  stream(target: PlanTarget): KeptStream {
+  stream(target: PlanTarget): ReplayableStream {
     let stream = this.#streams.get(target);
     if (stream === undefined) {
-      stream = new KeptStream(this.#open(target)[Symbol.asyncIterator](), this);
+      stream = new ReplayableStream(this.#open(target)[Symbol.asyncIterator](), this);
       this.#streams.set(target, stream);
     }
     return stream;
@@ -58,21 +58,21 @@ export class PlanInputs {
   settle(): void {
     if (this.#state === 'settled') return;
     this.#state = 'settled';
-    for (const stream of this.#streams.values()) stream.forget();
+    for (const stream of this.#streams.values()) stream.dropBuffer();
   }
 
   /** Counts a buffered batch. Throws TooLargeHere if the input exceeds the limit. */
   count(bytes: number): void {
     this.#arrived();
     this.#bytes += bytes;
-    if (this.#bytes > KEPT_BYTES) this.#move();
+    if (this.#bytes > MAX_LOCAL_BYTES) this.#move();
   }
 
   /**
    * Announces rows that are about to be generated. Throws TooLargeHere if they exceed the limit.
    */
   expect(rows: number): void {
-    if (rows > MADE_ROWS) this.#move();
+    if (rows > MAX_LOCAL_ROWS) this.#move();
   }
 
   #move(): void {
@@ -83,10 +83,10 @@ export class PlanInputs {
 }
 
 /** One fragment's batches, buffered so that they can be replayed from the start. */
-export class KeptStream implements AsyncIterableIterator<Uint8Array> {
+export class ReplayableStream implements AsyncIterableIterator<Uint8Array> {
   readonly #source: AsyncIterator<Uint8Array>;
   readonly #inputs: PlanInputs;
-  #kept: Uint8Array[] = [];
+  #buffered: Uint8Array[] = [];
   #isOver = false;
   #last: Promise<IteratorResult<Uint8Array>> | undefined;
 
@@ -102,7 +102,7 @@ export class KeptStream implements AsyncIterableIterator<Uint8Array> {
   next(): Promise<IteratorResult<Uint8Array>> {
     if (this.#inputs.isSettled) return this.#source.next();
     if (this.#inputs.isMoved) return Promise.reject(new TooLargeHere());
-    return (this.#last = this.#source.next().then((step) => this.#keep(step)));
+    return (this.#last = this.#source.next().then((step) => this.#buffer(step)));
   }
 
   async return(): Promise<IteratorResult<Uint8Array>> {
@@ -111,8 +111,8 @@ export class KeptStream implements AsyncIterableIterator<Uint8Array> {
   }
 
   /** Drops the buffered batches, which will not be replayed. */
-  forget(): void {
-    this.#kept = [];
+  dropBuffer(): void {
+    this.#buffered = [];
     this.#last = undefined;
   }
 
@@ -120,17 +120,17 @@ export class KeptStream implements AsyncIterableIterator<Uint8Array> {
    * Replays the buffered batches, then continues with the rest. Leaving the loop cancels the
    * fragment.
    */
-  async *whole(): AsyncGenerator<Uint8Array> {
+  async *replay(): AsyncGenerator<Uint8Array> {
     let failure: unknown;
     try {
       await this.#last;
     } catch (error) {
       if (!(error instanceof TooLargeHere)) failure = error;
     }
-    const kept = this.#kept;
-    this.#kept = [];
+    const buffered = this.#buffered;
+    this.#buffered = [];
     try {
-      yield* kept;
+      yield* buffered;
       if (failure !== undefined) throw failure;
       if (this.#isOver) return;
       for (let step = await this.#source.next(); !step.done; step = await this.#source.next())
@@ -140,10 +140,10 @@ export class KeptStream implements AsyncIterableIterator<Uint8Array> {
     }
   }
 
-  #keep(step: IteratorResult<Uint8Array>): IteratorResult<Uint8Array> {
+  #buffer(step: IteratorResult<Uint8Array>): IteratorResult<Uint8Array> {
     if (step.done === true) this.#isOver = true;
     else {
-      this.#kept.push(step.value);
+      this.#buffered.push(step.value);
       this.#inputs.count(step.value.length);
     }
     return step;

@@ -39,10 +39,10 @@ export type FromMerge =
     };
 
 /** The maximum number of batches in flight per stream. */
-export const BATCHES_UNDER_WAY = 8;
+export const MAX_BATCHES_IN_FLIGHT = 8;
 
 /** Credit is returned half at a time, which needs few messages and never stalls the sender. */
-export const CREDIT_STEP = BATCHES_UNDER_WAY / 2;
+export const CREDIT_STEP = MAX_BATCHES_IN_FLIGHT / 2;
 
 /** Returns the batch in a buffer of its own, so that it can be transferred. */
 export function owned(batch: Uint8Array): Uint8Array {

@@ -26,7 +26,7 @@ import {
 } from './system-table.ts';
 
 const tableName = text('table_name', TABLE_NAME_BYTES);
-const stableName = text('stable_name', TABLE_NAME_BYTES);
+const supertableName = text('stable_name', TABLE_NAME_BYTES);
 const dbName = text('db_name', DB_NAME_BYTES);
 const createTime = time('create_time', 'created_time');
 
@@ -49,7 +49,7 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
     pages: (scan) => shown(scan, 'show databases'),
   },
   ins_stables: {
-    columns: [{ ...stableName, from: 'name' }, dbName, createTime, int('columns'), int('tags')],
+    columns: [{ ...supertableName, from: 'name' }, dbName, createTime, int('columns'), int('tags')],
     pages: (scan) => shownPerDatabase(scan, 'stables'),
   },
   ins_tables: {
@@ -58,7 +58,7 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
       dbName,
       createTime,
       int('columns'),
-      stableName,
+      supertableName,
       bigint('uid'),
       int('vgroup_id', 'vgId'),
       text('type', 21),
@@ -83,7 +83,7 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
     columns: [
       tableName,
       dbName,
-      stableName,
+      supertableName,
       text('tag_name', 65),
       text('tag_type', 32),
       text('tag_value', 16_374),
@@ -124,16 +124,16 @@ async function* tagPages(scan: Scan): AsyncGenerator<Iterable<Row>> {
 
 /** Only vnodes have tag values, so they are queried only if the statement uses them. */
 async function tagRows(table: TableMeta, { vnodes, needs }: Scan): Promise<Row[]> {
-  const { db, name, stableName: stable, schema, vgId, uid } = table;
+  const { db, name, stableName: supertable, schema, vgId, uid } = table;
   const values = needs('tag_value') ? await vnodes.tags({ vgId, uid }) : undefined;
   if (values !== undefined && values.length !== schema.tags.length)
     throw new TaosError(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
-      detail: `the tags of ${db}.${stable} are being altered; try again`,
+      detail: `the tags of ${db}.${supertable} are being altered; try again`,
     });
   return schema.tags.map((tag, i) => ({
     table_name: name,
     db_name: db,
-    stable_name: stable,
+    stable_name: supertable,
     tag_name: tag.name,
     tag_type: typeText(tag),
     tag_value: tagText(values?.[i] ?? null, tag),

@@ -2,7 +2,7 @@
  * `information_schema` and `performance_schema`. They are virtual: a query's rows are built from
  * what `show` returns to its user. A real database of the same name hides the system database.
  */
-import { isTurnOver, nextTurn, type Clock, type SharedPool } from '@tdnode/common';
+import { isTimeSliceOver, yieldToEventLoop, type Clock, type SharedPool } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import { QueryMemory, type Listing } from '@tdnode/query';
 import { namesIn, printStatement, soleCondition, type SelectStatement } from '@tdnode/sql';
@@ -63,7 +63,7 @@ export async function readListing(
           refusal,
           `${db}.${name} has at least ${rows.length} rows; compare db_name, stable_name or table_name with strings, directly on that table, to read fewer`,
         );
-      if (isTurnOver(clock.monotonic())) await nextTurn();
+      if (isTimeSliceOver(clock.monotonic())) await yieldToEventLoop();
     }
   } finally {
     memory.release();

@@ -2,7 +2,7 @@
  * Defines the tables of `information_schema` and `performance_schema`, with helpers that read the
  * results of `show`.
  */
-import { SqlType, nextTurn, vectorValue, type Vector } from '@tdnode/common';
+import { SqlType, yieldToEventLoop, vectorValue, type Vector } from '@tdnode/common';
 import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
 import { printName } from '@tdnode/sql';
@@ -68,7 +68,7 @@ export async function* shown(
   const result = await mnode.execute(sql, session);
   if (result.kind !== 'rows') return;
   for (const [index, batch] of result.batches.entries()) {
-    if (index > 0) await nextTurn();
+    if (index > 0) await yieldToEventLoop();
     yield Array.from({ length: batch.rows }, (_, at) => {
       const row: Record<string, Cell> = {};
       result.columns.forEach(({ name }, i) => (row[name] = cellOf(batch.columns[i]!, at)));

@@ -1,7 +1,7 @@
 import type { WriteStream } from 'node:tty';
 
 /** The line is redrawn once per this many files. */
-const EVERY = 16;
+const FILES_PER_UPDATE = 16;
 
 /**
  * A progress line that shows the file being checked. Prints nothing unless the stream is a
@@ -16,7 +16,7 @@ export class Progress {
   }
 
   show(file: string): void {
-    if (!this.#stream.isTTY || this.#files++ % EVERY !== 0) return;
+    if (!this.#stream.isTTY || this.#files++ % FILES_PER_UPDATE !== 0) return;
     const text = `${this.#files} files, ${file}`;
     this.#stream.write(`\r\u001b[K${text.slice(0, Math.max(20, this.#stream.columns - 1))}`);
   }

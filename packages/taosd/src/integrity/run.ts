@@ -20,7 +20,7 @@ import { findingLines, reportLines, summaryLine } from './table.ts';
 /** Line writers for stdout and stderr. */
 export interface Terminal {
   readonly print: (line: string) => void;
-  readonly complain: (line: string) => void;
+  readonly printError: (line: string) => void;
 }
 
 /**
@@ -34,7 +34,7 @@ export async function runIntegrity(
 ): Promise<number> {
   const disks = lockDisks(dirs);
   try {
-    for (const failure of disks.failures) terminal.complain(`taosd: ${failure}`);
+    for (const failure of disks.failures) terminal.printError(`taosd: ${failure}`);
     return kind === 'check' ? check(disks, terminal) : repair(disks, terminal);
   } finally {
     disks.release();
@@ -83,37 +83,37 @@ function repair(dirs: DataDirs, { print }: Terminal): number {
     throw new StartupError(
       'nothing was repaired: --repair needs every dataDir; bring the missing disk back, or remove its line',
     );
-  let isWhole = true;
-  const say = (name: string, report: RepairReport): void => {
+  let isRepaired = true;
+  const onReport = (name: string, report: RepairReport): void => {
     for (const line of reportLines(name, report)) print(line);
-    if (report.failed.length > 0) isWhole = false;
+    if (report.failed.length > 0) isRepaired = false;
   };
-  repairAll(nodeFileSystem, dirs, say);
-  print(isWhole ? 'all data is usable again' : 'some data is still unusable, see above');
-  return isWhole ? 0 : 1;
+  repairAll(nodeFileSystem, dirs, onReport);
+  print(isRepaired ? 'all data is usable again' : 'some data is still unusable, see above');
+  return isRepaired ? 0 : 1;
 }
 
 /** Repairs the mnode and every damaged vnode, and calls `onReport` for each. */
 function repairAll(
   fs: FileSystem,
   { primary, secondary }: DataDirs,
-  say: (name: string, report: RepairReport) => void,
+  onReport: (name: string, report: RepairReport) => void,
 ): void {
   const vnodes = findVnodes(fs, [primary, ...secondary]);
   const usedIds = () => ({
     uid: Math.max(0, ...vnodes.flatMap(({ folders }) => folders.map((one) => highestUid(fs, one)))),
     vgId: Math.max(0, ...vnodes.map(({ vgId }) => vgId)),
   });
-  say('mnode', repairMnode(fs, `${primary}/mnode`, usedIds));
+  onReport('mnode', repairMnode(fs, `${primary}/mnode`, usedIds));
   const configs = readVnodeConfigs(fs, `${primary}/mnode`);
   for (const { vgId, folders, current: folder } of vnodes) {
     if (folder === undefined) {
       const failed = [ambiguousCopies(folders).message];
-      say(`vnode${vgId}`, { done: [], aside: [], lost: [], failed });
+      onReport(`vnode${vgId}`, { done: [], aside: [], lost: [], failed });
       continue;
     }
-    const configOfMnode = configs.find((config) => config.vgId === vgId);
+    const mnodeConfig = configs.find((config) => config.vgId === vgId);
     if (checkVnode(fs, folder, vgId).every(({ state }) => state === 'ok')) continue;
-    say(`vnode${vgId}`, repairVnode({ fs, folder, vgId, configOfMnode }));
+    onReport(`vnode${vgId}`, repairVnode({ fs, folder, vgId, mnodeConfig }));
   }
 }

@@ -2,7 +2,13 @@
  * Carries out a pending password reset with ordinary statements, which the mnode leader commits to
  * its Raft log.
  */
-import { ROOT_USER, sentenceOf, vectorValue, type FileSystem, type Logger } from '@tdnode/common';
+import {
+  ROOT_USER,
+  errorMessageOf,
+  vectorValue,
+  type FileSystem,
+  type Logger,
+} from '@tdnode/common';
 import type { AdminResult, MnodeService, Session } from '@tdnode/contracts';
 import { writeHash, type PasswordHash } from '@tdnode/mnode';
 import { readResetRequest, removeResetRequest } from './request.ts';
@@ -44,7 +50,7 @@ export class PasswordReset {
         `root's password was reset by taosd --reset-root-password; tokens dropped: ${dropped}`,
       );
     } catch (error) {
-      const failure = sentenceOf(error);
+      const failure = errorMessageOf(error);
       if (failure !== this.#lastFailure)
         this.#logger.warn(
           'DND',

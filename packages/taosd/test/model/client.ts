@@ -1,7 +1,7 @@
 /** One sequential client of the model test. It sends each statement to a random dnode and never retries. */
 import { ErrorCode } from '@tdnode/common';
 import { pause } from '@tdnode/testkit';
-import type { SqlAnswer, Taosd } from '../harness.ts';
+import type { SqlResponse, Taosd } from '../harness.ts';
 import type { Dice } from './dice.ts';
 import type { Model } from './model.ts';
 
@@ -44,7 +44,7 @@ export class Client {
   }
 
   /** Returns the result rows, or undefined if the statement failed. */
-  async query(text: string, via?: Taosd): Promise<SqlAnswer['data']> {
+  async query(text: string, via?: Taosd): Promise<SqlResponse['data']> {
     const { dnodes, stopped } = this.#world;
     const dnode = via ?? this.dice.pick(dnodes.filter((one) => !stopped.has(one))) ?? dnodes[0]!;
     const answer = await dnode
@@ -53,7 +53,7 @@ export class Client {
         '/rest/sqlt',
         AbortSignal.timeout(stopped.size > 0 ? FAULT_TIMEOUT_MS : TIMEOUT_MS),
       )
-      .catch((error: unknown): SqlAnswer => ({ status: 'error', desc: String(error) }));
+      .catch((error: unknown): SqlResponse => ({ status: 'error', desc: String(error) }));
     const outcome = answer.status === 'succ' ? 'ok' : `${answer.code ?? ''} ${answer.desc}`;
     const line = `client ${this.id}, dnode ${dnodes.indexOf(dnode) + 1}: ${text.slice(0, 160)} -> ${outcome}`;
     if (this.history.push(line) > HISTORY_LINES) this.history.shift();

@@ -10,7 +10,7 @@ import { expect } from 'vitest';
 import { runTool } from '../run-tool.ts';
 import { bindMessage } from '../websocket-client.ts';
 import { bytesOf } from './values.ts';
-import type { Bench } from './ways-in.ts';
+import type { Bench } from './write-paths.ts';
 
 /** A database whose supertable has one tag, of this type. */
 export interface TagBench extends Omit<Bench, 'columns' | 'precision'> {
@@ -19,7 +19,7 @@ export interface TagBench extends Omit<Bench, 'columns' | 'precision'> {
 }
 
 /** Creates a table with the tag and one row whose `value` is `id`; resolves with whether that was accepted. */
-type TagWayIn = (tag: string, id: number, bench: TagBench) => Promise<boolean>;
+type TagWritePath = (tag: string, id: number, bench: TagBench) => Promise<boolean>;
 
 const TIME = 1_700_000_000_000;
 const literalOf = (text: string): string => printLiteral({ form: 'string', text });
@@ -32,7 +32,7 @@ async function succeed({ taosd }: TagBench, ...statements: string[]): Promise<bo
 const rowOf = (db: string, id: number): string =>
   `insert into ${db}.t${id} values (${TIME}, ${id})`;
 
-export const tagWaysIn: Readonly<Record<string, TagWayIn>> = {
+export const tagWritePaths: Readonly<Record<string, TagWritePath>> = {
   create: (tag, id, { db, ...bench }) =>
     succeed(
       { db, ...bench },
@@ -57,8 +57,8 @@ export const tagWaysIn: Readonly<Record<string, TagWayIn>> = {
       rowOf(bench.db, id),
     ),
   prepared: async (tag, id, { socket, db, type }) => {
-    const { stmt_id } = await socket.ask('stmt2_init', {});
-    await socket.ask('stmt2_prepare', {
+    const { stmt_id } = await socket.request('stmt2_init', {});
+    await socket.request('stmt2_prepare', {
       stmt_id,
       sql: `insert into ? using ${db}.s tags (?) values (?, ?)`,
     });
@@ -68,7 +68,7 @@ export const tagWaysIn: Readonly<Record<string, TagWayIn>> = {
     ] as const;
     const tags = [[type, 0, [bytesOf(tag, type)]]] as const;
     await socket.send(9, Number(stmt_id), bindMessage([{ name: `t${id}`, tags, columns }]));
-    return (await socket.ask('stmt2_exec', { stmt_id }))['code'] === 0;
+    return (await socket.request('stmt2_exec', { stmt_id }))['code'] === 0;
   },
   typed_rows: (tag, id, { rpc, db, type }) => {
     const set = {
@@ -130,7 +130,7 @@ async function imported(
 const exportOf = ({ db }: TagBench): string =>
   `select cast(${TIME} + cast(value as bigint) as timestamp) as ts, value, t from ${db}.s`;
 
-export const tagWaysOut: Readonly<Record<string, (bench: TagBench) => Promise<unknown[]>>> = {
+export const tagReadPaths: Readonly<Record<string, (bench: TagBench) => Promise<unknown[]>>> = {
   'REST JSON': async ({ http, db, type }) => {
     const tags: unknown[] = [];
     for (const [id, tag] of await http.sql(`select value, t from ${db}.s`))

@@ -7,7 +7,7 @@ export function connectionOf(json: JsonReader): Connection {
   const configDir = json.text('cfgdir', '');
   return {
     host: json.text('host', '127.0.0.1'),
-    port: json.count('port', 6030, { least: 1, most: 65_535 }),
+    port: json.integer('port', 6030, { min: 1, max: 65_535 }),
     user: json.text('user', 'root'),
     password: json.text('password', 'taosdata'),
     configDir: configDir === '' ? undefined : configDir,

@@ -5,7 +5,7 @@ import type { InsertJob, QueryJob } from '../job.ts';
 import { jobFile } from './job-file.ts';
 
 const context = { nowMs: 1_600_000_000_000, zone: timeZone('Asia/Shanghai') };
-const force = { answersYes: false, seed: undefined, watchesVgroups: false };
+const overrides = { answersYes: false, seed: undefined, watchesVgroups: false };
 
 const insertFile = {
   filetype: 'insert',
@@ -62,7 +62,7 @@ const insertFile = {
 type Edit = (file: typeof insertFile) => unknown;
 
 function read(file: unknown) {
-  return jobFile(JSON.stringify(file), 'a.json', { force, context });
+  return jobFile(JSON.stringify(file), 'a.json', { overrides, context });
 }
 
 test('an insert file becomes a job', () => {
@@ -74,7 +74,7 @@ test('an insert file becomes a job', () => {
     threads: 4,
     createThreads: 2,
     rowsPerRequest: 100,
-    asksFirst: true,
+    needsConfirmation: true,
   });
   expect(insert.databases[0]).toMatchObject({
     name: 'db',
@@ -166,10 +166,10 @@ test.each<[string, Edit, string]>([
     (f) => Object.assign(f, { filetype: 'consume' }),
     'a.json: filetype is "consume", it must be "insert", "query" or "subscribe"',
   ],
-])('%s is refused in one sentence', (_, edit, sentence) => {
+])('%s is refused in one sentence', (_, edit, message) => {
   const file = structuredClone(insertFile);
   edit(file);
-  expect(() => read(file)).toThrow(sentence);
+  expect(() => read(file)).toThrow(message);
 });
 
 test('unknown keys are reported', () => {
@@ -179,7 +179,7 @@ test('unknown keys are reported', () => {
 });
 
 test('invalid JSON is rejected', () => {
-  expect(() => jobFile('{"filetype": ', 'a.json', { force, context })).toThrow(
+  expect(() => jobFile('{"filetype": ', 'a.json', { overrides, context })).toThrow(
     /^a\.json is not JSON: /,
   );
 });
@@ -204,6 +204,6 @@ test('a query file becomes a job', () => {
     database: 'db01',
     times: 3,
     specified: { concurrent: 2, intervalMs: 1000 },
-    eachTable: { stable: 'stb01', threads: 4, intervalMs: 0 },
+    eachTable: { supertable: 'stb01', threads: 4, intervalMs: 0 },
   });
 });

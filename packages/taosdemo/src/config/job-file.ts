@@ -1,5 +1,5 @@
 /** Parses a JSON job file according to its `filetype`. */
-import type { Forced } from '../arguments.ts';
+import type { Overrides } from '../arguments.ts';
 import type { Job } from '../job.ts';
 import { JobError } from '../job-error.ts';
 import { insertConfig, type ConfigContext } from './insert-config.ts';
@@ -17,17 +17,17 @@ export interface JobFile {
 export function jobFile(
   text: string,
   file: string,
-  { force, context }: { readonly force: Forced; readonly context: ConfigContext },
+  { overrides, context }: { readonly overrides: Overrides; readonly context: ConfigContext },
 ): JobFile {
   const json = JsonReader.of(text, file);
   const type = json.text('filetype');
   const job = jobOf(type, json, context);
-  const asksFirst = job.asksFirst && !force.answersYes;
+  const needsConfirmation = job.needsConfirmation && !overrides.answersYes;
   const unknownKeys = json.unknownKeys();
-  if (job.kind !== 'insert') return { job: { ...job, asksFirst }, unknownKeys };
-  const watchesVgroups = job.watchesVgroups || force.watchesVgroups;
-  const seed = force.seed ?? job.seed;
-  return { job: { ...job, asksFirst, watchesVgroups, seed }, unknownKeys };
+  if (job.kind !== 'insert') return { job: { ...job, needsConfirmation }, unknownKeys };
+  const watchesVgroups = job.watchesVgroups || overrides.watchesVgroups;
+  const seed = overrides.seed ?? job.seed;
+  return { job: { ...job, needsConfirmation, watchesVgroups, seed }, unknownKeys };
 }
 
 function jobOf(type: string, json: JsonReader, context: ConfigContext) {
@@ -40,7 +40,7 @@ function jobOf(type: string, json: JsonReader, context: ConfigContext) {
       return subscribeConfig(json);
     default:
       throw new JobError(
-        `${json.place('filetype')} is ${JSON.stringify(type)}, it must be "insert", "query" or "subscribe"`,
+        `${json.locationOf('filetype')} is ${JSON.stringify(type)}, it must be "insert", "query" or "subscribe"`,
       );
   }
 }

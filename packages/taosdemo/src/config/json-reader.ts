@@ -2,8 +2,8 @@ import { JobError } from '../job-error.ts';
 
 /** Inclusive bounds of an integer. */
 export interface NumberRange {
-  readonly least?: number;
-  readonly most?: number;
+  readonly min?: number;
+  readonly max?: number;
 }
 
 type Json = Readonly<Record<string, unknown>>;
@@ -15,7 +15,7 @@ type Json = Readonly<Record<string, unknown>>;
 export class JsonReader {
   readonly #at: string;
   readonly #object: Json;
-  readonly #asked = new Set<string>();
+  readonly #readKeys = new Set<string>();
   readonly #children: JsonReader[] = [];
 
   private constructor(at: string, object: Json) {
@@ -36,19 +36,19 @@ export class JsonReader {
   }
 
   /** Returns a key's location for error messages: `insert.json: databases[0].dbinfo.name`. */
-  place(key: string): string {
+  locationOf(key: string): string {
     return `${this.#at}${this.#at.includes(': ') ? '.' : ': '}${key}`;
   }
 
   /** Whether the key is present and not null. Marks it as read. */
   has(key: string): boolean {
-    this.#asked.add(key);
+    this.#readKeys.add(key);
     return this.#object[key] !== undefined && this.#object[key] !== null;
   }
 
   /** Reads a string, which is required unless there is a `fallback`. */
-  text(key: string, otherwise?: string): string {
-    if (!this.has(key)) return this.#missing(key, otherwise);
+  text(key: string, fallback?: string): string {
+    if (!this.has(key)) return this.#missing(key, fallback);
     const value = this.#object[key];
     if (typeof value === 'string') return value;
     throw this.#wrong(key, 'a quoted string');
@@ -58,35 +58,35 @@ export class JsonReader {
    * Reads an integer, which is required unless there is a `fallback`. A string of digits is
    * accepted too.
    */
-  count(key: string, otherwise: number | undefined, { least = 0, most }: NumberRange = {}): number {
-    if (!this.has(key)) return this.#missing(key, otherwise);
+  integer(key: string, fallback: number | undefined, { min = 0, max }: NumberRange = {}): number {
+    if (!this.has(key)) return this.#missing(key, fallback);
     const value = this.#object[key];
     const number = typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : value;
-    const isWhole = typeof number === 'number' && Number.isSafeInteger(number);
-    if (isWhole && number >= least && (most === undefined || number <= most)) return number;
-    const range = most === undefined ? `of at least ${least}` : `from ${least} to ${most}`;
+    const isInteger = typeof number === 'number' && Number.isSafeInteger(number);
+    if (isInteger && number >= min && (max === undefined || number <= max)) return number;
+    const range = max === undefined ? `of at least ${min}` : `from ${min} to ${max}`;
     throw this.#wrong(key, `an integer ${range}`);
   }
 
   /** Reads `yes` or `no`. */
-  isYes(key: string, otherwise: boolean): boolean {
-    if (!this.has(key)) return otherwise;
+  isYes(key: string, fallback: boolean): boolean {
+    if (!this.has(key)) return fallback;
     const value = this.#object[key];
     if (typeof value === 'string' && /^(yes|no)$/i.test(value)) return /^yes$/i.test(value);
     throw this.#wrong(key, '"yes" or "no"');
   }
 
   /** Reads one of `words`, ignoring case, and returns it as spelled in `words`. */
-  oneOf<W extends string>(key: string, words: readonly W[], otherwise: W): W {
-    if (!this.has(key)) return otherwise;
+  oneOf<W extends string>(key: string, words: readonly W[], fallback: W): W {
+    if (!this.has(key)) return fallback;
     const value = String(this.#object[key]).toLowerCase();
-    const word = words.find((one) => one.toLowerCase() === value);
-    if (word !== undefined) return word;
+    const scalar = words.find((one) => one.toLowerCase() === value);
+    if (scalar !== undefined) return scalar;
     throw this.#wrong(key, `one of ${words.join(', ')}`);
   }
 
   /** Reads a string or a number; undefined if absent. */
-  word(key: string): string | number | undefined {
+  scalar(key: string): string | number | undefined {
     if (!this.has(key)) return undefined;
     const value = this.#object[key];
     if (typeof value === 'string' || typeof value === 'number') return value;
@@ -115,32 +115,32 @@ export class JsonReader {
   /** All keys of this object, with their values as strings. */
   entries(): Record<string, string> {
     return Object.fromEntries(
-      Object.keys(this.#object).map((key) => [key, String(this.word(key) ?? '')]),
+      Object.keys(this.#object).map((key) => [key, String(this.scalar(key) ?? '')]),
     );
   }
 
   /** Returns the locations of keys that were never read, in this object and its children. */
   unknownKeys(): readonly string[] {
-    const here = Object.keys(this.#object).filter((key) => !this.#asked.has(key));
+    const here = Object.keys(this.#object).filter((key) => !this.#readKeys.has(key));
     return [
-      ...here.map((key) => this.place(key)),
+      ...here.map((key) => this.locationOf(key)),
       ...this.#children.flatMap((child) => child.unknownKeys()),
     ];
   }
 
   #child(key: string, value: Json): JsonReader {
-    const child = new JsonReader(this.place(key), value);
+    const child = new JsonReader(this.locationOf(key), value);
     this.#children.push(child);
     return child;
   }
 
-  #missing<T>(key: string, otherwise: T | undefined): T {
-    if (otherwise !== undefined) return otherwise;
-    throw new JobError(`${this.place(key)} is missing`);
+  #missing<T>(key: string, fallback: T | undefined): T {
+    if (fallback !== undefined) return fallback;
+    throw new JobError(`${this.locationOf(key)} is missing`);
   }
 
   #wrong(key: string, what: string, value: unknown = this.#object[key]): JobError {
-    return new JobError(`${this.place(key)} is ${JSON.stringify(value)}, it must be ${what}`);
+    return new JobError(`${this.locationOf(key)} is ${JSON.stringify(value)}, it must be ${what}`);
   }
 }
 

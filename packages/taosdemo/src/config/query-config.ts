@@ -1,5 +1,5 @@
 /** Parses a 2.1.2 JSON file with `filetype: query` into a job. */
-import { interfaceOf } from '../arguments.ts';
+import { transportNameOf } from '../arguments.ts';
 import type { QueryJob, QueryStatement } from '../job.ts';
 import { JobError } from '../job-error.ts';
 import { connectionOf } from './connection-config.ts';
@@ -13,18 +13,18 @@ export function queryConfig(json: JsonReader): QueryJob {
     kind: 'query',
     connection: connectionOf(json),
     database: json.text('databases'),
-    via: interfaceOf(json.text('query_mode', 'taosc'), json.place('query_mode')),
-    times: json.count('query_times', 1, { least: 1 }),
-    asksFirst: json.isYes('confirm_parameter_prompt', false),
+    via: transportNameOf(json.text('query_mode', 'taosc'), json.locationOf('query_mode')),
+    times: json.integer('query_times', 1, { min: 1 }),
+    needsConfirmation: json.isYes('confirm_parameter_prompt', false),
     specified: specified && {
       intervalMs: intervalOf(specified),
-      concurrent: specified.count('concurrent', 1, { least: 1, most: 1000 }),
+      concurrent: specified.integer('concurrent', 1, { min: 1, max: 1000 }),
       statements: statementsOf(specified),
     },
     eachTable: eachTable && {
-      stable: eachTable.text('stblname'),
+      supertable: eachTable.text('stblname'),
       intervalMs: intervalOf(eachTable),
-      threads: eachTable.count('threads', 1, { least: 1, most: 1000 }),
+      threads: eachTable.integer('threads', 1, { min: 1, max: 1000 }),
       statements: statementsOf(eachTable),
     },
   };
@@ -32,14 +32,14 @@ export function queryConfig(json: JsonReader): QueryJob {
 
 /** Returns the pause between a thread's rounds in ms. As in 2.1.2, the file gives seconds. */
 function intervalOf(json: JsonReader): number {
-  return json.count('query_interval', 0) * 1000;
+  return json.integer('query_interval', 0) * 1000;
 }
 
 /** Reads a section's `sqls` list. */
 export function statementsOf(json: JsonReader): readonly QueryStatement[] {
   return json.objects('sqls').map((one) => {
     const sql = one.text('sql').trim();
-    if (sql === '') throw new JobError(`${one.place('sql')} is empty`);
+    if (sql === '') throw new JobError(`${one.locationOf('sql')} is empty`);
     const result = one.text('result', '');
     return { sql, result: result === '' ? undefined : result };
   });

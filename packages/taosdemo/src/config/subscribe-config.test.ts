@@ -29,6 +29,6 @@ test.for([
   [{}, { query_mode: 'rest' }, 'a.json: query_mode is not supported'],
   [{}, { super_table_query: {} }, 'super_table_query.stblname is missing'],
   [{ sqls: [] }, {}, 'must have a statement in sqls'],
-] as const)('%j %j is refused by name', ([section, top, sentence]) => {
-  expect(() => read(section, top)).toThrow(sentence);
+] as const)('%j %j is refused by name', ([section, top, message]) => {
+  expect(() => read(section, top)).toThrow(message);
 });

@@ -13,30 +13,33 @@ export function subscribeConfig(json: JsonReader): SubscribeJob {
     kind: 'subscribe',
     connection: connectionOf(json),
     database: json.text('databases'),
-    asksFirst: json.isYes('confirm_parameter_prompt', false),
+    needsConfirmation: json.isYes('confirm_parameter_prompt', false),
     specified: specified && setOf(specified, 'concurrent'),
-    eachTable: eachTable && { ...setOf(eachTable, 'threads'), stable: eachTable.text('stblname') },
+    eachTable: eachTable && {
+      ...setOf(eachTable, 'threads'),
+      supertable: eachTable.text('stblname'),
+    },
   };
   const [unknown] = json.unknownKeys();
   if (unknown !== undefined) throw new JobError(`${unknown} is not supported in a subscribe file`);
   if ([job.specified, job.eachTable].some((set) => set !== undefined && set.statements.length > 0))
     return job;
   throw new JobError(
-    `${json.place('specified_table_query')} or super_table_query must have a statement in sqls`,
+    `${json.locationOf('specified_table_query')} or super_table_query must have a statement in sqls`,
   );
 }
 
 function setOf(json: JsonReader, workersKey: string): SubscriptionSet {
   const isAsync = json.oneOf('mode', ['sync', 'async'], 'sync') === 'async';
   const consumes = (key: string): number => {
-    const count = json.count(key, -1, { least: -1 });
+    const count = json.integer(key, -1, { min: -1 });
     if (count < 0) return Infinity;
     if (!isAsync) return count;
-    throw new JobError(`${json.place(key)} needs "mode": "sync"; async counts no consumes`);
+    throw new JobError(`${json.locationOf(key)} needs "mode": "sync"; async counts no consumes`);
   };
   return {
-    workers: json.count(workersKey, 1, { least: 1, most: 1000 }),
-    intervalMs: json.count('interval', 10_000),
+    workers: json.integer(workersKey, 1, { min: 1, max: 1000 }),
+    intervalMs: json.integer('interval', 10_000),
     restarts: json.isYes('restart', true),
     keepsProgress: json.isYes('keepProgress', false),
     resubscribeAfter: Math.max(1, consumes('resubAfterConsume')),

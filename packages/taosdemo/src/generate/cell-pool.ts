@@ -25,11 +25,11 @@ export class CellPool {
 
   /** The longest cell, in bytes. */
   get longest(): number {
-    let most = 0;
+    let max = 0;
     for (let i = 0; i < this.count; i++) {
-      most = Math.max(most, this.offsets[i + 1]! - this.offsets[i]!);
+      max = Math.max(max, this.offsets[i + 1]! - this.offsets[i]!);
     }
-    return most;
+    return max;
   }
 
   /**

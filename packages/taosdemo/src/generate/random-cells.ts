@@ -11,7 +11,7 @@ const SMALLEST_POOL = 61;
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ1234567890';
 /** The two locations that 2.1.2 uses. */
-const PLACES = ['beijing', 'shanghai'];
+const LOCATIONS = ['beijing', 'shanghai'];
 const GROUPS = 10;
 
 /** 2.1.2's exclusive upper bound for random integers. */
@@ -69,7 +69,7 @@ export function tagCell(tag: ColumnSpec, child: number, random: Random): string 
     case 'groupid':
       return String((child % GROUPS) + 1);
     case 'location':
-      return `'${PLACES[Math.floor(child / GROUPS) % PLACES.length]!.slice(0, tag.width)}'`;
+      return `'${LOCATIONS[Math.floor(child / GROUPS) % LOCATIONS.length]!.slice(0, tag.width)}'`;
     case 'number':
       return String(child);
     default:

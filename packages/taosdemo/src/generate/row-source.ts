@@ -45,16 +45,16 @@ export function rowSource(
     step,
     disorderRatio,
     disorderRange,
-    offset: (table, pool) => (sample === undefined ? mixed(seed, table, pool) : 0),
+    offset: (table, pool) => (sample === undefined ? hash3(seed, table, pool) : 0),
     lag(table, row) {
-      const draw = mixed(seed ^ 0x5bd1e995, table, row);
+      const draw = hash3(seed ^ 0x5bd1e995, table, row);
       return draw % 100 < disorderRatio ? (Math.floor(draw / 100) % disorderRange) + 1 : 0;
     },
   };
 }
 
 /** Hashes three numbers to 31 bits, with the murmur3 finalizer. */
-function mixed(a: number, b: number, c: number): number {
+function hash3(a: number, b: number, c: number): number {
   let h = Math.imul(a ^ Math.imul(b, 0x9e3779b1) ^ Math.imul(c, 0x85ebca77), 0xc2b2ae3d);
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);
   h = Math.imul(h ^ (h >>> 13), 0xc2b2ae35);

@@ -18,7 +18,7 @@ const INSERT = Buffer.from('insert into ');
 export class InsertStatement {
   readonly #bytes: Uint8Array;
   readonly #source: RowSource;
-  readonly #rowBytesMost: number;
+  readonly #maxRowBytes: number;
   readonly #positions: Int32Array;
   #length = 0;
   #rows = 0;
@@ -27,10 +27,7 @@ export class InsertStatement {
     this.#bytes = new Uint8Array(maxBytes);
     this.#source = source;
     this.#positions = new Int32Array(source.pools.length);
-    this.#rowBytesMost = source.pools.reduce(
-      (sum, pool) => sum + 1 + pool.longest,
-      ROW_FRAME_BYTES,
-    );
+    this.#maxRowBytes = source.pools.reduce((sum, pool) => sum + 1 + pool.longest, ROW_FRAME_BYTES);
     this.reset();
   }
 
@@ -56,7 +53,7 @@ export class InsertStatement {
    * Returns how many fit.
    */
   add(head: Uint8Array, table: number, first: number, count: number): number {
-    if (this.#length + head.length + this.#rowBytesMost > this.#bytes.length) return 0;
+    if (this.#length + head.length + this.#maxRowBytes > this.#bytes.length) return 0;
     this.#bytes.set(head, this.#length);
     const added = this.#addRows(this.#length + head.length, table, first, count);
     this.#rows += added;
@@ -67,7 +64,7 @@ export class InsertStatement {
     const bytes = this.#bytes;
     const { pools, disorderRatio } = this.#source;
     this.#seek(table, first);
-    const last = bytes.length - this.#rowBytesMost;
+    const last = bytes.length - this.#maxRowBytes;
     let at = from;
     let row = 0;
     for (; row < count && at <= last; row++) {

@@ -19,5 +19,5 @@ test('percentiles are within two percent', () => {
 
 test('an empty histogram reports zeros', () => {
   const latencies = new Latencies();
-  expect([latencies.meanMs, latencies.percentile(0.5), latencies.mostMs]).toEqual([0, 0, 0]);
+  expect([latencies.meanMs, latencies.percentile(0.5), latencies.maxMs]).toEqual([0, 0, 0]);
 });

@@ -1,6 +1,6 @@
 const GROWTH = Math.log(1.02);
 /** The first bucket holds everything up to this; the last bucket starts above 600 s. */
-const LEAST_MS = 0.001;
+const MIN_MS = 0.001;
 const BUCKETS = 1024;
 
 /**
@@ -11,17 +11,17 @@ export class Latencies {
   readonly #buckets = new Float64Array(BUCKETS);
   count = 0;
   sumMs = 0;
-  leastMs = Number.POSITIVE_INFINITY;
-  mostMs = 0;
+  minMs = Number.POSITIVE_INFINITY;
+  maxMs = 0;
 
   /** Records one request. */
   add(ms: number): void {
-    const index = Math.ceil(Math.log(Math.max(ms, LEAST_MS) / LEAST_MS) / GROWTH);
+    const index = Math.ceil(Math.log(Math.max(ms, MIN_MS) / MIN_MS) / GROWTH);
     this.#buckets[Math.min(index, BUCKETS - 1)]!++;
     this.count++;
     this.sumMs += ms;
-    this.leastMs = Math.min(this.leastMs, ms);
-    this.mostMs = Math.max(this.mostMs, ms);
+    this.minMs = Math.min(this.minMs, ms);
+    this.maxMs = Math.max(this.maxMs, ms);
   }
 
   /** 0 if empty. */
@@ -36,7 +36,7 @@ export class Latencies {
     for (let i = 0; i < BUCKETS; i++) {
       seen += this.#buckets[i]!;
       if (seen >= rank) {
-        return Math.min(this.mostMs, Math.max(this.leastMs, LEAST_MS * Math.exp(i * GROWTH)));
+        return Math.min(this.maxMs, Math.max(this.minMs, MIN_MS * Math.exp(i * GROWTH)));
       }
     }
     return 0;

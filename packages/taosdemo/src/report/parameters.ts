@@ -35,7 +35,7 @@ function databaseLines(database: DatabaseJob, i: number): readonly string[] {
 function tableLines(job: TableJob, i: number): readonly string[] {
   return [
     `  super table[${i}]:`,
-    `      stbName:           ${job.isNormal ? '(normal tables)' : job.stable}`,
+    `      stbName:           ${job.isNormal ? '(normal tables)' : job.supertable}`,
     `      autoCreateTable:   ${yesNo(job.autoCreate)}`,
     `      childTblExists:    ${yesNo(job.childTablesExist)}`,
     `      childTblCount:     ${job.childCount}`,

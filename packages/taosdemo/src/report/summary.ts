@@ -24,8 +24,8 @@ export function summaryLines(
   return [
     ...lines,
     '',
-    `insert delay, avg: ${latencies.meanMs.toFixed(2)}ms, max: ${latencies.mostMs.toFixed(2)}ms, min: ` +
-      `${latencies.leastMs.toFixed(2)}ms`,
+    `insert delay, avg: ${latencies.meanMs.toFixed(2)}ms, max: ${latencies.maxMs.toFixed(2)}ms, min: ` +
+      `${latencies.minMs.toFixed(2)}ms`,
     `insert delay, p50: ${at(0.5)}, p90: ${at(0.9)}, p95: ${at(0.95)}, p99: ${at(0.99)} of ${latencies.count} requests`,
     '',
   ];

@@ -26,11 +26,11 @@ const LINE_MS = 5_000;
 const FRAMES_PER_SECOND = 8;
 
 /** Returns a Terminal on this process's streams. `onLine` also receives each line. */
-export function processTerminal(also: (text: string) => void): Terminal {
+export function processTerminal(onLine: (text: string) => void): Terminal {
   return {
     line(text) {
       process.stdout.write(`${text}\n`);
-      also(text);
+      onLine(text);
     },
     warn: (text) => void process.stderr.write(`${text}\n`),
     progress: (what, total, unit) =>
@@ -40,7 +40,7 @@ export function processTerminal(also: (text: string) => void): Terminal {
 
 class Bar implements Progress {
   readonly #bar: SingleBar;
-  readonly #pace = new Pace();
+  readonly #meter = new RateMeter();
 
   constructor(what: string, total: number, unit: string) {
     this.#bar = new SingleBar(
@@ -56,7 +56,7 @@ class Bar implements Progress {
   }
 
   update(done: number, note: string): void {
-    this.#bar.update(done, { rate: this.#pace.rate(done), note: note === '' ? '' : ` | ${note}` });
+    this.#bar.update(done, { rate: this.#meter.rate(done), note: note === '' ? '' : ` | ${note}` });
   }
 
   stop(): void {
@@ -68,7 +68,7 @@ class Lines implements Progress {
   readonly #what: string;
   readonly #total: number;
   readonly #unit: string;
-  readonly #pace = new Pace();
+  readonly #meter = new RateMeter();
   #next = performance.now() + LINE_MS;
 
   constructor(what: string, total: number, unit: string) {
@@ -84,7 +84,7 @@ class Lines implements Progress {
     const percent = this.#total === 0 ? 100 : (100 * done) / this.#total;
     process.stdout.write(
       `${this.#what}: ${done} of ${this.#total} ${this.#unit} (${percent.toFixed(1)}%), ` +
-        `${this.#pace.rate(done)} ${this.#unit}/s${note === '' ? '' : `, ${note}`}\n`,
+        `${this.#meter.rate(done)} ${this.#unit}/s${note === '' ? '' : `, ${note}`}\n`,
     );
   }
 
@@ -94,7 +94,7 @@ class Lines implements Progress {
 }
 
 /** Measures the rate of progress over intervals of at least 500 ms. */
-class Pace {
+class RateMeter {
   #at = performance.now();
   #done = 0;
   #rate = 0;

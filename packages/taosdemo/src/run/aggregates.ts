@@ -5,12 +5,12 @@ import type { Run } from './run.ts';
  * `-x`: runs and times 2.1.2's aggregate queries, over the first normal table, or over the
  * supertable with and without a tag filter.
  */
-export async function askAggregates(
+export async function runAggregates(
   family: TableFamily,
-  { doors, terminal, stop }: Run,
+  { transports, terminal, stop }: Run,
 ): Promise<void> {
   const { job, db } = family;
-  const door = doors.door(job.via);
+  const transport = transports.get(job.via);
   const first = job.columns[0]!.name;
   const functions = [
     '*',
@@ -18,19 +18,19 @@ export async function askAggregates(
     ...['avg', 'sum', 'max', 'min', 'first', 'last'].map((f) => `${f}(${first})`),
   ];
   const isText = job.columns[0]!.type === 'BINARY' || job.columns[0]!.type === 'NCHAR';
-  const asked = isText ? ['*', 'count(*)', `first(${first})`, `last(${first})`] : functions;
+  const selected = isText ? ['*', 'count(*)', `first(${first})`, `last(${first})`] : functions;
   const conditions = job.isNormal ? [''] : ['', ` where ${job.tags[0]!.name} = 1`];
-  const from = job.isNormal ? family.name(0) : `${db}.${job.stable}`;
+  const from = job.isNormal ? family.name(0) : `${db}.${job.supertable}`;
   for (const condition of conditions) {
     terminal.line(condition === '' ? `Querying ${from}` : `Where condition:${condition.slice(6)}`);
     terminal.line('|           select |         rows |  QLatency(ms) |');
-    for (const one of asked) {
-      if (stop.isAsked) return;
+    for (const one of selected) {
+      if (stop.isRequested) return;
       // The first 100,000 rows are enough to measure the read rate.
       const limit = one === '*' ? ' limit 100000' : '';
       const started = performance.now();
-      const { rows } = await door.rows(`select ${one} from ${from}${condition}${limit}`, {
-        turn: 0,
+      const { rows } = await transport.query(`select ${one} from ${from}${condition}${limit}`, {
+        dnodeIndex: 0,
       });
       const ms = (performance.now() - started).toFixed(2);
       terminal.line(

@@ -3,7 +3,7 @@ import { seededRandom } from '@tdnode/common';
 import { tagCell } from '../generate/random-cells.ts';
 import type { ColumnSpec, DatabaseJob, TableJob } from '../job.ts';
 import type { Progress } from '../report/terminal.ts';
-import type { Door } from './door.ts';
+import type { Transport } from './transport.ts';
 import { runWorkers, shareOf, type Stop } from './workers.ts';
 
 /** Returns the `create database` statement of a job. */
@@ -13,8 +13,8 @@ export function createDatabaseSql({ name, options }: DatabaseJob): string {
 }
 
 /** Returns the `create table … tags …` statement of a supertable. */
-export function createStableSql(db: string, { stable, columns, tags }: TableJob): string {
-  return `create table if not exists ${db}.${stable} (ts timestamp, ${declared(columns)}) tags (${declared(tags)})`;
+export function createSupertableSql(db: string, { supertable, columns, tags }: TableJob): string {
+  return `create table if not exists ${db}.${supertable} (ts timestamp, ${declared(columns)}) tags (${declared(tags)})`;
 }
 
 function declared(columns: readonly ColumnSpec[]): string {
@@ -58,7 +58,7 @@ export class TableFamily {
 
   /** Returns `using db.meters tags (…)`, deterministic per seed. */
   using(child: number): string {
-    return `using ${this.db}.${this.job.stable} tags (${this.#tags(child)})`;
+    return `using ${this.db}.${this.job.supertable} tags (${this.#tags(child)})`;
   }
 
   /** Returns one table's clause of a `create table` statement. */
@@ -80,12 +80,12 @@ export class TableFamily {
 export async function createTables(
   family: TableFamily,
   {
-    door,
+    transport,
     threads,
     stop,
     progress,
   }: {
-    readonly door: Door;
+    readonly transport: Transport;
     readonly threads: number;
     readonly stop: Stop;
     readonly progress: Progress;
@@ -94,11 +94,11 @@ export async function createTables(
   const { childCount, createBatch, isNormal } = family.job;
   const batch = isNormal ? 1 : createBatch;
   let done = 0;
-  await runWorkers(Math.min(threads, childCount), stop, async (worker, goesOn) => {
+  await runWorkers(Math.min(threads, childCount), stop, async (worker, shouldContinue) => {
     const [from, to] = shareOf(childCount, worker, Math.min(threads, childCount));
-    for (let child = from; child < to && goesOn();) {
+    for (let child = from; child < to && shouldContinue();) {
       const [sql, next] = createSql(family, child, Math.min(to, child + batch));
-      await door.change(sql, worker);
+      await transport.execute(sql, worker);
       done += next - child;
       child = next;
       progress.update(done, '');

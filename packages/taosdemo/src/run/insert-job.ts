@@ -7,9 +7,9 @@ import { readBytes } from '../read-file.ts';
 import { Latencies } from '../report/latencies.ts';
 import { summaryLines } from '../report/summary.ts';
 import type { Terminal } from '../report/terminal.ts';
-import { askAggregates } from './aggregates.ts';
-import { createDatabaseSql, createStableSql, createTables, TableFamily } from './create.ts';
-import type { Door } from './door.ts';
+import { runAggregates } from './aggregates.ts';
+import { createDatabaseSql, createSupertableSql, createTables, TableFamily } from './create.ts';
+import type { Transport } from './transport.ts';
 import { insertRows, type InsertTotals, type TableList } from './insert.ts';
 import type { Run } from './run.ts';
 import { vgroupLine, watchVgroups } from './vgroup-watch.ts';
@@ -28,11 +28,11 @@ export async function runInsertJob(job: InsertJob, run: Run): Promise<void> {
   await createAll(job, run, families);
   for (const [d, database] of job.databases.entries()) {
     for (const family of families[d]!) {
-      if (!run.stop.isAsked) await insertInto(family, database, { job, run });
+      if (!run.stop.isRequested) await insertInto(family, database, { job, run });
     }
   }
-  if (!job.thenAsks) return;
-  for (const family of families.flat()) await askAggregates(family, run);
+  if (!job.runsAggregates) return;
+  for (const family of families.flat()) await runAggregates(family, run);
 }
 
 function familyOf(
@@ -50,32 +50,36 @@ function familyOf(
 }
 
 async function createAll(job: InsertJob, run: Run, families: TableFamily[][]): Promise<void> {
-  const { doors, terminal, stop } = run;
-  const door = doors.door('taosc');
+  const { transports, terminal, stop } = run;
+  const transport = transports.get('taosc');
   const started = performance.now();
-  let made = 0;
+  let created = 0;
   for (const [d, database] of job.databases.entries()) {
-    if (database.drop) await door.change(`drop database if exists ${database.name}`, 0);
-    await door.change(createDatabaseSql(database), 0);
+    if (database.drop) await transport.execute(`drop database if exists ${database.name}`, 0);
+    await transport.execute(createDatabaseSql(database), 0);
     for (const [f, planned] of families[d]!.entries()) {
-      const { isNormal, childTablesExist, autoCreate, childCount, stable } = planned.job;
-      const family = isNormal ? planned : await withStable(planned, { door, terminal });
+      const { isNormal, childTablesExist, autoCreate, childCount, supertable } = planned.job;
+      const family = isNormal ? planned : await withSupertable(planned, { transport, terminal });
       families[d]![f] = family;
-      if (childTablesExist || autoCreate || stop.isAsked) continue;
-      const progress = terminal.progress(`create ${database.name}.${stable}`, childCount, 'tables');
+      if (childTablesExist || autoCreate || stop.isRequested) continue;
+      const progress = terminal.progress(
+        `create ${database.name}.${supertable}`,
+        childCount,
+        'tables',
+      );
       const create = () =>
-        createTables(family, { door, threads: job.createThreads, stop, progress });
+        createTables(family, { transport, threads: job.createThreads, stop, progress });
       const count = job.watchesVgroups
-        ? await watchVgroups(database.name, { door, terminal }, create)
+        ? await watchVgroups(database.name, { transport, terminal }, create)
         : await create();
-      made += count;
+      created += count;
       progress.stop();
     }
   }
   const seconds = ((performance.now() - started) / 1000).toFixed(4);
   terminal.line('');
   terminal.line(
-    `Spent ${seconds} seconds to create ${made} tables with ${job.createThreads} thread(s)`,
+    `Spent ${seconds} seconds to create ${created} tables with ${job.createThreads} thread(s)`,
   );
 }
 
@@ -83,13 +87,13 @@ async function createAll(job: InsertJob, run: Run, families: TableFamily[][]): P
  * Creates the family's supertable. If it already exists with another schema, returns a family with
  * that schema.
  */
-async function withStable(
+async function withSupertable(
   family: TableFamily,
-  { door, terminal }: { readonly door: Door; readonly terminal: Terminal },
+  { transport, terminal }: { readonly transport: Transport; readonly terminal: Terminal },
 ): Promise<TableFamily> {
   const { db, job } = family;
-  await door.change(createStableSql(db, job), 0);
-  const { rows } = await door.rows(`describe ${db}.${job.stable}`, { turn: 0 });
+  await transport.execute(createSupertableSql(db, job), 0);
+  const { rows } = await transport.query(`describe ${db}.${job.supertable}`, { dnodeIndex: 0 });
   const found = rows.map(([name, type, width, note]) => ({
     name: String(name),
     type: String(type),
@@ -102,12 +106,12 @@ async function withStable(
     return there.map(textOf).join() === specs.map(textOf).join();
   };
   if (isSame(job.columns, false) && isSame(job.tags, true)) return family;
-  terminal.line(`${db}.${job.stable} already exists with different columns; writing to those`);
+  terminal.line(`${db}.${job.supertable} already exists with different columns; writing to those`);
   const specsOf = (isTag: boolean): ColumnSpec[] =>
     found
       .filter((column, i) => column.isTag === isTag && i > 0)
       .map(({ name, type, width }) => {
-        const known = columnType(type, `${db}.${job.stable}: ${name}`);
+        const known = columnType(type, `${db}.${job.supertable}: ${name}`);
         return { name, type: known, width: known === 'BINARY' || known === 'NCHAR' ? width : 0 };
       });
   return family.withColumns(specsOf(false), specsOf(true));
@@ -118,18 +122,18 @@ async function insertInto(
   database: DatabaseJob,
   { job, run }: { readonly job: InsertJob; readonly run: Run },
 ): Promise<void> {
-  const { terminal, doors, stop } = run;
-  const door = doors.door(family.job.via);
-  const tables = await tableList(family, doors.door('taosc'));
+  const { terminal, transports, stop } = run;
+  const transport = transports.get(family.job.via);
+  const tables = await tableList(family, transports.get('taosc'));
   const total = tables.count * family.job.insertRows;
   if (tables.count === 0)
-    terminal.line(`${family.db}.${family.job.stable} has no child tables to write`);
+    terminal.line(`${family.db}.${family.job.supertable} has no child tables to write`);
   if (total === 0) return;
   const source = rowSource(family.job, database.precision, {
     seed: job.seed,
     sample: sampleOf(family.job, database, terminal),
   });
-  const into = `${family.db}.${family.job.isNormal ? family.job.prefix : family.job.stable}`;
+  const into = `${family.db}.${family.job.isNormal ? family.job.prefix : family.job.supertable}`;
   const progress = terminal.progress(`insert ${into}`, total, 'rows');
   const totals: InsertTotals = { rows: 0, affected: 0, latencies: new Latencies() };
   const { threads, rowsPerRequest } = job;
@@ -141,7 +145,7 @@ async function insertInto(
     await insertRows({
       family,
       source,
-      door,
+      transport,
       threads,
       rowsPerRequest,
       stop,
@@ -154,16 +158,16 @@ async function insertInto(
     const seconds = (performance.now() - started) / 1000;
     for (const line of summaryLines(totals, { seconds, threads, into })) terminal.line(line);
   }
-  if (job.watchesVgroups) terminal.line(await vgroupLine(family.db, doors.door('taosc')));
+  if (job.watchesVgroups) terminal.line(await vgroupLine(family.db, transports.get('taosc')));
 }
 
 /** Returns the tables to write: those that this run creates, or the existing child tables. */
-async function tableList(family: TableFamily, door: Door): Promise<TableList> {
-  const { childTablesExist, childCount, childLimit, childOffset, stable } = family.job;
+async function tableList(family: TableFamily, transport: Transport): Promise<TableList> {
+  const { childTablesExist, childCount, childLimit, childOffset, supertable } = family.job;
   if (!childTablesExist) return { count: childCount, name: (index) => family.name(index) };
   const limit = childLimit < 0 ? '' : ` limit ${childLimit} offset ${childOffset}`;
-  const { rows } = await door.rows(`select tbname from ${family.db}.${stable}${limit}`, {
-    turn: 0,
+  const { rows } = await transport.query(`select tbname from ${family.db}.${supertable}${limit}`, {
+    dnodeIndex: 0,
   });
   return { count: rows.length, name: (index) => `${family.db}.${String(rows[index]![0])}` };
 }

@@ -6,7 +6,7 @@ import { InsertStatement } from '../generate/statement.ts';
 import type { RowSource } from '../generate/row-source.ts';
 import type { Latencies } from '../report/latencies.ts';
 import type { TableFamily } from './create.ts';
-import type { Door } from './door.ts';
+import type { Transport } from './transport.ts';
 import { pause, runWorkers, shareOf, type Stop } from './workers.ts';
 
 /** Running totals, updated after each request. */
@@ -20,7 +20,7 @@ export interface InsertTotals {
 export interface InsertRun {
   readonly family: TableFamily;
   readonly source: RowSource;
-  readonly door: Door;
+  readonly transport: Transport;
   readonly threads: number;
   readonly rowsPerRequest: number;
   readonly stop: Stop;
@@ -40,9 +40,9 @@ export interface TableList {
 /** Writes all rows with up to `threads` concurrent workers. */
 export async function insertRows(run: InsertRun): Promise<void> {
   const workers = Math.min(run.threads, run.tables.count);
-  await runWorkers(workers, run.stop, async (worker, goesOn) => {
+  await runWorkers(workers, run.stop, async (worker, shouldContinue) => {
     const [from, to] = shareOf(run.tables.count, worker, workers);
-    const writer = new Writer(run, worker, goesOn);
+    const writer = new Writer(run, worker, shouldContinue);
     if (run.family.job.interlaceRows > 0) await writer.interlace(from, to);
     else await writer.fill(from, to);
   });
@@ -51,13 +51,13 @@ export async function insertRows(run: InsertRun): Promise<void> {
 class Writer {
   readonly #run: InsertRun;
   readonly #worker: number;
-  readonly #goesOn: () => boolean;
+  readonly #shouldContinue: () => boolean;
   readonly #statement: InsertStatement;
 
-  constructor(run: InsertRun, worker: number, goesOn: () => boolean) {
+  constructor(run: InsertRun, worker: number, shouldContinue: () => boolean) {
     this.#run = run;
     this.#worker = worker;
-    this.#goesOn = goesOn;
+    this.#shouldContinue = shouldContinue;
     this.#statement = new InsertStatement(run.source, run.family.job.maxSqlBytes);
   }
 
@@ -66,7 +66,7 @@ class Writer {
     const { rowsPerRequest, family } = this.#run;
     const { insertRows: rows } = family.job;
     for (let table = from; table < to; table++) {
-      for (let row = 0; row < rows && this.#goesOn();) {
+      for (let row = 0; row < rows && this.#shouldContinue();) {
         row += this.#add(table, row, Math.min(rowsPerRequest, rows - row));
         await this.#send();
       }
@@ -82,7 +82,7 @@ class Writer {
     const { insertRows: rows, interlaceRows } = family.job;
     const each = Math.min(interlaceRows, rowsPerRequest);
     for (let row = 0; row < rows; row += each) {
-      for (let table = from; table < to && this.#goesOn(); table++) {
+      for (let table = from; table < to && this.#shouldContinue(); table++) {
         await this.#addWhole(table, row, Math.min(each, rows - row));
       }
     }
@@ -92,8 +92,9 @@ class Writer {
   /** Adds `count` rows of a table, sending the statement whenever it is full. */
   async #addWhole(table: number, first: number, count: number): Promise<void> {
     for (let row = first; row < first + count;) {
-      const room = this.#run.rowsPerRequest - this.#statement.rows;
-      const added = room === 0 ? 0 : this.#add(table, row, Math.min(room, first + count - row));
+      const capacity = this.#run.rowsPerRequest - this.#statement.rows;
+      const added =
+        capacity === 0 ? 0 : this.#add(table, row, Math.min(capacity, first + count - row));
       row += added;
       if (row < first + count) await this.#send();
     }
@@ -108,11 +109,11 @@ class Writer {
 
   /** Sends the statement and begins a new one. */
   async #send(): Promise<void> {
-    const { door, totals, family, onProgress } = this.#run;
+    const { transport, totals, family, onProgress } = this.#run;
     const statement = this.#statement;
     if (statement.rows === 0) throw new Error('a row exceeds the maximum statement length');
     const started = performance.now();
-    const affected = await door.change(statement.text, this.#worker);
+    const affected = await transport.execute(statement.text, this.#worker);
     const ms = performance.now() - started;
     totals.affected += affected;
     totals.latencies.add(ms);

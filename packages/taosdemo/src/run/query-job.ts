@@ -1,19 +1,19 @@
 /** A query run: workers repeat statements, and the rate and latencies are reported. */
 import { createWriteStream, type WriteStream } from 'node:fs';
-import type { AnswerRows } from '@tdnode/client';
+import type { CollectedRows } from '@tdnode/client';
 import { JobError } from '../job-error.ts';
 import type { QueryJob, QueryStatement } from '../job.ts';
 import { Latencies } from '../report/latencies.ts';
-import type { Door } from './door.ts';
+import type { Transport } from './transport.ts';
 import type { Run } from './run.ts';
 import { pause, runWorkers, shareOf } from './workers.ts';
 
 /** Replaced by each child table's name. */
 export const TABLE_PLACEHOLDER = 'xxxx';
 
-interface Asking {
+interface QueryContext {
   readonly job: QueryJob;
-  readonly door: Door;
+  readonly transport: Transport;
   readonly run: Run;
   readonly latencies: Latencies;
   readonly results: ResultFiles;
@@ -26,29 +26,29 @@ export async function runQueryJob(job: QueryJob, run: Run): Promise<void> {
   }
   const started = performance.now();
   const results = new ResultFiles();
-  const door = run.doors.door(job.via);
-  const asking: Asking = { job, door, run, latencies: new Latencies(), results };
+  const transport = run.transports.get(job.via);
+  const context: QueryContext = { job, transport, run, latencies: new Latencies(), results };
   try {
-    if (job.specified !== undefined) await askSpecified(job.specified, asking);
-    if (job.eachTable !== undefined) await askEachTable(job.eachTable, asking);
+    if (job.specified !== undefined) await runSpecified(job.specified, context);
+    if (job.eachTable !== undefined) await runForEachTable(job.eachTable, context);
   } finally {
     await results.close();
-    report(asking, (performance.now() - started) / 1000);
+    report(context, (performance.now() - started) / 1000);
   }
 }
 
 /** Runs each statement on `concurrent` workers of its own. */
-async function askSpecified(
+async function runSpecified(
   { statements, concurrent, intervalMs }: NonNullable<QueryJob['specified']>,
-  asking: Asking,
+  context: QueryContext,
 ): Promise<void> {
-  const { stop } = asking.run;
-  await runWorkers(statements.length * concurrent, stop, async (worker, goesOn) => {
+  const { stop } = context.run;
+  await runWorkers(statements.length * concurrent, stop, async (worker, shouldContinue) => {
     const statement = statements[Math.floor(worker / concurrent)]!;
-    for (let time = 0; time < asking.job.times && goesOn(); time++) {
+    for (let time = 0; time < context.job.times && shouldContinue(); time++) {
       const started = performance.now();
-      await ask(statement, statement.sql, { asking, worker });
-      await rest(started, intervalMs);
+      await runQuery(statement, statement.sql, { context, worker });
+      await waitForInterval(started, intervalMs);
     }
   });
 }
@@ -57,46 +57,51 @@ async function askSpecified(
  * Runs all statements for each child table of a supertable, with the tables divided among the
  * workers.
  */
-async function askEachTable(
-  { stable, statements, threads, intervalMs }: NonNullable<QueryJob['eachTable']>,
-  asking: Asking,
+async function runForEachTable(
+  { supertable, statements, threads, intervalMs }: NonNullable<QueryJob['eachTable']>,
+  context: QueryContext,
 ): Promise<void> {
-  const { job, door, run } = asking;
-  const { rows } = await door.rows(`select tbname from ${job.database}.${stable}`, { turn: 0 });
+  const { job, transport, run } = context;
+  const { rows } = await transport.query(`select tbname from ${job.database}.${supertable}`, {
+    dnodeIndex: 0,
+  });
   const workers = Math.min(threads, Math.max(1, rows.length));
-  await runWorkers(workers, run.stop, async (worker, goesOn) => {
+  await runWorkers(workers, run.stop, async (worker, shouldContinue) => {
     const [from, to] = shareOf(rows.length, worker, workers);
     for (let time = 0; time < job.times; time++) {
       const started = performance.now();
-      for (let table = from; table < to && goesOn(); table++) {
+      for (let table = from; table < to && shouldContinue(); table++) {
         for (const statement of statements) {
           const sql = statement.sql.replaceAll(TABLE_PLACEHOLDER, String(rows[table]![0]));
-          await ask(statement, sql, { asking, worker });
+          await runQuery(statement, sql, { context, worker });
         }
       }
-      if (goesOn()) await rest(started, intervalMs);
+      if (shouldContinue()) await waitForInterval(started, intervalMs);
     }
   });
 }
 
-async function ask(
+async function runQuery(
   statement: QueryStatement,
   sql: string,
-  { asking, worker }: { readonly asking: Asking; readonly worker: number },
+  { context, worker }: { readonly context: QueryContext; readonly worker: number },
 ): Promise<void> {
   const started = performance.now();
-  const answer = await asking.door.rows(sql, { turn: worker, db: asking.job.database });
-  asking.latencies.add(performance.now() - started);
+  const result = await context.transport.query(sql, {
+    dnodeIndex: worker,
+    db: context.job.database,
+  });
+  context.latencies.add(performance.now() - started);
   if (statement.result !== undefined)
-    asking.results.append(`${statement.result}-${worker}`, answer);
+    context.results.append(`${statement.result}-${worker}`, result);
 }
 
-async function rest(started: number, intervalMs: number): Promise<void> {
+async function waitForInterval(started: number, intervalMs: number): Promise<void> {
   const left = intervalMs - (performance.now() - started);
   if (left > 0) await pause(left);
 }
 
-function report({ latencies, run }: Asking, seconds: number): void {
+function report({ latencies, run }: QueryContext, seconds: number): void {
   const rate = seconds > 0 ? latencies.count / seconds : 0;
   const { terminal } = run;
   terminal.line('');
@@ -106,13 +111,13 @@ function report({ latencies, run }: Asking, seconds: number): void {
   if (latencies.count === 0) return;
   const at = (share: number): string => `${latencies.percentile(share).toFixed(2)}ms`;
   terminal.line(
-    `query delay, avg: ${latencies.meanMs.toFixed(2)}ms, max: ${latencies.mostMs.toFixed(2)}ms, min: ` +
-      `${latencies.leastMs.toFixed(2)}ms, p50: ${at(0.5)}, p90: ${at(0.9)}, p95: ${at(0.95)}, p99: ${at(0.99)}`,
+    `query delay, avg: ${latencies.meanMs.toFixed(2)}ms, max: ${latencies.maxMs.toFixed(2)}ms, min: ` +
+      `${latencies.minMs.toFixed(2)}ms, p50: ${at(0.5)}, p90: ${at(0.9)}, p95: ${at(0.95)}, p99: ${at(0.99)}`,
   );
 }
 
 /** Formats one row for a result file. */
-export function resultLine(row: AnswerRows['rows'][number]): string {
+export function resultLine(row: CollectedRows['rows'][number]): string {
   return `${row.map((value) => String(value ?? 'NULL')).join('\t')}\n`;
 }
 
@@ -121,7 +126,7 @@ class ResultFiles {
   readonly #files = new Map<string, WriteStream>();
   #failure: Error | undefined;
 
-  append(name: string, { rows }: AnswerRows): void {
+  append(name: string, { rows }: CollectedRows): void {
     if (this.#failure !== undefined) throw new JobError(this.#failure.message);
     let file = this.#files.get(name);
     if (file === undefined) {

@@ -9,18 +9,18 @@ export async function runScriptJob(
   { file, database, encoding }: ScriptJob,
   run: Run,
 ): Promise<void> {
-  const { doors, terminal, stop } = run;
-  const door = doors.door('taosc');
+  const { transports, terminal, stop } = run;
+  const transport = transports.get('taosc');
   // Invalid bytes do no harm in comment lines.
   const statements = statementsOf(readText(file, { encoding, marksInvalid: true }));
   const invalid = statements.find(({ text }) => hasInvalidBytes(text));
   if (invalid !== undefined) throw encodingError(file, `line ${invalid.line} is not valid UTF-8`);
   for (const { text, line } of statements) {
-    if (stop.isAsked) return;
+    if (stop.isRequested) return;
     const started = performance.now();
     try {
-      const options = database === undefined ? { turn: 0 } : { turn: 0, db: database };
-      const { rows } = await door.rows(text, options);
+      const options = database === undefined ? { dnodeIndex: 0 } : { dnodeIndex: 0, db: database };
+      const { rows } = await transport.query(text, options);
       for (const row of rows) terminal.line(row.map((value) => String(value ?? 'NULL')).join('\t'));
       const seconds = ((performance.now() - started) / 1000).toFixed(6);
       terminal.line(`${text} took ${seconds} second(s), ${rows.length} row(s)`);

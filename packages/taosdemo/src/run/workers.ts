@@ -2,7 +2,7 @@
 
 /** Set by Ctrl-C: requests in flight finish, and no new ones start. */
 export interface Stop {
-  readonly isAsked: boolean;
+  readonly isRequested: boolean;
 }
 
 /**
@@ -11,13 +11,13 @@ export interface Stop {
 export async function runWorkers(
   count: number,
   stop: Stop,
-  work: (worker: number, goesOn: () => boolean) => Promise<void>,
+  work: (worker: number, shouldContinue: () => boolean) => Promise<void>,
 ): Promise<void> {
   let hasFailed = false;
-  const goesOn = (): boolean => !hasFailed && !stop.isAsked;
+  const shouldContinue = (): boolean => !hasFailed && !stop.isRequested;
   const running = Array.from({ length: count }, async (_, worker) => {
     try {
-      await work(worker, goesOn);
+      await work(worker, shouldContinue);
     } catch (error) {
       hasFailed = true;
       throw error;

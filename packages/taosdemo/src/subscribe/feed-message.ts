@@ -1,5 +1,5 @@
 /** The lines of `/rest/subscribe`, with values as the SQL client returns them. Pure. */
-import type { AnswerRows, AnswerValue } from '@tdnode/client';
+import type { CollectedRows, CellValue } from '@tdnode/client';
 import { SqlType } from '@tdnode/common';
 
 /** One line; see docs/protocol/subscribe.md. */
@@ -12,7 +12,7 @@ export type FeedMessage =
       readonly detail?: string;
     };
 
-type Rows = AnswerRows['rows'];
+type Rows = CollectedRows['rows'];
 
 interface RowMembers {
   readonly column_meta?: readonly (readonly [name: string, type: SqlType, bytes: number])[];
@@ -37,10 +37,10 @@ export function parseMessage(line: string): FeedMessage {
   return { type, token, rows };
 }
 
-function valueOf(value: unknown, type: SqlType): AnswerValue {
+function valueOf(value: unknown, type: SqlType): CellValue {
   if (value === null) return null;
   if (type === SqlType.FLOAT) return Math.fround(Number(value));
   if (type === SqlType.JSON) return JSON.stringify(value);
   if (type === SqlType.VARBINARY) return Buffer.from(value as string, 'hex').toString();
-  return value as AnswerValue;
+  return value as CellValue;
 }

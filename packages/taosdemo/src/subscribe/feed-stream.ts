@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { Connection } from '../job.ts';
-import { restAddress } from '../run/rest-door.ts';
+import { restAddress } from '../run/rest-transport.ts';
 import { parseMessage, type FeedMessage } from './feed-message.ts';
 
 /** The query, start position and dnodes of a subscription. */

@@ -23,14 +23,14 @@ export async function runSubscribeJob(job: SubscribeJob, run: Run): Promise<void
   const assignments = [...specifiedAssignments(job), ...(await tableAssignments(job, run))];
   let total = 0;
   try {
-    await runWorkers(assignments.length, run.stop, async (number, goesOn) => {
+    await runWorkers(assignments.length, run.stop, async (number, shouldContinue) => {
       const assignment = assignments[number]!;
       let rows = 0;
       const onRows = (count: number): void => {
         rows += count;
         total += count;
       };
-      const worker: Worker = { job, set: assignment.set, run, number, goesOn, onRows };
+      const worker: Worker = { job, set: assignment.set, run, number, shouldContinue, onRows };
       await consumeAll(assignment.plans, worker, (consume) => {
         if (rows > 0 || consume === 1)
           run.terminal.line(`${assignment.label}: consume ${consume}, ${rows} row(s)`);
@@ -55,11 +55,11 @@ function specifiedAssignments({ specified: set }: SubscribeJob): Assignment[] {
 async function tableAssignments(job: SubscribeJob, run: Run): Promise<Assignment[]> {
   const { eachTable: set, database } = job;
   if (set === undefined || set.statements.length === 0) return [];
-  const listing = `select tbname from ${database}.${set.stable}`;
-  const { rows } = await run.doors.door('taosc').rows(listing, { turn: 0 });
+  const listing = `select tbname from ${database}.${set.supertable}`;
+  const { rows } = await run.transports.get('taosc').query(listing, { dnodeIndex: 0 });
   const tables = rows.map(([name]) => String(name)).toSorted();
   if (tables.length === 0)
-    throw new JobError(`super_table_query: ${database}.${set.stable} has no subtables`);
+    throw new JobError(`super_table_query: ${database}.${set.supertable} has no subtables`);
   const workers = Math.min(set.workers, tables.length);
   return Array.from({ length: set.statements.length * workers }, (_, worker) => {
     const index = Math.floor(worker / workers);
@@ -85,17 +85,17 @@ async function consumeAll(
   worker: Worker,
   onConsumed: (consume: number) => void,
 ): Promise<void> {
-  const { set, goesOn } = worker;
+  const { set, shouldContinue } = worker;
   let consumed = 0;
-  while (consumed < set.endAfter && goesOn()) {
+  while (consumed < set.endAfter && shouldContinue()) {
     const subscriptions = plans.map((plan) => new Subscription(plan, worker));
     const last = Math.min(set.endAfter, consumed + set.resubscribeAfter);
     try {
-      for (const subscription of subscriptions) if (goesOn()) await subscription.open();
+      for (const subscription of subscriptions) if (shouldContinue()) await subscription.open();
       if (subscriptions.some(({ isResumed }) => isResumed))
-        await receive(subscriptions, Math.max(set.intervalMs, CATCH_UP_MS), goesOn);
-      for (onConsumed(++consumed); consumed < last && goesOn(); onConsumed(++consumed))
-        await receive(subscriptions, set.intervalMs, goesOn);
+        await receive(subscriptions, Math.max(set.intervalMs, CATCH_UP_MS), shouldContinue);
+      for (onConsumed(++consumed); consumed < last && shouldContinue(); onConsumed(++consumed))
+        await receive(subscriptions, set.intervalMs, shouldContinue);
     } finally {
       await Promise.all(subscriptions.map((subscription) => subscription.close()));
     }
@@ -107,11 +107,11 @@ async function consumeAll(
 async function receive(
   subscriptions: readonly Subscription[],
   ms: number,
-  goesOn: () => boolean,
+  shouldContinue: () => boolean,
 ): Promise<void> {
   const end = performance.now() + ms;
   do {
     await pause(Math.min(CHECK_MS, Math.max(1, end - performance.now())));
     for (const subscription of subscriptions) subscription.check();
-  } while (goesOn() && performance.now() < end);
+  } while (shouldContinue() && performance.now() < end);
 }

@@ -1,6 +1,6 @@
 /** One subscription as TDengine 2.1 has it: without stored progress, it delivers the stored rows and then the new ones. */
 import { appendFileSync } from 'node:fs';
-import type { AnswerRows } from '@tdnode/client';
+import type { CollectedRows } from '@tdnode/client';
 import { TaosError } from '@tdnode/common';
 import { JobError } from '../job-error.ts';
 import type { SubscribeJob, SubscriptionSet } from '../job.ts';
@@ -26,7 +26,7 @@ export interface Worker {
   /** Chooses the dnode. */
   readonly number: number;
   /** False after Ctrl-C, or the failure of another worker. */
-  readonly goesOn: () => boolean;
+  readonly shouldContinue: () => boolean;
   /** Called with the number of rows delivered. */
   readonly onRows: (rows: number) => void;
 }
@@ -59,8 +59,11 @@ export class Subscription {
     const { job, set, run, number } = this.#worker;
     const token = set.restarts ? undefined : this.#progress.read();
     this.#isResumed = token !== undefined;
-    const first = number % run.doors.endPoints.length;
-    const endPoints = [...run.doors.endPoints.slice(first), ...run.doors.endPoints.slice(0, first)];
+    const first = number % run.transports.endPoints.length;
+    const endPoints = [
+      ...run.transports.endPoints.slice(first),
+      ...run.transports.endPoints.slice(0, first),
+    ];
     const { sql } = this.#plan;
     const messages = feedMessages({ ...job, endPoints, sql, token, signal: this.#closing.signal });
     try {
@@ -89,9 +92,9 @@ export class Subscription {
 
   /** False if the run was stopped before the last row. */
   async #deliverStored(): Promise<boolean> {
-    const { job, run, number, goesOn } = this.#worker;
-    for await (const { rows } of run.doors.batches(this.#plan.sql, job.database, number)) {
-      if (!goesOn()) return false;
+    const { job, run, number, shouldContinue } = this.#worker;
+    for await (const { rows } of run.transports.batches(this.#plan.sql, job.database, number)) {
+      if (!shouldContinue()) return false;
       this.#deliver(rows);
     }
     return true;
@@ -108,7 +111,7 @@ export class Subscription {
     }
   }
 
-  #deliver(rows: AnswerRows['rows']): void {
+  #deliver(rows: CollectedRows['rows']): void {
     const { result } = this.#plan;
     if (rows.length === 0) return;
     try {

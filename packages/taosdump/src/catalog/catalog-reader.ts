@@ -1,13 +1,13 @@
 /** How a server's `show` and `describe` results are read. */
-import { answerRows, type AnswerValue, type ClusterClient } from '@tdnode/client';
+import { collectRows, type CellValue, type ClusterClient } from '@tdnode/client';
 import { printName } from '@tdnode/sql';
 
 /** A row by its column names in lower case. */
-export type CatalogRow = Readonly<Record<string, AnswerValue>>;
+export type CatalogRow = Readonly<Record<string, CellValue>>;
 
 /** The rows of `show stables` and `show tables`. */
 export interface TableListing {
-  readonly stables: readonly CatalogRow[];
+  readonly supertables: readonly CatalogRow[];
   readonly tables: readonly CatalogRow[];
 }
 
@@ -27,7 +27,7 @@ export interface CatalogReader {
 /** The catalog of a cluster, over RPC. */
 export function clusterCatalog(client: ClusterClient): CatalogReader {
   const rows = async (sql: string): Promise<readonly CatalogRow[]> => {
-    const result = await answerRows(await client.execute(sql));
+    const result = await collectRows(await client.execute(sql));
     return catalogRows(
       result.columns.map(({ name }) => name),
       result.rows,
@@ -38,7 +38,10 @@ export function clusterCatalog(client: ClusterClient): CatalogReader {
     rows,
     async listTables(database) {
       const db = printName(String(database['name']));
-      return { stables: await rows(`show ${db}.stables`), tables: await rows(`show ${db}.tables`) };
+      return {
+        supertables: await rows(`show ${db}.stables`),
+        tables: await rows(`show ${db}.tables`),
+      };
     },
   };
 }
@@ -46,11 +49,11 @@ export function clusterCatalog(client: ClusterClient): CatalogReader {
 /** Keys rows by their column names. */
 export function catalogRows(
   names: readonly string[],
-  rows: readonly (readonly AnswerValue[])[],
+  rows: readonly (readonly CellValue[])[],
 ): CatalogRow[] {
   const keys = names.map((name) => name.toLowerCase());
   return rows.map((values) => {
-    const row: Record<string, AnswerValue> = {};
+    const row: Record<string, CellValue> = {};
     keys.forEach((key, i) => (row[key] = values[i] ?? null));
     return row;
   });

@@ -55,22 +55,22 @@ async function readDatabase(
   scope: DumpScope,
 ): Promise<DatabaseDef> {
   const name = String(row['name']);
-  const { stables: listed, tables } = await catalog.listTables(row, scope.tables);
-  const stables = listed.map((one) => String(one['name']));
+  const { supertables: listed, tables } = await catalog.listTables(row, scope.tables);
+  const supertables = listed.map((one) => String(one['name']));
   const tagCounts = new Map(listed.map((one) => [String(one['name']), Number(one['tags'])]));
-  const wanted = wantedTables(name, scope, { stables, tables });
+  const wanted = wantedTables(name, scope, { supertables, tables });
   const schemas: TableSchemaDef[] = [];
-  for (const stable of wanted.stables) {
-    const columns = await describe(catalog, name, stable);
-    if (columns.tags.length < tagCounts.get(stable)!)
+  for (const supertable of wanted.supertables) {
+    const columns = await describe(catalog, name, supertable);
+    if (columns.tags.length < tagCounts.get(supertable)!)
       throw new DumpError(
-        `the server describes ${columns.tags.length} of the ${tagCounts.get(stable)} tags of ${name}.${stable}; over REST, raise its restfulRowLimit`,
+        `the server describes ${columns.tags.length} of the ${tagCounts.get(supertable)} tags of ${name}.${supertable}; over REST, raise its restfulRowLimit`,
       );
     schemas.push({
-      name: stable,
+      name: supertable,
       kind: 'stable',
       ...columns,
-      ...(await keepOf(catalog, name, stable)),
+      ...(await keepOf(catalog, name, supertable)),
     });
   }
   for (const table of wanted.normal) {
@@ -84,29 +84,35 @@ async function readDatabase(
 /** Returns the supertables and normal tables to dump, in the order of `show`. */
 function wantedTables(
   db: string,
-  { tables: asked }: DumpScope,
-  { stables, tables }: { readonly stables: readonly string[]; readonly tables: readonly Row[] },
-): { readonly stables: readonly string[]; readonly normal: readonly string[] } {
-  const stableOf = new Map(
+  { tables: requested }: DumpScope,
+  {
+    supertables,
+    tables,
+  }: { readonly supertables: readonly string[]; readonly tables: readonly Row[] },
+): { readonly supertables: readonly string[]; readonly normal: readonly string[] } {
+  const supertableOf = new Map(
     tables.map((row) => [String(row['table_name']), String(row['stable_name'] ?? '')]),
   );
-  const normal = [...stableOf].filter(([, stable]) => stable === '').map(([name]) => name);
-  if (asked === undefined) return { stables, normal };
-  for (const name of asked) {
-    if (stables.includes(name) || stableOf.has(name)) continue;
+  const normal = [...supertableOf]
+    .filter(([, supertable]) => supertable === '')
+    .map(([name]) => name);
+  if (requested === undefined) return { supertables, normal };
+  for (const name of requested) {
+    if (supertables.includes(name) || supertableOf.has(name)) continue;
     throw new DumpError(`there is no table ${name} in database ${db}`);
   }
-  const isAsked = (stable: string): boolean =>
-    asked.includes(stable) || asked.some((name) => stableOf.get(name) === stable);
+  const isRequested = (supertable: string): boolean =>
+    requested.includes(supertable) ||
+    requested.some((name) => supertableOf.get(name) === supertable);
   return {
-    stables: stables.filter(isAsked),
-    normal: normal.filter((name) => asked.includes(name)),
+    supertables: supertables.filter(isRequested),
+    normal: normal.filter((name) => requested.includes(name)),
   };
 }
 
 function optionsOf(row: Row): readonly (readonly [string, string | number])[] {
-  return OPTIONS.flatMap(([head, word]) => {
-    const value = word === 'keep' ? keepDays(row) : row[head];
+  return OPTIONS.flatMap(([columnName, word]) => {
+    const value = word === 'keep' ? keepDays(row) : row[columnName];
     if (value === undefined || value === null) return [];
     return [[word, typeof value === 'string' ? value : Number(value)] as const];
   });
@@ -122,9 +128,11 @@ export function keepDays(row: Row): number | undefined {
  * Returns the `create database` options that the dumping user could not see. A restore uses the
  * server's defaults for them.
  */
-export function untoldOptions([database]: readonly DatabaseDef[]): readonly string[] {
-  const told = new Set(database?.options.map(([word]) => word));
-  return database === undefined ? [] : OPTIONS.map(([, word]) => word).filter((w) => !told.has(w));
+export function hiddenOptions([database]: readonly DatabaseDef[]): readonly string[] {
+  const visible = new Set(database?.options.map(([word]) => word));
+  return database === undefined
+    ? []
+    : OPTIONS.map(([, word]) => word).filter((w) => !visible.has(w));
 }
 
 /** The columns and tags of a table. */
@@ -148,9 +156,13 @@ export async function describe(
 export async function keepOf(
   catalog: CatalogReader,
   db: string,
-  stable: string,
+  supertable: string,
 ): Promise<Pick<TableSchemaDef, 'keep'>> {
-  const keep = await lastOption(catalog, `stable ${printTableName({ db, name: stable })}`, 'KEEP');
+  const keep = await lastOption(
+    catalog,
+    `stable ${printTableName({ db, name: supertable })}`,
+    'KEEP',
+  );
   return keep === undefined ? {} : { keep };
 }
 

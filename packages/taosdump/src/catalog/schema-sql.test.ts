@@ -53,16 +53,19 @@ test('tables are divided among files', () => {
     tablesPerFile: 0,
     format: 'parquet',
   } as const;
-  const [stable, normal] = database.tables;
+  const [supertable, normal] = database.tables;
   const children = Array.from({ length: 40 }, (_, i) => `t${i}`);
-  const units = planUnits(database, stable!, { children, scope });
+  const units = planUnits(database, supertable!, { children, scope });
   expect(units.map(({ tables }) => tables.length)).toEqual([
     ...Array.from({ length: 13 }, () => 3),
     1,
   ]);
   expect(units.flatMap(({ tables }) => tables)).toEqual(children);
   expect(units[0]!.file).toBe('db/stable/st/000001.parquet');
-  const given = planUnits(database, stable!, { children, scope: { ...scope, tablesPerFile: 25 } });
+  const given = planUnits(database, supertable!, {
+    children,
+    scope: { ...scope, tablesPerFile: 25 },
+  });
   expect(given.map(({ tables }) => tables.length)).toEqual([25, 15]);
   expect(planUnits(database, normal!, { children: [], scope }).map(({ file }) => file)).toEqual([
     'db/normal/nt.parquet',

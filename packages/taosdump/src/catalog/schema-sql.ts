@@ -25,10 +25,10 @@ export function createDatabase(
   withoutProperties: boolean,
 ): string {
   const words = withoutProperties ? ([['precision', precision]] as const) : options;
-  const said = words.map(
+  const clauses = words.map(
     ([word, value]) => `${word} ${typeof value === 'string' ? `'${value}'` : value}`,
   );
-  return ['create database if not exists', printName(name), ...said].join(' ');
+  return ['create database if not exists', printName(name), ...clauses].join(' ');
 }
 
 /** Returns `create table …` for a supertable or a normal table. */

@@ -1,5 +1,5 @@
 /** Dumps and restores continuous queries. */
-import { answerRows, type ClusterClient } from '@tdnode/client';
+import { collectRows, type ClusterClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import {
   parseStatement,
@@ -43,7 +43,7 @@ async function shownPairs(
   names: readonly [string, string],
 ): Promise<ReadonlyMap<string, string>> {
   try {
-    const { columns, rows } = await answerRows(await client.execute(sql));
+    const { columns, rows } = await collectRows(await client.execute(sql));
     const [key, value] = names.map((wanted) =>
       columns.findIndex(({ name }) => name.toLowerCase() === wanted),
     );
@@ -71,13 +71,13 @@ export async function restoreStreams(
   streams: readonly StreamDef[],
   renames: readonly Rename[],
 ): Promise<readonly string[]> {
-  const sentences: string[] = [];
+  const warnings: string[] = [];
   const running = await shownPairs(client, 'show streams', ['dest table', 'sql']);
   for (const stream of streams) {
     const { db, table, sql } = renames.length === 0 ? stream : renameStream(stream, renames);
     if (running.has(table)) continue;
     try {
-      await client.execute(`${headOf(stream, table)} as ${sql}`, {
+      await client.execute(`${createClauseOf(stream, table)} as ${sql}`, {
         db,
         dialect: stream.dialect ?? 2,
       });
@@ -85,17 +85,17 @@ export async function restoreStreams(
       if (!(error instanceof TaosError)) throw error;
       if (error.code === ErrorCode.MND_TABLE_ALREADY_EXIST) continue;
       const why = error.detail ?? error.message;
-      sentences.push(`the continuous query of ${table} was not restored, ${why}: ${sql}`);
+      warnings.push(`the continuous query of ${table} was not restored, ${why}: ${sql}`);
     }
   }
-  return sentences;
+  return warnings;
 }
 
 /**
  * Returns the statement up to `as`. Stream names are unique in a cluster, so a query into a renamed
  * table is prefixed with that table's name.
  */
-function headOf({ name, options = '', table: before }: StreamDef, table: string): string {
+function createClauseOf({ name, options = '', table: before }: StreamDef, table: string): string {
   if (name === undefined) return `create table ${table}`;
   const own = table === before ? name : `${table.replaceAll(/\W+/g, '_')}_${name}`;
   return `create stream ${printName(own)} ${options} into ${table}`;

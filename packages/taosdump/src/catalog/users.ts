@@ -5,7 +5,7 @@
  */
 import * as fs from 'node:fs';
 import path from 'node:path';
-import { answerRows, type ClusterClient } from '@tdnode/client';
+import { collectRows, type ClusterClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { parseStatement, printName } from '@tdnode/sql';
 import type { DumpFolder, DumpScope } from '../format/manifest.ts';
@@ -13,7 +13,7 @@ import type { DumpFolder, DumpScope } from '../format/manifest.ts';
 const FILE = 'users.sql';
 
 /** Users that every cluster has. */
-const OWN_USERS = new Set(['root', '_root', 'monitor']);
+const BUILT_IN_USERS = new Set(['root', '_root', 'monitor']);
 
 /** Writes the file. Returns a warning if users are omitted. */
 export async function dumpUsers(
@@ -21,22 +21,22 @@ export async function dumpUsers(
   folder: DumpFolder,
   { databases, tables }: DumpScope,
 ): Promise<string | undefined> {
-  const { rows } = await answerRows(await client.execute('show users'));
-  const names = rows.map(([name]) => String(name)).filter((name) => !OWN_USERS.has(name));
+  const { rows } = await collectRows(await client.execute('show users'));
+  const names = rows.map(([name]) => String(name)).filter((name) => !BUILT_IN_USERS.has(name));
   if (names.length === 0) return undefined;
   if (databases !== undefined || tables !== undefined)
     return `users are only in a dump of all databases (-A): ${names.join(', ')}`;
   const lines: string[] = [];
   try {
     for (const name of names) {
-      const answer = await answerRows(await client.execute(`show create user ${printName(name)}`));
-      for (const [, sql] of answer.rows) lines.push(`${String(sql)};`);
+      const result = await collectRows(await client.execute(`show create user ${printName(name)}`));
+      for (const [, sql] of result.rows) lines.push(`${String(sql)};`);
     }
   } catch (error) {
     if (!(error instanceof TaosError) || error.code !== ErrorCode.MND_NO_RIGHTS) throw error;
     return `users are not in this dump, only root with a password login can dump them: ${names.join(', ')}`;
   }
-  fs.writeFileSync(folder.place(FILE), `${lines.join('\n')}\n`, { mode: 0o600, flush: true });
+  fs.writeFileSync(folder.filePath(FILE), `${lines.join('\n')}\n`, { mode: 0o600, flush: true });
   return undefined;
 }
 
@@ -50,7 +50,7 @@ export async function restoreUsers(
 ): Promise<readonly string[]> {
   const file = path.join(folder.path, FILE);
   if (!fs.existsSync(file)) return [];
-  const sentences: string[] = [];
+  const warnings: string[] = [];
   const present = new Set<string>();
   for (const line of fs.readFileSync(file, 'utf8').split(/\r?\n/)) {
     const sql = line.trim().replace(/;$/, '');
@@ -66,8 +66,8 @@ export async function restoreUsers(
       if (statement.kind === 'createUser') present.add(user);
       if (error.code === ErrorCode.MND_USER_ALREADY_EXIST) continue;
       const what = statement.kind === 'createUser' ? `user ${user}` : sql;
-      sentences.push(`${what} is not restored: ${error.detail ?? error.message}`);
+      warnings.push(`${what} is not restored: ${error.detail ?? error.message}`);
     }
   }
-  return sentences;
+  return warnings;
 }

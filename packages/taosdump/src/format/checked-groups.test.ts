@@ -15,7 +15,7 @@ async function read(stored: number[], summed: number[], isEarlyRelease: boolean)
   onTestFinished(() => fs.rmSync(folder.path, { recursive: true }));
   const columns = [{ name: 'v', type: SqlType.DOUBLE, bytes: 8 }];
   const out = new DataFile({
-    path: folder.place('f'),
+    path: folder.filePath('f'),
     columns,
     precision: 'ms',
     requiredAt: -1,

@@ -33,11 +33,11 @@ export class CsvFile {
         line += `,${csvCell(columns[c]![i]!, this.#types[c]!)}`;
       this.#text += `${line}\r\n`;
     }
-    if (this.#text.length > FLUSH_CHARS) this.#flush();
+    if (this.#text.length > FLUSH_CHARS) this.#writeOut();
   }
 
   finish(): number {
-    this.#flush();
+    this.#writeOut();
     const { size } = fs.fstatSync(this.#fd);
     fs.fsyncSync(this.#fd);
     fs.renameSync(`${this.#path}.part`, this.#path);
@@ -51,7 +51,7 @@ export class CsvFile {
     fs.rmSync(`${this.#path}.part`, { force: true });
   }
 
-  #flush(): void {
+  #writeOut(): void {
     fs.writeFileSync(this.#fd, this.#text);
     this.#text = '';
   }

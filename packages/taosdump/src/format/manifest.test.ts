@@ -18,7 +18,7 @@ const record = (file: string): FileRecord => ({
 
 test('a torn last line is ignored, and truncated on repair', () => {
   const folder = new DumpFolder(path.join(root, 'a'));
-  folder.place('progress.jsonl');
+  folder.filePath('progress.jsonl');
   folder.addProgress(record('1'));
   const file = path.join(folder.path, 'progress.jsonl');
   fs.appendFileSync(file, JSON.stringify(record('2')).slice(0, 20));
@@ -31,10 +31,10 @@ test('a torn last line is ignored, and truncated on repair', () => {
 test('a corrupt line, a corrupt manifest and an unknown version are reported', () => {
   const folder = new DumpFolder(path.join(root, 'b'));
   expect(folder.readManifest()).toBeUndefined();
-  fs.writeFileSync(folder.place('progress.jsonl'), '{}\nx\n');
+  fs.writeFileSync(folder.filePath('progress.jsonl'), '{}\nx\n');
   expect(() => folder.readProgress()).toThrow(/progress\.jsonl:2 is damaged/);
-  fs.writeFileSync(folder.place('manifest.json'), '{');
+  fs.writeFileSync(folder.filePath('manifest.json'), '{');
   expect(() => folder.readManifest()).toThrow(/manifest\.json is damaged/);
-  fs.writeFileSync(folder.place('manifest.json'), '{"version":9}');
+  fs.writeFileSync(folder.filePath('manifest.json'), '{"version":9}');
   expect(() => folder.readManifest()).toThrow('has format version 9, this program reads version 1');
 });

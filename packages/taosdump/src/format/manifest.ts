@@ -111,10 +111,10 @@ export class DumpFolder {
   }
 
   /** Returns the full path of a file in the dump, creating its parent folder. */
-  place(file: string): string {
-    const place = path.join(this.path, file);
-    fs.mkdirSync(path.dirname(place), { recursive: true });
-    return place;
+  filePath(file: string): string {
+    const filePath = path.join(this.path, file);
+    fs.mkdirSync(path.dirname(filePath), { recursive: true });
+    return filePath;
   }
 
   /** Returns undefined if the folder holds no dump. */
@@ -129,7 +129,7 @@ export class DumpFolder {
   }
 
   writeManifest(manifest: Manifest): void {
-    const file = this.place(MANIFEST);
+    const file = this.filePath(MANIFEST);
     fs.writeFileSync(`${file}.part`, `${JSON.stringify(manifest, undefined, 1)}\n`, {
       flush: true,
     });

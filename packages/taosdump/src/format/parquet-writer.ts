@@ -75,7 +75,7 @@ export class DataFile {
   finish(): number {
     if (this.#names.length > 0) this.#writeGroup();
     void this.#writer.finish();
-    this.#flush();
+    this.#writeOut();
     const size = fs.fstatSync(this.#fd).size;
     fs.fsyncSync(this.#fd);
     fs.renameSync(partOf(this.#options.path), this.#options.path);
@@ -107,13 +107,13 @@ export class DataFile {
       ],
       rowGroupSize: this.#names.length,
     });
-    this.#flush();
+    this.#writeOut();
     this.#names = [];
     this.#cells = columns.map(() => []);
     this.#stringBytes = 0;
   }
 
-  #flush(): void {
+  #writeOut(): void {
     const bytes = this.#bytes.getBytes();
     for (let done = 0; done < bytes.length;) {
       done += fs.writeSync(this.#fd, bytes, done, bytes.length - done);

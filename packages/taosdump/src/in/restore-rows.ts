@@ -2,7 +2,7 @@
 import * as fs from 'node:fs';
 import type { ClusterClient } from '@tdnode/client';
 import type { RowWrite, RowsWritten } from '@tdnode/contracts';
-import type { InCommand } from '../arguments.ts';
+import type { RestoreCommand } from '../arguments.ts';
 import { DumpError } from '../dump-error.ts';
 import { checkedGroups } from '../format/checked-groups.ts';
 import type { FileRecord } from '../format/manifest.ts';
@@ -18,7 +18,7 @@ import { RowSender, RowTally, type FileWrite } from './row-sender.ts';
 /** The inputs of `restoreRows`. */
 export interface RowsRestore {
   readonly client: ClusterClient;
-  readonly command: InCommand;
+  readonly command: RestoreCommand;
   readonly selection: Selection;
   readonly output: Output;
 }
@@ -44,14 +44,14 @@ export async function restoreRows(
     return !isDone;
   });
   if (tasks.length < all.length)
-    output.say(
+    output.print(
       `resuming: ${all.length - tasks.length} of ${all.length} files are already restored`,
     );
   const progress = new Progress('dump in', tasks.length);
   const limits = { rows: command.rowsPerStatement, bytes: command.maxSqlBytes };
-  const senders = Array.from({ length: command.threads }, (_, turn) => {
+  const senders = Array.from({ length: command.threads }, (_, dnodeIndex) => {
     const write = async (rows: RowWrite): Promise<RowsWritten> => {
-      const written = await client.writeRows(rows, { turn });
+      const written = await client.writeRows(rows, { dnodeIndex });
       progress.addRows(written.rows);
       return written;
     };

@@ -9,7 +9,7 @@ const CONFLICTS_SHOWN = 20;
 /** Runs `dbs.sql` and the alterations; throws DumpError with all conflicts. */
 export async function restoreSchema(
   planning: Planning,
-  say: (line: string) => void,
+  print: (line: string) => void,
 ): Promise<readonly SchemaPlan[]> {
   const { client, script } = planning;
   // The effect of other statements is known only after they have run.
@@ -24,7 +24,7 @@ export async function restoreSchema(
   }
   for (const sql of plan.schemas.flatMap(({ alterations }) => alterations)) {
     await run(client, sql, sql);
-    say(sql);
+    print(sql);
   }
   return plan.schemas;
 }

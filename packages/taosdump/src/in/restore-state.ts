@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import path from 'node:path';
-import type { InCommand } from '../arguments.ts';
+import type { RestoreCommand } from '../arguments.ts';
 
 /** A short hash of a list of strings. */
 export function fingerprintOf(parts: readonly string[]): string {
@@ -21,7 +21,7 @@ export class RestoreState {
   #isWritable = true;
 
   constructor(
-    { folder, stateFile, connection: { host, port } }: InCommand,
+    { folder, stateFile, connection: { host, port } }: RestoreCommand,
     warn: (line: string) => void,
   ) {
     this.#file =

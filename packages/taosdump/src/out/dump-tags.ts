@@ -1,5 +1,5 @@
 /** Dumps the child tables of a supertable and their tags to a tags file. */
-import type { LostTables } from '../catalog/left-out.ts';
+import type { UnreachableTables } from '../catalog/unreachable-tables.ts';
 import { DataFile } from '../format/parquet-writer.ts';
 import { readDataFile } from '../format/parquet-reader.ts';
 import type {
@@ -19,11 +19,11 @@ export interface TagsRun {
   readonly source: DumpSource;
   readonly folder: DumpFolder;
   readonly manifest: Manifest;
-  readonly lost: LostTables;
+  readonly lost: UnreachableTables;
 }
 
 /** Returns the child tables in a completed tags file, or undefined if it has not been written. */
-export async function knownChildren(
+export async function dumpedChildren(
   { folder }: TagsRun,
   { name: db }: DatabaseDef,
   { name, tags }: TableSchemaDef,
@@ -31,7 +31,7 @@ export async function knownChildren(
   const file = tagsFile(db, name);
   if (!folder.readProgress().some((record) => record.file === file)) return undefined;
   const names: string[] = [];
-  for await (const group of readDataFile(folder.place(file), tags))
+  for await (const group of readDataFile(folder.filePath(file), tags))
     for (const run of group.runs) names.push(run.name);
   return names;
 }
@@ -44,7 +44,7 @@ export async function dumpTags(
 ): Promise<readonly string[]> {
   const file = tagsFile(database.name, schema.name);
   const out = new DataFile({
-    path: folder.place(file),
+    path: folder.filePath(file),
     columns: schema.tags,
     precision: database.precision,
     requiredAt: -1,
@@ -54,7 +54,7 @@ export async function dumpTags(
   try {
     for await (const { names, tags } of source.childTables(database.name, schema, lost)) {
       names.forEach((name, i) => {
-        if (!isAsked(name, schema.name, manifest.scope)) return;
+        if (!isSelected(name, schema.name, manifest.scope)) return;
         const row = tags.map((cells) => [cells[i]!]);
         out.add(name, row, 1);
         const digest = new TableDigest(schema.tags.length);
@@ -79,6 +79,6 @@ export async function dumpTags(
 }
 
 /** Naming a supertable selects all its child tables. */
-function isAsked(table: string, stable: string, { tables }: DumpScope): boolean {
-  return tables === undefined || tables.includes(stable) || tables.includes(table);
+function isSelected(table: string, supertable: string, { tables }: DumpScope): boolean {
+  return tables === undefined || tables.includes(supertable) || tables.includes(table);
 }

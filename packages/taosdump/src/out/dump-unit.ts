@@ -6,29 +6,29 @@ import { NetworkError } from '@tdnode/contracts';
 import { CsvFile } from '../format/csv-file.ts';
 import { DataFile } from '../format/parquet-writer.ts';
 import { TableDigest } from '../format/table-digest.ts';
-import type { OutRun } from './out-run.ts';
+import type { DumpRun } from './dump-run.ts';
 import type { Unit } from './plan-units.ts';
 
 const ATTEMPTS = 5;
 
 /** Writes the unit's file and records it in the progress file. */
-export async function dumpUnit(unit: Unit, run: OutRun, worker: number): Promise<void> {
+export async function dumpUnit(unit: Unit, run: DumpRun, worker: number): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     try {
       await writeUnit(unit, run, worker + attempt - 1);
       return;
     } catch (error) {
       if (!(error instanceof NetworkError) || attempt === ATTEMPTS) throw error;
-      run.say(`${unit.file} is restarted: ${error.detail ?? error.message}`);
+      run.print(`${unit.file} is restarted: ${error.detail ?? error.message}`);
     }
   }
 }
 
-async function writeUnit(unit: Unit, run: OutRun, turn: number): Promise<void> {
+async function writeUnit(unit: Unit, run: DumpRun, dnodeIndex: number): Promise<void> {
   const { folder, manifest, progress } = run;
   const { database, schema } = unit;
   const options = {
-    path: folder.place(unit.file),
+    path: folder.filePath(unit.file),
     columns: schema.columns,
     precision: database.precision,
     requiredAt: 0,
@@ -41,10 +41,10 @@ async function writeUnit(unit: Unit, run: OutRun, turn: number): Promise<void> {
   const query = { db: database.name, schema, tables: unit.tables, scope: manifest.scope };
   const onGone = (table: string): void => {
     digests.delete(table);
-    run.say(`${database.name}.${table} was dropped during the dump, skipping it`);
+    run.print(`${database.name}.${table} was dropped during the dump, skipping it`);
   };
   try {
-    for await (const rows of run.source.unitRows(query, { turn, onGone })) {
+    for await (const rows of run.source.unitRows(query, { dnodeIndex, onGone })) {
       out.add(rows.table, rows.columns, rows.count);
       digests.get(rows.table)!.add(rows.columns, 0, rows.count);
       progress.addRows(rows.count);

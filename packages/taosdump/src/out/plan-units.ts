@@ -41,11 +41,11 @@ const DIGITS = 6;
  * `MAX_TABLES_PER_FILE`.
  */
 const FILES = 16;
-const TABLES_MOST = 1000;
+const MAX_TABLES_PER_FILE = 1000;
 
 /** Returns the path of a supertable's tags file. */
-export function tagsFile(db: string, stable: string): string {
-  return `${fileName(db)}/stable/${fileName(stable)}/tags.parquet`;
+export function tagsFile(db: string, supertable: string): string {
+  return `${fileName(db)}/stable/${fileName(supertable)}/tags.parquet`;
 }
 
 /** Plans the files for a supertable's child tables, or the single file of a normal table. */
@@ -59,7 +59,7 @@ export function planUnits(
     const file = `${fileName(database.name)}/normal/${fileName(schema.name)}.${format}`;
     return [{ file, database, schema, tables: [schema.name] }];
   }
-  const suggested = Math.min(TABLES_MOST, Math.max(1, Math.ceil(children.length / FILES)));
+  const suggested = Math.min(MAX_TABLES_PER_FILE, Math.max(1, Math.ceil(children.length / FILES)));
   const tablesPerFile = scope.tablesPerFile === 0 ? suggested : scope.tablesPerFile;
   const units: Unit[] = [];
   for (let from = 0; from < children.length; from += tablesPerFile) {

@@ -2,10 +2,10 @@
  * Reads a table's rows from the cluster in time order. A select of one table uses one cursor, which
  * sees only the rows that existed when it was opened, so the result is a snapshot of the table.
  */
-import { answerRows, type ClusterClient } from '@tdnode/client';
+import { collectRows, type ClusterClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
-import { LostTables } from '../catalog/left-out.ts';
+import { UnreachableTables } from '../catalog/unreachable-tables.ts';
 import { DumpError } from '../dump-error.ts';
 import { cellsOf, type Cell, type ColumnDef } from '../format/cell.ts';
 import type { DumpScope, TableSchemaDef } from '../format/manifest.ts';
@@ -28,18 +28,18 @@ export interface TableQuery {
 export async function* tableRows(
   client: ClusterClient,
   { db, table, columns, scope }: TableQuery,
-  turn: number,
+  dnodeIndex: number,
 ): AsyncGenerator<Rows> {
   const conditions = timeConditions(columns[0]!.name, scope);
   const sql = `select * from ${printTableName({ db, name: table })}${conditions.length === 0 ? '' : ` where ${conditions.join(' and ')}`}`;
-  const answer = await client.execute(sql, { turn });
-  if (answer.kind !== 'rows') throw new DumpError(`${sql} was answered without rows`);
+  const result = await client.execute(sql, { dnodeIndex });
+  if (result.kind !== 'rows') throw new DumpError(`${sql} was answered without rows`);
   requireColumns(
     `${db}.${table}`,
-    answer.columns.map(({ name }) => name),
+    result.columns.map(({ name }) => name),
     columns,
   );
-  for await (const batch of answer.batches) {
+  for await (const batch of result.batches) {
     yield { count: batch.rows, columns: cellsOf(batch, columns) };
   }
 }
@@ -58,7 +58,7 @@ export function requireColumns(
 }
 
 /** Maximum table names per statement. */
-const NAMES_TOGETHER = 1000;
+const NAMES_PER_STATEMENT = 1000;
 
 /** Child tables, and a column of cells for each tag. */
 export interface Children {
@@ -74,21 +74,21 @@ export async function* childTables(
   client: ClusterClient,
   db: string,
   schema: Pick<TableSchemaDef, 'name' | 'tags'>,
-  lost = new LostTables(),
+  lost = new UnreachableTables(),
 ): AsyncGenerator<Children> {
-  if (!lost.isAny(db)) {
+  if (!lost.hasAny(db)) {
     yield* childrenWhere(client, db, schema, '');
     return;
   }
-  const { columns, rows } = await answerRows(await client.execute(`show ${printName(db)}.tables`));
-  const [table, stable] = ['table_name', 'stable_name'].map((head) =>
-    columns.findIndex((column) => column.name.toLowerCase() === head),
+  const { columns, rows } = await collectRows(await client.execute(`show ${printName(db)}.tables`));
+  const [table, supertable] = ['table_name', 'stable_name'].map((columnName) =>
+    columns.findIndex((column) => column.name.toLowerCase() === columnName),
   );
-  const living = rows
-    .filter((row) => row[stable!] === schema.name && !lost.has(db, String(row[table!])))
-    .map((row) => tbnameIs(String(row[table!])));
-  for (let from = 0; from < living.length; from += NAMES_TOGETHER) {
-    const names = living.slice(from, from + NAMES_TOGETHER).join(',');
+  const reachable = rows
+    .filter((row) => row[supertable!] === schema.name && !lost.has(db, String(row[table!])))
+    .map((row) => tbnameOperand(String(row[table!])));
+  for (let from = 0; from < reachable.length; from += NAMES_PER_STATEMENT) {
+    const names = reachable.slice(from, from + NAMES_PER_STATEMENT).join(',');
     yield* childrenWhere(client, db, schema, ` where tbname in (${names})`);
   }
 }
@@ -117,14 +117,14 @@ async function* childrenWhere(
   where: string,
 ): AsyncGenerator<Children> {
   const words = ['tbname', ...tags.map((tag) => printName(tag.name))].join(', ');
-  const answer = await client.execute(
+  const result = await client.execute(
     `select ${words} from ${printTableName({ db, name })}${where}`,
   );
-  if (answer.kind !== 'rows') return;
+  if (result.kind !== 'rows') return;
   const decoder = new TextDecoder();
-  for await (const batch of answer.batches) {
+  for await (const batch of result.batches) {
     const cells = cellsOf(batch, [
-      { name: 'tbname', type: answer.columns[0]!.type, bytes: 0 },
+      { name: 'tbname', type: result.columns[0]!.type, bytes: 0 },
       ...tags,
     ]);
     yield {
@@ -135,7 +135,7 @@ async function* childrenWhere(
 }
 
 /** Whether an error means that the table does not exist. */
-export function isGone(error: unknown): boolean {
+export function isTableMissing(error: unknown): boolean {
   return (
     error instanceof TaosError &&
     (error.code === ErrorCode.MND_INVALID_TABLE_NAME ||
@@ -147,7 +147,7 @@ export function isGone(error: unknown): boolean {
  * Formats a table name for `tbname in (…)`. A name that needs backquotes keeps them, since a string
  * literal would also match its lower-case form.
  */
-export function tbnameIs(name: string): string {
+export function tbnameOperand(name: string): string {
   const printed = printName(name);
   return printed === name ? `'${name}'` : printed;
 }

@@ -3,25 +3,25 @@
  * since a statement costs more than their rows; large ones are queried individually. Either way,
  * each table is read by one cursor, and so is a snapshot.
  */
-import { answerRows, type ClusterClient } from '@tdnode/client';
+import { collectRows, type ClusterClient } from '@tdnode/client';
 import { SqlType } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
 import { cellsOf, type Cell, type ColumnDef } from '../format/cell.ts';
 import type { DumpScope, TableSchemaDef } from '../format/manifest.ts';
-import { isGone, tableRows, tbnameIs, timeConditions } from './table-rows.ts';
+import { isTableMissing, tableRows, tbnameOperand, timeConditions } from './table-rows.ts';
 
 /** Tables with at most this many rows are grouped. */
 const SMALL_ROWS = 2_000;
 /** A group is buffered in memory, so it is limited in both rows and bytes. */
-const ROWS_TOGETHER = 100_000;
-const BYTES_TOGETHER = 32 << 20;
+const MAX_GROUP_ROWS = 100_000;
+const MAX_GROUP_BYTES = 32 << 20;
 /** Maximum UTF-8 bytes per character. */
 const CHARACTER_BYTES = 4;
 /**
  * Maximum names per statement, at most 200 KB. The server scans all table names for each statement,
  * so fewer statements are better.
  */
-const TABLES_TOGETHER = 1000;
+const MAX_GROUP_TABLES = 1000;
 
 /** The tables and time range to read for one file. */
 export interface UnitQuery {
@@ -41,7 +41,7 @@ export interface TableRows {
 /** How a file's tables are read. */
 export interface UnitReading {
   /** Selects the dnode to try first. */
-  readonly turn: number;
+  readonly dnodeIndex: number;
   readonly onGone: (table: string) => void;
 }
 
@@ -52,22 +52,22 @@ export interface UnitReading {
 export async function* unitRows(
   client: ClusterClient,
   query: UnitQuery,
-  { turn, onGone }: UnitReading,
+  { dnodeIndex, onGone }: UnitReading,
 ): AsyncGenerator<TableRows> {
   const { db, schema, scope, tables } = query;
   const { columns } = schema;
   const isAlone = schema.kind === 'normal' || tables.length === 1;
   const { together, alone } = isAlone
     ? { together: [], alone: tables }
-    : bySize(tables, await rowCounts(client, query, turn), rowsTogetherMost(columns));
-  for (const group of together) yield* rowsTogether(client, { ...query, tables: group }, turn);
+    : bySize(tables, await rowCounts(client, query, dnodeIndex), maxGroupRows(columns));
+  for (const group of together) yield* groupRows(client, { ...query, tables: group }, dnodeIndex);
   for (const table of alone) {
     try {
-      for await (const rows of tableRows(client, { db, table, columns, scope }, turn)) {
+      for await (const rows of tableRows(client, { db, table, columns, scope }, dnodeIndex)) {
         yield { table, ...rows };
       }
     } catch (error) {
-      if (!isGone(error)) throw error;
+      if (!isTableMissing(error)) throw error;
       onGone(table);
     }
   }
@@ -77,19 +77,19 @@ export async function* unitRows(
 export function bySize(
   tables: readonly string[],
   counts: ReadonlyMap<string, number>,
-  rowsMost: number,
+  maxRows: number,
 ): { readonly together: readonly (readonly string[])[]; readonly alone: readonly string[] } {
   const together: string[][] = [];
   const alone: string[] = [];
   let rows = 0;
   for (const table of tables) {
     const count = counts.get(table) ?? 0;
-    if (count > Math.min(SMALL_ROWS, rowsMost)) {
+    if (count > Math.min(SMALL_ROWS, maxRows)) {
       alone.push(table);
       continue;
     }
     const group = together.at(-1);
-    if (group !== undefined && group.length < TABLES_TOGETHER && rows + count <= rowsMost) {
+    if (group !== undefined && group.length < MAX_GROUP_TABLES && rows + count <= maxRows) {
       group.push(table);
       rows += count;
     } else {
@@ -101,44 +101,44 @@ export function bySize(
 }
 
 /** Returns the maximum rows of a group, from the declared row width. */
-function rowsTogetherMost(columns: readonly ColumnDef[]): number {
+function maxGroupRows(columns: readonly ColumnDef[]): number {
   const width = columns.reduce(
     (sum, { type, bytes }) => sum + (type === SqlType.NCHAR ? CHARACTER_BYTES * bytes : bytes),
     0,
   );
-  return Math.min(ROWS_TOGETHER, Math.floor(BYTES_TOGETHER / width));
+  return Math.min(MAX_GROUP_ROWS, Math.floor(MAX_GROUP_BYTES / width));
 }
 
 /** Returns the row count of each non-empty table. */
 async function rowCounts(
   client: ClusterClient,
   query: UnitQuery,
-  turn: number,
+  dnodeIndex: number,
 ): Promise<ReadonlyMap<string, number>> {
   const counts = new Map<string, number>();
-  for (let from = 0; from < query.tables.length; from += TABLES_TOGETHER) {
-    const tables = query.tables.slice(from, from + TABLES_TOGETHER);
+  for (let from = 0; from < query.tables.length; from += MAX_GROUP_TABLES) {
+    const tables = query.tables.slice(from, from + MAX_GROUP_TABLES);
     const sql = `select count(*) from ${where({ ...query, tables })} group by tbname`;
-    const { rows } = await answerRows(await client.execute(sql, { turn }));
+    const { rows } = await collectRows(await client.execute(sql, { dnodeIndex }));
     for (const [count, table] of rows) counts.set(String(table), Number(count));
   }
   return counts;
 }
 
 /** Reads a group of small tables with one query, and yields their rows table by table. */
-async function* rowsTogether(
+async function* groupRows(
   client: ClusterClient,
   query: UnitQuery,
-  turn: number,
+  dnodeIndex: number,
 ): AsyncGenerator<TableRows> {
   const { columns } = query.schema;
   const names = columns.map(({ name }) => printName(name)).join(', ');
   const sql = `select tbname, ${names} from ${where(query)}`;
-  const answer = await client.execute(sql, { turn });
-  if (answer.kind !== 'rows') return;
+  const result = await client.execute(sql, { dnodeIndex });
+  if (result.kind !== 'rows') return;
   const found = new Map<string, Cell[][]>();
   const wanted = [{ name: 'tbname', type: SqlType.BINARY, bytes: 0 }, ...columns];
-  for await (const batch of answer.batches) {
+  for await (const batch of result.batches) {
     sortInto(found, cellsOf(batch, wanted), columns);
   }
   for (const [table, cells] of found) yield { table, count: cells[0]!.length, columns: cells };
@@ -161,7 +161,7 @@ function sortInto(
 }
 
 function where({ db, schema, tables, scope }: UnitQuery): string {
-  const names = tables.map(tbnameIs).join(',');
+  const names = tables.map(tbnameOperand).join(',');
   const conditions = [`tbname in (${names})`, ...timeConditions(schema.columns[0]!.name, scope)];
   return `${printTableName({ db, name: schema.name })} where ${conditions.join(' and ')}`;
 }

@@ -4,7 +4,7 @@ import type { Totals } from './result-file.ts';
 /** Prints lines. */
 export interface Output {
   /** To standard output. */
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
   /** To standard error, for warnings that are not failures. */
   readonly warn: (line: string) => void;
 }

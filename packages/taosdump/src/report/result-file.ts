@@ -5,7 +5,7 @@ import { DumpError } from '../dump-error.ts';
 /** The totals of a run. */
 export interface Totals {
   databases: number;
-  stables: number;
+  supertables: number;
   tables: number;
   rows: number;
   /** Rows of the dump that are older than `keep`, and so not among `rows`. */
@@ -50,10 +50,10 @@ export function appendResult(
 
 /** Formats the totals, one per line. */
 export function totalLines(totals: Totals): readonly string[] {
-  const { databases, stables, tables, rows, expired = 0, refused = 0 } = totals;
+  const { databases, supertables, tables, rows, expired = 0, refused = 0 } = totals;
   return [
     `# total database count:     ${databases}`,
-    `# total super table count:  ${stables}`,
+    `# total super table count:  ${supertables}`,
     `# total table count:        ${tables}`,
     `# total row count:          ${rows}`,
     ...(expired > 0 ? [`# expired row count:        ${expired}`] : []),

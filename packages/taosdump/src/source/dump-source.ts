@@ -1,7 +1,7 @@
 /** Where a dump reads from: a TDnode cluster over RPC, or a server's REST API. */
 import type { ClusterClient } from '@tdnode/client';
 import { clusterCatalog, type CatalogReader } from '../catalog/catalog-reader.ts';
-import { findLost, type LostTables } from '../catalog/left-out.ts';
+import { findUnreachable, type UnreachableTables } from '../catalog/unreachable-tables.ts';
 import { readStreams } from '../catalog/streams.ts';
 import { dumpUsers } from '../catalog/users.ts';
 import type {
@@ -19,8 +19,8 @@ export interface DumpSource {
   readonly catalog: CatalogReader;
   /** Caveats of this source, printed at the start of a dump. */
   readonly notes: readonly string[];
-  findLost(databases: readonly DatabaseDef[]): Promise<LostTables>;
-  childTables(db: string, schema: TableSchemaDef, lost: LostTables): AsyncIterable<Children>;
+  findLost(databases: readonly DatabaseDef[]): Promise<UnreachableTables>;
+  childTables(db: string, schema: TableSchemaDef, lost: UnreachableTables): AsyncIterable<Children>;
   /** The rows of a file's tables, table after table and in time order. */
   unitRows(query: UnitQuery, reading: UnitReading): AsyncIterable<TableRows>;
   readStreams(databases: readonly DatabaseDef[]): Promise<readonly StreamDef[]>;
@@ -34,7 +34,7 @@ export function clusterSource(client: ClusterClient): DumpSource {
   return {
     catalog: clusterCatalog(client),
     notes: [],
-    findLost: (databases) => findLost(client, databases),
+    findLost: (databases) => findUnreachable(client, databases),
     childTables: (db, schema, lost) => childTables(client, db, schema, lost),
     unitRows: (query, reading) => unitRows(client, query, reading),
     readStreams: (databases) => readStreams(client, databases),

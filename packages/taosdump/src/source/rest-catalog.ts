@@ -20,7 +20,7 @@ const MAX_PREFIX_LENGTH = 19;
 const MAX_PREFIXES = 2000;
 
 /** The error for a list that cannot be fetched completely. */
-export function cutList(what: string, found: number): DumpError {
+export function truncatedListError(what: string, found: number): DumpError {
   return new DumpError(
     `the server lists only ${found} ${what}; raise restfulRowLimit in its taos.cfg`,
   );
@@ -38,8 +38,8 @@ export async function searchByName(
   const cut = [''];
   const wildcards: string[] = [];
   const visit = async (prefix: string): Promise<void> => {
-    const isCut = !isDone() && (await fetch(`${prefix}%`)) >= limit;
-    if (isCut && prefix.length < MAX_PREFIX_LENGTH) cut.push(prefix);
+    const isTruncated = !isDone() && (await fetch(`${prefix}%`)) >= limit;
+    if (isTruncated && prefix.length < MAX_PREFIX_LENGTH) cut.push(prefix);
   };
   for (let i = 0; i < MAX_PREFIXES && !isDone() && cut.length + wildcards.length > 0; i++) {
     const prefix = cut.pop();
@@ -68,7 +68,7 @@ export class RestCatalog implements CatalogReader {
 
   async rows(sql: string): Promise<readonly CatalogRow[]> {
     const result = await this.#client.query(sql);
-    if (result.isTruncated) throw cutList(`rows of "${sql}"`, result.rows.length);
+    if (result.isTruncated) throw truncatedListError(`rows of "${sql}"`, result.rows.length);
     return rowsOf(result);
   }
 
@@ -78,16 +78,16 @@ export class RestCatalog implements CatalogReader {
   ): Promise<TableListing> {
     const name = String(database['name']);
     const db = printName(name);
-    const stables = await this.rows(`show ${db}.stables`);
+    const supertables = await this.rows(`show ${db}.stables`);
     const tables = new Map<string, CatalogRow>();
-    const hasNoStable = (row: CatalogRow): boolean => (row['stable_name'] ?? '') === '';
+    const hasNoSupertable = (row: CatalogRow): boolean => (row['stable_name'] ?? '') === '';
     let normal = 0;
     const fetch = async (pattern?: string): Promise<number> => {
       const like = pattern === undefined ? '' : ` like '${pattern}'`;
       const rows = rowsOf(await this.#client.query(`show ${db}.tables${like}`));
       for (const row of rows) {
         const table = String(row['table_name']);
-        if (!tables.has(table) && hasNoStable(row)) normal++;
+        if (!tables.has(table) && hasNoSupertable(row)) normal++;
         tables.set(table, row);
       }
       return rows.length;
@@ -95,19 +95,20 @@ export class RestCatalog implements CatalogReader {
     // Counted after the child tables, so that new ones cannot hide a normal table.
     const databases = await this.rows('show databases');
     const total = Number((databases.find((row) => row['name'] === name) ?? database)['ntables']);
-    const children = stables.reduce((sum, row) => sum + Number(row['tables']), 0);
-    const stableNames = new Set(stables.map((row) => String(row['name'])));
+    const children = supertables.reduce((sum, row) => sum + Number(row['tables']), 0);
+    const supertableNames = new Set(supertables.map((row) => String(row['name'])));
     const isDone = (): boolean =>
       tables.size >= total ||
-      (named?.every((table) => tables.has(table) || stableNames.has(table)) ??
+      (named?.every((table) => tables.has(table) || supertableNames.has(table)) ??
         normal >= total - children);
     const limit = await fetch();
-    const isCut = limit > 0 && limit < total;
-    if (isCut && stables.length === limit) throw cutList(`supertables of ${name}`, limit);
-    if (isCut && databases.length === limit) throw cutList('databases', limit);
+    const isTruncated = limit > 0 && limit < total;
+    if (isTruncated && supertables.length === limit)
+      throw truncatedListError(`supertables of ${name}`, limit);
+    if (isTruncated && databases.length === limit) throw truncatedListError('databases', limit);
     await searchByName(fetch, Math.max(limit, 1), isDone);
-    if (!isDone()) throw cutList(`of the ${total} tables of ${name}`, tables.size);
-    return { stables, tables: [...tables.values()] };
+    if (!isDone()) throw truncatedListError(`of the ${total} tables of ${name}`, tables.size);
+    return { supertables, tables: [...tables.values()] };
   }
 }
 

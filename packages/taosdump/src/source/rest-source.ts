@@ -12,14 +12,19 @@ import {
   jsonTagOf,
 } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
-import { LostTables } from '../catalog/left-out.ts';
+import { UnreachableTables } from '../catalog/unreachable-tables.ts';
 import { DumpError } from '../dump-error.ts';
 import type { Cell, ColumnDef } from '../format/cell.ts';
 import type { TableSchemaDef } from '../format/manifest.ts';
-import { isGone, requireColumns, timeConditions, type Children } from '../out/table-rows.ts';
+import {
+  isTableMissing,
+  requireColumns,
+  timeConditions,
+  type Children,
+} from '../out/table-rows.ts';
 import type { TableRows, UnitQuery, UnitReading } from '../out/unit-rows.ts';
 import type { DumpSource } from './dump-source.ts';
-import { RestCatalog, cutList, searchByName } from './rest-catalog.ts';
+import { RestCatalog, truncatedListError, searchByName } from './rest-catalog.ts';
 import { textOf, type RestClient } from './rest-client.ts';
 import { jsonText, type RestValue } from './rest-json.ts';
 
@@ -37,7 +42,7 @@ export function restSource(client: RestClient): DumpSource {
   return {
     catalog: new RestCatalog(client),
     notes: NOTES,
-    findLost: () => Promise.resolve(new LostTables()),
+    findLost: () => Promise.resolve(new UnreachableTables()),
     childTables: (db, schema) => childTables(client, db, schema),
     unitRows: (query, reading) => unitRows(client, query, reading),
     readStreams: () => Promise.resolve([]),
@@ -73,7 +78,7 @@ async function* childTables(
     fetch(`where tbname like '${pattern}' limit ${size}`);
   await searchByName(like, Math.max(limit, 1), isDone);
   if (!isDone() && found.size < (await count(client, countSql)))
-    throw cutList(`of the ${expected} child tables of ${supertable}`, found.size);
+    throw truncatedListError(`of the ${expected} child tables of ${supertable}`, found.size);
   yield { names: [...found.keys()], tags: cellsOf([...found.values()], tags, supertable) };
 }
 
@@ -91,7 +96,7 @@ async function* unitRows(
       }
     } catch (error) {
       // Rows that are in the file already cannot be taken back.
-      if (!isGone(error) || hasRows) throw error;
+      if (!isTableMissing(error) || hasRows) throw error;
       onGone(table);
     }
   }

@@ -74,7 +74,7 @@ export async function prepareComparison(
 export async function compareFile(
   comparison: Comparison,
   record: FileRecord,
-  worker: { readonly turn: number; readonly progress: Progress },
+  worker: { readonly dnodeIndex: number; readonly progress: Progress },
 ): Promise<FileComparison> {
   if (record.kind === 'rows') return compareRows(comparison, record, worker);
   return { differences: await compareTags(comparison, record), expired: 0 };
@@ -104,7 +104,7 @@ async function compareTags(comparison: Comparison, record: FileRecord): Promise<
 async function compareRows(
   comparison: Comparison,
   record: FileRecord,
-  { turn, progress }: { readonly turn: number; readonly progress: Progress },
+  { dnodeIndex, progress }: { readonly dnodeIndex: number; readonly progress: Progress },
 ): Promise<FileComparison> {
   const { client, dump, schema, table, match, target } = comparison;
   const oldestSecond = Math.ceil(
@@ -127,7 +127,10 @@ async function compareRows(
   const unfit = new Set<string>();
   const query = { db: schema.db, schema: table, tables, scope: scopeOf(comparison) };
   const since = oldest(target.precision);
-  for await (const rows of unitRows(client, query, { turn, onGone: (name) => gone.add(name) })) {
+  for await (const rows of unitRows(client, query, {
+    dnodeIndex,
+    onGone: (name) => gone.add(name),
+  })) {
     const columns = match.columns.map(({ at }, c) =>
       converters[c] === undefined
         ? rows.columns[at]!

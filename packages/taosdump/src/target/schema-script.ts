@@ -8,7 +8,7 @@ import {
   printTableName,
   type ColumnDefinition,
   type CreateDatabase,
-  type CreateStable,
+  type CreateSupertable,
   type CreateTable,
   type Statement,
 } from '@tdnode/sql';
@@ -117,7 +117,7 @@ export class SchemaScript {
     });
   }
 
-  #addTable(place: string, text: string, statement: CreateTable | CreateStable): void {
+  #addTable(place: string, text: string, statement: CreateTable | CreateSupertable): void {
     const { databases, renames, hasTableList } = this.#selection;
     const { db = '', name } = statement.table;
     const schema = this.#schemas.get(tableKey(db, name));
@@ -163,7 +163,7 @@ export class SchemaScript {
   }
 }
 
-function isCreateTable(statement: Statement): statement is CreateTable | CreateStable {
+function isCreateTable(statement: Statement): statement is CreateTable | CreateSupertable {
   return statement.kind === 'createTable' || statement.kind === 'createStable';
 }
 

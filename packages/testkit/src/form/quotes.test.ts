@@ -11,7 +11,7 @@ import { expect, test } from 'vitest';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../../..');
 /** Minimum length of a literal part of a quote. Shorter ones would match anywhere. */
-const TELLING = 8;
+const MIN_QUOTE_LENGTH = 8;
 
 function read(...names: readonly string[]): string {
   return readFileSync(path.join(root, ...names), 'utf8');
@@ -43,7 +43,7 @@ test('the page has quoted messages', () => {
 });
 
 test.each(quotes)('%s', (quote) => {
-  const pieces = quote.split('…').filter((piece) => piece.trim().length >= TELLING);
+  const pieces = quote.split('…').filter((piece) => piece.trim().length >= MIN_QUOTE_LENGTH);
   expect(pieces.length, 'nothing to look for').toBeGreaterThan(0);
   for (const piece of pieces) expect(code.includes(piece), piece).toBe(true);
 });

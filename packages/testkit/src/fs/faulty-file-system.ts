@@ -95,14 +95,14 @@ export class FaultyFileSystem implements FileSystem {
    * write that still reach the file.
    */
   step(operation: FileOperation, path: string, short?: (bytes: number) => void): void {
-    this.alive();
+    this.assertAlive();
     this.#operations++;
-    this.alive();
+    this.assertAlive();
     this.onOperation?.(operation, path);
-    this.#strike(operation, path, short);
+    this.#injectFault(operation, path, short);
   }
 
-  #strike(operation: FileOperation, path: string, short?: (bytes: number) => void): void {
+  #injectFault(operation: FileOperation, path: string, short?: (bytes: number) => void): void {
     const kind = operation === 'syncLater' ? 'sync' : operation;
     for (const armed of this.#faults) {
       const { fault } = armed;
@@ -115,7 +115,7 @@ export class FaultyFileSystem implements FileSystem {
   }
 
   /** Throws CrashError after the crash. */
-  alive(): void {
+  assertAlive(): void {
     if (this.crashed) throw new CrashError(`stopped before operation ${this.#operations}`);
   }
 
@@ -126,8 +126,8 @@ export class FaultyFileSystem implements FileSystem {
   }
 
   #open(path: string): void {
-    this.alive();
-    this.#strike('open', path);
+    this.assertAlive();
+    this.#injectFault('open', path);
   }
 
   readFile(path: string): Uint8Array<ArrayBuffer> {
@@ -136,17 +136,17 @@ export class FaultyFileSystem implements FileSystem {
   }
 
   freeBytes(path: string): number {
-    this.alive();
+    this.assertAlive();
     return this.#inner.freeBytes?.(path) ?? Infinity;
   }
 
   exists(path: string): boolean {
-    this.alive();
+    this.assertAlive();
     return this.#inner.exists(path);
   }
 
   list(path: string): string[] {
-    this.alive();
+    this.assertAlive();
     return this.#inner.list(path);
   }
 
@@ -222,12 +222,12 @@ class FaultyFileHandle implements FileHandle {
   }
 
   read(into: Uint8Array, position: number): number {
-    this.#owner.alive();
+    this.#owner.assertAlive();
     return this.#inner.read(into, position);
   }
 
   size(): number {
-    this.#owner.alive();
+    this.#owner.assertAlive();
     return this.#inner.size();
   }
 

@@ -81,9 +81,9 @@ export class Inode {
     const since = { from: Infinity, to: 0 };
     this.#syncing.push(since);
     return () => {
-      const place = this.#syncing.indexOf(since);
-      if (place < 0) return;
-      this.#syncing.splice(0, place + 1);
+      const index = this.#syncing.indexOf(since);
+      if (index < 0) return;
+      this.#syncing.splice(0, index + 1);
       this.#durable = bytes;
       this.#durableSize = bytes.length;
       this.#dirtyFrom = since.from;
@@ -114,10 +114,10 @@ export class Inode {
     result.set(before.subarray(0, size));
     const from = Math.floor(Math.min(this.#dirtyFrom, size) / PAGE_BYTES) * PAGE_BYTES;
     for (let page = from; page < Math.min(this.#dirtyTo, size); page += PAGE_BYTES) {
-      const luck = random.next();
-      if (luck < 0.4) continue;
+      const roll = random.next();
+      if (roll < 0.4) continue;
       const whole = Math.min(PAGE_BYTES, size - page);
-      const kept = luck < 0.8 ? whole : Math.floor(random.next() * whole);
+      const kept = roll < 0.8 ? whole : Math.floor(random.next() * whole);
       result.set(now.subarray(page, page + kept), page);
     }
     return result;
@@ -134,8 +134,8 @@ export class Inode {
 }
 
 function tornSize(before: number, now: number, random: Random): number {
-  const luck = random.next();
-  if (luck < 0.4) return now;
-  if (luck < 0.6) return before;
+  const roll = random.next();
+  if (roll < 0.4) return now;
+  if (roll < 0.6) return before;
   return Math.min(before, now) + Math.floor(random.next() * (Math.abs(now - before) + 1));
 }

@@ -56,7 +56,7 @@ export function decodeColumn(
 }
 
 /** A column's header and body: `[at, end)` of `source`. */
-export interface ColumnPlace {
+export interface ColumnLocation {
   readonly source: AlignedBytes;
   readonly at: number;
   readonly end: number;

@@ -23,7 +23,7 @@ import { appendPacked } from './packed-integers.ts';
 import { appendPlain, appendPlainWide, plainBytes } from './plain.ts';
 import { RUN_VALUE_TYPE, appendRunDeltas } from './run-deltas.ts';
 import { appendDictionary, appendStrings, buildDictionary } from './strings.ts';
-import { WIDEST_SPREAD, appendWide } from './wide-integers.ts';
+import { MAX_SPREAD, appendWide } from './wide-integers.ts';
 import { appendLane } from './xor.ts';
 
 /** zlib's level: 1 to 3 differ by a few percent in size, and 1 is twice as fast. */
@@ -76,7 +76,7 @@ export class ColumnEncoder {
     if (vector.kind === 'f64') this.#encodeDoubles(out, vector.data, job, start);
     else if (vector.kind === 'i64') this.#encodeWide(out, vector.data, job, start);
     else this.#encodeStrings(out, vector, job, start);
-    if (job.comp === 2) deflateWherePays(out, start);
+    if (job.comp === 2) deflateIfSmaller(out, start);
   }
 
   #encodeDoubles(out: AlignedBytes, data: Float64Array, job: ColumnJob, start: number): void {
@@ -146,7 +146,7 @@ export class ColumnEncoder {
       appendPacked(out, distances, rows, min);
       return Encoding.PACKED;
     }
-    if (max - min > WIDEST_SPREAD) return undefined;
+    if (max - min > MAX_SPREAD) return undefined;
     // `appendWide` overwrites its input, so copy the values unless they are already in the scratch
     // array.
     const { scaled } = this.#scaled;
@@ -281,7 +281,7 @@ function stepOf(values: Float64Array, rows: number): number {
 }
 
 /** Deflates everything after the column header, if the encoding is eligible and that saves 10%. */
-function deflateWherePays(out: AlignedBytes, start: number): void {
+function deflateIfSmaller(out: AlignedBytes, start: number): void {
   const encoding = out.bytes[start]!;
   const slow =
     encoding === Encoding.STRINGS ||

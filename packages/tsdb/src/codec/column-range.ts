@@ -11,7 +11,7 @@ import { MINI_BLOCK, unpackBlock } from './bit-packing.ts';
 import type { ColumnShape } from './column-decoder.ts';
 import { COLUMN_HEADER, Encoding, FLAG_DEFLATED, FLAG_INT64, FLAG_NULLS } from './column-format.ts';
 import { unscaler } from './decimals.ts';
-import { readPackedHead, type PackedHead } from './packed-integers.ts';
+import { readPackedHeader, type PackedHeader } from './packed-integers.ts';
 import { rangeTesterOf } from './range-testers.ts';
 
 /** A closed range of values; its ends may be infinite. */
@@ -24,8 +24,8 @@ export interface ValueRange {
  * Larger bounds fall back to decoding, because many adjacent integers may unscale to the same
  * FLOAT.
  */
-const LARGEST_END = 2 ** 31;
-const LARGEST_DISTANCE = 2 ** 32 - 1;
+const MAX_BOUND = 2 ** 31;
+const MAX_DISTANCE = 2 ** 32 - 1;
 
 /** Scratch space, valid within one call. */
 const work = new Int32Array(MINI_BLOCK);
@@ -49,19 +49,19 @@ export function testColumn(
   const encoding = bytes[at];
   const isScaled = encoding === Encoding.SCALED && words[(at >> 2) + 1] === 0;
   if (!isScaled && encoding !== Encoding.PACKED) return false;
-  const head = readPackedHead(source, at + COLUMN_HEADER, shape.rows);
-  if (head.order === 2) return false;
+  const header = readPackedHeader(source, at + COLUMN_HEADER, shape.rows);
+  if (header.order === 2) return false;
   const isFloat = isScaled && shape.type === SqlType.FLOAT;
   const by = isScaled ? unscaler(bytes[at + 2]!, isFloat) : 1;
   const valueOf = isFloat ? (q: number) => Math.fround(q * by) : (q: number) => q / by;
   const estimate = isFloat ? 1 / by : by;
-  const low = integerFrom(range.low, estimate, valueOf) - head.origin;
-  const high = -integerFrom(-range.high, estimate, (q) => -valueOf(-q)) - head.origin;
+  const low = integerFrom(range.low, estimate, valueOf) - header.origin;
+  const high = -integerFrom(-range.high, estimate, (q) => -valueOf(-q)) - header.origin;
   if (low !== low || high !== high) return false;
   const least = Math.max(0, low);
-  const span = Math.min(LARGEST_DISTANCE, high) - least;
+  const span = Math.min(MAX_DISTANCE, high) - least;
   if (span < 0) bits.fill(0, 0, (shape.rows + 31) >> 5);
-  else testPacked(source, head, { rows: shape.rows, least, span }, bits);
+  else testPacked(source, header, { rows: shape.rows, least, span }, bits);
   return true;
 }
 
@@ -71,7 +71,7 @@ export function testColumn(
 function integerFrom(low: number, estimate: number, valueOf: (q: number) => number): number {
   if (low - low !== 0) return low;
   let q = Math.ceil(low * estimate);
-  if (!(Math.abs(q) <= LARGEST_END)) return NaN;
+  if (!(Math.abs(q) <= MAX_BOUND)) return NaN;
   while (valueOf(q - 1) >= low) q--;
   while (valueOf(q) < low) q++;
   return q;
@@ -79,18 +79,18 @@ function integerFrom(low: number, estimate: number, valueOf: (q: number) => numb
 
 function testPacked(
   source: AlignedBytes,
-  head: PackedHead,
+  header: PackedHeader,
   range: { readonly rows: number; readonly least: number; readonly span: number },
   bits: Int32Array,
 ): void {
   const { words, bytes } = source;
   const { rows, least, span } = range;
-  const order = head.order === 0 ? 0 : 1;
+  const order = header.order === 0 ? 0 : 1;
   const stretch = { wordsEnd: 0, span };
   const whole = rows & -MINI_BLOCK;
-  let distance = ((order === 0 ? 0 : head.first) - least) | 0;
-  let wordAt = head.wordsAt;
-  for (let from = 0, w = head.widthsAt; from < rows; from += MINI_BLOCK, w++) {
+  let distance = ((order === 0 ? 0 : header.first) - least) | 0;
+  let wordAt = header.wordsAt;
+  for (let from = 0, w = header.widthsAt; from < rows; from += MINI_BLOCK, w++) {
     const width = bytes[w]!;
     if (width > 0 && from < whole) {
       // Handle consecutive mini-blocks of the same width in one call.

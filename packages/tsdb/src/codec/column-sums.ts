@@ -7,24 +7,24 @@ import type { AlignedBytes } from './aligned-bytes.ts';
 import { MINI_BLOCK, miniBlocks } from './bit-packing.ts';
 import type { ColumnShape } from './column-decoder.ts';
 import { COLUMN_HEADER, Encoding } from './column-format.ts';
-import { readPackedHead, type PackedHead } from './packed-integers.ts';
+import { readPackedHeader, type PackedHeader } from './packed-integers.ts';
 import { addRounds, isSummable } from './packed-summers.ts';
 
 /** Consecutive row ranges. Range k is `[bounds[k], bounds[k + 1])`, relative to row `offset`. */
-export interface Stretches {
+export interface RowRanges {
   readonly bounds: Int32Array;
   readonly count: number;
   readonly offset: number;
 }
 
 /** A column of integers whose sum is exactly representable as a double. */
-export interface WholeValues extends ColumnShape {
+export interface IntegerColumnShape extends ColumnShape {
   readonly min: number;
   readonly max: number;
 }
 
 /** Deltas are stored modulo 2³². In a value range narrower than this, they cannot wrap around. */
-const WIDEST_RANGE = 2 ** 31;
+const MAX_RANGE = 2 ** 31;
 
 /** Scratch space, valid within one call. */
 const total = new Float64Array(1);
@@ -35,8 +35,8 @@ const total = new Float64Array(1);
 export function sumColumn(
   source: AlignedBytes,
   at: number,
-  shape: WholeValues,
-  stretches: Stretches,
+  shape: IntegerColumnShape,
+  ranges: RowRanges,
   sums: Float64Array,
 ): boolean {
   const { type, rows, min, max } = shape;
@@ -46,20 +46,20 @@ export function sumColumn(
   if (source.bytes[at] === Encoding.LINEAR) {
     const first = source.doubles[bodyAt >> 3]!;
     const step = source.doubles[(bodyAt >> 3) + 1]!;
-    sumRegular(first, step, stretches, sums);
+    sumRegular(first, step, ranges, sums);
     return true;
   }
-  if (source.bytes[at] !== Encoding.PACKED || max - min >= WIDEST_RANGE) return false;
-  const head = readPackedHead(source, bodyAt, rows);
-  if (!hasSums(source, head, rows)) return false;
-  sumPacked(source, head, rows, stretches, sums);
+  if (source.bytes[at] !== Encoding.PACKED || max - min >= MAX_RANGE) return false;
+  const header = readPackedHeader(source, bodyAt, rows);
+  if (!hasSums(source, header, rows)) return false;
+  sumPacked(source, header, rows, ranges, sums);
   return true;
 }
 
 function sumRegular(
   first: number,
   step: number,
-  { bounds, count, offset }: Stretches,
+  { bounds, count, offset }: RowRanges,
   sums: Float64Array,
 ): void {
   for (let k = 0; k < count; k++) {
@@ -70,8 +70,8 @@ function sumRegular(
   }
 }
 
-function hasSums(source: AlignedBytes, head: PackedHead, rows: number): boolean {
-  const { order, widthsAt } = head;
+function hasSums(source: AlignedBytes, header: PackedHeader, rows: number): boolean {
+  const { order, widthsAt } = header;
   if (order === 2) return false;
   const end = widthsAt + miniBlocks(rows);
   for (let at = widthsAt; at < end; at++)
@@ -81,21 +81,21 @@ function hasSums(source: AlignedBytes, head: PackedHead, rows: number): boolean 
 
 function sumPacked(
   source: AlignedBytes,
-  head: PackedHead,
+  header: PackedHeader,
   rows: number,
-  { bounds, count, offset }: Stretches,
+  { bounds, count, offset }: RowRanges,
   sums: Float64Array,
 ): void {
   const { words, bytes } = source;
-  const order = head.order === 0 ? 0 : 1;
-  let distance = order === 0 ? 0 : head.first;
-  let wordAt = head.wordsAt;
+  const order = header.order === 0 ? 0 : 1;
+  let distance = order === 0 ? 0 : header.first;
+  let wordAt = header.wordsAt;
   // Rows before the first range are processed too, because the deltas build on them.
-  let stretch = -1;
+  let range = -1;
   let from = 0;
   let stop = offset + bounds[0]!;
   total[0] = 0;
-  for (let block = 0, w = head.widthsAt; block < rows; block += MINI_BLOCK, w++) {
+  for (let block = 0, w = header.widthsAt; block < rows; block += MINI_BLOCK, w++) {
     const packed = { words, order, width: bytes[w]! } as const;
     const end = Math.min(block + MINI_BLOCK, rows);
     for (let row = block; row < end;) {
@@ -103,11 +103,11 @@ function sumPacked(
       distance = addRows(packed, wordAt, { from: row - block, to: to - block, distance });
       row = to;
       while (row === stop) {
-        if (stretch >= 0) sums[stretch] = (stop - from) * head.origin + total[0]!;
-        if (++stretch === count) return;
+        if (range >= 0) sums[range] = (stop - from) * header.origin + total[0]!;
+        if (++range === count) return;
         total[0] = 0;
         from = stop;
-        stop = offset + bounds[stretch + 1]!;
+        stop = offset + bounds[range + 1]!;
       }
     }
     wordAt += ((end - block) * packed.width + 31) >>> 5;

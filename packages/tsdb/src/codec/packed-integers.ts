@@ -61,7 +61,7 @@ export function appendPacked(
 }
 
 /** The fields that precede the packed words. */
-export interface PackedHead {
+export interface PackedHeader {
   readonly origin: number;
   readonly first: number;
   readonly firstDelta: number;
@@ -72,7 +72,7 @@ export interface PackedHead {
 }
 
 /** Reads the header of the packed integers at `at`, a multiple of 8. */
-export function readPackedHead(source: AlignedBytes, at: number, rows: number): PackedHead {
+export function readPackedHeader(source: AlignedBytes, at: number, rows: number): PackedHeader {
   return {
     origin: source.doubles[at >> 3]!,
     first: source.words[(at >> 2) + 2]!,
@@ -91,7 +91,7 @@ export function readPacked(
   rows: number,
 ): number {
   const { words, bytes } = source;
-  const { order, first, firstDelta, widthsAt, wordsAt } = readPackedHead(source, at, rows);
+  const { order, first, firstDelta, widthsAt, wordsAt } = readPackedHeader(source, at, rows);
   const end = unpack({ words, at: wordsAt, widths: bytes, widthsAt }, out, rows);
   if (order === 1) sumZigzag(out, rows, first);
   if (order === 2) {

@@ -4,7 +4,7 @@
  * are looked up several at a time in a table, which takes a third of the time of unpacking and
  * adding.
  */
-import { compiled, valueText, wordsText } from './unpackers.ts';
+import { compileFunction, valueSource, wordsSource } from './unpackers.ts';
 
 /**
  * Adds the distances packed in `words[at, wordsEnd)`, a multiple of 32 values, to `total[0]`. For
@@ -20,7 +20,7 @@ type Summer = (
 ) => number;
 
 /** By order, the maximum bit width at which the sum over 32 values fits in 32 bits. */
-const WIDEST = [26, 20] as const;
+const MAX_WIDTHS = [26, 20] as const;
 /** The maximum number of bits per table lookup. */
 const TABLE_BITS = 12;
 
@@ -30,7 +30,7 @@ const noTable = new Int32Array(0);
 
 /** Whether `addRounds` supports this order and bit width. */
 export function isSummable(order: 0 | 1, width: number): boolean {
-  return width <= WIDEST[order];
+  return width <= MAX_WIDTHS[order];
 }
 
 /** Sums full rounds of 32 values; see `Summer`. `width` must be at least 1. */
@@ -47,7 +47,7 @@ export function addRounds(
 }
 
 /** The number of deltas of this width that one lookup covers. */
-function together(width: number): number {
+function deltasPerLookup(width: number): number {
   let count = 8;
   while (count > 1 && count * width > TABLE_BITS) count /= 2;
   return count;
@@ -62,7 +62,7 @@ function stepsOf(width: number): Int32Array {
 }
 
 function makeSteps(width: number): Int32Array {
-  const count = together(width);
+  const count = deltasPerLookup(width);
   if (count === 1) return noTable;
   const steps = new Int32Array(1 << (count * width));
   for (let bits = 0; bits < steps.length; bits++) {
@@ -82,10 +82,10 @@ function makeSteps(width: number): Int32Array {
 function makeSummer(order: 0 | 1, width: number): Summer {
   const lines = ['at |= 0; distance |= 0; let above = 0; let part = 0; let x = 0; let sum = 0;'];
   lines.push(`for (; at < wordsEnd; at += ${width}) {`);
-  lines.push(wordsText(width), 'above = 0; part = 0;');
-  const count = order === 0 ? 1 : together(width);
+  lines.push(wordsSource(width), 'above = 0; part = 0;');
+  const count = order === 0 ? 1 : deltasPerLookup(width);
   for (let i = 0; i < 32; i += count) {
-    lines.push(`x = ${valueText(i * width, count * width)};`);
+    lines.push(`x = ${valueSource(i * width, count * width)};`);
     if (order === 0) lines.push('part = (part + x) | 0;');
     else if (count === 1)
       lines.push('above = (above + ((x >>> 1) ^ -(x & 1))) | 0; part = (part + above) | 0;');
@@ -97,5 +97,8 @@ function makeSummer(order: 0 | 1, width: number): Summer {
   if (order === 0) lines.push('sum += part;');
   else lines.push('sum += 32 * (distance >>> 0) + part; distance = (distance + above) | 0;');
   lines.push('}', 'total[0] += sum;', 'return distance;');
-  return compiled(['words', 'at', 'wordsEnd', 'distance', 'total', 'steps'], lines) as Summer;
+  return compileFunction(
+    ['words', 'at', 'wordsEnd', 'distance', 'total', 'steps'],
+    lines,
+  ) as Summer;
 }

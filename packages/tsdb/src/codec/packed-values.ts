@@ -7,7 +7,7 @@
 import { align8 } from './aligned-bytes.ts';
 import type { AlignedBytes } from './aligned-bytes.ts';
 import { MINI_BLOCK, unpackBlock } from './bit-packing.ts';
-import { readPackedHead } from './packed-integers.ts';
+import { readPackedHeader } from './packed-integers.ts';
 import { VALUE_UNPACKERS, valueUnpackerOf } from './value-unpackers.ts';
 
 /** The output of `readPackedValues`, and how integers are converted to values. */
@@ -41,18 +41,18 @@ const work = new Int32Array(MINI_BLOCK);
 export function readPackedValues(source: AlignedBytes, at: number, to: ValueTarget): number {
   const { rows, wanted = rows, out, by, isFloat } = to;
   const { words, bytes } = source;
-  const head = readPackedHead(source, at, rows);
-  const { order } = head;
-  const block: Block = { wordsEnd: 0, work, out, origin: head.origin, by };
+  const header = readPackedHeader(source, at, rows);
+  const { order } = header;
+  const block: Block = { wordsEnd: 0, work, out, origin: header.origin, by };
   const kind = isFloat ? 'float' : by === 1 ? 'integer' : 'double';
   const [offsetsTo, deltasTo] = CONVERTERS[kind];
   const unpackers = VALUE_UNPACKERS[kind][order === 0 ? 0 : 1];
-  let value = order === 2 ? (head.first - head.firstDelta) | 0 : head.first;
-  let delta = head.firstDelta;
-  let wordAt = head.wordsAt;
+  let value = order === 2 ? (header.first - header.firstDelta) | 0 : header.first;
+  let delta = header.firstDelta;
+  let wordAt = header.wordsAt;
   const end = Math.min(rows, (wanted + MINI_BLOCK - 1) & -MINI_BLOCK);
   const whole = order === 2 ? 0 : end & -MINI_BLOCK;
-  for (let from = 0, w = head.widthsAt; from < end; from += MINI_BLOCK, w++) {
+  for (let from = 0, w = header.widthsAt; from < end; from += MINI_BLOCK, w++) {
     const width = bytes[w]!;
     if (width > 0 && from < whole) {
       // Handle consecutive mini-blocks of the same width in one call.

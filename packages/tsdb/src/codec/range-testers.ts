@@ -2,7 +2,7 @@
  * Tests packed integers against a range without materializing them, producing one bit per row. One
  * function per bit width and order is generated on first use, as in `unpackers.ts`.
  */
-import { compiled, valueText, wordsText } from './unpackers.ts';
+import { compileFunction, valueSource, wordsSource } from './unpackers.ts';
 
 /**
  * Tests the values packed in `words[at, wordsEnd)`, a multiple of 32, and writes their bits
@@ -35,14 +35,14 @@ function makeTester(order: 0 | 1, width: number): RangeTester {
   const lines = ['at |= 0; to |= 0; distance |= 0; let x = 0; let passes = 0;'];
   lines.push('const { wordsEnd, span } = range;');
   lines.push(`for (; at < wordsEnd; at += ${width}, to++) {`);
-  lines.push(wordsText(width), 'passes = 0;');
+  lines.push(wordsSource(width), 'passes = 0;');
   for (let i = 0; i < 32; i++) {
-    lines.push(`x = ${valueText(i * width, width)};`);
+    lines.push(`x = ${valueSource(i * width, width)};`);
     if (order === 1) lines.push('distance = (distance + ((x >>> 1) ^ -(x & 1))) | 0;');
     const tested = order === 1 ? 'distance' : '(distance + x)';
     lines.push(`passes |= ((${tested} >>> 0) <= span) << ${i};`);
   }
   lines.push('bits[to] = passes;', '}', 'return distance;');
   const names = ['words', 'at', 'bits', 'to', 'distance', 'range'];
-  return compiled(names, lines) as RangeTester;
+  return compileFunction(names, lines) as RangeTester;
 }

@@ -10,13 +10,13 @@ import { SqlType } from '@tdnode/common';
 import type { AlignedBytes } from './aligned-bytes.ts';
 import { ColumnScratch } from './column-scratch.ts';
 
-const HEAD_BYTES = 8;
+const HEADER_BYTES = 8;
 /** Steps are exact doubles within this range. */
-const WIDEST_RANGE = 2 ** 52;
+const MAX_RANGE = 2 ** 52;
 /** Below this many steps, the headers of two columns cost more than they save. */
-const LEAST_STEPS = 64;
+const MIN_STEPS = 64;
 /** The mean step must be this many times smaller than the range of the values. */
-const LEAST_GAIN = 8;
+const MIN_GAIN = 8;
 
 /** The type of both inner columns. */
 export const RUN_VALUE_TYPE = SqlType.BIGINT;
@@ -41,7 +41,7 @@ export function appendRunDeltas(
   encode: (values: Float64Array, count: number) => void,
 ): boolean {
   const stepCount = rows - runs.length;
-  if (stepCount < LEAST_STEPS || range > WIDEST_RANGE) return false;
+  if (stepCount < MIN_STEPS || range > MAX_RANGE) return false;
   const firsts = firstsScratch.f64(runs.length);
   const steps = stepsScratch.f64(stepCount);
   let total = 0;
@@ -54,14 +54,14 @@ export function appendRunDeltas(
       total += Math.abs(step);
     }
   }
-  if (total * LEAST_GAIN > range * stepCount) return false;
+  if (total * MIN_GAIN > range * stepCount) return false;
   const start = out.size;
-  out.reserve(HEAD_BYTES);
-  out.size += HEAD_BYTES;
+  out.reserve(HEADER_BYTES);
+  out.size += HEADER_BYTES;
   encode(firsts, runs.length);
   const stepsAt = out.size;
   encode(steps, stepCount);
-  out.words[start >> 2] = stepsAt - start - HEAD_BYTES;
+  out.words[start >> 2] = stepsAt - start - HEADER_BYTES;
   out.words[(start >> 2) + 1] = out.size - stepsAt;
   return true;
 }
@@ -73,8 +73,8 @@ export function readRunDeltas(
   { out, rows, runs }: { out: Float64Array; rows: number; runs: Uint16Array },
   decode: (at: number, count: number, scratch: ColumnScratch) => Float64Array,
 ): number {
-  const stepsAt = at + HEAD_BYTES + source.words[at >> 2]!;
-  const firsts = decode(at + HEAD_BYTES, runs.length, firstsScratch);
+  const stepsAt = at + HEADER_BYTES + source.words[at >> 2]!;
+  const firsts = decode(at + HEADER_BYTES, runs.length, firstsScratch);
   const steps = decode(stepsAt, rows - runs.length, stepsScratch);
   for (let run = 0, row = 0, step = 0; run < runs.length; run++) {
     const end = row + runs[run]!;

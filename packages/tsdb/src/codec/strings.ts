@@ -16,9 +16,9 @@ import { appendPacked, readPacked } from './packed-integers.ts';
  * A dictionary is used only if each value occurs this often on average. This is checked after
  * `TRIAL_ROWS` rows and at the end.
  */
-const LEAST_REPEAT = 2;
+const MIN_REPEATS = 2;
 const TRIAL_ROWS = 256;
-const MOST_DISTINCT = 4096;
+const MAX_DISTINCT = 4096;
 
 /** The distinct values of a column in order of appearance, and each row's code. */
 export interface Dictionary {
@@ -31,7 +31,7 @@ export interface Dictionary {
 /** Builds a dictionary. Returns undefined if there are too many distinct values. */
 export function buildDictionary(vector: StrVector, rows: number): Dictionary | undefined {
   const codes = new Int32Array(rows);
-  const rowOf = new Int32Array(Math.min(MOST_DISTINCT, rows));
+  const rowOf = new Int32Array(Math.min(MAX_DISTINCT, rows));
   const slots = new Int32Array(tableSize(rows));
   let distinct = 0;
   for (let row = 0; row < rows; row++) {
@@ -45,9 +45,9 @@ export function buildDictionary(vector: StrVector, rows: number): Dictionary | u
       slots[slot] = distinct;
     }
     codes[row] = slots[slot]! - 1;
-    if (row === TRIAL_ROWS && distinct * LEAST_REPEAT > row) return undefined;
+    if (row === TRIAL_ROWS && distinct * MIN_REPEATS > row) return undefined;
   }
-  return distinct * LEAST_REPEAT > rows ? undefined : { codes, rowOf, distinct };
+  return distinct * MIN_REPEATS > rows ? undefined : { codes, rowOf, distinct };
 }
 
 /** Appends the plain form. Returns the total size of the values in bytes. */
@@ -180,7 +180,7 @@ function sumLengths(lengths: Int32Array, count: number, offsets: Uint32Array): n
 /** The hash table size: a power of two that keeps the table at most half full. */
 function tableSize(rows: number): number {
   let size = 16;
-  while (size < 2 * Math.min(rows, MOST_DISTINCT)) size *= 2;
+  while (size < 2 * Math.min(rows, MAX_DISTINCT)) size *= 2;
   return size;
 }
 

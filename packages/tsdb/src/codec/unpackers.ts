@@ -19,30 +19,30 @@ export function unpackerOf(width: number): Unpacker {
 /** Generates the function: four rounds, each reading 32 values from `width` words. */
 function makeUnpacker(width: number): Unpacker {
   const lines = [`for (const end = at + ${4 * width}; at < end; at += ${width}, to += 32) {`];
-  lines.push(wordsText(width));
-  for (let i = 0; i < 32; i++) lines.push(`out[to + ${i}] = ${valueText(i * width, width)};`);
+  lines.push(wordsSource(width));
+  for (let i = 0; i < 32; i++) lines.push(`out[to + ${i}] = ${valueSource(i * width, width)};`);
   lines.push('}');
-  return compiled(['words', 'at', 'out', 'to'], lines) as Unpacker;
+  return compileFunction(['words', 'at', 'out', 'to'], lines) as Unpacker;
 }
 
 /**
  * Compiles a function from parameter names and body lines. These must contain only numbers and
  * fixed names, never user input.
  */
-export function compiled(names: readonly string[], lines: readonly string[]): unknown {
+export function compileFunction(names: readonly string[], lines: readonly string[]): unknown {
   // oxlint-disable-next-line typescript/no-implied-eval
   return new Function(...names, lines.join('\n'));
 }
 
 /** Source code that declares w0, w1, …, the words of one round of 32 values. */
-export function wordsText(width: number): string {
+export function wordsSource(width: number): string {
   let text = '';
   for (let k = 0; k < width; k++) text += `const w${k} = words[at + ${k}];\n`;
   return text;
 }
 
 /** Source code for the value whose lowest bit is bit `bit` of the round. */
-export function valueText(bit: number, width: number): string {
+export function valueSource(bit: number, width: number): string {
   const word = bit >> 5;
   const shift = bit & 31;
   const mask = width === 32 ? '' : ` & ${2 ** width - 1}`;

@@ -4,7 +4,7 @@
  * `unpackers.ts`. They take 0.8 to 0.9 ns per value, half the time of unpacking and converting
  * separately.
  */
-import { compiled, valueText, wordsText } from './unpackers.ts';
+import { compileFunction, valueSource, wordsSource } from './unpackers.ts';
 
 /** The type that packed integers are converted to; see `ValueTarget`. */
 export type ValueKind = 'integer' | 'float' | 'double';
@@ -51,18 +51,18 @@ function makeUnpacker({ kind, order }: ValueUnpackers, width: number): ValueUnpa
   const lines = ['at |= 0; to |= 0; distance |= 0; let x = 0; '];
   lines.push('const { wordsEnd, origin, by } = target;');
   lines.push(`for (; at < wordsEnd; at += ${width}, to += 32) {`);
-  lines.push(wordsText(width));
+  lines.push(wordsSource(width));
   for (let i = 0; i < 32; i++) {
-    lines.push(`x = ${valueText(i * width, width)};`);
+    lines.push(`x = ${valueSource(i * width, width)};`);
     if (order === 1) lines.push('distance = (distance + ((x >>> 1) ^ -(x & 1))) | 0;');
-    lines.push(`out[to + ${i}] = ${doubleText(kind, order === 1 ? 'distance' : 'x')};`);
+    lines.push(`out[to + ${i}] = ${doubleSource(kind, order === 1 ? 'distance' : 'x')};`);
   }
   lines.push('}', 'return distance;');
   const names = ['words', 'at', 'out', 'to', 'distance', 'target'];
-  return compiled(names, lines) as ValueUnpacker;
+  return compileFunction(names, lines) as ValueUnpacker;
 }
 
-function doubleText(kind: ValueKind, distance: string): string {
+function doubleSource(kind: ValueKind, distance: string): string {
   const integer = `(origin + (${distance} >>> 0))`;
   if (kind === 'float') return `Math.fround(${integer} * by)`;
   return kind === 'double' ? `${integer} / by` : integer;

@@ -19,7 +19,7 @@ const TWO_32 = 2 ** 32;
 const WIDTHS_AT = 25;
 
 /** The widest range of residuals that a double represents exactly. */
-export const WIDEST_SPREAD = 2 ** 53;
+export const MAX_SPREAD = 2 ** 53;
 
 /** Working memory with at least one entry per row. */
 export interface WideScratch {

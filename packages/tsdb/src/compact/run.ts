@@ -11,7 +11,7 @@ import type { SegmentOutput } from '../flush/output.ts';
 import { valueColumns } from '../cursor/blocks.ts';
 import { FileLane } from '../cursor/file-lane.ts';
 import { MergeCursor } from '../cursor/merge-cursor.ts';
-import type { Repeats } from '../cursor/repeats.ts';
+import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { ScratchPool } from '../cursor/scratch.ts';
 import type { SegmentEntry, TimeRange } from '../manifest/manifest.ts';
 import type { IndexedFile } from '../manifest/segment-file.ts';
@@ -36,7 +36,7 @@ export interface CompactionInput {
     tid: number,
     runs: readonly StoredRun[],
   ) => readonly ColumnKind[] | undefined;
-  readonly repeats: Repeats;
+  readonly duplicates: DuplicatePolicy;
   readonly scratches: ScratchPool;
   /** The time ranges in which a table's rows in a file are not deleted. */
   readonly visible: (file: SegmentEntry, tid: number) => readonly TimeRange[];
@@ -87,7 +87,7 @@ class Merge {
       for (const { block } of this.#runs) {
         if (block.tidLast !== tid) continue;
         this.#sources.delete(block);
-        block.forgetDecoded();
+        block.evictDecoded();
       }
       work += this.#rows + TABLE_ROWS;
       if (work < STEP_ROWS) continue;
@@ -161,7 +161,7 @@ class Merge {
   }
 
   *#writeMerged(tid: number, columns: readonly ColumnKind[], start: number): Generator<void, void> {
-    const { files, visible, repeats, scratches } = this.#input;
+    const { files, visible, duplicates, scratches } = this.#input;
     const { blockRows } = this.#output.sizes;
     const { kinds, colIds, types } = valueColumns(columns);
     const layouts = [...new Set(this.#runs.map(({ block }) => block.layout))];
@@ -180,7 +180,7 @@ class Merge {
       ),
     );
     const spec = { colIds, types, from: -Infinity, to: Infinity, descending: false };
-    const options = { repeats, blockRows, coalesceBelow: blockRows / 2, scratches };
+    const options = { duplicates, blockRows, coalesceBelow: blockRows / 2, scratches };
     const cursor = new MergeCursor(lanes, spec, { ...options, onClose: () => {} });
     try {
       for (let block = cursor.next(); block !== undefined; block = cursor.next()) {

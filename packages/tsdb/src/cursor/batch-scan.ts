@@ -16,9 +16,9 @@ import { firstPageOf } from '../segment/segment-reader.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
 import { PieceBlock } from './blocks.ts';
 import { BlockPiece } from './file-pieces.ts';
-import { OpenPiece } from './head.ts';
+import { OpenPiece } from './lane-head.ts';
 import type { Piece } from './piece.ts';
-import type { Repeats } from './repeats.ts';
+import type { DuplicatePolicy } from './duplicates.ts';
 import { RunsOfBatch } from './runs-of-batch.ts';
 import type { BlockCursor, CursorSpec, RunBatch } from './scan.ts';
 import type { ScratchPool } from './scratch.ts';
@@ -33,7 +33,7 @@ const STEP_TABLES = 1024;
 
 /** How a table is read. */
 const IN_BATCHES = 0;
-const BY_CURSOR_HERE = 1;
+const BY_CURSOR_IN_PARTITION = 1;
 const BY_CURSOR_ALWAYS = 2;
 
 /** A store as it was when the scan began. The caller retains the files. */
@@ -43,7 +43,7 @@ export interface BatchSources {
   /** Oldest first. */
   readonly tables: readonly MemTable[];
   readonly span: PartitionSpan;
-  readonly repeats: Repeats;
+  readonly duplicates: DuplicatePolicy;
   readonly scratches: ScratchPool;
   /** Whether a table has deleted or missing rows, which only a cursor handles. */
   readonly needsCursor: (tid: number) => boolean;
@@ -79,7 +79,7 @@ export class BatchScan {
   /** Ascending. The scan identifies tables by their position in this array. */
   readonly #tids: Float64Array;
   readonly #spec: CursorSpec;
-  readonly #way: Uint8Array;
+  readonly #readMode: Uint8Array;
   /** Tables that are not read in batches in this partition. */
   readonly #byCursor: number[] = [];
   #alwaysByCursor = 0;
@@ -93,12 +93,12 @@ export class BatchScan {
     this.#sources = sources;
     this.#tids = Float64Array.from(tids);
     this.#spec = this.#range = spec;
-    this.#way = new Uint8Array(tids.length);
+    this.#readMode = new Uint8Array(tids.length);
     this.#first = new Float64Array(tids.length);
     this.#last = new Float64Array(tids.length);
     for (let table = 0; table < tids.length; table++) {
       if (!sources.needsCursor(tids[table]!)) continue;
-      this.#way[table] = BY_CURSOR_ALWAYS;
+      this.#readMode[table] = BY_CURSOR_ALWAYS;
       this.#alwaysByCursor++;
     }
   }
@@ -114,12 +114,12 @@ export class BatchScan {
       if (tables.length > 0) yield* this.#readMemtables(tables);
       for (const file of files) for (const page of this.#pagesOf(file)) yield* this.#readPage(page);
       for (const table of this.#byCursor.splice(0).toSorted((a, b) => a - b)) {
-        this.#way[table] = IN_BATCHES;
+        this.#readMode[table] = IN_BATCHES;
         yield* this.#readByCursor(table, this.#range);
       }
     }
-    for (let table = 0; this.#alwaysByCursor > 0 && table < this.#way.length; table++)
-      if (this.#way[table] === BY_CURSOR_ALWAYS) yield* this.#readByCursor(table, this.#spec);
+    for (let table = 0; this.#alwaysByCursor > 0 && table < this.#readMode.length; table++)
+      if (this.#readMode[table] === BY_CURSOR_ALWAYS) yield* this.#readByCursor(table, this.#spec);
   }
 
   /** The sources of each partition in the time range, ascending. */
@@ -158,12 +158,12 @@ export class BatchScan {
     this.#last.fill(-Infinity);
     for (const file of files)
       for (const page of this.#pagesOf(file)) {
-        this.#noteRuns(page);
+        this.#recordRuns(page);
         yield undefined;
       }
   }
 
-  #noteRuns({ runs, entry }: IndexPage): void {
+  #recordRuns({ runs, entry }: IndexPage): void {
     const tids = this.#tids;
     const { from, to } = this.#range;
     const { tid, tsFirst, tsLast, count } = runs;
@@ -176,20 +176,20 @@ export class BatchScan {
       if (tid[run]! < tids[table]!) run = runs.firstOf(tids[table]!);
       for (; run < count && tid[run] === tids[table]; run++)
         if (tsFirst[run]! <= to && tsLast[run]! >= from)
-          this.#note(table, tsFirst[run]!, tsLast[run]!);
+          this.#recordRun(table, tsFirst[run]!, tsLast[run]!);
     }
   }
 
   /** Records a run of a table, which needs a cursor if the run overlaps those before it. */
-  #note(table: number, first: number, last: number): void {
+  #recordRun(table: number, first: number, last: number): void {
     if (first <= this.#last[table]! && last >= this.#first[table]!) this.#useCursor(table);
     if (first < this.#first[table]!) this.#first[table] = first;
     if (last > this.#last[table]!) this.#last[table] = last;
   }
 
   #useCursor(table: number): void {
-    if (this.#way[table] !== IN_BATCHES) return;
-    this.#way[table] = BY_CURSOR_HERE;
+    if (this.#readMode[table] !== IN_BATCHES) return;
+    this.#readMode[table] = BY_CURSOR_IN_PARTITION;
     this.#byCursor.push(table);
   }
 
@@ -199,7 +199,7 @@ export class BatchScan {
    * the active memtable are checked and read in the same step.
    */
   *#readMemtables(all: readonly MemTable[]): Generator<RunBatch | undefined, void> {
-    const batches = all.map((one) => new TableBatch(one, this.#sources.repeats, LONG_ROWS));
+    const batches = all.map((one) => new TableBatch(one, this.#sources.duplicates, LONG_ROWS));
     for (let table = 0; table < this.#tids.length;) {
       const end = Math.min(this.#tids.length, table + STEP_TABLES);
       while (table < end && !batches.some((batch) => batch.isFull))
@@ -215,7 +215,7 @@ export class BatchScan {
             batch.tsFirst[k]!,
             batch.tsLast[k]!,
           );
-        yield* this.#hand(batchPiece(all[i]!.pool, batch, this.#spec), true, () => runs);
+        yield* this.#emit(batchPiece(all[i]!.pool, batch, this.#spec), true, () => runs);
         batch.clear();
       }
       yield undefined;
@@ -224,13 +224,13 @@ export class BatchScan {
 
   /** Adds a table to the batch of each memtable, or to none. */
   #addTable(table: number, batches: readonly TableBatch[]): void {
-    for (let i = 0; i < batches.length && this.#way[table] === IN_BATCHES; i++) {
+    for (let i = 0; i < batches.length && this.#readMode[table] === IN_BATCHES; i++) {
       const batch = batches[i]!;
       const outcome = batch.add(this.#tids[table]!, this.#range, table);
       if (outcome === 'unfit') this.#useCursor(table);
-      if (outcome === 'added') this.#note(table, batch.tsFirst.at(-1)!, batch.tsLast.at(-1)!);
+      if (outcome === 'added') this.#recordRun(table, batch.tsFirst.at(-1)!, batch.tsLast.at(-1)!);
     }
-    if (this.#way[table] === IN_BATCHES) return;
+    if (this.#readMode[table] === IN_BATCHES) return;
     for (const batch of batches) if (batch.keys.at(-1) === table) batch.removeLast();
   }
 
@@ -249,7 +249,7 @@ export class BatchScan {
         this.#areInBatches(first, first + tables);
       if (isWhole) {
         const piece = new BlockPiece(block, this.#spec);
-        yield* this.#hand(piece, true, () => this.#wantedRuns(block, first, first + tables));
+        yield* this.#emit(piece, true, () => this.#wantedRuns(block, first, first + tables));
         continue;
       }
       const runs = this.#wantedRuns(block, first, first + tables);
@@ -257,14 +257,15 @@ export class BatchScan {
       // The block's other tables are likely to be queried next, for example by the other panels of
       // a dashboard.
       const isCached = runs.rows * CACHED_BELOW < block.rows;
-      yield* this.#hand(new BlockPiece(block, this.#spec, isCached), false, () => runs);
+      yield* this.#emit(new BlockPiece(block, this.#spec, isCached), false, () => runs);
     }
     yield undefined;
   }
 
   #areInBatches(from: number, to: number): boolean {
     if (this.#byCursor.length + this.#alwaysByCursor === 0) return true;
-    for (let table = from; table < to; table++) if (this.#way[table] !== IN_BATCHES) return false;
+    for (let table = from; table < to; table++)
+      if (this.#readMode[table] !== IN_BATCHES) return false;
     return true;
   }
 
@@ -280,13 +281,13 @@ export class BatchScan {
       const run = byBlock[at]!;
       if (tid[run] !== wanted) continue;
       at++;
-      if (this.#way[table] === IN_BATCHES && tsFirst[run]! <= to && tsLast[run]! >= from)
+      if (this.#readMode[table] === IN_BATCHES && tsFirst[run]! <= to && tsLast[run]! >= from)
         runs.add(table, begin[run]!, begin[run]! + rows[run]!, tsFirst[run]!, tsLast[run]!);
     }
     return runs;
   }
 
-  *#hand(piece: Piece, isWhole: boolean, runs: () => RunsOfBatch): Generator<RunBatch, void> {
+  *#emit(piece: Piece, isWhole: boolean, runs: () => RunsOfBatch): Generator<RunBatch, void> {
     const open = new OpenPiece(piece, this.#sources.scratches);
     const block = new PieceBlock(open, this.#spec.colIds);
     try {

@@ -3,10 +3,10 @@
  */
 import { f64Vector, type SqlType, type Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
-import type { TextTest } from '../codec/column-text.ts';
+import type { StringPredicate } from '../codec/string-filter.ts';
 import type { ColumnKind } from '../segment/layouts.ts';
-import type { OpenPiece } from './head.ts';
-import { endsOfTimes, foldTimes, foldValues } from './repeats.ts';
+import type { OpenPiece } from './lane-head.ts';
+import { timestampGroupEnds, foldTimes, foldValues } from './duplicates.ts';
 import type { ColumnStats, ScanBlock } from './scan.ts';
 import type { BlockScratch } from './scratch.ts';
 import { concatVectors, sliceVector } from './vectors.ts';
@@ -73,7 +73,7 @@ export class PieceBlock implements ScanBlock {
     return this.#colIds[i] !== TIME_COL_ID && this.#open.lacks(i, text);
   }
 
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
+  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
     return this.#colIds[i] !== TIME_COL_ID && this.#open.mark(i, isWanted, mask);
   }
 
@@ -126,10 +126,10 @@ export class RunsBlock implements ScanBlock {
   /** `duplicates` is the number of rows that are merged into other rows. */
   constructor(
     runs: readonly Run[],
-    { rows, repeats }: { readonly rows: number; readonly repeats: number },
+    { rows, duplicates }: { readonly rows: number; readonly duplicates: number },
     spec: BlockSpec,
   ) {
-    this.rows = rows - repeats;
+    this.rows = rows - duplicates;
     this.#runRows = rows;
     this.#runs = runs;
     this.#spec = spec;
@@ -159,7 +159,7 @@ export class RunsBlock implements ScanBlock {
     return [...pieces].every((open) => open.lacks(i, text));
   }
 
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
+  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
     if (this.rows < this.#runRows || this.#spec.colIds[i] === TIME_COL_ID) return false;
     // Runs of two pieces may interleave, so evaluate each piece once instead of once per run.
     const known = new Map<OpenPiece, Uint8Array>();
@@ -198,7 +198,7 @@ export class RunsBlock implements ScanBlock {
       at += to - from;
     }
     if (this.rows === this.#runRows) return target;
-    this.#ends = endsOfTimes(target, this.#runRows, this.rows);
+    this.#ends = timestampGroupEnds(target, this.#runRows, this.rows);
     return foldTimes(target, this.#ends);
   }
 

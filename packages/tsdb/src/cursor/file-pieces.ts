@@ -1,8 +1,8 @@
 /** Rows of a file as pieces: a whole block, or one table's run in a shared block. */
 import type { Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
-import type { Stretches } from '../codec/column-sums.ts';
-import type { TextTest } from '../codec/column-text.ts';
+import type { RowRanges } from '../codec/column-sums.ts';
+import type { StringPredicate } from '../codec/string-filter.ts';
 import { fillRegular, strideOf } from '../segment/regular-times.ts';
 import type { BlockStats } from '../segment/segment-types.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
@@ -52,17 +52,17 @@ export class BlockPiece implements Piece {
 
   lacks(i: number, text: Uint8Array): boolean {
     const index = this.#indexOf(i);
-    return index < 0 || this.#block.lacksText(index, text);
+    return index < 0 || this.#block.lacksString(index, text);
   }
 
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
+  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
     const index = this.#indexOf(i);
-    return index >= 0 && this.#block.markText(index, isWanted, mask);
+    return index >= 0 && this.#block.markStrings(index, isWanted, mask);
   }
 
-  sums(i: number, stretches: Stretches, into: Float64Array): boolean {
+  sums(i: number, ranges: RowRanges, into: Float64Array): boolean {
     const index = this.#indexOf(i);
-    return index >= 0 && this.#block.sumColumn(index, stretches, into);
+    return index >= 0 && this.#block.sumColumn(index, ranges, into);
   }
 
   stats(i: number): ColumnStats | undefined {

@@ -1,17 +1,17 @@
 import { PieceBlock, RunsBlock, type BlockSpec, type Run } from './blocks.ts';
-import { Head, type OpenPiece } from './head.ts';
+import { LaneHead, type OpenPiece } from './lane-head.ts';
 import type { Lane } from './piece.ts';
-import type { Repeats } from './repeats.ts';
+import type { DuplicatePolicy } from './duplicates.ts';
 import type { BlockCursor, CursorSpec, ScanBlock } from './scan.ts';
 import type { BlockScratch, ScratchPool } from './scratch.ts';
 
 /** The remainder of a piece becomes its own block if it has at least this many rows. */
-const LEAST_ALONE = 256;
+const MIN_STANDALONE_ROWS = 256;
 
 /** Options of a `MergeCursor`. */
 export interface MergeOptions {
   /** How rows of different lanes with the same timestamp are resolved. */
-  readonly repeats: Repeats;
+  readonly duplicates: DuplicatePolicy;
   /** The maximum number of rows per block. */
   readonly blockRows: number;
   /**
@@ -41,15 +41,15 @@ export class MergeCursor implements BlockCursor {
   readonly #spec: CursorSpec;
   readonly #options: MergeOptions;
   /** Lanes with rows left, oldest first. */
-  #heads: Head[];
+  #heads: LaneHead[];
   #runs: Run[] = [];
   #runRows = 0;
   /** The number of those rows that are merged into another row with the same timestamp. */
-  #runRepeats = 0;
+  #runDuplicates = 0;
   /** Consumed pieces that the block being built, or the last returned block, may still refer to. */
-  #used: OpenPiece[] = [];
+  #consumed: OpenPiece[] = [];
   /** The number of leading entries of `#consumed` that belong to the last returned block. */
-  #usedByOut = 0;
+  #consumedByLastBlock = 0;
   #scratch: BlockScratch | undefined;
   #isClosed = false;
 
@@ -59,16 +59,16 @@ export class MergeCursor implements BlockCursor {
     this.#options = options;
     this.#heads = [];
     for (const lane of lanes) {
-      const head = new Head(lane, lane.range ?? spec, options.scratches);
+      const head = new LaneHead(lane, lane.range ?? spec, options.scratches);
       if (!head.isDone) this.#heads.push(head);
     }
   }
 
   next(): ScanBlock | undefined {
     if (this.#isClosed) return undefined;
-    this.#releaseOut();
+    this.#releaseLastBlock();
     while (this.#heads.length > 0) {
-      const block = this.#spec.descending ? this.#stepDown() : this.#stepUp();
+      const block = this.#spec.descending ? this.#stepDescending() : this.#stepAscending();
       if (block !== undefined) return block;
       if (this.#runRows >= this.#options.blockRows) return this.#finishRuns();
     }
@@ -81,17 +81,17 @@ export class MergeCursor implements BlockCursor {
     if (this.#isClosed) return;
     this.#isClosed = true;
     for (const head of this.#heads) head.current.release();
-    for (const open of this.#used) open.release();
+    for (const open of this.#consumed) open.release();
     this.#heads = [];
-    this.#used = [];
+    this.#consumed = [];
     this.#runs = [];
-    if (this.#scratch !== undefined) this.#options.scratches.giveBack(this.#scratch);
+    if (this.#scratch !== undefined) this.#options.scratches.release(this.#scratch);
     this.#scratch = undefined;
     this.#options.onClose();
   }
 
   /** Consumes the next row range. Returns a block if that completes one. */
-  #stepUp(): ScanBlock | undefined {
+  #stepAscending(): ScanBlock | undefined {
     const heads = this.#heads;
     let best = heads[0]!;
     let limit = Infinity;
@@ -106,14 +106,14 @@ export class MergeCursor implements BlockCursor {
     if (best.tsFirst < limit) {
       const cut = best.current.firstAt(limit, best.begin, best.end);
       const from = best.begin;
-      const to = Math.min(cut, from + this.#room());
+      const to = Math.min(cut, from + this.#freeRows());
       best.cutBefore(to);
       this.#addRun(best.current, from, to);
     } else this.#takeEqual(limit);
     return undefined;
   }
 
-  #stepDown(): ScanBlock | undefined {
+  #stepDescending(): ScanBlock | undefined {
     const heads = this.#heads;
     let best = heads[0]!;
     let limit = -Infinity;
@@ -128,39 +128,39 @@ export class MergeCursor implements BlockCursor {
     if (best.tsLast > limit) {
       const cut = best.current.firstAfter(limit, best.begin, best.end);
       const to = best.end;
-      const from = Math.max(cut, to - this.#room());
+      const from = Math.max(cut, to - this.#freeRows());
       best.cutAfter(from);
       this.#addRun(best.current, from, to);
     } else this.#takeEqual(limit);
     return undefined;
   }
 
-  #room(): number {
+  #freeRows(): number {
     return this.#options.blockRows - this.#runRows;
   }
 
   /** Consumes the rest of a lane's current piece, which no other lane overlaps. */
-  #takeRest(head: Head): ScanBlock | undefined {
+  #takeRest(head: LaneHead): ScanBlock | undefined {
     const { blockRows, coalesceBelow } = this.#options;
     const open = head.current;
     const rows = head.end - head.begin;
-    const isHandedOut = head.isWhole && rows <= blockRows && rows >= coalesceBelow;
+    const isPassedThrough = head.isWhole && rows <= blockRows && rows >= coalesceBelow;
     // Return a long remainder as its own block: joining it to the next piece would need a decode
     // and a copy.
-    const isAlone = isHandedOut || (coalesceBelow === 0 && rows >= LEAST_ALONE);
-    if (isAlone && this.#runRows > 0) return this.#finishRuns();
-    if (isHandedOut) {
+    const isStandalone = isPassedThrough || (coalesceBelow === 0 && rows >= MIN_STANDALONE_ROWS);
+    if (isStandalone && this.#runRows > 0) return this.#finishRuns();
+    if (isPassedThrough) {
       this.#advance(head);
-      this.#usedByOut = this.#used.length;
+      this.#consumedByLastBlock = this.#consumed.length;
       return new PieceBlock(open, this.#spec.colIds);
     }
-    const taken = Math.min(rows, this.#room());
+    const taken = Math.min(rows, this.#freeRows());
     const from = this.#spec.descending ? head.end - taken : head.begin;
     this.#addRun(open, from, from + taken);
     if (taken === rows) this.#advance(head);
     else if (this.#spec.descending) head.cutAfter(from);
     else head.cutBefore(from + taken);
-    return isAlone ? this.#finishRuns() : undefined;
+    return isStandalone ? this.#finishRuns() : undefined;
   }
 
   /**
@@ -169,15 +169,16 @@ export class MergeCursor implements BlockCursor {
    */
   #takeEqual(ts: number): void {
     const { descending } = this.#spec;
-    const { repeats } = this.#options;
+    const { duplicates } = this.#options;
     const heads = this.#heads.filter((head) => (descending ? head.tsLast : head.tsFirst) === ts);
     // Duplicates must end up oldest first, and a descending scan reverses its runs later.
-    const taken = repeats === 'merged' ? heads : [repeats === 'last' ? heads.at(-1)! : heads[0]!];
+    const taken =
+      duplicates === 'merged' ? heads : [duplicates === 'last' ? heads.at(-1)! : heads[0]!];
     for (const { current, begin, end } of descending ? taken.toReversed() : taken) {
       const row = descending ? end - 1 : begin;
       this.#addRun(current, row, row + 1);
     }
-    this.#runRepeats += taken.length - 1;
+    this.#runDuplicates += taken.length - 1;
     for (const head of heads) {
       if (descending) head.cutAfter(head.end - 1);
       else head.cutBefore(head.begin + 1);
@@ -200,12 +201,12 @@ export class MergeCursor implements BlockCursor {
   #finishRuns(): ScanBlock {
     const runs = this.#runs;
     if (this.#spec.descending) runs.reverse();
-    const size = { rows: this.#runRows, repeats: this.#runRepeats };
+    const size = { rows: this.#runRows, duplicates: this.#runDuplicates };
     const block = new RunsBlock(runs, size, this.#blockSpec());
     this.#runs = [];
     this.#runRows = 0;
-    this.#runRepeats = 0;
-    this.#usedByOut = this.#used.length;
+    this.#runDuplicates = 0;
+    this.#consumedByLastBlock = this.#consumed.length;
     return block;
   }
 
@@ -214,17 +215,17 @@ export class MergeCursor implements BlockCursor {
     return { colIds, types, scratch: () => (this.#scratch ??= this.#options.scratches.take()) };
   }
 
-  #advance(head: Head): void {
-    this.#used.push(head.current);
+  #advance(head: LaneHead): void {
+    this.#consumed.push(head.current);
     head.load();
     if (head.isDone) this.#heads = this.#heads.filter((other) => other !== head);
   }
 
   /** Releases the pieces of the last returned block. */
-  #releaseOut(): void {
-    if (this.#usedByOut === 0) return;
-    for (let i = 0; i < this.#usedByOut; i++) this.#used[i]!.release();
-    this.#used.splice(0, this.#usedByOut);
-    this.#usedByOut = 0;
+  #releaseLastBlock(): void {
+    if (this.#consumedByLastBlock === 0) return;
+    for (let i = 0; i < this.#consumedByLastBlock; i++) this.#consumed[i]!.release();
+    this.#consumed.splice(0, this.#consumedByLastBlock);
+    this.#consumedByLastBlock = 0;
   }
 }

@@ -8,8 +8,8 @@
 import type { Vector } from '@tdnode/common';
 import type { BlockScratch } from './scratch.ts';
 import type { ValueRange } from '../codec/column-range.ts';
-import type { TextTest } from '../codec/column-text.ts';
-import type { Stretches } from '../codec/column-sums.ts';
+import type { StringPredicate } from '../codec/string-filter.ts';
+import type { RowRanges } from '../codec/column-sums.ts';
 import type { ColumnStats } from './scan.ts';
 
 /** Rows from one source, strictly ascending in time. Valid until its lane advances. */
@@ -28,9 +28,9 @@ export interface Piece {
   /** As in `ScanBlock`. */
   lacks(i: number, text: Uint8Array): boolean;
   /** As in `ScanBlock`. */
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean;
+  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean;
   /** As in `ScanBlock`, but the ranges may start at an offset. */
-  sums(i: number, stretches: Stretches, into: Float64Array): boolean;
+  sums(i: number, ranges: RowRanges, into: Float64Array): boolean;
   stats(i: number): ColumnStats | undefined;
 }
 

@@ -9,7 +9,7 @@
  */
 import type { SqlType, Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
-import type { TextTest } from '../codec/column-text.ts';
+import type { StringPredicate } from '../codec/string-filter.ts';
 
 /** The columns, time range and direction of a table scan. */
 export interface CursorSpec {
@@ -70,7 +70,7 @@ export interface ScanBlock {
    * Sets `mask[row]` to 1 if the string in column `colIds[i]` matches, and to 0 if it does not or
    * is NULL. Returns false if that is not cheaper than decoding.
    */
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean;
+  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean;
   /**
    * For each k below `count`, sets `into[k]` to the sum of column `colIds[i]` over rows
    * `[bounds[k], bounds[k + 1])`. Returns false unless the column has only non-NULL integers and

@@ -12,7 +12,7 @@ export class BlockScratch {
 }
 
 /** The maximum number of pooled scratches. Any more are garbage collected. */
-const KEPT_MAX = 16;
+const MAX_POOLED = 16;
 
 /** A pool of block scratches, so that scans of many small tables do not allocate. */
 export class ScratchPool {
@@ -22,7 +22,7 @@ export class ScratchPool {
     return this.#free.pop() ?? new BlockScratch();
   }
 
-  giveBack(scratch: BlockScratch): void {
-    if (this.#free.length < KEPT_MAX) this.#free.push(scratch);
+  release(scratch: BlockScratch): void {
+    if (this.#free.length < MAX_POOLED) this.#free.push(scratch);
   }
 }

@@ -68,10 +68,10 @@ export class SegmentOutput {
    * `Store.open` deletes.
    */
   abandon(): void {
-    ignoringDisk(() => this.#writer?.abort());
+    ignoreIoErrors(() => this.#writer?.abort());
     this.#writer = undefined;
     for (const { partition, seq } of this.entries) {
-      ignoringDisk(() => this.#options.fs.unlink(this.#path(partition, seq)));
+      ignoreIoErrors(() => this.#options.fs.unlink(this.#path(partition, seq)));
     }
   }
 
@@ -80,7 +80,7 @@ export class SegmentOutput {
   }
 }
 
-function ignoringDisk(action: () => void): void {
+function ignoreIoErrors(action: () => void): void {
   try {
     action();
   } catch (error) {

@@ -7,7 +7,7 @@
  */
 import type { Column, Vector } from '@tdnode/common';
 import { valueColumns } from '../cursor/blocks.ts';
-import type { Repeats } from '../cursor/repeats.ts';
+import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { CursorSpec } from '../cursor/scan.ts';
 import type { BlockScratch } from '../cursor/scratch.ts';
 import type { GroupPool } from '../memtable/group-pool.ts';
@@ -27,7 +27,7 @@ export interface FlushInput {
   readonly upTo: number;
   readonly steps: readonly FlushStep[];
   readonly columnsOf: (tid: number) => readonly Column[] | undefined;
-  readonly repeats: Repeats;
+  readonly duplicates: DuplicatePolicy;
   readonly scratch: BlockScratch;
 }
 
@@ -58,7 +58,7 @@ class PartitionFlush {
     this.#input = input;
     this.#step = step;
     this.#output = output;
-    this.#batch = new TableBatch(input.table, input.repeats, output.sizes.shortRows);
+    this.#batch = new TableBatch(input.table, input.duplicates, output.sizes.shortRows);
   }
 
   /** The batch is empty at every yield, because drops and deletes may then change the memtable. */
@@ -90,10 +90,10 @@ class PartitionFlush {
   }
 
   *#writeTable(tid: number): Generator<void, void> {
-    const { table, repeats } = this.#input;
+    const { table, duplicates } = this.#input;
     this.#writeBatch();
     const size = { rows: this.#output.sizes.blockRows, keepsRuns: false };
-    const lane = memLane(table.pool, table.runs(tid, repeats), this.#spec(), size);
+    const lane = memLane(table.pool, table.runs(tid, duplicates), this.#spec(), size);
     for (let piece = lane.next(); piece !== undefined; piece = lane.next()) {
       this.#output.addRows(tid, this.#sourceOf(piece), 0, piece.rows);
       yield;

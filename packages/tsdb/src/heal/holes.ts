@@ -1,7 +1,7 @@
 /** Geometry of holes: ranges of tables and times whose rows a store has lost. Pure. */
 import { nextTime, type ByteReader, type ByteWriter } from '@tdnode/common';
 import type { Hole, SegmentEntry, TimeRange } from '../manifest/manifest.ts';
-import type { BadPlace } from '../segment/verify.ts';
+import type { CorruptPart } from '../segment/verify.ts';
 
 /** A range of tids and a time range, both inclusive. */
 export type Region = Pick<Hole, 'tidFirst' | 'tidLast' | 'from' | 'to'>;
@@ -15,7 +15,7 @@ export function regionOf({ info }: SegmentEntry): Region {
 }
 
 /** The regions that are lost with these pages and blocks. */
-export function regionsOf(bad: readonly BadPlace[]): Region[] {
+export function regionsOf(bad: readonly CorruptPart[]): Region[] {
   return bad
     .flatMap(({ parts }) => parts)
     .map(({ tidFirst, tidLast, tsFirst, tsLast }) => ({
@@ -30,12 +30,9 @@ export function regionsOf(bad: readonly BadPlace[]): Region[] {
 export function holesOf(
   { partition, seq, info }: SegmentEntry,
   lost: readonly Region[],
-  {
-    committedVersion,
-    isAccepted,
-  }: { readonly committedVersion: number; readonly isAccepted: boolean },
+  { flushedVersion, isAccepted }: { readonly flushedVersion: number; readonly isAccepted: boolean },
 ): Hole[] {
-  const version = info.maxVersion || committedVersion; // a patch may have no version
+  const version = info.maxVersion || flushedVersion; // a patch may have no version
   const regions = lost.length > HOLES_PER_FILE ? [lost.reduce(enclosing)] : lost;
   return regions.map((region) => ({ ...region, partition, seq, version, isAccepted }));
 }

@@ -15,7 +15,7 @@ import { storedColumns } from './stored-columns.ts';
 /** The source files and the destination of a patch. */
 export interface PatchSource extends Pick<
   JobContext,
-  'repeats' | 'sizes' | 'format' | 'scratches'
+  'duplicates' | 'sizes' | 'format' | 'scratches'
 > {
   readonly fs: FileSystem;
   /** An empty folder. */
@@ -29,25 +29,25 @@ export function* writePatch(
   source: PatchSource,
   wanted: readonly Hole[],
 ): Generator<void, Manifest> {
-  const { fs, dir, files, repeats, sizes, format, scratches } = source;
-  const { committedVersion, droppedTids, holes = [] } = files.manifest;
+  const { fs, dir, files, duplicates, sizes, format, scratches } = source;
+  const { flushedVersion, droppedTids, holes = [] } = files.manifest;
   const tombstones = new Tombstones(files.manifest.tombstones);
   const dropped = new Set(droppedTids);
   // The receiver orders the patch among its segments by this version. Where the first row wins, the patch must be the oldest.
-  const maxVersion = repeats === 'first' ? 0 : committedVersion;
+  const maxVersion = duplicates === 'first' ? 0 : flushedVersion;
   const output = new SegmentOutput({ fs, dir, comp: 2, format, sizes });
   let isWritten = false;
   try {
     for (const partition of new Set(wanted.map((hole) => hole.partition))) {
       const regions = wanted.filter((hole) => hole.partition === partition);
-      const inputs = files.named.filter(
+      const inputs = files.allFiles.filter(
         ({ entry }) =>
           entry.partition === partition && regions.some((one) => overlaps(one, regionOf(entry))),
       );
       if (inputs.length === 0) continue;
       const isWanted = (tid: number): boolean =>
         !dropped.has(tid) && regions.some((one) => tid >= one.tidFirst && tid <= one.tidLast);
-      const input = { files: inputs, seq: 1, maxVersion, repeats, scratches };
+      const input = { files: inputs, seq: 1, maxVersion, duplicates, scratches };
       yield* runCompaction(
         {
           ...input,
@@ -65,10 +65,10 @@ export function* writePatch(
     if (!isWritten) output.abandon();
   }
   const segments = output.entries;
-  const isReached = ({ version }: Hole): boolean => version <= committedVersion;
+  const isReached = ({ version }: Hole): boolean => version <= flushedVersion;
   const left = [
     ...commonHoles(wanted.filter(isReached), holes),
     ...wanted.filter((hole) => !isReached(hole)),
   ];
-  return { ...EMPTY_MANIFEST, committedVersion, segments, holes: left };
+  return { ...EMPTY_MANIFEST, flushedVersion, segments, holes: left };
 }

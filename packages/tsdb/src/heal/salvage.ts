@@ -34,8 +34,8 @@ export function salvageJob(
       if (verdict.index !== undefined) yield* rewrite.run(output);
     },
     edit: (added) => {
-      const { holes = [], committedVersion } = context.files.manifest;
-      const more = holesOf(file.entry, verdict!.lost, { committedVersion, isAccepted: false });
+      const { holes = [], flushedVersion } = context.files.manifest;
+      const more = holesOf(file.entry, verdict!.lost, { flushedVersion, isAccepted: false });
       return { ...rewrite.edit(added), holes: [...holes, ...more] };
     },
     onCorruption,

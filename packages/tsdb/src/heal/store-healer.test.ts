@@ -43,7 +43,7 @@ class Replica {
   /** Writes a patch to the other replica's disk. */
   sendPatch(request: PatchRequest, to: Replica): void {
     const { store } = this.model;
-    if (store.committedVersion < request.minVersion) store.flush();
+    if (store.flushedVersion < request.minVersion) store.flush();
     for (const { disk } of [this, to]) {
       disk.removeFolder('/patch');
       disk.makeFolder('/patch');

@@ -92,20 +92,21 @@ export class StoreHealer {
   }
 
   /** Records and logs a failed check. Errors about files that are no longer live are ignored. */
-  note(error: CorruptionError): void {
+  reportCorruption(error: CorruptionError): void {
     const { dir, logger, context } = this.#host;
     const name = error.file.slice(dir.length + 1);
-    const file = context.files.named.find(({ path }) => path === error.file);
+    const file = context.files.allFiles.find(({ path }) => path === error.file);
     if (file === undefined || this.#corrupt.has(name)) return;
     this.#corrupt.add(name);
     logger.error('TDB', `corrupt segment ${error.message}`);
   }
 
   /** Records every segment that is not on the disk as corrupt. */
-  noteMissing(): void {
+  reportMissingFiles(): void {
     const { fs, context } = this.#host;
-    for (const { path } of context.files.named)
-      if (!fs.exists(path)) this.note(new CorruptionError(path, 0, 'segment file is missing'));
+    for (const { path } of context.files.allFiles)
+      if (!fs.exists(path))
+        this.reportCorruption(new CorruptionError(path, 0, 'segment file is missing'));
   }
 
   /** Whether rows of the table are missing in this range. */
@@ -114,7 +115,7 @@ export class StoreHealer {
   }
 
   /** Throws CorruptionError if rows of the table are missing in this range. */
-  demandComplete(tid: number, range: TimeRange, holes = this.#holes): void {
+  requireComplete(tid: number, range: TimeRange, holes = this.#holes): void {
     const hole = holes.length === 0 ? undefined : holes.find((one) => touches(one, tid, range));
     if (hole === undefined) return;
     const file = `${this.#host.dir}/${segmentName(hole.partition, hole.seq)}`;
@@ -137,7 +138,7 @@ export class StoreHealer {
   /** Called after a new manifest is installed. */
   manifestReplaced(): void {
     const { fs, dir, context } = this.#host;
-    const live = new Set(context.files.named.map(({ path }) => path.slice(dir.length + 1)));
+    const live = new Set(context.files.allFiles.map(({ path }) => path.slice(dir.length + 1)));
     for (const name of this.#corrupt) if (!live.has(name)) this.#corrupt.delete(name);
     this.#isManifestCorrupt = false;
     const [before, recorded] = [this.#holes, this.#recorded];
@@ -167,7 +168,7 @@ export class StoreHealer {
     const file = context.files.files.find(({ path }) =>
       this.#corrupt.has(path.slice(dir.length + 1)),
     );
-    return file && salvageJob(context, file, (error) => this.note(error));
+    return file && salvageJob(context, file, (error) => this.reportCorruption(error));
   }
 
   /**
@@ -184,10 +185,10 @@ export class StoreHealer {
   /** Writes a patch for another replica into the empty folder `dir`, in small steps. Throws CorruptionError. */
   *writePatch(holes: readonly Hole[], dir: string): Generator<void, Manifest> {
     const { fs, context, release } = this.#host;
-    const { files, repeats, sizes, format, scratches } = context;
+    const { files, duplicates, sizes, format, scratches } = context;
     files.retain();
     try {
-      return yield* writePatch({ fs, dir, files, repeats, sizes, format, scratches }, holes);
+      return yield* writePatch({ fs, dir, files, duplicates, sizes, format, scratches }, holes);
     } finally {
       release(files);
     }
@@ -204,14 +205,14 @@ export class StoreHealer {
     const patch = decodeManifest(fs.readFile(pathOf('manifest')), pathOf('manifest'));
     const left = patch.holes ?? NO_HOLES;
     const isUnchanged = request.holes.every((hole) => left.some((one) => contains(one, hole)));
-    const isPartial = patch.committedVersion < request.minVersion;
+    const isPartial = patch.flushedVersion < request.minVersion;
     if (isUnchanged && !(isPartial && patch.segments.length > 0)) return false;
     runNow({
       kind: 'patch',
       // oxlint-disable-next-line require-yield -- it must not be interrupted by a delete
       *run(output) {
         for (const entry of patch.segments) {
-          const seq = context.takeSeqs(1);
+          const seq = context.allocateSeqs(1);
           output.entries.push({ ...entry, seq });
           const from = pathOf(segmentName(entry.partition, entry.seq));
           fs.rename(from, `${dir}/${segmentName(entry.partition, seq)}`);
@@ -224,7 +225,7 @@ export class StoreHealer {
         inserted,
         holes: [...this.#recorded.filter((hole) => !request.holes.includes(hole)), ...left],
       }),
-      onCorruption: (error) => this.note(error),
+      onCorruption: (error) => this.reportCorruption(error),
     });
     return true;
   }
@@ -247,14 +248,14 @@ export class StoreHealer {
     const { context } = this.#host;
     this.#verifyManifest();
     for (const { seq } of context.files.manifest.segments) {
-      const file = context.files.named.find(({ entry }) => entry.seq === seq);
+      const file = context.files.allFiles.find(({ entry }) => entry.seq === seq);
       if (file === undefined) continue;
       const steps = verifySegment(file);
       // The file is not retained, so that a slow scrub keeps no superseded segment on the disk.
-      while (context.files.named.includes(file)) {
+      while (context.files.allFiles.includes(file)) {
         const step = steps.next();
         if (step.done === true) {
-          if (step.value.error !== undefined) this.note(step.value.error);
+          if (step.value.error !== undefined) this.reportCorruption(step.value.error);
           break;
         }
         yield step.value;
@@ -285,7 +286,7 @@ export class StoreHealer {
       kind: 'manifest',
       *run() {},
       edit: () => ({ nextSeq: context.nextSeq, removed: [], added: [], holes }),
-      onCorruption: (error) => this.note(error),
+      onCorruption: (error) => this.reportCorruption(error),
     };
   }
 }

@@ -2,7 +2,7 @@
 import { CorruptionError } from '@tdnode/common';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import { SegmentReader, type PagedIndex } from '../segment/segment-reader.ts';
-import { findBadPlaces, withoutBadPages } from '../segment/verify.ts';
+import { findCorruptParts, withoutBadPages } from '../segment/verify.ts';
 import { regionOf, regionsOf, type Region } from './holes.ts';
 
 /** Bytes checked in one step. */
@@ -28,7 +28,7 @@ export function* verifySegment(file: SegmentFile): Generator<number, Verdict> {
     if (!(error instanceof CorruptionError)) throw error;
     return { error, index: undefined, lost: [regionOf(file.entry)], badBlocks: [] };
   }
-  const steps = findBadPlaces(reader, (error) => error instanceof CorruptionError);
+  const steps = findCorruptParts(reader, (error) => error instanceof CorruptionError);
   let bytes = 0;
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) {

@@ -7,7 +7,7 @@ import { isIoError } from '../manifest/file-set.ts';
 import { readManifest } from '../manifest/manifest-file.ts';
 import { segmentName, type Hole, type Manifest, type SegmentEntry } from '../manifest/manifest.ts';
 import { SegmentReader } from '../segment/segment-reader.ts';
-import { findBadPlaces, type BadPlace } from '../segment/verify.ts';
+import { findCorruptParts, type CorruptPart } from '../segment/verify.ts';
 
 /** A corrupt location in a file, and the rows that it makes unreadable. */
 export interface StoreDamage {
@@ -45,7 +45,7 @@ export interface StoreCheck {
   /**
    * The version up to which all writes are in segments. Undefined if the manifest is unreadable.
    */
-  readonly committedVersion: number | undefined;
+  readonly flushedVersion: number | undefined;
 }
 
 /** Verifies the manifest and all segments in `dir`. Calls `onFile` before reading each file. */
@@ -55,7 +55,7 @@ export function checkStore(
   onFile: (file: string) => void = () => {},
 ): StoreCheck {
   const path = `${dir}/manifest`;
-  const isThere = fs.exists(path);
+  const exists = fs.exists(path);
   onFile(path);
   let manifest: Manifest;
   try {
@@ -65,12 +65,12 @@ export function checkStore(
     return {
       files: [
         { file: path, bytes: fileBytes(fs, path), damage: [damage] },
-        ...unnamed(fs, dir, onFile),
+        ...checkWithoutManifest(fs, dir, onFile),
       ],
-      committedVersion: undefined,
+      flushedVersion: undefined,
     };
   }
-  const files: StoreFileCheck[] = isThere
+  const files: StoreFileCheck[] = exists
     ? [{ file: path, bytes: fileBytes(fs, path), damage: [] }]
     : [];
   for (const entry of manifest.segments) {
@@ -82,7 +82,7 @@ export function checkStore(
     const damage = damageOfHole(dir, hole);
     if (!hole.isAccepted) files.push({ file: damage.file, bytes: 0, damage: [damage] });
   }
-  return { files, committedVersion: manifest.committedVersion };
+  return { files, flushedVersion: manifest.flushedVersion };
 }
 
 /** Describes a hole as damage to the segment that held its rows. */
@@ -97,7 +97,11 @@ export function damageOfHole(dir: string, hole: Hole): StoreDamage {
 }
 
 /** Checks all segments in a folder whose manifest is unreadable. */
-function unnamed(fs: FileSystem, dir: string, onFile: (file: string) => void): StoreFileCheck[] {
+function checkWithoutManifest(
+  fs: FileSystem,
+  dir: string,
+  onFile: (file: string) => void,
+): StoreFileCheck[] {
   const names = fs.list(dir).filter((name) => name.endsWith('.seg'));
   return names.map((name) => {
     const file = `${dir}/${name}`;
@@ -125,15 +129,15 @@ export function segmentDamage(fs: FileSystem, file: string, entry?: SegmentEntry
         },
       ];
     }
-    return badPlaces(reader).map(({ error, lost }) => damageOf(error, file, lost));
+    return corruptParts(reader).map(({ error, lost }) => damageOf(error, file, lost));
   } finally {
     reader.close();
   }
 }
 
 /** The index pages and blocks of an open segment that cannot be read. */
-export function badPlaces(reader: SegmentReader): BadPlace[] {
-  const steps = findBadPlaces(
+export function corruptParts(reader: SegmentReader): CorruptPart[] {
+  const steps = findCorruptParts(
     reader,
     (error) => error instanceof CorruptionError || isIoError(error),
   );
@@ -181,8 +185,8 @@ export function fileBytes(fs: FileSystem, path: string): number {
 export function storeSummary(
   fs: FileSystem,
   dir: string,
-): { readonly committedVersion: number; readonly tidEnd: number } {
-  const { committedVersion, segments } = readManifest(fs, dir);
+): { readonly flushedVersion: number; readonly tidEnd: number } {
+  const { flushedVersion, segments } = readManifest(fs, dir);
   const tidEnd = Math.max(1, ...segments.map(({ info }) => info.tidLast + 1));
-  return { committedVersion, tidEnd };
+  return { flushedVersion, tidEnd };
 }

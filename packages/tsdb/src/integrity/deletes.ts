@@ -7,7 +7,7 @@
  * flushed, and so lacks the deleted rows.
  */
 import type { SegmentEntry, TimeRange, Tombstone } from '../manifest/manifest.ts';
-import { isAbout, isOver } from '../store/tombstones.ts';
+import { overlapsFile, mayHideRows } from '../store/tombstones.ts';
 
 /** A delete that is known from outside the manifest. */
 export interface KnownDelete extends TimeRange {
@@ -22,19 +22,19 @@ export interface KnownDelete extends TimeRange {
 export function tombstonesOf(
   deletes: readonly KnownDelete[],
   manifest: {
-    readonly committedVersion: number;
+    readonly flushedVersion: number;
     readonly nextSeq: number;
     readonly segments: readonly SegmentEntry[];
   },
 ): Tombstone[] {
-  const { committedVersion, nextSeq, segments } = manifest;
+  const { flushedVersion, nextSeq, segments } = manifest;
   return deletes
-    .filter(({ version }) => version <= committedVersion)
+    .filter(({ version }) => version <= flushedVersion)
     .map(({ tid, from, to, version }) => {
       const younger = segments.filter(({ info }) => info.maxVersion >= version);
       return { tid, from, to, beforeSeq: Math.min(nextSeq, ...younger.map(({ seq }) => seq)) };
     })
-    .filter((tombstone) => segments.some((file) => isOver(tombstone, file)));
+    .filter((tombstone) => segments.some((file) => mayHideRows(tombstone, file)));
 }
 
 /**
@@ -42,14 +42,14 @@ export function tombstonesOf(
  * a tombstone overlaps any of them, all files that any tombstone overlaps, so that their relative
  * order is preserved.
  */
-export function filesToNumber(
+export function filesToRenumber(
   rewritten: ReadonlySet<SegmentEntry>,
   segments: readonly SegmentEntry[],
   tombstones: readonly Tombstone[],
 ): SegmentEntry[] {
-  const movesAll = [...rewritten].some((file) => isConcerned(file, tombstones));
+  const movesAll = [...rewritten].some((file) => overlapsAnyTombstone(file, tombstones));
   return segments
-    .filter((file) => rewritten.has(file) || (movesAll && isConcerned(file, tombstones)))
+    .filter((file) => rewritten.has(file) || (movesAll && overlapsAnyTombstone(file, tombstones)))
     .sort((a, b) => a.seq - b.seq);
 }
 
@@ -62,7 +62,7 @@ export function renumbered(
   numbers: ReadonlyMap<SegmentEntry, number>,
   nextSeq: number,
 ): Tombstone[] {
-  const moved = [...numbers].filter(([file]) => isConcerned(file, tombstones));
+  const moved = [...numbers].filter(([file]) => overlapsAnyTombstone(file, tombstones));
   if (moved.length === 0) return [...tombstones];
   return tombstones.map((tombstone) => {
     const younger = moved.filter(([file]) => file.seq >= tombstone.beforeSeq);
@@ -70,6 +70,6 @@ export function renumbered(
   });
 }
 
-function isConcerned(file: SegmentEntry, tombstones: readonly Tombstone[]): boolean {
-  return tombstones.some((tombstone) => isAbout(tombstone, file));
+function overlapsAnyTombstone(file: SegmentEntry, tombstones: readonly Tombstone[]): boolean {
+  return tombstones.some((tombstone) => overlapsFile(tombstone, file));
 }

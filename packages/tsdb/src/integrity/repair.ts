@@ -31,9 +31,9 @@ import { SegmentWriter } from '../segment/segment-writer.ts';
 import type { SegmentInfo } from '../segment/segment-types.ts';
 import { allRuns, rowSourceOf } from '../segment/table-runs.ts';
 import { withoutBadPages } from '../segment/verify.ts';
-import { filesToNumber, renumbered, tombstonesOf, type KnownDelete } from './deletes.ts';
+import { filesToRenumber, renumbered, tombstonesOf, type KnownDelete } from './deletes.ts';
 import {
-  badPlaces,
+  corruptParts,
   damageOf,
   damageOfHole,
   fileBytes,
@@ -52,7 +52,7 @@ export interface StoreRepair {
 }
 
 /** The result of rewriting one segment. */
-interface Mended {
+interface RepairedSegment {
   /** Undefined if nothing could be salvaged. */
   readonly entry: SegmentEntry | undefined;
   readonly lost: readonly StoreDamage[];
@@ -61,7 +61,7 @@ interface Mended {
 }
 
 /** Facts about the vnode that a repair needs and the store does not have. */
-export interface StoreKnowledge {
+export interface RepairContext {
   /** The first version in the vnode's WAL. */
   readonly logFirstVersion: number | undefined;
   readonly deletes: () => readonly KnownDelete[];
@@ -80,19 +80,19 @@ export interface StoreKnowledge {
 export function repairStore(
   fs: FileSystem,
   dir: string,
-  known: StoreKnowledge,
+  known: RepairContext,
 ): StoreRepair | undefined {
   const path = `${dir}/manifest`;
   const before = manifestOf(fs, dir, known);
   const isManifestNew = before.isNew;
-  const mended = mendSegments(fs, dir, before.manifest);
-  const { aside, lost } = mended;
+  const repaired = repairSegments(fs, dir, before.manifest);
+  const { aside, lost } = repaired;
   const { holes: earlier = [] } = before.manifest;
   const open = earlier.filter(({ isAccepted }) => !isAccepted);
   lost.push(...open.map((hole) => damageOfHole(dir, hole)));
-  if (!isManifestNew && lost.length === 0 && mended.obsolete.length === 0) return undefined;
+  if (!isManifestNew && lost.length === 0 && repaired.obsolete.length === 0) return undefined;
   const isAccepted = known.acceptsLoss ?? true;
-  const all = [...earlier, ...mended.holes].map((hole) => ({ ...hole, isAccepted }));
+  const all = [...earlier, ...repaired.holes].map((hole) => ({ ...hole, isAccepted }));
   const holes = known.hasPeers === true ? all : [];
   for (const file of before.unreadable) {
     aside.push(setAside(fs, file));
@@ -105,10 +105,10 @@ export function repairStore(
   }
   if (isManifestNew && fs.exists(path)) aside.unshift(copyAside(fs, path));
   fs.syncFolder(dir);
-  prepareManifest(fs, dir, { ...mended.manifest, holes });
+  prepareManifest(fs, dir, { ...repaired.manifest, holes });
   replaceManifest(fs, dir);
   fs.syncFolder(dir);
-  for (const file of mended.obsolete) fs.unlink(file);
+  for (const file of repaired.obsolete) fs.unlink(file);
   fs.syncFolder(dir);
   return { aside, lost, isManifestNew };
 }
@@ -127,7 +127,7 @@ export function isManifestRebuildable(fs: FileSystem, dir: string): boolean {
 }
 
 /** Rewrites the damaged segments with their readable rows, and returns the updated manifest. */
-function mendSegments(
+function repairSegments(
   fs: FileSystem,
   dir: string,
   manifest: Manifest,
@@ -151,13 +151,13 @@ function mendSegments(
   const after = new Map<SegmentEntry, SegmentEntry | undefined>();
   const numbers = new Map<SegmentEntry, number>();
   let { nextSeq } = manifest;
-  for (const entry of filesToNumber(damaged, segments, tombstones)) {
+  for (const entry of filesToRenumber(damaged, segments, tombstones)) {
     const seq = nextSeq++;
-    const mended = rewrite(fs, { dir, entry, seq });
-    after.set(entry, mended.entry);
+    const repaired = rewrite(fs, { dir, entry, seq });
+    after.set(entry, repaired.entry);
     numbers.set(entry, seq);
-    lost.push(...mended.lost);
-    const { regions = [regionOf(entry)] } = mended;
+    lost.push(...repaired.lost);
+    const { regions = [regionOf(entry)] } = repaired;
     holes.push(...holesOf(entry, regions, { ...manifest, isAccepted: true }));
     const file = fileOf(entry);
     if (!fs.exists(file)) continue;
@@ -176,7 +176,7 @@ function mendSegments(
 function manifestOf(
   fs: FileSystem,
   dir: string,
-  { logFirstVersion, deletes }: StoreKnowledge,
+  { logFirstVersion, deletes }: RepairContext,
 ): {
   readonly manifest: Manifest;
   readonly isNew: boolean;
@@ -207,10 +207,10 @@ function manifestOf(
   }
   segments.sort(byAge);
   const highest = Math.max(0, ...segments.map(({ info }) => info.maxVersion));
-  const committedVersion = logFirstVersion === undefined ? highest : logFirstVersion - 1;
-  const tombstones = tombstonesOf(deletes(), { committedVersion, nextSeq, segments });
+  const flushedVersion = logFirstVersion === undefined ? highest : logFirstVersion - 1;
+  const tombstones = tombstonesOf(deletes(), { flushedVersion, nextSeq, segments });
   return {
-    manifest: { committedVersion, nextSeq, segments, droppedTids: [], tombstones, time: undefined },
+    manifest: { flushedVersion, nextSeq, segments, droppedTids: [], tombstones, time: undefined },
     isNew: true,
     unreadable,
   };
@@ -233,7 +233,7 @@ function infoOf(fs: FileSystem, path: string): SegmentInfo | undefined {
 function rewrite(
   fs: FileSystem,
   { dir, entry, seq }: { readonly dir: string; readonly entry: SegmentEntry; readonly seq: number },
-): Mended {
+): RepairedSegment {
   const { partition } = entry;
   const file = `${dir}/${segmentName(partition, entry.seq)}`;
   const reader = openLeniently(fs, file);
@@ -244,7 +244,7 @@ function rewrite(
       const what = 'not the segment that the manifest names';
       return { entry: undefined, lost: [{ file, offset: 0, what, affected: rowsOfEntry(entry) }] };
     }
-    const bad = badPlaces(reader);
+    const bad = corruptParts(reader);
     const lost = bad.map((place) => damageOf(place.error, file, place.lost));
     const regions = regionsOf(bad);
     const skipped = new Set(

@@ -6,7 +6,7 @@ import type { OpenFiles } from './open-files.ts';
 import { SegmentFile } from './segment-file.ts';
 
 /** A store's folder, and the shared limits on open files and cached pages. */
-export interface FilePlace {
+export interface FileEnvironment {
   readonly fs: FileSystem;
   readonly dir: string;
   readonly openFiles: OpenFiles;
@@ -26,20 +26,20 @@ export class FileSet {
   /** The files that are visible to readers, in manifest order. */
   readonly files: readonly SegmentFile[];
   /** All files in the manifest, including those of expired partitions. */
-  readonly named: readonly SegmentFile[];
+  readonly allFiles: readonly SegmentFile[];
   /** Lane k holds the k-th oldest file of each partition that has one, ascending by partition. */
   readonly lanes: readonly (readonly SegmentFile[])[];
-  #owners = 1;
+  #refCount = 1;
   #idleAt = -Infinity;
 
   private constructor(
     manifest: Manifest,
-    named: readonly SegmentFile[],
-    isRead: (entry: SegmentEntry) => boolean,
+    allFiles: readonly SegmentFile[],
+    isVisible: (entry: SegmentEntry) => boolean,
   ) {
     this.manifest = manifest;
-    this.named = named;
-    const files = named.filter(({ entry }) => isRead(entry));
+    this.allFiles = allFiles;
+    const files = allFiles.filter(({ entry }) => isVisible(entry));
     this.files = files;
     const lanes: SegmentFile[][] = [];
     let depth = 0;
@@ -49,7 +49,7 @@ export class FileSet {
       (lanes[depth] ??= []).push(files[i]!);
     }
     this.lanes = lanes;
-    for (const file of named) file.retain();
+    for (const file of allFiles) file.retain();
   }
 
   /**
@@ -57,17 +57,17 @@ export class FileSet {
    * reference. `isVisible` selects the files that readers see.
    */
   static of(
-    place: FilePlace,
+    place: FileEnvironment,
     manifest: Manifest,
-    isRead: (entry: SegmentEntry) => boolean,
+    isVisible: (entry: SegmentEntry) => boolean,
     before?: FileSet,
   ): FileSet {
-    const known = new Map(before?.named.map((file) => [file.entry.seq, file]));
+    const known = new Map(before?.allFiles.map((file) => [file.entry.seq, file]));
     const files = manifest.segments.map((entry) => {
       const path = `${place.dir}/${segmentName(entry.partition, entry.seq)}`;
       return known.get(entry.seq) ?? new SegmentFile(place, path, entry);
     });
-    return new FileSet(manifest, files, isRead);
+    return new FileSet(manifest, files, isVisible);
   }
 
   /**
@@ -101,18 +101,18 @@ export class FileSet {
    * counts as a match.
    */
   mayHave(tid: number, range: TimeRange): boolean {
-    return this.named.some((file) => mayHaveRun(file, tid, range));
+    return this.allFiles.some((file) => mayHaveRun(file, tid, range));
   }
 
   /** Drops the indexes of idle files from memory. Call it regularly with the monotonic time. */
-  forgetIdle(now: number): void {
+  evictIdleIndexes(now: number): void {
     if (now < this.#idleAt) return;
     this.#idleAt = now + INDEX_IDLE_MS;
-    for (const file of this.named) file.forgetIfIdle();
+    for (const file of this.allFiles) file.evictIndexIfIdle();
   }
 
   retain(): void {
-    this.#owners++;
+    this.#refCount++;
   }
 
   /**
@@ -120,10 +120,10 @@ export class FileSet {
    * files.
    */
   release(): Error[] {
-    this.#owners--;
-    if (this.#owners > 0) return [];
+    this.#refCount--;
+    if (this.#refCount > 0) return [];
     const failed: Error[] = [];
-    for (const file of this.named) {
+    for (const file of this.allFiles) {
       try {
         file.release();
       } catch (error) {

@@ -17,7 +17,7 @@
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';
 import { readHoles, writeHoles } from '../heal/holes.ts';
-import type { TimeState } from '../retention/believed-time.ts';
+import type { RetentionClockState } from '../retention/retention-clock.ts';
 import type { Manifest, SegmentEntry, Tombstone } from './manifest.ts';
 
 /** "TDNM" read as little-endian u32. */
@@ -39,7 +39,7 @@ export function encodeManifest(manifest: Manifest): Uint8Array<ArrayBuffer> {
   const body = new ByteWriter(
     24 + manifest.segments.length * SEGMENT_BYTES + manifest.droppedTids.length * 4,
   );
-  body.f64(manifest.committedVersion);
+  body.f64(manifest.flushedVersion);
   body.f64(manifest.nextSeq);
   body.u32(manifest.segments.length);
   body.u32(manifest.droppedTids.length);
@@ -61,12 +61,12 @@ export function encodeManifest(manifest: Manifest): Uint8Array<ArrayBuffer> {
   for (const { tid, from, to, beforeSeq } of manifest.tombstones) {
     for (const number of [tid, from, to, beforeSeq]) body.f64(number);
   }
-  const { believed, lead, leadUptime } = manifest.time ?? NO_TIME;
-  for (const number of [believed, lead, leadUptime]) body.f64(number);
+  const { timeMs, leadMs, leadUptimeMs } = manifest.time ?? NO_TIME;
+  for (const number of [timeMs, leadMs, leadUptimeMs]) body.f64(number);
   const { deleteVersion, holes = [] } = manifest;
   const format = deleteVersion === undefined && holes.length === 0 ? FORMAT : FORMAT_WITH_HOLES;
   if (format === FORMAT_WITH_HOLES) {
-    body.f64(deleteVersion ?? manifest.committedVersion);
+    body.f64(deleteVersion ?? manifest.flushedVersion);
     writeHoles(body, holes);
   }
   const whole = new ByteWriter(HEADER_BYTES + body.length);
@@ -111,7 +111,7 @@ export function decodeManifest(bytes: Uint8Array, file: string): Manifest {
   if (crc32(body) !== crc)
     throw new CorruptionError(file, HEADER_BYTES, 'manifest checksum does not match');
   const reader = new ByteReader(body);
-  const committedVersion = reader.f64();
+  const flushedVersion = reader.f64();
   const nextSeq = reader.f64();
   const segmentCount = reader.u32();
   const droppedCount = reader.u32();
@@ -133,7 +133,7 @@ export function decodeManifest(bytes: Uint8Array, file: string): Manifest {
   const time = format < 3 ? undefined : readTime(reader);
   const rest = format === FORMAT_WITH_HOLES ? readHealing(reader) : {};
   if (reader.error !== undefined || reader.remaining > 0) throw badCounts(file);
-  return { committedVersion, nextSeq, segments, droppedTids, tombstones, time, ...rest };
+  return { flushedVersion, nextSeq, segments, droppedTids, tombstones, time, ...rest };
 }
 
 function readHealing(reader: ByteReader): Pick<Manifest, 'deleteVersion' | 'holes'> {
@@ -142,12 +142,12 @@ function readHealing(reader: ByteReader): Pick<Manifest, 'deleteVersion' | 'hole
   return holes.length === 0 ? { deleteVersion } : { deleteVersion, holes };
 }
 
-const NO_TIME: TimeState = { believed: 0, lead: 0, leadUptime: 0 };
+const NO_TIME: RetentionClockState = { timeMs: 0, leadMs: 0, leadUptimeMs: 0 };
 
-function readTime(reader: ByteReader): TimeState | undefined {
-  const [believed, lead] = [reader.f64(), reader.f64()];
-  const leadUptime = reader.f64();
-  return believed === 0 ? undefined : { believed, lead, leadUptime };
+function readTime(reader: ByteReader): RetentionClockState | undefined {
+  const [timeMs, leadMs] = [reader.f64(), reader.f64()];
+  const leadUptimeMs = reader.f64();
+  return timeMs === 0 ? undefined : { timeMs, leadMs, leadUptimeMs };
 }
 
 function badCounts(file: string): CorruptionError {

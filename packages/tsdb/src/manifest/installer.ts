@@ -17,7 +17,7 @@ export class ManifestInstaller {
   readonly #fs: FileSystem;
   readonly #dir: string;
   #pending: Manifest | undefined;
-  #mayBeNamed = false;
+  #mayBeInstalled = false;
 
   constructor(fs: FileSystem, dir: string) {
     this.#fs = fs;
@@ -30,15 +30,15 @@ export class ManifestInstaller {
   }
 
   /** Whether the manifest on disk may refer to the new files although `begin` failed. */
-  get mayBeNamed(): boolean {
-    return this.#mayBeNamed;
+  get mayBeInstalled(): boolean {
+    return this.#mayBeInstalled;
   }
 
   begin(manifest: Manifest): void {
-    this.#mayBeNamed = false;
+    this.#mayBeInstalled = false;
     this.#fs.syncFolder(this.#dir);
     prepareManifest(this.#fs, this.#dir, manifest);
-    this.#mayBeNamed = true;
+    this.#mayBeInstalled = true;
     replaceManifest(this.#fs, this.#dir);
     this.#pending = manifest;
   }

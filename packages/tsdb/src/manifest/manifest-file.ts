@@ -37,10 +37,11 @@ export function replaceManifest(fs: FileSystem, dir: string): void {
 }
 
 /** Throws CorruptionError if a file that the manifest lists is missing. */
-export function checkNamed(fs: FileSystem, dir: string, named: ReadonlySet<string>): void {
-  const there = new Set(fs.list(dir));
-  for (const name of named) {
-    if (!there.has(name)) throw new CorruptionError(`${dir}/${name}`, 0, 'segment file is missing');
+export function checkSegmentsExist(fs: FileSystem, dir: string, listed: ReadonlySet<string>): void {
+  const present = new Set(fs.list(dir));
+  for (const name of listed) {
+    if (!present.has(name))
+      throw new CorruptionError(`${dir}/${name}`, 0, 'segment file is missing');
   }
 }
 
@@ -51,12 +52,12 @@ export function checkNamed(fs: FileSystem, dir: string, named: ReadonlySet<strin
 export function removeOrphans(
   fs: FileSystem,
   dir: string,
-  named: ReadonlySet<string>,
+  listed: ReadonlySet<string>,
   dispose: (path: string) => void,
 ): string[] {
   const orphans = fs.list(dir).filter((name) => {
     if (name === MANIFEST_TMP) return true;
-    return name.endsWith('.seg') && !named.has(name);
+    return name.endsWith('.seg') && !listed.has(name);
   });
   for (const name of orphans) {
     if (name === MANIFEST_TMP) fs.unlink(`${dir}/${name}`);

@@ -26,12 +26,12 @@ function entry(partition: number, seq: number): SegmentEntry {
 }
 
 const sample: Manifest = {
-  committedVersion: 7,
+  flushedVersion: 7,
   nextSeq: 4,
   segments: [entry(-1, 2), entry(1736, 3)],
   droppedTids: [4, 6],
   tombstones: [{ tid: 3, from: -1.5e12, to: 1.5e12, beforeSeq: 4 }],
-  time: { believed: 1.6e12, lead: 4e9, leadUptime: 3_600_000 },
+  time: { timeMs: 1.6e12, leadMs: 4e9, leadUptimeMs: 3_600_000 },
 };
 
 test('a manifest round-trips', () => {
@@ -40,7 +40,7 @@ test('a manifest round-trips', () => {
 
 test('the encoding matches the example in docs/format/manifest.md', () => {
   const manifest = {
-    committedVersion: 3,
+    flushedVersion: 3,
     nextSeq: 2,
     segments: [],
     droppedTids: [5],
@@ -121,7 +121,7 @@ test.each([
   ],
 ])('%s', (_, edit, expected) => {
   const before: Manifest = {
-    committedVersion: 1,
+    flushedVersion: 1,
     nextSeq: 5,
     segments: [entry(1, 1), entry(1, 2), entry(1, 4), entry(2, 3)],
     droppedTids: [],
@@ -130,5 +130,5 @@ test.each([
   };
   const after = applyEdit(before, { nextSeq: 11, ...edit });
   expect(seqs(after)).toEqual(expected);
-  expect(after).toMatchObject({ nextSeq: 11, committedVersion: 1 });
+  expect(after).toMatchObject({ nextSeq: 11, flushedVersion: 1 });
 });

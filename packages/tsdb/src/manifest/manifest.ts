@@ -6,7 +6,7 @@
  * resolves duplicate timestamps, so a compaction's output takes the position of its inputs,
  * whatever its `seq`. A `seq` is never reused, and `nextSeq` is above all of them.
  */
-import type { TimeState } from '../retention/believed-time.ts';
+import type { RetentionClockState } from '../retention/retention-clock.ts';
 import type { SegmentInfo } from '../segment/segment-types.ts';
 
 /** A live segment file. */
@@ -46,7 +46,7 @@ export interface Hole extends TimeRange {
 /** The live segments and the store's persistent state. */
 export interface Manifest {
   /** All writes up to this version are in the segments. */
-  readonly committedVersion: number;
+  readonly flushedVersion: number;
   readonly nextSeq: number;
   readonly segments: readonly SegmentEntry[];
   /** The tables dropped up to `flushedVersion` that may still have rows in a segment, ascending. */
@@ -54,7 +54,7 @@ export interface Manifest {
   /** The deletes up to `flushedVersion` that hide rows of some segment. */
   readonly tombstones: readonly Tombstone[];
   /** The state of the vgroup's retention clock, or undefined if it was never recorded. */
-  readonly time: TimeState | undefined;
+  readonly time: RetentionClockState | undefined;
   /** No rows were deleted after this version, up to `flushedVersion`. Omitted if unknown. */
   readonly deleteVersion?: number;
   /** Omitted when there are none. */
@@ -63,7 +63,7 @@ export interface Manifest {
 
 /** The manifest of a store without files. */
 export const EMPTY_MANIFEST: Manifest = {
-  committedVersion: 0,
+  flushedVersion: 0,
   nextSeq: 1,
   segments: [],
   droppedTids: [],
@@ -73,10 +73,10 @@ export const EMPTY_MANIFEST: Manifest = {
 
 /** The changes that a job makes to the manifest. */
 export interface ManifestEdit {
-  readonly committedVersion?: number;
+  readonly flushedVersion?: number;
   readonly droppedTids?: readonly number[];
   readonly tombstones?: readonly Tombstone[];
-  readonly time?: TimeState | undefined;
+  readonly time?: RetentionClockState | undefined;
   readonly nextSeq: number;
   /**
    * The segments to remove, by `seq`. A partition's added segments take the position of its first
@@ -118,7 +118,7 @@ export function applyEdit(manifest: Manifest, edit: ManifestEdit): Manifest {
   // The sort is stable, so it preserves the age order within a partition.
   segments.sort((a, b) => a.partition - b.partition);
   return {
-    committedVersion: edit.committedVersion ?? manifest.committedVersion,
+    flushedVersion: edit.flushedVersion ?? manifest.flushedVersion,
     nextSeq: Math.max(manifest.nextSeq, edit.nextSeq),
     segments,
     droppedTids: edit.droppedTids ?? manifest.droppedTids,

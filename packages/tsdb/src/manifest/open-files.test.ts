@@ -14,11 +14,11 @@ const columns = [column(1, SqlType.TIMESTAMP), column(2, SqlType.INT)];
 
 /** Records the peak number of open files. */
 class CountingFileSystem extends MemoryFileSystem {
-  most = 0;
+  peak = 0;
 
   override open(...[path, mode]: Parameters<MemoryFileSystem['open']>) {
     const handle = super.open(path, mode);
-    this.most = Math.max(this.most, this.openPaths.length);
+    this.peak = Math.max(this.peak, this.openPaths.length);
     return handle;
   }
 }
@@ -49,7 +49,7 @@ function storeOfManyDays(): {
     openFiles: new OpenFiles(LIMIT),
     columnsOf: () => columns,
   });
-  fs.most = 0;
+  fs.peak = 0;
   return { fs, store, model, clock };
 }
 
@@ -66,7 +66,7 @@ test('one scan, or two interleaved scans, of many partitions keep few files open
   up.close();
   down.close();
   // One more: the new file is open before the old one is closed.
-  expect(fs.most).toBeLessThanOrEqual(LIMIT + 1);
+  expect(fs.peak).toBeLessThanOrEqual(LIMIT + 1);
   store.close();
   assertNothingOpen(fs);
 });
@@ -75,12 +75,12 @@ test('pinned segments stay readable after their removal, and have checksums', ()
   const { fs, store } = storeOfManyDays();
   const pinned = store.pinSegments();
   expect(pinned.files).toHaveLength(DAYS);
-  expect(fs.most).toBe(0);
+  expect(fs.peak).toBe(0);
   const before = fs.list('/v/tsdb').length;
   store.close();
   expect(fs.list('/v/tsdb')).toHaveLength(before);
   for (const { size, read } of pinned.files) expect(read(new Uint8Array(size + 1), 0)).toBe(size);
-  expect(fs.most).toBeLessThanOrEqual(LIMIT + 1);
+  expect(fs.peak).toBeLessThanOrEqual(LIMIT + 1);
   pinned.release();
   assertNothingOpen(fs);
 });

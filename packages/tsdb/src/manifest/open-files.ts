@@ -1,16 +1,16 @@
 /** A file that can be closed at any time, and reopens itself when it is read. */
-export interface RestingFile {
+export interface ReopenableFile {
   /** The CLOCK reference bit: set by each read, cleared by `OpenFiles`. */
   wasRead: boolean;
   /** Closes the file and frees its read buffers. */
-  rest(): void;
+  closeHandle(): void;
 }
 
 /**
  * The default limit on open files. Opening one costs tens of microseconds, about as much as reading
  * its first block, so there is no gain in keeping more than a scan merges at once.
  */
-const FILES_MAX = 64;
+const MAX_OPEN_FILES = 64;
 
 /**
  * Limits the number of open segment files, because a scan may read thousands and file descriptors
@@ -21,15 +21,15 @@ const FILES_MAX = 64;
  */
 export class OpenFiles {
   readonly #max: number;
-  readonly #files: RestingFile[] = [];
+  readonly #files: ReopenableFile[] = [];
   #hand = 0;
 
-  constructor(max = FILES_MAX) {
+  constructor(max = MAX_OPEN_FILES) {
     this.#max = max;
   }
 
   /** Registers a newly opened file, and closes another if the limit is reached. */
-  enter(file: RestingFile): void {
+  add(file: ReopenableFile): void {
     if (this.#files.length < this.#max) {
       this.#files.push(file);
       return;
@@ -41,11 +41,11 @@ export class OpenFiles {
     const old = this.#files[this.#hand]!;
     this.#files[this.#hand] = file;
     this.#step();
-    old.rest();
+    old.closeHandle();
   }
 
   /** Unregisters a file that its owner is closing. */
-  leave(file: RestingFile): void {
+  remove(file: ReopenableFile): void {
     const at = this.#files.indexOf(file);
     const last = this.#files.pop()!;
     if (last !== file) this.#files[at] = last;

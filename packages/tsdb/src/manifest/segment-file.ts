@@ -3,7 +3,7 @@ import type { PageCache } from '../segment/page-cache.ts';
 import { SegmentReader, type PagedIndex } from '../segment/segment-reader.ts';
 import type { SegmentBytes } from '../segment/segment-types.ts';
 import type { SegmentEntry } from './manifest.ts';
-import type { OpenFiles, RestingFile } from './open-files.ts';
+import type { OpenFiles, ReopenableFile } from './open-files.ts';
 
 /** A file as cursors and compactions read it. */
 export interface IndexedFile {
@@ -19,7 +19,7 @@ export interface IndexedFile {
  * The descriptor is opened on demand and may be closed by `OpenFiles`, and the index root is
  * dropped when idle. An existing reader keeps working in both cases.
  */
-export class SegmentFile implements IndexedFile, SegmentBytes, RestingFile {
+export class SegmentFile implements IndexedFile, SegmentBytes, ReopenableFile {
   readonly entry: SegmentEntry;
   readonly path: string;
   wasRead = false;
@@ -29,7 +29,7 @@ export class SegmentFile implements IndexedFile, SegmentBytes, RestingFile {
   #handle: FileHandle | undefined;
   #reader: SegmentReader | undefined;
   #isIndexUsed = false;
-  #owners = 0;
+  #refCount = 0;
   #dispose: ((path: string) => void) | undefined;
 
   constructor(
@@ -83,29 +83,29 @@ export class SegmentFile implements IndexedFile, SegmentBytes, RestingFile {
     if (this.#handle !== undefined) return this.#handle;
     const handle = this.#fs.open(this.path, 'read');
     this.#handle = handle;
-    this.#openFiles.enter(this);
+    this.#openFiles.add(this);
     return handle;
   }
 
-  rest(): void {
+  closeHandle(): void {
     this.#handle?.close();
     this.#handle = undefined;
     this.#reader?.release();
   }
 
   /** Drops the index from memory if it has not been used since the last call. */
-  forgetIfIdle(): void {
-    if (!this.#isIndexUsed) this.#forgetIndex();
+  evictIndexIfIdle(): void {
+    if (!this.#isIndexUsed) this.#evictIndex();
     this.#isIndexUsed = false;
   }
 
-  #forgetIndex(): void {
+  #evictIndex(): void {
     this.#reader?.close();
     this.#reader = undefined;
   }
 
   retain(): void {
-    this.#owners++;
+    this.#refCount++;
   }
 
   /**
@@ -117,11 +117,11 @@ export class SegmentFile implements IndexedFile, SegmentBytes, RestingFile {
 
   /** Drops a reference. Throws an I/O error if an obsolete file cannot be removed. */
   release(): void {
-    this.#owners--;
-    if (this.#owners > 0) return;
-    if (this.#handle !== undefined) this.#openFiles.leave(this);
-    this.rest();
-    this.#forgetIndex();
+    this.#refCount--;
+    if (this.#refCount > 0) return;
+    if (this.#handle !== undefined) this.#openFiles.remove(this);
+    this.closeHandle();
+    this.#evictIndex();
     this.#dispose?.(this.path);
   }
 }

@@ -236,7 +236,7 @@ function narrowed(
  * Locates a group's string column: its offsets (in 4-byte words), null bitmap and data (in bytes).
  * The result is meaningless if `index` is -1.
  */
-export function textsAt(
+export function locateStrings(
   pool: GroupPool,
   group: number,
   index: number,
@@ -268,7 +268,7 @@ function gatherStrings(
     const index = column.indexOf[pool.layoutId(group)]!;
     const to = rowTo(range, run);
     const views = pool.views(group);
-    const { offsetsAt, nullsAt, bytesAt } = textsAt(pool, group, index);
+    const { offsetsAt, nullsAt, bytesAt } = locateStrings(pool, group, index);
     for (let i = rowFrom(range, run); i < to; i++, row++) {
       if (index < 0 || (views.u8[nullsAt + (i >> 3)]! & (1 << (i & 7))) !== 0) {
         nulls[row >> 3]! |= 1 << (row & 7);

@@ -73,14 +73,14 @@ export class BufferViews {
  * The cached statistics of rows [from, to) of one column of one group. `from` is part of the cache
  * key.
  */
-export interface KnownStretch {
+export interface CachedRangeStats {
   readonly to: number;
   /** Undefined if the values are not exact doubles. */
   readonly measured: Measure | undefined;
 }
 
 /** Statistics are cached only for ranges that start before this row of their group. */
-export const STRETCH_ROWS = 2 ** 24;
+export const MAX_STATS_START_ROW = 2 ** 24;
 
 /** Fields of a group's record. */
 const BUFFER = 0;
@@ -113,7 +113,7 @@ export class GroupPool {
    * Keyed by the column's index among all groups' columns, and the first row. It stays small; see
    * `run-stats.ts`.
    */
-  readonly #stretches = new Map<number, KnownStretch>();
+  readonly #cachedStats = new Map<number, CachedRangeStats>();
 
   /** The pool's bookkeeping bytes for a group. */
   static overheadBytes(group: SubmitGroup): number {
@@ -180,16 +180,16 @@ export class GroupPool {
   }
 
   /** The cached statistics of a column's range that starts at row `from`, if any. */
-  stretch(group: number, column: number, from: number): KnownStretch | undefined {
-    return this.#stretches.get(this.#stretchKey(group, column, from));
+  cachedStats(group: number, column: number, from: number): CachedRangeStats | undefined {
+    return this.#cachedStats.get(this.#statsKey(group, column, from));
   }
 
-  keepStretch(group: number, column: number, from: number, known: KnownStretch): void {
-    this.#stretches.set(this.#stretchKey(group, column, from), known);
+  cacheStats(group: number, column: number, from: number, known: CachedRangeStats): void {
+    this.#cachedStats.set(this.#statsKey(group, column, from), known);
   }
 
-  #stretchKey(group: number, column: number, from: number): number {
-    return (this.#records[group * RECORD + FIRST_COLUMN]! + column) * STRETCH_ROWS + from;
+  #statsKey(group: number, column: number, from: number): number {
+    return (this.#records[group * RECORD + FIRST_COLUMN]! + column) * MAX_STATS_START_ROW + from;
   }
 
   #internBuffer(buffer: ArrayBufferLike): number {

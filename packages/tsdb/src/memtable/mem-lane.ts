@@ -1,7 +1,7 @@
 /** Reads one table's rows in a memtable as a lane. */
 import type { Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
-import type { TextTest } from '../codec/column-text.ts';
+import type { StringPredicate } from '../codec/string-filter.ts';
 import type { ColumnStats, CursorSpec } from '../cursor/scan.ts';
 import type { BlockScratch } from '../cursor/scratch.ts';
 import { gatherColumn, gatherTs } from './gather.ts';
@@ -10,8 +10,8 @@ import type { MemoryLane, MemoryPiece, MemoryRows } from './memory-piece.ts';
 import { MergingLane } from './merging-lane.ts';
 import { clipRuns, type RunList, type RunRange } from './run-list.ts';
 import { rangeStats } from './run-stats.ts';
-import { testRuns } from './run-tests.ts';
-import { markRuns } from './run-texts.ts';
+import { testRuns } from './range-filter.ts';
+import { markRuns } from './string-filter.ts';
 import type { TableBatch } from './table-batch.ts';
 
 /** Up to a block's worth of rows of a memtable. */
@@ -57,7 +57,7 @@ class MemPiece implements MemoryPiece {
     return testRuns(pool, this.range, columns[i]!, values, bits);
   }
 
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
+  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
     const { pool, columns } = this.#source;
     return markRuns(pool, this.range, columns[i]!, isWanted, mask);
   }
@@ -100,7 +100,7 @@ export function memLane(
   size: PieceSize,
 ): MemoryLane {
   const source = memoryRows(pool, clipRuns(pool, list, spec.from, spec.to), spec);
-  return list.hasRepeats
+  return list.hasDuplicates
     ? new MergingLane(source, spec.descending, size.rows)
     : new MemLane(source, spec.descending, size);
 }

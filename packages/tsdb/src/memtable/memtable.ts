@@ -1,5 +1,5 @@
 import { assert, nextTime, type SubmitGroup } from '@tdnode/common';
-import type { Repeats } from '../cursor/repeats.ts';
+import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { PartitionSpan } from '../partition.ts';
 import { GroupPool } from './group-pool.ts';
@@ -16,21 +16,21 @@ const BUFFER_BYTES = 600;
  * Chains of at least this many segments cache their run list. Shorter ordered ones are walked for
  * each reader.
  */
-const KEPT_RUNS_MIN = 64;
+const MIN_CACHED_RUNS = 64;
 
 /** The location of one row. */
-export interface RowPlace {
+export interface RowLocation {
   readonly ts: number;
   readonly group: number;
   readonly row: number;
   /** Whether another row has the same timestamp. */
-  readonly isRepeated: boolean;
+  readonly isDuplicate: boolean;
 }
 
 /** What a cursor reads of a memtable. */
 export type MemTableView = Pick<MemTable, 'pool' | 'mayHave' | 'runs'>;
 
-interface KeptRuns {
+interface CachedRuns {
   readonly list: RunList;
   /** The chain's last segment that is in the list. */
   lastSegment: number;
@@ -47,7 +47,7 @@ interface KeptRuns {
 export class MemTable {
   readonly pool = new GroupPool();
   readonly #span: PartitionSpan;
-  readonly #kept = new Map<number, KeptRuns>();
+  readonly #cachedRuns = new Map<number, CachedRuns>();
   /** Partitions that rows fall into. */
   readonly #partitions = new Set<number>();
   #partitionFrom = Infinity;
@@ -72,8 +72,8 @@ export class MemTable {
    * The first and the last written segment that contain the newest timestamp. It is always a
    * segment's last row.
    */
-  #newest = new Int32Array(64);
-  #newestAgain = new Int32Array(64);
+  #newestFirst = new Int32Array(64);
+  #newestLast = new Int32Array(64);
   #tidEnd = 0;
 
   constructor(span: PartitionSpan) {
@@ -135,7 +135,7 @@ export class MemTable {
       this.#to[segment] = to;
       this.#chain(tid, segment, ts[from]!, ts[to - 1]!);
       if (!(ts[from]! >= this.#partitionFrom && ts[to - 1]! < this.#partitionTo)) {
-        this.#notePartitions(ts, from, to);
+        this.#recordPartitions(ts, from, to);
       }
     }
   }
@@ -148,7 +148,7 @@ export class MemTable {
     this.#count[tid] = 0;
     this.#rows[tid] = 0;
     this.#unordered[tid] = 0;
-    this.#kept.delete(tid);
+    this.#cachedRuns.delete(tid);
   }
 
   /** Removes a table's rows in `[from, to]`. Existing readers still see them. */
@@ -216,10 +216,10 @@ export class MemTable {
    * A table's rows in time order. Duplicates are resolved, except that the 'merged' policy keeps
    * them for the reader to merge.
    */
-  runs(tid: number, repeats: Repeats): RunList {
+  runs(tid: number, duplicates: DuplicatePolicy): RunList {
     if (!this.has(tid)) return new RunList(0);
     const isOrdered = this.#unordered[tid] === 0;
-    const kept = this.#kept.get(tid);
+    const kept = this.#cachedRuns.get(tid);
     if (kept !== undefined && kept.lastSegment === this.#last[tid]) return kept.list;
     if (kept !== undefined && isOrdered) {
       this.#appendRuns(kept.list, this.#next[kept.lastSegment]!);
@@ -228,9 +228,9 @@ export class MemTable {
     }
     let list = new RunList(this.#count[tid]!);
     this.#appendRuns(list, this.#first[tid]!);
-    if (!isOrdered) list = sortRuns(this.pool, list, repeats);
-    if (!isOrdered || this.#count[tid]! >= KEPT_RUNS_MIN) {
-      this.#kept.set(tid, { list, lastSegment: this.#last[tid]! });
+    if (!isOrdered) list = sortRuns(this.pool, list, duplicates);
+    if (!isOrdered || this.#count[tid]! >= MIN_CACHED_RUNS) {
+      this.#cachedRuns.set(tid, { list, lastSegment: this.#last[tid]! });
     }
     return list;
   }
@@ -239,15 +239,21 @@ export class MemTable {
    * Appends a table's rows in a time range to a list, in time order, and returns their number. It
    * stops once there are `limit` rows, and also returns `limit` if rows have to be merged.
    */
-  appendRuns(list: RunList, tid: number, range: TimeRange, repeats: Repeats, most: number): number {
+  appendRuns(
+    list: RunList,
+    tid: number,
+    range: TimeRange,
+    duplicates: DuplicatePolicy,
+    limit: number,
+  ): number {
     if (!this.mayHave(tid, range)) return 0;
     const isInside = this.#tsMin[tid]! >= range.from && this.#tsMax[tid]! <= range.to;
-    if (isInside && this.#rows[tid]! >= most) return most;
-    if (this.#unordered[tid] === 1 || (!isInside && this.#count[tid]! >= KEPT_RUNS_MIN)) {
-      const runs = this.runs(tid, repeats);
-      return runs.hasRepeats
-        ? most
-        : list.pushRange(clipRuns(this.pool, runs, range.from, range.to), most);
+    if (isInside && this.#rows[tid]! >= limit) return limit;
+    if (this.#unordered[tid] === 1 || (!isInside && this.#count[tid]! >= MIN_CACHED_RUNS)) {
+      const runs = this.runs(tid, duplicates);
+      return runs.hasDuplicates
+        ? limit
+        : list.pushRange(clipRuns(this.pool, runs, range.from, range.to), limit);
     }
     if (isInside) {
       this.#appendRuns(list, this.#first[tid]!);
@@ -263,7 +269,7 @@ export class MemTable {
       if (last > range.to) to = this.#rowAt(group, nextTime(range.to, 1), from, to);
       if (from < to) list.push(group, from, to);
       rows += to - from;
-      if (last >= range.to || rows >= most) break;
+      if (last >= range.to || rows >= limit) break;
     }
     return rows;
   }
@@ -276,22 +282,22 @@ export class MemTable {
     const first = this.#first.slice(0, this.#tidEnd);
     const last = this.#last.slice(0, this.#tidEnd);
     const unordered = this.#unordered.slice(0, this.#tidEnd);
-    const runs = (tid: number, repeats: Repeats): RunList => {
+    const runs = (tid: number, duplicates: DuplicatePolicy): RunList => {
       const list = new RunList(1);
       this.#appendRuns(list, first[tid] ?? 0, last[tid]);
-      return unordered[tid] === 1 ? sortRuns(this.pool, list, repeats) : list;
+      return unordered[tid] === 1 ? sortRuns(this.pool, list, duplicates) : list;
     };
     return { pool: this.pool, mayHave: (tid) => (first[tid] ?? 0) !== 0, runs };
   }
 
   /** Finds a table's newest row without sorting. Returns undefined if it has no rows. */
-  newest(tid: number, repeats: Repeats): RowPlace | undefined {
+  newest(tid: number, duplicates: DuplicatePolicy): RowLocation | undefined {
     if (!this.has(tid)) return undefined;
     const ts = this.#tsMax[tid]!;
-    const found = (repeats === 'first' ? this.#newest : this.#newestAgain)[tid]!;
-    const isRepeated = this.#newest[tid] !== this.#newestAgain[tid];
+    const found = (duplicates === 'first' ? this.#newestFirst : this.#newestLast)[tid]!;
+    const isDuplicate = this.#newestFirst[tid] !== this.#newestLast[tid];
     assert(found !== 0, 'the newest row is the last of some segment');
-    return { ts, group: this.#group[found]!, row: this.#to[found]! - 1, isRepeated };
+    return { ts, group: this.#group[found]!, row: this.#to[found]! - 1, isDuplicate };
   }
 
   #appendRuns(list: RunList, firstSegment: number, lastSegment = 0): void {
@@ -308,8 +314,8 @@ export class MemTable {
     this.#rows[tid]! += this.#to[segment]! - this.#from[segment]!;
     const last = this.#last[tid]!;
     this.#last[tid] = segment;
-    if (last === 0 || tsLast > this.#tsMax[tid]!) this.#newest[tid] = segment;
-    if (last === 0 || tsLast >= this.#tsMax[tid]!) this.#newestAgain[tid] = segment;
+    if (last === 0 || tsLast > this.#tsMax[tid]!) this.#newestFirst[tid] = segment;
+    if (last === 0 || tsLast >= this.#tsMax[tid]!) this.#newestLast[tid] = segment;
     if (last === 0) {
       this.#first[tid] = segment;
       this.#tsMin[tid] = tsFirst;
@@ -323,7 +329,7 @@ export class MemTable {
   }
 
   /** Records the partitions that a segment touches, with a binary search for each boundary. */
-  #notePartitions(ts: Float64Array, from: number, to: number): void {
+  #recordPartitions(ts: Float64Array, from: number, to: number): void {
     for (let row = from; row < to;) {
       const partition = this.#span.of(ts[row]!);
       this.#partitions.add(partition);
@@ -359,7 +365,7 @@ export class MemTable {
     this.#tsMin = grownFloat64(this.#tsMin, length);
     this.#tsMax = grownFloat64(this.#tsMax, length);
     this.#unordered = grownUint8(this.#unordered, length);
-    this.#newest = grownInt32(this.#newest, length);
-    this.#newestAgain = grownInt32(this.#newestAgain, length);
+    this.#newestFirst = grownInt32(this.#newestFirst, length);
+    this.#newestLast = grownInt32(this.#newestLast, length);
   }
 }

@@ -1,5 +1,5 @@
 import type { Vector } from '@tdnode/common';
-import { foldTimes, foldValues } from '../cursor/repeats.ts';
+import { foldTimes, foldValues } from '../cursor/duplicates.ts';
 import type { BlockScratch } from '../cursor/scratch.ts';
 import { gatherColumn, gatherTs } from './gather.ts';
 import type { MemoryLane, MemoryPiece, MemoryRows } from './memory-piece.ts';
@@ -27,14 +27,14 @@ class MergingPiece implements MemoryPiece {
   }
 
   ts(scratch: BlockScratch): Float64Array {
-    const target = scratch.ts.f64(this.#rowsOfAll);
+    const target = scratch.ts.f64(this.#unmergedRows);
     return foldTimes(gatherTs(this.#source.pool, this.range, target), this.#ends);
   }
 
   column(i: number, scratch: BlockScratch): Vector {
     const { pool, columns } = this.#source;
     const memory = scratch.column(i);
-    const whole = gatherColumn(pool, this.range, columns[i]!, this.#rowsOfAll, memory);
+    const whole = gatherColumn(pool, this.range, columns[i]!, this.#unmergedRows, memory);
     return foldValues(whole, this.#ends);
   }
 
@@ -58,7 +58,7 @@ class MergingPiece implements MemoryPiece {
     return undefined;
   }
 
-  get #rowsOfAll(): number {
+  get #unmergedRows(): number {
     return this.#ends[this.#ends.length - 1]!;
   }
 }
@@ -70,16 +70,16 @@ class MergingPiece implements MemoryPiece {
 export class MergingLane implements MemoryLane {
   readonly #source: MemoryRows;
   readonly #descending: boolean;
-  readonly #timesMost: number;
+  readonly #maxTimestamps: number;
   /** The scan position. Rows from here on remain, or rows before here when descending. */
   #run: number;
   #row: number;
 
-  constructor(source: MemoryRows, descending: boolean, timesMost: number) {
+  constructor(source: MemoryRows, descending: boolean, maxTimestamps: number) {
     const { range } = source;
     this.#source = source;
     this.#descending = descending;
-    this.#timesMost = timesMost;
+    this.#maxTimestamps = maxTimestamps;
     this.#run = descending ? range.runLast : range.runBegin;
     this.#row = descending ? range.rowEnd : range.rowBegin;
   }
@@ -101,7 +101,7 @@ export class MergingLane implements MemoryLane {
       for (; this.#row < stop; this.#row++) {
         const ts = pool.ts(group[this.#run]!, this.#row);
         if (ts === time) sizes[sizes.length - 1]!++;
-        else if (sizes.length === this.#timesMost) return this.#piece(begin, end, sizes);
+        else if (sizes.length === this.#maxTimestamps) return this.#piece(begin, end, sizes);
         else sizes.push(1);
         time = ts;
         end.runLast = this.#run;
@@ -124,7 +124,8 @@ export class MergingLane implements MemoryLane {
       for (; this.#row > start; this.#row--) {
         const ts = pool.ts(group[this.#run]!, this.#row - 1);
         if (ts === time) sizes[sizes.length - 1]!++;
-        else if (sizes.length === this.#timesMost) return this.#piece(begin, end, sizes.reverse());
+        else if (sizes.length === this.#maxTimestamps)
+          return this.#piece(begin, end, sizes.reverse());
         else sizes.push(1);
         time = ts;
         begin.runBegin = this.#run;

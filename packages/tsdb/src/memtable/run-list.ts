@@ -15,7 +15,7 @@ export class RunList {
   to: Int32Array<ArrayBuffer>;
   count = 0;
   /** Whether some rows share a timestamp. */
-  hasRepeats = false;
+  hasDuplicates = false;
 
   constructor(capacity: number) {
     this.group = new Int32Array(capacity);
@@ -40,9 +40,9 @@ export class RunList {
    * Appends the runs of a range until there are at least `limit` rows. Returns the number of rows
    * added.
    */
-  pushRange(range: RunRange, most: number): number {
+  pushRange(range: RunRange, limit: number): number {
     let rows = 0;
-    for (let run = range.runBegin; run <= range.runLast && rows < most; run++) {
+    for (let run = range.runBegin; run <= range.runLast && rows < limit; run++) {
       const from = run === range.runBegin ? range.rowBegin : range.from[run]!;
       const to = run === range.runLast ? range.rowEnd : range.to[run]!;
       this.push(range.group[run]!, from, to);
@@ -97,12 +97,12 @@ export function clipRuns(pool: GroupPool, list: RunList, from: number, to: numbe
   };
 }
 
-function firstRun(list: RunList, isThere: (run: number) => boolean): number {
+function firstRun(list: RunList, predicate: (run: number) => boolean): number {
   let low = 0;
   let high = list.count;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (isThere(middle)) high = middle;
+    if (predicate(middle)) high = middle;
     else low = middle + 1;
   }
   return low;

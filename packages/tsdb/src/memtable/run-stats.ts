@@ -8,7 +8,7 @@ import { ColumnScratch } from '../codec/column-scratch.ts';
 import { measure, newMeasure, type Measure } from '../codec/measure.ts';
 import type { ColumnStats } from '../cursor/scan.ts';
 import { gatherColumn, type GatherColumn } from './gather.ts';
-import { STRETCH_ROWS, type GroupPool } from './group-pool.ts';
+import { MAX_STATS_START_ROW, type GroupPool } from './group-pool.ts';
 import type { RunRange } from './run-list.ts';
 
 /** Shorter ranges have no statistics. */
@@ -57,15 +57,15 @@ function runMeasure(
 ): Measure | undefined {
   const from = rowFrom(range, run);
   const to = rowTo(range, run);
-  if (to - from < ROWS_MIN || from >= STRETCH_ROWS) return undefined;
+  if (to - from < ROWS_MIN || from >= MAX_STATS_START_ROW) return undefined;
   if (!isRecurring(range, run, from, to)) return undefined;
   const group = range.group[run]!;
   const index = column.indexOf[pool.layoutId(group)]!;
   if (index < 0) return undefined;
-  const known = pool.stretch(group, index, from);
+  const known = pool.cachedStats(group, index, from);
   if (known?.to === to) return known.measured;
   const measured = measureRows(pool, { group, from, to }, column);
-  pool.keepStretch(group, index, from, { to, measured });
+  pool.cacheStats(group, index, from, { to, measured });
   return measured;
 }
 

@@ -4,7 +4,7 @@
  * Each segment is sorted and often continues the previous one, so this is a natural merge sort. It
  * is stable, so duplicates stay in write order.
  */
-import type { Repeats } from '../cursor/repeats.ts';
+import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { GroupPool } from './group-pool.ts';
 import { RunList } from './run-list.ts';
 
@@ -20,7 +20,11 @@ export interface SegmentRows {
  * Returns the rows in time order. Among duplicates it keeps the first or the last write, or for
  * 'merged' all of them, oldest first.
  */
-export function sortRuns(pool: GroupPool, segments: SegmentRows, repeats: Repeats): RunList {
+export function sortRuns(
+  pool: GroupPool,
+  segments: SegmentRows,
+  duplicates: DuplicatePolicy,
+): RunList {
   let rows = 0;
   for (let s = 0; s < segments.count; s++) rows += segments.to[s]! - segments.from[s]!;
   const ts = new Float64Array(rows);
@@ -41,7 +45,7 @@ export function sortRuns(pool: GroupPool, segments: SegmentRows, repeats: Repeat
   }
   bounds.push(rows);
   const order = mergeSort(ts, bounds);
-  return resolve(order, { ts, segmentOf, rowOf, segments, repeats });
+  return resolve(order, { ts, segmentOf, rowOf, segments, duplicates });
 }
 
 interface Resolving {
@@ -49,11 +53,11 @@ interface Resolving {
   readonly segmentOf: Int32Array;
   readonly rowOf: Int32Array;
   readonly segments: SegmentRows;
-  readonly repeats: Repeats;
+  readonly duplicates: DuplicatePolicy;
 }
 
 function resolve(order: Int32Array, rows: Resolving): RunList {
-  const { ts, segmentOf, rowOf, segments, repeats } = rows;
+  const { ts, segmentOf, rowOf, segments, duplicates } = rows;
   const list = new RunList(Math.min(order.length, segments.count * 2));
   for (let i = 0; i < order.length;) {
     const time = ts[order[i]!]!;
@@ -61,11 +65,11 @@ function resolve(order: Int32Array, rows: Resolving): RunList {
     for (i++; i < order.length; i++) {
       const next = order[i]!;
       if (time !== ts[next]) break;
-      if (repeats === 'merged') {
+      if (duplicates === 'merged') {
         list.pushRow(segments.group[segmentOf[kept]!]!, rowOf[kept]!);
-        list.hasRepeats = true;
+        list.hasDuplicates = true;
       }
-      if (repeats !== 'first') kept = next;
+      if (duplicates !== 'first') kept = next;
     }
     list.pushRow(segments.group[segmentOf[kept]!]!, rowOf[kept]!);
   }
@@ -98,14 +102,14 @@ function mergeSort(ts: Float64Array, bounds: readonly number[]): Int32Array {
   return source;
 }
 
-interface Stretch {
+interface MergeBounds {
   readonly begin: number;
   readonly middle: number;
   readonly end: number;
 }
 
-function merge(ts: Float64Array, source: Int32Array, target: Int32Array, stretch: Stretch): void {
-  const { begin, middle, end } = stretch;
+function merge(ts: Float64Array, source: Int32Array, target: Int32Array, span: MergeBounds): void {
+  const { begin, middle, end } = span;
   let left = begin;
   let right = middle;
   for (let to = begin; to < end; to++) {

@@ -1,5 +1,5 @@
 /** The short runs of many tables of a memtable, one after the other, so that their columns are gathered in one pass. */
-import type { Repeats } from '../cursor/repeats.ts';
+import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { MemTable } from './memtable.ts';
 import { RunList, type RunRange } from './run-list.ts';
@@ -16,16 +16,16 @@ export class TableBatch {
   readonly tsLast: number[] = [];
   rows = 0;
   readonly #table: MemTable;
-  readonly #repeats: Repeats;
+  readonly #duplicates: DuplicatePolicy;
   readonly #shortRows: number;
   readonly #list = new RunList(64);
   /** Where the last table begins in the list. */
   #lastBegin = 0;
 
   /** `shortRows`: a table with this many rows or more is not taken; at most `FULL_ROWS`. */
-  constructor(table: MemTable, repeats: Repeats, shortRows: number) {
+  constructor(table: MemTable, duplicates: DuplicatePolicy, shortRows: number) {
     this.#table = table;
-    this.#repeats = repeats;
+    this.#duplicates = duplicates;
     this.#shortRows = shortRows;
   }
 
@@ -47,7 +47,7 @@ export class TableBatch {
   add(tid: number, range: TimeRange, key: number): 'added' | 'empty' | 'unfit' {
     const list = this.#list;
     const first = list.count;
-    const rows = this.#table.appendRuns(list, tid, range, this.#repeats, this.#shortRows);
+    const rows = this.#table.appendRuns(list, tid, range, this.#duplicates, this.#shortRows);
     if (rows === 0) return 'empty';
     if (rows >= this.#shortRows) {
       list.count = first;

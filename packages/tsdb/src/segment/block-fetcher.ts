@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { CorruptionError } from '@tdnode/common';
 import { AlignedBytes } from '../codec/aligned-bytes.ts';
-import type { ColumnPlace } from '../codec/column-decoder.ts';
+import type { ColumnLocation } from '../codec/column-decoder.ts';
 import type { PageCache, ReadBuffer } from './page-cache.ts';
 import type { SegmentBytes } from './segment-types.ts';
 
@@ -39,7 +39,7 @@ export class BlockFetcher {
    * Returns the verified bytes of a part of a block, valid until the next fetch of any reader. With
    * `readsMost`, other parts will follow, so the whole block is read now.
    */
-  fetch(block: Omit<Extent, 'crc'>, part: Extent, readsMost: boolean): ColumnPlace {
+  fetch(block: Omit<Extent, 'crc'>, part: Extent, readsMost: boolean): ColumnLocation {
     const { offset, size } = part;
     let buffer = this.#buffer;
     if (buffer?.owner !== this) buffer = this.#buffer = this.#cache.takeBuffer(this);

@@ -36,7 +36,7 @@ export class IndexPage implements BlockPage {
     this.views = { words, doubles, floats: new Float32Array(words.buffer, 0, words.length) };
     this.#blocks = Array.from({ length: entry.blocks });
     this.cached = new CacheEntry(() => {
-      for (const block of this.#blocks) block?.forgetDecoded();
+      for (const block of this.#blocks) block?.evictDecoded();
       onEvict();
     });
     context.cache.charge(this.cached, decodedBytes(entry) - entry.runs * RUN_BYTES);

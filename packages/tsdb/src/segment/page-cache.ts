@@ -76,7 +76,7 @@ export class PageCache {
    * Grows the capacity by the size of an item that is known to be needed again, unless the cache is
    * at most half full or at its limit.
    */
-  makeRoom(bytes: number): void {
+  growFor(bytes: number): void {
     const isTight = this.#entryBytes * 2 > this.#capacityBytes;
     if (isTight && this.#capacityBytes < this.#limitBytes) this.#capacityBytes += bytes;
   }

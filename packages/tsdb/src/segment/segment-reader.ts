@@ -82,7 +82,7 @@ export class SegmentReader implements PagedIndex {
     }
     const entry = this.pages[number]!;
     // The page was evicted while consecutive tables still need it, so the cache is too small.
-    if (number === this.#lastLoaded) this.#context.cache.makeRoom(decodedBytes(entry));
+    if (number === this.#lastLoaded) this.#context.cache.growFor(decodedBytes(entry));
     this.#lastLoaded = number;
     const source = this.#index.readPage(number);
     if (crc32(source.bytes.subarray(0, entry.size)) !== entry.crc)

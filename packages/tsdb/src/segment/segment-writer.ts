@@ -161,9 +161,9 @@ export class SegmentWriter {
       if (isFull || tid === this.#tid || this.#format === 1) this.#close(last);
     }
     const { blocks, runs } = this.#writer.page;
-    const mostRuns = Math.min(PAGE_RUNS_MAX, PAGE_RUNS * (1 + this.#open.size));
+    const maxRuns = Math.min(PAGE_RUNS_MAX, PAGE_RUNS * (1 + this.#open.size));
     const isPageFull =
-      blocks >= PAGE_BLOCKS || runs >= mostRuns || this.#bufferedBytes >= BUFFER_BYTES;
+      blocks >= PAGE_BLOCKS || runs >= maxRuns || this.#bufferedBytes >= BUFFER_BYTES;
     if (isPageFull && this.#format === 2) {
       for (const block of this.#open) this.#close(block);
       this.#writer.endPage();

@@ -13,7 +13,7 @@ import { FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { exampleBlocks } from '../../testdata/example-blocks.ts';
 import { ColumnScratch } from '../codec/column-scratch.ts';
-import { badPlaces } from '../integrity/check.ts';
+import { corruptParts } from '../integrity/check.ts';
 import { SegmentReader } from './segment-reader.ts';
 import { SegmentWriter } from './segment-writer.ts';
 import type {
@@ -111,7 +111,7 @@ test.each(FORMATS.flatMap((format) => ([0, 1, 2] as const).map((comp) => [format
       crc: crc32(fs.readFile(PATH)),
     });
     expect(readAll(reader)).toEqual(blocks.map(sourceBlock));
-    expect(badPlaces(reader)).toEqual([]);
+    expect(corruptParts(reader)).toEqual([]);
     reader.close();
     expect(fs.openPaths).toEqual([]);
   },
@@ -123,7 +123,8 @@ test.each([0, 1, 2] as const)('a byte search finds the strings in a block of com
   for (const block of blocksOf(reader))
     for (const column of columnsOf(block)) {
       const vector = block.readColumn(column, new ColumnScratch());
-      const lacks = (text: string): boolean => block.lacksText(column, Buffer.from(text, 'latin1'));
+      const lacks = (text: string): boolean =>
+        block.lacksString(column, Buffer.from(text, 'latin1'));
       expect(lacks('no such text')).toBe(vector.kind === 'str');
       for (const value of valuesOf(vector, block.rows)) {
         if (typeof value !== 'string') continue;
@@ -149,11 +150,13 @@ test.each([0, 1, 2] as const)(
           const bytes = Buffer.from(String(text), 'latin1');
           const isWanted = (from: Uint8Array, at: number, end: number): boolean =>
             bytes.equals(from.subarray(at, end));
-          const isTold = block.markText(column, isWanted, mask);
-          expect(isTold).toBe(vector.kind === 'str');
-          const wanted = isTold ? values.map((value) => +(value === text)) : mask.subarray(0, rows);
+          const isReported = block.markStrings(column, isWanted, mask);
+          expect(isReported).toBe(vector.kind === 'str');
+          const wanted = isReported
+            ? values.map((value) => +(value === text))
+            : mask.subarray(0, rows);
           expect([...mask], String(text)).toEqual([...wanted, 7]);
-          if (isTold) marked++;
+          if (isReported) marked++;
         }
       }
     expect(marked).toBeGreaterThan(5);
@@ -309,7 +312,7 @@ test.each(FORMATS)(
       });
       let caught: unknown;
       try {
-        caught = badPlaces(SegmentReader.open(fs, PATH))[0]?.error;
+        caught = corruptParts(SegmentReader.open(fs, PATH))[0]?.error;
       } catch (error) {
         caught = error;
       }

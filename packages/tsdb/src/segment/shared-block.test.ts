@@ -8,7 +8,7 @@ import type { Vector } from '@tdnode/common';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { exampleBlocks } from '../../testdata/example-blocks.ts';
-import { badPlaces } from '../integrity/check.ts';
+import { corruptParts } from '../integrity/check.ts';
 import { SegmentReader } from './segment-reader.ts';
 import type { RowSource } from './segment-types.ts';
 import { SegmentWriter, type SegmentWriterOptions } from './segment-writer.ts';
@@ -146,7 +146,7 @@ test('a flipped bit is detected, and exactly the unreadable rows are reported as
       if (error instanceof CorruptionError) continue;
       throw error;
     }
-    const [bad, ...others] = badPlaces(reader);
+    const [bad, ...others] = corruptParts(reader);
     reader.close();
     const within = runs.filter(([tid]) =>
       bad!.parts.some((part) => tid >= part.tidFirst && tid <= part.tidLast),

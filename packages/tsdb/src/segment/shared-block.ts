@@ -69,7 +69,7 @@ class NumberBuffer implements ColumnBuffer {
   }
 }
 
-class TextBuffer implements ColumnBuffer {
+class StringBuffer implements ColumnBuffer {
   #offsets = new Uint32Array(1);
   #nulls = new Uint8Array(0);
   #bytes = new Uint8Array(0);
@@ -189,5 +189,5 @@ export class SharedBlock {
 }
 
 function bufferOf(type: SqlType): ColumnBuffer {
-  return isStringType(type) ? new TextBuffer() : new NumberBuffer(type);
+  return isStringType(type) ? new StringBuffer() : new NumberBuffer(type);
 }

@@ -3,11 +3,16 @@ import { CorruptionError, f64Vector } from '@tdnode/common';
 import type { SqlType, Vector } from '@tdnode/common';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
 import { UnknownEncoding, decodeColumn, inflate, isDeflated } from '../codec/column-decoder.ts';
-import type { ColumnPlace } from '../codec/column-decoder.ts';
+import type { ColumnLocation } from '../codec/column-decoder.ts';
 import { testColumn, type ValueRange } from '../codec/column-range.ts';
 import { ColumnScratch } from '../codec/column-scratch.ts';
-import { sumColumn, type Stretches } from '../codec/column-sums.ts';
-import { lacksText, markText, textNulls, type TextTest } from '../codec/column-text.ts';
+import { sumColumn, type RowRanges } from '../codec/column-sums.ts';
+import {
+  lacksString,
+  markStrings,
+  readStringNulls,
+  type StringPredicate,
+} from '../codec/string-filter.ts';
 import type { BlockFetcher } from './block-fetcher.ts';
 import { readStats, type RecordViews } from './block-records.ts';
 import { findColumn, type Layout } from './layouts.ts';
@@ -37,7 +42,7 @@ export interface FileContext {
   /**
    * The column that was inflated last, because a filter and then its query read the same strings.
    */
-  inflated: (ColumnPlace & { readonly block: StoredBlock; readonly column: number }) | undefined;
+  inflated: (ColumnLocation & { readonly block: StoredBlock; readonly column: number }) | undefined;
 }
 
 /** The index page that describes a block. */
@@ -155,7 +160,7 @@ export class StoredBlock {
       column === TIMES ? f64Vector(this.readTs(work), 0) : this.readColumn(column, work);
     const { copy, bytes } = copyOf(vector, this.rows);
     const { cache } = this.page.context;
-    if (this.#wasEvicted) cache.makeRoom(bytes + VECTOR_BYTES);
+    if (this.#wasEvicted) cache.growFor(bytes + VECTOR_BYTES);
     this.#cached ??= new CacheEntry(() => {
       this.#decoded = undefined;
       this.#wasEvicted = true;
@@ -166,7 +171,7 @@ export class StoredBlock {
   }
 
   /** Takes the decoded columns out of the cache. */
-  forgetDecoded(): void {
+  evictDecoded(): void {
     if (this.#cached !== undefined) this.page.context.cache.evict(this.#cached);
   }
 
@@ -174,45 +179,45 @@ export class StoredBlock {
   readNulls(column: number, scratch: ColumnScratch): Vector {
     const { rows } = this;
     const nullCount = this.#nullCount(column);
-    const place = nullCount > 0 && nullCount < rows ? this.#inflatedPlace(column) : undefined;
-    return textNulls(place, { rows, nullCount }, scratch);
+    const place = nullCount > 0 && nullCount < rows ? this.#locateInflated(column) : undefined;
+    return readStringNulls(place, { rows, nullCount }, scratch);
   }
 
   /** Sets the bits of the rows whose value lies in a range. Returns false if that takes decoding. */
   testColumn(column: number, range: ValueRange, bits: Int32Array): boolean {
-    const { source, at } = this.#place(column);
+    const { source, at } = this.#locate(column);
     const shape = { type: this.#type(column), rows: this.rows, nullCount: this.#nullCount(column) };
     return testColumn(source, at, shape, range, bits);
   }
 
   /** Returns true if it is certain that no value of the column contains this string. */
-  lacksText(column: number, text: Uint8Array): boolean {
-    const { source, at, end } = this.#inflatedPlace(column);
-    return lacksText(source, at, end, { type: this.#type(column) }, text);
+  lacksString(column: number, text: Uint8Array): boolean {
+    const { source, at, end } = this.#locateInflated(column);
+    return lacksString(source, at, end, { type: this.#type(column) }, text);
   }
 
   /** Marks the rows whose string matches. Returns false if this is not a string column. */
-  markText(column: number, isWanted: TextTest, mask: Uint8Array): boolean {
+  markStrings(column: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
     const shape = { type: this.#type(column), rows: this.rows };
-    return markText(this.#inflatedPlace(column), shape, isWanted, mask);
+    return markStrings(this.#locateInflated(column), shape, isWanted, mask);
   }
 
   /** Sums ranges of an integer column. Returns false if that takes decoding. */
-  sumColumn(column: number, stretches: Stretches, sums: Float64Array): boolean {
+  sumColumn(column: number, ranges: RowRanges, sums: Float64Array): boolean {
     const stats = { nullCount: 0, sum: 0, min: 0, max: 0, first: 0, last: 0 };
     if (!this.stats(column, stats) || stats.nullCount > 0) return false;
-    const { source, at } = this.#place(column);
+    const { source, at } = this.#locate(column);
     const { min, max } = stats;
     const shape = { type: this.#type(column), rows: this.rows, nullCount: 0, min, max };
-    return sumColumn(source, at, shape, stretches, sums);
+    return sumColumn(source, at, shape, ranges, sums);
   }
 
   /** Verifies every byte of the block, and returns where it is in memory. */
-  verify(): ColumnPlace {
+  verify(): ColumnLocation {
     this.#readsMost = true;
     this.page.context.inflated = undefined;
-    const { source, at } = this.#place(TIMES);
-    for (let column = 0; column < this.layout.colIds.length; column++) this.#place(column);
+    const { source, at } = this.#locate(TIMES);
+    for (let column = 0; column < this.layout.colIds.length; column++) this.#locate(column);
     return { source, at, end: at + this.size };
   }
 
@@ -228,7 +233,7 @@ export class StoredBlock {
 
   #decode(column: number, wanted: number, scratch: ColumnScratch): Vector {
     const runs = this.isShared ? this.#runLengths() : undefined;
-    const { source, at } = this.#place(column);
+    const { source, at } = this.#locate(column);
     const type = column === TIMES ? timesType(this.tsFirst, this.tsLast) : this.#type(column);
     const nullCount = column === TIMES ? 0 : this.#nullCount(column);
     try {
@@ -245,7 +250,7 @@ export class StoredBlock {
   }
 
   /** The verified bytes of a column. Format 1 has one checksum per block, so all of the block is read. */
-  #place(column: number): ColumnPlace {
+  #locate(column: number): ColumnLocation {
     const { context, parts } = this.page;
     const { words } = this.page.source;
     if (context.inflated?.block === this && context.inflated.column === column)
@@ -263,8 +268,8 @@ export class StoredBlock {
     return context.fetcher.fetch(this, part, this.#readsMost);
   }
 
-  #inflatedPlace(column: number): ColumnPlace {
-    const place = this.#place(column);
+  #locateInflated(column: number): ColumnLocation {
+    const place = this.#locate(column);
     if (!isDeflated(place.source, place.at)) return place;
     const source = inflate(place.source, place.at);
     const inflated = { source, at: 0, end: source.size, block: this, column };

@@ -13,7 +13,7 @@ export interface LostRows {
 }
 
 /** An index page or a block that cannot be read. */
-export interface BadPlace {
+export interface CorruptPart {
   readonly error: unknown;
   readonly page: number;
   /** Undefined: the page itself. */
@@ -25,11 +25,11 @@ export interface BadPlace {
 }
 
 /** Yields the bytes of each page and block that it has read. Errors for which `isDamage` is false are thrown. */
-export function* findBadPlaces(
+export function* findCorruptParts(
   index: PagedIndex,
   isDamage: (error: unknown) => boolean,
-): Generator<number, BadPlace[]> {
-  const bad: BadPlace[] = [];
+): Generator<number, CorruptPart[]> {
+  const bad: CorruptPart[] = [];
   for (const [number, entry] of index.pages.entries()) {
     let page: IndexPage | undefined;
     try {
@@ -56,7 +56,7 @@ export function* findBadPlaces(
 }
 
 /** The index without the pages that cannot be read. */
-export function withoutBadPages(index: PagedIndex, bad: readonly BadPlace[]): PagedIndex {
+export function withoutBadPages(index: PagedIndex, bad: readonly CorruptPart[]): PagedIndex {
   const lost = new Set(bad.flatMap(({ page, block }) => (block === undefined ? [page] : [])));
   const kept = [...index.pages.keys()].filter((number) => !lost.has(number));
   return {

@@ -12,9 +12,9 @@ import {
 /** The delay before a failed job is retried. */
 const RETRY_MS = 1000;
 
-/** The kinds of background job. 'commit' is a flush. */
+/** The kinds of background job. */
 export type JobKind =
-  | 'commit'
+  | 'flush'
   | 'compaction'
   | 'retention'
   | 'checksum'
@@ -40,9 +40,9 @@ export interface BackgroundHost {
   output(): OutputOptions;
   manifest(): Manifest;
   /** The next job, if any. With `onlyFlush`, only a flush or a retention job. */
-  nextJob(onlyCommit: boolean): Job | undefined;
+  nextJob(onlyFlush: boolean): Job | undefined;
   /** Whether a fully written flush may be installed. While false, all background work waits. */
-  mayCommit(): boolean;
+  mayInstallFlush(): boolean;
   /** Called when a job of this kind has made a new manifest durable. */
   install(manifest: Manifest, kind: JobKind): void;
 }
@@ -66,7 +66,7 @@ interface RunningJob {
 export class Background {
   readonly #host: BackgroundHost;
   readonly #installer: ManifestInstaller;
-  #commit: RunningJob | undefined;
+  #flush: RunningJob | undefined;
   /** A compaction or another low-priority job. It is paused while a flush runs. */
   #other: RunningJob | undefined;
   #installing: JobKind | undefined;
@@ -77,9 +77,9 @@ export class Background {
    * The number of flushes since the store was opened, and the duration of the last one from its
    * first step to its manifest.
    */
-  commits = 0;
-  lastCommitMs: number | undefined;
-  #commitStartedAt = 0;
+  flushes = 0;
+  lastFlushMs: number | undefined;
+  #flushStartedAt = 0;
   #isStopped = false;
 
   constructor(host: BackgroundHost, installer: ManifestInstaller) {
@@ -102,7 +102,7 @@ export class Background {
       try {
         if (!this.step(!mayRewrite && !this.isRewriting)) return 'idle';
       } catch (error) {
-        this.#note(error);
+        this.#recordError(error);
         return 'idle';
       }
     } while (clock.monotonic() < deadline);
@@ -113,19 +113,19 @@ export class Background {
    * Runs one step. Returns false if there is nothing to do. On an I/O error, abandons the job and
    * throws.
    */
-  step(onlyCommit: boolean): boolean {
+  step(onlyFlush: boolean): boolean {
     if (this.#isStopped) return false;
     if (this.#installer.isPending) {
       this.#finishInstall();
       return true;
     }
-    this.#commit ??= this.#startCommit();
-    if (this.#commit !== undefined) {
-      if (this.#commit.isWritten && !this.#host.mayCommit()) return false;
-      if (this.#advance(this.#commit)) this.#commit = undefined;
+    this.#flush ??= this.#startFlush();
+    if (this.#flush !== undefined) {
+      if (this.#flush.isWritten && !this.#host.mayInstallFlush()) return false;
+      if (this.#advance(this.#flush)) this.#flush = undefined;
       return true;
     }
-    if (onlyCommit) return false;
+    if (onlyFlush) return false;
     this.#other ??= this.#start(this.#host.nextJob(false));
     if (this.#other === undefined) return false;
     if (this.#advance(this.#other)) this.#other = undefined;
@@ -139,7 +139,7 @@ export class Background {
   stop(): boolean {
     if (this.#isStopped) return false;
     this.#isStopped = true;
-    for (const running of [this.#commit, this.#other])
+    for (const running of [this.#flush, this.#other])
       if (running !== undefined) this.#abandon(running);
     return true;
   }
@@ -159,9 +159,9 @@ export class Background {
     if (this.#other !== undefined) this.#abandon(this.#other);
   }
 
-  #startCommit(): RunningJob | undefined {
+  #startFlush(): RunningJob | undefined {
     const running = this.#start(this.#host.nextJob(true));
-    if (running !== undefined) this.#commitStartedAt = this.#host.clock.monotonic();
+    if (running !== undefined) this.#flushStartedAt = this.#host.clock.monotonic();
     return running;
   }
 
@@ -182,17 +182,17 @@ export class Background {
       if (this.#other !== undefined) this.#abandon(this.#other);
       if (!(error instanceof CorruptionError)) throw error;
       running.job.onCorruption(error);
-      this.#note(error);
+      this.#recordError(error);
       return true;
     }
-    if (running.job.kind === 'commit' && !this.#host.mayCommit()) return false;
+    if (running.job.kind === 'flush' && !this.#host.mayInstallFlush()) return false;
     try {
       this.#installer.begin(
         applyEdit(this.#host.manifest(), running.job.edit(running.output.entries)),
       );
     } catch (error) {
       this.#forget(running);
-      if (!this.#installer.mayBeNamed) running.output.abandon();
+      if (!this.#installer.mayBeInstalled) running.output.abandon();
       throw error;
     }
     this.#installing = running.job.kind;
@@ -208,7 +208,7 @@ export class Background {
   }
 
   #forget(running: RunningJob): void {
-    if (this.#commit === running) this.#commit = undefined;
+    if (this.#flush === running) this.#flush = undefined;
     if (this.#other === running) this.#other = undefined;
   }
 
@@ -216,9 +216,9 @@ export class Background {
     const kind = this.#installing!;
     const manifest = this.#installer.finish()!;
     this.lastError = undefined;
-    if (kind === 'commit') {
-      this.commits++;
-      this.lastCommitMs = this.#host.clock.monotonic() - this.#commitStartedAt;
+    if (kind === 'flush') {
+      this.flushes++;
+      this.lastFlushMs = this.#host.clock.monotonic() - this.#flushStartedAt;
     }
     this.#host.install(manifest, kind);
   }
@@ -227,7 +227,7 @@ export class Background {
    * Records an I/O or corruption error and schedules a retry. Rethrows any other error, which is a
    * bug.
    */
-  #note(error: unknown): void {
+  #recordError(error: unknown): void {
     if (!isIoError(error) && !(error instanceof CorruptionError)) throw error;
     this.lastError = error.message;
     this.#retryAt = this.#host.clock.monotonic() + RETRY_MS;

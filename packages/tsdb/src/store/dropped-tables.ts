@@ -29,10 +29,10 @@ export class DroppedTables {
    * Called after a manifest is installed. Forgets the drops that it covers but does not list,
    * because those tables have no rows left.
    */
-  keepNamed(named: readonly number[], committedVersion: number): void {
-    const kept = new Set(named);
+  retainListed(listed: readonly number[], flushedVersion: number): void {
+    const kept = new Set(listed);
     for (const [tid, dropped] of this.#versions) {
-      if (dropped <= committedVersion && !kept.has(tid)) this.#versions.delete(tid);
+      if (dropped <= flushedVersion && !kept.has(tid)) this.#versions.delete(tid);
     }
   }
 }

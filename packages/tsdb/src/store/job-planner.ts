@@ -29,7 +29,7 @@ export interface PlannerHost {
   /** The `seq` of each file whose partition's expiry can no longer be rolled back. */
   readonly removable: readonly number[];
   /** The frozen memtable, if it may be flushed now. */
-  readonly committable: FrozenTable | undefined;
+  readonly flushable: FrozenTable | undefined;
   /** Whether an unflushed drop may still be rolled back. If so, no compaction may omit its rows. */
   readonly hasUndoableDrop: boolean;
 }
@@ -43,7 +43,7 @@ export class JobPlanner {
   /** Partitions with a corrupt file: not compacted until it is salvaged or the store is opened again. */
   readonly #uncompactable = new Set<number>();
   /** Files whose checksum job has been started. */
-  readonly #summed = new Set<number>();
+  readonly #checksummed = new Set<number>();
   /** The compactions that are due, and the files that they were planned for. */
   #planned: { readonly files: FileSet; readonly plans: readonly SegmentEntry[][] } | undefined;
   /** Files with a lower `seq` are to be rewritten because of `compactAll`. */
@@ -91,11 +91,11 @@ export class JobPlanner {
     return this.#plans.some((plan) => plan.length >= BEHIND_FILES);
   }
 
-  next(onlyCommit: boolean): Job | undefined {
-    const { committable, removable, context } = this.#host;
+  next(onlyFlush: boolean): Job | undefined {
+    const { flushable, removable, context } = this.#host;
     if (removable.length > 0) return retentionJob(context, removable);
-    if (committable !== undefined) return flushJob(context, committable);
-    if (onlyCommit) return undefined;
+    if (flushable !== undefined) return flushJob(context, flushable);
+    if (onlyFlush) return undefined;
     return this.#host.healer.nextJob() ?? this.#nextCompaction() ?? this.#nextChecksum();
   }
 
@@ -105,11 +105,11 @@ export class JobPlanner {
   #nextChecksum(): Job | undefined {
     const { context } = this.#host;
     const { segments } = context.files.manifest;
-    const entry = segments.find(({ info, seq }) => info.crc === 0 && !this.#summed.has(seq));
-    const file = context.files.named.find((one) => one.entry.seq === entry?.seq);
+    const entry = segments.find(({ info, seq }) => info.crc === 0 && !this.#checksummed.has(seq));
+    const file = context.files.allFiles.find((one) => one.entry.seq === entry?.seq);
     if (file === undefined) return undefined;
-    this.#summed.add(file.entry.seq);
-    return checksumJob(context, file, (error) => this.#host.healer.note(error));
+    this.#checksummed.add(file.entry.seq);
+    return checksumJob(context, file, (error) => this.#host.healer.reportCorruption(error));
   }
 
   #nextCompaction(): Job | undefined {
@@ -124,7 +124,7 @@ export class JobPlanner {
     return compactionJob(context, sources, (error) => {
       this.#uncompactable.add(plan[0]!.partition);
       this.#planned = undefined;
-      this.#host.healer.note(error);
+      this.#host.healer.reportCorruption(error);
     });
   }
 
@@ -137,14 +137,14 @@ export class JobPlanner {
 
   #plan(): SegmentEntry[][] {
     const { tombstones, files, sizes } = this.#host.context;
-    const { committedVersion } = files.manifest;
+    const { flushedVersion } = files.manifest;
     const entries = files.files
       .map(({ entry }) => entry)
       .filter(({ partition }) => !this.#uncompactable.has(partition));
     const mergeable = this.#mergeable();
     return [
       ...this.#planRequested(),
-      ...tombstones.touched(entries, committedVersion).map((one) => [one]),
+      ...tombstones.touched(entries, flushedVersion).map((one) => [one]),
       ...planCompactions(mergeable, sizes),
       ...mergeable.filter(({ seq }) => this.#oldFormat.has(seq)).map((one) => [one]),
     ];
@@ -180,7 +180,7 @@ export class JobPlanner {
         this.#planned = undefined;
       } catch (error) {
         if (!(error instanceof CorruptionError)) throw error;
-        this.#host.healer.note(error);
+        this.#host.healer.reportCorruption(error);
       }
     }
   }

@@ -3,11 +3,11 @@ import type { Column, CorruptionError } from '@tdnode/common';
 import { planFlush } from '../flush/plan.ts';
 import { runFlush } from '../flush/run.ts';
 import { runCompaction, type CompactionInput } from '../compact/run.ts';
-import type { Repeats } from '../cursor/repeats.ts';
+import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import { BlockScratch, type ScratchPool } from '../cursor/scratch.ts';
 import { mayHaveRun, type FileSet } from '../manifest/file-set.ts';
 import type { Hole, SegmentEntry, TimeRange, Tombstone } from '../manifest/manifest.ts';
-import type { TimeState } from '../retention/believed-time.ts';
+import type { RetentionClockState } from '../retention/retention-clock.ts';
 import { runChecksum } from '../manifest/pinned-segments.ts';
 import type { IndexedFile, SegmentFile } from '../manifest/segment-file.ts';
 import type { MemTable } from '../memtable/memtable.ts';
@@ -31,9 +31,9 @@ export interface JobContext {
   readonly dropped: DroppedTables;
   readonly tombstones: Tombstones;
   /** The retention clock's state, to be saved in the manifest. */
-  readonly time: TimeState | undefined;
+  readonly time: RetentionClockState | undefined;
   readonly scratches: ScratchPool;
-  readonly repeats: Repeats;
+  readonly duplicates: DuplicatePolicy;
   readonly sizes: BlockSizes;
   /** The format of new files. */
   readonly format: SegmentFormat;
@@ -42,7 +42,7 @@ export interface JobContext {
   /**
    * Allocates `count` consecutive segment numbers and returns the first. Numbers are never reused.
    */
-  readonly takeSeqs: (count: number) => number;
+  readonly allocateSeqs: (count: number) => number;
   /** The next segment number to be allocated. */
   readonly nextSeq: number;
   /** No rows were deleted after this version. */
@@ -61,14 +61,14 @@ export interface RewriteRules {
 /** Writes a frozen memtable to segment files. */
 export function flushJob(context: JobContext, { table, upTo }: FrozenTable): Job {
   const partitions = table.partitions();
-  const steps = planFlush(partitions, context.takeSeqs(partitions.length), context.span);
-  const { columnsOf, repeats } = context;
+  const steps = planFlush(partitions, context.allocateSeqs(partitions.length), context.span);
+  const { columnsOf, duplicates } = context;
   const scratch = new BlockScratch();
   return {
-    kind: 'commit',
-    run: (output) => runFlush({ table, upTo, steps, columnsOf, repeats, scratch }, output),
+    kind: 'flush',
+    run: (output) => runFlush({ table, upTo, steps, columnsOf, duplicates, scratch }, output),
     edit: (added) => ({
-      committedVersion: upTo,
+      flushedVersion: upTo,
       droppedTids: context.dropped.upTo(upTo),
       tombstones: context.tombstones.upTo(upTo, context.files.manifest.segments),
       time: context.time,
@@ -94,22 +94,22 @@ export function compactionJob(
     narrow: (ranges) => ranges,
   },
 ): Job {
-  const { repeats, scratches, tombstones } = context;
+  const { duplicates, scratches, tombstones } = context;
   const removed = sources.map((file) => file.entry.seq);
   // Unflushed deletes may be rolled back, so their rows must be kept.
-  const { committedVersion } = context.files.manifest;
-  const unheeded = context.tombstones.after(committedVersion);
-  const seq = context.takeSeqs(1);
+  const { flushedVersion } = context.files.manifest;
+  const unapplied = context.tombstones.after(flushedVersion);
+  const seq = context.allocateSeqs(1);
   const input = {
     files: sources,
     seq,
     columnsOf,
-    repeats,
+    duplicates,
     scratches,
     visible: (file: SegmentEntry, tid: number) =>
       narrow(
         tombstones.has(tid)
-          ? tombstones.visible(file, tid, ALL_TIMES, committedVersion)
+          ? tombstones.visible(file, tid, ALL_TIMES, flushedVersion)
           : NOTHING_HIDDEN,
         tid,
       ),
@@ -118,7 +118,7 @@ export function compactionJob(
     kind: 'compaction',
     run: (output) => runCompaction(input, output),
     edit: (added) => {
-      context.tombstones.hideAlso(unheeded, seq);
+      context.tombstones.extendTo(unapplied, seq);
       return {
         droppedTids: droppedLeft(context, new Set(removed)),
         tombstones: tombstonesLeft(context, removed, added),
@@ -187,13 +187,13 @@ function tombstonesLeft(
   added: readonly SegmentEntry[],
 ): Tombstone[] {
   const others = manifest.segments.filter((entry) => !removed.includes(entry.seq));
-  return tombstones.upTo(manifest.committedVersion, [...others, ...added]);
+  return tombstones.upTo(manifest.flushedVersion, [...others, ...added]);
 }
 
 /**
  * With more dropped tables than this, only the files' tid ranges are checked, not their indexes.
  */
-const LOOKED_UP_MAX = 10_000;
+const MAX_INDEX_LOOKUPS = 10_000;
 
 /**
  * The dropped tables that may have rows in the files other than `removed`. The job's output has
@@ -205,7 +205,7 @@ function droppedLeft(context: JobContext, removed: ReadonlySet<number>): number[
   return tids.filter((tid) =>
     others.some((file) => {
       if (!file.mayHold(tid, -Infinity, Infinity)) return false;
-      if (tids.length > LOOKED_UP_MAX || !file.isIndexed) return true;
+      if (tids.length > MAX_INDEX_LOOKUPS || !file.isIndexed) return true;
       return mayHaveRun(file, tid, ALL_TIMES);
     }),
   );

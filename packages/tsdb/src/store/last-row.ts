@@ -12,14 +12,14 @@ import {
   type Vector,
 } from '@tdnode/common';
 import { TIME_COL_ID } from '../cursor/blocks.ts';
-import type { Repeats } from '../cursor/repeats.ts';
+import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { LastRow } from '../cursor/scan.ts';
 import type { BlockScratch } from '../cursor/scratch.ts';
 import { nullVector } from '../cursor/vectors.ts';
 import type { FileSet } from '../manifest/file-set.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import { gatherColumn, numberAt } from '../memtable/gather.ts';
-import type { MemTable, RowPlace } from '../memtable/memtable.ts';
+import type { MemTable, RowLocation } from '../memtable/memtable.ts';
 import type { RunRange } from '../memtable/run-list.ts';
 import { CacheEntry, type PageCache } from '../segment/page-cache.ts';
 import type { BlockStats } from '../segment/segment-types.ts';
@@ -38,7 +38,7 @@ interface FileRow {
   readonly tid: number;
   readonly columns: Map<number, Vector>;
   /** Whether another file has a row with the same timestamp. */
-  readonly isRepeated: boolean;
+  readonly isDuplicate: boolean;
 }
 
 /**
@@ -52,7 +52,7 @@ class LastRowColumns {
   numbers: readonly F64Vector[] = [];
 
   /** Rebuilds the arrays, unless the columns are the same as for the previous table. */
-  turnTo(colIds: readonly number[], columns: readonly Column[]): void {
+  prepare(colIds: readonly number[], columns: readonly Column[]): void {
     if (colIds === this.#colIds && columns === this.#columns) return;
     this.#colIds = colIds;
     this.#columns = columns;
@@ -66,7 +66,7 @@ class LastRowColumns {
 /** Caches each table's newest row in the segment files, by tid. */
 export class LastRowCache {
   readonly #rows = new Map<number, FileRow | null>();
-  readonly #asked = new LastRowColumns();
+  readonly #requested = new LastRowColumns();
   readonly #cache: PageCache;
   readonly #entry = new CacheEntry(() => this.#rows.clear());
 
@@ -82,32 +82,32 @@ export class LastRowCache {
   /** Charges memory to the page cache, growing it so that index pages are not evicted. */
   charge(bytes: number): void {
     if (this.#entry.bytes > this.#cache.limitBytes * CACHE_SHARE) this.clear();
-    this.#cache.makeRoom(bytes);
+    this.#cache.growFor(bytes);
     this.#cache.charge(this.#entry, bytes);
   }
 
   /** Prepares the requested `colIds` for a table with these `columns`. */
   columns(colIds: readonly number[], columns: readonly Column[]): LastRowColumns {
-    this.#asked.turnTo(colIds, columns);
-    return this.#asked;
+    this.#requested.prepare(colIds, columns);
+    return this.#requested;
   }
 
   /**
    * Returns a table's newest row in the files. Among duplicates it picks the newest file for
    * 'last', and the oldest otherwise.
    */
-  find(files: FileSet, tid: number, repeats: Repeats): FileRow | null {
+  find(files: FileSet, tid: number, duplicates: DuplicatePolicy): FileRow | null {
     const known = this.#rows.get(tid);
     this.#entry.isUsed = true;
     if (known !== undefined) return known;
-    const found = newestInFiles(files, tid, repeats);
+    const found = newestInFiles(files, tid, duplicates);
     this.charge(ROW_BYTES);
     this.#rows.set(tid, found);
     return found;
   }
 }
 
-function newestInFiles(set: FileSet, tid: number, repeats: Repeats): FileRow | null {
+function newestInFiles(set: FileSet, tid: number, duplicates: DuplicatePolicy): FileRow | null {
   let best: FileRow | null = null;
   let bestPartition = 0;
   for (let i = set.files.length - 1; i >= 0; i--) {
@@ -117,9 +117,9 @@ function newestInFiles(set: FileSet, tid: number, repeats: Repeats): FileRow | n
     const ts = newestRun(file, tid)?.tsLast;
     if (ts === undefined) continue;
     // The loop visits files newest first.
-    const isRepeated: boolean = best !== null && ts === best.ts;
-    if (best !== null && (ts < best.ts || (isRepeated && repeats === 'last'))) continue;
-    best = { ts, file, tid, columns: new Map(), isRepeated };
+    const isDuplicate: boolean = best !== null && ts === best.ts;
+    if (best !== null && (ts < best.ts || (isDuplicate && duplicates === 'last'))) continue;
+    best = { ts, file, tid, columns: new Map(), isDuplicate };
     bestPartition = file.entry.partition;
   }
   return best;
@@ -189,7 +189,7 @@ export interface LastRowSources {
   /** The memtables, oldest first. */
   readonly tables: readonly MemTable[];
   readonly cache: LastRowCache;
-  readonly repeats: Repeats;
+  readonly duplicates: DuplicatePolicy;
   readonly scratch: BlockScratch;
 }
 
@@ -204,29 +204,29 @@ export function findLastRow(
   colIds: readonly number[],
   columns: readonly Column[],
 ): LastRow | null | undefined {
-  const { files, cache, repeats, scratch } = sources;
+  const { files, cache, duplicates, scratch } = sources;
   const { types, numbers } = cache.columns(colIds, columns);
-  const inFiles = cache.find(files, tid, repeats);
-  let best: { readonly table: MemTable; readonly place: RowPlace } | undefined;
+  const inFiles = cache.find(files, tid, duplicates);
+  let best: { readonly table: MemTable; readonly location: RowLocation } | undefined;
   let ts = inFiles?.ts ?? -Infinity;
-  let isRepeated = inFiles?.isRepeated === true;
+  let isDuplicate = inFiles?.isDuplicate === true;
   for (const table of sources.tables) {
-    const place = table.newest(tid, repeats);
-    if (place === undefined || place.ts < ts) continue;
-    isRepeated = place.isRepeated || place.ts === ts;
-    if (repeats === 'first' && place.ts === ts) continue;
-    best = { table, place };
-    ts = place.ts;
+    const location = table.newest(tid, duplicates);
+    if (location === undefined || location.ts < ts) continue;
+    isDuplicate = location.isDuplicate || location.ts === ts;
+    if (duplicates === 'first' && location.ts === ts) continue;
+    best = { table, location };
+    ts = location.ts;
   }
-  if (isRepeated && repeats === 'merged') return undefined;
+  if (isDuplicate && duplicates === 'merged') return undefined;
   if (best !== undefined) {
-    const { place } = best;
+    const { location } = best;
     const { pool } = best.table;
     const found = colIds.map((colId, i): Vector => {
       const column = { type: types[i]!, indexOf: pool.locate(colId) };
-      const number = numberAt(pool, place, column);
+      const number = numberAt(pool, location, column);
       if (number === undefined)
-        return ownedRow(gatherColumn(pool, oneRow(place), column, 1, scratch.column(0)), 0);
+        return ownedRow(gatherColumn(pool, oneRow(location), column, 1, scratch.column(0)), 0);
       const vector = numbers[i]!;
       vector.data[0] = number;
       return vector;
@@ -237,7 +237,7 @@ export function findLastRow(
   return { ts, columns: colIds.map((colId, i) => fileValue(inFiles, colId, types[i]!, sources)) };
 }
 
-function oneRow({ group, row }: RowPlace): RunRange {
+function oneRow({ group, row }: RowLocation): RunRange {
   return {
     group: Int32Array.of(group),
     from: Int32Array.of(row),

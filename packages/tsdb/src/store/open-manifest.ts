@@ -2,10 +2,10 @@
  * Recovers a store's folder at startup: reads the manifest and cleans up the files that it does not
  * list.
  */
-import { checkNamed, readManifest, removeOrphans } from '../manifest/manifest-file.ts';
+import { checkSegmentsExist, readManifest, removeOrphans } from '../manifest/manifest-file.ts';
 import { segmentName, type Manifest } from '../manifest/manifest.ts';
 import { removedFiles } from '../retention/removed-files.ts';
-import { returnFolder, takeReturned } from '../retention/returned-files.ts';
+import { restoreFolder, restoreExpiredFiles } from '../retention/restore-expired.ts';
 import type { StoreOptions } from './options.ts';
 
 /**
@@ -18,13 +18,13 @@ export function openManifest(options: StoreOptions): Manifest {
   fs.syncFolder(dir);
   const manifest = readManifest(fs, dir);
   const names = new Set(manifest.segments.map(({ partition, seq }) => segmentName(partition, seq)));
-  if (options.toleratesMissing !== true) checkNamed(fs, dir, names);
+  if (options.toleratesMissing !== true) checkSegmentsExist(fs, dir, names);
   const partitions = new Set(manifest.segments.map(({ partition }) => partition));
   const trash = removedFiles(options);
-  const isReturning = fs.exists(returnFolder(dir));
+  const isReturning = fs.exists(restoreFolder(dir));
   const dispose = (path: string): void => {
     const name = path.slice(dir.length + 1);
-    if (isReturning) fs.rename(path, `${returnFolder(dir)}/${name}`);
+    if (isReturning) fs.rename(path, `${restoreFolder(dir)}/${name}`);
     // The process was killed after a manifest dropped this partition, but before its files moved to
     // the trash.
     else if (!partitions.has(Number.parseInt(name, 10))) trash.put(path);
@@ -33,5 +33,5 @@ export function openManifest(options: StoreOptions): Manifest {
   for (const name of removeOrphans(fs, dir, names, dispose)) {
     logger.info('TDB', `${dir}: ${name} was never finished or is superseded, removed`);
   }
-  return takeReturned(options, manifest);
+  return restoreExpiredFiles(options, manifest);
 }

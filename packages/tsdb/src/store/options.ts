@@ -40,14 +40,14 @@ export interface StoreStats {
   readonly fileRows: number;
   /** Bytes of the files that compaction has yet to rewrite. */
   readonly compactionBacklog: number;
-  readonly committedVersion: number;
+  readonly flushedVersion: number;
   /** The error of the last failed background job. It is cleared when a job succeeds. */
   readonly lastError: string | undefined;
   /** The number of flushes since the store was opened. */
-  readonly commits: number;
+  readonly flushes: number;
   /**
    * The duration of the last flush, from its first step to its manifest. Undefined before the
    * first.
    */
-  readonly lastCommitMs: number | undefined;
+  readonly lastFlushMs: number | undefined;
 }

@@ -130,7 +130,7 @@ function scan(store, tids, colIds, what) {
 
 /** Appends `total` rows, flushing in slices between appends as a vnode would. */
 function ingest(store, tids, rowsEach, groupTids, total) {
-  let version = store.committedVersion;
+  let version = store.flushedVersion;
   let appendMs = 0;
   let sliceMs = 0;
   let worstSliceMs = 0;
@@ -143,7 +143,7 @@ function ingest(store, tids, rowsEach, groupTids, total) {
       for (const group of readSubmit(payload))
         store.append(++version, group, Uint32Array.from(part));
       appendMs += performance.now() - began;
-      if (store.wantsCommit()) store.beginCommit();
+      if (store.wantsFlush()) store.beginFlush();
       const slice = performance.now();
       store.runSlice(slice + 2);
       const took = performance.now() - slice;
@@ -157,7 +157,7 @@ function ingest(store, tids, rowsEach, groupTids, total) {
   sliceMs += cpuMs() - rest;
   const { fileRows, fileBytes, files } = store.stats();
   console.log(
-    `  append ${rate(total, appendMs)}; commit ${((sliceMs / total) * 1e3).toFixed(3)} s/M rows, worst slice ${worstSliceMs.toFixed(1)} ms`,
+    `  append ${rate(total, appendMs)}; flush ${((sliceMs / total) * 1e3).toFixed(3)} s/M rows, worst slice ${worstSliceMs.toFixed(1)} ms`,
   );
   console.log(
     `  ${files} files, ${fileRows} rows, ${(fileBytes / fileRows).toFixed(2)} B/row; rss ${(rss / 2 ** 20).toFixed(0)} MiB`,
@@ -188,7 +188,7 @@ try {
   scan(hundred, range(100), [2, 3, 4], 'memory, 3 columns');
   const before = cpuMs();
   hundred.flush();
-  console.log(`  commit ${(cpuMs() - before).toFixed(0)} ms`);
+  console.log(`  flush ${(cpuMs() - before).toFixed(0)} ms`);
   hundred.close();
   console.log('many tables: 100 k tables, 10 rows each, by 100 tables a group');
   const many = open('many');

@@ -40,7 +40,7 @@ function settle(model: StoreModel): void {
 }
 
 /** Writes and flushes a few times, compacts, drops a table and expires a partition. */
-function scenario(model: StoreModel, onCommitted: (version: number) => void): void {
+function scenario(model: StoreModel, onFlushed: (version: number) => void): void {
   for (let n = 0; n < 6; n++) {
     model.write(roundOf(n));
     if (n === 1)
@@ -52,9 +52,9 @@ function scenario(model: StoreModel, onCommitted: (version: number) => void): vo
     if (n === 3) model.drop(4);
     if (n === 3)
       model.write({ columns: [], segments: [{ tid: 6, rows: [{ ts: BASE, values: [] }] }] });
-    model.store.beginCommit();
+    model.store.beginFlush();
     settle(model);
-    onCommitted(model.store.committedVersion);
+    onFlushed(model.store.flushedVersion);
     if (n === 3) model.columns = columns.slice(0, 2);
   }
 }
@@ -95,10 +95,10 @@ test.each(['drop', 'keep', 'random'] as const)(
       const disk = newDisk();
       const fs = new FaultyFileSystem(disk);
       const model = newModel(fs, new ManualClock(BASE));
-      let committed = 0;
+      let flushed = 0;
       fs.stopAfter(stop - fs.operations);
       try {
-        scenario(model, (version) => (committed = version));
+        scenario(model, (version) => (flushed = version));
       } catch (error) {
         if (!(error instanceof CrashError)) throw error;
       }
@@ -109,7 +109,7 @@ test.each(['drop', 'keep', 'random'] as const)(
       expect(
         after.list('/v/tsdb').filter((name) => !['manifest', 'removed'].includes(name)),
       ).toHaveLength(named);
-      expect(model.store.committedVersion, `stopped at ${stop}`).toBeGreaterThanOrEqual(committed);
+      expect(model.store.flushedVersion, `stopped at ${stop}`).toBeGreaterThanOrEqual(flushed);
       checkAll(model);
       model.store.flush();
       settle(model);
@@ -140,11 +140,11 @@ test.each(operations)('a failing %s loses nothing and is retried', (operation) =
     fs.heal();
     clock.advance(1000);
     settle(model);
-    model.store.beginCommit();
+    model.store.beginFlush();
     settle(model);
     checkAll(model);
     expect(model.store.memoryBytes).toBe(0);
-    expect(model.store.committedVersion).toBe(model.log.length);
+    expect(model.store.flushedVersion).toBe(model.log.length);
     expect(model.store.stats().lastError).toBeUndefined();
     model.store.close();
     model.reopen(disk.crash({ data: 'drop', names: 'drop' }));

@@ -308,19 +308,19 @@ function checkLast(
 }
 
 function isUndoable({ store }: StoreModel): boolean {
-  return store.commitLimit !== Infinity;
+  return store.flushLimit !== Infinity;
 }
 
 /** Makes all versions so far final, so that they cannot be rolled back. */
 function makeFinal(model: StoreModel): void {
-  if (isUndoable(model)) model.store.commitLimit = model.log.length;
+  if (isUndoable(model)) model.store.flushLimit = model.log.length;
 }
 
 /** Reopens the store and restores its flush limit. */
 function keepingLimit(model: StoreModel, reopen: () => void): void {
-  const { commitLimit } = model.store;
+  const { flushLimit } = model.store;
   reopen();
-  model.store.commitLimit = commitLimit;
+  model.store.flushLimit = flushLimit;
 }
 
 function run(model: StoreModel, op: Operation, held: Reading[]): void {
@@ -332,14 +332,14 @@ function run(model: StoreModel, op: Operation, held: Reading[]): void {
       return;
     }
     case 'begin':
-      return void store.beginCommit();
+      return void store.beginFlush();
     case 'steps':
       for (let i = 0; i < op.count; i++) store.runSlice(clock.monotonic());
       return;
     case 'flush':
       makeFinal(model);
       store.flush();
-      expect(store.committedVersion).toBe(model.log.length);
+      expect(store.flushedVersion).toBe(model.log.length);
       return;
     case 'settle':
       while (store.runSlice(clock.monotonic()) === 'more');
@@ -362,7 +362,7 @@ function run(model: StoreModel, op: Operation, held: Reading[]): void {
     case 'undo': {
       if (!isUndoable(model)) return;
       while (held.length > 0) held.pop()!.cursor.close();
-      return keepingLimit(model, () => model.undoTo(store.commitLimit));
+      return keepingLimit(model, () => model.undoTo(store.flushLimit));
     }
     case 'drop':
       if (!model.dropped.has(op.tid)) model.drop(op.tid);
@@ -401,7 +401,7 @@ test.each([
   [0, 'undone', 0],
   [1, 'undone', 0],
   [2, 'undone', 0],
-])('update %i, writes are %s: reads like a plain map of rows', (update, _, commitLimit) => {
+])('update %i, writes are %s: reads like a plain map of rows', (update, _, flushLimit) => {
   let compactions = 0;
   fc.assert(
     fc.property(fc.array(operation, { minLength: 1, maxLength: 80, size: 'max' }), (operations) => {
@@ -413,7 +413,7 @@ test.each([
       fs.makeFolder('/v');
       const model = new StoreModel(fs, new ManualClock(BASE), { ...testOptions, update }, columns);
       const held: Reading[] = [];
-      model.store.commitLimit = commitLimit;
+      model.store.flushLimit = flushLimit;
       for (const op of operations) run(model, op, held);
       while (held.length > 0) checkRead(held.pop()!);
       checkAll(model);
@@ -429,7 +429,7 @@ test.each([
       assertNothingOpen(fs);
       compactions += model.compactions;
     }),
-    { numRuns: (commitLimit === Infinity ? 50 : 20) * RUNS_FACTOR, seed: 42 },
+    { numRuns: (flushLimit === Infinity ? 50 : 20) * RUNS_FACTOR, seed: 42 },
   );
   expect(compactions).toBeGreaterThan(10);
 });

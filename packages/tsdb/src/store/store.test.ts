@@ -35,20 +35,20 @@ const everything = (model: StoreModel, descending = false) =>
 
 test('a flush is due when the memtable reaches a third of the memory, or after ten minutes', () => {
   const { model, clock } = newModel({ ...testOptions, cache: 1, blocks: 3 });
-  expect(model.store.wantsCommit()).toBe(false);
+  expect(model.store.wantsFlush()).toBe(false);
   model.write(rowsAt(1, [BASE]));
-  expect(model.store.wantsCommit()).toBe(false);
+  expect(model.store.wantsFlush()).toBe(false);
   clock.advance(10 * 60_000 + 1);
-  expect(model.store.wantsCommit()).toBe(true);
+  expect(model.store.wantsFlush()).toBe(true);
   model.store.flush();
-  expect(model.store.wantsCommit()).toBe(false);
+  expect(model.store.wantsFlush()).toBe(false);
   const times = Array.from({ length: 100_000 }, (_, i) => BASE + 1 + i);
   model.write(rowsAt(1, times));
   expect(model.store.memoryBytes).toBeGreaterThan(2 ** 20);
-  expect(model.store.wantsCommit()).toBe(true);
-  expect(model.store.beginCommit()).toBe(true);
-  expect(model.store.wantsCommit()).toBe(false);
-  expect(model.store.beginCommit()).toBe(false);
+  expect(model.store.wantsFlush()).toBe(true);
+  expect(model.store.beginFlush()).toBe(true);
+  expect(model.store.wantsFlush()).toBe(false);
+  expect(model.store.beginFlush()).toBe(false);
 });
 
 const timesOf = (cursor: BlockCursor): number[] =>
@@ -68,7 +68,7 @@ test('expired partitions are hidden from new readers only, and their files move 
   model.expire(17_999);
   expect(timesOf(everything(model))).toEqual([BASE, BASE + DAY]);
   expect(store.partitionsBefore(BASE)).toEqual([]);
-  expect(store.wantsCommit()).toBe(true);
+  expect(store.wantsFlush()).toBe(true);
   store.flush();
   expect(store.stats().files).toBe(2);
   expect(disk.exists('/v/tsdb/removed')).toBe(false);
@@ -203,7 +203,7 @@ test('on a full disk, retention frees space for a flush', () => {
   model.write(rowsAt(1, [BASE + DAY]));
   model.expire(17_999);
   fs.fail({ operation: 'write', code: 'ENOSPC', times: 1000, pathPart: '.seg' });
-  model.store.beginCommit();
+  model.store.beginFlush();
   while (model.store.runSlice(0) === 'more');
   clock.advance(1000);
   while (model.store.runSlice(0) === 'more');
@@ -223,9 +223,9 @@ function frozen(steps: number): { model: StoreModel; version: number } {
   const { model } = newModel();
   model.write(rowsAt(1, [BASE, BASE + DAY]));
   const version = model.log.length;
-  model.store.commitLimit = 0;
-  model.store.beginCommit();
-  model.store.commitLimit = version;
+  model.store.flushLimit = 0;
+  model.store.beginFlush();
+  model.store.flushLimit = version;
   for (let i = 0; i < steps; i++) model.store.runSlice(-Infinity);
   return { model, version };
 }
@@ -242,15 +242,15 @@ test.each(['delete', 'drop'] as const)(
     let waited = 0;
     for (let steps = 0; steps < 4; steps++) {
       const { model, version } = frozen(steps);
-      if (model.store.committedVersion === version) break;
+      if (model.store.flushedVersion === version) break;
       removals[kind](model, version + 1);
       while (model.store.runSlice(Infinity) === 'more');
-      expect(model.store.commitNeeds).toBe(version + 1);
-      expect(model.store.committedVersion, `${steps} steps`).toBe(0);
-      model.store.commitLimit = version + 1;
+      expect(model.store.flushNeeds).toBe(version + 1);
+      expect(model.store.flushedVersion, `${steps} steps`).toBe(0);
+      model.store.flushLimit = version + 1;
       while (model.store.runSlice(Infinity) === 'more');
-      expect(model.store.committedVersion).toBe(version);
-      expect(model.store.commitNeeds).toBe(0);
+      expect(model.store.flushedVersion).toBe(version);
+      expect(model.store.flushNeeds).toBe(0);
       waited++;
     }
     expect(waited).toBeGreaterThan(1);
@@ -272,12 +272,12 @@ test('a drop that may be rolled back abandons the running compaction and prevent
       model.write(rowsAt(2, [BASE + i]));
       model.store.flush();
     }
-    const { committedVersion } = model.store;
-    model.store.commitLimit = committedVersion;
+    const { flushedVersion } = model.store;
+    model.store.flushLimit = flushedVersion;
     model.store.compact();
     for (let i = 0; i < steps; i++) model.store.runSlice(-Infinity);
     if (model.store.stats().files < 4) break;
-    model.store.dropTables(committedVersion + 1, [2]);
+    model.store.dropTables(flushedVersion + 1, [2]);
     while (model.store.runSlice(Infinity) === 'more');
     model.store.close();
     model.reopen();
@@ -289,7 +289,7 @@ test('a drop that may be rolled back abandons the running compaction and prevent
 });
 
 /** Four files of one partition, with ten rows each, that a compaction will merge. */
-function fourFiles(): { model: StoreModel; committed: number } {
+function fourFiles(): { model: StoreModel; flushed: number } {
   const { model } = newModel();
   for (let file = 0; file < 4; file++) {
     model.write(
@@ -300,7 +300,7 @@ function fourFiles(): { model: StoreModel; committed: number } {
     );
     model.store.flush();
   }
-  return { model, committed: model.store.committedVersion };
+  return { model, flushed: model.store.flushedVersion };
 }
 
 const rowsNow = (model: StoreModel): number[] =>
@@ -311,8 +311,8 @@ const rowsNow = (model: StoreModel): number[] =>
 test('a delete that is pending during a compaction can still be rolled back or made final', () => {
   for (const isFinal of [false, true]) {
     for (let steps = 0; steps < 8; steps++) {
-      const { model, committed } = fourFiles();
-      model.store.commitLimit = committed;
+      const { model, flushed } = fourFiles();
+      model.store.flushLimit = flushed;
       for (let i = 0; i < steps; i++) model.store.runSlice(-Infinity);
       model.deleteRows(1, BASE + 5, BASE + 34);
       const left = [0, 1, 2, 3, 4, 35, 36, 37, 38, 39];
@@ -321,13 +321,13 @@ test('a delete that is pending during a compaction can still be rolled back or m
       expect(rowsNow(model)).toEqual(left);
       if (isFinal) {
         model.write(rowsAt(1, [BASE + 10])); // rewrites a deleted timestamp
-        model.store.commitLimit = model.log.length;
+        model.store.flushLimit = model.log.length;
         model.store.flush();
         while (model.store.runSlice(Infinity) === 'more');
         expect(rowsNow(model)).toEqual([...left.slice(0, 5), 10, ...left.slice(5)]);
         expect(model.store.rowCount(1)).toBe(11);
       } else {
-        model.undoTo(committed);
+        model.undoTo(flushed);
         expect(rowsNow(model)).toEqual(Array.from({ length: 40 }, (_, i) => i));
       }
       model.store.close();
@@ -372,7 +372,7 @@ test('files do not pile up when there is always an unflushed delete', () => {
         Array.from({ length: 100 }, (_, i) => BASE + round * 100 + i),
       ),
     );
-    model.store.beginCommit();
+    model.store.beginFlush();
     model.deleteRows(1, BASE + round * 50, BASE + round * 50 + 3);
     while (model.store.runSlice(Infinity) === 'more');
   }

@@ -9,11 +9,11 @@ import { BatchScan, hasShortRuns } from '../cursor/batch-scan.ts';
 import { FileLane } from '../cursor/file-lane.ts';
 import { MergeCursor } from '../cursor/merge-cursor.ts';
 import type { Lane } from '../cursor/piece.ts';
-import { repeatsOf, type Repeats } from '../cursor/repeats.ts';
+import { duplicatePolicyOf, type DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { BlockCursor, CursorSpec, LastRow, RunBatch } from '../cursor/scan.ts';
 import { BlockScratch, ScratchPool } from '../cursor/scratch.ts';
 import { StoreHealer } from '../heal/store-healer.ts';
-import { FileSet, type FilePlace } from '../manifest/file-set.ts';
+import { FileSet, type FileEnvironment } from '../manifest/file-set.ts';
 import { ManifestInstaller } from '../manifest/installer.ts';
 import {
   EMPTY_MANIFEST,
@@ -28,7 +28,7 @@ import {
   type PinnedSegment,
   type PinnedSegments,
 } from '../manifest/pinned-segments.ts';
-import type { TimeState } from '../retention/believed-time.ts';
+import type { RetentionClockState } from '../retention/retention-clock.ts';
 import { ExpiredPartitions } from '../retention/expired-partitions.ts';
 import { planRetention } from '../retention/plan.ts';
 import { removedFiles } from '../retention/removed-files.ts';
@@ -54,7 +54,7 @@ const MEMORY_SHARE = 1 / 3;
  * A flush is also due when the oldest unflushed write is this old, which bounds WAL replay on a
  * quiet vnode.
  */
-const COMMIT_INTERVAL_MS = 10 * 60_000;
+const FLUSH_INTERVAL_MS = 10 * 60_000;
 
 /** Shared by the stores of a thread, so that an idle vnode holds no decoding buffers. */
 const scratches = new ScratchPool();
@@ -91,7 +91,7 @@ interface CursorSources {
 export class Store {
   readonly healer: StoreHealer;
   readonly #options: StoreOptions;
-  readonly #place: FilePlace;
+  readonly #fileEnvironment: FileEnvironment;
   readonly #span: PartitionSpan;
   readonly #background: Background;
   readonly #planner: JobPlanner;
@@ -101,11 +101,11 @@ export class Store {
   readonly #trash: Trash;
   readonly #lastRows: LastRowCache;
   /** The highest version that may be flushed. The owner may still roll back later versions. */
-  commitLimit = Infinity;
+  flushLimit = Infinity;
   /** The state of the vgroup's retention clock. Every flush saves it in the manifest. */
-  time: TimeState | undefined;
+  time: RetentionClockState | undefined;
   /** See `flushNeeds`. */
-  #commitNeeds = 0;
+  #flushNeeds = 0;
   /** The version of the last drop. */
   #dropVersion = 0;
   /** No rows were deleted or expired after this version. */
@@ -126,14 +126,14 @@ export class Store {
     this.#db = options.options;
     this.#span = new PartitionSpan(this.#db.days, this.#db.precision);
     const { openFiles = new OpenFiles(), cache = new PageCache() } = options;
-    this.#place = { ...options, openFiles, cache };
+    this.#fileEnvironment = { ...options, openFiles, cache };
     this.#lastRows = new LastRowCache(cache);
-    this.#files = FileSet.of(this.#place, manifest, () => true);
+    this.#files = FileSet.of(this.#fileEnvironment, manifest, () => true);
     this.time = manifest.time;
     this.#trash = removedFiles(options);
     this.#active = new MemTable(this.#span);
-    this.#version = manifest.committedVersion;
-    this.#deleteVersion = manifest.deleteVersion ?? manifest.committedVersion;
+    this.#version = manifest.flushedVersion;
+    this.#deleteVersion = manifest.deleteVersion ?? manifest.flushedVersion;
     this.#nextSeq = manifest.nextSeq;
     this.#dropped = new DroppedTables(manifest.droppedTids);
     this.#tombstones = new Tombstones(manifest.tombstones);
@@ -143,7 +143,7 @@ export class Store {
       logger: options.logger,
       context: this.#jobContext(),
       runNow: (job) => this.#background.runNow(job),
-      release: (files) => this.#letGo(files),
+      release: (files) => this.#releaseFiles(files),
     });
     this.#planner = new JobPlanner(this.#plannerHost());
     this.#background = new Background(
@@ -158,8 +158,8 @@ export class Store {
           sizes: blockSizes(this.#db),
         }),
         manifest: () => this.#files.manifest,
-        nextJob: (onlyCommit) => this.#planner.next(onlyCommit),
-        mayCommit: () => this.#commitNeeds <= this.commitLimit,
+        nextJob: (onlyFlush) => this.#planner.next(onlyFlush),
+        mayInstallFlush: () => this.#flushNeeds <= this.flushLimit,
         install: (next, kind) => this.#install(next, kind),
       },
       new ManifestInstaller(options.fs, options.dir),
@@ -178,7 +178,7 @@ export class Store {
       fs.syncFolder(dir.slice(0, dir.lastIndexOf('/')) || '/');
     }
     const store = new Store(options, openManifest(options));
-    if (options.toleratesMissing === true) store.healer.noteMissing();
+    if (options.toleratesMissing === true) store.healer.reportMissingFiles();
     return store;
   }
 
@@ -186,13 +186,13 @@ export class Store {
    * Creates an empty store in the existing folder `dir` that reports `flushedVersion`, to stand in
    * for one that cannot be opened.
    */
-  static placeholder(options: StoreOptions, committedVersion: number): Store {
-    return new Store(options, { ...EMPTY_MANIFEST, committedVersion });
+  static placeholder(options: StoreOptions, flushedVersion: number): Store {
+    return new Store(options, { ...EMPTY_MANIFEST, flushedVersion });
   }
 
   /** All writes up to this version are in segment files. */
-  get committedVersion(): number {
-    return this.#files.manifest.committedVersion;
+  get flushedVersion(): number {
+    return this.#files.manifest.flushedVersion;
   }
 
   /**
@@ -200,15 +200,15 @@ export class Store {
    * no flush. It is the flush's last version, or that of a later delete, drop or expiry: these
    * remove rows from the frozen memtable, so the flush would make them permanent.
    */
-  get commitNeeds(): number {
-    return this.#commitNeeds;
+  get flushNeeds(): number {
+    return this.#flushNeeds;
   }
 
   /** Pins the current segment files until the caller releases them. */
   pinSegments(): PinnedSegments {
     const files = this.#files;
     files.retain();
-    return pinSegments(files, () => this.#letGo(files));
+    return pinSegments(files, () => this.#releaseFiles(files));
   }
 
   /** The current segment files whose checksums are known. */
@@ -227,15 +227,15 @@ export class Store {
    * afterwards. Versions up to `flushedVersion` are ignored, so replay may start early.
    */
   append(version: number, group: SubmitGroup, tids: Uint32Array): void {
-    if (version <= this.committedVersion) return;
-    this.#noteWrite(version);
+    if (version <= this.flushedVersion) return;
+    this.#recordWrite(version);
     this.#active.append(group, tids);
   }
 
   /** Drops tables. Their rows leave the memtables now, and the files at their next compaction. */
   dropTables(version: number, tids: Iterable<number>): void {
-    if (version <= this.committedVersion) return;
-    this.#noteRemoval(version);
+    if (version <= this.flushedVersion) return;
+    this.#recordRemoval(version);
     this.#dropVersion = version;
     if (this.#isUndoable) this.#background.abandonRewriting(); // it would omit their rows
     for (const tid of tids) {
@@ -251,8 +251,8 @@ export class Store {
    * hide them until a compaction after the next flush removes them.
    */
   deleteRows(version: number, tids: Iterable<number>, { from, to }: TimeRange): void {
-    if (version <= this.committedVersion) return;
-    this.#noteRemoval(version);
+    if (version <= this.flushedVersion) return;
+    this.#recordRemoval(version);
     this.#deleteVersion = version;
     for (const tid of tids) {
       if (this.mayHave(tid, { from, to }))
@@ -298,8 +298,8 @@ export class Store {
    * their files move to `removed/` for a day.
    */
   removePartitions(version: number, partitions: readonly number[]): void {
-    if (version <= this.committedVersion) return;
-    this.#noteRemoval(version);
+    if (version <= this.flushedVersion) return;
+    this.#recordRemoval(version);
     this.#deleteVersion = version;
     this.#waitingSince = -Infinity;
     this.#background.abandonRewriting(); // it may be rewriting them
@@ -309,7 +309,7 @@ export class Store {
       this.healer.rowsRemoved(version, { tidFirst: 0, tidLast: Infinity, from, to });
       for (const table of this.#tables()) table.deletePartition(partition, from, to);
     }
-    this.#show(this.#files.manifest);
+    this.#publishFiles(this.#files.manifest);
   }
 
   /** The bytes held by the active and the frozen memtable. */
@@ -344,12 +344,12 @@ export class Store {
    * Whether a flush is due: the active memtable exceeds a third of `cache` × `blocks`, or its
    * oldest write is too old.
    */
-  wantsCommit(): boolean {
+  wantsFlush(): boolean {
     if (this.#frozen !== undefined) return false;
     const limit = this.#db.cache * this.#db.blocks * 1024 * 1024 * MEMORY_SHARE;
     if (this.#active.bytes > limit) return true;
     const since = this.#waitingSince;
-    return since !== undefined && this.#options.clock.monotonic() - since > COMMIT_INTERVAL_MS;
+    return since !== undefined && this.#options.clock.monotonic() - since > FLUSH_INTERVAL_MS;
   }
 
   /**
@@ -357,12 +357,12 @@ export class Store {
    * applied version of the whole WAL, and defaults to the last version that the store has seen.
    * Returns false, and does nothing, if a flush is in progress or there is nothing to flush.
    */
-  beginCommit(upTo = this.#version): boolean {
-    if (this.#frozen !== undefined || Math.max(upTo, this.#version) <= this.committedVersion)
+  beginFlush(upTo = this.#version): boolean {
+    if (this.#frozen !== undefined || Math.max(upTo, this.#version) <= this.flushedVersion)
       return false;
     this.#version = Math.max(upTo, this.#version);
     this.#frozen = { table: this.#active, upTo: this.#version };
-    this.#commitNeeds = this.#version;
+    this.#flushNeeds = this.#version;
     this.#active = new MemTable(this.#span);
     this.#waitingSince = undefined;
     return true;
@@ -375,13 +375,13 @@ export class Store {
    * I/O error is logged and recorded in `stats().lastError`, and the job is retried a second later.
    */
   runSlice(deadline: number, mayRewrite = true): 'idle' | 'more' {
-    this.#files.forgetIdle(this.#options.clock.monotonic());
+    this.#files.evictIdleIndexes(this.#options.clock.monotonic());
     this.#trash.tick();
     return this.#background.run(deadline, mayRewrite);
   }
 
   /** Completes the current flush synchronously, if `flushLimit` allows it. Throws on I/O errors. */
-  finishCommit(): void {
+  finishFlush(): void {
     while (this.#background.step(true));
   }
 
@@ -391,7 +391,7 @@ export class Store {
    */
   flush(upTo = this.#version): void {
     while (this.#background.step(true));
-    if (this.beginCommit(upTo)) while (this.#background.step(true));
+    if (this.beginFlush(upTo)) while (this.#background.step(true));
   }
 
   /**
@@ -417,7 +417,7 @@ export class Store {
    * or the range touches a hole.
    */
   cursor(tid: number, spec: CursorSpec): BlockCursor {
-    this.healer.demandComplete(tid, spec);
+    this.healer.requireComplete(tid, spec);
     const sources = { files: this.#files, tombstones: this.#tombstones, tables: this.#tables() };
     return this.#merge(
       sources,
@@ -442,21 +442,21 @@ export class Store {
       files: files.files,
       tables: this.#tables(),
       span: this.#span,
-      repeats: this.#repeats,
+      duplicates: this.#duplicates,
       scratches,
-      needsCursor: (tid: number) => this.#isChanged(tid, spec),
+      needsCursor: (tid: number) => this.#needsCursor(tid, spec),
       cursor: (tid: number, part: CursorSpec) => this.cursor(tid, part),
     };
     files.retain();
     try {
       yield* new BatchScan(sources, tids, spec).run();
     } finally {
-      this.#letGo(files);
+      this.#releaseFiles(files);
     }
   }
 
   /** Whether the table is dropped, has tombstones, or has a hole in the range. */
-  #isChanged(tid: number, range: TimeRange): boolean {
+  #needsCursor(tid: number, range: TimeRange): boolean {
     return this.#dropped.has(tid) || this.#tombstones.has(tid) || this.healer.lacks(tid, range);
   }
 
@@ -469,10 +469,10 @@ export class Store {
     files.retain();
     return {
       cursor: (tid, spec) => {
-        this.healer.demandComplete(tid, spec, holes);
+        this.healer.requireComplete(tid, spec, holes);
         return this.#merge(sources, fileLanes(sources, tid, spec), tid, spec);
       },
-      close: () => this.#letGo(files),
+      close: () => this.#releaseFiles(files),
     };
   }
 
@@ -486,13 +486,13 @@ export class Store {
     const size = { rows: blockSizes(this.#db).blockRows, keepsRuns: true };
     for (const table of tables) {
       if (!table.mayHave(tid, spec)) continue;
-      lanes.push(memLane(table.pool, table.runs(tid, this.#repeats), spec, size));
+      lanes.push(memLane(table.pool, table.runs(tid, this.#duplicates), spec, size));
     }
     files.retain();
-    const onClose = (): void => this.#letGo(files);
+    const onClose = (): void => this.#releaseFiles(files);
     try {
       return new MergeCursor(lanes, spec, {
-        repeats: this.#repeats,
+        duplicates: this.#duplicates,
         blockRows: MAX_BATCH_ROWS,
         coalesceBelow: 0,
         scratches,
@@ -515,7 +515,7 @@ export class Store {
       files: this.#files,
       tables: this.#tables(),
       cache: this.#lastRows,
-      repeats: this.#repeats,
+      duplicates: this.#duplicates,
       scratch: lastRowScratch,
     };
     return findLastRow(sources, tid, colIds, this.#options.columnsOf(tid) ?? []);
@@ -523,7 +523,7 @@ export class Store {
 
   /** Counts a table's rows in a time range. Returns undefined if that needs a scan. */
   countRows(tid: number, range: TimeRange): number | undefined {
-    if (this.#isChanged(tid, range)) return undefined;
+    if (this.#needsCursor(tid, range)) return undefined;
     return countRows(this.#files, this.#tables(), tid, range);
   }
 
@@ -542,10 +542,10 @@ export class Store {
       fileBytes: manifest.segments.reduce((sum, { info }) => sum + info.sizeBytes, 0),
       fileRows: manifest.segments.reduce((sum, { info }) => sum + info.rows, 0),
       compactionBacklog: this.#planner.backlogBytes,
-      committedVersion: manifest.committedVersion,
+      flushedVersion: manifest.flushedVersion,
       lastError: this.#background.lastError,
-      commits: this.#background.commits,
-      lastCommitMs: this.#background.lastCommitMs,
+      flushes: this.#background.flushes,
+      lastFlushMs: this.#background.lastFlushMs,
     };
   }
 
@@ -555,11 +555,11 @@ export class Store {
    */
   close(): void {
     this.#lastRows.clear();
-    if (this.#background.stop()) this.#letGo(this.#files);
+    if (this.#background.stop()) this.#releaseFiles(this.#files);
   }
 
-  get #repeats(): Repeats {
-    return repeatsOf(this.#db.update);
+  get #duplicates(): DuplicatePolicy {
+    return duplicatePolicyOf(this.#db.update);
   }
 
   get #comp(): 0 | 1 | 2 {
@@ -587,8 +587,8 @@ export class Store {
       },
       scratches,
       columnsOf: this.#options.columnsOf,
-      get repeats() {
-        return store.#repeats;
+      get duplicates() {
+        return store.#duplicates;
       },
       get sizes() {
         return blockSizes(store.#db);
@@ -605,7 +605,7 @@ export class Store {
       get deleteVersion() {
         return store.#deleteVersion;
       },
-      takeSeqs: (count) => (this.#nextSeq += count) - count,
+      allocateSeqs: (count) => (this.#nextSeq += count) - count,
       holesAt: (version) => this.healer.holesAt(version),
     };
   }
@@ -618,40 +618,40 @@ export class Store {
       healer: this.healer,
       get removable() {
         const { segments } = store.#files.manifest;
-        return store.#expired.among(segments, store.commitLimit);
+        return store.#expired.among(segments, store.flushLimit);
       },
-      get committable() {
-        return store.#commitNeeds <= store.commitLimit ? store.#frozen : undefined;
+      get flushable() {
+        return store.#flushNeeds <= store.flushLimit ? store.#frozen : undefined;
       },
       get hasUndoableDrop() {
-        return store.#isUndoable && store.#dropVersion > store.committedVersion;
+        return store.#isUndoable && store.#dropVersion > store.flushedVersion;
       },
     };
   }
 
-  #noteWrite(version: number): void {
+  #recordWrite(version: number): void {
     this.#version = Math.max(version, this.#version);
     this.#waitingSince ??= this.#options.clock.monotonic();
   }
 
   /** Whether the owner may roll back applied versions. */
   get #isUndoable(): boolean {
-    return this.commitLimit !== Infinity;
+    return this.flushLimit !== Infinity;
   }
 
   /**
    * Records a delete, drop or expiry. It may be rolled back, so the current flush must wait until
    * it is final.
    */
-  #noteRemoval(version: number): void {
-    this.#noteWrite(version);
-    if (this.#frozen !== undefined) this.#commitNeeds = version;
+  #recordRemoval(version: number): void {
+    this.#recordWrite(version);
+    if (this.#frozen !== undefined) this.#flushNeeds = version;
   }
 
   #install(manifest: Manifest, kind: JobKind): void {
     const { fs, dir, logger } = this.#options;
     const kept = new Set(manifest.segments.map(({ seq }) => seq));
-    for (const file of this.#files.named) {
+    for (const file of this.#files.allFiles) {
       if (kept.has(file.entry.seq)) continue;
       const isExpired = kind === 'retention';
       file.markObsolete((path) => {
@@ -661,34 +661,34 @@ export class Store {
       });
       if (isExpired) logger.info('TDB', `${file.path} is older than keep: moved to removed/`);
     }
-    this.#expired.forget(manifest.committedVersion);
-    this.#show(manifest);
-    this.#dropped.keepNamed(manifest.droppedTids, manifest.committedVersion);
-    this.#tombstones.keepNamed(manifest.tombstones, manifest.committedVersion);
+    this.#expired.forget(manifest.flushedVersion);
+    this.#publishFiles(manifest);
+    this.#dropped.retainListed(manifest.droppedTids, manifest.flushedVersion);
+    this.#tombstones.retainListed(manifest.tombstones, manifest.flushedVersion);
     this.#planner.filesChanged();
     if (kind === 'salvage') this.#planner.salvaged();
-    if (kind === 'commit') {
+    if (kind === 'flush') {
       this.#frozen = undefined;
-      this.#commitNeeds = 0;
+      this.#flushNeeds = 0;
     }
     this.healer.manifestReplaced();
     logger.debug(
       'TDB',
       () =>
-        `${dir}: ${kind}, ${manifest.segments.length} files, version ${manifest.committedVersion}`,
+        `${dir}: ${kind}, ${manifest.segments.length} files, version ${manifest.flushedVersion}`,
     );
   }
 
   /** Switches new readers to this manifest's files, except those of expired partitions. */
-  #show(manifest: Manifest): void {
+  #publishFiles(manifest: Manifest): void {
     const before = this.#files;
-    const isRead = (entry: SegmentEntry): boolean => !this.#expired.has(entry);
-    this.#files = FileSet.of(this.#place, manifest, isRead, before);
-    this.#letGo(before);
+    const isVisible = (entry: SegmentEntry): boolean => !this.#expired.has(entry);
+    this.#files = FileSet.of(this.#fileEnvironment, manifest, isVisible, before);
+    this.#releaseFiles(before);
     this.#lastRows.clear();
   }
 
-  #letGo(files: FileSet): void {
+  #releaseFiles(files: FileSet): void {
     for (const error of files.release()) {
       this.#options.logger.warn(
         'TDB',

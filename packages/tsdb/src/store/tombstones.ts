@@ -2,7 +2,7 @@ import { nextTime } from '@tdnode/common';
 import type { SegmentEntry, TimeRange, Tombstone } from '../manifest/manifest.ts';
 
 /** A tombstone with the version of its delete. */
-interface Pending extends Tombstone {
+interface VersionedTombstone extends Tombstone {
   /** 0 for tombstones loaded from the manifest. */
   readonly version: number;
 }
@@ -18,7 +18,7 @@ interface Pending extends Tombstone {
  * (`extendTo`).
  */
 export class Tombstones {
-  readonly #byTid = new Map<number, Pending[]>();
+  readonly #byTid = new Map<number, VersionedTombstone[]>();
 
   constructor(known: readonly Tombstone[]) {
     for (const tombstone of known) this.add(tombstone, 0);
@@ -49,7 +49,7 @@ export class Tombstones {
    * Extends tombstones that a compaction did not apply, although they predate it, to its output
    * file `seq`. Files that are newer than the tombstones must have higher numbers.
    */
-  hideAlso(tombstones: readonly Tombstone[], seq: number): void {
+  extendTo(tombstones: readonly Tombstone[], seq: number): void {
     for (const { tid, from, to, beforeSeq } of tombstones) {
       const known = this.#byTid.get(tid);
       const at = (known ?? []).findIndex(
@@ -67,7 +67,7 @@ export class Tombstones {
     const below = all.reduce((seq, { beforeSeq }) => Math.max(seq, beforeSeq), 0);
     return files
       .filter(({ seq, info }) => seq < below && info.tsFirst <= last && info.tsLast >= first)
-      .filter((file) => all.some((one) => isOver(one, file)));
+      .filter((file) => all.some((one) => mayHideRows(one, file)));
   }
 
   /**
@@ -75,7 +75,7 @@ export class Tombstones {
    */
   visible(file: SegmentEntry, tid: number, { from, to }: TimeRange, upTo = Infinity): TimeRange[] {
     const hidden = (this.#byTid.get(tid) ?? [])
-      .filter((one) => one.version <= upTo && isOver(one, file))
+      .filter((one) => one.version <= upTo && mayHideRows(one, file))
       .sort((a, b) => a.from - b.from);
     const ranges: TimeRange[] = [];
     let next = from;
@@ -91,7 +91,7 @@ export class Tombstones {
   /** The tombstones up to a version that may hide rows in one of the files, for the manifest. */
   upTo(version: number, files: readonly SegmentEntry[]): Tombstone[] {
     return this.#all()
-      .filter((one) => one.version <= version && files.some((file) => isOver(one, file)))
+      .filter((one) => one.version <= version && files.some((file) => mayHideRows(one, file)))
       .map(({ tid, from, to, beforeSeq }) => ({ tid, from, to, beforeSeq }));
   }
 
@@ -99,25 +99,25 @@ export class Tombstones {
    * Called after a manifest is installed. Replaces the tombstones that it covers with those that it
    * lists.
    */
-  keepNamed(named: readonly Tombstone[], committedVersion: number): void {
-    const pending = this.#all().filter((one) => one.version > committedVersion);
+  retainListed(listed: readonly Tombstone[], flushedVersion: number): void {
+    const pending = this.#all().filter((one) => one.version > flushedVersion);
     this.#byTid.clear();
-    for (const tombstone of named) this.add(tombstone, 0);
+    for (const tombstone of listed) this.add(tombstone, 0);
     for (const { version, ...tombstone } of pending) this.add(tombstone, version);
   }
 
-  #all(): Pending[] {
+  #all(): VersionedTombstone[] {
     return [...this.#byTid.values()].flat();
   }
 }
 
 /** Whether rows of the file may be hidden by the tombstone. */
-export function isOver(tombstone: Tombstone, file: SegmentEntry): boolean {
-  return file.seq < tombstone.beforeSeq && isAbout(tombstone, file);
+export function mayHideRows(tombstone: Tombstone, file: SegmentEntry): boolean {
+  return file.seq < tombstone.beforeSeq && overlapsFile(tombstone, file);
 }
 
 /** Whether the tombstone overlaps the file's tid and time range, regardless of the file's age. */
-export function isAbout({ tid, from, to }: Tombstone, { info }: SegmentEntry): boolean {
-  const isThere = tid >= info.tidFirst && tid <= info.tidLast;
-  return isThere && info.tsFirst <= to && info.tsLast >= from;
+export function overlapsFile({ tid, from, to }: Tombstone, { info }: SegmentEntry): boolean {
+  const hasTable = tid >= info.tidFirst && tid <= info.tidLast;
+  return hasTable && info.tsFirst <= to && info.tsLast >= from;
 }

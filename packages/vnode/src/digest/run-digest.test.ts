@@ -50,7 +50,7 @@ async function openVgroup(replica: 1 | 3, options: Partial<DbOptions> = {}) {
     const { client } = await cluster.start(dnodeId);
     await cluster.wait(client.create({ ...metersConfig({ replica, ...options }), replicas }));
   }
-  const leader = replica === 1 ? cluster.node(1) : await cluster.master(VGROUP);
+  const leader = replica === 1 ? cluster.node(1) : await cluster.leader(VGROUP);
   const write = async ([kind, payload]: Write): Promise<number> =>
     (await cluster.wait(leader.client.vnodes.write(VGROUP, kind, payload))).version;
   const read = async ({ id, client }: TestNode, version: number): Promise<ReplicaDigest> => {

@@ -23,20 +23,20 @@ async function group(
   cluster: TestCluster,
   quorum: 1 | 2,
   ids: readonly number[] = [1, 2],
-): Promise<{ master: TestNode; other: TestNode }> {
+): Promise<{ leader: TestNode; other: TestNode }> {
   for (const id of ids) {
     const node = await cluster.start(id);
     await cluster.wait(node.client.create(config(ids, { quorum })));
   }
-  const master = await cluster.master(two);
-  await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
+  const leader = await cluster.leader(two);
+  await cluster.wait(leader.client.vnodes.write(two, 'change', createMeters([7])));
   await cluster.advance(1000);
-  return { master, other: cluster.node(master.id === 1 ? 2 : 1) };
+  return { leader, other: cluster.node(leader.id === 1 ? 2 : 1) };
 }
 
 async function withArbitrator(
   quorum: 1 | 2,
-): Promise<{ cluster: TestCluster; master: TestNode; other: TestNode }> {
+): Promise<{ cluster: TestCluster; leader: TestNode; other: TestNode }> {
   const cluster = new TestCluster();
   cluster.hasArbitrator = true;
   cluster.startArbitrator();
@@ -55,14 +55,14 @@ async function roleOf(cluster: TestCluster, node: TestNode): Promise<string | un
 }
 
 test('quorum 1: the surviving replica leads and accepts writes, and the other catches up on its return', async () => {
-  const { cluster, master, other } = await withArbitrator(1);
-  await write(cluster, master, 1);
+  const { cluster, leader, other } = await withArbitrator(1);
+  await write(cluster, leader, 1);
   await cluster.advance(300);
-  cluster.kill(master.id);
+  cluster.kill(leader.id);
   await cluster.advance(1000);
   expect(await roleOf(cluster, other)).toBe('master');
   await write(cluster, other, 2);
-  const back = await cluster.start(master.id);
+  const back = await cluster.start(leader.id);
   await cluster.advance(LONG_MS);
   expect(await roleOf(cluster, back)).toBe('slave');
   const { version } = await cluster.wait(other.client.vnodes.stats({ vgId: two }));
@@ -70,63 +70,63 @@ test('quorum 1: the surviving replica leads and accepts writes, and the other ca
 });
 
 test('quorum 2: the surviving replica serves reads and rejects writes with an error code', async () => {
-  const { cluster, master, other } = await withArbitrator(2);
-  await write(cluster, master, 1);
-  cluster.kill(master.id);
+  const { cluster, leader, other } = await withArbitrator(2);
+  await write(cluster, leader, 1);
+  cluster.kill(leader.id);
   await cluster.advance(1000);
   expect(await cluster.values(other, two)).toEqual([1]);
   await expect(write(cluster, other, 2)).rejects.toMatchObject({ code: ErrorCode.VND_NOT_SYNCED });
-  await cluster.start(master.id);
+  await cluster.start(leader.id);
   await cluster.advance(LONG_MS);
   await write(cluster, other, 3);
   expect(await cluster.values(other, two)).toEqual([1, 3]);
 });
 
 test("a replica that missed writes is not elected by the arbitrator's vote", async () => {
-  const { cluster, master, other } = await withArbitrator(1);
+  const { cluster, leader, other } = await withArbitrator(1);
   cluster.kill(other.id);
   await cluster.advance(1000);
-  await write(cluster, master, 1);
-  cluster.kill(master.id);
+  await write(cluster, leader, 1);
+  cluster.kill(leader.id);
   const behind = await cluster.start(other.id);
   await cluster.advance(LONG_MS);
   expect(await roleOf(cluster, behind)).toBe('unsynced');
-  const back = await cluster.start(master.id);
+  const back = await cluster.start(leader.id);
   await cluster.advance(LONG_MS);
   expect(await cluster.values(back, two)).toEqual([1]);
   expect(await roleOf(cluster, behind)).toBe('slave');
 });
 
 test('a partitioned leader steps down and the other takes over, never in the same term', async () => {
-  const { cluster, master, other } = await withArbitrator(1);
-  cluster.cut(master.id, other.id);
-  cluster.cut(master.id, ARBITRATOR);
+  const { cluster, leader, other } = await withArbitrator(1);
+  cluster.cut(leader.id, other.id);
+  cluster.cut(leader.id, ARBITRATOR);
   for (let passed = 0; passed < LONG_MS; passed += 50) {
     await cluster.advance(50);
-    const roles = [await roleOf(cluster, master), await roleOf(cluster, other)];
+    const roles = [await roleOf(cluster, leader), await roleOf(cluster, other)];
     const terms = await Promise.all(
-      [master, other].map(
+      [leader, other].map(
         async ({ client }) =>
           (await cluster.wait(client.vnodes.stats({ vgId: two }))).replication?.term,
       ),
     );
     if (roles.every((role) => role === 'master')) expect(terms[0]).not.toBe(terms[1]);
   }
-  expect(await roleOf(cluster, master)).toBe('unsynced');
+  expect(await roleOf(cluster, leader)).toBe('unsynced');
   await write(cluster, other, 2);
   cluster.heal();
   await cluster.advance(LONG_MS);
   const { version } = await cluster.wait(other.client.vnodes.stats({ vgId: two }));
-  expect(await cluster.values(master, two, version)).toEqual([2]);
+  expect(await cluster.values(leader, two, version)).toEqual([2]);
 });
 
 test('there is no failover while the arbitrator is down, but there is once it restarts with its state', async () => {
-  const { cluster, master, other } = await withArbitrator(1);
+  const { cluster, leader, other } = await withArbitrator(1);
   cluster.kill(ARBITRATOR);
   await cluster.advance(LONG_MS);
-  await write(cluster, master, 1);
+  await write(cluster, leader, 1);
   await cluster.advance(300);
-  cluster.kill(master.id);
+  cluster.kill(leader.id);
   await cluster.advance(LONG_MS);
   expect(await roleOf(cluster, other)).toBe('unsynced');
   cluster.startArbitrator();
@@ -146,32 +146,32 @@ test("a group adds and removes the arbitrator when its dnodes' configuration cha
       cluster.kill(id);
       await cluster.start(id);
     }
-    const master = await cluster.master(two);
+    const leader = await cluster.leader(two);
     await cluster.advance(LONG_MS);
-    await write(cluster, master, 1);
+    await write(cluster, leader, 1);
     await cluster.advance(300);
     if (!hasArbitrator) cluster.startArbitrator();
-    cluster.kill(master.id);
+    cluster.kill(leader.id);
     await cluster.advance(LONG_MS);
-    const left = cluster.node(master.id === 1 ? 2 : 1);
+    const left = cluster.node(leader.id === 1 ? 2 : 1);
     expect(await roleOf(cluster, left)).toBe(hasArbitrator ? 'master' : 'unsynced');
   }
 });
 
 test('after a replica is replaced, the arbitrator serves the new pair', async () => {
-  const { cluster, master, other } = await withArbitrator(1);
-  await write(cluster, master, 1);
+  const { cluster, leader, other } = await withArbitrator(1);
+  await write(cluster, leader, 1);
   const third = await cluster.start(3);
   await cluster.wait(third.client.create(config([1, 2, 3], { quorum: 1 }), 1));
   await cluster.wait(
-    master.client.changeMembers(two, { kind: 'addLearner', replicaId: replicaIdOf(1, 3) }),
+    leader.client.changeMembers(two, { kind: 'addLearner', replicaId: replicaIdOf(1, 3) }),
   );
   await cluster.advance(LONG_MS);
-  await cluster.wait(master.client.changeMembers(two, { kind: 'remove', replicaId: other.id }));
+  await cluster.wait(leader.client.changeMembers(two, { kind: 'remove', replicaId: other.id }));
   await cluster.wait(other.client.drop(two));
-  await write(cluster, master, 2);
+  await write(cluster, leader, 2);
   await cluster.advance(1000);
-  cluster.kill(master.id);
+  cluster.kill(leader.id);
   await cluster.advance(1000);
   expect(await roleOf(cluster, third)).toBe('master');
   await write(cluster, third, 3);
@@ -186,27 +186,27 @@ for (const ids of [
     const cluster = new TestCluster();
     cluster.hasArbitrator = true;
     cluster.startArbitrator();
-    const { master } = await group(cluster, 1, ids);
-    await write(cluster, master, 1);
+    const { leader } = await group(cluster, 1, ids);
+    await write(cluster, leader, 1);
     const begin = cluster.clock.monotonic();
-    await cluster.wait(master.client.handOver());
+    await cluster.wait(leader.client.handOver());
     expect(cluster.clock.monotonic() - begin).toBeLessThan(100);
-    cluster.kill(master.id);
-    const next = await cluster.master(two);
-    expect(next.id).not.toBe(master.id);
+    cluster.kill(leader.id);
+    const next = await cluster.leader(two);
+    expect(next.id).not.toBe(leader.id);
     await write(cluster, next, 2);
     expect(cluster.clock.monotonic() - begin).toBeLessThan(500);
     expect(await cluster.values(next, two)).toEqual([1, 2]);
   });
 
 test("a follower's handover ends at once, and one to an unreachable target after a second", async () => {
-  const { cluster, master, other } = await withArbitrator(1);
+  const { cluster, leader, other } = await withArbitrator(1);
   await cluster.wait(other.client.handOver(), 0);
-  cluster.cut(master.id, other.id);
+  cluster.cut(leader.id, other.id);
   const begin = cluster.clock.monotonic();
-  await cluster.wait(master.client.handOver());
+  await cluster.wait(leader.client.handOver());
   expect(cluster.clock.monotonic() - begin).toBeLessThanOrEqual(1200);
   cluster.heal();
   await cluster.advance(LONG_MS);
-  await write(cluster, await cluster.master(two), 1);
+  await write(cluster, await cluster.leader(two), 1);
 });

@@ -24,7 +24,7 @@ function config(ids: readonly number[]): VnodeConfig {
 /** A link between two dnodes that throttles bulk frames and delivers all others at once. */
 class Wire {
   bulkBytes = 0;
-  readonly offers = new Set<number>();
+  readonly snapshots = new Set<number>();
   readonly #cluster: TestCluster;
   #freeAt = 0;
   #waiting: { readonly at: number; readonly deliver: () => void }[] = [];
@@ -34,7 +34,8 @@ class Wire {
     from.client.onSend(({ vgId, lane, bytes: frame }) => {
       const bytes = frame.slice();
       const deliver = (): void => to.client.receiveFrame(vgId, bytes);
-      if (bytes[4] === OFFER_KIND) this.offers.add(new DataView(bytes.buffer).getFloat64(24, true));
+      if (bytes[4] === OFFER_KIND)
+        this.snapshots.add(new DataView(bytes.buffer).getFloat64(24, true));
       if (lane !== 'bulk') return void this.#waiting.push({ at: 0, deliver });
       this.bulkBytes += bytes.length;
       const now = cluster.clock.monotonic();
@@ -78,13 +79,13 @@ test('a replica added during writes becomes a voter after one snapshot, and late
   void source.client
     .changeMembers(two, { kind: 'addLearner', replicaId: id })
     .catch(() => undefined);
-  const isThere = async (): Promise<boolean> => {
+  const isVoter = async (): Promise<boolean> => {
     const { replication } = await cluster.wait(source.client.vnodes.stats({ vgId: two }));
     return replication!.members.voters.includes(id);
   };
   const begin = cluster.clock.monotonic();
   // Several WAL segments are written and flushed during the copy, and would normally be removed.
-  while (!(await isThere()) && cluster.clock.monotonic() - begin < 60_000) {
+  while (!(await isVoter()) && cluster.clock.monotonic() - begin < 60_000) {
     await insert(1500);
     for (let i = 0; i < 5; i++) {
       wire.deliver();
@@ -92,7 +93,7 @@ test('a replica added during writes becomes a voter after one snapshot, and late
     }
   }
   const took = cluster.clock.monotonic() - begin;
-  expect(wire.offers.size).toBe(1);
+  expect(wire.snapshots.size).toBe(1);
   expect(wire.bulkBytes).toBeLessThan(1.1 * fileBytes);
   expect(took).toBeLessThan((3 * fileBytes) / WIRE_BYTES_PER_MS);
 
@@ -118,6 +119,6 @@ test('a replica added during writes becomes a voter after one snapshot, and late
     await cluster.advance(10);
   }
   const { fileBytes: all } = await cluster.wait(source.client.vnodes.stats({ vgId: two }));
-  expect(again.offers.size).toBe(1);
+  expect(again.snapshots.size).toBe(1);
   expect(again.bulkBytes).toBeLessThan(1.1 * (all - fileBytes));
 });

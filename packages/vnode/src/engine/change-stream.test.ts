@@ -33,7 +33,7 @@ test.each([[[1]], [[1, 2, 3]]])(
       cluster.node(id).fs = cluster.node(id).fs.crash({ data: 'drop', names: 'drop' });
     }
     for (const id of ids) await cluster.start(id);
-    const { client } = await cluster.master(two);
+    const { client } = await cluster.leader(two);
     const { lastChange, tableUids } = await cluster.wait(
       client.vnodes.catalog({ vgId: two, withTables: true }),
     );

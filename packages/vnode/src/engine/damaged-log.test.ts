@@ -39,17 +39,17 @@ class Group {
     this.cluster = new TestCluster({ ...silentLogger, error });
   }
 
-  static async begin(ids: readonly number[]): Promise<{ group: Group; master: TestNode }> {
+  static async begin(ids: readonly number[]): Promise<{ group: Group; leader: TestNode }> {
     const group = new Group();
     const { cluster } = group;
     for (const id of ids) {
       const { client } = await cluster.start(id);
       await cluster.wait(client.create(config(ids)));
     }
-    const master = await cluster.master(two);
-    await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
+    const leader = await cluster.leader(two);
+    await cluster.wait(leader.client.vnodes.write(two, 'change', createMeters([7])));
     await cluster.advance(1000);
-    return { group, master };
+    return { group, leader };
   }
 
   async write(node: TestNode, writes: number): Promise<void> {
@@ -65,98 +65,98 @@ class Group {
   }
 
   /** Counts the rows that a dnode returns. A follower is read at the leader's current version. */
-  async rows(node: TestNode, master: TestNode): Promise<number> {
-    const { version } = await this.cluster.wait(master.client.vnodes.stats({ vgId: two }));
-    const values = await this.cluster.values(node, two, node === master ? undefined : version);
+  async rows(node: TestNode, leader: TestNode): Promise<number> {
+    const { version } = await this.cluster.wait(leader.client.vnodes.stats({ vgId: two }));
+    const values = await this.cluster.values(node, two, node === leader ? undefined : version);
     return new Set(values).size;
   }
 
   /** Makes one replica miss writes, and corrupts the first of them in the leader's WAL. */
-  async damageBehind(master: TestNode, away: number): Promise<string> {
+  async damageBehind(leader: TestNode, away: number): Promise<string> {
     this.cluster.kill(away);
-    const path = segmentOf(master);
-    const { length } = master.fs.readFile(path);
-    await this.write(master, WRITES);
+    const path = segmentOf(leader);
+    const { length } = leader.fs.readFile(path);
+    await this.write(leader, WRITES);
     await this.cluster.advance(1000);
-    flip(master, path, length + 1000);
+    flip(leader, path, length + 1000);
     return path;
   }
 }
 
 test('a leader that cannot read a record transfers leadership to a follower that has it', async () => {
-  const { group, master } = await Group.begin([1, 2, 3]);
+  const { group, leader } = await Group.begin([1, 2, 3]);
   const { cluster } = group;
-  const [away, heir] = [1, 2, 3].filter((id) => id !== master.id) as [number, number];
-  const path = await group.damageBehind(master, away);
+  const [away, transferTarget] = [1, 2, 3].filter((id) => id !== leader.id) as [number, number];
+  const path = await group.damageBehind(leader, away);
   await cluster.start(away);
   await cluster.advance(2000);
-  const successor = await cluster.master(two);
-  expect(successor.id).toBe(heir);
+  const successor = await cluster.leader(two);
+  expect(successor.id).toBe(transferTarget);
   await group.write(successor, 1);
   await cluster.advance(2000);
   for (const id of [1, 2, 3])
     expect(await group.rows(cluster.node(id), successor)).toBe(group.written);
   expect(group.errors).toEqual([expect.stringContaining(`vgId:2, ${path}: version 3: `)]);
   // The old leader has flushed and dropped the corrupt WAL.
-  const { replication, logRecords } = await cluster.wait(master.client.vnodes.stats({ vgId: two }));
-  expect(replication).toMatchObject({ role: 'slave', replicaId: master.id });
+  const { replication, logRecords } = await cluster.wait(leader.client.vnodes.stats({ vgId: two }));
+  expect(replication).toMatchObject({ role: 'slave', replicaId: leader.id });
   expect(logRecords).toBeLessThan(WRITES);
-  cluster.kill(master.id);
-  const again = await cluster.start(master.id);
+  cluster.kill(leader.id);
+  const again = await cluster.start(leader.id);
   await cluster.advance(2000);
   expect(await group.rows(again, successor)).toBe(group.written);
 });
 
 test('if only the leader has the record, it flushes and sends a snapshot', async () => {
-  const { group, master } = await Group.begin([1, 2]);
+  const { group, leader } = await Group.begin([1, 2]);
   const { cluster } = group;
-  await group.damageBehind(master, 2);
-  const slave = await cluster.start(2);
+  await group.damageBehind(leader, 2);
+  const follower = await cluster.start(2);
   await cluster.advance(10_000);
-  expect(await cluster.master(two)).toBe(master);
-  await group.write(master, 1);
+  expect(await cluster.leader(two)).toBe(leader);
+  await group.write(leader, 1);
   await cluster.advance(1000);
-  for (const node of [master, slave]) expect(await group.rows(node, master)).toBe(group.written);
+  for (const node of [leader, follower]) expect(await group.rows(node, leader)).toBe(group.written);
   expect(group.errors).toHaveLength(1);
 });
 
 test('a leader with a corrupt, unreplicated record reports the versions and stops', async () => {
-  const { group, master } = await Group.begin([1, 2, 3]);
+  const { group, leader } = await Group.begin([1, 2, 3]);
   const { cluster } = group;
-  await group.write(master, 1);
+  await group.write(leader, 1);
   await cluster.advance(1000);
-  const others = [1, 2, 3].filter((id) => id !== master.id);
-  for (const id of others) cluster.cut(master.id, id);
-  const path = segmentOf(master);
-  const { length } = master.fs.readFile(path);
+  const others = [1, 2, 3].filter((id) => id !== leader.id);
+  for (const id of others) cluster.cut(leader.id, id);
+  const path = segmentOf(leader);
+  const { length } = leader.fs.readFile(path);
   // Acknowledged before the leader notices the partition.
-  await group.write(master, WRITES);
-  flip(master, path, length + 1000);
+  await group.write(leader, WRITES);
+  flip(leader, path, length + 1000);
   cluster.heal();
   await cluster.advance(6000);
-  await expect(group.rows(master, master)).rejects.toMatchObject({
+  await expect(group.rows(leader, leader)).rejects.toMatchObject({
     code: ErrorCode.TDB_FILE_CORRUPTED,
     detail: expect.stringContaining(`no other replica has versions 4 to ${WRITES + 3}`) as string,
   });
-  const successor = await cluster.master(two);
+  const successor = await cluster.leader(two);
   expect(others).toContain(successor.id);
   expect(await group.rows(successor, successor)).toBe(ROWS);
 });
 
 test('a follower with a corrupt WAL is quarantined and rebuilt as a new incarnation', async () => {
-  const { group, master } = await Group.begin([1, 2, 3]);
+  const { group, leader } = await Group.begin([1, 2, 3]);
   const { cluster } = group;
-  const [id] = [1, 2, 3].filter((one) => one !== master.id) as [number];
-  await group.write(master, 1);
+  const [id] = [1, 2, 3].filter((one) => one !== leader.id) as [number];
+  await group.write(leader, 1);
   await cluster.advance(1000);
   cluster.kill(id);
   for (const other of [1, 2, 3]) if (other !== id) cluster.cut(id, other);
-  const slave = await cluster.start(id);
-  const path = segmentOf(slave);
-  flip(slave, path, slave.fs.readFile(path).length - 1000);
+  const follower = await cluster.start(id);
+  const path = segmentOf(follower);
+  flip(follower, path, follower.fs.readFile(path).length - 1000);
   cluster.heal();
   await cluster.advance(3000);
-  await expect(group.rows(slave, master)).rejects.toMatchObject({
+  await expect(group.rows(follower, leader)).rejects.toMatchObject({
     code: ErrorCode.TDB_FILE_CORRUPTED,
     detail: expect.stringContaining(`${path}: version `) as string,
   });
@@ -168,21 +168,21 @@ test('a follower with a corrupt WAL is quarantined and rebuilt as a new incarnat
   });
   // Rebuild the replica as the mnode would.
   const replicaId = replicaIdOf(1, id);
-  await cluster.wait(master.client.changeMembers(two, { kind: 'remove', replicaId: id }));
+  await cluster.wait(leader.client.changeMembers(two, { kind: 'remove', replicaId: id }));
   await cluster.wait(client.drop(two));
   await cluster.wait(client.create(config([1, 2, 3]), 1));
-  await cluster.wait(master.client.changeMembers(two, { kind: 'addLearner', replicaId }));
+  await cluster.wait(leader.client.changeMembers(two, { kind: 'addLearner', replicaId }));
   await cluster.advance(3000);
-  expect(await group.rows(cluster.node(id), master)).toBe(group.written);
+  expect(await group.rows(cluster.node(id), leader)).toBe(group.written);
 });
 
 test('corruption on every replica is detected at startup: none serves, and all report the version', async () => {
   const { group } = await Group.begin([1, 2, 3]);
   const { cluster } = group;
-  const master = await cluster.master(two);
-  await group.write(master, 3);
+  const leader = await cluster.leader(two);
+  await group.write(leader, 3);
   await cluster.advance(5000);
-  await group.write(master, 1);
+  await group.write(leader, 1);
   await cluster.advance(1000);
   for (const id of [1, 2, 3]) cluster.kill(id);
   for (const id of [1, 2, 3]) flip(cluster.node(id), segmentOf(cluster.node(id)), 2000);

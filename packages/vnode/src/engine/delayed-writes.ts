@@ -64,7 +64,7 @@ export class DelayedWrites {
     const refusal = this.#flushFailure(vnode) ?? this.#queueFull(vnode);
     for (const write of writes) {
       if (write.kind !== 'submit') continue;
-      if (refusal === undefined) this.#keep(vgId, { write, deadline });
+      if (refusal === undefined) this.#enqueue(vgId, { write, deadline });
       else write.error = refusal;
       host.ledger.note(refusal === undefined ? 'delayedWrites' : 'refusedWrites');
     }
@@ -110,7 +110,7 @@ export class DelayedWrites {
    */
   #mayRun(vnode: Vnode): boolean {
     const { memory } = this.#host;
-    if (memory.hasRoom(vnode) || vnode.writeRefusal() !== undefined) return true;
+    if (memory.hasCapacity(vnode) || vnode.writeRefusal() !== undefined) return true;
     return vnode.flushError !== undefined && !vnode.isOverfull && !memory.isOverLimit;
   }
 
@@ -129,7 +129,7 @@ export class DelayedWrites {
     return new TaosError(ErrorCode.VND_IS_FLOWCTRL, undefined, { detail });
   }
 
-  #keep(vgId: VgId, delayed: Delayed): void {
+  #enqueue(vgId: VgId, delayed: Delayed): void {
     delayed.write.isWaiting = true;
     this.#bytes += delayed.write.length;
     const queue = this.#queues.get(vgId);

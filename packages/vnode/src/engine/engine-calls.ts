@@ -24,7 +24,7 @@ type StreamMethod = {
 
 /** The calls that have a single response. */
 export interface EngineCalls extends Omit<VnodeMethods, StreamMethod>, ImageService {
-  create(request: { readonly config: VnodeConfig; readonly life: number }): Promise<void>;
+  create(request: { readonly config: VnodeConfig; readonly incarnation: number }): Promise<void>;
   alter(config: VnodeConfig): Promise<void>;
   drop(request: { readonly vgId: VgId }): Promise<void>;
   changeMembers(request: { readonly vgId: VgId; readonly change: MemberChange }): Promise<void>;

@@ -16,7 +16,7 @@ import {
   type VnodeService,
 } from '@tdnode/contracts';
 import { vnodeMethods } from './engine-calls.ts';
-import { EngineHold, type EngineNews } from './engine-hold.ts';
+import { EngineSupervisor, type EngineEvent } from './engine-supervisor.ts';
 import { visitFrames } from './frame-run.ts';
 import type { Outbox } from './outbox.ts';
 import type { Scheduler, StartEngine } from './port.ts';
@@ -52,7 +52,7 @@ export class EngineClient {
     ...vnodeMethods((vgId) => this.#engine(vgId)),
     write: (vgId, kind, payload) => {
       const written = this.#engine(vgId).outbox.add(vgId, kind, payload);
-      this.#flushSoon();
+      this.#sendSoon();
       return written;
     },
   };
@@ -61,15 +61,15 @@ export class EngineClient {
     imageCalls,
     (_, method) => (request) => this.#engine(request.vgId).call(method, request),
   );
-  readonly #engines: readonly EngineHold[];
+  readonly #engines: readonly EngineSupervisor[];
   readonly #services: EngineClientServices;
   readonly #opened: OpenedVnode[] = [];
   readonly #onOpen = new Set<(engine: number) => void>();
-  #isFlushing = false;
+  #isSendScheduled = false;
   #onReady: (() => void) | undefined;
-  #onUnopened: ((error: Error) => void) | undefined;
+  #onStartFailed: ((error: Error) => void) | undefined;
   #enginesReady = 0;
-  #send: ((frame: ReplicaFrame) => void) | undefined;
+  #sendFrame: ((frame: ReplicaFrame) => void) | undefined;
   #roleChanged: ((change: RoleChange) => void) | undefined;
 
   /** Resolves when all engines have opened their vnodes. */
@@ -80,7 +80,7 @@ export class EngineClient {
     const client = new EngineClient(starts, services);
     await new Promise<void>((resolve, reject) => {
       client.#onReady = resolve;
-      client.#onUnopened = reject;
+      client.#onStartFailed = reject;
     });
     return client;
   }
@@ -88,21 +88,21 @@ export class EngineClient {
   private constructor(starts: readonly StartEngine[], services: EngineClientServices) {
     this.#services = services;
     const { clock = systemClock, scheduler, logger } = services;
-    const hold = {
+    const supervisorServices = {
       clock,
       scheduler,
       logger,
       queueBytes: services.queueBytes,
-      receive: (message: EngineNews, outbox: Outbox) => this.#receive(message, outbox),
+      receive: (message: EngineEvent, outbox: Outbox) => this.#receive(message, outbox),
       onOpen: (index: number) => {
         for (const opened of this.#onOpen) opened(index);
       },
       onLost: (error: Error) => {
-        if (this.#enginesReady < starts.length) this.#onUnopened?.(error);
+        if (this.#enginesReady < starts.length) this.#onStartFailed?.(error);
         else services.onLost?.(error);
       },
     };
-    this.#engines = starts.map((start, i) => new EngineHold(i, start, hold));
+    this.#engines = starts.map((start, i) => new EngineSupervisor(i, start, supervisorServices));
   }
 
   /**
@@ -121,8 +121,8 @@ export class EngineClient {
    * Gives another thread a direct connection to an engine. That thread, numbered `requester` (see
    * `MAX_REQUESTERS`), holds the other end of `port`.
    */
-  admit(engine: number, asker: number, port: MessagePort): void {
-    this.#engines[engine]!.admit(asker, port);
+  attach(engine: number, requester: number, port: MessagePort): void {
+    this.#engines[engine]!.attach(requester, port);
   }
 
   /** The vnodes found on disk at startup, including those that failed to open. */
@@ -134,8 +134,8 @@ export class EngineClient {
    * Creates a vnode. Incarnation 0 is an initial member of the vgroup; a later one joins an
    * existing vgroup, and `config.replicas` then lists all members.
    */
-  async create(config: VnodeConfig, life = 0): Promise<void> {
-    await this.#engine(config.vgId).call('create', { config, life });
+  async create(config: VnodeConfig, incarnation = 0): Promise<void> {
+    await this.#engine(config.vgId).call('create', { config, incarnation });
   }
 
   /**
@@ -157,7 +157,7 @@ export class EngineClient {
    * frames; replication resends them.
    */
   onSend(send: (frame: ReplicaFrame) => void): void {
-    this.#send = send;
+    this.#sendFrame = send;
   }
 
   /** Sets the callback for changes of a local replica's role or term. */
@@ -168,7 +168,7 @@ export class EngineClient {
   /** Queues a frame from another dnode's replica. `bytes` is copied. */
   receiveFrame(vgId: VgId, bytes: Uint8Array): void {
     this.#engine(vgId).outbox.addFrame(vgId, bytes);
-    this.#flushSoon();
+    this.#sendSoon();
   }
 
   /** Reports a broken connection to a dnode, so that elections need not wait for the timeout. */
@@ -218,37 +218,37 @@ export class EngineClient {
     await this.#engines[engine]!.call('ping', undefined);
   }
 
-  #engine(vgId: VgId): EngineHold {
+  #engine(vgId: VgId): EngineSupervisor {
     return this.#engines[vgId % this.#engines.length]!;
   }
 
-  #flushSoon(): void {
-    if (this.#isFlushing) return;
-    this.#isFlushing = true;
-    this.#services.scheduler.soon(() => this.#flush());
+  #sendSoon(): void {
+    if (this.#isSendScheduled) return;
+    this.#isSendScheduled = true;
+    this.#services.scheduler.soon(() => this.#sendBatches());
   }
 
-  #flush(): void {
-    this.#isFlushing = false;
-    for (const { outbox } of this.#engines) outbox.flushIfAnswered();
+  #sendBatches(): void {
+    this.#isSendScheduled = false;
+    for (const { outbox } of this.#engines) outbox.sendIfIdle();
   }
 
   /** Calls every engine that is running. */
   #callAll(method: 'handOver' | 'close'): Promise<void>[] {
-    const there = this.#engines.filter((engine) => engine.isThere);
-    return there.map((engine) => engine.call(method, undefined));
+    const running = this.#engines.filter((engine) => engine.isRunning);
+    return running.map((engine) => engine.call(method, undefined));
   }
 
-  #receive(message: EngineNews, outbox: Outbox): void {
+  #receive(message: EngineEvent, outbox: Outbox): void {
     switch (message.kind) {
       case 'turn':
-        this.#takeTurn(outbox, message);
+        this.#handleTurn(outbox, message);
         return;
       case 'ready':
         this.#ready(message.vnodes);
         return;
       case 'held':
-        threadWatch.tell(message.held);
+        threadWatch.report(message.held);
         return;
       case 'log':
         relayLogEntry(this.#services.logger, message);
@@ -262,14 +262,14 @@ export class EngineClient {
   }
 
   /** Sends frames first: other replicas are waiting for them, and the engine for their buffers. */
-  #takeTurn(outbox: Outbox, turn: Extract<FromEngine, { kind: 'turn' }>): void {
-    const { answers, sent = [], late = [], roles = [] } = turn;
+  #handleTurn(outbox: Outbox, turn: Extract<FromEngine, { kind: 'turn' }>): void {
+    const { responses, sent = [], late = [], roles = [] } = turn;
     for (const { peer, lane, run } of sent) {
-      visitFrames(run, (vgId, bytes) => this.#send?.({ vgId, peer, bytes, lane }));
-      if (lane !== 'bulk') outbox.giveBack(run.buffer);
+      visitFrames(run, (vgId, bytes) => this.#sendFrame?.({ vgId, peer, bytes, lane }));
+      if (lane !== 'bulk') outbox.recycle(run.buffer);
     }
-    for (const answer of answers) outbox.settle(answer);
-    for (const answer of late) outbox.settleLate(answer);
+    for (const response of responses) outbox.settle(response);
+    for (const response of late) outbox.settleLate(response);
     for (const change of roles) this.#roleChanged?.(change);
   }
 }

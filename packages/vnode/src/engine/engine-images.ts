@@ -4,7 +4,7 @@ import { LOG_COPY_BYTES, copyLog, pinImage, type ImageSource } from '../image/re
 import { Seed, type SeedServices } from '../image/seed.ts';
 import type { Vnode } from '../vnode.ts';
 import type { EngineHandlers } from './engine-calls.ts';
-import { firstMembers } from './first-members.ts';
+import { initialMembers } from './initial-members.ts';
 import type { Scheduler } from './port.ts';
 import type { VnodeDisks } from './vnode-disks.ts';
 import { installSeed, seedFolder, type VnodePlace } from './vnode-folder.ts';
@@ -118,7 +118,7 @@ export class EngineImages {
     const host = this.#host;
     const { seed, disk } = this.#use(vgId);
     const finished = await seed.finish(end);
-    const first = firstMembers(end.config, 0, host.dnodeId());
+    const first = initialMembers(end.config, 0, host.dnodeId());
     installSeed(disk, seed.folder, end.config, { ...first, filesVersion: finished.version });
     this.#seeds.delete(vgId);
     host.open(end.config);

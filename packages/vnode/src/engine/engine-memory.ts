@@ -94,7 +94,7 @@ export class EngineMemory<Vnode extends MemoryUser> {
    * Whether a follower must stop accepting records. One whose flush waits for the leader is exempt,
    * because it may need more records to finish.
    */
-  isSwamped(vnode: Vnode): boolean {
+  isOverloaded(vnode: Vnode): boolean {
     const isFarOver = this.#dnode.memtables > this.#limits.memtables * FOLLOWER_FACTOR;
     const needsNoLeader = vnode.isFlushing || vnode.canFlush || vnode.flushError !== undefined;
     return isFarOver && this.#isLarge(vnode) && needsNoLeader;
@@ -118,7 +118,7 @@ export class EngineMemory<Vnode extends MemoryUser> {
   }
 
   /** Whether the vnode may accept rows now. */
-  hasRoom(vnode: Vnode): boolean {
+  hasCapacity(vnode: Vnode): boolean {
     return !vnode.isFull && !(this.isOverLimit && this.#isLarge(vnode));
   }
 

@@ -12,17 +12,17 @@ import {
   MemoryLedger,
   SharedPool,
   assert,
-  collectAtRest,
+  collectWhenIdle,
   collectWhenTight,
   nodeFileSystem,
   systemClock,
   threadLogger,
   threadWatch,
-  timeOutside,
+  offCpuTimer,
 } from '@tdnode/common';
 import { sharedLevel } from '@tdnode/contracts';
 import { runFragment } from '@tdnode/query';
-import { AnswerRouter } from './answer-router.ts';
+import { ResponseRouter } from './response-router.ts';
 import { Engine } from './engine.ts';
 import { nodeScheduler, type Scheduler } from './port.ts';
 import type { FromEngine, ToEngine } from './protocol.ts';
@@ -33,7 +33,7 @@ import { droppedVnodes } from './vnode-folder.ts';
 const DRAIN_MESSAGES_MAX = 256;
 
 /** How often expired vnodes are purged from vnode_bak/. */
-const DROPPED_LOOK_MS = 60_000;
+const DROPPED_PURGE_INTERVAL_MS = 60_000;
 
 const port = parentPort;
 assert(port !== null, 'engine-thread is the entry of a worker thread');
@@ -43,7 +43,7 @@ const pool = memory === undefined ? undefined : new SharedPool(memory);
 const { ledger: cells, archiveBytes, dropGraceMs } = workerData as ThreadData;
 const { secondaryDirs, placementLock, featureLevel } = workerData as ThreadData;
 const ledger = cells === undefined ? MemoryLedger.of(count) : new MemoryLedger(cells);
-const heard = new Uint8Array((workerData as ThreadData).heard);
+const clusterState = new Uint8Array((workerData as ThreadData).clusterState);
 
 const post = (message: FromEngine, transfer: readonly ArrayBuffer[]): void => {
   port.postMessage(message, transfer as ArrayBuffer[]);
@@ -51,13 +51,13 @@ const post = (message: FromEngine, transfer: readonly ArrayBuffer[]): void => {
 
 const logger = threadLogger(`engine-${index}`, (entry) => post({ kind: 'log', ...entry }, []));
 
-threadWatch.listen((held) => post({ kind: 'held', held }, []), timeOutside());
+threadWatch.listen((held) => post({ kind: 'held', held }, []), offCpuTimer());
 
 /**
  * Runs a task under the thread's watchdog, which reports it as `work` if it blocks for too long.
  */
 function watched(work: string, task: () => void): void {
-  threadWatch.at(work, systemClock.monotonic());
+  threadWatch.begin(work, systemClock.monotonic());
   task();
   threadWatch.idle(systemClock.monotonic());
 }
@@ -68,18 +68,18 @@ const scheduler: Scheduler = {
 };
 
 const place = { fs: nodeFileSystem, dataDir, keepDropped, reserveBytes };
-const answers = new AnswerRouter(post);
+const router = new ResponseRouter(post);
 const engine = new Engine({
   place,
   secondaryDirs,
   placementLock,
-  othersAgree: () => Atomics.load(heard, 0) === 1,
-  ...(heard.length > 1 ? { confirmations: () => Atomics.load(heard, 1) } : {}),
+  othersAgree: () => Atomics.load(clusterState, 0) === 1,
+  ...(clusterState.length > 1 ? { confirmations: () => Atomics.load(clusterState, 1) } : {}),
   ...(featureLevel === undefined ? {} : { featureLevel: sharedLevel(featureLevel) }),
   clock: systemClock,
   logger,
   scheduler,
-  post: answers.post,
+  post: router.post,
   runFragment: (fragment, scan) => runFragment(fragment, scan, pool),
   index,
   count,
@@ -99,31 +99,31 @@ function drain(from: MessagePort, first: ToEngine): void {
     if (next === undefined) break;
     messages.push(next.message);
   }
-  for (const message of messages) if (message.kind === 'visitor') admit(message);
+  for (const message of messages) if (message.kind === 'visitor') attach(message);
   watched('(writes and calls)', () => engine.drain(messages));
 }
 
 /** Serves another thread on its own port, until that port closes. */
-function admit({ asker, port: own }: Extract<ToEngine, { kind: 'visitor' }>): void {
-  const leave = answers.add(asker, (message, transfer) =>
+function attach({ requester, port: own }: Extract<ToEngine, { kind: 'visitor' }>): void {
+  const detach = router.add(requester, (message, transfer) =>
     own.postMessage(message, transfer as ArrayBuffer[]),
   );
   own.on('message', (message: ToEngine) => drain(own, message));
   own.on('close', () => {
-    leave();
-    engine.drain([{ kind: 'left', asker }]);
+    detach();
+    engine.drain([{ kind: 'left', requester }]);
   });
 }
 
 port.on('message', (message: ToEngine) => drain(port, message));
 engine.start();
-collectAtRest();
+collectWhenIdle();
 collectWhenTight(ledger);
 if (index === 0) {
   for (const folder of [dataDir, ...secondaryDirs]) {
     const disk = { ...place, dataDir: folder };
     const dropped = droppedVnodes(disk, { clock: systemClock, logger }, dropGraceMs);
     dropped.tick();
-    setInterval(() => dropped.tick(), DROPPED_LOOK_MS).unref();
+    setInterval(() => dropped.tick(), DROPPED_PURGE_INTERVAL_MS).unref();
   }
 }

@@ -22,19 +22,19 @@ import { runWrites } from '../run-writes.ts';
 import { readVnode } from '../vnode-read.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
 import { Vnode } from '../vnode.ts';
-import { BackgroundTurns } from './background-turns.ts';
+import { BackgroundScheduler } from './background-scheduler.ts';
 import { DelayedWrites } from './delayed-writes.ts';
 import type { EngineHandlers, EngineMethod } from './engine-calls.ts';
 import { EngineImages } from './engine-images.ts';
 import { EngineMemory } from './engine-memory.ts';
-import { firstMembers } from './first-members.ts';
+import { initialMembers } from './initial-members.ts';
 import { FragmentRunner } from './fragment-runner.ts';
-import { WriteBatch } from './mailbox.ts';
+import { WriteBatch } from './write-batch.ts';
 import type { PostFromEngine, Scheduler } from './port.ts';
 import {
   toWire,
   type CallMessage,
-  type FlushAnswer,
+  type BatchResponse,
   type OpenedVnode,
   type ReadMessage,
   type ToEngine,
@@ -116,7 +116,7 @@ export class Engine {
   readonly #runner: FragmentRunner;
   readonly #replication: EngineReplication;
   readonly #memory: EngineMemory<Vnode>;
-  readonly #turns = new BackgroundTurns<Vnode>();
+  readonly #background = new BackgroundScheduler<Vnode>();
   readonly #delayed: DelayedWrites;
   readonly #images: EngineImages;
   readonly #handlers: EngineHandlers;
@@ -170,9 +170,9 @@ export class Engine {
         find: (vgId) => this.#slots.find(vgId),
         abortReads: (vgId) =>
           this.#runner.abort(vgId, toWire(new TaosError(ErrorCode.VND_NOT_SYNCED))),
-        takeAnswers: () => this.#takeAnswers(),
+        takeResponses: () => this.#takeResponses(),
         takeDelayed: () => this.#delayed.takeSettled(),
-        isSwamped: (vnode) => this.#memory.isSwamped(vnode),
+        isOverloaded: (vnode) => this.#memory.isOverloaded(vnode),
         reopen: (vnode) => this.#reopen(vnode),
         touched: (vnode) => {
           this.#tickOne(vnode);
@@ -189,12 +189,12 @@ export class Engine {
     return {
       ...this.#images.handlers(),
       tids: ({ vgId, uids }) =>
-        Uint32Array.from(uids, (uid) => this.#master(vgId).meta.tables.find(uid)),
-      tags: ({ vgId, uid }) => this.#master(vgId).meta.tagsOf(uid),
+        Uint32Array.from(uids, (uid) => this.#leader(vgId).meta.tables.find(uid)),
+      tags: ({ vgId, uid }) => this.#leader(vgId).meta.tagsOf(uid),
       stats: ({ vgId }) => this.#slots.get(vgId).stats(),
-      catalog: ({ vgId, withTables }) => this.#master(vgId).meta.catalog(withTables),
+      catalog: ({ vgId, withTables }) => this.#leader(vgId).meta.catalog(withTables),
       flush: (request) => this.#flush(request),
-      create: ({ config, life }) => this.#create(config, life),
+      create: ({ config, incarnation }) => this.#create(config, incarnation),
       alter: (config) => this.#alter(config),
       drop: ({ vgId }) => this.#drop(vgId),
       changeMembers: ({ vgId, change }) => this.#replication.change(this.#slots.get(vgId), change),
@@ -217,12 +217,12 @@ export class Engine {
       get: (vgId) => this.#slots.get(vgId),
       open: (config) => {
         this.#slots.open(config);
-        this.#replication.arm([this.#slots.get(config.vgId)]);
-        this.#replication.flush();
+        this.#replication.armTimer([this.#slots.get(config.vgId)]);
+        this.#replication.sendOutput();
       },
       touch: (vnode) => {
         this.#replication.touch(vnode);
-        this.#replication.endTurn();
+        this.#replication.endIteration();
         this.#schedule();
       },
     });
@@ -235,7 +235,7 @@ export class Engine {
     for (const { vgId, config } of this.#disks.list((id) => id % count === index)) {
       const isReadable = !(config instanceof CorruptionError);
       const error = isReadable ? this.#slots.open(config) : this.#slots.quarantine(vgId, config);
-      this.#relieveAfterReplay();
+      this.#flushAfterReplay();
       opened.push({
         vgId,
         error: error === undefined ? undefined : toWire(error),
@@ -246,9 +246,9 @@ export class Engine {
       });
     }
     post({ kind: 'ready', vnodes: opened }, []);
-    this.#replication.flush();
-    this.#replication.arm();
-    this.#arm();
+    this.#replication.sendOutput();
+    this.#replication.armTimer();
+    this.#armTimers();
     this.#schedule();
   }
 
@@ -256,11 +256,11 @@ export class Engine {
    * Flushes synchronously if WAL replay has exceeded the memory limit, which may have been higher
    * before the restart.
    */
-  #relieveAfterReplay(): void {
+  #flushAfterReplay(): void {
     this.#memory.balance();
     if (!this.#memory.isOverLimit) return;
     for (const vnode of this.#slots.vnodes())
-      if (vnode.isFlushing) this.#tolerate(vnode, () => vnode.flush());
+      if (vnode.isFlushing) this.#runMaintenance(vnode, () => vnode.flush());
     this.#memory.balance();
   }
 
@@ -273,7 +273,7 @@ export class Engine {
       if (message.kind === 'work') {
         batch.add(message);
         if (message.frames !== undefined) frames.push(...message.frames);
-        if (message.spent !== undefined) this.#replication.giveBack(message.spent);
+        if (message.spent !== undefined) this.#replication.recycle(message.spent);
         continue;
       }
       hasOthers = true;
@@ -285,7 +285,7 @@ export class Engine {
     }
     this.#runBatch(batch);
     this.#replication.receive(frames);
-    this.#replication.endTurn();
+    this.#replication.endIteration();
     this.#manageMemory();
     if (hasOthers) this.#runner.pump(this.#services.clock.monotonic() + SLICE_MS);
     this.#schedule();
@@ -326,8 +326,8 @@ export class Engine {
     const { failure } = replica;
     if (replica.isSuperseded)
       for (const disk of this.#disks.holders(config.vgId)) setVnodeAside(disk, config.vgId);
-    const isOut = replica.isSuperseded || failure instanceof CorruptionError;
-    if (isOut) this.#slots.quarantine(config.vgId, failure);
+    const mustQuarantine = replica.isSuperseded || failure instanceof CorruptionError;
+    if (mustQuarantine) this.#slots.quarantine(config.vgId, failure);
     else this.#slots.open(config);
   }
 
@@ -335,8 +335,8 @@ export class Engine {
   #identify(dnodeId: number): void {
     this.#replication.identify(dnodeId);
     this.#slots.openClosed();
-    this.#replication.flush();
-    this.#replication.arm();
+    this.#replication.sendOutput();
+    this.#replication.armTimer();
   }
 
   #runBatch(batch: WriteBatch): void {
@@ -345,11 +345,11 @@ export class Engine {
     this.#done.push(batch);
   }
 
-  #takeAnswers(): FlushAnswer[] {
+  #takeResponses(): BatchResponse[] {
     if (this.#done.length === 0) return [];
     const done = this.#done;
     this.#done = [];
-    return done.flatMap((batch) => batch.answers());
+    return done.flatMap((batch) => batch.responses());
   }
 
   #runWrites(vgId: VgId, writes: readonly VnodeWrite[]): void {
@@ -366,13 +366,13 @@ export class Engine {
   }
 
   #tickOne(vnode: Vnode): void {
-    this.#tolerate(vnode, () => vnode.tick());
+    this.#runMaintenance(vnode, () => vnode.tick());
   }
 
   /** Runs maintenance work and logs its errors. They fail no write, and the work is retried. */
-  #tolerate(vnode: Vnode, upkeep: () => void): void {
+  #runMaintenance(vnode: Vnode, work: () => void): void {
     try {
-      upkeep();
+      work();
     } catch (error) {
       this.#services.logger.error(
         'VND',
@@ -384,7 +384,7 @@ export class Engine {
   /** Starts a flush before the vnode's own threshold is reached. */
   #flushEarly(vnode: Vnode): void {
     this.#replication.touch(vnode);
-    this.#tolerate(vnode, () => vnode.flushUpTo(vnode.appliedVersion));
+    this.#runMaintenance(vnode, () => vnode.flushUpTo(vnode.appliedVersion));
   }
 
   /** Starts the flushes that the memory limit requires, and resumes delayed writes. */
@@ -394,10 +394,10 @@ export class Engine {
     const hasResumed = this.#delayed.resume();
     if (hasResumed) this.#memory.balance();
     if (hasFlushed || hasResumed) {
-      this.#replication.endTurn();
+      this.#replication.endIteration();
       this.#schedule();
     }
-    this.#arm();
+    this.#armTimers();
   }
 
   #handle(message: Exclude<ToEngine, { kind: 'work' }>): void {
@@ -414,8 +414,8 @@ export class Engine {
       case 'visitor': // handled by the thread's entry point
         return;
       case 'left':
-        this.#replication.cancelReadsOf(message.asker);
-        this.#runner.cancelAllOf(message.asker);
+        this.#replication.cancelReadsOf(message.requester);
+        this.#runner.cancelAllOf(message.requester);
         return;
       case 'credit':
         this.#runner.addCredit(message.stream, message.count);
@@ -425,7 +425,7 @@ export class Engine {
         this.#runner.cancel(message.stream);
         return;
       case 'call':
-        this.#answer(message);
+        this.#handleCall(message);
         return;
     }
   }
@@ -472,7 +472,7 @@ export class Engine {
     }
   }
 
-  #answer<K extends EngineMethod>({ call, method, request }: CallMessage<K>): void {
+  #handleCall<K extends EngineMethod>({ call, method, request }: CallMessage<K>): void {
     const { post } = this.#services;
     const succeed = (value: unknown): void => {
       const transfer = value instanceof Uint8Array ? [value.buffer as ArrayBuffer] : [];
@@ -490,7 +490,7 @@ export class Engine {
   }
 
   /** Returns the vnode if it is the leader; otherwise throws a redirect. */
-  #master(vgId: VgId): Vnode {
+  #leader(vgId: VgId): Vnode {
     const vnode = this.#slots.get(vgId);
     this.#replication.wake(vnode);
     if (vnode.readiness(undefined) !== 'ready') throw vnode.redirect();
@@ -498,16 +498,16 @@ export class Engine {
     return vnode;
   }
 
-  #create(config: VnodeConfig, life: number): void {
+  #create(config: VnodeConfig, incarnation: number): void {
     if (this.#slots.has(config.vgId)) return;
-    const first = firstMembers(config, life, this.#replication.dnodeId);
+    const first = initialMembers(config, incarnation, this.#replication.dnodeId);
     createVnodeFolder(this.#disks.forVnode(config.vgId), config, first);
     this.#slots.open(config);
-    this.#replication.arm([this.#slots.get(config.vgId)]);
+    this.#replication.armTimer([this.#slots.get(config.vgId)]);
   }
 
   #alter(config: VnodeConfig): void {
-    if (this.#slots.restoreConfig(config)) return this.#replication.arm();
+    if (this.#slots.restoreConfig(config)) return this.#replication.armTimer();
     const vnode = this.#slots.get(config.vgId);
     this.#replication.touch(vnode);
     vnode.setConfig(config); // first, so that a longer `keep` applies even if the disk is full
@@ -520,7 +520,7 @@ export class Engine {
     this.#runner.abort(vgId, toWire(new TaosError(ErrorCode.VND_IS_DROPPING)));
     vnode?.waiting.reject(new TaosError(ErrorCode.VND_IS_DROPPING));
     this.#delayed.reject(vgId, new TaosError(ErrorCode.VND_IS_DROPPING));
-    this.#replication.flush();
+    this.#replication.sendOutput();
     this.#slots.delete(vgId);
     try {
       vnode?.close();
@@ -558,7 +558,7 @@ export class Engine {
         failure ??= error;
       }
     }
-    this.#replication.flush();
+    this.#replication.sendOutput();
     this.#slots.clear();
     if (failure !== undefined) throw failure;
   }
@@ -581,11 +581,11 @@ export class Engine {
     this.#runner.pump(clock.monotonic() + SLICE_MS);
     const vnodes = Array.from(this.#slots.vnodes());
     let hasFreed = false;
-    this.#turns.run(vnodes, (vnode, mayRewrite) => {
+    this.#background.run(vnodes, (vnode, mayRewrite) => {
       const isUrgent = this.#memory.isUrgent(vnode) || vnode.store.isCompactionBehind;
       const sliceMs = isUrgent ? URGENT_MS : BACKGROUND_MS;
       vnode.runSlice(clock.monotonic() + sliceMs, mayRewrite);
-      if (!vnode.hasOldLog) return;
+      if (!vnode.needsWalTrim) return;
       hasFreed = true;
       this.#tickOne(vnode);
     });
@@ -594,7 +594,7 @@ export class Engine {
   }
 
   /** Arms the timers for the next memory check and the next tick. */
-  #arm(): void {
+  #armTimers(): void {
     if (this.#isClosed) return;
     const { clock, scheduler } = this.#services;
     if (this.#memory.isNearLimit || !this.#delayed.isEmpty)
@@ -630,7 +630,7 @@ export class Engine {
 
   #tick(): void {
     this.#cancelTimer = undefined;
-    if (this.#replication.isIdentified && this.#slots.retry()) this.#replication.flush();
+    if (this.#replication.isIdentified && this.#slots.retry()) this.#replication.sendOutput();
     for (const vnode of this.#slots.vnodes()) {
       this.#tickOne(vnode);
       vnode.hasWork = true;
@@ -638,7 +638,7 @@ export class Engine {
     this.#grantScrub();
     this.#expireSeeds(this.#services.clock.monotonic());
     this.#manageMemory();
-    this.#replication.arm();
+    this.#replication.armTimer();
     this.#schedule();
   }
 }

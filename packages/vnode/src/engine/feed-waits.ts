@@ -13,7 +13,7 @@ export interface FeedWaitHost {
   find(vgId: VgId): Vnode | undefined;
   requestFinal(vnode: Vnode, version: number): void;
   /** Sends pending messages and calls `settle`. */
-  endTurn(): void;
+  endIteration(): void;
 }
 
 interface Wait {
@@ -24,7 +24,7 @@ interface Wait {
   readonly mayBeEmpty: boolean;
   readonly cancelTimer: () => void;
   hasRequested: boolean;
-  isLate: boolean;
+  isOverdue: boolean;
 }
 
 /**
@@ -49,8 +49,8 @@ export class FeedWaits {
     const isKnown = from !== OLDEST_OFFSET && from <= lastVersion + 1;
     const version = mayBeEmpty ? (isKnown ? from : 0) : lastVersion;
     const cancelTimer = this.#host.scheduler.later(mayBeEmpty ? waitMs : SYNC_WAIT_MS, () => {
-      wait.isLate = true;
-      this.#host.endTurn();
+      wait.isOverdue = true;
+      this.#host.endIteration();
     });
     const wait: Wait = {
       read,
@@ -58,7 +58,7 @@ export class FeedWaits {
       mayBeEmpty,
       cancelTimer,
       hasRequested: false,
-      isLate: false,
+      isOverdue: false,
     };
     this.#waits.add(wait);
   }
@@ -82,11 +82,12 @@ export class FeedWaits {
   settle(): void {
     const host = this.#host;
     for (const wait of this.#waits) {
-      const { read, version, isLate, mayBeEmpty } = wait;
+      const { read, version, isOverdue, mayBeEmpty } = wait;
       const vnode = host.find(read.vgId);
       const isLeader = vnode?.replica.role === 'master';
-      const isReady = isLeader && (vnode.replica.finalVersion >= version || (isLate && mayBeEmpty));
-      if (isLeader && !isReady && !isLate) continue;
+      const isReady =
+        isLeader && (vnode.replica.finalVersion >= version || (isOverdue && mayBeEmpty));
+      if (isLeader && !isReady && !isOverdue) continue;
       this.#remove(wait);
       if (isReady) read.start();
       else if (isLeader) read.refuse(notSynced(read.vgId));

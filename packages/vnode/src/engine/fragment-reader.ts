@@ -29,21 +29,21 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
     this.#batches.push(...batches);
     if (error !== undefined) this.#error = fromWire(error);
     if (isLast) this.#end();
-    this.#goOn();
+    this.#wakeReader();
   }
 
   /** Ends the stream with an error because the engine has exited. */
   fail(error: Error): void {
     this.#error ??= error;
     this.#end();
-    this.#goOn();
+    this.#wakeReader();
   }
 
   cancel(): void {
     if (!this.#isEnded) this.#port.post({ kind: 'cancel', stream: this.#id }, []);
     this.#batches = [];
     this.#end();
-    this.#goOn();
+    this.#wakeReader();
   }
 
   [Symbol.asyncIterator](): this {
@@ -72,7 +72,7 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
     return Promise.resolve(END);
   }
 
-  #goOn(): void {
+  #wakeReader(): void {
     const wake = this.#wake;
     this.#wake = undefined;
     wake?.();

@@ -1,12 +1,12 @@
 import { InFlightMap, threadWatch, type Clock } from '@tdnode/common';
-import { ASKERS, STREAM_CREDIT, toWire, type WireError } from './protocol.ts';
+import { MAX_REQUESTERS, STREAM_CREDIT, toWire, type WireError } from './protocol.ts';
 import type { PostFromEngine } from './port.ts';
 
 /** A running fragment. Yields encoded batches, or undefined where it may be interrupted. */
 export type RunningFragment = Generator<Uint8Array | undefined>;
 
 /** Time slices after which a fragment counts as long-running. */
-const FEW_SLICES = 16;
+const LONG_RUNNING_SLICES = 16;
 
 interface Stream {
   readonly id: number;
@@ -30,8 +30,8 @@ export class FragmentRunner {
   readonly #clock: Clock;
   readonly #streams = new InFlightMap<Stream>();
   /** FIFO queues of the runnable streams: new ones, and long-running ones. */
-  readonly #ready: { readonly few: Stream[]; readonly many: Stream[] } = { few: [], many: [] };
-  #isTurnOfLong = false;
+  readonly #ready: { readonly short: Stream[]; readonly long: Stream[] } = { short: [], long: [] };
+  #prefersLong = false;
 
   constructor(post: PostFromEngine, clock: Clock) {
     this.#post = post;
@@ -40,7 +40,7 @@ export class FragmentRunner {
 
   /** Whether any fragment can make progress. */
   get isRunnable(): boolean {
-    return this.#ready.few.length > 0 || this.#ready.many.length > 0;
+    return this.#ready.short.length > 0 || this.#ready.long.length > 0;
   }
 
   start(id: number, what: Pick<Stream, 'vgId' | 'name'>, fragment: RunningFragment): void {
@@ -68,8 +68,9 @@ export class FragmentRunner {
   }
 
   /** Cancels the streams of a thread that has exited. */
-  cancelAllOf(asker: number): void {
-    for (const { id } of this.#streams.values()) if (id % ASKERS === asker) this.cancel(id);
+  cancelAllOf(requester: number): void {
+    for (const { id } of this.#streams.values())
+      if (id % MAX_REQUESTERS === requester) this.cancel(id);
   }
 
   #forget(stream: Stream): void {
@@ -80,7 +81,7 @@ export class FragmentRunner {
   }
 
   #queueOf({ slices }: Stream): Stream[] {
-    return slices < FEW_SLICES ? this.#ready.few : this.#ready.many;
+    return slices < LONG_RUNNING_SLICES ? this.#ready.short : this.#ready.long;
   }
 
   /** Fails all fragments on a vnode that is being dropped or closed. */
@@ -98,17 +99,17 @@ export class FragmentRunner {
     do {
       const stream = this.#next();
       if (stream === undefined) break;
-      threadWatch.at(stream.name, this.#clock.monotonic());
+      threadWatch.begin(stream.name, this.#clock.monotonic());
       this.#step(stream, deadline);
     } while (this.#clock.monotonic() < deadline);
-    threadWatch.at('(background work)', this.#clock.monotonic());
+    threadWatch.begin('(background work)', this.#clock.monotonic());
   }
 
   /** Dequeues the next fragment, alternating between the two queues. */
   #next(): Stream | undefined {
-    const { few, many } = this.#ready;
-    this.#isTurnOfLong = !this.#isTurnOfLong;
-    const queue = (this.#isTurnOfLong && many.length > 0) || few.length === 0 ? many : few;
+    const { short, long } = this.#ready;
+    this.#prefersLong = !this.#prefersLong;
+    const queue = (this.#prefersLong && long.length > 0) || short.length === 0 ? long : short;
     return queue.shift();
   }
 

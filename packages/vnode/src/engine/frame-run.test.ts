@@ -76,9 +76,9 @@ test('returned buffers are reused, except large ones', () => {
     return outgoing.take()[0]!.run.buffer;
   };
   const small = bufferOf(10);
-  outgoing.giveBack([small]);
+  outgoing.recycle([small]);
   expect(bufferOf(10)).toBe(small);
   const large = bufferOf(2 * 1024 * 1024);
-  outgoing.giveBack([large]);
+  outgoing.recycle([large]);
   expect(bufferOf(10)).not.toBe(large);
 });

@@ -5,10 +5,10 @@
  */
 import { assert, type VgId } from '@tdnode/common';
 
-const HEAD_BYTES = 8;
+const HEADER_BYTES = 8;
 
 /** Initial size of a run's buffer. */
-const FIRST_BYTES = 4096;
+const INITIAL_BYTES = 4096;
 
 /** Builds a run in a buffer that grows as needed. */
 export class FrameRun {
@@ -17,7 +17,7 @@ export class FrameRun {
   #end = 0;
 
   /** Reuses `buffer`, overwriting its content. */
-  constructor(buffer: ArrayBuffer = new ArrayBuffer(FIRST_BYTES)) {
+  constructor(buffer: ArrayBuffer = new ArrayBuffer(INITIAL_BYTES)) {
     this.#bytes = new Uint8Array(buffer);
     this.#view = new DataView(buffer);
   }
@@ -36,7 +36,7 @@ export class FrameRun {
     if (this.#end > this.#bytes.length) this.#grow(at);
     this.#view.setUint32(at, vgId, true);
     this.#view.setUint32(at + 4, length, true);
-    at += HEAD_BYTES;
+    at += HEADER_BYTES;
     for (const part of parts) {
       this.#bytes.set(part, at);
       at += part.length;
@@ -77,7 +77,7 @@ export function visitFrames(
   const view = new DataView(run.buffer, run.byteOffset, run.length);
   for (let at = 0; at < run.length;) {
     const length = view.getUint32(at + 4, true);
-    const begin = at + HEAD_BYTES;
+    const begin = at + HEADER_BYTES;
     assert(begin + length <= run.length, 'a frame ends within its run');
     visit(view.getUint32(at, true) as VgId, run.subarray(begin, begin + length));
     at += frameBytes(length);
@@ -85,5 +85,5 @@ export function visitFrames(
 }
 
 function frameBytes(length: number): number {
-  return HEAD_BYTES + ((length + 7) & ~7);
+  return HEADER_BYTES + ((length + 7) & ~7);
 }

@@ -16,7 +16,7 @@ test('with one replica dead and one out of space, the third is elected and serve
   const replicas = IDS.map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   const config: VnodeConfig = { ...metersConfig({ replica: 3, quorum: 2 }), replicas };
   for (const id of IDS) await cluster.wait((await cluster.start(id)).client.create(config));
-  const old = await cluster.master(two);
+  const old = await cluster.leader(two);
   await cluster.wait(old.client.vnodes.write(two, 'change', createMeters([7])));
   const rows = [[cluster.clock.now() - 1e6, 5]] as const;
   await cluster.wait(old.client.vnodes.write(two, 'submit', submitMeters([{ uid: 7, rows }])));

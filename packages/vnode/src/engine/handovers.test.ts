@@ -1,13 +1,13 @@
 /** When a planned shutdown may proceed, tested with fake replicas. */
 import { silentLogger } from '@tdnode/common';
-import { NOBODY, type PeerView, type Refusal, type Role } from '@tdnode/sync';
+import { NO_REPLICA, type PeerView, type Refusal, type Role } from '@tdnode/sync';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { Handovers, type LeavingReplica } from './handovers.ts';
 
 class Stopping implements LeavingReplica {
   role: Role = 'master';
-  master = 1;
+  leader = 1;
   failure: unknown = undefined;
   readonly config = { version: 0, config: { voters: [1, 2, 3], learners: [], arbitrator: false } };
   peers: PeerView[] = [peer(2, 'slave', 10), peer(3, 'slave', 9)];
@@ -15,7 +15,7 @@ class Stopping implements LeavingReplica {
   finalVersion = 9;
   readonly requestFinal = (): void => {};
   readonly lastVersion = 10;
-  owedVersion = 10;
+  uncommittedAckedVersion = 10;
   transferring: number | undefined;
   readonly clock = new ManualClock();
   readonly messages: string[] = [];
@@ -42,7 +42,7 @@ class Stopping implements LeavingReplica {
   refusal(): Refusal | undefined {
     return this.transferring === undefined
       ? undefined
-      : { reason: 'transferring', master: this.master };
+      : { reason: 'transferring', leader: this.leader };
   }
 
   transfer(to: number): undefined {
@@ -57,11 +57,11 @@ function peer(id: number, role: Role, matched: number): PeerView {
 test('a leader stops once its successor is known and all acknowledged writes are committed', () => {
   const replica = new Stopping().begin();
   expect(replica.transferring).toBe(2);
-  Object.assign(replica, { role: 'slave', master: NOBODY, owedVersion: 0 });
+  Object.assign(replica, { role: 'slave', leader: NO_REPLICA, uncommittedAckedVersion: 0 });
   expect(replica.pass(10).isOver).toBe(false);
-  Object.assign(replica, { master: 2, owedVersion: 10 });
+  Object.assign(replica, { leader: 2, uncommittedAckedVersion: 10 });
   expect(replica.pass(10).isOver).toBe(false);
-  replica.owedVersion = 0;
+  replica.uncommittedAckedVersion = 0;
   expect(replica.pass(10).isOver).toBe(true);
   expect(replica.messages).toEqual([]);
 });
@@ -99,11 +99,11 @@ test('a shutdown times out and logs the versions that only this replica has', ()
 
 test('a follower does not wait, nor does a leader with no reachable peer and no uncommitted writes', () => {
   const last = new Stopping();
-  Object.assign(last, { peers: [peer(2, 'offline', 9)], owedVersion: 0 });
+  Object.assign(last, { peers: [peer(2, 'offline', 9)], uncommittedAckedVersion: 0 });
   expect(last.begin().isOver).toBe(true);
-  const slave = new Stopping();
-  Object.assign(slave, { role: 'slave', master: 2, peers: [], owedVersion: 0 });
-  expect(slave.begin().isOver).toBe(true);
+  const follower = new Stopping();
+  Object.assign(follower, { role: 'slave', leader: 2, peers: [], uncommittedAckedVersion: 0 });
+  expect(follower.begin().isOver).toBe(true);
 });
 
 test('a disk failure during a transfer does not block the shutdown', () => {

@@ -1,19 +1,25 @@
 import { dnodeOf, type Clock, type Logger } from '@tdnode/common';
-import { NOBODY, holders, type PeerView, type Replica, type ReplicaId } from '@tdnode/sync';
+import {
+  NO_REPLICA,
+  votersAndStandby,
+  type PeerView,
+  type Replica,
+  type ReplicaId,
+} from '@tdnode/sync';
 
 /** How long a shutdown waits for other replicas. A restarted host is back in sync by then. */
-const LEAVE_MS = 15_000;
+const HANDOVER_TIMEOUT_MS = 15_000;
 /**
  * After this long, a shutdown logs which replicas it is waiting for, and assumes that a silent
  * successor did not take over.
  */
-const PATIENCE_MS = 1000;
+const GRACE_MS = 1000;
 
 /** The part of a replica that a planned shutdown uses. */
 export type LeavingReplica = Pick<
   Replica,
   | 'role'
-  | 'master'
+  | 'leader'
   | 'failure'
   | 'config'
   | 'peers'
@@ -21,7 +27,7 @@ export type LeavingReplica = Pick<
   | 'finalVersion'
   | 'requestFinal'
   | 'lastVersion'
-  | 'owedVersion'
+  | 'uncommittedAckedVersion'
   | 'refusal'
   | 'transfer'
 >;
@@ -38,11 +44,11 @@ interface Leaving {
    */
   readonly toFlush: number;
   /** When the replica was last seen as leader, monotonic ms. */
-  ledAt: number;
+  lastLeaderAt: number;
   isReported: boolean;
 }
 
-interface Stop {
+interface Shutdown {
   readonly leaving: Leaving[];
   readonly beganAt: number;
   readonly done: () => void;
@@ -69,7 +75,7 @@ export interface HandoverServices {
  */
 export class Handovers {
   readonly #services: HandoverServices;
-  #stops: Stop[] = [];
+  #shutdowns: Shutdown[] = [];
 
   constructor(services: HandoverServices) {
     this.#services = services;
@@ -80,29 +86,29 @@ export class Handovers {
     const leaving = Array.from(replicas, (one) => ({
       ...one,
       toFlush: one.replica.commit,
-      ledAt: -Infinity,
+      lastLeaderAt: -Infinity,
       isReported: false,
     }));
     for (const { replica, toFlush } of leaving) replica.requestFinal(toFlush);
-    this.#stops.push({ leaving, beganAt: this.#services.clock.monotonic(), done });
+    this.#shutdowns.push({ leaving, beganAt: this.#services.clock.monotonic(), done });
   }
 
   /** Advances the handovers. Call it after each engine iteration and on timer ticks. */
   settle(): void {
-    if (this.#stops.length === 0) return;
+    if (this.#shutdowns.length === 0) return;
     const now = this.#services.clock.monotonic();
-    const ended = this.#stops.filter(({ leaving, beganAt }) => {
+    const ended = this.#shutdowns.filter(({ leaving, beganAt }) => {
       // Every replica is advanced on each call, so the handovers run concurrently.
       const staying = leaving.filter(
-        (one) => !mayLeave(one, now) || (now - beganAt < PATIENCE_MS && awaitsFinal(one)),
+        (one) => !mayLeave(one, now) || (now - beganAt < GRACE_MS && awaitsFinal(one)),
       );
       if (staying.length === 0) return true;
-      if (now - beganAt >= PATIENCE_MS) for (const one of staying) this.#report(one);
-      if (now - beganAt < LEAVE_MS) return false;
+      if (now - beganAt >= GRACE_MS) for (const one of staying) this.#report(one);
+      if (now - beganAt < HANDOVER_TIMEOUT_MS) return false;
       for (const one of staying) this.#giveUp(one);
       return true;
     });
-    this.#stops = this.#stops.filter((one) => !ended.includes(one));
+    this.#shutdowns = this.#shutdowns.filter((one) => !ended.includes(one));
     for (const { done } of ended) done();
   }
 
@@ -118,20 +124,20 @@ export class Handovers {
 
   #giveUp({ vgId, replica }: Leaving): void {
     const { logger } = this.#services;
-    const { owedVersion } = replica;
-    const whom = `vgId:${vgId}, stopped without waiting longer for ${waitedFor(replica)}`;
-    if (owedVersion === 0) logger.warn('SYN', whom);
+    const { uncommittedAckedVersion } = replica;
+    const message = `vgId:${vgId}, stopped without waiting longer for ${waitedFor(replica)}`;
+    if (uncommittedAckedVersion === 0) logger.warn('SYN', message);
     else
       logger.error(
         'SYN',
-        `${whom}: restart this dnode before stopping others, it may have the only copy of versions ${replica.commit + 1} to ${owedVersion}`,
+        `${message}: restart this dnode before stopping others, it may have the only copy of versions ${replica.commit + 1} to ${uncommittedAckedVersion}`,
       );
   }
 }
 
 function awaitsFinal({ replica, toFlush }: Leaving): boolean {
   return (
-    replica.failure === undefined && replica.master !== NOBODY && replica.finalVersion < toFlush
+    replica.failure === undefined && replica.leader !== NO_REPLICA && replica.finalVersion < toFlush
   );
 }
 
@@ -139,26 +145,26 @@ function awaitsFinal({ replica, toFlush }: Leaving): boolean {
 function mayLeave(leaving: Leaving, now: number): boolean {
   const { replica } = leaving;
   if (replica.failure !== undefined) return true;
-  const isOwing = replica.owedVersion > 0;
+  const hasUncommittedAcks = replica.uncommittedAckedVersion > 0;
   if (replica.role !== 'master') {
-    const hasSuccessor = replica.master !== NOBODY || now - leaving.ledAt >= PATIENCE_MS;
-    return hasSuccessor && !isOwing;
+    const hasSuccessor = replica.leader !== NO_REPLICA || now - leaving.lastLeaderAt >= GRACE_MS;
+    return hasSuccessor && !hasUncommittedAcks;
   }
-  leaving.ledAt = now;
-  const members = holders(replica.config.config);
+  leaving.lastLeaderAt = now;
+  const members = votersAndStandby(replica.config.config);
   const others = replica.peers.filter(({ id, role }) => role !== 'offline' && members.includes(id));
-  if (others.length === 0) return !isOwing;
+  if (others.length === 0) return !hasUncommittedAcks;
   if (replica.refusal()?.reason === 'transferring') return false;
-  const slaves = others.filter(({ role }) => role === 'slave');
-  const heir = heirAmong(slaves, leaving);
-  if (heir !== undefined) handOver(replica, heir);
+  const followers = others.filter(({ role }) => role === 'slave');
+  const transferTarget = pickTransferTarget(followers, leaving);
+  if (transferTarget !== undefined) handOver(replica, transferTarget);
   return false;
 }
 
 /** Starts a transfer. A disk failure here stops only this replica, not the other handovers. */
-function handOver(replica: LeavingReplica, heir: ReplicaId): void {
+function handOver(replica: LeavingReplica, transferTarget: ReplicaId): void {
   try {
-    replica.transfer(heir);
+    replica.transfer(transferTarget);
   } catch (error) {
     if (replica.failure === undefined) throw error;
   }
@@ -168,22 +174,22 @@ function handOver(replica: LeavingReplica, heir: ReplicaId): void {
  * Picks the first follower in placement order that has all committed entries, or else the one with
  * the longest log.
  */
-function heirAmong(
-  slaves: readonly PeerView[],
+function pickTransferTarget(
+  followers: readonly PeerView[],
   { replica, placed = [] }: Leaving,
 ): ReplicaId | undefined {
-  const whole = slaves.filter(({ matched }) => matched >= replica.commit);
+  const upToDate = followers.filter(({ matched }) => matched >= replica.commit);
   const place = ({ id }: PeerView): number => placed.indexOf(dnodeOf(id));
-  const [heir] =
-    whole.length > 0
-      ? whole.toSorted((a, b) => place(a) - place(b))
-      : slaves.toSorted((a, b) => b.matched - a.matched);
-  return heir?.id;
+  const [transferTarget] =
+    upToDate.length > 0
+      ? upToDate.toSorted((a, b) => place(a) - place(b))
+      : followers.toSorted((a, b) => b.matched - a.matched);
+  return transferTarget?.id;
 }
 
 /** Describes the other replicas and their lag, for the log. */
 function waitedFor(replica: LeavingReplica): string {
-  const members = holders(replica.config.config);
+  const members = votersAndStandby(replica.config.config);
   const others = replica.peers.filter(({ id }) => members.includes(id));
   if (others.length === 0) return 'a master of its vgroup';
   return others

@@ -42,7 +42,7 @@ function localPort(services: LocalEngineServices): EnginePort {
       receive = listener;
       services.scheduler.soon(() => engine.start());
     },
-    onGone: () => {},
+    onExit: () => {},
     terminate: async () => {},
   };
 }

@@ -158,7 +158,7 @@ test('replicas under different limits end with all rows, and a follower that can
   for (const id of ids) await cluster.start(id);
   const config = { ...metersConfig({ replica: 3, quorum: 2 }), replicas };
   for (const id of ids) await cluster.wait(cluster.node(id).client.create(config));
-  const leader = await cluster.master(two);
+  const leader = await cluster.leader(two);
   await cluster.wait(leader.client.vnodes.write(two, 'change', createMeters([7])));
   const write = writerOf(cluster);
   const follower = cluster.node(3);

@@ -44,16 +44,16 @@ test.each([2, 3, 4])(
   async (id) => {
     const vgId = id as VgId;
     const cluster = await oldCluster();
-    const master = await cluster.master(vgId);
-    expect((await cluster.values(master, vgId)).toSorted((a, b) => a - b)).toEqual(ROWS);
+    const leader = await cluster.leader(vgId);
+    expect((await cluster.values(leader, vgId)).toSorted((a, b) => a - b)).toEqual(ROWS);
     const rows = [[cluster.clock.now() - 500, 10]] as const;
     await cluster.wait(
-      master.client.vnodes.write(vgId, 'submit', submitMeters([{ uid: 9, rows }])),
+      leader.client.vnodes.write(vgId, 'submit', submitMeters([{ uid: 9, rows }])),
     );
-    await cluster.wait(master.client.flush(vgId));
+    await cluster.wait(leader.client.flush(vgId));
     for (const dnodeId of [1, 2, 3]) cluster.kill(dnodeId);
     for (const dnodeId of [1, 2, 3]) await cluster.start(dnodeId);
-    const again = await cluster.master(vgId);
+    const again = await cluster.leader(vgId);
     const values = await cluster.values(again, vgId);
     expect(values.toSorted((a, b) => a - b)).toEqual([...ROWS, 10]);
   },

@@ -16,26 +16,26 @@ function newOutbox(): { readonly outbox: Outbox; readonly sent: Work[] } {
   const port: EnginePort = {
     post: (message) => void (message.kind === 'work' && sent.push(message)),
     listen: () => {},
-    onGone: () => {},
+    onExit: () => {},
     terminate: async () => {},
   };
   return { outbox: new Outbox(port, 0, 1024), sent };
 }
 
-const answer = (outbox: Outbox, { flush }: Work, versions: number[]): void =>
-  outbox.settle({ flush, versions, errors: [] });
+const respond = (outbox: Outbox, { batchId }: Work, versions: number[]): void =>
+  outbox.settle({ batchId, versions, errors: [] });
 
 test('writes accumulate while the engine is busy, and are sent together when it responds', async () => {
   const { outbox, sent } = newOutbox();
   const first = outbox.add(two, 'submit', payload);
-  outbox.flushIfAnswered();
+  outbox.sendIfIdle();
   const later = [outbox.add(two, 'submit', payload), outbox.add(four, 'submit', payload)];
-  outbox.flushIfAnswered();
+  outbox.sendIfIdle();
   expect(sent.map((message) => message.vgIds)).toEqual([[2]]);
-  answer(outbox, sent[0]!, [1]);
+  respond(outbox, sent[0]!, [1]);
   expect(sent.map((message) => message.vgIds)).toEqual([[2], [2, 4]]);
   expect(await first).toEqual({ version: 1 });
-  answer(outbox, sent[1]!, [2, 1]);
+  respond(outbox, sent[1]!, [2, 1]);
   expect(await Promise.all(later)).toEqual([{ version: 2 }, { version: 1 }]);
   expect(outbox.isEmpty).toBe(true);
 });
@@ -44,7 +44,7 @@ test('send does not wait for the response to the previous batch', () => {
   const { outbox, sent } = newOutbox();
   for (let i = 0; i < 2; i++) {
     void outbox.add(two, 'submit', payload);
-    outbox.flush();
+    outbox.send();
   }
   expect(sent.length).toBe(2);
 });
@@ -52,12 +52,15 @@ test('send does not wait for the response to the previous batch', () => {
 test('when the engine exits, sent and unsent writes fail with different errors', async () => {
   const { outbox } = newOutbox();
   const sent = outbox.add(two, 'submit', payload);
-  outbox.flushIfAnswered();
+  outbox.sendIfIdle();
   const waiting = outbox.add(two, 'submit', payload);
-  const [unanswered, absence] = [new Error('it may be done'), new Error('it is not done')];
-  outbox.fail(unanswered, absence);
-  await expect(sent).rejects.toBe(unanswered);
-  await expect(waiting).rejects.toBe(absence);
+  const [inFlightError, unavailableError] = [
+    new Error('it may be done'),
+    new Error('it is not done'),
+  ];
+  outbox.fail(inFlightError, unavailableError);
+  await expect(sent).rejects.toBe(inFlightError);
+  await expect(waiting).rejects.toBe(unavailableError);
 });
 
 test('writes for a blocked engine are rejected beyond a limit, and accepted again once it responds', async () => {
@@ -66,12 +69,12 @@ test('writes for a blocked engine are rejected beyond a limit, and accepted agai
   await expect(outbox.add(two, 'submit', payload)).rejects.toMatchObject({
     code: ErrorCode.VND_IS_FLOWCTRL,
   });
-  outbox.flush();
+  outbox.send();
   await expect(outbox.add(four, 'submit', payload)).rejects.toThrow();
-  answer(outbox, sent[0]!, [5]);
+  respond(outbox, sent[0]!, [5]);
   await taken;
   const next = outbox.add(two, 'submit', payload);
-  outbox.flush();
-  answer(outbox, sent[1]!, [6]);
+  outbox.send();
+  respond(outbox, sent[1]!, [6]);
   expect(await next).toEqual({ version: 6 });
 });

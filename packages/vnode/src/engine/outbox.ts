@@ -4,22 +4,28 @@ import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 import { RecordType } from '../record-type.ts';
 import { FrameRun, singleRun } from './frame-run.ts';
 import type { EnginePort } from './port.ts';
-import { ASKERS, LATER, fromWire, type FlushAnswer, type LateAnswer } from './protocol.ts';
+import {
+  MAX_REQUESTERS,
+  LATER,
+  fromWire,
+  type BatchResponse,
+  type LateResponse,
+} from './protocol.ts';
 
-interface Waiting {
+interface PendingWrite {
   readonly resolve: (result: WriteResult) => void;
   readonly reject: (error: unknown) => void;
 }
 
 /** The writes of one batch that has been sent. */
 interface SentWrites {
-  readonly waiting: readonly Waiting[];
+  readonly waiting: readonly PendingWrite[];
   readonly bytes: number;
 }
 
 const NOTHING_SENT: SentWrites = { waiting: [], bytes: 0 };
 
-function tooMuchWaits(bytes: number): TaosError {
+function queueFullError(bytes: number): TaosError {
   return new TaosError(ErrorCode.VND_IS_FLOWCTRL, undefined, {
     detail: `${bytes} bytes of writes are queued for a busy vnode engine: reduce the write rate or retry`,
   });
@@ -35,7 +41,7 @@ const SPARE_BYTES = 4 * 1024 * 1024;
  * A batch with fewer payload bytes is copied into the message, which is cheaper than transferring
  * its buffers.
  */
-const MOVED_BYTES = 4 * 1024;
+const MIN_TRANSFER_BYTES = 4 * 1024;
 /**
  * Frames up to this size carry no records that the memtable would retain, so they share a buffer.
  */
@@ -46,9 +52,9 @@ class Staging {
   bytes = new Uint8Array(STAGING_BYTES);
   view = new DataView(this.bytes.buffer);
   end = 0;
-  waiting: Waiting[] = [];
+  waiting: PendingWrite[] = [];
 
-  add(kind: WriteKind, payload: Uint8Array, waiting: Waiting): void {
+  add(kind: WriteKind, payload: Uint8Array, waiting: PendingWrite): void {
     const at = this.end;
     this.end = at + recordBytes(payload.length);
     if (this.end > this.bytes.length) this.#grow(at);
@@ -66,7 +72,7 @@ class Staging {
   }
 
   /** Returns the writes in a new, exactly sized buffer, and empties this one. */
-  take(): { readonly chunk: ArrayBuffer; readonly waiting: Waiting[] } {
+  take(): { readonly chunk: ArrayBuffer; readonly waiting: PendingWrite[] } {
     const chunk = this.bytes.buffer.slice(0, this.end);
     const { waiting } = this;
     this.end = 0;
@@ -93,10 +99,10 @@ export class Outbox {
   #small: FrameRun | undefined;
   #frames: Uint8Array<ArrayBuffer>[] = [];
   #spent: ArrayBuffer[] = [];
-  readonly #flushes = new InFlightMap<SentWrites>();
+  readonly #inFlight = new InFlightMap<SentWrites>();
   /** Writes that were answered `LATER`, by batch id and index in the batch. */
-  readonly #late = new InFlightMap<Map<number, Waiting>>();
-  #flush: number;
+  readonly #late = new InFlightMap<Map<number, PendingWrite>>();
+  #lastBatchId: number;
   /** Payload bytes of unsent writes, and of sent ones whose batch has no response yet. */
   #stagedBytes = 0;
   #sentBytes = 0;
@@ -107,10 +113,10 @@ export class Outbox {
    * `requester` identifies this thread (see `MAX_REQUESTERS`). `queueBytes` limits the bytes queued
    * for the engine: beyond it writes are rejected, so that a blocked engine cannot exhaust memory.
    */
-  constructor(port: EnginePort, asker = 0, queueBytes = Infinity) {
+  constructor(port: EnginePort, requester = 0, queueBytes = Infinity) {
     this.#queueBytes = queueBytes;
     this.#port = port;
-    this.#flush = asker;
+    this.#lastBatchId = requester;
   }
 
   /** Whether there is nothing to send. */
@@ -122,7 +128,7 @@ export class Outbox {
   add(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
     const waitingBytes = this.#stagedBytes + this.#sentBytes;
     if (this.#failure !== undefined || waitingBytes > this.#queueBytes)
-      return Promise.reject(this.#failure ?? tooMuchWaits(waitingBytes));
+      return Promise.reject(this.#failure ?? queueFullError(waitingBytes));
     this.#stagedBytes += payload.length;
     let staging = this.#stagings.get(vgId);
     if (staging === undefined) this.#stagings.set(vgId, (staging = this.#newStaging()));
@@ -162,7 +168,7 @@ export class Outbox {
   }
 
   /** Returns the buffer of a transmitted run to the engine with the next batch. */
-  giveBack(buffer: ArrayBuffer): void {
+  recycle(buffer: ArrayBuffer): void {
     this.#spent.push(buffer);
   }
 
@@ -170,24 +176,24 @@ export class Outbox {
    * Sends the batch unless an earlier one is in flight. In that case it is sent when the engine
    * responds.
    */
-  flushIfAnswered(): void {
-    if (this.#flushes.size === 0) this.flush();
+  sendIfIdle(): void {
+    if (this.#inFlight.size === 0) this.send();
   }
 
   /** Sends the batch now. */
-  flush(): void {
+  send(): void {
     if (this.isEmpty) return;
     const vgIds = [...this.#stagings.keys()];
     const chunks: ArrayBuffer[] = [];
-    const all: Waiting[] = [];
+    const all: PendingWrite[] = [];
     for (const vgId of vgIds) {
       const { chunk, waiting } = this.#take(vgId);
       chunks.push(chunk);
       all.push(...waiting);
     }
-    const flush = (this.#flush += ASKERS);
+    const batchId = (this.#lastBatchId += MAX_REQUESTERS);
     const bytes = this.#stagedBytes;
-    this.#flushes.set(flush, { waiting: all, bytes });
+    this.#inFlight.set(batchId, { waiting: all, bytes });
     this.#sentBytes += bytes;
     this.#stagedBytes = 0;
     this.#sealSmall();
@@ -195,13 +201,13 @@ export class Outbox {
     const spent = this.#spent;
     this.#frames = [];
     this.#spent = [];
-    const moved = bytes < MOVED_BYTES ? [] : chunks;
+    const moved = bytes < MIN_TRANSFER_BYTES ? [] : chunks;
     if (frames.length + spent.length === 0) {
-      this.#port.post({ kind: 'work', flush, vgIds, chunks }, moved);
+      this.#port.post({ kind: 'work', batchId, vgIds, chunks }, moved);
       return;
     }
     const transfer = [...moved, ...frames.map((run) => run.buffer), ...spent];
-    this.#port.post({ kind: 'work', flush, vgIds, chunks, frames, spent }, transfer);
+    this.#port.post({ kind: 'work', batchId, vgIds, chunks, frames, spent }, transfer);
   }
 
   #sealSmall(): void {
@@ -211,30 +217,30 @@ export class Outbox {
   }
 
   /** Settles the writes of one batch. The next batch is sent first, to keep the engine busy. */
-  settle({ flush, versions, errors }: FlushAnswer): void {
-    const { waiting, bytes } = this.#flushes.take(flush) ?? NOTHING_SENT;
+  settle({ batchId, versions, errors }: BatchResponse): void {
+    const { waiting, bytes } = this.#inFlight.take(batchId) ?? NOTHING_SENT;
     this.#sentBytes -= bytes;
-    this.flushIfAnswered();
+    this.sendIfIdle();
     for (const [i, error] of errors) waiting[i]!.reject(fromWire(error));
     for (let i = 0; i < waiting.length; i++) {
       const version = versions[i]!;
       if (version > 0) waiting[i]!.resolve({ version });
-      else if (version === LATER) this.#keepLate(flush, i, waiting[i]!);
+      else if (version === LATER) this.#keepLate(batchId, i, waiting[i]!);
     }
   }
 
-  #keepLate(flush: number, index: number, waiting: Waiting): void {
-    let late = this.#late.get(flush);
-    if (late === undefined) this.#late.set(flush, (late = new Map<number, Waiting>()));
+  #keepLate(batchId: number, index: number, waiting: PendingWrite): void {
+    let late = this.#late.get(batchId);
+    if (late === undefined) this.#late.set(batchId, (late = new Map<number, PendingWrite>()));
     late.set(index, waiting);
   }
 
   /** Settles one write that was answered `LATER`. */
-  settleLate({ flush, index, version, error }: LateAnswer): void {
-    const late = this.#late.get(flush);
+  settleLate({ batchId, index, version, error }: LateResponse): void {
+    const late = this.#late.get(batchId);
     const waiting = late?.get(index);
     late?.delete(index);
-    if (late?.size === 0) this.#late.take(flush);
+    if (late?.size === 0) this.#late.take(batchId);
     if (error === undefined) waiting?.resolve({ version });
     else waiting?.reject(fromWire(error));
   }
@@ -243,11 +249,11 @@ export class Outbox {
    * Switches to a restarted engine. Writes sent to the old one fail with `error`; unsent ones go to
    * the new one.
    */
-  startAnew(port: EnginePort, error: Error): void {
+  reconnect(port: EnginePort, error: Error): void {
     this.#port = port;
     this.#failure = undefined;
     this.#failSent(error);
-    this.flush();
+    this.send();
   }
 
   /**
@@ -255,21 +261,21 @@ export class Outbox {
    * with `inFlightError`. Unsent and future writes, which certainly were not executed, fail with
    * `unavailableError`.
    */
-  fail(unanswered: Error, absence: Error): void {
-    this.#failure = absence;
-    this.#failSent(unanswered);
+  fail(inFlightError: Error, unavailableError: Error): void {
+    this.#failure = unavailableError;
+    this.#failSent(inFlightError);
     this.#stagedBytes = 0;
     this.#small = undefined;
     this.#frames = [];
     for (const vgId of this.#stagings.keys()) {
-      for (const one of this.#take(vgId).waiting) one.reject(absence);
+      for (const one of this.#take(vgId).waiting) one.reject(unavailableError);
     }
   }
 
   #failSent(error: Error): void {
-    const sent = this.#flushes.values().flatMap(({ waiting }) => waiting);
+    const sent = this.#inFlight.values().flatMap(({ waiting }) => waiting);
     for (const late of this.#late.values()) sent.push(...late.values());
-    this.#flushes.clear();
+    this.#inFlight.clear();
     this.#late.clear();
     this.#sentBytes = 0;
     for (const one of sent) one.reject(error);

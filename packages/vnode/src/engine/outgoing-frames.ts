@@ -52,10 +52,10 @@ export class OutgoingFrames {
   }
 
   /** Keeps the buffers of transmitted runs for reuse. */
-  giveBack(buffers: readonly ArrayBuffer[]): void {
+  recycle(buffers: readonly ArrayBuffer[]): void {
     for (const buffer of buffers) {
-      const isOfUse = buffer.byteLength <= KEPT_BYTES && this.#spare.length < KEPT_BUFFERS;
-      if (isOfUse) this.#spare.push(buffer);
+      const isReusable = buffer.byteLength <= KEPT_BYTES && this.#spare.length < KEPT_BUFFERS;
+      if (isReusable) this.#spare.push(buffer);
     }
   }
 

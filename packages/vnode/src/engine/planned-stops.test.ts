@@ -36,8 +36,8 @@ class Writer {
 
   /** Checks that all acknowledged rows are readable. */
   async check(): Promise<void> {
-    const master = await this.#cluster.master(two);
-    const values = new Set(await this.#cluster.values(master, two));
+    const leader = await this.#cluster.leader(two);
+    const values = new Set(await this.#cluster.values(leader, two));
     expect(this.acknowledged.filter((value) => !values.has(value))).toEqual([]);
   }
 }
@@ -47,8 +47,8 @@ async function group(logger: Logger = silentLogger): Promise<TestCluster> {
   const replicas = IDS.map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   const config: VnodeConfig = { ...metersConfig({ replica: 3, quorum: 1 }), replicas };
   for (const id of IDS) await cluster.wait((await cluster.start(id)).client.create(config));
-  const master = await cluster.master(two);
-  await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
+  const leader = await cluster.leader(two);
+  await cluster.wait(leader.client.vnodes.write(two, 'change', createMeters([7])));
   await cluster.advance(300);
   return cluster;
 }
@@ -56,7 +56,8 @@ async function group(logger: Logger = silentLogger): Promise<TestCluster> {
 /** Writes a row to every running dnode every 10 ms. */
 async function load(cluster: TestCluster, writer: Writer, isOver: () => boolean): Promise<void> {
   while (!isOver()) {
-    for (const node of cluster.nodes.values()) if (!node.life.isOver) void writer.send(node);
+    for (const node of cluster.nodes.values())
+      if (!node.incarnation.isKilled) void writer.send(node);
     await cluster.advance(10);
   }
 }

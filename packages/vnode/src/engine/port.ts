@@ -14,7 +14,7 @@ export interface EnginePort {
    * Calls `callback` once after the engine has exited unexpectedly and can no longer touch any
    * file.
    */
-  onGone(gone: (error: Error) => void): void;
+  onExit(callback: (error: Error) => void): void;
   /** Terminates the engine, which must have been closed. */
   terminate(): Promise<void>;
 }

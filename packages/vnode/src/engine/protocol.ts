@@ -11,7 +11,7 @@ import {
   CorruptionError,
   ErrorCode,
   TaosError,
-  type HeldThread,
+  type ThreadStall,
   type LogEntry,
   type VgId,
 } from '@tdnode/common';
@@ -48,7 +48,7 @@ export interface RoleChange {
  * Maximum number of threads that send requests to an engine. The id of a batch, call or stream,
  * modulo this value, is the number of the requesting thread. The main thread is 0.
  */
-export const ASKERS = 64;
+export const MAX_REQUESTERS = 64;
 
 /** Opens a stream. `name` is the statement that it belongs to, possibly truncated. */
 export type ReadMessage = EngineRead & {
@@ -74,7 +74,7 @@ export type ToEngine =
   /** A batch of writes and frames. The response is a `turn` with the same batch id. */
   | {
       readonly kind: 'work';
-      readonly flush: number;
+      readonly batchId: number;
       readonly vgIds: readonly VgId[];
       /** One chunk of writes for each of `vgIds`. */
       readonly chunks: readonly ArrayBuffer[];
@@ -86,9 +86,9 @@ export type ToEngine =
   | ReadMessage
   | { readonly kind: 'peerLost'; readonly peer: number }
   /** Attaches another thread, which sends its requests through `port`. */
-  | { readonly kind: 'visitor'; readonly asker: number; readonly port: MessagePort }
+  | { readonly kind: 'visitor'; readonly requester: number; readonly port: MessagePort }
   /** An attached thread has exited, so its streams are cancelled. */
-  | { readonly kind: 'left'; readonly asker: number }
+  | { readonly kind: 'left'; readonly requester: number }
   /** Sets the dnode id. Vnodes do not open before that. */
   | { readonly kind: 'identify'; readonly dnodeId: number }
   | { readonly kind: 'credit'; readonly stream: number; readonly count: number }
@@ -101,9 +101,9 @@ export type FromEngine =
   | {
       readonly kind: 'turn';
       /** One for each batch that was processed. */
-      readonly answers: readonly FlushAnswer[];
+      readonly responses: readonly BatchResponse[];
       /** Results of writes that were answered `LATER`. */
-      readonly late?: readonly LateAnswer[];
+      readonly late?: readonly LateResponse[];
       readonly sent?: readonly SentRun[];
       readonly roles?: readonly RoleChange[];
     }
@@ -121,7 +121,7 @@ export type FromEngine =
       readonly error?: WireError;
     }
   /** A task blocked the engine for longer than its time slice. */
-  | { readonly kind: 'held'; readonly held: HeldThread }
+  | { readonly kind: 'held'; readonly held: ThreadStall }
   | { readonly kind: 'ready'; readonly vnodes: readonly OpenedVnode[] }
   | ({ readonly kind: 'log' } & LogEntry);
 
@@ -132,15 +132,15 @@ export const LATER = -1;
  * The versions of a batch's writes, in order of chunks and writes. A version is 0 if `errors` has
  * its index, and `LATER` if the write waits for a quorum or for memory.
  */
-export interface FlushAnswer {
-  readonly flush: number;
+export interface BatchResponse {
+  readonly batchId: number;
   readonly versions: readonly number[];
   readonly errors: readonly [number, WireError][];
 }
 
 /** The result of one write that was answered `LATER`. */
-export interface LateAnswer {
-  readonly flush: number;
+export interface LateResponse {
+  readonly batchId: number;
   readonly index: number;
   readonly version: number;
   readonly error: WireError | undefined;

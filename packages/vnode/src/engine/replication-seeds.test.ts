@@ -10,7 +10,7 @@ import { env } from 'node:process';
 import { crc32 } from 'node:zlib';
 import { seededRandom, silentLogger, type Random, type VgId } from '@tdnode/common';
 import { encodeChanges } from '@tdnode/contracts';
-import { visitSound } from '@tdnode/wal';
+import { visitIntactRecords } from '@tdnode/wal';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -25,9 +25,9 @@ interface Ledger {
   readonly sent: Set<number>;
   readonly acknowledged: Set<number>;
   /** Values that were acknowledged before an acknowledged delete of them was sent. */
-  readonly gone: Set<number>;
+  readonly deleted: Set<number>;
   /** Values for which a delete was sent. They may or may not be present. */
-  readonly risked: Set<number>;
+  readonly maybeDeleted: Set<number>;
   value: number;
 }
 
@@ -36,8 +36,8 @@ async function begin(quorum: number): Promise<TestCluster> {
   const replicas = IDS.map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   const config = { ...metersConfig({ replica: 3, quorum, walLevel: 2, fsync: 0 }), replicas };
   for (const id of IDS) await cluster.wait((await cluster.start(id)).client.create(config));
-  const master = await cluster.master(two);
-  await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
+  const leader = await cluster.leader(two);
+  await cluster.wait(leader.client.vnodes.write(two, 'change', createMeters([7])));
   return cluster;
 }
 
@@ -64,15 +64,15 @@ function write(node: TestNode, ledger: Ledger, random: Random): void {
 function remove(node: TestNode, ledger: Ledger, random: Random): void {
   const from = Math.floor(random.next() * ledger.value);
   const to = from + Math.floor(random.next() * 6);
-  const met: number[] = [];
+  const covered: number[] = [];
   for (let value = from; value <= to; value++) {
-    if (ledger.acknowledged.has(value)) met.push(value);
-    if (ledger.sent.has(value)) ledger.risked.add(value);
+    if (ledger.acknowledged.has(value)) covered.push(value);
+    if (ledger.sent.has(value)) ledger.maybeDeleted.add(value);
   }
   const range = { from: BEGIN + from, to: BEGIN + to };
   const payload = encodeChanges([{ kind: 'deleteRows', uid: 7, isStable: false, ...range }]);
   node.client.vnodes.write(two, 'change', payload).then(
-    () => met.forEach((value) => ledger.gone.add(value)),
+    () => covered.forEach((value) => ledger.deleted.add(value)),
     () => undefined,
   );
 }
@@ -80,20 +80,20 @@ function remove(node: TestNode, ledger: Ledger, random: Random): void {
 async function disturb(cluster: TestCluster, ledger: Ledger, random: Random): Promise<void> {
   const node = cluster.node(1 + Math.floor(random.next() * IDS.length));
   const other = cluster.node(1 + Math.floor(random.next() * IDS.length));
-  const luck = random.next();
-  if (node.life.isOver) {
-    if (luck < 0.5) await cluster.start(node.id);
-  } else if (luck < 0.5) {
+  const roll = random.next();
+  if (node.incarnation.isKilled) {
+    if (roll < 0.5) await cluster.start(node.id);
+  } else if (roll < 0.5) {
     write(node, ledger, random);
-  } else if (luck < 0.6) {
+  } else if (roll < 0.6) {
     remove(node, ledger, random);
-  } else if (luck < 0.75) {
+  } else if (roll < 0.75) {
     node.client.flush(two).catch(() => undefined);
-  } else if (luck < 0.8) {
+  } else if (roll < 0.8) {
     cluster.kill(node.id);
-  } else if (luck < 0.85) {
+  } else if (roll < 0.85) {
     cluster.cutPower(node.id, random);
-  } else if (luck < 0.9) {
+  } else if (roll < 0.9) {
     if (node !== other) cluster.cut(node.id, other.id);
   } else {
     cluster.heal();
@@ -103,7 +103,7 @@ async function disturb(cluster: TestCluster, ledger: Ledger, random: Random): Pr
 
 function logOf({ fs }: TestNode): Map<number, string> {
   const records = new Map<number, string>();
-  visitSound(fs, '/data/vnode/vnode2/wal', ({ version, term, type, payload }) => {
+  visitIntactRecords(fs, '/data/vnode/vnode2/wal', ({ version, term, type, payload }) => {
     records.set(version, `${term} ${type} ${payload.length} ${crc32(payload)}`);
   });
   return records;
@@ -111,13 +111,13 @@ function logOf({ fs }: TestNode): Map<number, string> {
 
 async function check(cluster: TestCluster, ledger: Ledger, quorum: number): Promise<void> {
   cluster.heal();
-  cluster.loses = () => false;
-  for (const id of IDS) if (cluster.node(id).life.isOver) await cluster.start(id);
+  cluster.dropsFrame = () => false;
+  for (const id of IDS) if (cluster.node(id).incarnation.isKilled) await cluster.start(id);
   await cluster.advance(6000);
-  const master = await cluster.master(two);
-  const { version } = await cluster.wait(master.client.vnodes.stats({ vgId: two }));
+  const leader = await cluster.leader(two);
+  const { version } = await cluster.wait(leader.client.vnodes.stats({ vgId: two }));
   const logs = [];
-  const shown = await cluster.values(master, two);
+  const shown = await cluster.values(leader, two);
   for (const id of IDS) {
     const node = cluster.node(id);
     const values = await cluster.values(node, two, version);
@@ -125,8 +125,8 @@ async function check(cluster: TestCluster, ledger: Ledger, quorum: number): Prom
     expect(new Set(values).size).toBe(values.length);
     if (quorum > 1) {
       for (const value of ledger.acknowledged)
-        if (!ledger.risked.has(value)) expect(values).toContain(value);
-      for (const value of ledger.gone) expect(values).not.toContain(value);
+        if (!ledger.maybeDeleted.has(value)) expect(values).toContain(value);
+      for (const value of ledger.deleted) expect(values).not.toContain(value);
     }
     for (const value of values) expect(ledger.sent).toContain(value);
     logs.push(logOf(node));
@@ -141,16 +141,16 @@ const seeds = Number(env['VNODE_SEEDS'] ?? 20);
 for (const quorum of [1, 2]) {
   test(`quorum ${quorum}, ${seeds} seeds from ${first}: replicas converge and keep their durability guarantee`, async () => {
     let acknowledged = 0;
-    let gone = 0;
+    let deleted = 0;
     for (let seed = first; seed < first + seeds; seed++) {
       const random = seededRandom(seed);
       const cluster = await begin(quorum);
-      cluster.loses = () => random.next() < 0.02;
+      cluster.dropsFrame = () => random.next() < 0.02;
       const ledger: Ledger = {
         sent: new Set(),
         acknowledged: new Set(),
-        gone: new Set(),
-        risked: new Set(),
+        deleted: new Set(),
+        maybeDeleted: new Set(),
         value: 0,
       };
       try {
@@ -160,9 +160,9 @@ for (const quorum of [1, 2]) {
         throw new Error(`seed ${seed}`, { cause: error });
       }
       acknowledged += ledger.acknowledged.size;
-      gone += ledger.gone.size;
+      deleted += ledger.deleted.size;
     }
     expect(acknowledged).toBeGreaterThan(seeds * 3);
-    expect(gone).toBeGreaterThan(seeds / 4);
+    expect(deleted).toBeGreaterThan(seeds / 4);
   });
 }

@@ -35,22 +35,22 @@ async function rate(replica, quorum) {
     client.onSend(({ peer, vgId, bytes }) => clients[peer - 1].receiveFrame(vgId, bytes)),
   );
   for (const client of clients) await client.create(config);
-  let master;
-  while (master === undefined) {
+  let leader;
+  while (leader === undefined) {
     for (const client of clients) {
       const { replication } = await client.vnodes.stats({ vgId: 2 });
-      if (replication === undefined || replication.role === 'master') master = client;
+      if (replication === undefined || replication.role === 'master') leader = client;
     }
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
-  await master.vnodes.write(2, 'change', createMeters(uids));
+  await leader.vnodes.write(2, 'change', createMeters(uids));
   const until = Date.now() + seconds * 1000;
   let ts = Date.now() - 864e5;
   let writes = 0;
   async function connection(uid) {
     while (Date.now() < until) {
       const rows = Array.from({ length: rowsPerWrite }, () => [ts++, 12.5]);
-      await master.vnodes.write(2, 'submit', submitMeters([{ uid, rows }]));
+      await leader.vnodes.write(2, 'submit', submitMeters([{ uid, rows }]));
       writes++;
     }
   }

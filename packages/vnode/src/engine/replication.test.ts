@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { ErrorCode, dnodeOf, replicaIdOf, type DbOptions, type VgId } from '@tdnode/common';
 import { RedirectError, encodeChanges, type VnodeConfig } from '@tdnode/contracts';
-import { visitSound } from '@tdnode/wal';
+import { visitIntactRecords } from '@tdnode/wal';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -41,16 +41,16 @@ const range = (from: number, to: number): number[] =>
 
 /** Creates the table on the leader and returns the leader. */
 async function withTable(cluster: TestCluster): Promise<TestNode> {
-  const master = await cluster.master(two);
-  await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
-  return master;
+  const leader = await cluster.leader(two);
+  await cluster.wait(leader.client.vnodes.write(two, 'change', createMeters([7])));
+  return leader;
 }
 
 /** Summarizes each WAL record of a replica, without replica-local fields. */
 async function logOf(cluster: TestCluster, { fs }: TestNode): Promise<string[]> {
   await cluster.advance(500);
   const records: string[] = [];
-  visitSound(fs, '/data/vnode/vnode2/wal', ({ version, term, type, payload }) => {
+  visitIntactRecords(fs, '/data/vnode/vnode2/wal', ({ version, term, type, payload }) => {
     records.push(`${version} ${term} ${type} ${payload.length} ${crc32(payload)}`);
   });
   return records;
@@ -63,7 +63,7 @@ for (const quorum of [1, 2] as const) {
     for (const value of range(0, 20)) await write(cluster, first, value);
     if (quorum === 1) await cluster.advance(300);
     cluster.kill(first.id);
-    const second = await cluster.master(two, 3000);
+    const second = await cluster.leader(two, 3000);
     expect(second.id).not.toBe(first.id);
     expect(await cluster.values(second, two)).toEqual(range(0, 20));
     for (const value of range(20, 30)) await write(cluster, second, value);
@@ -83,10 +83,10 @@ for (const quorum of [1, 2] as const) {
 
 test('followers also sync their WAL within `fsync` ms of the acknowledgement', async () => {
   const cluster = await group([1, 2, 3], { walLevel: 1, fsync: 1000 });
-  const master = await withTable(cluster);
-  for (const value of range(0, 20)) await write(cluster, master, value);
+  const leader = await withTable(cluster);
+  for (const value of range(0, 20)) await write(cluster, leader, value);
   await cluster.advance(3000);
-  const log = await logOf(cluster, master);
+  const log = await logOf(cluster, leader);
   expect(log.length).toBeGreaterThan(20);
   for (const id of [1, 2, 3]) {
     const node = cluster.node(id);
@@ -104,8 +104,8 @@ test('the first replica of a new vgroup leads without waiting for an election ti
     for (const id of ids) await cluster.start(id);
     const begin = cluster.clock.monotonic();
     for (const id of ids) await cluster.wait(cluster.node(id).client.create(config(ids)));
-    const master = await cluster.master(two);
-    expect(master.id).toBe(ids[0]);
+    const leader = await cluster.leader(two);
+    expect(leader.id).toBe(ids[0]);
     expect(cluster.clock.monotonic() - begin).toBeLessThan(500);
   }
 });
@@ -175,50 +175,50 @@ test("a partitioned leader's delete of flushed rows is rolled back", async () =>
 
 test('a follower redirects writes and reads to the leader, except reads of a version that it has', async () => {
   const cluster = await group([1, 2, 3], { quorum: 2 });
-  const master = await withTable(cluster);
-  const { version } = await write(cluster, master, 5);
+  const leader = await withTable(cluster);
+  const { version } = await write(cluster, leader, 5);
   await cluster.advance(300);
-  const slave = cluster.node(master.id === 1 ? 2 : 1);
-  const refused = await write(cluster, slave, 6).catch((error: unknown) => error);
+  const follower = cluster.node(leader.id === 1 ? 2 : 1);
+  const refused = await write(cluster, follower, 6).catch((error: unknown) => error);
   expect(refused).toBeInstanceOf(RedirectError);
-  expect((refused as RedirectError).where).toEqual([`h${master.id}:6030`]);
-  await expect(cluster.values(slave, two)).rejects.toBeInstanceOf(RedirectError);
-  expect(await cluster.values(slave, two, version)).toEqual([5]);
-  await expect(cluster.values(slave, two, version + 1)).rejects.toBeInstanceOf(RedirectError);
-  const waiting = cluster.values(slave, two, version + 1);
-  await write(cluster, master, 6);
+  expect((refused as RedirectError).where).toEqual([`h${leader.id}:6030`]);
+  await expect(cluster.values(follower, two)).rejects.toBeInstanceOf(RedirectError);
+  expect(await cluster.values(follower, two, version)).toEqual([5]);
+  await expect(cluster.values(follower, two, version + 1)).rejects.toBeInstanceOf(RedirectError);
+  const waiting = cluster.values(follower, two, version + 1);
+  await write(cluster, leader, 6);
   expect(await waiting).toEqual([5, 6]);
 });
 
 test("a follower that is behind the start of the leader's WAL gets a snapshot", async () => {
   const cluster = await group([1, 2, 3], { quorum: 2 });
-  const master = await withTable(cluster);
-  await write(cluster, master, 0);
-  const away = master.id === 1 ? 2 : 1;
+  const leader = await withTable(cluster);
+  await write(cluster, leader, 0);
+  const away = leader.id === 1 ? 2 : 1;
   cluster.kill(away);
   await cluster.advance(2000);
-  for (const value of range(1, 50)) await write(cluster, master, value);
+  for (const value of range(1, 50)) await write(cluster, leader, value);
   // Write and flush enough to close a WAL segment, which is removed since no online replica needs
   // it.
   const big = submitMeters([
     { uid: 7, rows: range(0, 200_000).map((i) => [cluster.clock.now() - 5e6 + i, 1000] as const) },
   ]);
   for (let i = 0; i < 20; i++) {
-    await cluster.wait(master.client.vnodes.write(two, 'submit', big));
+    await cluster.wait(leader.client.vnodes.write(two, 'submit', big));
     await cluster.advance(100);
-    await cluster.wait(master.client.flush(two));
+    await cluster.wait(leader.client.flush(two));
   }
-  const firstName = master.fs.list('/data/vnode/vnode2/wal')[0]!;
+  const firstName = leader.fs.list('/data/vnode/vnode2/wal')[0]!;
   expect(Number(firstName.slice(0, -4))).toBeGreaterThan(3);
   const back = await cluster.start(away);
   await cluster.advance(5000);
   // Its WAL starts where the snapshot ends, so it never received the earlier records.
   const backFirst = back.fs.list('/data/vnode/vnode2/wal')[0]!;
   expect(Number(backFirst.slice(0, -4))).toBeGreaterThan(3);
-  const expected = await cluster.values(master, two);
-  const { version } = await cluster.wait(master.client.vnodes.stats({ vgId: two }));
+  const expected = await cluster.values(leader, two);
+  const { version } = await cluster.wait(leader.client.vnodes.stats({ vgId: two }));
   expect(await cluster.values(back, two, version)).toEqual(expected);
-  await write(cluster, master, 51);
+  await write(cluster, leader, 51);
   await cluster.advance(300);
   const again = await cluster.wait(back.client.vnodes.stats({ vgId: two }));
   expect(again.replication).toMatchObject({ role: 'slave', commit: version + 1 });
@@ -226,7 +226,7 @@ test("a follower that is behind the start of the leader's WAL gets a snapshot", 
   const reopened = await cluster.start(away);
   await cluster.advance(1000);
   expect(await cluster.values(reopened, two, version + 1)).toEqual(
-    await cluster.values(master, two),
+    await cluster.values(leader, two),
   );
 });
 
@@ -260,7 +260,7 @@ test('a vgroup grows from one replica to three and shrinks to a different one wh
     source.client.changeMembers(two, { kind: 'transfer', replicaId: replicaIdOf(1, 3) }),
   );
   await cluster.advance(500);
-  const next = await cluster.master(two);
+  const next = await cluster.leader(two);
   expect(next.id).toBe(3);
   for (const replicaId of [1, replicaIdOf(1, 2)]) {
     await writeSome(next);
@@ -278,8 +278,8 @@ test('a vgroup grows from one replica to three and shrinks to a different one wh
 
 test('an engine keeps its vnodes closed until it learns its dnode id', async () => {
   const cluster = await group([1, 2, 3], { quorum: 2 });
-  const master = await withTable(cluster);
-  await write(cluster, master, 1);
+  const leader = await withTable(cluster);
+  await write(cluster, leader, 1);
   await cluster.advance(300);
   cluster.kill(1);
   const node = await cluster.start(1, false);
@@ -295,7 +295,7 @@ test('an engine keeps its vnodes closed until it learns its dnode id', async () 
   await cluster.wait(node.client.vnodes.write(three.vgId, 'change', createMeters([8])));
   await cluster.advance(3000);
   const { version } = await cluster.wait(
-    (await cluster.master(two)).client.vnodes.stats({ vgId: two }),
+    (await cluster.leader(two)).client.vnodes.stats({ vgId: two }),
   );
   expect(await cluster.values(node, two, version)).toEqual([1]);
   await cluster.wait(node.client.changeMembers(three.vgId, { kind: 'addLearner', replicaId: 2 }));

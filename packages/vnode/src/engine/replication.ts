@@ -7,7 +7,7 @@ import {
   type VgId,
 } from '@tdnode/common';
 import type { FeedRequest, MemberChange } from '@tdnode/contracts';
-import { holders, refusalError, type Replica } from '@tdnode/sync';
+import { votersAndStandby, refusalError, type Replica } from '@tdnode/sync';
 import { REPLICA_TICK_MS, type ReplicationServices } from '../replication/open-replica.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
 import type { Vnode } from '../vnode.ts';
@@ -17,7 +17,13 @@ import { Handovers } from './handovers.ts';
 import { OutgoingFrames } from './outgoing-frames.ts';
 import type { PendingRead } from './pending-read.ts';
 import type { PostFromEngine, Scheduler } from './port.ts';
-import { ASKERS, toWire, type FlushAnswer, type LateAnswer, type RoleChange } from './protocol.ts';
+import {
+  MAX_REQUESTERS,
+  toWire,
+  type BatchResponse,
+  type LateResponse,
+  type RoleChange,
+} from './protocol.ts';
 
 /** How long a read waits for a lagging follower. */
 const READ_WAIT_MS = 100;
@@ -43,11 +49,11 @@ export interface ReplicationHost {
   /** Aborts the reads of a vnode whose in-memory state is being rebuilt. */
   abortReads(vgId: VgId): void;
   /** Removes and returns the responses to this iteration's write batches. */
-  takeAnswers(): readonly FlushAnswer[];
+  takeResponses(): readonly BatchResponse[];
   /** Removes and returns the writes that waited for memory and have a result. */
   takeDelayed(): readonly VnodeWrite[];
   /** Whether memory is so short that a follower must not accept more records for now. */
-  isSwamped(vnode: Vnode): boolean;
+  isOverloaded(vnode: Vnode): boolean;
   /** Reopens a vnode whose replica has stopped. */
   reopen(vnode: Vnode): void;
   /** Called for each vnode that was active in an iteration, so that it can start due work. */
@@ -89,7 +95,7 @@ export class EngineReplication {
       find: (vgId) => host.find(vgId),
       requestFinal: (vnode, version) =>
         this.#guard(vnode, (replica) => replica.requestFinal(version)),
-      endTurn: () => this.endTurn(),
+      endIteration: () => this.endIteration(),
     });
   }
 
@@ -133,15 +139,15 @@ export class EngineReplication {
       visitFrames(run, (vgId, bytes) => {
         const vnode = this.#host.find(vgId);
         if (vnode === undefined) return;
-        if (bytes.length > CONTROL_FRAME_BYTES && this.#host.isSwamped(vnode)) return; // the leader resends it
+        if (bytes.length > CONTROL_FRAME_BYTES && this.#host.isOverloaded(vnode)) return; // the leader resends it
         this.#guard(vnode, (replica) => replica.receive(bytes));
       });
     }
   }
 
   /** Keeps the buffers of transmitted runs for reuse. */
-  giveBack(buffers: readonly ArrayBuffer[]): void {
-    this.#outgoing.giveBack(buffers);
+  recycle(buffers: readonly ArrayBuffer[]): void {
+    this.#outgoing.recycle(buffers);
   }
 
   /** Notifies all replicas of a broken connection to a dnode. */
@@ -165,7 +171,7 @@ export class EngineReplication {
     }
     const { clock, scheduler } = this.#host;
     this.#reads.push({ query, deadline: clock.monotonic() + READ_WAIT_MS });
-    scheduler.later(READ_WAIT_MS, () => this.endTurn());
+    scheduler.later(READ_WAIT_MS, () => this.endIteration());
   }
 
   /**
@@ -183,9 +189,9 @@ export class EngineReplication {
   }
 
   /** Cancels the waiting streams of a thread that has exited. */
-  cancelReadsOf(asker: number): void {
+  cancelReadsOf(requester: number): void {
     const isGone = ({ stream }: PendingRead): boolean =>
-      stream !== undefined && stream % ASKERS === asker;
+      stream !== undefined && stream % MAX_REQUESTERS === requester;
     this.#reads = this.#reads.filter(({ query }) => !isGone(query));
     this.#feeds.cancel(isGone);
   }
@@ -200,7 +206,7 @@ export class EngineReplication {
     const deadline = this.#host.clock.monotonic() + CHANGE_WAIT_MS;
     if (replica.role !== 'master') throw vnode.redirect();
     const isDone =
-      change.kind === 'transfer' ? change.replicaId === replica.id : isInForce(replica, change);
+      change.kind === 'transfer' ? change.replicaId === replica.id : isInEffect(replica, change);
     if (!isDone) {
       this.#guard(vnode, () => {
         const { kind, replicaId: id } = change;
@@ -210,7 +216,7 @@ export class EngineReplication {
       });
     }
     this.#touched.add(vnode);
-    this.arm([vnode]);
+    this.armTimer([vnode]);
     return new Promise((resolve, reject) =>
       this.#changes.push({ resolve, reject, vgId, change, deadline }),
     );
@@ -245,14 +251,14 @@ export class EngineReplication {
     const vnode = this.#host.find(vgId);
     if (vnode === undefined) return;
     this.#touched.add(vnode);
-    this.#host.scheduler.soon(() => this.endTurn());
+    this.#host.scheduler.soon(() => this.endIteration());
   }
 
   /**
    * Ends an engine iteration: persists the WALs of the touched vnodes, settles waiting requests,
    * and sends the output.
    */
-  endTurn(): void {
+  endIteration(): void {
     if (!this.#isClosed) {
       this.#feeds.requestSyncs();
       for (const vnode of this.#touched) {
@@ -265,29 +271,29 @@ export class EngineReplication {
       this.#settleChanges();
       this.#handovers.settle();
     }
-    this.flush();
+    this.sendOutput();
   }
 
   /** Sends the pending write responses, frames and role changes as one message. */
-  flush(): void {
+  sendOutput(): void {
     const { post } = this.#host;
-    const answers = this.#host.takeAnswers();
+    const responses = this.#host.takeResponses();
     const late = this.#takeLate();
     const sent = this.#outgoing.take();
     const roles = this.#roles.splice(0);
     if (late.length + sent.length + roles.length === 0) {
-      if (answers.length > 0) post({ kind: 'turn', answers }, []);
+      if (responses.length > 0) post({ kind: 'turn', responses }, []);
       return;
     }
     const transfer = sent.map(({ run }) => run.buffer);
-    post({ kind: 'turn', answers, late, sent, roles }, transfer);
+    post({ kind: 'turn', responses, late, sent, roles }, transfer);
   }
 
-  #takeLate(): LateAnswer[] {
-    const late: LateAnswer[] = [];
-    for (const write of this.#host.takeDelayed()) late.push(lateAnswer(write));
+  #takeLate(): LateResponse[] {
+    const late: LateResponse[] = [];
+    for (const write of this.#host.takeDelayed()) late.push(lateResponse(write));
     for (const vnode of this.#host.vnodes())
-      for (const write of vnode.waiting.takeSettled()) late.push(lateAnswer(write));
+      for (const write of vnode.waiting.takeSettled()) late.push(lateResponse(write));
     return late;
   }
 
@@ -295,7 +301,7 @@ export class EngineReplication {
    * Arms the tick timer if one of the `changed` vnodes needs ticks. It is rearmed for as long as
    * any replica does.
    */
-  arm(changed: Iterable<Vnode> = this.#host.vnodes()): void {
+  armTimer(changed: Iterable<Vnode> = this.#host.vnodes()): void {
     if (this.#cancelTimer !== undefined || this.#isClosed) return;
     for (const { replica } of changed) {
       if (!replica.needsTicks) continue;
@@ -318,8 +324,8 @@ export class EngineReplication {
       if (vnode.replica.failure === undefined) this.#guard(vnode, (replica) => replica.tick());
       else this.#host.reopen(vnode);
     }
-    this.endTurn();
-    this.arm();
+    this.endIteration();
+    this.armTimer();
   }
 
   /**
@@ -363,7 +369,7 @@ export class EngineReplication {
     this.#changes = this.#changes.filter(({ resolve, reject, vgId, change, deadline }) => {
       const replica = host.find(vgId)?.replica;
       const isCommitted = replica !== undefined && replica.config.version <= replica.finalVersion;
-      if (isCommitted && isInForce(replica, change)) {
+      if (isCommitted && isInEffect(replica, change)) {
         resolve();
         return false;
       }
@@ -375,14 +381,14 @@ export class EngineReplication {
   }
 }
 
-function lateAnswer({ flush, index, version, error }: VnodeWrite): LateAnswer {
-  return { flush, index, version, error: error === undefined ? undefined : toWire(error) };
+function lateResponse({ batchId, index, version, error }: VnodeWrite): LateResponse {
+  return { batchId, index, version, error: error === undefined ? undefined : toWire(error) };
 }
 
 /** Whether the membership already reflects the change. */
-function isInForce(replica: Replica, { kind, replicaId }: MemberChange): boolean {
+function isInEffect(replica: Replica, { kind, replicaId }: MemberChange): boolean {
   const { config } = replica.config;
-  const voters = holders(config);
+  const voters = votersAndStandby(config);
   const { learners } = config;
   switch (kind) {
     case 'addLearner':

@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { threadEntry } from '@tdnode/common';
-import type { Logger, MemoryLedger, SharedPool, PoolPlace } from '@tdnode/common';
+import type { Logger, MemoryLedger, SharedPool, PoolSlot } from '@tdnode/common';
 import { EngineClient } from './engine-client.ts';
 import { nodeScheduler, type EnginePort, type StartEngine } from './port.ts';
 import type { FromEngine } from './protocol.ts';
@@ -32,7 +32,7 @@ export interface EngineThreadsOptions {
    * If omitted, there is no cluster: the engines get a single zero byte, and the missing byte 1
    * means that they wait for no confirmations.
    */
-  readonly heard?: SharedArrayBuffer;
+  readonly clusterState?: SharedArrayBuffer;
   /** See `sharedLevel`. Omitted if there is no cluster. */
   readonly featureLevel?: SharedArrayBuffer;
   readonly logger: Logger;
@@ -64,14 +64,14 @@ export interface ThreadData {
   readonly archiveBytes: number;
   /** This engine's share. */
   readonly scrubRate: number;
-  readonly heard: SharedArrayBuffer;
+  readonly clusterState: SharedArrayBuffer;
   readonly featureLevel: SharedArrayBuffer | undefined;
   readonly index: number;
   readonly count: number;
   readonly dnodeId: number | undefined;
   readonly hasArbitrator: boolean;
   readonly electionTimeoutMs: number | undefined;
-  readonly memory: PoolPlace | undefined;
+  readonly memory: PoolSlot | undefined;
   readonly ledger: SharedArrayBuffer | undefined;
 }
 
@@ -83,10 +83,10 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
   const { dataDir, keepDropped, engines: count, logger, onLost, queryPool } = options;
   const { hasArbitrator = false, secondaryDirs = [] } = options;
   const placementLock = new SharedArrayBuffer(4);
-  const { reserveBytes = 0, heard = new SharedArrayBuffer(1) } = options;
+  const { reserveBytes = 0, clusterState = new SharedArrayBuffer(1) } = options;
   const starts = Array.from({ length: count }, (_, index): StartEngine => {
     return (dnodeId = options.dnodeId) => {
-      const memory = queryPool?.newPlace();
+      const memory = queryPool?.newSlot();
       const data = {
         dataDir,
         secondaryDirs,
@@ -96,7 +96,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         dropGraceMs: options.dropGraceMs ?? 0,
         archiveBytes: options.archiveBytes ?? 0,
         scrubRate: (options.scrubRate ?? 0) / count,
-        heard,
+        clusterState,
         featureLevel: options.featureLevel,
         index,
         count,
@@ -134,20 +134,20 @@ function threadPort(data: ThreadData, ended: () => void): EnginePort {
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB },
   });
   worker.once('exit', ended);
-  let isEnding = false;
+  let isTerminating = false;
   return {
     post: (message, transfer) => worker.postMessage(message, transfer as ArrayBuffer[]),
     listen: (receive) => void worker.on('message', (message: FromEngine) => receive(message)),
-    onGone: (gone) => {
+    onExit: (onExit) => {
       let cause: Error | undefined;
       worker.on('error', (error: Error) => (cause = error));
       // Wait for 'exit', since only then has the thread stopped writing files.
       worker.on('exit', (code) => {
-        if (!isEnding) gone(cause ?? new Error(`exit code ${code}`));
+        if (!isTerminating) onExit(cause ?? new Error(`exit code ${code}`));
       });
     },
     terminate: async () => {
-      isEnding = true;
+      isTerminating = true;
       await worker.terminate();
     },
   };

@@ -26,9 +26,9 @@ class Pair {
       const { client } = await pair.cluster.start(id);
       await pair.cluster.wait(client.create(config));
     }
-    const master = await pair.cluster.master(two);
-    expect(master.id).toBe(1);
-    await pair.cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
+    const leader = await pair.cluster.leader(two);
+    expect(leader.id).toBe(1);
+    await pair.cluster.wait(leader.client.vnodes.write(two, 'change', createMeters([7])));
     await pair.cluster.advance(1000);
     return pair;
   }
@@ -49,11 +49,11 @@ class Pair {
   }
 
   /** Returns the values that a dnode sees. A follower is read at the leader's current version. */
-  async values(id: number, master = id): Promise<number[]> {
+  async values(id: number, leader = id): Promise<number[]> {
     const { version } = await this.cluster.wait(
-      this.node(master).client.vnodes.stats({ vgId: two }),
+      this.node(leader).client.vnodes.stats({ vgId: two }),
     );
-    return this.cluster.values(this.node(id), two, id === master ? undefined : version);
+    return this.cluster.values(this.node(id), two, id === leader ? undefined : version);
   }
 }
 

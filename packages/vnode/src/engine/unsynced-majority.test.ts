@@ -21,7 +21,7 @@ test('a row that the majority loses in a power failure is never flushed, and the
     const rows = [{ uid: 7, rows: [[cluster.clock.now() - 1000 + value, value] as const] }];
     return cluster.wait(cluster.node(id).client.vnodes.write(two, 'submit', submitMeters(rows)));
   };
-  const first = await cluster.master(two);
+  const first = await cluster.leader(two);
   await cluster.wait(first.client.vnodes.write(two, 'change', createMeters([7])));
   await write(first.id, 1);
   await cluster.advance(10_000);
@@ -38,7 +38,7 @@ test('a row that the majority loses in a power failure is never flushed, and the
   cluster.cutPower(other, { next: () => 0 });
   cluster.heal();
   await cluster.start(other);
-  const second = await cluster.master(two);
+  const second = await cluster.leader(two);
   await write(second.id, 3);
   expect(await cluster.values(second, two)).toEqual([1, 3]);
 

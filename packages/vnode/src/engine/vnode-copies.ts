@@ -2,7 +2,13 @@
  * Finds vnodes on several disks. A vnode has two copies if its disk was absent while it was rebuilt on another, or if an operator
  * copied its folder. A rebuilt replica has a later replica id, which identifies the current copy.
  */
-import { CorruptionError, isLaterLife, lifeOf, type FileSystem, type VgId } from '@tdnode/common';
+import {
+  CorruptionError,
+  isLaterIncarnation,
+  incarnationOf,
+  type FileSystem,
+  type VgId,
+} from '@tdnode/common';
 import { replicaIdIn } from '@tdnode/sync';
 import { vnodeFolder, vnodeIds } from './vnode-folder.ts';
 
@@ -37,7 +43,11 @@ export function newestCopy(fs: FileSystem, folders: readonly string[]): string |
 /** Compares the replicas' incarnations. False if either replica id is missing or corrupt. */
 export function isNewerCopy(fs: FileSystem, folder: string, other: string): boolean {
   const [id, otherId] = [replicaIdIn(fs, folder), replicaIdIn(fs, other)];
-  return id !== undefined && otherId !== undefined && isLaterLife(lifeOf(id), lifeOf(otherId));
+  return (
+    id !== undefined &&
+    otherId !== undefined &&
+    isLaterIncarnation(incarnationOf(id), incarnationOf(otherId))
+  );
 }
 
 /** The error for several copies of which none is known to be the newest. */

@@ -25,8 +25,8 @@ beforeEach(() => {
   disks = new VnodeDisks({ place: disk('/a'), secondaryDirs: ['/b'], logger: silentLogger });
 });
 
-function createOn(place: VnodePlace, vgId: number, life = 0): string {
-  const owner = replicaIdOf(life, 1);
+function createOn(place: VnodePlace, vgId: number, incarnation = 0): string {
+  const owner = replicaIdOf(incarnation, 1);
   const config = { voters: [owner], learners: [], arbitrator: false };
   createVnodeFolder(place, metersConfig({}, vgId), { owner, config });
   return place.dataDir;
@@ -100,8 +100,8 @@ test('an outdated copy does not replace a newer dropped one', () => {
 });
 
 test('of two dropped copies, the newer one is attached', () => {
-  for (const [life, dataDir] of ['/a', '/b'].entries()) {
-    createOn(disk(dataDir), 2, life);
+  for (const [incarnation, dataDir] of ['/a', '/b'].entries()) {
+    createOn(disk(dataDir), 2, incarnation);
     dropVnodeFolder(disk(dataDir), TWO);
   }
   disks.attach(metersConfig({}, 2));

@@ -1,4 +1,4 @@
-import { ErrorCode, TaosError, sentenceOf, type Logger, type VgId } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, type Logger, type VgId } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
 import { ambiguousCopies, isNewerCopy, newestCopy } from './vnode-copies.ts';
 import {
@@ -154,7 +154,7 @@ export class VnodeDisks {
 
   #skip({ dataDir }: VnodePlace, error: unknown): void {
     const { logger } = this.#services;
-    logger.error('VND', `dataDir ${dataDir} cannot take a new vnode: ${sentenceOf(error)}`);
+    logger.error('VND', `dataDir ${dataDir} cannot take a new vnode: ${errorMessageOf(error)}`);
   }
 
   /** Drops a vnode. vnode_bak/ keeps only its newest copy over all disks, because `attach` must not bring back an older one. */

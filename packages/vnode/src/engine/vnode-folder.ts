@@ -17,7 +17,7 @@ import {
   type VgId,
 } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
-import { foundReplica, hasReplica, type FirstState } from '@tdnode/sync';
+import { bootstrapReplica, hasReplica, type InitialState } from '@tdnode/sync';
 import { VNODE_FOLDERS } from '../vnode.ts';
 
 /** File name of a vnode's configuration. */
@@ -47,11 +47,15 @@ export function vnodeFolder(place: Pick<VnodePlace, 'dataDir'>, vgId: number): s
 /**
  * Creates the folder of a new vnode with its initial replica state. Existing replica state is kept.
  */
-export function createVnodeFolder(place: VnodePlace, config: VnodeConfig, first: FirstState): void {
+export function createVnodeFolder(
+  place: VnodePlace,
+  config: VnodeConfig,
+  first: InitialState,
+): void {
   const { fs, dataDir } = place;
   const folder = vnodeFolder(place, config.vgId);
   for (const name of VNODE_FOLDERS) fs.makeFolder(`${folder}/${name}`);
-  if (!hasReplica(fs, folder)) foundReplica(fs, folder, first);
+  if (!hasReplica(fs, folder)) bootstrapReplica(fs, folder, first);
   writeConfigFile(fs, folder, config);
   fs.syncFolder(`${dataDir}/vnode`);
   fs.syncFolder(dataDir);
@@ -280,9 +284,9 @@ export function installSeed(
   place: VnodePlace,
   folder: string,
   config: VnodeConfig,
-  first: FirstState,
+  first: InitialState,
 ): void {
-  foundReplica(place.fs, folder, first);
+  bootstrapReplica(place.fs, folder, first);
   moveIntoService(place, folder, config);
 }
 

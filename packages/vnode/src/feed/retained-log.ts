@@ -103,7 +103,7 @@ export class RetainedLog {
 
   /** Retains the WAL from the offset of a feed read for one to two lease periods. */
   lease(offset: number): void {
-    this.#turnLeases(this.#services.clock.monotonic());
+    this.#rotateLeases(this.#services.clock.monotonic());
     this.#leases[0] = Math.min(this.#leases[0], offset);
   }
 
@@ -114,7 +114,7 @@ export class RetainedLog {
   isReviewDue(now: number, flushed: number): boolean {
     if (now < this.#reviewAt) return false;
     this.#reviewAt = now + REVIEW_MS;
-    this.#turnLeases(now);
+    this.#rotateLeases(now);
     if (!this.#earlier.isEmpty) return true;
     return this.#held <= flushed && this.#neededFrom(this.#pieces()) > this.#held;
   }
@@ -161,7 +161,7 @@ export class RetainedLog {
     return isShort ? Infinity : from;
   }
 
-  #turnLeases(now: number): void {
+  #rotateLeases(now: number): void {
     if (now < this.#leaseEnd) return;
     this.#leases = [Infinity, now < this.#leaseEnd + LEASE_MS ? this.#leases[0] : Infinity];
     this.#leaseEnd = now + LEASE_MS;

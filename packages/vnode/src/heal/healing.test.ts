@@ -41,8 +41,8 @@ class Group {
     const { cluster } = group;
     cluster.scrubRate = scrubRate;
     for (const id of ids) await cluster.wait((await cluster.start(id)).client.create(config(ids)));
-    const master = ids.length > 1 ? await cluster.master(VG) : cluster.node(1);
-    await cluster.wait(master.client.vnodes.write(VG, 'change', createMeters(UIDS)));
+    const leader = ids.length > 1 ? await cluster.leader(VG) : cluster.node(1);
+    await cluster.wait(leader.client.vnodes.write(VG, 'change', createMeters(UIDS)));
     await group.write(ROWS);
     await group.flush(ids);
     return group;
@@ -60,8 +60,8 @@ class Group {
       });
       return { uid, rows };
     });
-    const master = await this.cluster.master(VG);
-    await this.cluster.wait(master.client.vnodes.write(VG, 'submit', submitMeters(tables)));
+    const leader = await this.cluster.leader(VG);
+    await this.cluster.wait(leader.client.vnodes.write(VG, 'submit', submitMeters(tables)));
   }
 
   async flush(ids: readonly number[]): Promise<void> {
@@ -91,7 +91,7 @@ class Group {
     const range = { from: 0, to: 1_600_000_000_001 };
     const change = encodeChanges([{ kind: 'deleteRows', uid, isStable: false, ...range }]);
     await this.cluster.wait(
-      (await this.cluster.master(VG)).client.vnodes.write(VG, 'change', change),
+      (await this.cluster.leader(VG)).client.vnodes.write(VG, 'change', change),
     );
   }
 
@@ -113,17 +113,17 @@ class Group {
 
   repair(id: number): RepairReport {
     const { fs } = this.cluster.node(id);
-    const report = repairVnode({ fs, folder: FOLDER, vgId: VG, configOfMnode: undefined });
+    const report = repairVnode({ fs, folder: FOLDER, vgId: VG, mnodeConfig: undefined });
     expect(report.failed).toEqual([]);
     return report;
   }
 
   async addLearner(id: number): Promise<void> {
     const { cluster } = this;
-    const master = await cluster.master(VG);
-    await cluster.wait((await cluster.start(id)).client.create(config([master.id, id]), 1));
+    const leader = await cluster.leader(VG);
+    await cluster.wait((await cluster.start(id)).client.create(config([leader.id, id]), 1));
     const replicaId = replicaIdOf(1, id);
-    await cluster.wait(master.client.changeMembers(VG, { kind: 'addLearner', replicaId }));
+    await cluster.wait(leader.client.changeMembers(VG, { kind: 'addLearner', replicaId }));
   }
 
   read(id: number): Promise<number[]> {
@@ -134,7 +134,7 @@ class Group {
     return this.cluster.wait(this.cluster.node(id).client.vnodes.stats({ vgId: VG }));
   }
 
-  async expectSound(ids: readonly number[]): Promise<void> {
+  async expectHealthy(ids: readonly number[]): Promise<void> {
     for (const id of ids) {
       expect(await this.read(id), `dnode ${id}`).toEqual(this.values);
       expect((await this.stats(id)).damaged).toBeUndefined();
@@ -155,7 +155,7 @@ test.each([
   expect(group.errors).toEqual([expect.stringContaining(path)]);
   await group.write(3);
   await group.cluster.advance(2000);
-  await group.expectSound([1, 2, 3]);
+  await group.expectHealthy([1, 2, 3]);
   expect((await group.stats(id)).repairs).toBe(1);
   const left = group.cluster.node(id).fs.list(`${FOLDER}/tsdb`);
   expect(left.filter((name) => name.includes('corrupt'))).toEqual([]);
@@ -167,7 +167,7 @@ test('two replicas with different bad blocks in the same partition restore each 
   group.flip(2, SECOND_BLOCK);
   for (const id of [1, 2]) await expect(group.read(id)).rejects.toMatchObject(CORRUPT);
   await group.cluster.advance(2000);
-  await group.expectSound([1, 2]);
+  await group.expectHealthy([1, 2]);
 });
 
 test('a snapshot waits until the leader is repaired', async () => {
@@ -175,7 +175,7 @@ test('a snapshot waits until the leader is repaired', async () => {
   group.flip(1, FIRST_BLOCK);
   await group.addLearner(4);
   await group.cluster.advance(5000);
-  await group.expectSound([1, 4]);
+  await group.expectHealthy([1, 4]);
   expect((await group.stats(4)).repairs).toBeUndefined();
 });
 
@@ -189,7 +189,7 @@ test('a follower that needs a snapshot first repairs the leader from its older f
   await expect(group.read(1)).rejects.toMatchObject(CORRUPT);
   await group.cluster.start(2);
   await group.cluster.advance(6000);
-  await group.expectSound([1, 2]);
+  await group.expectHealthy([1, 2]);
 });
 
 test('a single replica leaves a corrupt segment in place, and a new replica gets its readable rows', async () => {
@@ -221,19 +221,19 @@ test.each([
     await group.cluster.advance(500);
     group.cluster.kill(3);
     await group.offline([1, 2], (id) => group.flip(id, 0.5, group.path(id, folder, ending)));
-    const master = await group.cluster.master(VG);
-    await expect(group.read(master.id)).rejects.toMatchObject(CORRUPT);
+    const leader = await group.cluster.leader(VG);
+    await expect(group.read(leader.id)).rejects.toMatchObject(CORRUPT);
     await expect(
-      group.cluster.wait(master.client.vnodes.write(VG, 'change', createMeters([9]))),
+      group.cluster.wait(leader.client.vnodes.write(VG, 'change', createMeters([9]))),
     ).rejects.toMatchObject(CORRUPT);
     await group.cluster.start(3);
     await group.cluster.advance(6000);
     await group.write(3);
     await group.cluster.advance(500);
-    await group.expectSound([1, 2, 3]);
+    await group.expectHealthy([1, 2, 3]);
     await group.offline([1], () => {});
     await group.cluster.advance(3000);
-    await group.expectSound([1]);
+    await group.expectHealthy([1]);
   },
 );
 
@@ -244,7 +244,7 @@ test('the scrub finds a corrupt segment, manifest and table metadata without any
   group.flip(1, 0.5, group.path(1, 'meta', '.log'));
   await group.cluster.advance(30_000);
   expect(group.errors).toHaveLength(3);
-  await group.expectSound([1, 2]);
+  await group.expectHealthy([1, 2]);
   await group.offline([1], () => {});
   expect((await group.stats(1)).damaged).toBeUndefined();
 });
@@ -256,14 +256,14 @@ test('a replica from which --repair removed rows rejects reads until it is refil
     group.flip(id, FIRST_BLOCK);
     group.repair(id);
   });
-  await group.cluster.master(VG);
+  await group.cluster.leader(VG);
   await expect(group.read(1)).rejects.toMatchObject(CORRUPT);
   await group.offline([2], (id) => {
     group.flip(id, SECOND_BLOCK);
     group.repair(id);
   });
   await group.cluster.advance(5000);
-  await group.expectSound([1, 2]);
+  await group.expectHealthy([1, 2]);
 });
 
 test('rows that --repair dropped on every replica are given up, and the rest is served', async () => {
@@ -288,7 +288,7 @@ test('a leader with rebuilt files keeps them if the other replica is too far beh
   });
   await group.cluster.start(2);
   await group.cluster.advance(10_000);
-  await group.expectSound([1, 2]);
+  await group.expectHealthy([1, 2]);
 });
 
 test('if --repair rebuilt the manifest of every replica, one is kept and copied', async () => {
@@ -298,7 +298,7 @@ test('if --repair rebuilt the manifest of every replica, one is kept and copied'
     group.repair(id);
   });
   await group.cluster.advance(8000);
-  await group.expectSound([1, 2]);
+  await group.expectHealthy([1, 2]);
   expect([(await group.stats(1)).repairs, (await group.stats(2)).repairs]).toEqual([undefined, 1]);
 });
 
@@ -316,7 +316,7 @@ test.each([1, 2])(
     });
     await expect(group.read(id)).rejects.toThrow();
     await group.cluster.advance(6000);
-    await group.expectSound([1, 2]);
+    await group.expectHealthy([1, 2]);
   },
 );
 
@@ -348,7 +348,7 @@ test('no snapshot with holes is sent while a possibly intact replica is offline'
   expect((await group.stats(2)).damaged).toBeUndefined();
   await group.cluster.start(3);
   await group.cluster.advance(8000);
-  await group.expectSound([1, 2, 3]);
+  await group.expectHealthy([1, 2, 3]);
   expect(group.replaced(2)).toEqual([]);
 });
 
@@ -362,7 +362,7 @@ test('after --repair, a snapshot no longer waits for a replica that stays offlin
   expect((await group.stats(2)).replication.role).toBe('slave');
   await group.cluster.start(3);
   await group.cluster.advance(8000);
-  await group.expectSound([1, 2, 3]);
+  await group.expectHealthy([1, 2, 3]);
 });
 
 test("a follower's rows within a hole survive the snapshot that replaces its files", async () => {
@@ -412,13 +412,13 @@ test.each([
   ],
 ])(
   'a replica with %s keeps its segments, which heal the bad block of the other',
-  async (_, harm) => {
+  async (_, corrupt) => {
     const group = await Group.of([1, 2]);
     await group.deleteFirstRow(UIDS[1]!);
     await group.flush([1, 2]);
     await group.write(3);
     await group.cluster.advance(4000);
-    await group.offline([1, 2], (id) => (id === 1 ? harm(group) : group.flip(id, FIRST_BLOCK)));
+    await group.offline([1, 2], (id) => (id === 1 ? corrupt(group) : group.flip(id, FIRST_BLOCK)));
     await group.cluster.advance(15_000);
     await group.read(2).catch((error: unknown) => expect(error).toMatchObject(CORRUPT));
     await group.cluster.advance(5000);
@@ -435,10 +435,10 @@ test('a manifest that cannot be rebuilt exactly waits for --repair, and the othe
   });
   await group.cluster.advance(15_000);
   expect((await group.stats(1)).damaged).toMatchObject({ isBeyondRepair: true });
-  expect((await group.cluster.master(VG)).id).toBe(2);
+  expect((await group.cluster.leader(VG)).id).toBe(2);
   await group.offline([1], (id) => void group.repair(id));
   await group.cluster.advance(40_000);
-  await group.expectSound([1, 2]);
+  await group.expectHealthy([1, 2]);
 });
 
 test('a missing segment is fetched, and the other segments stay', async () => {
@@ -450,7 +450,7 @@ test('a missing segment is fetched, and the other segments stay', async () => {
     group.cluster.node(id).fs.unlink(`${FOLDER}/tsdb/${id === 1 ? first : second}`),
   );
   await group.cluster.advance(6000);
-  await group.expectSound([1, 2]);
+  await group.expectHealthy([1, 2]);
 });
 
 test('two of three replicas with a corrupt config.json open with that of the mnode', async () => {
@@ -465,7 +465,7 @@ test('two of three replicas with a corrupt config.json open with that of the mno
   }
   await group.write(3);
   await group.cluster.advance(500);
-  await group.expectSound(ids);
+  await group.expectHealthy(ids);
 });
 
 test("a folder with another vgroup's config.json stays quarantined", async () => {
@@ -486,7 +486,7 @@ test('two of three replicas whose WAL has a corrupt header keep their records an
   await group.offline([1, 2], (id) => group.flip(id, 0, group.path(id, 'wal', '.log')));
   await group.write(3);
   await group.cluster.advance(500);
-  await group.expectSound([1, 2]);
+  await group.expectHealthy([1, 2]);
 });
 
 test('the scrub rewrites a state file of which both copies are corrupt', async () => {
@@ -496,5 +496,5 @@ test('the scrub rewrites a state file of which both copies are corrupt', async (
   expect(group.errors).toEqual([expect.stringContaining(`${FOLDER}/replica`)]);
   await group.offline([1], () => {});
   await group.cluster.advance(3000);
-  await group.expectSound([1, 2]);
+  await group.expectHealthy([1, 2]);
 });

@@ -4,7 +4,7 @@
  * files are fetched from another replica.
  */
 import { CorruptionError, type FileSystem } from '@tdnode/common';
-import { holders, inspectReplica } from '@tdnode/sync';
+import { votersAndStandby, inspectReplica } from '@tdnode/sync';
 import { Store, storeSummary, type StoreOptions } from '@tdnode/tsdb';
 import { lostLog, lostManifest } from '../integrity/lost-files.ts';
 import { MetaStore } from '../meta/meta-store.ts';
@@ -56,7 +56,7 @@ export function openVnodeFiles(options: FileOptions, folder: string): VnodeFiles
   }
   // A placeholder at version 0 cannot prove that nothing was flushed, so it must not vote with an
   // empty WAL.
-  const flushed = Math.max(files.store.committedVersion, files.unopened === undefined ? 0 : 1);
+  const flushed = Math.max(files.store.flushedVersion, files.unopened === undefined ? 0 : 1);
   const noLog = lostLog(fs, folder, flushed);
   if (noLog === undefined) return files;
   closeVnodeFiles(files);
@@ -91,8 +91,7 @@ function openReal(options: FileOptions, folder: string): VnodeFiles {
     const noManifest = lostManifest(fs, folder);
     if (noManifest !== undefined) throw noManifest;
     store = openStore({ ...options, dir: `${folder}/tsdb`, columnsOf }, folder);
-    if (metaStore.version >= store.committedVersion)
-      return { metaStore, store, unopened: undefined };
+    if (metaStore.version >= store.flushedVersion) return { metaStore, store, unopened: undefined };
     const what = `changes after version ${metaStore.version} are missing`;
     throw new CorruptionError(`${folder}/meta`, 0, what);
   } catch (error) {
@@ -114,7 +113,7 @@ function openStore(options: StoreOptions, folder: string): Store {
   } catch (error) {
     if (!(error instanceof CorruptionError) || !error.file.endsWith('.seg')) throw error;
     const replica = inspectReplica(options.fs, folder);
-    if (replica === undefined || holders(replica.config).length < 2) throw error;
+    if (replica === undefined || votersAndStandby(replica.config).length < 2) throw error;
     return Store.open({ ...options, toleratesMissing: true });
   }
 }
@@ -131,7 +130,8 @@ function openPlaceholders(
   const { fs, clock, logger } = options;
   const replica = inspectReplica(fs, folder);
   const isRebuilt = unopened.file === rebuiltMark(folder, partOf(folder, unopened));
-  if (replica === undefined || (holders(replica.config).length < 2 && !isRebuilt)) throw unopened;
+  if (replica === undefined || (votersAndStandby(replica.config).length < 2 && !isRebuilt))
+    throw unopened;
   const dir = `${folder}/${PLACEHOLDERS}`;
   fs.removeFolder(dir);
   fs.makeFolder(dir);
@@ -145,7 +145,7 @@ function openPlaceholders(
 function flushedVersion(fs: FileSystem, folder: string): number | undefined {
   if (lostManifest(fs, folder) !== undefined) return undefined;
   try {
-    return storeSummary(fs, `${folder}/tsdb`).committedVersion;
+    return storeSummary(fs, `${folder}/tsdb`).flushedVersion;
   } catch (error) {
     if (error instanceof CorruptionError) return undefined;
     throw error;

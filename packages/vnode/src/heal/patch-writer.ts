@@ -41,7 +41,7 @@ export class PatchWriter {
 
   /** Opens the finished patch. Releasing it removes the files. */
   open(): SnapshotSource {
-    const { committedVersion, segments } = this.#manifest!;
+    const { flushedVersion, segments } = this.#manifest!;
     const manifest = encodeManifest(this.#manifest!);
     const files = [
       ...segments.map(({ partition, seq, info }) => ({
@@ -52,7 +52,7 @@ export class PatchWriter {
       { name: 'manifest', size: manifest.length, crc: crc32(manifest) },
     ];
     return {
-      version: committedVersion,
+      version: flushedVersion,
       files,
       read: (file, offset, length) =>
         file === segments.length

@@ -4,7 +4,7 @@
  */
 import type { FileSystem } from '@tdnode/common';
 import { isManifestRebuildable, repairStore, type KnownDelete } from '@tdnode/tsdb';
-import { visitSound } from '@tdnode/wal';
+import { visitIntactRecords } from '@tdnode/wal';
 import { tidsOfDelete } from '../delete-rows.ts';
 import { MetaLoader } from '../meta/meta-loader.ts';
 
@@ -28,7 +28,7 @@ export function planRebuild(
 ): (() => void) | undefined {
   const dir = `${folder}/tsdb`;
   const loader = new MetaLoader(`${folder}/meta`);
-  visitSound(fs, `${folder}/meta`, (record) => loader.add(record));
+  visitIntactRecords(fs, `${folder}/meta`, (record) => loader.add(record));
   const hasAllDeletes = loader.checkpointBytes === 0 && loader.version >= logStart;
   if (!hasAllDeletes || !isManifestRebuildable(fs, dir)) return undefined;
   const known = { logFirstVersion: logStart + 1, deletes: () => deletesIn(loader) };

@@ -110,7 +110,7 @@ export class VnodeHealer implements RefillMachine {
   get needsFlush(): boolean {
     const { store, appliedVersion } = this.#host;
     const wanted = this.#isMetaCorrupt ? Infinity : this.#wantedVersion;
-    return store.committedVersion < Math.min(wanted, appliedVersion);
+    return store.flushedVersion < Math.min(wanted, appliedVersion);
   }
 
   /** Returns undefined if no damage is known. */
@@ -130,7 +130,7 @@ export class VnodeHealer implements RefillMachine {
   /** Records corruption that a read has thrown. Ignores other errors. */
   noteError(error: unknown): void {
     if (!(error instanceof CorruptionError)) return;
-    this.#host.store.healer.note(error);
+    this.#host.store.healer.reportCorruption(error);
     this.#host.hasWork = true;
   }
 
@@ -185,7 +185,7 @@ export class VnodeHealer implements RefillMachine {
     if (unopened !== undefined || store.healer.hasCorruptSegment) return undefined;
     this.#verifyMeta();
     if (this.#isMetaCorrupt) return undefined;
-    const pinned = { version: store.committedVersion, segments: store.pinSegments() };
+    const pinned = { version: store.flushedVersion, segments: store.pinSegments() };
     return openSnapshot({ fs: this.#fs, folder: this.#folder, ...pinned });
   }
 
@@ -196,7 +196,7 @@ export class VnodeHealer implements RefillMachine {
     if (this.#request?.cause !== cause) {
       const request: RefillRequest =
         cause instanceof CorruptionError
-          ? { kind: this.#kindFor(cause), holes: [], minVersion: store.committedVersion }
+          ? { kind: this.#kindFor(cause), holes: [], minVersion: store.flushedVersion }
           : { kind: 'patch', ...cause };
       this.#request = { cause, bytes: encodeRefillRequest(request) };
     }
@@ -251,7 +251,7 @@ export class VnodeHealer implements RefillMachine {
     const before = this.report()!.files.join(', ');
     if (isMeta) {
       const install = (): void => installFiles(this.#fs, this.#folder, files, ['meta']);
-      this.#reload(store.committedVersion, install);
+      this.#reload(store.flushedVersion, install);
     } else if (isUnopened) {
       this.#reload(version, () => installFiles(this.#fs, this.#folder, files));
     } else {
@@ -271,7 +271,7 @@ export class VnodeHealer implements RefillMachine {
     if (unopened !== undefined && this.#isRebuilt) {
       this.#log('warn', 'no other replica has usable files: serving those that --repair rebuilt');
       const part = partOf(this.#folder, unopened);
-      this.#reload(store.committedVersion, () => removeRebuiltMark(this.#fs, this.#folder, part));
+      this.#reload(store.flushedVersion, () => removeRebuiltMark(this.#fs, this.#folder, part));
     } else if (store.healer.acceptLoss()) {
       this.#log('warn', `${files}: no other replica has the rows that --repair reported as lost`);
     } else if (!this.#isExhausted && !this.#rebuildManifest()) {
@@ -288,13 +288,13 @@ export class VnodeHealer implements RefillMachine {
     let writer: PatchWriter | undefined;
     const poll = (): ReturnType<Supply['poll']> => {
       const { unopened, store } = this.#host;
-      if (unopened !== undefined) return this.#answerUnopened(request, to);
+      if (unopened !== undefined) return this.#respondUnopened(request, to);
       if (store.healer.hasCorruptSegment && writer === undefined) return 'waiting';
       // Files with holes would replace segments that may have the missing rows.
       if (kind === 'allFiles' && store.healer.holes.length > 0) return 'declined';
       if (this.#host.appliedVersion < minVersion) return 'behind';
       if (this.#awaitsFlush(flushTo)) return 'waiting';
-      if (store.committedVersion < minVersion) return 'behind';
+      if (store.flushedVersion < minVersion) return 'behind';
       if (kind === 'meta') return this.#openMeta() ?? 'waiting';
       if (kind === 'allFiles') return this.openSnapshot() ?? 'waiting';
       writer ??= this.#beginPatch(request);
@@ -310,7 +310,7 @@ export class VnodeHealer implements RefillMachine {
    * Responds while this replica's own files are unusable. It can supply nothing, but reports
    * `waiting` while it may still recover.
    */
-  #answerUnopened({ kind, holes }: RefillRequest, to: ReplicaId): 'waiting' | 'declined' {
+  #respondUnopened({ kind, holes }: RefillRequest, to: ReplicaId): 'waiting' | 'declined' {
     if (holes.length > 0)
       return this.#isExhausted && !holes.some((hole) => hole.isAccepted) ? 'declined' : 'waiting';
     // Of several replicas with rebuilt files, only the one with the lowest id may end up keeping them.
@@ -324,17 +324,17 @@ export class VnodeHealer implements RefillMachine {
    */
   #awaitsFlush(version: number): boolean {
     const { clock, store, replica, appliedVersion } = this.#host;
-    if (store.committedVersion >= version) return false;
-    if (this.#wantedVersion <= store.committedVersion) this.#wantedSince = clock.monotonic();
+    if (store.flushedVersion >= version) return false;
+    if (this.#wantedVersion <= store.flushedVersion) this.#wantedSince = clock.monotonic();
     this.#wantedVersion = Math.max(this.#wantedVersion, version);
-    const isFinal = replica.flushLimit >= (store.commitNeeds || appliedVersion);
+    const isFinal = replica.flushLimit >= (store.flushNeeds || appliedVersion);
     return isFinal || clock.monotonic() - this.#wantedSince < FINAL_WAIT_MS;
   }
 
   #openMeta(): SnapshotSource | undefined {
     this.#verifyMeta();
     if (this.#isMetaCorrupt) return undefined;
-    const version = this.#host.store.committedVersion;
+    const version = this.#host.store.flushedVersion;
     return openSnapshot({ fs: this.#fs, folder: this.#folder, version });
   }
 
@@ -355,9 +355,9 @@ export class VnodeHealer implements RefillMachine {
   #rebuildManifest(): boolean {
     const { unopened, store } = this.#host;
     if (unopened?.file !== `${this.#folder}/tsdb/manifest`) return false;
-    const rebuild = planRebuild(this.#fs, this.#folder, store.committedVersion);
+    const rebuild = planRebuild(this.#fs, this.#folder, store.flushedVersion);
     if (rebuild === undefined) return false;
-    this.#reload(store.committedVersion, rebuild);
+    this.#reload(store.flushedVersion, rebuild);
     this.#log('warn', 'no other replica has complete files: the manifest was rebuilt');
     return true;
   }

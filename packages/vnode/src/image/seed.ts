@@ -8,7 +8,7 @@ import {
 } from '@tdnode/common';
 import { decodeChanges, type FinishedSeed, type ImageFile, type SeedEnd } from '@tdnode/contracts';
 import { Store } from '@tdnode/tsdb';
-import { OWN_TYPES, beginLog, recordsIn } from '@tdnode/wal';
+import { FIRST_INTERNAL_TYPE, createEmptyLog, recordsIn } from '@tdnode/wal';
 import type { FileOptions } from '../heal/open-files.ts';
 import { MetaStore } from '../meta/meta-store.ts';
 import type { Meta } from '../meta/meta.ts';
@@ -98,7 +98,7 @@ export class Seed {
       const { version, type, payload } = record;
       if (version <= files.version) continue;
       if (type === RecordType.retention) files.expire(version, payload);
-      else if (type !== RecordType.digest && type < OWN_TYPES) replayWrite(files, record);
+      else if (type !== RecordType.digest && type < FIRST_INTERNAL_TYPE) replayWrite(files, record);
       files.version = version;
     }
     if (flushes || files.store.memoryBytes > MEMORY_BYTES) await this.#flush(files);
@@ -116,7 +116,7 @@ export class Seed {
     this.#files = undefined;
     files.store.close();
     files.metaStore.closeAs(chosen.meta, version);
-    beginLog(fs, `${this.folder}/wal`, version);
+    createEmptyLog(fs, `${this.folder}/wal`, version);
     for (const name of VNODE_FOLDERS) fs.syncFolder(`${this.folder}/${name}`);
     return { version, missing: new Uint8Array(Float64Array.from(chosen.missing).buffer) };
   }
@@ -140,8 +140,8 @@ export class Seed {
   async #flush(files: OpenSeed): Promise<void> {
     const { clock, pause } = this.#services;
     const { store, version } = files;
-    store.beginCommit(version);
-    while (store.committedVersion < version) {
+    store.beginFlush(version);
+    while (store.flushedVersion < version) {
       store.runSlice(clock.monotonic() + SLICE_MS, false);
       if (store.flushError !== undefined) throw new Error(store.flushError);
       await pause();
@@ -174,7 +174,7 @@ class OpenSeed implements ReplayTarget {
       this.metaStore.close();
       throw error;
     }
-    this.version = this.store.committedVersion;
+    this.version = this.store.flushedVersion;
   }
 
   get meta(): Meta {

@@ -63,9 +63,9 @@ export function selectTables(
   }
   meta.tables.skipTo(image.tables.end);
   for (const { schema, uid, name } of absent)
-    if (!schema.isStable)
+    if (!schema.isSupertable)
       meta.apply({ kind: 'createTables', schemaUid: uid, tables: [{ uid, name, tags: [] }] });
-  const missing = absent.flatMap(({ schema, uid }) => (schema.isStable ? [uid] : []));
+  const missing = absent.flatMap(({ schema, uid }) => (schema.isSupertable ? [uid] : []));
   return { meta, droppedTids, missing };
 }
 

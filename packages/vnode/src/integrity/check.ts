@@ -12,9 +12,9 @@ import {
   type Precision,
 } from '@tdnode/common';
 import { decodeChanges, type Change } from '@tdnode/contracts';
-import { damageOfState } from '@tdnode/sync';
+import { stateFileCorruption } from '@tdnode/sync';
 import { checkStore, type AffectedRows, type StoreDamage, type StoreFileCheck } from '@tdnode/tsdb';
-import { checkLog, firstLogVersion, logFindings, visitSound } from '@tdnode/wal';
+import { checkLog, firstLogVersion, logFindings, visitIntactRecords } from '@tdnode/wal';
 import { readConfig } from '../engine/vnode-folder.ts';
 import { MetaLoader } from '../meta/meta-loader.ts';
 import { firstInFolder } from '../meta/meta-store.ts';
@@ -37,30 +37,30 @@ export function checkVnode(
   const findings: FileFinding[] = [
     configFinding(fs, folder, config instanceof CorruptionError ? config : undefined),
   ];
-  const state = damageOfState(fs, folder);
+  const state = stateFileCorruption(fs, folder);
   if (state !== undefined) findings.push(findingOf('replica', state, 'the replica membership'));
   const missing = lostManifest(fs, folder);
   const store = fs.exists(`${folder}/tsdb`)
     ? checkStore(fs, `${folder}/tsdb`, onFile)
-    : { files: [], committedVersion: 0 };
+    : { files: [], flushedVersion: 0 };
   const logFirst = fs.exists(`${folder}/wal`) ? firstLogVersion(fs, `${folder}/wal`) : undefined;
-  const committed =
-    missing === undefined ? (store.committedVersion ?? (logFirst ?? 1) - 1) : (logFirst ?? 1) - 1;
-  const gone = lostLog(fs, folder, committed);
-  if (gone !== undefined) findings.push(findingOf('log', gone, `every version after ${committed}`));
+  const flushed =
+    missing === undefined ? (store.flushedVersion ?? (logFirst ?? 1) - 1) : (logFirst ?? 1) - 1;
+  const gone = lostLog(fs, folder, flushed);
+  if (gone !== undefined) findings.push(findingOf('log', gone, `every version after ${flushed}`));
   else if (logFirst !== undefined)
-    findings.push(...logFindings(checkLog(fs, `${folder}/wal`, committed), 'log'));
+    findings.push(...logFindings(checkLog(fs, `${folder}/wal`, flushed), 'log'));
   const meta = readMeta(fs, folder);
-  findings.push(...metaFindings(fs, folder, meta, committed));
+  findings.push(...metaFindings(fs, folder, meta, flushed));
   if (missing !== undefined) findings.push(findingOf('manifest', missing, 'all rows in files'));
-  const names = new Rows(
+  const names = new RowRangeFormatter(
     meta.loader.meta,
     config instanceof CorruptionError ? 'ms' : config.options.precision,
   );
   const hasTables = !findings.some(({ part, state }) => part === 'meta' && state === 'damaged');
   for (const file of store.files) findings.push(...storeFindings(file, names));
   if (hasTables && logFirst !== undefined) {
-    const unapplied = replayLog(fs, `${folder}/wal`, meta.loader, committed);
+    const unapplied = replayLog(fs, `${folder}/wal`, meta.loader, flushed);
     if (unapplied !== undefined) findings.push(unapplied);
   }
   return findings;
@@ -78,7 +78,7 @@ export function readMeta(fs: FileSystem, folder: string): MetaRead {
   const path = `${folder}/meta`;
   const loader = new MetaLoader(path);
   try {
-    if (fs.exists(path)) visitSound(fs, path, (record) => loader.add(record));
+    if (fs.exists(path)) visitIntactRecords(fs, path, (record) => loader.add(record));
     return { loader, error: undefined };
   } catch (error) {
     if (error instanceof CorruptionError) return { loader, error };
@@ -95,7 +95,7 @@ export function highestUid(fs: FileSystem, folder: string): number {
     if (meta.tables.has(tid)) highest = Math.max(highest, meta.tables.uid(tid));
   }
   if (fs.exists(`${folder}/wal`)) {
-    visitSound(fs, `${folder}/wal`, ({ type, payload }) => {
+    visitIntactRecords(fs, `${folder}/wal`, ({ type, payload }) => {
       if (type === RecordType.change)
         highest = Math.max(highest, ...decodeChanges(payload).flatMap(uidsOf));
     });
@@ -109,7 +109,7 @@ function uidsOf(change: Change): number[] {
 }
 
 /** Describes a range of rows by table names and times, for reports. */
-export class Rows {
+export class RowRangeFormatter {
   readonly #meta: Meta;
   readonly #precision: Precision;
 
@@ -140,11 +140,14 @@ export class Rows {
 }
 
 /** Describes the rows in a damaged part of the store. */
-export function storeLossText({ affected }: StoreDamage, names: Rows): string {
+export function storeLossText({ affected }: StoreDamage, names: RowRangeFormatter): string {
   return affected === undefined ? 'unknown rows' : names.text(affected);
 }
 
-function storeFindings({ file, bytes, damage }: StoreFileCheck, names: Rows): FileFinding[] {
+function storeFindings(
+  { file, bytes, damage }: StoreFileCheck,
+  names: RowRangeFormatter,
+): FileFinding[] {
   const part = file.endsWith('.seg') ? 'segment' : 'manifest';
   if (damage.length === 0)
     return [{ part, file, bytes, state: 'ok', offset: 0, what: '', affected: '' }];
@@ -177,7 +180,7 @@ function metaFindings(
   fs: FileSystem,
   folder: string,
   meta: MetaRead,
-  committed: number,
+  flushed: number,
 ): FileFinding[] {
   const path = `${folder}/meta`;
   if (!fs.exists(path)) return [];
@@ -191,13 +194,13 @@ function metaFindings(
     },
   );
   if (meta.error !== undefined) findings.push(findingOf('meta', meta.error, 'tables and tags'));
-  else if (meta.loader.version < committed) {
+  else if (meta.loader.version < flushed) {
     const what = `changes after version ${meta.loader.version} are missing`;
     findings.push(
       findingOf(
         'meta',
         new CorruptionError(path, 0, what),
-        `tables created in ${meta.loader.version + 1} to ${committed}`,
+        `tables created in ${meta.loader.version + 1} to ${flushed}`,
       ),
     );
   }

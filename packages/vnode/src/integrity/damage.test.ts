@@ -16,12 +16,12 @@ import {
   FOLDER,
   contentsOf,
   copyOf,
-  harm,
-  harms,
+  corrupt,
+  corruptions,
   makeExample,
   openExample,
   type Contents,
-  type Harm,
+  type Corruption,
 } from '../../test/damaged-vnode.ts';
 import { readConfig } from '../engine/vnode-folder.ts';
 import { checkVnode } from './check.ts';
@@ -30,7 +30,7 @@ import { repairVnode } from './repair.ts';
 const example = makeExample();
 const whole = example.after.at(-1)!;
 const STRIDE = process.env['TDNODE_FULL'] === '1' ? 1 : 5;
-const vnode = { folder: FOLDER, vgId: 2, configOfMnode: CONFIG };
+const vnode = { folder: FOLDER, vgId: 2, mnodeConfig: CONFIG };
 
 /** Opens and reads the vnode. Returns its contents, or 'corrupt'. */
 function outcome(fs: MemoryFileSystem): Contents | 'corrupt' {
@@ -48,16 +48,16 @@ function outcome(fs: MemoryFileSystem): Contents | 'corrupt' {
 }
 
 /** Applies each corruption to `file` on a copy of `disk`, and calls `verify` with the copy. */
-function eachHarm(
+function eachCorruption(
   disk: MemoryFileSystem,
   file: string,
-  look: (fs: MemoryFileSystem, one: Harm, where: string) => void,
+  verify: (fs: MemoryFileSystem, one: Corruption, where: string) => void,
 ): void {
   const path = `${FOLDER}/${file}`;
-  for (const one of harms(disk.readFile(path).length, STRIDE)) {
+  for (const one of corruptions(disk.readFile(path).length, STRIDE)) {
     const fs = copyOf(disk);
-    harm(fs, path, one);
-    look(fs, one, `${file}, ${one.kind} at ${one.at}`);
+    corrupt(fs, path, one);
+    verify(fs, one, `${file}, ${one.kind} at ${one.at}`);
     assertNothingOpen(fs);
   }
 }
@@ -90,19 +90,19 @@ test('corruption of both copies of the replica state is detected and reported as
 test('WAL: opens with an intact prefix or fails; a repair keeps all records before the damage', () => {
   const file = `wal/${filesIn('wal', '.log')[0]!}`;
   let refused = 0;
-  eachHarm(example.fs, file, (fs, _one, where) => {
+  eachCorruption(example.fs, file, (fs, _one, where) => {
     const damaged = isDamaged(fs);
     const before = outcome(copyOf(fs));
     expect(before === 'corrupt', where).toBe(damaged);
     if (before !== 'corrupt') {
-      expect(example.after.slice(example.committedVersion), where).toContainEqual(before);
+      expect(example.after.slice(example.flushedVersion), where).toContainEqual(before);
       return;
     }
     refused++;
     const report = repairVnode({ fs, ...vnode });
     expect(report.failed, where).toEqual([]);
     const after = outcome(fs);
-    expect(example.after.slice(example.committedVersion), where).toContainEqual(after);
+    expect(example.after.slice(example.flushedVersion), where).toContainEqual(after);
     // Either everything is recovered (a damaged header), or the report names the lost versions.
     const first = /versions? (\d+)/.exec(report.lost[0] ?? '');
     expect(after, where).toEqual(first === null ? whole : example.after[Number(first[1]) - 1]);
@@ -113,7 +113,7 @@ test('WAL: opens with an intact prefix or fails; a repair keeps all records befo
 });
 
 test('manifest: fails to open; a repair recovers everything', () => {
-  eachHarm(example.fs, 'tsdb/manifest', (fs, _one, where) => {
+  eachCorruption(example.fs, 'tsdb/manifest', (fs, _one, where) => {
     expect(isDamaged(fs), where).toBe(true);
     expect(outcome(copyOf(fs)), where).toBe('corrupt');
     const report = repairVnode({ fs, ...vnode });
@@ -125,7 +125,7 @@ test('manifest: fails to open; a repair recovers everything', () => {
 test('segments: undamaged rows are read correctly before and after a repair', () => {
   let kept = 0;
   for (const name of filesIn('tsdb', '.seg')) {
-    eachHarm(example.fs, `tsdb/${name}`, (fs, one, where) => {
+    eachCorruption(example.fs, `tsdb/${name}`, (fs, one, where) => {
       const findings = checkVnode(fs, FOLDER, 2).filter(({ state }) => state === 'damaged');
       // A read verifies only the columns that it uses; the check verifies every byte.
       expect(['corrupt', whole], where).toContainEqual(outcome(copyOf(fs)));
@@ -155,7 +155,7 @@ test('segments: undamaged rows are read correctly before and after a repair', ()
 
 test('meta log: fails to open; a repair keeps the tables before the damage, or reports failure', () => {
   const outcomes = new Set<string>();
-  eachHarm(example.fs, `meta/${filesIn('meta', '.log')[0]!}`, (fs, _one, where) => {
+  eachCorruption(example.fs, `meta/${filesIn('meta', '.log')[0]!}`, (fs, _one, where) => {
     expect(isDamaged(fs), where).toBe(true);
     expect(outcome(copyOf(fs)), where).toBe('corrupt');
     const report = repairVnode({ fs, ...vnode });
@@ -181,7 +181,7 @@ test('meta log: a repair recovers everything if the WAL still starts at version 
     handle.write(bytes, 0);
     handle.close();
   }
-  eachHarm(disk, `meta/${filesIn('meta', '.log')[0]!}`, (fs, _one, where) => {
+  eachCorruption(disk, `meta/${filesIn('meta', '.log')[0]!}`, (fs, _one, where) => {
     const report = repairVnode({ fs, ...vnode });
     expect([report.failed, report.lost], where).toEqual([[], []]);
     expect(outcome(fs), where).toEqual(whole);
@@ -189,7 +189,7 @@ test('meta log: a repair recovers everything if the WAL still starts at version 
 });
 
 test('config.json: is unreadable; a repair restores it from the mnode, and fails without one', () => {
-  eachHarm(example.fs, 'config.json', (fs, _one, where) => {
+  eachCorruption(example.fs, 'config.json', (fs, _one, where) => {
     const isRead = !(readConfig(fs, FOLDER, 2) instanceof CorruptionError);
     expect(isDamaged(fs), where).toBe(!isRead);
     // Only changes to white space go undetected.
@@ -198,7 +198,7 @@ test('config.json: is unreadable; a repair restores it from the mnode, and fails
       return;
     }
     expect(
-      repairVnode({ fs: copyOf(fs), ...vnode, configOfMnode: undefined }).failed,
+      repairVnode({ fs: copyOf(fs), ...vnode, mnodeConfig: undefined }).failed,
       where,
     ).toHaveLength(1);
     expect(repairVnode({ fs, ...vnode })).toMatchObject({ lost: [], failed: [] });
@@ -234,6 +234,6 @@ test.each([
   expect(report.failed).toEqual([]);
   expect(report.lost).toHaveLength(part === 'tsdb/manifest' ? 0 : 1);
   if (part === 'tsdb/manifest') expect(outcome(fs)).toEqual(whole);
-  if (part === 'wal/') expect(outcome(fs)).toEqual(example.after[example.committedVersion]);
+  if (part === 'wal/') expect(outcome(fs)).toEqual(example.after[example.flushedVersion]);
   expect(isDamaged(fs)).toBe(false);
 });

@@ -29,7 +29,7 @@ const flip = (at: number) => (bytes: Uint8Array) => void (bytes[at]! ^= 1);
 
 /** Repairs the vnode and returns its contents. */
 function repairedContents(fs: MemoryFileSystem): unknown {
-  expect(repairVnode({ fs, folder: FOLDER, vgId: 2, configOfMnode: CONFIG }).failed).toEqual([]);
+  expect(repairVnode({ fs, folder: FOLDER, vgId: 2, mnodeConfig: CONFIG }).failed).toEqual([]);
   const vnode = openExample(fs);
   const contents = contentsOf(vnode);
   vnode.close();
@@ -51,7 +51,7 @@ test.each([
     const fs = new FaultyFileSystem(memory);
     fs.stopAfter(stop);
     try {
-      repairVnode({ fs, folder: FOLDER, vgId: 2, configOfMnode: CONFIG });
+      repairVnode({ fs, folder: FOLDER, vgId: 2, mnodeConfig: CONFIG });
     } catch (error) {
       if (!fs.crashed) throw error;
     }
@@ -105,7 +105,7 @@ test.each([0, 1])(
       handle.close();
     }
     fs.unlink(`${FOLDER}/tsdb/manifest`);
-    expect(repairVnode({ fs, folder: FOLDER, vgId: 2, configOfMnode: undefined })).toMatchObject({
+    expect(repairVnode({ fs, folder: FOLDER, vgId: 2, mnodeConfig: undefined })).toMatchObject({
       lost: [],
       failed: [],
     });

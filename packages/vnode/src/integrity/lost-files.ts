@@ -25,14 +25,14 @@ export function lostManifest(fs: FileSystem, folder: string): CorruptionError | 
 export function lostLog(
   fs: FileSystem,
   folder: string,
-  committedVersion: number,
+  flushedVersion: number,
 ): CorruptionError | undefined {
-  if (committedVersion === 0) return undefined;
+  if (flushedVersion === 0) return undefined;
   const dir = `${folder}/wal`;
   const isLost =
     !fs.exists(dir) ||
     !fs.list(dir).some((name) => name.endsWith('.log') || name.endsWith('.log.cut'));
   return isLost
-    ? new CorruptionError(dir, 0, `the WAL after version ${committedVersion} is missing`)
+    ? new CorruptionError(dir, 0, `the WAL after version ${flushedVersion} is missing`)
     : undefined;
 }

@@ -9,9 +9,15 @@ import {
   type RepairReport,
 } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
-import { holders, inspectReplica, replicas } from '@tdnode/sync';
+import { votersAndStandby, inspectReplica, replicas } from '@tdnode/sync';
 import { repairStore, storeSummary } from '@tdnode/tsdb';
-import { beginLog, firstLogVersion, repairLog, versionsText, visitSound } from '@tdnode/wal';
+import {
+  createEmptyLog,
+  firstLogVersion,
+  repairLog,
+  versionsText,
+  visitIntactRecords,
+} from '@tdnode/wal';
 import { CONFIG, readConfig, writeConfigFile } from '../engine/vnode-folder.ts';
 import { PARTS, rebuiltMark, removeRebuiltMark } from '../heal/open-files.ts';
 import { deletesIn } from '../heal/rebuild-manifest.ts';
@@ -19,7 +25,7 @@ import { MetaStore, firstInFolder } from '../meta/meta-store.ts';
 import { RecordType } from '../record-type.ts';
 import { unreachable } from '../replication/open-replica.ts';
 import { VNODE_FOLDERS, Vnode } from '../vnode.ts';
-import { Rows, checkVnode, readMeta, storeLossText } from './check.ts';
+import { RowRangeFormatter, checkVnode, readMeta, storeLossText } from './check.ts';
 import { lostLog } from './lost-files.ts';
 import { replayLog } from './replay-log.ts';
 
@@ -29,7 +35,7 @@ export interface VnodeToRepair {
   readonly folder: string;
   readonly vgId: number;
   /** The mnode's configuration of this vnode, used if its own cannot be read. */
-  readonly configOfMnode: VnodeConfig | undefined;
+  readonly mnodeConfig: VnodeConfig | undefined;
 }
 
 /** A mutable `RepairReport`. */
@@ -60,16 +66,16 @@ export function repairVnode(vnode: VnodeToRepair): RepairReport {
   if (config === undefined) return report;
   try {
     const members = inspectReplica(fs, folder)?.config ?? ALONE;
-    const hasPeers = holders(members).length > 1;
+    const hasPeers = votersAndStandby(members).length > 1;
     if (hasPeers) markIfRebuilt(vnode, report);
     else for (const part of PARTS) removeRebuiltMark(fs, folder, part);
-    mendStore(vnode, { config, hasPeers }, report);
-    const { committedVersion, tidEnd } = storeSummary(fs, `${folder}/tsdb`);
-    mendMeta(vnode, { committedVersion, tidEnd }, report);
+    repairStoreFiles(vnode, { config, hasPeers }, report);
+    const { flushedVersion, tidEnd } = storeSummary(fs, `${folder}/tsdb`);
+    repairMeta(vnode, { flushedVersion, tidEnd }, report);
     if (report.failed.length > 0) return report;
-    mendLog(vnode, committedVersion, report);
+    repairWal(vnode, flushedVersion, report);
     const { loader } = readMeta(fs, folder);
-    const unapplied = replayLog(fs, `${folder}/wal`, loader, committedVersion);
+    const unapplied = replayLog(fs, `${folder}/wal`, loader, flushedVersion);
     if (unapplied !== undefined) report.failed.push(`${unapplied.file}: ${unapplied.what}`);
     // A replica with peers is opened only by its dnode.
     if (unapplied !== undefined || replicas(members).length > 1) return report;
@@ -86,19 +92,19 @@ export function repairVnode(vnode: VnodeToRepair): RepairReport {
 }
 
 function repairConfig(
-  { fs, folder, vgId, configOfMnode }: VnodeToRepair,
+  { fs, folder, vgId, mnodeConfig }: VnodeToRepair,
   report: Report,
 ): VnodeConfig | undefined {
   const config = readConfig(fs, folder, vgId);
   if (!(config instanceof CorruptionError)) return config;
-  if (configOfMnode === undefined) {
+  if (mnodeConfig === undefined) {
     report.failed.push(`${config.message}, and the mnode does not know vgroup ${vgId}`);
     return undefined;
   }
   if (fs.exists(`${folder}/${CONFIG}`)) report.aside.push(copyAside(fs, `${folder}/${CONFIG}`));
-  writeConfigFile(fs, folder, configOfMnode);
+  writeConfigFile(fs, folder, mnodeConfig);
   report.done.push(`${folder}/${CONFIG} rewritten from the mnode's metadata`);
-  return configOfMnode;
+  return mnodeConfig;
 }
 
 /**
@@ -117,38 +123,38 @@ function markIfRebuilt({ fs, folder, vgId }: VnodeToRepair, report: Report): voi
   report.done.push(`${folder}: serves the rebuilt files only if no other replica has usable ones`);
 }
 
-function mendStore(
+function repairStoreFiles(
   { fs, folder }: VnodeToRepair,
   { config, hasPeers }: { readonly config: VnodeConfig; readonly hasPeers: boolean },
   report: Report,
 ): void {
-  const mended = repairStore(fs, `${folder}/tsdb`, {
+  const repaired = repairStore(fs, `${folder}/tsdb`, {
     logFirstVersion: firstLogVersion(fs, `${folder}/wal`),
     deletes: () => deletesIn(readMeta(fs, folder).loader),
     hasPeers,
   });
-  if (mended === undefined) return;
-  const names = new Rows(readMeta(fs, folder).loader.meta, config.options.precision);
-  report.aside.push(...mended.aside);
-  for (const damage of mended.lost)
+  if (repaired === undefined) return;
+  const names = new RowRangeFormatter(readMeta(fs, folder).loader.meta, config.options.precision);
+  report.aside.push(...repaired.aside);
+  for (const damage of repaired.lost)
     report.lost.push(`${damage.file}: ${storeLossText(damage, names)} (${damage.what})`);
-  if (hasPeers && mended.lost.length > 0)
+  if (hasPeers && repaired.lost.length > 0)
     report.done.push(`${folder}: the lost rows are fetched from other replicas after the start`);
-  if (mended.isManifestNew)
+  if (repaired.isManifestNew)
     report.done.push(`${folder}/tsdb/manifest rebuilt from the segment files`);
   else report.done.push(`${folder}/tsdb: readable data copied to new segment files`);
 }
 
 /** Brings the metadata up to the store's version, as far as the changes can be recovered. */
-function mendMeta(
+function repairMeta(
   { fs, folder }: VnodeToRepair,
-  store: { readonly committedVersion: number; readonly tidEnd: number },
+  store: { readonly flushedVersion: number; readonly tidEnd: number },
   report: Report,
 ): void {
   const path = `${folder}/meta`;
-  const mended = repairLog(fs, path, firstInFolder(fs, path));
-  if (mended !== undefined) {
-    report.aside.push(...mended.aside);
+  const repaired = repairLog(fs, path, firstInFolder(fs, path));
+  if (repaired !== undefined) {
+    report.aside.push(...repaired.aside);
     report.done.push(`${path}: kept the complete records before the damage`);
   }
   if (readMeta(fs, folder).error !== undefined) {
@@ -159,12 +165,12 @@ function mendMeta(
   const metaStore = MetaStore.open(fs, path, quiet);
   try {
     const known = metaStore.version;
-    if (known >= store.committedVersion) return;
+    if (known >= store.flushedVersion) return;
     const logFirst = firstLogVersion(fs, `${folder}/wal`) ?? Infinity;
     const reached =
-      logFirst <= known + 1 ? replayChanges(fs, folder, metaStore, store.committedVersion) : known;
-    if (reached >= store.committedVersion) {
-      metaStore.save(store.committedVersion);
+      logFirst <= known + 1 ? replayChanges(fs, folder, metaStore, store.flushedVersion) : known;
+    if (reached >= store.flushedVersion) {
+      metaStore.save(store.flushedVersion);
       report.done.push(`${path}: changes after version ${known} recovered from the WAL`);
       return;
     }
@@ -174,8 +180,8 @@ function mendMeta(
       );
       return;
     }
-    metaStore.rebase(store.committedVersion, store.tidEnd);
-    const range = versionsText(reached + 1, store.committedVersion);
+    metaStore.rebase(store.flushedVersion, store.tidEnd);
+    const range = versionsText(reached + 1, store.flushedVersion);
     report.lost.push(
       `${path}: changes in ${range}: tables created in that range return "Invalid table ID" until they are dropped and recreated; tags set in that range keep their old values`,
     );
@@ -189,7 +195,7 @@ function mendMeta(
  */
 function replayChanges(fs: FileSystem, folder: string, metaStore: MetaStore, upTo: number): number {
   let reached = metaStore.version;
-  visitSound(fs, `${folder}/wal`, ({ version, type, payload }) => {
+  visitIntactRecords(fs, `${folder}/wal`, ({ version, type, payload }) => {
     if (version > upTo) return;
     reached = Math.max(reached, version);
     if (type === RecordType.change) metaStore.apply(version, payload);
@@ -197,17 +203,17 @@ function replayChanges(fs: FileSystem, folder: string, metaStore: MetaStore, upT
   return reached;
 }
 
-function mendLog({ fs, folder }: VnodeToRepair, committedVersion: number, report: Report): void {
+function repairWal({ fs, folder }: VnodeToRepair, flushedVersion: number, report: Report): void {
   const path = `${folder}/wal`;
-  if (lostLog(fs, folder, committedVersion) !== undefined) {
-    beginLog(fs, path, committedVersion);
-    report.lost.push(`${path}: every version after ${committedVersion}, if there were any`);
+  if (lostLog(fs, folder, flushedVersion) !== undefined) {
+    createEmptyLog(fs, path, flushedVersion);
+    report.lost.push(`${path}: every version after ${flushedVersion}, if there were any`);
     return;
   }
-  const mended = repairLog(fs, path, committedVersion);
-  if (mended === undefined) return;
-  report.aside.push(...mended.aside);
-  const { lost } = mended;
+  const repaired = repairLog(fs, path, flushedVersion);
+  if (repaired === undefined) return;
+  report.aside.push(...repaired.aside);
+  const { lost } = repaired;
   if (lost === undefined)
     report.done.push(`${path}: removed damaged versions that were already flushed`);
   else report.lost.push(`${path}: ${versionsText(lost.firstVersion, lost.lastVersion)}`);

@@ -8,8 +8,8 @@ import { checkVnode } from './check.ts';
 import { repairVnode } from './repair.ts';
 
 test('a record with a valid checksum that cannot be applied is reported', () => {
-  const { fs, committedVersion } = makeExample();
-  const options = { clock: systemClock, logger: silentLogger, committedVersion };
+  const { fs, flushedVersion } = makeExample();
+  const options = { clock: systemClock, logger: silentLogger, flushedVersion };
   const log = Log.open(fs, `${FOLDER}/wal`, options);
   log.term = log.termOf(log.lastVersion);
   log.append(RecordType.change, new Uint8Array(16).fill(255));
@@ -19,6 +19,6 @@ test('a record with a valid checksum that cannot be applied is reported', () => 
   expect(() => openExample(copyOf(fs))).toThrow();
   const findings = checkVnode(fs, FOLDER, 2).filter(({ state }) => state !== 'ok');
   expect(findings).toMatchObject([{ part: 'log', what: expect.stringContaining(what) as string }]);
-  const report = repairVnode({ fs, folder: FOLDER, vgId: 2, configOfMnode: CONFIG });
+  const report = repairVnode({ fs, folder: FOLDER, vgId: 2, mnodeConfig: CONFIG });
   expect(report.failed).toEqual([expect.stringContaining(what)]);
 });

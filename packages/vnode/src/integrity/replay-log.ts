@@ -4,7 +4,7 @@
  */
 import { readSubmit, type FileFinding, type FileSystem } from '@tdnode/common';
 import { decodeChanges } from '@tdnode/contracts';
-import { OWN_TYPES, visitSound, type LogRecord } from '@tdnode/wal';
+import { FIRST_INTERNAL_TYPE, visitIntactRecords, type LogRecord } from '@tdnode/wal';
 import type { MetaLoader } from '../meta/meta-loader.ts';
 import { RecordType, unknownRecord } from '../record-type.ts';
 import { decodeRetention } from '../retention/retention-record.ts';
@@ -21,7 +21,7 @@ export function replayLog(
   flushedVersion: number,
 ): FileFinding | undefined {
   let finding: FileFinding | undefined;
-  visitSound(fs, wal, (record) => {
+  visitIntactRecords(fs, wal, (record) => {
     if (finding !== undefined || record.version <= flushedVersion) return;
     try {
       replay(loader, record);
@@ -36,7 +36,7 @@ export function replayLog(
 }
 
 function replay(loader: MetaLoader, { version, type, payload }: LogRecord): void {
-  if (type >= OWN_TYPES || type === RecordType.digest) return;
+  if (type >= FIRST_INTERNAL_TYPE || type === RecordType.digest) return;
   if (type === RecordType.retention) {
     decodeRetention(payload);
   } else if (type === RecordType.change) {

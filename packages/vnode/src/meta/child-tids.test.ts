@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { childTids } from './child-tids.ts';
 import { Meta } from './meta.ts';
 
-const STABLE = 1;
+const SUPERTABLE = 1;
 const columns = [{ colId: 1, name: 'ts', type: SqlType.TIMESTAMP, bytes: 8 }];
 const tags = [2, 3].map((colId) => ({ colId, name: `t${colId}`, type: SqlType.INT, bytes: 4 }));
 
@@ -24,7 +24,7 @@ test('lookups stay correct under random creates, drops and tag changes', () => {
     fc.property(fc.array(step, { minLength: 10, maxLength: 60 }), (steps) => {
       const meta = new Meta();
       const schema = { version: 1, columns, tags };
-      meta.apply({ kind: 'putSchema', uid: STABLE, name: 's', isStable: true, schema });
+      meta.apply({ kind: 'putSchema', uid: SUPERTABLE, name: 's', isStable: true, schema });
       /** Values of the two tags by uid. */
       const tables = new Map<number, [number, number]>();
       let next = 10;
@@ -35,23 +35,23 @@ test('lookups stay correct under random creates, drops and tag changes', () => {
             tables.set(next, [next % 4, next % 3]);
             return { uid: next, name: `c${next}`, tags: tables.get(next++)! };
           });
-          meta.apply({ kind: 'createTables', schemaUid: STABLE, tables: made });
+          meta.apply({ kind: 'createTables', schemaUid: SUPERTABLE, tables: made });
         } else if ('values' in one) {
           const tests = one.values.map((equal, i): TagTest => {
             const passes: TagTest['passes'] = (value) => value === equal;
             return { colId: i + 2, passes, ...(equal > 0 && { equal: [equal] }) };
           });
-          const ask = (): number[] => [
-            ...childTids(meta, { stableUid: STABLE, tests }, (tid) => meta.tables.uid(tid)),
+          const lookUp = (): number[] => [
+            ...childTids(meta, { supertableUid: SUPERTABLE, tests }, (tid) => meta.tables.uid(tid)),
           ];
           const right = [...tables].filter(([, values]) =>
             values.every((v, i) => v === one.values[i]),
           );
           const uids = right.map(([uid]) => uid);
-          expect(ask()).toEqual(expect.arrayContaining(uids));
+          expect(lookUp()).toEqual(expect.arrayContaining(uids));
           // From the second lookup on, the index covers all tables, unless testing each table is
           // cheaper.
-          const again = ask();
+          const again = lookUp();
           expect(again).toEqual(expect.arrayContaining(uids));
           if (one.values.every((value) => value > 0)) expect(again).toEqual(uids);
         } else if (tables.size > 0 && 'value' in one) {
@@ -71,33 +71,33 @@ test('lookups stay correct under random creates, drops and tag changes', () => {
 test('an equality lookup visits only the matching tables', () => {
   const meta = new Meta();
   const schema = { version: 1, columns, tags };
-  meta.apply({ kind: 'putSchema', uid: STABLE, name: 's', isStable: true, schema });
+  meta.apply({ kind: 'putSchema', uid: SUPERTABLE, name: 's', isStable: true, schema });
   const tables = Array.from({ length: 3000 }, (_, i) => ({
     uid: 10 + i,
     name: `c${i}`,
     tags: [i, i % 3],
   }));
-  meta.apply({ kind: 'createTables', schemaUid: STABLE, tables });
+  meta.apply({ kind: 'createTables', schemaUid: SUPERTABLE, tables });
   const both = [1234, 1].map((value, i): TagTest => ({
     colId: i + 2,
     passes: () => true,
     equal: [value],
   }));
-  const ask = (): number[] => [
-    ...childTids(meta, { stableUid: STABLE, tests: both }, (tid) => tid),
+  const lookUp = (): number[] => [
+    ...childTids(meta, { supertableUid: SUPERTABLE, tests: both }, (tid) => tid),
   ];
-  expect(ask()).toHaveLength(3000);
+  expect(lookUp()).toHaveLength(3000);
 
-  const index = meta.tagIndex(meta.schema(STABLE)!, 2);
+  const index = meta.tagIndex(meta.schema(SUPERTABLE)!, 2);
   const testOf = index.test.bind(index);
-  let looks = 0;
+  let visits = 0;
   index.test = (test) => {
     const passes = testOf(test);
-    return (place) => {
-      looks++;
-      return passes(place);
+    return (position) => {
+      visits++;
+      return passes(position);
     };
   };
-  expect(ask()).toEqual([1235]);
-  expect(looks).toBe(1);
+  expect(lookUp()).toEqual([1235]);
+  expect(visits).toBe(1);
 });

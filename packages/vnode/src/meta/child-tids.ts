@@ -2,7 +2,7 @@
 import { TABLE_NAME, type TagTest } from '@tdnode/query';
 import type { Meta } from './meta.ts';
 import { bytesOfTagValue, tagBytes } from './tag-codec.ts';
-import type { PlaceTest, TagIndex } from './tag-index.ts';
+import type { PositionTest, TagIndex } from './tag-index.ts';
 
 /** The tag value indexed for a dropped table. */
 const NOTHING = new Uint8Array(0);
@@ -15,29 +15,30 @@ const NOTHING = new Uint8Array(0);
  */
 export function* childTids<T>(
   meta: Meta,
-  { stableUid, tests }: { readonly stableUid: number; readonly tests: readonly TagTest[] },
+  { supertableUid, tests }: { readonly supertableUid: number; readonly tests: readonly TagTest[] },
   make: (tid: number) => T,
 ): Generator<T> {
-  const schema = meta.schema(stableUid);
+  const schema = meta.schema(supertableUid);
   if (schema === undefined) return;
-  const asked = tests.map((test) => ({ test, index: meta.tagIndex(schema, test.colId) }));
-  const used = asked.filter(({ test, index }) => index.isWorth(test));
+  const candidates = tests.map((test) => ({ test, index: meta.tagIndex(schema, test.colId) }));
+  const used = candidates.filter(({ test, index }) => index.isUsefulFor(test));
   const tids = schema.tids.all();
   /** Number of tables that all these indexes cover. */
   const known = Math.min(tids.length, ...used.map(({ index }) => index.count));
-  const found = fewestPlaces(used);
+  const found = mostSelectivePositions(used);
   const passes = allOf(used.map(({ test, index }) => index.test(test)));
   const end = found?.length ?? known;
   for (let i = 0; i < end; i++) {
-    const place = found === undefined ? i : found[i]!;
-    if (place < known && passes(place) && meta.tables.has(tids[place]!)) yield make(tids[place]!);
+    const position = found === undefined ? i : found[i]!;
+    if (position < known && passes(position) && meta.tables.has(tids[position]!))
+      yield make(tids[position]!);
   }
-  for (let place = known; place < tids.length; place++) {
-    const tid = tids[place]!;
-    const lives = meta.tables.has(tid);
+  for (let position = known; position < tids.length; position++) {
+    const tid = tids[position]!;
+    const isLive = meta.tables.has(tid);
     for (const { test, index } of used)
-      if (place === index.count) index.add(lives ? valueOf(meta, tid, test.colId) : NOTHING);
-    if (lives) yield make(tid);
+      if (position === index.count) index.add(isLive ? valueOf(meta, tid, test.colId) : NOTHING);
+    if (isLive) yield make(tid);
   }
 }
 
@@ -45,7 +46,7 @@ export function* childTids<T>(
  * Returns the positions of the tables that match an equality test, choosing the tag with the most
  * distinct values. Undefined if there is no equality test.
  */
-function fewestPlaces(
+function mostSelectivePositions(
   used: readonly { readonly test: TagTest; readonly index: TagIndex }[],
 ): Uint32Array | undefined {
   let best: { readonly test: TagTest; readonly index: TagIndex } | undefined;
@@ -53,12 +54,12 @@ function fewestPlaces(
     if (one.test.equal === undefined) continue;
     if (best === undefined || one.index.valueCount > best.index.valueCount) best = one;
   }
-  return best?.index.placesOf(best.test.equal!);
+  return best?.index.positionsOf(best.test.equal!);
 }
 
 /** Combines tests with AND. Most filters have only one. */
-function allOf(tests: readonly PlaceTest[]): PlaceTest {
-  return tests.length === 1 ? tests[0]! : (place) => tests.every((test) => test(place));
+function allOf(tests: readonly PositionTest[]): PositionTest {
+  return tests.length === 1 ? tests[0]! : (position) => tests.every((test) => test(position));
 }
 
 function valueOf({ tables }: Meta, tid: number, colId: number): Uint8Array {

@@ -85,8 +85,14 @@ export class MetaLoader {
     for (let count = reader.varint(); count > 0 && reader.error === undefined; count--) {
       const uid = reader.f64();
       const name = reader.string();
-      const isStable = reader.u8() === 1;
-      meta.apply({ kind: 'putSchema', uid, name, isStable, schema: schemaShape.read(reader, 0) });
+      const isSupertable = reader.u8() === 1;
+      meta.apply({
+        kind: 'putSchema',
+        uid,
+        name,
+        isStable: isSupertable,
+        schema: schemaShape.read(reader, 0),
+      });
     }
     for (let count = reader.varint(); count > 0; count--) {
       const tid = reader.u32();

@@ -28,17 +28,17 @@ const open = (fs: FileSystem): MetaStore =>
   });
 
 /** Returns the whole content of a `Meta` in comparable form. */
-function picture(meta: Meta): unknown {
+function dump(meta: Meta): unknown {
   const tables = [];
   for (let tid = 1; tid < meta.tables.end; tid++) {
     if (!meta.tables.has(tid)) continue;
     const uid = meta.tables.uid(tid);
     tables.push([tid, uid, meta.name(tid), meta.tagsOf(uid), meta.schemaOf(tid)!.uid]);
   }
-  const schemas = [...meta.schemas()].map(({ uid, name, isStable, schema, tids }) => [
+  const schemas = [...meta.schemas()].map(({ uid, name, isSupertable, schema, tids }) => [
     uid,
     name,
-    isStable,
+    isSupertable,
     schema,
     tids.size,
   ]);
@@ -53,14 +53,14 @@ test('saved changes survive a reopen, and unsaved ones do not', () => {
   store.apply(1, createMeters([5, 6, 7]));
   store.apply(2, drop(7));
   store.save(4);
-  const saved = picture(store.meta);
+  const saved = dump(store.meta);
   store.apply(5, createMeters([8]));
   store.close();
   store = open(fs);
   expect(store.version).toBe(4);
-  expect(picture(store.meta)).toEqual(saved);
+  expect(dump(store.meta)).toEqual(saved);
   expect(store.apply(4, drop(5))).toEqual([]);
-  expect(picture(store.meta)).toEqual(saved);
+  expect(dump(store.meta)).toEqual(saved);
   store.close();
   assertNothingOpen(fs);
 });
@@ -91,11 +91,11 @@ test('a checkpoint replaces the changes before it', () => {
   }
   expect(fs.list('/meta').length).toBe(1);
   expect(fs.list('/meta')[0]).not.toBe('0000000000000001.log');
-  const before = picture(store.meta);
+  const before = dump(store.meta);
   store.close();
   store = open(fs);
   expect(store.version).toBe(version);
-  expect(picture(store.meta)).toEqual(before);
+  expect(dump(store.meta)).toEqual(before);
   expect(store.meta.schema(METERS)!.tids.size).toBe(1500);
   store.apply(++version, createMeters([999_999]));
   expect(store.meta.tables.find(999_999)).toBe(15_002);
@@ -208,7 +208,7 @@ test('the pieces of an interrupted checkpoint from an older release are ignored'
   const log = Log.open(disk, '/meta', {
     clock: new ManualClock(),
     logger: silentLogger,
-    committedVersion: Number(name!.slice(0, -4)) - 1,
+    flushedVersion: Number(name!.slice(0, -4)) - 1,
   });
   const pieces: LogRecord[] = [];
   log.read(0, (record) => void pieces.push(record));
@@ -258,11 +258,11 @@ test('after a failed sync, the next save rewrites the meta log without duplicate
   store.save(3);
   store.apply(4, drop(8));
   store.save(4);
-  const saved = picture(store.meta);
+  const saved = dump(store.meta);
   store.close();
   assertNothingOpen(disk);
   const again = open(disk.crash({ data: 'drop', names: 'drop' }));
-  expect([again.version, picture(again.meta)]).toEqual([4, saved]);
+  expect([again.version, dump(again.meta)]).toEqual([4, saved]);
   const log = Log.open(disk, '/meta', { clock: new ManualClock(), logger: silentLogger });
   expect(log.lastVersion).toBe(3); // one record per save
   log.close();
@@ -281,7 +281,7 @@ test('a meta log that is shorter after a failed sync rejects further saves', () 
   const file = disk.open(`/meta/${name!}`, 'write');
   file.truncate(64);
   file.close();
-  for (let turn = 0; turn < 2; turn++)
+  for (let attempt = 0; attempt < 2; attempt++)
     expect(() => store.save(2)).toThrow(expect.objectContaining({ name: 'CorruptionError' }));
   store.close();
   assertNothingOpen(disk);

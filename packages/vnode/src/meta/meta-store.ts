@@ -42,7 +42,7 @@ export class MetaStore {
   readonly #options: MetaStoreOptions;
   #log: Log;
   /** Version of the last record of `#log` that is known to be synced. */
-  #sound: number;
+  #syncedVersion: number;
   readonly #logger: Logger;
   readonly #changesBytesMin: number;
   #version = 0;
@@ -66,7 +66,7 @@ export class MetaStore {
     for (const name of fs.list(folder))
       if (name.endsWith(UNFINISHED)) fs.unlink(`${folder}/${name}`);
     this.#log = this.#openLog();
-    this.#sound = this.#log.lastVersion;
+    this.#syncedVersion = this.#log.lastVersion;
     const loader = this.#load(folder);
     this.meta = loader.meta;
     this.#version = loader.version;
@@ -76,8 +76,8 @@ export class MetaStore {
 
   #openLog(): Log {
     const { clock, logger } = this.#options;
-    const committedVersion = firstInFolder(this.#fs, this.#folder);
-    return Log.open(this.#fs, this.#folder, { clock, logger, committedVersion });
+    const flushedVersion = firstInFolder(this.#fs, this.#folder);
+    return Log.open(this.#fs, this.#folder, { clock, logger, flushedVersion });
   }
 
   /**
@@ -93,9 +93,9 @@ export class MetaStore {
         replaceFile(fs, `${folder}/${name}`, fs.readFile(`${folder}/${name}`));
     const log = this.#openLog();
     try {
-      if (log.lastVersion < this.#sound)
+      if (log.lastVersion < this.#syncedVersion)
         throw new CorruptionError(folder, 0, 'saved table changes are missing');
-      log.truncateAfter(this.#sound);
+      log.truncateAfter(this.#syncedVersion);
     } catch (error) {
       log.close();
       throw error;
@@ -181,7 +181,7 @@ export class MetaStore {
    * Continues after `version` although a checkpoint is ahead of it. The tables of the lost versions
    * remain.
    */
-  goOnFrom(version: number): void {
+  resumeFrom(version: number): void {
     this.#writeChanges(version);
     this.#version = version;
   }
@@ -216,9 +216,9 @@ export class MetaStore {
   verify(): CorruptionError | undefined {
     const { files, damage } = checkLog(this.#fs, this.#folder, this.#log.firstVersion - 1);
     // Damage is harmless only after the saved records, where a failed write may have left it.
-    if (damage !== undefined && (damage.offset === 0 || damage.firstVersion <= this.#sound))
+    if (damage !== undefined && (damage.offset === 0 || damage.firstVersion <= this.#syncedVersion))
       return new CorruptionError(damage.file, damage.offset, damage.what);
-    const isComplete = (files.at(-1)?.lastVersion ?? 0) >= this.#sound;
+    const isComplete = (files.at(-1)?.lastVersion ?? 0) >= this.#syncedVersion;
     return isComplete ? undefined : new CorruptionError(this.#folder, 0, 'records are missing');
   }
 
@@ -251,13 +251,13 @@ export class MetaStore {
     }
     this.#log.append(MetaRecord.changes, writer.view());
     this.#log.sync();
-    this.#sound = this.#log.lastVersion;
+    this.#syncedVersion = this.#log.lastVersion;
     this.#changesBytes += writer.length;
   }
 
   #writeCheckpoint(version: number): void {
     const bytes = this.#log.replaceBy(checkpointPieces(this.meta, version));
-    this.#sound = this.#log.lastVersion;
+    this.#syncedVersion = this.#log.lastVersion;
     this.#changesBytesMax = Math.max(this.#changesBytesMin, bytes);
     this.#changesBytes = 0;
   }
@@ -281,16 +281,16 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
   const schemas = [...meta.schemas()];
   let tid = 1;
   do {
-    const head = new ByteWriter(1024);
-    head.f64(version);
-    head.u32(tables.end);
-    head.varint(tid === 1 ? schemas.length : 0);
+    const header = new ByteWriter(1024);
+    header.f64(version);
+    header.u32(tables.end);
+    header.varint(tid === 1 ? schemas.length : 0);
     if (tid === 1) {
-      for (const { uid, name, isStable, schema } of schemas) {
-        head.f64(uid);
-        head.string(name);
-        head.u8(isStable ? 1 : 0);
-        schemaShape.write(head, schema, 0);
+      for (const { uid, name, isSupertable, schema } of schemas) {
+        header.f64(uid);
+        header.string(name);
+        header.u8(isSupertable ? 1 : 0);
+        schemaShape.write(header, schema, 0);
       }
     }
     const body = new ByteWriter(PIECE_BYTES);
@@ -300,13 +300,13 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
       count++;
       writeTable(body, meta, tid);
     }
-    head.varint(count);
-    head.bytes(body.view());
+    header.varint(count);
+    header.bytes(body.view());
     const hasMarks = tid >= tables.end && meta.marks.isUsed;
-    if (meta.lastChange > 0 || hasMarks) head.f64(meta.lastChange);
-    if (hasMarks) meta.marks.write(head);
+    if (meta.lastChange > 0 || hasMarks) header.f64(meta.lastChange);
+    if (hasMarks) meta.marks.write(header);
     const type = tid >= tables.end ? MetaRecord.lastPiece : MetaRecord.piece;
-    yield { type, payload: head.view() };
+    yield { type, payload: header.view() };
   } while (tid < tables.end);
 }
 

@@ -10,7 +10,7 @@ import type { Change, MarkChange, VnodeCatalog } from '@tdnode/contracts';
 import { TABLE_NAME } from '@tdnode/query';
 import { TableMap } from './table-map.ts';
 import { TableMarks, outdatedPlacement } from './table-marks.ts';
-import { encodeTags, findTag, replaceTag, withFloats } from './tag-codec.ts';
+import { encodeTags, findTag, replaceTag, roundFloats } from './tag-codec.ts';
 import { TagIndex } from './tag-index.ts';
 import { TidList } from './tid-list.ts';
 
@@ -22,7 +22,7 @@ export interface MetaSchema {
   readonly number: number;
   readonly uid: number;
   name: string;
-  readonly isStable: boolean;
+  readonly isSupertable: boolean;
   schema: Schema;
   /** Type of each column by colId, or 0 if there is no such column. */
   typeOf: Uint8Array;
@@ -156,11 +156,11 @@ export class Meta {
     let count = tables.size;
     for (const uid of marks.hidden) {
       const schema = this.#schemas.get(uid);
-      if (schema?.isStable === true) count -= schema.tids.size;
+      if (schema?.isSupertable === true) count -= schema.tids.size;
     }
     for (const uid of new Set([...marks.hidden, ...marks.moved.keys()])) {
       const schema = this.schemaOf(tables.find(uid));
-      if (schema !== undefined && !(schema.isStable && marks.hidden.has(schema.uid))) count--;
+      if (schema !== undefined && !(schema.isSupertable && marks.hidden.has(schema.uid))) count--;
     }
     return count;
   }
@@ -197,7 +197,7 @@ export class Meta {
       case 'dropTables':
         return change.uids.flatMap((uid) => this.#dropTable(uid));
       case 'dropStable':
-        return this.#dropStable(change.uid);
+        return this.#dropSupertable(change.uid);
       case 'deleteRows':
         // The store applies deletes.
         return [];
@@ -223,7 +223,7 @@ export class Meta {
   }
 
   #putSchema(change: Extract<Change, { kind: 'putSchema' }>): void {
-    const { uid, name, isStable, schema } = change;
+    const { uid, name, isStable: isSupertable, schema } = change;
     const known = this.#schemas.get(uid);
     const typeOf = typesByColId(schema);
     if (known !== undefined) {
@@ -235,7 +235,7 @@ export class Meta {
     }
     const number = this.#byNumber.length;
     const [tids, tagIndexes] = [new TidList(), new Map<number, TagIndex>()];
-    const made = { number, uid, name, isStable, schema, typeOf, tids, tagIndexes };
+    const made = { number, uid, name, isSupertable, schema, typeOf, tids, tagIndexes };
     this.#schemas.set(uid, made);
     this.#byNumber.push(made);
   }
@@ -268,7 +268,7 @@ export class Meta {
     },
   ): void {
     const { uid, name, tid } = table;
-    const tags = withFloats(table.tags, schema.schema.tags);
+    const tags = roundFloats(table.tags, schema.schema.tags);
     schema.tids.add(this.tables.add({ uid, name, tags, schema: schema.number }, tid));
   }
 
@@ -278,12 +278,12 @@ export class Meta {
     if (tid === 0) return [];
     const schema = this.#byNumber[this.tables.schema(tid)]!;
     this.tables.remove(tid);
-    if (!schema.isStable) this.#forget(schema);
+    if (!schema.isSupertable) this.#forget(schema);
     else if (schema.tids.noteRemoved((kept) => this.tables.has(kept))) schema.tagIndexes.clear();
     return [tid];
   }
 
-  #dropStable(uid: number): number[] {
+  #dropSupertable(uid: number): number[] {
     const schema = this.#schemas.get(uid);
     this.marks.forget(uid);
     if (schema === undefined) return [];

@@ -10,8 +10,8 @@ test('matches a model under random additions, removals and tag changes', () => {
   const model = new Map<number, { tid: number; tags: string }>();
   let tid = 0;
   for (let step = 0; step < 20_000; step++) {
-    const luck = random.next();
-    const uids = luck < 0.55 ? [] : [...model.keys()];
+    const roll = random.next();
+    const uids = roll < 0.55 ? [] : [...model.keys()];
     const uid = uids[Math.floor(random.next() * uids.length)];
     if (uid === undefined) {
       const made = Math.floor(random.next() * 2 ** 53);
@@ -25,11 +25,11 @@ test('matches a model under random additions, removals and tag changes', () => {
         }),
       ).toBe(++tid);
       model.set(made, { tid, tags: 'x' });
-    } else if (luck < 0.8) {
+    } else if (roll < 0.8) {
       const tags = 'y'.repeat(Math.floor(random.next() * 40));
       map.setTags(model.get(uid)!.tid, encoder.encode(tags));
       model.get(uid)!.tags = tags;
-    } else if (luck < 0.999) {
+    } else if (roll < 0.999) {
       map.remove(model.get(uid)!.tid);
       model.delete(uid);
       expect(map.find(uid)).toBe(0);

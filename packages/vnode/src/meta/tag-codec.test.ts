@@ -1,6 +1,6 @@
 import { SqlType } from '@tdnode/common';
 import { expect, test } from 'vitest';
-import { encodeTags, findTag, withFloats } from './tag-codec.ts';
+import { encodeTags, findTag, roundFloats } from './tag-codec.ts';
 
 const column = (colId: number, type: SqlType) => ({ colId, type, name: `t${colId}`, bytes: 8 });
 
@@ -13,7 +13,7 @@ test('FLOAT tags with double precision are rounded, and other tags are unchanged
     column(5, SqlType.FLOAT),
   ];
   const text = new TextEncoder().encode('Paris');
-  const read = withFloats(
+  const read = roundFloats(
     encodeTags(
       columns.map(({ colId }) => colId),
       [48.85, 2.35, text, null, 0.5],

@@ -37,7 +37,7 @@ function writeTag(writer: ByteWriter, colId: number, value: TagValue): void {
  * other allocations.
  */
 export function findTag(tags: Uint8Array, colId: number): TagValue {
-  const at = placeOf(tags, colId);
+  const at = offsetOf(tags, colId);
   if (at < 0) return null;
   if (tags[at] === NUMBER) {
     for (let i = 0; i < NUMBER_BYTES; i++) numberBytes[i] = tags[at + 1 + i]!;
@@ -51,7 +51,7 @@ export function findTag(tags: Uint8Array, colId: number): TagValue {
  * Returns the tags with FLOAT values rounded to single precision. Tables created by
  * `insert … using` in early releases store more digits.
  */
-export function withFloats(tags: Uint8Array, columns: readonly Column[]): Uint8Array {
+export function roundFloats(tags: Uint8Array, columns: readonly Column[]): Uint8Array {
   let rounded = tags;
   for (const { colId, type } of columns) {
     const value = type === SqlType.FLOAT ? findTag(rounded, colId) : null;
@@ -63,12 +63,12 @@ export function withFloats(tags: Uint8Array, columns: readonly Column[]): Uint8A
 
 /** Returns a view of a tag's value as `tagValue` encodes it; empty for NULL. */
 export function tagBytes(tags: Uint8Array, colId: number): Uint8Array {
-  const at = placeOf(tags, colId);
+  const at = offsetOf(tags, colId);
   return at < 0 ? tags.subarray(0, 0) : tags.subarray(at, endOfValue(tags, at));
 }
 
 /** Returns the offset of a tag's value, or -1 if it is NULL. */
-function placeOf(tags: Uint8Array, colId: number): number {
+function offsetOf(tags: Uint8Array, colId: number): number {
   let at = 1;
   for (let count = tags[0]!; count > 0; count--) {
     const id = tags[at]! | (tags[at + 1]! << 8);

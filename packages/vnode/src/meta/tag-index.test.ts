@@ -28,11 +28,11 @@ test('equality lookups and predicates find exactly the tables with a value', () 
       for (const value of tags)
         index.add(tagBytes(encodeTags([OTHER.colId, TAG.colId], [1, value]), TAG.colId));
       const passes: TagTest['passes'] = (value) => same(value, wanted);
-      const places = tags.map((_, place) => place);
-      const right = places.filter((place) => same(tags[place]!, wanted));
-      expect(places.filter(index.test({ passes }))).toEqual(right);
-      expect(places.filter(index.test({ passes, equal: [wanted] }))).toEqual(right);
-      expect([...index.placesOf([wanted])]).toEqual(right);
+      const positions = tags.map((_, position) => position);
+      const right = positions.filter((position) => same(tags[position]!, wanted));
+      expect(positions.filter(index.test({ passes }))).toEqual(right);
+      expect(positions.filter(index.test({ passes, equal: [wanted] }))).toEqual(right);
+      expect([...index.positionsOf([wanted])]).toEqual(right);
     }),
   );
 });
@@ -41,10 +41,10 @@ test('lookups are correct with many distinct values', () => {
   const index = new TagIndex();
   const of = (i: number): Uint8Array => encoder.encode(`device ${i}`);
   for (let i = 0; i < 20_000; i++) index.add(bytesOfTagValue(of(i % 15_000)));
-  expect([...index.placesOf([of(14_999), of(4321), of(4321), of(-1)])]).toEqual([
+  expect([...index.positionsOf([of(14_999), of(4321), of(4321), of(-1)])]).toEqual([
     4321, 14_999, 19_321,
   ]);
   const isFound = index.test({ equal: [of(4321), of(14_999)], passes: () => false });
-  const found = Array.from({ length: index.count }, (_, place) => place).filter(isFound);
+  const found = Array.from({ length: index.count }, (_, position) => position).filter(isFound);
   expect(found).toEqual([4321, 14_999, 19_321]);
 });

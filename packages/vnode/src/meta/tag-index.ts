@@ -1,13 +1,13 @@
 import type { TagValue } from '@tdnode/common';
 import type { TagTest } from '@tdnode/query';
 import { bytesOfTagValue, tagValueOf } from './tag-codec.ts';
-import { ValueNumbers } from './value-numbers.ts';
+import { ValueDictionary } from './value-dictionary.ts';
 
 /** Tests a table, given its position in the supertable's tid list. */
-export type PlaceTest = (place: number) => boolean;
+export type PositionTest = (position: number) => boolean;
 
 /** With fewer tables per distinct value, testing each table directly is just as fast. */
-const TABLES_A_VALUE = 4;
+const MIN_TABLES_PER_VALUE = 4;
 
 /**
  * A dictionary-encoded index of one tag of a supertable's child tables. A filter is evaluated once
@@ -21,10 +21,10 @@ const TABLES_A_VALUE = 4;
  * list.
  */
 export class TagIndex {
-  readonly #values = new ValueNumbers();
+  readonly #values = new ValueDictionary();
   #numbers = new Uint32Array(64);
   /** Position + 1 of the previous table with the same value, or 0. */
-  #before = new Uint32Array(64);
+  #previous = new Uint32Array(64);
   /** Position + 1 of the last table with each value. */
   #last = new Uint32Array(16);
   #count = 0;
@@ -38,12 +38,12 @@ export class TagIndex {
   add(value: Uint8Array): void {
     if (this.#count === this.#numbers.length) {
       this.#numbers = doubled(this.#numbers);
-      this.#before = doubled(this.#before);
+      this.#previous = doubled(this.#previous);
     }
     const number = this.#values.numberOf(value);
     if (number === this.#last.length) this.#last = doubled(this.#last);
     this.#numbers[this.#count] = number;
-    this.#before[this.#count] = this.#last[number]!;
+    this.#previous[this.#count] = this.#last[number]!;
     this.#last[number] = ++this.#count;
   }
 
@@ -56,13 +56,13 @@ export class TagIndex {
    * Returns the ascending positions of the tables that have one of these values, without visiting
    * other tables.
    */
-  placesOf(equal: readonly TagValue[]): Uint32Array {
+  positionsOf(equal: readonly TagValue[]): Uint32Array {
     const numbers = new Set(equal.map((value) => this.#values.find(bytesOfTagValue(value))));
     numbers.delete(-1);
     let found = new Uint32Array(16);
     let count = 0;
     for (const number of numbers) {
-      for (let at = this.#last[number]!; at !== 0; at = this.#before[at - 1]!) {
+      for (let at = this.#last[number]!; at !== 0; at = this.#previous[at - 1]!) {
         if (count === found.length) found = doubled(found);
         found[count++] = at - 1;
       }
@@ -72,22 +72,22 @@ export class TagIndex {
   }
 
   /** Whether the index evaluates a test faster than a test of each table. */
-  isWorth({ equal }: TagTest): boolean {
-    return equal !== undefined || this.#values.size * TABLES_A_VALUE <= this.#count;
+  isUsefulFor({ equal }: TagTest): boolean {
+    return equal !== undefined || this.#values.size * MIN_TABLES_PER_VALUE <= this.#count;
   }
 
   /** Returns a test that is valid for the tables indexed so far. */
-  test({ equal, passes }: Pick<TagTest, 'equal' | 'passes'>): PlaceTest {
+  test({ equal, passes }: Pick<TagTest, 'equal' | 'passes'>): PositionTest {
     const numbers = this.#numbers;
     if (equal !== undefined) {
       const wanted = new Set(equal.map((value) => this.#values.find(bytesOfTagValue(value))));
       const [only] = wanted;
-      if (wanted.size === 1) return (place) => numbers[place] === only;
-      return (place) => wanted.has(numbers[place]!);
+      if (wanted.size === 1) return (position) => numbers[position] === only;
+      return (position) => wanted.has(numbers[position]!);
     }
     const passing = new Uint8Array(this.#values.size);
     for (let i = 0; i < passing.length; i++) passing[i] = passes(this.#valueOf(i)) ? 1 : 0;
-    return (place) => passing[numbers[place]!] === 1;
+    return (position) => passing[numbers[position]!] === 1;
   }
 
   #valueOf(number: number): TagValue {

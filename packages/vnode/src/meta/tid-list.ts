@@ -26,11 +26,11 @@ export class TidList {
    * Records that a table was dropped. Returns whether the list was compacted to the tids that pass
    * `isLive`, which changes their positions.
    */
-  noteRemoved(lives: (tid: number) => boolean): boolean {
+  noteRemoved(isLive: (tid: number) => boolean): boolean {
     this.#removed++;
     if (this.#removed * 2 < this.#count) return false;
     // Use a new array, so that running iterations continue over the old one.
-    this.#tids = this.#tids.slice(0, this.#count).filter(lives);
+    this.#tids = this.#tids.slice(0, this.#count).filter(isLive);
     this.#count = this.#tids.length;
     this.#removed = 0;
     if (this.#count === 0) this.#tids = new Uint32Array(4);

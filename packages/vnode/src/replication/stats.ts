@@ -1,6 +1,6 @@
 import { dnodeOf } from '@tdnode/common';
 import type { VnodeReplicationStats } from '@tdnode/contracts';
-import { holders, type Replica } from '@tdnode/sync';
+import { votersAndStandby, type Replica } from '@tdnode/sync';
 
 /** Returns a replica's state as reported to `show vgroups` and to the mnode. */
 export function replicationStats(replica: Replica): VnodeReplicationStats {
@@ -10,8 +10,8 @@ export function replicationStats(replica: Replica): VnodeReplicationStats {
     term: replica.term,
     lastVersion: replica.lastVersion,
     commit: replica.commit,
-    master: dnodeOf(replica.master),
+    master: dnodeOf(replica.leader),
     replicaId: replica.id,
-    members: { version, voters: holders(config), learners: config.learners },
+    members: { version, voters: votersAndStandby(config), learners: config.learners },
   };
 }

@@ -17,7 +17,7 @@ import type { WaitingWrites } from './waiting-writes.ts';
 export interface MachineHost {
   /** Version of the last write that was applied to memory. */
   appliedVersion: number;
-  readonly store: Pick<Store, 'committedVersion' | 'knownSegments'>;
+  readonly store: Pick<Store, 'flushedVersion' | 'knownSegments'>;
   readonly healer: RefillMachine &
     Pick<VnodeHealer, 'openSnapshot' | 'noteCorrupt' | 'beforeSnapshot'>;
   readonly waiting: WaitingWrites;
@@ -80,7 +80,7 @@ export class VnodeMachine implements StateMachine {
   }
 
   get filesVersion(): number {
-    return this.#host.store.committedVersion;
+    return this.#host.store.flushedVersion;
   }
 
   get stagingFolder(): string {

@@ -14,7 +14,7 @@ test("a leader that has only a snapshot continues from the snapshot's write time
   const replicas = [1, 2, 3].map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   const config = { ...metersConfig({ replica: 3 }), replicas };
   for (const id of [1, 2, 3]) await cluster.wait((await cluster.start(id)).client.create(config));
-  const leader = await cluster.master(VG);
+  const leader = await cluster.leader(VG);
   await cluster.advance(500);
   cluster.kill(3);
   await cluster.advance(3000);
@@ -30,7 +30,7 @@ test("a leader that has only a snapshot continues from the snapshot's write time
   await cluster.advance(3000);
   await cluster.wait(leader.client.changeMembers(VG, { kind: 'transfer', replicaId: 3 }));
   await cluster.advance(1000);
-  const { id, fs } = await cluster.master(VG);
+  const { id, fs } = await cluster.leader(VG);
   expect(id).toBe(3);
   const first = readRecordHeader(fs.readFile(`${WAL}/${fs.list(WAL)[0]}`), SEGMENT_HEADER_BYTES);
   expect(first).toMatchObject({ type: 0xf0, time: writtenAt });

@@ -21,9 +21,9 @@ class Host {
   readonly clock = new ManualClock();
   readonly disk = new MemoryFileSystem();
   readonly fs = new FaultyFileSystem(this.disk);
-  readonly said: string[] = [];
+  readonly logLines: string[] = [];
   /** Whether the mnode responds to the dnode's reports. */
-  isHeard = true;
+  isMnodeReachable = true;
   #confirmations = 0;
   vnode: Vnode;
 
@@ -35,7 +35,7 @@ class Host {
   }
 
   #open(): Vnode {
-    const logger: Logger = { ...silentLogger, info: (_, text) => void this.said.push(text) };
+    const logger: Logger = { ...silentLogger, info: (_, text) => void this.logLines.push(text) };
     const config = metersConfig({ keep: [30, 30, 30], days: 1 });
     const services = { fs: this.fs, clock: this.clock, logger, replication: unreachable(1) };
     return Vnode.open({ ...services, confirmations: () => this.#confirmations }, '/v', config);
@@ -61,7 +61,7 @@ class Host {
   run(ms: number, stepMs = 1000): void {
     for (let passed = 0; passed < ms; passed += stepMs) {
       this.clock.advance(stepMs);
-      if (this.isHeard) this.#confirmations = (this.#confirmations + 2) % 256;
+      if (this.isMnodeReachable) this.#confirmations = (this.#confirmations + 2) % 256;
       this.vnode.tick();
       while (this.vnode.runSlice(-Infinity) === 'more');
     }
@@ -98,7 +98,9 @@ test('rows expire after keep, and the removed partitions are logged', () => {
   host.vnode.flush();
   host.run(2 * DAY, HOUR / 2);
   expect(host.rows).toBe(2);
-  expect(host.said.join('\n')).toMatch(/vgId:\d+, partitions 18489 are older than keep 30 on 2020/);
+  expect(host.logLines.join('\n')).toMatch(
+    /vgId:\d+, partitions 18489 are older than keep 30 on 2020/,
+  );
   expect(host.fs.list('/v/tsdb/removed').filter((name) => name.endsWith('.seg'))).toHaveLength(1);
   host.restart();
   expect(host.rows).toBe(2);
@@ -128,12 +130,12 @@ test('nothing expires until the mnode has confirmed keep', () => {
   host.insert(host.clock.now() - 29 * DAY);
   host.vnode.flush();
   const { config } = host.vnode;
-  host.isHeard = false;
+  host.isMnodeReachable = false;
   host.vnode.setConfig({ ...config, stableKeeps: [{ uid: METERS, days: 10 }] });
   host.run(5 * DAY, HOUR / 2);
   expect(host.rows).toBe(1);
   host.vnode.setConfig({ ...config, options: { ...config.options, keep: [365, 365, 365] } });
-  host.isHeard = true;
+  host.isMnodeReachable = true;
   host.run(120_000);
   expect(host.rows).toBe(1);
 });
@@ -180,22 +182,22 @@ test('all replicas expire the same rows', async () => {
   const replicas = [1, 2, 3].map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   const config = { ...metersConfig({ keep: [2, 2, 2], days: 1, replica: 3 }, two), replicas };
   for (const { client } of cluster.nodes.values()) await cluster.wait(client.create(config));
-  const master = await cluster.master(two);
-  await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
+  const leader = await cluster.leader(two);
+  await cluster.wait(leader.client.vnodes.write(two, 'change', createMeters([7])));
   const now = cluster.clock.now();
   for (const [i, age] of [1.9 * DAY, HOUR, 0].entries()) {
     const payload = submitMeters([{ uid: 7, rows: [[now - age, i]] }]);
-    await cluster.wait(master.client.vnodes.write(two, 'submit', payload));
+    await cluster.wait(leader.client.vnodes.write(two, 'submit', payload));
   }
   // The leader has flushed the oldest row; the followers have it in memory.
   await cluster.advance(1000);
-  await cluster.wait(master.client.flush(two));
+  await cluster.wait(leader.client.flush(two));
   cluster.clock.advance(1.3 * DAY);
   await cluster.advance(5000);
-  await cluster.master(two);
+  await cluster.leader(two);
   await cluster.advance(3000);
   for (const node of cluster.nodes.values())
     expect(await cluster.values(node, two, 0), `dnode ${node.id}`).toEqual([1, 2]);
   // The leader's file moves to removed/ once the record is committed.
-  expect(master.fs.list('/data/vnode/vnode2/tsdb/removed')).toHaveLength(1);
+  expect(leader.fs.list('/data/vnode/vnode2/tsdb/removed')).toHaveLength(1);
 });

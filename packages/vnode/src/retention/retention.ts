@@ -5,9 +5,9 @@ import {
   type DbOptions,
   type Logger,
 } from '@tdnode/common';
-import { encodeChanges, type StableKeep } from '@tdnode/contracts';
+import { encodeChanges, type SupertableKeep } from '@tdnode/contracts';
 import type { Replica } from '@tdnode/sync';
-import { BelievedTime, type Store } from '@tdnode/tsdb';
+import { RetentionClock, type Store } from '@tdnode/tsdb';
 import { RECORD_HEADER_BYTES, recordBytes, type LogRecord } from '@tdnode/wal';
 import { tidsOfDelete } from '../delete-rows.ts';
 import type { Meta } from '../meta/meta.ts';
@@ -16,20 +16,20 @@ import { timeBounds, type TimeBounds } from '../submit-check.ts';
 import { decodeRetention, encodeRetention, type RetentionRecord } from './retention-record.ts';
 
 /** How often the retention clock is compared with the wall clock. */
-const LOOK_MS = 1000;
+const CLOCK_CHECK_MS = 1000;
 /** How often expired partitions are looked for. */
-const PLAN_MS = 60_000;
+const EXPIRY_CHECK_MS = 60_000;
 /**
  * Rows of a supertable with its own `keep` are deleted once they exceed it by this fraction, which
  * makes deletes few and large.
  */
-const STABLE_SLACK = 1 / 24;
+const SUPERTABLE_SLACK = 1 / 24;
 
 /** The parts of a vnode that `Retention` uses. */
 export interface RetentionHost {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly config: { readonly vgId: number; readonly stableKeeps?: readonly StableKeep[] };
+  readonly config: { readonly vgId: number; readonly stableKeeps?: readonly SupertableKeep[] };
   readonly options: DbOptions;
   readonly meta: Meta;
   readonly store: Store;
@@ -54,9 +54,9 @@ export interface RetentionHost {
  */
 export class Retention {
   readonly #host: RetentionHost;
-  readonly #time: BelievedTime;
-  #lookAt = -Infinity;
-  #planAt = -Infinity;
+  readonly #time: RetentionClock;
+  #clockCheckAt = -Infinity;
+  #expiryCheckAt = -Infinity;
   /** The confirmation count when the expiry check became due. */
   #dueAtCount: number | undefined;
   /** The time in ms up to which each supertable's rows were last deleted, by uid. */
@@ -70,15 +70,15 @@ export class Retention {
     // If the retention clock was never recorded, cap it at the newest flushed row, since the wall
     // clock may be wrong at the first start.
     const unknown = Math.min(clock.now(), store.newestMs ?? Infinity);
-    this.#time = new BelievedTime(store.time?.believed ?? unknown, now);
-    if (store.time !== undefined) this.#time.take(store.time, now);
+    this.#time = new RetentionClock(store.time?.timeMs ?? unknown, now);
+    if (store.time !== undefined) this.#time.restore(store.time, now);
   }
 
   /** Returns the range of timestamps that may be written now. */
   bounds(): TimeBounds {
     const { clock, options } = this.#host;
-    const [wall, believed] = [clock.now(), this.#time.now(clock.monotonic())];
-    return timeBounds(options, Math.min(wall, believed), Math.max(wall, believed));
+    const [wall, retentionTime] = [clock.now(), this.#time.now(clock.monotonic())];
+    return timeBounds(options, Math.min(wall, retentionTime), Math.max(wall, retentionTime));
   }
 
   /** Returns the stored timestamp from which a schema's rows have not expired under any `keep`. */
@@ -91,7 +91,7 @@ export class Retention {
 
   /** Makes the expiry check due, since `keep` may have changed. */
   optionsChanged(): void {
-    this.#planAt = -Infinity;
+    this.#expiryCheckAt = -Infinity;
   }
 
   /**
@@ -101,20 +101,20 @@ export class Retention {
   tick(): void {
     const { clock, store, options, othersAgree } = this.#host;
     const monotonic = clock.monotonic();
-    if (monotonic < this.#lookAt) return;
-    this.#lookAt = monotonic + LOOK_MS;
+    if (monotonic < this.#clockCheckAt) return;
+    this.#clockCheckAt = monotonic + CLOCK_CHECK_MS;
     const wall = clock.now();
-    this.#time.look({ wall, monotonic, othersAgree });
+    this.#time.observe({ wall, monotonic, othersAgree });
     store.time = this.#time.state(monotonic);
-    const isPlanDue = monotonic >= this.#planAt && this.#areOptionsConfirmed();
-    if ((!isPlanDue && !this.#time.isStale(monotonic)) || !this.#mayWrite) return;
+    const isExpiryDue = monotonic >= this.#expiryCheckAt && this.#areOptionsConfirmed();
+    if ((!isExpiryDue && !this.#time.isStale(monotonic)) || !this.#mayWrite) return;
     let partitions: readonly number[] = [];
-    if (isPlanDue) {
-      this.#planAt = monotonic + PLAN_MS;
+    if (isExpiryDue) {
+      this.#expiryCheckAt = monotonic + EXPIRY_CHECK_MS;
       this.#dueAtCount = undefined;
       const now = Math.min(wall, this.#time.now(monotonic));
       partitions = store.partitionsBefore(now - options.keep[2] * MS_PER_DAY);
-      for (const keep of this.#host.config.stableKeeps ?? []) this.#trimStable(keep, now);
+      for (const keep of this.#host.config.stableKeeps ?? []) this.#trimSupertable(keep, now);
     }
     if (partitions.length > 0 || this.#time.isStale(monotonic))
       this.#write({ time: this.#time.state(monotonic), partitions });
@@ -145,11 +145,11 @@ export class Retention {
   /**
    * Deletes a supertable's expired rows like a client's `delete`. Logs nothing if there are none.
    */
-  #trimStable({ uid, days }: StableKeep, now: number): void {
+  #trimSupertable({ uid, days }: SupertableKeep, now: number): void {
     const { options, meta, store } = this.#host;
     const kept = days * MS_PER_DAY;
     const to = Math.floor(now - kept);
-    if (to < (this.#deletedTo.get(uid) ?? -Infinity) + kept * STABLE_SLACK) return;
+    if (to < (this.#deletedTo.get(uid) ?? -Infinity) + kept * SUPERTABLE_SLACK) return;
     const range = {
       from: Number.MIN_SAFE_INTEGER,
       to: timeArithmetic(options.precision).fromMs(to),
@@ -183,11 +183,11 @@ export class Retention {
 
   #apply(version: number, { time, partitions }: RetentionRecord): void {
     const { clock, logger, store, config, options } = this.#host;
-    this.#time.take(time, clock.monotonic());
+    this.#time.restore(time, clock.monotonic());
     store.time = time;
-    if (partitions.length === 0 || version <= store.committedVersion) return;
+    if (partitions.length === 0 || version <= store.flushedVersion) return;
     store.removePartitions(version, partitions);
-    const day = new Date(time.believed).toISOString().slice(0, 10);
+    const day = new Date(time.timeMs).toISOString().slice(0, 10);
     logger.info(
       'VND',
       `vgId:${config.vgId}, partitions ${partitions.join(', ')} are older than keep ${options.keep[2]} on ${day}: moving their files to removed/`,

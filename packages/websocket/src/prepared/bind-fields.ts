@@ -29,7 +29,7 @@ export function bindFieldsOf(insert: PreparedInsert, schema: Schema): BindFields
   if (using !== undefined) {
     const all = using.tagNames?.map((name) => find(schema.tags, name, 'tag')) ?? schema.tags;
     if (all.length !== using.tags.length)
-      throw misfit(`${using.tags.length} values for ${all.length} tags`);
+      throw mismatch(`${using.tags.length} values for ${all.length} tags`);
     using.tags.forEach((literal, i) => {
       if (literal !== undefined) return;
       order.push('tag');
@@ -38,7 +38,7 @@ export function bindFieldsOf(insert: PreparedInsert, schema: Schema): BindFields
   }
   const names = insert.columns ?? schema.columns.map(({ name }) => name);
   if (names.length !== insert.values)
-    throw misfit(`${insert.values} values for ${names.length} columns`);
+    throw mismatch(`${insert.values} values for ${names.length} columns`);
   const columns: Column[] = [];
   for (const name of names) {
     const tag = using === undefined ? schema.tags.find((one) => one.name === name) : undefined;
@@ -52,16 +52,16 @@ export function bindFieldsOf(insert: PreparedInsert, schema: Schema): BindFields
     }
   }
   const time = schema.columns[0]!;
-  if (!columns.includes(time)) throw misfit(`the time "${time.name}" is missing`);
+  if (!columns.includes(time)) throw mismatch(`the time "${time.name}" is missing`);
   return { order, tags, columns };
 }
 
 function find(columns: readonly Column[], name: string, what: string): Column {
   const column = columns.find((one) => one.name === name);
-  if (column === undefined) throw misfit(`there is no ${what} "${name}"`);
+  if (column === undefined) throw mismatch(`there is no ${what} "${name}"`);
   return column;
 }
 
-function misfit(detail: string): Error {
+function mismatch(detail: string): Error {
   return invalidOperation('invalid column name', detail);
 }

@@ -36,7 +36,7 @@ export class PreparedInserter {
    */
   async fields(): Promise<{ readonly fields: BindFields; readonly precision: Precision }> {
     const { table, using } = this.#insert;
-    const model = using?.stable ?? table;
+    const model = using?.supertable ?? table;
     if (model === undefined)
       throw invalidOperation('invalid table name', 'the columns of a table that is bound later');
     const db = model.db ?? this.#defaultDb();
@@ -79,8 +79,8 @@ export class PreparedInserter {
     const { table, using, values } = this.#insert;
     const target = boundName === undefined ? table : boundTableName(boundName);
     if (target === undefined) throw invalidOperation('invalid table name', 'no table is bound');
-    const db = target.db ?? using?.stable.db ?? table?.db ?? this.#defaultDb();
-    const model = using?.stable ?? (names.tags === undefined ? undefined : table);
+    const db = target.db ?? using?.supertable.db ?? table?.db ?? this.#defaultDb();
+    const model = using?.supertable ?? (names.tags === undefined ? undefined : table);
     const expected = names.columns?.length ?? values;
     if (columns.length !== expected)
       throw invalidOperation(

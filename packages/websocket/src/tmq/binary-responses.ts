@@ -4,7 +4,7 @@ import type { Failure } from '../messages.ts';
 import { messageData } from './message-data.ts';
 
 /** The header fields of every binary response. */
-export interface ResponseHead {
+export interface ResponseHeader {
   /** Decimal digits. */
   readonly requestId: string;
   readonly messageId: number;
@@ -17,17 +17,17 @@ const FETCH_RAW_DATA = 8n;
 const ROWS_TYPE = 2;
 
 /** For `fetch_block`: `u64 timing, u64 request id, u64 message id`, the block. */
-export function fetchBlockResponse(head: ResponseHead, block: Uint8Array): Uint8Array {
+export function fetchBlockResponse(header: ResponseHeader, block: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(24 + block.length);
-  writeShortHead(bytes, head);
+  writeShortHeader(bytes, header);
   bytes.set(block, 24);
   return bytes;
 }
 
 /** For `fetch_raw`: `u64 timing, u64 request id, u64 message id, u64 3, u32 length, u16 type`, the data. */
-export function fetchRawResponse(head: ResponseHead, message: FeedMessage): Uint8Array {
+export function fetchRawResponse(header: ResponseHeader, message: FeedMessage): Uint8Array {
   const bytes = messageData(message, 38);
-  const view = writeShortHead(bytes, head);
+  const view = writeShortHeader(bytes, header);
   view.setBigUint64(24, FETCH_RAW, true);
   view.setUint32(32, bytes.length - 38, true);
   view.setUint16(36, ROWS_TYPE, true);
@@ -38,33 +38,36 @@ export function fetchRawResponse(head: ResponseHead, message: FeedMessage): Uint
  * For `fetch_raw_data`: the header of `fetchRawDataFailure` with code 0 and no text,
  * `u16 type, u32 length`, the data.
  */
-export function fetchRawDataResponse(head: ResponseHead, message: FeedMessage): Uint8Array {
+export function fetchRawDataResponse(header: ResponseHeader, message: FeedMessage): Uint8Array {
   const bytes = messageData(message, 56);
-  const view = writeLongHead(bytes, head, 0, new Uint8Array(0));
+  const view = writeLongHeader(bytes, header, 0, new Uint8Array(0));
   view.setUint16(50, ROWS_TYPE, true);
   view.setUint32(52, bytes.length - 56, true);
   return bytes;
 }
 
 /** `u64 all ones, u64 8, u16 1, u64 timing, u64 request id, u32 code, u32 length, text, u64 message id`. */
-export function fetchRawDataFailure(head: ResponseHead, { code, message }: Failure): Uint8Array {
+export function fetchRawDataFailure(
+  header: ResponseHeader,
+  { code, message }: Failure,
+): Uint8Array {
   const text = Buffer.from(message);
   const bytes = new Uint8Array(50 + text.length);
-  writeLongHead(bytes, head, code, text);
+  writeLongHeader(bytes, header, code, text);
   return bytes;
 }
 
-function writeShortHead(bytes: Uint8Array, head: ResponseHead): DataView {
+function writeShortHeader(bytes: Uint8Array, header: ResponseHeader): DataView {
   const view = new DataView(bytes.buffer, bytes.byteOffset);
-  view.setBigUint64(0, BigInt(Math.round(head.elapsedMs * 1e6)), true);
-  view.setBigUint64(8, BigInt(head.requestId), true);
-  view.setBigUint64(16, BigInt(head.messageId), true);
+  view.setBigUint64(0, BigInt(Math.round(header.elapsedMs * 1e6)), true);
+  view.setBigUint64(8, BigInt(header.requestId), true);
+  view.setBigUint64(16, BigInt(header.messageId), true);
   return view;
 }
 
-function writeLongHead(
+function writeLongHeader(
   bytes: Uint8Array,
-  head: ResponseHead,
+  header: ResponseHeader,
   code: number,
   text: Uint8Array,
 ): DataView {
@@ -72,11 +75,11 @@ function writeLongHead(
   bytes.fill(0xff, 0, 8);
   view.setBigUint64(8, FETCH_RAW_DATA, true);
   view.setUint16(16, 1, true);
-  view.setBigUint64(18, BigInt(Math.round(head.elapsedMs * 1e6)), true);
-  view.setBigUint64(26, BigInt(head.requestId), true);
+  view.setBigUint64(18, BigInt(Math.round(header.elapsedMs * 1e6)), true);
+  view.setBigUint64(26, BigInt(header.requestId), true);
   view.setUint32(34, code, true);
   view.setUint32(38, text.length, true);
   bytes.set(text, 42);
-  view.setBigUint64(42 + text.length, BigInt(head.messageId), true);
+  view.setBigUint64(42 + text.length, BigInt(header.messageId), true);
   return view;
 }

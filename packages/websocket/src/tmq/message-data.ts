@@ -14,7 +14,7 @@ import type { FeedMessage } from '@tdnode/taosc';
 import { precisionCode, rawBlockBytes, widthOf, writeRawBlock } from '../raw-block.ts';
 import { writeBytes, type Output, type RowRange } from '../raw-column.ts';
 
-const HEAD_BYTES = 24;
+const HEADER_BYTES = 24;
 const BLOCK_PREFIX_BYTES = 18;
 const WAL_OFFSET = 1;
 const VARINT_BYTES_MAX = 5;
@@ -42,7 +42,7 @@ export function messageData(message: FeedMessage, reserved: number): Uint8Array 
   const schema = schemaOf(columns);
   const ranges = blockRanges(batch.rows, tables);
   const lengths = ranges.map((range) => BLOCK_PREFIX_BYTES + rawBlockBytes(batch, columns, range));
-  let size = reserved + HEAD_BYTES;
+  let size = reserved + HEADER_BYTES;
   ranges.forEach(({ from }, i) => {
     size += varintBytes(lengths[i]!) + lengths[i]! + schema.length;
     if (tables !== undefined) size += nameBytes(tables.offsets[from + 1]! - tables.offsets[from]!);
@@ -50,7 +50,7 @@ export function messageData(message: FeedMessage, reserved: number): Uint8Array 
   const output = outputOf(size, reserved);
   const { bytes, view } = output;
   const precision = precisionCode(message.precision);
-  writeHead(output, message, ranges.length);
+  writeHeader(output, message, ranges.length);
   ranges.forEach((range, i) => {
     const { from, to } = range;
     writeVarint(output, lengths[i]!);
@@ -81,7 +81,7 @@ function outputOf(size: number, at: number): Output {
   return { bytes, view: new DataView(bytes.buffer), at };
 }
 
-function writeHead(output: Output, { offset, tables }: FeedMessage, blocks: number): void {
+function writeHeader(output: Output, { offset, tables }: FeedMessage, blocks: number): void {
   const { bytes, view, at } = output;
   for (const offsetAt of [at, at + 9]) {
     bytes[offsetAt] = WAL_OFFSET;
@@ -90,7 +90,7 @@ function writeHead(output: Output, { offset, tables }: FeedMessage, blocks: numb
   view.setInt32(at + 18, blocks, true);
   bytes[at + 22] = tables === undefined ? 0 : 1;
   bytes[at + 23] = 1;
-  output.at += HEAD_BYTES;
+  output.at += HEADER_BYTES;
 }
 
 /** The zigzag form of a number that is not negative is twice the number. */

@@ -8,7 +8,7 @@ import {
   SERVER_VERSION,
   failureOf,
   readText,
-  textAnswer,
+  textResponse,
   type Members,
   type TextMessage,
 } from '../messages.ts';
@@ -20,7 +20,7 @@ import {
   fetchRawDataFailure,
   fetchRawDataResponse,
   fetchRawResponse,
-  type ResponseHead,
+  type ResponseHeader,
 } from './binary-responses.ts';
 import { Delivery } from './delivery.ts';
 import { OFFSET_ACTIONS } from './offset-actions.ts';
@@ -73,28 +73,28 @@ export class TmqSession implements WebSocketListener {
     const begun = clock.monotonic();
     const id = args['message_id'];
     const messageId = typeof id === 'number' && Number.isSafeInteger(id) ? id : 0;
-    const head = (): ResponseHead => ({
+    const header = (): ResponseHeader => ({
       requestId,
       messageId,
       elapsedMs: clock.monotonic() - begun,
     });
     try {
-      const result = await this.#act(request, head);
+      const result = await this.#act(request, header);
       return result instanceof Uint8Array
         ? result
-        : textAnswer(action, requestId, head().elapsedMs, result);
+        : textResponse(action, requestId, header().elapsedMs, result);
     } catch (error) {
       const failure = failureOf(error);
       // The Node connector ignores the code of a binary response, and would fetch again forever.
       if (action === 'fetch_raw_data' && this.#client?.options.isNodeConnector !== true)
-        return fetchRawDataFailure(head(), failure);
-      return textAnswer(action, requestId, head().elapsedMs, failure);
+        return fetchRawDataFailure(header(), failure);
+      return textResponse(action, requestId, header().elapsedMs, failure);
     }
   }
 
   async #act(
     { action, args }: TextMessage,
-    head: () => ResponseHead,
+    header: () => ResponseHeader,
   ): Promise<Members | Uint8Array> {
     if (action === 'version') return { version: SERVER_VERSION };
     if (action === 'subscribe') return this.#subscribe(args);
@@ -105,13 +105,13 @@ export class TmqSession implements WebSocketListener {
       case 'poll':
         return pollResponse(await this.#poll(args));
       case 'fetch_raw_data':
-        return this.#polled(args).fetchAll((content) => fetchRawDataResponse(head(), content));
+        return this.#polled(args).fetchAll((content) => fetchRawDataResponse(header(), content));
       case 'fetch_raw':
-        return this.#polled(args).fetchAll((content) => fetchRawResponse(head(), content));
+        return this.#polled(args).fetchAll((content) => fetchRawResponse(header(), content));
       case 'fetch':
         return { message_id: args['message_id'], ...this.#polled(args).nextBlock() };
       case 'fetch_block':
-        return fetchBlockResponse(head(), this.#polled(args).fetchBlock());
+        return fetchBlockResponse(header(), this.#polled(args).fetchBlock());
       case 'list_topics':
         return { topics: this.#delivery?.topics ?? [] };
       case 'unsubscribe':
@@ -152,10 +152,10 @@ export class TmqSession implements WebSocketListener {
    */
   async #poll(args: Members): Promise<PolledMessage | undefined> {
     const { clock } = this.#services;
-    const askedMs = optionalIntegerOf(args, 'blocking_time') ?? 0;
+    const requestedMs = optionalIntegerOf(args, 'blocking_time') ?? 0;
     const seenId = optionalIntegerOf(args, 'message_id');
     const deadline =
-      clock.monotonic() + (askedMs < 0 ? POLL_MS_MAX : Math.min(askedMs, POLL_MS_MAX));
+      clock.monotonic() + (requestedMs < 0 ? POLL_MS_MAX : Math.min(requestedMs, POLL_MS_MAX));
     for (;;) {
       const waitMs = Math.min(deadline - clock.monotonic(), POLL_STEP_MS);
       const message = await this.#requireDelivery().poll(Math.max(waitMs, 0), seenId);

@@ -82,7 +82,7 @@ export const clusterParameters = {
     1,
     3,
     'server show clusterWide',
-    'Maximum number of metadata replicas. 3 tolerate the loss of any one. 2 tolerate the loss of the slave, or of either with an arbitrator. 1 is a single point of failure.',
+    'Maximum number of metadata replicas. 3 tolerate the loss of any one. 2 tolerate the loss of the follower, or of either with an arbitrator. 1 is a single point of failure.',
   ),
   vnodeBak: int8(
     1,
@@ -307,7 +307,7 @@ export const clusterParameters = {
     1,
     3,
     'server show',
-    'Replicas per vgroup, each on a different dnode. 3 tolerate the loss of any one. 2 tolerate the loss of the slave, or of either with an arbitrator. 1 is unavailable while its dnode is down. Default for `create database`.',
+    'Replicas per vgroup, each on a different dnode. 3 tolerate the loss of any one. 2 tolerate the loss of the follower, or of either with an arbitrator. 1 is unavailable while its dnode is down. Default for `create database`.',
   ),
   partitions: int16(
     4,
@@ -321,7 +321,7 @@ export const clusterParameters = {
     1,
     2,
     'server show',
-    'Replicas, including the master, that must have a write before it is acknowledged. With 1 and several replicas, a failover can lose the most recent acknowledged writes. Default for `create database`.',
+    'Replicas, including the leader, that must have a write before it is acknowledged. With 1 and several replicas, a failover can lose the most recent acknowledged writes. Default for `create database`.',
   ),
   update: int8(
     0,

@@ -32,7 +32,7 @@ export interface TextParameter {
 export type Parameter = NumberParameter | TextParameter;
 
 type NumberRow = (
-  standard: number,
+  defaultValue: number,
   min: number,
   max: number,
   flags: string,
@@ -41,10 +41,10 @@ type NumberRow = (
 ) => NumberParameter;
 
 function numberRow(type: NumberType): NumberRow {
-  return (standard, min, max, flags, meaning, unit = '') => ({
+  return (defaultValue, min, max, flags, meaning, unit = '') => ({
     kind: 'number',
     type,
-    default: standard,
+    default: defaultValue,
     min,
     max,
     unit,
@@ -66,13 +66,13 @@ export const float = numberRow('float');
 
 /** Declares a string parameter from its default, maximum length, flags and description. */
 export function text(
-  standard: string,
+  defaultValue: string,
   maxLength: number,
   flags: string,
   meaning: string,
   type: 'string' | 'folder' = 'string',
 ): TextParameter {
-  return { kind: 'text', type, default: standard, maxLength, unit: '', flags, meaning };
+  return { kind: 'text', type, default: defaultValue, maxLength, unit: '', flags, meaning };
 }
 
 /**

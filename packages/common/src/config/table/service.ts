@@ -130,14 +130,14 @@ export const serviceParameters = {
     0,
     1,
     'server show clusterWide',
-    '1: slaves serve queries too, which spreads the load. A client still reads its own writes.',
+    '1: followers serve queries too, which spreads the load. A client still reads its own writes.',
   ),
   adjustMaster: int8(
     1,
     0,
     1,
     'server show clusterWide',
-    '1: leadership is transferred so that masters are spread evenly over dnodes. 0: after restarts, one dnode may hold all masters.',
+    '1: leadership is transferred so that leaders are spread evenly over dnodes. 0: after restarts, one dnode may hold all leaders.',
   ),
   http: int8(
     1,

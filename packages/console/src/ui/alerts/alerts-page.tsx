@@ -41,13 +41,13 @@ function Status({ status }: { readonly status: string }) {
 
 function ActiveList({ session }: Props) {
   const { alerts } = useWords();
-  const { rows, trouble } = useRows(session, 'show alert states', EVERY_MS);
+  const { rows, errorMessage } = useRows(session, 'show alert states', EVERY_MS);
   const columns: ListColumn<Row>[] = [
-    { head: alerts.name, cell: (row) => row['alert_name'] },
-    { head: alerts.status, cell: (row) => <Status status={String(row['state'])} /> },
-    { head: alerts.labels, cell: (row) => <code>{membersText(String(row['labels']))}</code> },
-    { head: alerts.value, cell: (row) => <code>{membersText(String(row['value']))}</code> },
-    { head: alerts.since, cell: (row) => secondText(row['active_since']) },
+    { header: alerts.name, cell: (row) => row['alert_name'] },
+    { header: alerts.status, cell: (row) => <Status status={String(row['state'])} /> },
+    { header: alerts.labels, cell: (row) => <code>{membersText(String(row['labels']))}</code> },
+    { header: alerts.value, cell: (row) => <code>{membersText(String(row['value']))}</code> },
+    { header: alerts.since, cell: (row) => secondText(row['active_since']) },
   ];
   return (
     <List
@@ -55,7 +55,7 @@ function ActiveList({ session }: Props) {
       rows={byUrgency(rows ?? [], 'state').slice(0, MAX_SHOWN)}
       columns={columns}
       empty={rows === undefined ? '…' : alerts.noneActive}
-      trouble={trouble}
+      errorMessage={errorMessage}
     >
       {rows !== undefined && rows.length > MAX_SHOWN && (
         <p class="hint">{alerts.first(countText(MAX_SHOWN), countText(rows.length))}</p>
@@ -66,19 +66,19 @@ function ActiveList({ session }: Props) {
 
 function RuleList({ session }: Props) {
   const { alerts } = useWords();
-  const { rows, trouble } = useRows(session, 'show alerts', EVERY_MS);
+  const { rows, errorMessage } = useRows(session, 'show alerts', EVERY_MS);
   const countColumn = (name: 'firing' | 'pending'): ListColumn<Row> => ({
-    head: alerts.statuses[name],
+    header: alerts.statuses[name],
     cell: (row) => countText(Number(row[name])),
     isNumber: true,
   });
   const columns: ListColumn<Row>[] = [
-    { head: alerts.name, cell: (row) => row['alert_name'] },
-    { head: alerts.status, cell: (row) => <Status status={String(row['status'])} /> },
-    { head: 'SQL', cell: (row) => <Rule rule={row} /> },
+    { header: alerts.name, cell: (row) => row['alert_name'] },
+    { header: alerts.status, cell: (row) => <Status status={String(row['status'])} /> },
+    { header: 'SQL', cell: (row) => <Rule rule={row} /> },
     countColumn('firing'),
     countColumn('pending'),
-    { head: alerts.evaluated, cell: (row) => secondText(row['last_evaluation']) },
+    { header: alerts.evaluated, cell: (row) => secondText(row['last_evaluation']) },
   ];
   return (
     <List
@@ -86,7 +86,7 @@ function RuleList({ session }: Props) {
       rows={byUrgency(rows ?? [], 'status')}
       columns={columns}
       empty={rows === undefined ? '…' : alerts.noRules}
-      trouble={trouble}
+      errorMessage={errorMessage}
     />
   );
 }

@@ -5,7 +5,7 @@ import { quoteName } from '../../model/quote.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
-import { useAct } from '../action.tsx';
+import { useOpenAction } from '../action.tsx';
 import { List, useRows, type ListColumn } from '../list.tsx';
 import type { Live } from '../use-cluster.ts';
 
@@ -27,11 +27,11 @@ function stepText({ balance }: Words, step: Step): string {
 function loadColumns({ balance, cluster }: Words, loads: readonly Load[]): ListColumn<Load>[] {
   const most = Math.max(2, ...loads.map(({ skew }) => skew));
   return [
-    { head: cluster.tables, cell: ({ tables }) => countText(tables), isNumber: true },
-    { head: cluster.bytes, cell: ({ bytes }) => bytesText(bytes), isNumber: true },
-    { head: balance.rate, cell: ({ rowsPerSecond }) => countText(rowsPerSecond), isNumber: true },
+    { header: cluster.tables, cell: ({ tables }) => countText(tables), isNumber: true },
+    { header: cluster.bytes, cell: ({ bytes }) => bytesText(bytes), isNumber: true },
+    { header: balance.rate, cell: ({ rowsPerSecond }) => countText(rowsPerSecond), isNumber: true },
     {
-      head: balance.skew,
+      header: balance.skew,
       cell: ({ skew }) => (
         <div class="share">
           <progress value={skew} max={most} aria-hidden="true" />
@@ -46,10 +46,18 @@ function loadColumns({ balance, cluster }: Words, loads: readonly Load[]): ListC
 export function DatabaseBalance({ db, live, session, onStarted }: Props) {
   const words = useWords();
   const { balance } = words;
-  const act = useAct();
-  const { rows, trouble } = useRows(session, `explain balance database ${quoteName(db)}`, EVERY_MS);
+  const act = useOpenAction();
+  const { rows, errorMessage } = useRows(
+    session,
+    `explain balance database ${quoteName(db)}`,
+    EVERY_MS,
+  );
   if (rows === undefined)
-    return <p class={trouble === '' ? 'hint' : 'trouble'}>{trouble === '' ? '…' : trouble}</p>;
+    return (
+      <p class={errorMessage === '' ? 'hint' : 'trouble'}>
+        {errorMessage === '' ? '…' : errorMessage}
+      </p>
+    );
   if (rows.length === 0) return <p class="hint">{balance.noVgroups}</p>;
   const { vgroups, dnodes, steps } = balanceOf(rows);
   const isRoot = live.state?.here['dnode']?.privilege === 'super';
@@ -62,22 +70,28 @@ export function DatabaseBalance({ db, live, session, onStarted }: Props) {
       onDone: onStarted,
     });
   const ofDnodes: ListColumn<Load>[] = [
-    { head: 'dnode', cell: ({ id }) => id },
-    { head: words.cluster.endPoint, cell: ({ id }) => live.state?.dnodes[id]?.endPoint },
+    { header: 'dnode', cell: ({ id }) => id },
+    { header: words.cluster.endPoint, cell: ({ id }) => live.state?.dnodes[id]?.endPoint },
     ...loadColumns(words, dnodes),
   ];
   const ofVgroups: ListColumn<Load>[] = [
-    { head: 'vgroup', cell: ({ id }) => id },
-    { head: balance.onDnodes, cell: (load) => load.dnodes },
+    { header: 'vgroup', cell: ({ id }) => id },
+    { header: balance.onDnodes, cell: (load) => load.dnodes },
     ...loadColumns(words, vgroups),
   ];
   const ofSteps: ListColumn<Step>[] = [
-    { head: 'vgroup', cell: ({ vgId }) => vgId },
-    { head: balance.step, cell: (step) => stepText(words, step) },
+    { header: 'vgroup', cell: ({ vgId }) => vgId },
+    { header: balance.step, cell: (step) => stepText(words, step) },
   ];
   return (
     <>
-      <List title={balance.dnodes} rows={dnodes} columns={ofDnodes} empty="–" trouble={trouble}>
+      <List
+        title={balance.dnodes}
+        rows={dnodes}
+        columns={ofDnodes}
+        empty="–"
+        errorMessage={errorMessage}
+      >
         <p class="hint">{balance.skewHelp}</p>
       </List>
       <List title={balance.vgroups} rows={vgroups} columns={ofVgroups} empty="–" />

@@ -3,7 +3,7 @@ import { bytesText } from '../../model/format.ts';
 import { minuteText, type Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
-import { useAct } from '../action.tsx';
+import { useOpenAction } from '../action.tsx';
 import { List, useRows, type ListColumn } from '../list.tsx';
 
 interface Props {
@@ -35,8 +35,8 @@ function Progress({ job }: { readonly job: Row }) {
 /** For superusers only. */
 export function JobList({ session, started }: Props) {
   const { jobs, health } = useWords();
-  const act = useAct();
-  const { rows = [], trouble, ask } = useRows(session, 'show jobs', EVERY_MS, started);
+  const act = useOpenAction();
+  const { rows = [], errorMessage, reload } = useRows(session, 'show jobs', EVERY_MS, started);
   const states: Readonly<Record<string, string>> = jobs.states;
   const kill = (job: Row): void =>
     act({
@@ -44,16 +44,16 @@ export function JobList({ session, started }: Props) {
       help: jobs.killHelp,
       sql: () => [`kill job ${job['job_id']}`],
       isDangerous: true,
-      onDone: ask,
+      onDone: reload,
     });
   const columns: ListColumn<Row>[] = [
-    { head: 'SQL', cell: (job) => <code>{job['statement']}</code> },
-    { head: health.user, cell: (job) => job['user'] },
-    { head: health.when, cell: (job) => minuteText(Number(job['created_time'])) },
-    { head: jobs.state, cell: ({ state }) => states[String(state)] ?? state },
-    { head: jobs.progress, cell: (job) => <Progress job={job} /> },
+    { header: 'SQL', cell: (job) => <code>{job['statement']}</code> },
+    { header: health.user, cell: (job) => job['user'] },
+    { header: health.when, cell: (job) => minuteText(Number(job['created_time'])) },
+    { header: jobs.state, cell: ({ state }) => states[String(state)] ?? state },
+    { header: jobs.progress, cell: (job) => <Progress job={job} /> },
     {
-      head: '',
+      header: '',
       cell: (job) =>
         (job['state'] === 'waiting' || job['state'] === 'running') && (
           <button type="button" onClick={() => kill(job)}>
@@ -68,7 +68,7 @@ export function JobList({ session, started }: Props) {
       rows={rows.toReversed()}
       columns={columns}
       empty={jobs.none}
-      trouble={trouble}
+      errorMessage={errorMessage}
     />
   );
 }

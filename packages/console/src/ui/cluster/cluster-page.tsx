@@ -1,18 +1,18 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { coloursOf, housesOf, type TileSize } from '../../model/houses.ts';
+import { coloursOf, dnodeCardsOf, type TileSize } from '../../model/dnode-cards.ts';
 import type { ClusterState } from '../../model/cluster-state.ts';
 import { quoteText } from '../../model/quote.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
-import { useAct, type Action } from '../action.tsx';
+import { useOpenAction, type Action } from '../action.tsx';
 import type { Live } from '../use-cluster.ts';
 import { useVariables } from '../use-variables.ts';
-import { HappeningList } from './happening-list.tsx';
+import { EventList } from './event-list.tsx';
 import { IngestLine } from './ingest-line.tsx';
 import { Placement } from './placement.tsx';
-import { Houses } from './houses.tsx';
+import { DnodeCards } from './dnode-cards.tsx';
 
 interface Props {
   readonly live: Live;
@@ -33,11 +33,14 @@ function headline(words: Words, { dnodes, vnodes }: ClusterState): string {
 /** The live view of the cluster: a status headline, the dnodes, and recent events. */
 export function ClusterPage({ live, session }: Props) {
   const words = useWords();
-  const act = useAct();
+  const act = useOpenAction();
   const [size, setSize] = useState<TileSize>('tables');
   const { state } = live;
   const variables = useVariables(session);
-  const houses = useMemo(() => (state === undefined ? [] : housesOf(state, size)), [state, size]);
+  const cards = useMemo(
+    () => (state === undefined ? [] : dnodeCardsOf(state, size)),
+    [state, size],
+  );
   if (state === undefined) return <p class="waiting">{words.connection.waiting}</p>;
   const isRoot = state.here['dnode']?.privilege === 'super';
   return (
@@ -54,13 +57,13 @@ export function ClusterPage({ live, session }: Props) {
         )}
       </Legend>
       <div class="town">
-        <Houses
-          houses={houses}
+        <DnodeCards
+          cards={cards}
           live={live}
           isRoot={isRoot}
           mayMove={isRoot && variables?.get('balance') === '0'}
         />
-        <HappeningList happenings={live.happenings} />
+        <EventList events={live.events} />
         <Placement state={state} variables={variables} />
       </div>
     </div>

@@ -35,7 +35,7 @@ export function Placement({
 }) {
   const words = useWords().placement;
   const [tables, setTables] = useState(1200);
-  const [least, setLeast] = useState(300);
+  const [minTables, setMinTables] = useState(300);
   // A small restfulRowLimit truncates the list, and the planner does not end without its parameters.
   if (variables === undefined || !NAMES.every((name) => variables.has(name))) return null;
   const now = Object.fromEntries(
@@ -53,24 +53,24 @@ export function Placement({
         </label>
         <label>
           minTablesPerVnode
-          <Amount value={least} onValue={setLeast} />
+          <Amount value={minTables} onValue={setMinTables} />
         </label>
       </div>
       <Spread title={words.today(now.minTablesPerVnode)} tables={spread(tables, now, cores)} />
       <Spread
-        title={words.other(least)}
+        title={words.other(minTables)}
         tables={spread(
           tables,
-          { ...now, minTablesPerVnode: least, tableIncStepPerVnode: least },
+          { ...now, minTablesPerVnode: minTables, tableIncStepPerVnode: minTables },
           cores,
         )}
       />
-      <p class="hint">{words.how(least)}</p>
+      <p class="hint">{words.how(minTables)}</p>
     </section>
   );
 }
 
-const MOST = 1_000_000;
+const MAX_AMOUNT = 1_000_000;
 
 function Amount({
   value,
@@ -83,11 +83,11 @@ function Amount({
     <input
       type="number"
       min={1}
-      max={MOST}
+      max={MAX_AMOUNT}
       value={value}
       onInput={({ currentTarget }) => {
         const next = Math.floor(currentTarget.valueAsNumber);
-        if (next >= 1 && next <= MOST) onValue(next);
+        if (next >= 1 && next <= MAX_AMOUNT) onValue(next);
       }}
     />
   );

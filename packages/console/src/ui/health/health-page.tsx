@@ -4,7 +4,7 @@ import { ratesOf, type KindRate } from '../../model/statement-rates.ts';
 import { timeText, type Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
-import { useAct } from '../action.tsx';
+import { useOpenAction } from '../action.tsx';
 import { List, useRows, type ListColumn } from '../list.tsx';
 import type { Live } from '../use-cluster.ts';
 import { MemoryList } from './memory-list.tsx';
@@ -14,8 +14,8 @@ interface Props {
   readonly session: Session;
 }
 
-const NOW_MS = 2000;
-const LATER_MS = 15_000;
+const FAST_POLL_MS = 2000;
+const SLOW_POLL_MS = 15_000;
 const SLOW_SQL =
   'select ts, username, time, sql from log.slowquery where ts > now - 1d order by time desc limit 20';
 const EVENT_SQL = 'select ts, level, content, ipaddr from log.log order by ts desc limit 50';
@@ -34,17 +34,17 @@ export function HealthPage({ live, session }: Props) {
   const rates = useMemo(() => ratesOf(live.samples, live.at), [live.samples, live.at]);
   const { health } = words;
   const columns: ListColumn<KindRate>[] = [
-    { head: health.kind, cell: ({ kind }) => kind },
-    { head: health.perSecond, cell: ({ perSecond }) => perSecond.toFixed(1), isNumber: true },
-    { head: health.half, cell: ({ p50 }) => upTo(p50), isNumber: true },
-    { head: '95 %', cell: ({ p95 }) => upTo(p95), isNumber: true },
-    { head: '99 %', cell: ({ p99 }) => upTo(p99), isNumber: true },
-    { head: health.failed, cell: ({ failed }) => countText(failed), isNumber: true },
+    { header: health.kind, cell: ({ kind }) => kind },
+    { header: health.perSecond, cell: ({ perSecond }) => perSecond.toFixed(1), isNumber: true },
+    { header: health.half, cell: ({ p50 }) => upTo(p50), isNumber: true },
+    { header: '95 %', cell: ({ p95 }) => upTo(p95), isNumber: true },
+    { header: '99 %', cell: ({ p99 }) => upTo(p99), isNumber: true },
+    { header: health.failed, cell: ({ failed }) => countText(failed), isNumber: true },
   ];
   return (
     <div class="health page">
       <h1>{words.pages.health}</h1>
-      <Figures live={live} rates={rates} />
+      <KeyMetrics live={live} rates={rates} />
       {isRoot && <Running session={session} />}
       {hasLog && <Slow session={session} />}
       <List title={health.statements} rows={rates} columns={columns} empty={health.noStatements} />
@@ -56,11 +56,11 @@ export function HealthPage({ live, session }: Props) {
 }
 
 /** The headline metrics. */
-function Figures({ live, rates }: { readonly live: Live; readonly rates: readonly KindRate[] }) {
+function KeyMetrics({ live, rates }: { readonly live: Live; readonly rates: readonly KindRate[] }) {
   const { health, cluster } = useWords();
   const rows = live.rates.rates.at(-1)?.perSecond ?? 0;
   const backlog = live.state?.compaction?.['backlog']?.bytes ?? 0;
-  const figures = [
+  const metrics = [
     [shortCount(Math.round(rows)), cluster.rowsPerSecond],
     [rates.reduce((sum, rate) => sum + rate.perSecond, 0).toFixed(1), health.all],
     [upTo(rates.find(({ kind }) => kind === 'select')?.p95), health.selects],
@@ -68,7 +68,7 @@ function Figures({ live, rates }: { readonly live: Live; readonly rates: readonl
   ];
   return (
     <dl class="figures">
-      {figures.map(([value, name]) => (
+      {metrics.map(([value, name]) => (
         <div key={name}>
           <dd>{value}</dd>
           <dt>{name}</dt>
@@ -80,21 +80,25 @@ function Figures({ live, rates }: { readonly live: Live; readonly rates: readonl
 
 function Running({ session }: { readonly session: Session }) {
   const { health } = useWords();
-  const act = useAct();
-  const { rows = [], ask } = useRows(session, 'show queries', NOW_MS);
+  const act = useOpenAction();
+  const { rows = [], reload } = useRows(session, 'show queries', FAST_POLL_MS);
   const kill = (row: Row): void =>
     act({
       title: health.kill,
       help: String(row['sql']),
       sql: () => [`kill query ${row['query_id']}`],
-      onDone: ask,
+      onDone: reload,
     });
   const columns: ListColumn<Row>[] = [
-    { head: health.user, cell: (row) => row['user'] },
-    { head: health.time, cell: (row) => durationText(Number(row['time']) / 1000), isNumber: true },
-    { head: 'SQL', cell: (row) => <code>{row['sql']}</code> },
+    { header: health.user, cell: (row) => row['user'] },
     {
-      head: '',
+      header: health.time,
+      cell: (row) => durationText(Number(row['time']) / 1000),
+      isNumber: true,
+    },
+    { header: 'SQL', cell: (row) => <code>{row['sql']}</code> },
+    {
+      header: '',
       cell: (row) => (
         <button type="button" onClick={() => kill(row)}>
           {health.kill}
@@ -107,17 +111,17 @@ function Running({ session }: { readonly session: Session }) {
 
 function Connections({ session }: { readonly session: Session }) {
   const { health } = useWords();
-  const act = useAct();
-  const { rows = [], ask } = useRows(session, 'show connections', LATER_MS);
+  const act = useOpenAction();
+  const { rows = [], reload } = useRows(session, 'show connections', SLOW_POLL_MS);
   const end = (row: Row): void =>
-    act({ title: health.end, sql: () => [`kill connection ${row['connId']}`], onDone: ask });
+    act({ title: health.end, sql: () => [`kill connection ${row['connId']}`], onDone: reload });
   const columns: ListColumn<Row>[] = [
-    { head: health.user, cell: (row) => row['user'] },
-    { head: health.program, cell: (row) => row['program'] },
-    { head: health.address, cell: (row) => row['ip:port'] },
-    { head: health.lastAccess, cell: (row) => timeText(Number(row['last_access']), 0, 3) },
+    { header: health.user, cell: (row) => row['user'] },
+    { header: health.program, cell: (row) => row['program'] },
+    { header: health.address, cell: (row) => row['ip:port'] },
+    { header: health.lastAccess, cell: (row) => timeText(Number(row['last_access']), 0, 3) },
     {
-      head: '',
+      header: '',
       cell: (row) => (
         <button type="button" onClick={() => end(row)}>
           {health.end}
@@ -130,25 +134,29 @@ function Connections({ session }: { readonly session: Session }) {
 
 function Slow({ session }: { readonly session: Session }) {
   const { health } = useWords();
-  const { rows = [] } = useRows(session, SLOW_SQL, LATER_MS);
+  const { rows = [] } = useRows(session, SLOW_SQL, SLOW_POLL_MS);
   const columns: ListColumn<Row>[] = [
-    { head: health.time, cell: (row) => durationText(Number(row['time']) / 1000), isNumber: true },
-    { head: health.when, cell: (row) => timeText(Number(row['ts']), 0, 3) },
-    { head: health.user, cell: (row) => row['username'] },
-    { head: 'SQL', cell: (row) => <code>{row['sql']}</code> },
+    {
+      header: health.time,
+      cell: (row) => durationText(Number(row['time']) / 1000),
+      isNumber: true,
+    },
+    { header: health.when, cell: (row) => timeText(Number(row['ts']), 0, 3) },
+    { header: health.user, cell: (row) => row['username'] },
+    { header: 'SQL', cell: (row) => <code>{row['sql']}</code> },
   ];
   return <List title={health.slow} rows={rows} columns={columns} empty={health.noSlow} />;
 }
 
 function Events({ session }: { readonly session: Session }) {
   const { health } = useWords();
-  const { rows = [] } = useRows(session, EVENT_SQL, LATER_MS);
+  const { rows = [] } = useRows(session, EVENT_SQL, SLOW_POLL_MS);
   const levels: Readonly<Record<string, string>> = health.levels;
   const columns: ListColumn<Row>[] = [
-    { head: health.when, cell: (row) => timeText(Number(row['ts']), 0, 3) },
-    { head: health.level, cell: (row) => levels[String(row['level'])] ?? row['level'] },
-    { head: health.where, cell: (row) => row['ipaddr'] },
-    { head: health.event, cell: (row) => row['content'] },
+    { header: health.when, cell: (row) => timeText(Number(row['ts']), 0, 3) },
+    { header: health.level, cell: (row) => levels[String(row['level'])] ?? row['level'] },
+    { header: health.where, cell: (row) => row['ipaddr'] },
+    { header: health.event, cell: (row) => row['content'] },
   ];
   return <List title={health.events} rows={rows} columns={columns} empty="–" />;
 }

@@ -12,10 +12,10 @@ export function MemoryList({ parts }: { readonly parts: Readonly<Record<string, 
   const names: Readonly<Record<string, string>> = health.parts;
   const rows = Object.entries(parts).map(([name, part]) => ({ name, ...part }));
   const columns: ListColumn<NamedPart>[] = [
-    { head: health.part, cell: ({ name }) => names[name] ?? name },
-    { head: health.used, cell: ({ bytes }) => bytesText(bytes), isNumber: true },
+    { header: health.part, cell: ({ name }) => names[name] ?? name },
+    { header: health.used, cell: ({ bytes }) => bytesText(bytes), isNumber: true },
     {
-      head: health.limit,
+      header: health.limit,
       cell: ({ limit }) => (limit === undefined ? '–' : bytesText(limit)),
       isNumber: true,
     },

@@ -48,11 +48,11 @@ function Importer({ live, session }: Props) {
   const [target, setTarget] = useState<Target>({ db: '', table: 'imported' });
   const [file, setFile] = useState<File | undefined>(undefined);
   const [options, setOptions] = useState<OptionValues>({});
-  const order = useMemo(
+  const request = useMemo(
     () => ({ ...target, data: file ?? new Blob([text]), options }),
     [target, file, text, options],
   );
-  const { preview, isCurrent } = usePreview(session, order);
+  const { preview, isCurrent } = usePreview(session, request);
   const { state, start, cancel } = useImport(session);
   const take = (files: FileList | null | undefined): void => {
     const chosen = files?.[0];
@@ -92,7 +92,7 @@ function Importer({ live, session }: Props) {
           type="button"
           class="primary"
           disabled={!hasRows || target.db === '' || target.table === '' || state.kind === 'writing'}
-          onClick={() => start(order, isLines)}
+          onClick={() => start(request, isLines)}
         >
           {words.write}
         </button>

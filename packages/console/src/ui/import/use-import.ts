@@ -2,8 +2,8 @@
 import { importCsv, type ImportSummary } from '@tdnode/csv';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { pointBatches } from '../../model/line-protocol.ts';
-import { sentenceOf } from '../../net/failure.ts';
-import { chunksOf, importJob, writeLines, type ImportOrder } from '../../net/import.ts';
+import { errorMessageOf } from '../../net/server-error.ts';
+import { chunksOf, importJob, writeLines, type ImportRequest } from '../../net/import.ts';
 import type { Session } from '../../net/session.ts';
 
 /** The state of the last import. */
@@ -27,26 +27,26 @@ export type ImportState =
 /** The state, and the functions that start and cancel an import. */
 export function useImport(session: Session): {
   readonly state: ImportState;
-  readonly start: (order: ImportOrder, isLines: boolean) => void;
+  readonly start: (request: ImportRequest, isLines: boolean) => void;
   readonly cancel: () => void;
 } {
   const [state, setState] = useState<ImportState>({ kind: 'nothing' });
   const running = useRef<AbortController | undefined>(undefined);
   useEffect(() => () => running.current?.abort(), []);
-  const write = async (order: ImportOrder, isLines: boolean): Promise<void> => {
+  const write = async (request: ImportRequest, isLines: boolean): Promise<void> => {
     const { signal } = (running.current = new AbortController());
     const show = (bytes: number, rows: number, isScan = false): void =>
-      setState({ kind: 'writing', isScan, share: bytes / order.data.size, rows });
+      setState({ kind: 'writing', isScan, share: bytes / request.data.size, rows });
     let written = 0;
     show(0, 0);
     try {
       if (isLines) {
         let length = 0;
         for await (const lines of pointBatches(
-          chunksOf(order.data),
-          order.options['encoding'] || undefined,
+          chunksOf(request.data),
+          request.options['encoding'] || undefined,
         )) {
-          await writeLines(session, order.db, lines, signal);
+          await writeLines(session, request.db, lines, signal);
           written += lines.length;
           length += lines.reduce((sum, line) => sum + line.length + 1, 0);
           show(length, written);
@@ -54,18 +54,18 @@ export function useImport(session: Session): {
         return setState({ kind: 'ended', written });
       }
       const summary = await importCsv({
-        ...importJob(session, order, signal),
+        ...importJob(session, request, signal),
         onProgress: ({ phase, bytes, rows }) => show(bytes, rows, phase === 'scan'),
       });
-      const failure = summary.stopped && sentenceOf(summary.stopped.error);
+      const failure = summary.stopped && errorMessageOf(summary.stopped.error);
       setState({ kind: 'ended', written: summary.written, failure, summary });
     } catch (error) {
-      setState({ kind: 'ended', written, failure: sentenceOf(error) });
+      setState({ kind: 'ended', written, failure: errorMessageOf(error) });
     }
   };
   return {
     state,
-    start: (order, isLines) => void write(order, isLines),
+    start: (request, isLines) => void write(request, isLines),
     cancel: () => running.current?.abort(),
   };
 }

@@ -3,8 +3,8 @@ import { TextStreamDecoder } from '@tdnode/common';
 import { previewCsv, type ImportPreview } from '@tdnode/csv';
 import { useEffect, useState } from 'preact/hooks';
 import { isLineProtocol } from '../../model/line-protocol.ts';
-import { sentenceOf } from '../../net/failure.ts';
-import { importJob, type ImportOrder } from '../../net/import.ts';
+import { errorMessageOf } from '../../net/server-error.ts';
+import { importJob, type ImportRequest } from '../../net/import.ts';
 import type { Session } from '../../net/session.ts';
 
 /** The result of analyzing the data. */
@@ -21,40 +21,40 @@ const DELAY_MS = 200;
 /** The previous preview stays until the next is ready; `isCurrent` tells them apart. */
 export function usePreview(
   session: Session,
-  order: ImportOrder,
+  request: ImportRequest,
 ): { readonly preview: Preview; readonly isCurrent: boolean } {
-  const [last, setLast] = useState<{ preview: Preview; order?: ImportOrder }>({
+  const [last, setLast] = useState<{ preview: Preview; request?: ImportRequest }>({
     preview: { kind: 'nothing' },
   });
   useEffect(() => {
     const controller = new AbortController();
     const update = async (): Promise<void> => {
-      const preview = await analyze(session, order, controller.signal);
-      if (!controller.signal.aborted) setLast({ preview, order });
+      const preview = await analyze(session, request, controller.signal);
+      if (!controller.signal.aborted) setLast({ preview, request });
     };
     const timer = setTimeout(() => void update(), DELAY_MS);
     return () => {
       clearTimeout(timer);
       controller.abort();
     };
-  }, [order]);
-  return { preview: last.preview, isCurrent: last.order === order };
+  }, [request]);
+  return { preview: last.preview, isCurrent: last.request === request };
 }
 
 async function analyze(
   session: Session,
-  order: ImportOrder,
+  request: ImportRequest,
   signal: AbortSignal,
 ): Promise<Preview> {
-  if (order.data.size === 0) return { kind: 'nothing' };
+  if (request.data.size === 0) return { kind: 'nothing' };
   try {
-    const job = importJob(session, order, signal);
-    const head = new Uint8Array(await order.data.slice(0, HEAD_BYTES).arrayBuffer());
+    const job = importJob(session, request, signal);
+    const head = new Uint8Array(await request.data.slice(0, HEAD_BYTES).arrayBuffer());
     const decoder = new TextStreamDecoder({ encoding: job.options.encoding, marksInvalid: true });
     if (isLineProtocol(decoder.push(head))) return { kind: 'lines' };
-    const target = { ...job.target, name: order.table || 'imported' };
+    const target = { ...job.target, name: request.table || 'imported' };
     return { kind: 'table', table: await previewCsv({ ...job, target }, PREVIEWED_ROWS) };
   } catch (error) {
-    return { kind: 'invalid', reason: sentenceOf(error) };
+    return { kind: 'invalid', reason: errorMessageOf(error) };
   }
 }

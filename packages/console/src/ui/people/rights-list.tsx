@@ -2,7 +2,7 @@ import { quoteName } from '../../model/quote.ts';
 import type { Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
-import { useAct } from '../action.tsx';
+import { useOpenAction } from '../action.tsx';
 import { List, useRows, type ListColumn } from '../list.tsx';
 
 interface Props {
@@ -24,8 +24,8 @@ function databasesOf(row: Row): string {
 /** Lists per-database privileges, with grant and revoke actions for superusers. */
 export function RightsList({ session, isRoot, users, dbs }: Props) {
   const { people } = useWords();
-  const act = useAct();
-  const { rows = [], ask } = useRows(session, 'show user privileges', EVERY_MS);
+  const act = useOpenAction();
+  const { rows = [], reload } = useRows(session, 'show user privileges', EVERY_MS);
   const grant = (): void =>
     act({
       title: people.grant,
@@ -38,7 +38,7 @@ export function RightsList({ session, isRoot, users, dbs }: Props) {
       sql: ({ user = '', right = '', db = ALL }) => [
         `grant ${right} on ${db === ALL ? ALL : quoteName(db)}.* to ${quoteName(user)}`,
       ],
-      onDone: ask,
+      onDone: reload,
     });
   const revoke = (row: Row): void =>
     act({
@@ -46,14 +46,14 @@ export function RightsList({ session, isRoot, users, dbs }: Props) {
       sql: () => [
         `revoke ${row['privilege']} on ${databasesOf(row)}.* from ${quoteName(String(row['user_name']))}`,
       ],
-      onDone: ask,
+      onDone: reload,
     });
   const columns: ListColumn<Row>[] = [
-    { head: people.name, cell: (row) => row['user_name'] },
-    { head: people.right, cell: (row) => row['privilege'] },
-    { head: people.database, cell: (row) => databasesOf(row) },
+    { header: people.name, cell: (row) => row['user_name'] },
+    { header: people.right, cell: (row) => row['privilege'] },
+    { header: people.database, cell: (row) => databasesOf(row) },
     {
-      head: people.revoke,
+      header: people.revoke,
       cell: (row) =>
         isRoot &&
         users.includes(String(row['user_name'])) && (

@@ -2,7 +2,7 @@ import { quoteName } from '../../model/quote.ts';
 import { timeText, type Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
-import { useAct } from '../action.tsx';
+import { useOpenAction } from '../action.tsx';
 import { List, useRows, type ListColumn } from '../list.tsx';
 
 interface Props {
@@ -16,8 +16,8 @@ const EVERY_MS = 15_000;
 /** Lists tokens, which are per-program logins that can be revoked individually. */
 export function TokenList({ session, isRoot, users }: Props) {
   const { people } = useWords();
-  const act = useAct();
-  const { rows = [], ask } = useRows(session, 'show tokens', EVERY_MS);
+  const act = useOpenAction();
+  const { rows = [], reload } = useRows(session, 'show tokens', EVERY_MS);
   const create = (): void =>
     act({
       title: people.addToken,
@@ -30,27 +30,27 @@ export function TokenList({ session, isRoot, users }: Props) {
       sql: ({ name = '', user = '', days = '' }) => [
         `create token ${quoteName(name)} from user ${quoteName(user)} ttl ${days} days`,
       ],
-      onDone: ask,
+      onDone: reload,
     });
   const drop = (row: Row): void =>
     act({
       title: people.dropToken,
       sql: () => [`drop token ${quoteName(String(row['name']))}`],
       isDangerous: true,
-      onDone: ask,
+      onDone: reload,
     });
   const columns: ListColumn<Row>[] = [
-    { head: people.token, cell: (row) => row['name'] },
-    { head: people.name, cell: (row) => row['user'] },
+    { header: people.token, cell: (row) => row['name'] },
+    { header: people.name, cell: (row) => row['user'] },
     {
-      head: people.until,
+      header: people.until,
       cell: (row) =>
         Number(row['expire_time']) === 0
           ? '–'
           : timeText(Number(row['expire_time']), 0, 0).slice(0, 16),
     },
     {
-      head: people.dropToken,
+      header: people.dropToken,
       cell: (row) =>
         isRoot && (
           <button type="button" onClick={() => drop(row)}>

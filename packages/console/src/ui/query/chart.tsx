@@ -4,7 +4,7 @@ import { valueAxes, type ValueAxis } from '../../model/chart-axes.ts';
 import { shapeOf, type Shape } from '../../model/chart-shape.ts';
 import { timeText, type Table } from '../../model/table.ts';
 import { useWords } from '../../words/choose.ts';
-import type { RangeHands } from './use-time-range.ts';
+import type { RangeControl } from './use-time-range.ts';
 
 /** The style sheet's database colours, lightened for thin lines. */
 const COLOURS = [200, 42, 295, 150, 5, 255, 100, 55].map((hue) => `oklch(0.62 0.14 ${hue})`);
@@ -19,7 +19,7 @@ export function Chart({
 }: {
   readonly table: Table;
   /** Undefined if the statement does not use the time range. */
-  readonly range: RangeHands | undefined;
+  readonly range: RangeControl | undefined;
 }) {
   const words = useWords();
   const shape = useMemo(() => shapeOf(table), [table]);
@@ -34,7 +34,7 @@ export function Chart({
   return (
     <figure class="chart">
       <Plot shape={shape} range={range} />
-      {shape.left > 0 && <figcaption class="hint">{words.query.moreLines}</figcaption>}
+      {shape.omitted > 0 && <figcaption class="hint">{words.query.moreLines}</figcaption>}
     </figure>
   );
 }
@@ -42,7 +42,7 @@ export function Chart({
 const MS = 1000;
 /** The chart gets one value axis per this much width, within `MIN_AXES` and `MAX_AXES`. */
 const PIXELS_PER_AXIS = 150;
-const [FEWEST_AXES, MOST_AXES] = [2, 6];
+const [MIN_AXES, MAX_AXES] = [2, 6];
 // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- uPlot declares this enum but has no value for it
 const [RIGHT, LEFT] = [1 as uPlot.Axis.Side, 3 as uPlot.Axis.Side];
 /** Axis width: the ticks, plus an estimate per character of the longest label. */
@@ -77,11 +77,11 @@ function Plot({
   range,
 }: {
   readonly shape: Extract<Shape, { kind: 'lines' }>;
-  readonly range: RangeHands | undefined;
+  readonly range: RangeControl | undefined;
 }) {
   const host = useRef<HTMLDivElement>(null);
-  const hands = useRef(range);
-  hands.current = range;
+  const rangeRef = useRef(range);
+  rangeRef.current = range;
   useEffect(() => {
     const element = host.current!;
     const ink = getComputedStyle(element).color;
@@ -91,8 +91,8 @@ function Plot({
       width: element.clientWidth,
       height: Math.max(160, element.clientHeight - 34),
     });
-    const room = Math.floor((element.clientWidth || innerWidth) / PIXELS_PER_AXIS);
-    const axes = valueAxes(shape.lines, Math.min(MOST_AXES, Math.max(FEWEST_AXES, room)));
+    const axesThatFit = Math.floor((element.clientWidth || innerWidth) / PIXELS_PER_AXIS);
+    const axes = valueAxes(shape.lines, Math.min(MAX_AXES, Math.max(MIN_AXES, axesThatFit)));
     const plot = new uPlot(
       {
         ...size(),
@@ -100,7 +100,7 @@ function Plot({
         cursor: {
           drag: { setScale: range === undefined },
           ...(range !== undefined && {
-            bind: { dblclick: () => () => (hands.current?.zoomOut(), null) },
+            bind: { dblclick: () => () => (rangeRef.current?.zoomOut(), null) },
           }),
         },
         hooks: {
@@ -108,7 +108,7 @@ function Plot({
             (plot) => {
               const { left, width } = plot.select;
               const at = (px: number): number => Math.round(plot.posToVal(px, 'x') * MS);
-              if (width > 0) hands.current?.zoomTo(at(left), at(left + width));
+              if (width > 0) rangeRef.current?.zoomTo(at(left), at(left + width));
             },
           ],
         },

@@ -50,7 +50,7 @@ const colours = HighlightStyle.define([
   { tag: tags.comment, color: 'var(--quiet)', fontStyle: 'italic' },
 ]);
 
-const look = EditorView.theme({
+const theme = EditorView.theme({
   '&': { height: '100%', fontSize: '14px', color: 'var(--ink)', backgroundColor: 'transparent' },
   '&.cm-focused': { outline: 'none' },
   '.cm-scroller': { fontFamily: 'var(--mono)', lineHeight: '1.6', padding: '10px 4px' },
@@ -103,7 +103,7 @@ export class Editor {
       this.#schema.of(sql({ dialect })),
       dialect.language.data.of({ autocomplete: completeFromList(functionList) }),
       syntaxHighlighting(colours),
-      look,
+      theme,
       EditorView.lineWrapping,
       EditorView.contentAttributes.of({ 'aria-label': options.label }),
       EditorView.updateListener.of((update) => {
@@ -147,8 +147,8 @@ export class Editor {
   }
 
   /** Underlines an error, or clears the underline if undefined. */
-  setTrouble(trouble: (Span & { readonly message: string }) | undefined): void {
-    const found = trouble === undefined ? [] : [{ ...trouble, severity: 'error' as const }];
+  setError(error: (Span & { readonly message: string }) | undefined): void {
+    const found = error === undefined ? [] : [{ ...error, severity: 'error' as const }];
     this.#view.dispatch(setDiagnostics(this.#view.state, found));
   }
 

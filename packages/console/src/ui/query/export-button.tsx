@@ -2,14 +2,14 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { countText } from '../../model/format.ts';
 import { exportCsv } from '../../net/export.ts';
-import { sentenceOf } from '../../net/failure.ts';
+import { errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
-import type { Answer } from '../../net/sql.ts';
+import type { StatementResult } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 
 interface Props {
   readonly session: Session;
-  readonly answer: Extract<Answer, { readonly kind: 'rows' }>;
+  readonly result: Extract<StatementResult, { readonly kind: 'rows' }>;
 }
 
 function save(file: Blob): void {
@@ -22,7 +22,7 @@ function save(file: Blob): void {
 }
 
 /** The CSV button, and the reason if the export fails. */
-export function ExportButton({ session, answer }: Props) {
+export function ExportButton({ session, result }: Props) {
   const words = useWords().query;
   const running = useRef<AbortController | undefined>(undefined);
   const [rows, setRows] = useState<number | undefined>(undefined);
@@ -33,9 +33,9 @@ export function ExportButton({ session, answer }: Props) {
     setFailure('');
     setRows(0);
     try {
-      save(await exportCsv(session, answer, { signal, onRows: setRows }));
+      save(await exportCsv(session, result, { signal, onRows: setRows }));
     } catch (error) {
-      if (!signal.aborted) setFailure(sentenceOf(error));
+      if (!signal.aborted) setFailure(errorMessageOf(error));
     } finally {
       setRows(undefined);
     }

@@ -48,26 +48,26 @@ export function Grid({
     const element = box.current!;
     if (!isLive) element.scrollTop = 0;
     else if (isAtEnd.current) element.scrollTop = element.scrollHeight;
-    const look = (): void => {
+    const measure = (): void => {
       const { scrollTop: top, clientHeight: height, scrollHeight } = element;
       isAtEnd.current = top + height >= scrollHeight - ROW_PX;
       setView({ top, height });
     };
-    const sizes = new ResizeObserver(look);
+    const sizes = new ResizeObserver(measure);
     sizes.observe(element);
-    element.addEventListener('scroll', look, { passive: true });
-    look();
+    element.addEventListener('scroll', measure, { passive: true });
+    measure();
     return () => {
       sizes.disconnect();
-      element.removeEventListener('scroll', look);
+      element.removeEventListener('scroll', measure);
     };
   }, [table]);
   const height = Math.min(MAX_HEIGHT_PX, rows * ROW_PX);
-  const seen = Math.ceil(view.height / ROW_PX);
+  const visibleRows = Math.ceil(view.height / ROW_PX);
   const share = height <= view.height ? 0 : view.top / (height - view.height + ROW_PX);
-  const first = Math.max(0, Math.floor(Math.min(1, share) * Math.max(0, rows - seen + 1)));
+  const first = Math.max(0, Math.floor(Math.min(1, share) * Math.max(0, rows - visibleRows + 1)));
   const from = Math.max(0, first - SPARE_ROWS);
-  const to = Math.min(rows, first + seen + SPARE_ROWS);
+  const to = Math.min(rows, first + visibleRows + SPARE_ROWS);
   const offset =
     to === rows
       ? height - (to - from) * ROW_PX

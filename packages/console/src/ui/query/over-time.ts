@@ -2,7 +2,7 @@
 import { quoteName } from '../../model/quote.ts';
 import { endsOf, type TimeRange } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
-import { askRows } from '../../net/sql.ts';
+import { queryRows } from '../../net/sql.ts';
 import type { ColumnInfo } from './schema.ts';
 
 /** More lines than this are hard to tell apart. */
@@ -34,7 +34,7 @@ export async function filledRange(
   range: TimeRange,
 ): Promise<TimeRange | undefined> {
   const time = quoteName(timeColumn);
-  const [row] = await askRows(session, `select first(${time}), last(${time}) from ${table}`);
+  const [row] = await queryRows(session, `select first(${time}), last(${time}) from ${table}`);
   const [first, last] = Object.values(row ?? {}).map(Number);
   if (first === undefined || last === undefined) return undefined;
   const { from, to } = endsOf(range, Date.now());

@@ -15,10 +15,10 @@ export function PlanView({ table }: { readonly table: Table }) {
   const longest = Math.max(1, ...steps.map(({ ms = 0 }) => ms));
   return (
     <ol class="plan">
-      {steps.map(({ depth, text, figures, ms }, i) => (
+      {steps.map(({ depth, text, stats, ms }, i) => (
         <li key={i} style={{ marginLeft: `${depth * 22}px` }}>
           <span>{text}</span>
-          {figures !== '' && <small>{figures}</small>}
+          {stats !== '' && <small>{stats}</small>}
           {ms !== undefined && (
             <span class="took" style={{ '--share': `${(ms / longest) * 100}%` }}>
               {durationText(ms)}

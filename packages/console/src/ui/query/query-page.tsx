@@ -1,13 +1,13 @@
 import { useMemo, useRef, useState } from 'preact/hooks';
 import {
-  sheetsOf,
+  tabsOf,
   titleOf,
-  withAsked,
-  withoutSheet,
-  withSheet,
+  withGenerated,
+  withoutTab,
+  withNewTab,
   withText,
-  type Sheets,
-} from '../../model/sheets.ts';
+  type EditorTabs,
+} from '../../model/editor-tabs.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Live } from '../use-cluster.ts';
@@ -16,7 +16,7 @@ import type { Editor } from './editor.ts';
 import { SchemaTree } from './schema-tree.tsx';
 import { chartSql, filledRange } from './over-time.ts';
 import type { ColumnInfo } from './schema.ts';
-import { SheetView } from './sheet-view.tsx';
+import { TabView } from './tab-view.tsx';
 import { useCompletion } from './use-completion.ts';
 import { useTimeRange } from './use-time-range.ts';
 
@@ -29,34 +29,38 @@ const KEY = 'tdnode-sheets';
 const FIRST_TEXT = 'show databases;\n';
 
 /** The editor tabs, persisted in `sessionStorage` across reloads. */
-function useSheets(): readonly [Sheets, (change: (before: Sheets) => Sheets) => void] {
-  const [sheets, setSheets] = useState(() =>
-    sheetsOf(JSON.parse(sessionStorage.getItem(KEY) ?? JSON.stringify([FIRST_TEXT])) as string[]),
+function useEditorTabs(): readonly [
+  EditorTabs,
+  (change: (before: EditorTabs) => EditorTabs) => void,
+] {
+  const [tabs, setTabs] = useState(() =>
+    tabsOf(JSON.parse(sessionStorage.getItem(KEY) ?? JSON.stringify([FIRST_TEXT])) as string[]),
   );
-  const change = (how: (before: Sheets) => Sheets): void =>
-    setSheets((before) => {
-      const after = how(before);
+  const change = (update: (before: EditorTabs) => EditorTabs): void =>
+    setTabs((before) => {
+      const after = update(before);
       sessionStorage.setItem(KEY, JSON.stringify(after.list.map(({ text }) => text)));
       return after;
     });
-  return [sheets, change];
+  return [tabs, change];
 }
 
 /** The Query page: the schema tree on the left, and editor tabs with their results. */
 export function QueryPage({ live, session }: Props) {
   const words = useWords();
-  const [sheets, change] = useSheets();
+  const [tabs, change] = useEditorTabs();
   const editors = useRef(new Map<number, Editor>());
   const range = useTimeRange();
   const dialect = useDialect();
   const names = Object.keys(live.state?.databases ?? {}).join('\n');
   const dbs = useMemo(() => (names === '' ? [] : names.split('\n')), [names]);
   const schema = useCompletion(session, dbs);
-  const ask = (sql: string): void => change((before) => withAsked(before, `${sql};\n`));
+  const runGenerated = (sql: string): void =>
+    change((before) => withGenerated(before, `${sql};\n`));
   const draw = async (table: string, columns: readonly ColumnInfo[]): Promise<void> => {
     const filled = await filledRange(session, table, columns[0]!.name, range.range);
     if (filled !== undefined) range.choose(filled);
-    ask(chartSql(table, columns));
+    runGenerated(chartSql(table, columns));
   };
   return (
     <div class="query page">
@@ -65,23 +69,23 @@ export function QueryPage({ live, session }: Props) {
         dbs={dbs}
         live={live}
         session={session}
-        onInsert={(text) => editors.current.get(sheets.front)?.insert(text)}
-        onAsk={ask}
+        onInsert={(text) => editors.current.get(tabs.activeId)?.insert(text)}
+        onRun={runGenerated}
         onDraw={(table, columns) => void draw(table, columns)}
       />
       <div class="desk">
-        <Tabs sheets={sheets} onChange={change} />
-        {sheets.list.map((sheet) => (
-          <SheetView
-            key={sheet.id}
-            sheet={sheet}
-            isFront={sheet.id === sheets.front}
+        <Tabs tabs={tabs} onChange={change} />
+        {tabs.list.map((tab) => (
+          <TabView
+            key={tab.id}
+            tab={tab}
+            isActive={tab.id === tabs.activeId}
             session={session}
             schema={schema}
             range={range}
             dialect={dialect}
             editors={editors.current}
-            onText={(text) => change((before) => withText(before, sheet.id, text))}
+            onText={(text) => change((before) => withText(before, tab.id, text))}
           />
         ))}
       </div>
@@ -90,11 +94,11 @@ export function QueryPage({ live, session }: Props) {
 }
 
 function Tabs({
-  sheets: { list, front },
+  tabs: { list, activeId },
   onChange,
 }: {
-  readonly sheets: Sheets;
-  readonly onChange: (change: (before: Sheets) => Sheets) => void;
+  readonly tabs: EditorTabs;
+  readonly onChange: (change: (before: EditorTabs) => EditorTabs) => void;
 }) {
   const { query } = useWords();
   return (
@@ -102,11 +106,11 @@ function Tabs({
       {list.map(({ id, text }) => {
         const title = titleOf(text) || query.emptySheet;
         return (
-          <span key={id} class="tab" data-front={id === front}>
+          <span key={id} class="tab" data-front={id === activeId}>
             <button
               type="button"
-              aria-current={id === front}
-              onClick={() => onChange((before) => ({ ...before, front: id }))}
+              aria-current={id === activeId}
+              onClick={() => onChange((before) => ({ ...before, activeId: id }))}
             >
               {title}
             </button>
@@ -115,7 +119,7 @@ function Tabs({
                 type="button"
                 class="close"
                 aria-label={query.closeSheet(title)}
-                onClick={() => onChange((before) => withoutSheet(before, id))}
+                onClick={() => onChange((before) => withoutTab(before, id))}
               >
                 ×
               </button>
@@ -128,7 +132,7 @@ function Tabs({
         class="quiet"
         aria-label={query.newSheet}
         title={query.newSheet}
-        onClick={() => onChange(withSheet)}
+        onClick={() => onChange(withNewTab)}
       >
         +
       </button>

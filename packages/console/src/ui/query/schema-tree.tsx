@@ -2,21 +2,21 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { shortCount } from '../../model/format.ts';
 import { quoteName } from '../../model/quote.ts';
-import { sentenceOf } from '../../net/failure.ts';
+import { errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { useDrops } from '../recovery/drop-notice.tsx';
 import type { Live } from '../use-cluster.ts';
-import { DatabaseFacts } from './database-facts.tsx';
+import { DatabaseSummary } from './database-summary.tsx';
 import { childrenOf, columnsOf, tablesOf, type ColumnInfo, type TableInfo } from './schema.ts';
 import { TableSearch } from './table-search.tsx';
 
-interface Hands {
+interface TreeActions {
   readonly session: Session;
   /** Inserts a name at the cursor. */
   readonly onInsert: (text: string) => void;
   /** Opens a statement in the editor and runs it. */
-  readonly onAsk: (sql: string) => void;
+  readonly onRun: (sql: string) => void;
   /** Charts a table's columns over the shared time range. */
   readonly onDraw: (table: string, columns: readonly ColumnInfo[]) => void;
 }
@@ -25,22 +25,22 @@ interface Hands {
 export function SchemaTree({
   dbs,
   live,
-  ...hands
-}: Hands & { readonly dbs: readonly string[]; readonly live: Live }) {
+  ...actions
+}: TreeActions & { readonly dbs: readonly string[]; readonly live: Live }) {
   const words = useWords();
   const { changes } = useDrops();
   return (
     <nav class="tree" aria-label={words.query.databases}>
-      <TableSearch session={hands.session} onAsk={hands.onAsk} />
+      <TableSearch session={actions.session} onRun={actions.onRun} />
       <h2>{words.query.databases}</h2>
       <ul>
         {dbs.map((db) => (
-          <Branch key={db} name={db} onInsert={hands.onInsert}>
-            <DatabaseFacts live={live} db={db} />
-            <Loaded key={changes} load={() => tablesOf(hands.session, db)}>
+          <Branch key={db} name={db} onInsert={actions.onInsert}>
+            <DatabaseSummary live={live} db={db} />
+            <Loaded key={changes} load={() => tablesOf(actions.session, db)}>
               {(tables) =>
                 tables.map((table) => (
-                  <TableBranch key={table.name} db={db} table={table} {...hands} />
+                  <TableBranch key={table.name} db={db} table={table} {...actions} />
                 ))
               }
             </Loaded>
@@ -54,28 +54,28 @@ export function SchemaTree({
 function TableBranch({
   db,
   table,
-  ...hands
-}: Hands & { readonly db: string; readonly table: TableInfo }) {
+  ...actions
+}: TreeActions & { readonly db: string; readonly table: TableInfo }) {
   const words = useWords().query;
-  const { name, isStable, children } = table;
+  const { name, isSupertable, children } = table;
   const full = `${quoteName(db)}.${quoteName(name)}`;
   return (
     <Branch
       name={name}
       text={full}
-      note={isStable ? shortCount(children) : ''}
-      onInsert={hands.onInsert}
+      note={isSupertable ? shortCount(children) : ''}
+      onInsert={actions.onInsert}
     >
-      <Loaded load={() => columnsOf(hands.session, db, name)}>
+      <Loaded load={() => columnsOf(actions.session, db, name)}>
         {(columns) => (
           <>
-            <TableTools full={full} columns={columns} {...hands} />
+            <TableTools full={full} columns={columns} {...actions} />
             {columns.map((column) => (
               <li key={column.name} class="leaf">
                 <button
                   type="button"
                   class="name"
-                  onClick={() => hands.onInsert(quoteName(column.name))}
+                  onClick={() => actions.onInsert(quoteName(column.name))}
                 >
                   {column.name}
                 </button>
@@ -84,13 +84,13 @@ function TableBranch({
                 </span>
               </li>
             ))}
-            {isStable && (
+            {isSupertable && (
               <Branch name={words.children} note={shortCount(children)}>
                 <Children
                   db={db}
-                  stable={name}
+                  supertable={name}
                   tags={columns.filter(({ isTag }) => isTag)}
-                  {...hands}
+                  {...actions}
                 />
               </Branch>
             )}
@@ -105,16 +105,16 @@ function TableBranch({
 function TableTools({
   full,
   columns,
-  onAsk,
+  onRun,
   onDraw,
-}: Hands & { readonly full: string; readonly columns: readonly ColumnInfo[] }) {
+}: TreeActions & { readonly full: string; readonly columns: readonly ColumnInfo[] }) {
   const words = useWords().query;
   const time = quoteName(columns[0]!.name);
   return (
     <li class="tree-tools">
       <button
         type="button"
-        onClick={() => onAsk(`select * from ${full} order by ${time} desc limit 100`)}
+        onClick={() => onRun(`select * from ${full} order by ${time} desc limit 100`)}
       >
         {words.newest}
       </button>
@@ -123,7 +123,7 @@ function TableTools({
       </button>
       <button
         type="button"
-        onClick={() => onAsk(`select count(*), first(${time}), last(${time}) from ${full}`)}
+        onClick={() => onRun(`select count(*), first(${time}), last(${time}) from ${full}`)}
       >
         {words.howMuch}
       </button>
@@ -133,11 +133,15 @@ function TableTools({
 
 function Children({
   db,
-  stable,
+  supertable,
   tags,
   session,
-  onAsk,
-}: Hands & { readonly db: string; readonly stable: string; readonly tags: readonly ColumnInfo[] }) {
+  onRun,
+}: TreeActions & {
+  readonly db: string;
+  readonly supertable: string;
+  readonly tags: readonly ColumnInfo[];
+}) {
   const words = useWords().query;
   const [text, setText] = useState('');
   return (
@@ -152,14 +156,14 @@ function Children({
           onChange={(event) => setText(event.currentTarget.value)}
         />
       </li>
-      <Loaded key={text} load={() => childrenOf(session, db, stable, text, tags)}>
+      <Loaded key={text} load={() => childrenOf(session, db, supertable, text, tags)}>
         {(names) =>
           names.map((name) => (
             <li key={name} class="leaf">
               <button
                 type="button"
                 class="name"
-                onClick={() => onAsk(`select last_row(*) from ${quoteName(db)}.${quoteName(name)}`)}
+                onClick={() => onRun(`select last_row(*) from ${quoteName(db)}.${quoteName(name)}`)}
               >
                 {name}
               </button>
@@ -219,13 +223,13 @@ function Loaded<T>({
   readonly load: () => Promise<T>;
   readonly children: (value: T) => ComponentChildren;
 }) {
-  const [state, setState] = useState<{ readonly value?: T; readonly trouble?: string }>({});
+  const [state, setState] = useState<{ readonly value?: T; readonly errorMessage?: string }>({});
   useEffect(() => {
     load().then(
       (value) => setState({ value }),
-      (error: unknown) => setState({ trouble: sentenceOf(error) }),
+      (error: unknown) => setState({ errorMessage: errorMessageOf(error) }),
     );
   }, []);
-  if (state.trouble !== undefined) return <li class="trouble">{state.trouble}</li>;
+  if (state.errorMessage !== undefined) return <li class="trouble">{state.errorMessage}</li>;
   return <>{state.value === undefined ? <li class="note">…</li> : children(state.value)}</>;
 }

@@ -1,12 +1,12 @@
 /** Queries for the tables and columns of a database, used by the schema tree and by completion. */
 import { likeText, quoteName } from '../../model/quote.ts';
 import type { Session } from '../../net/session.ts';
-import { askRows } from '../../net/sql.ts';
+import { queryRows } from '../../net/sql.ts';
 
 /** A supertable or a normal table. */
 export interface TableInfo {
   readonly name: string;
-  readonly isStable: boolean;
+  readonly isSupertable: boolean;
   /** Number of child tables of a supertable. */
   readonly children: number;
 }
@@ -25,22 +25,22 @@ const LENGTHS: ReadonlySet<unknown> = new Set(['BINARY', 'NCHAR', 'VARBINARY']);
 
 /** Returns the supertables, then up to `MAX_LISTED` normal tables. */
 export async function tablesOf(session: Session, db: string): Promise<TableInfo[]> {
-  const stables = await askRows(session, `show ${quoteName(db)}.stables`);
-  const children = stables.reduce((sum, row) => sum + Number(row['tables']), 0);
-  const all = (await askRows(session, 'show databases')).find(({ name }) => name === db);
+  const supertables = await queryRows(session, `show ${quoteName(db)}.stables`);
+  const children = supertables.reduce((sum, row) => sum + Number(row['tables']), 0);
+  const all = (await queryRows(session, 'show databases')).find(({ name }) => name === db);
   // `show tables` can be very long, so it runs only if the database has normal tables.
   const tables =
     Number(all?.['ntables'] ?? 0) > children
-      ? await askRows(session, `show ${quoteName(db)}.tables`)
+      ? await queryRows(session, `show ${quoteName(db)}.tables`)
       : [];
   const normal = tables.filter((row) => (row['stable_name'] ?? '') === '').slice(0, MAX_LISTED);
   return [
-    ...stables.map((row) => ({
+    ...supertables.map((row) => ({
       name: String(row['name']),
-      isStable: true,
+      isSupertable: true,
       children: Number(row['tables']),
     })),
-    ...normal.map((row) => ({ name: String(row['table_name']), isStable: false, children: 0 })),
+    ...normal.map((row) => ({ name: String(row['table_name']), isSupertable: false, children: 0 })),
   ];
 }
 
@@ -50,7 +50,7 @@ export async function columnsOf(
   db: string,
   table: string,
 ): Promise<ColumnInfo[]> {
-  const rows = await askRows(session, `describe ${quoteName(db)}.${quoteName(table)}`);
+  const rows = await queryRows(session, `describe ${quoteName(db)}.${quoteName(table)}`);
   return rows.map((row) => ({
     name: String(row['Field']),
     type: `${String(row['Type']).toLowerCase()}${LENGTHS.has(row['Type']) ? `(${row['Length']})` : ''}`,
@@ -62,7 +62,7 @@ export async function columnsOf(
 export async function childrenOf(
   session: Session,
   db: string,
-  stable: string,
+  supertable: string,
   text: string,
   tags: readonly ColumnInfo[],
 ): Promise<string[]> {
@@ -75,7 +75,7 @@ export async function childrenOf(
   ];
   const where =
     text === '' ? '' : ` where ${searched.map((name) => `${name} like ${pattern}`).join(' or ')}`;
-  const from = `${quoteName(db)}.${quoteName(stable)}`;
-  const rows = await askRows(session, `select tbname from ${from}${where} limit ${MAX_LISTED}`);
+  const from = `${quoteName(db)}.${quoteName(supertable)}`;
+  const rows = await queryRows(session, `select tbname from ${from}${where} limit ${MAX_LISTED}`);
   return rows.map((row) => String(row['tbname']));
 }

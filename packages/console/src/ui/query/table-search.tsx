@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import { likeText, quoteName } from '../../model/quote.ts';
-import { sentenceOf } from '../../net/failure.ts';
+import { errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
-import { askRows } from '../../net/sql.ts';
+import { queryRows } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 
 interface Found {
@@ -12,10 +12,10 @@ interface Found {
 
 const MAX_FOUND = 50;
 /** Debounce delay while the user types. */
-const PAUSE_MS = 250;
+const DEBOUNCE_MS = 250;
 
 async function find(session: Session, text: string, signal: AbortSignal): Promise<Found[]> {
-  const rows = await askRows(
+  const rows = await queryRows(
     session,
     `select db_name, table_name from information_schema.ins_tables where table_name like ${likeText(text)} limit ${MAX_FOUND}`,
     { signal },
@@ -26,28 +26,28 @@ async function find(session: Session, text: string, signal: AbortSignal): Promis
 /** Searches all databases for tables by substring. Clicking a match shows its newest row. */
 export function TableSearch({
   session,
-  onAsk,
+  onRun,
 }: {
   readonly session: Session;
-  readonly onAsk: (sql: string) => void;
+  readonly onRun: (sql: string) => void;
 }) {
   const { query } = useWords();
   const [text, setText] = useState('');
   const [found, setFound] = useState<readonly Found[] | undefined>();
-  const [trouble, setTrouble] = useState('');
+  const [errorMessage, setErrorMessage] = useState('');
   useEffect(() => {
     setFound(undefined);
-    setTrouble('');
+    setErrorMessage('');
     if (text === '') return;
-    const leaving = new AbortController();
+    const abort = new AbortController();
     const timer = setTimeout(() => {
-      find(session, text, leaving.signal).then(setFound, (error: unknown) => {
-        if (!leaving.signal.aborted) setTrouble(sentenceOf(error));
+      find(session, text, abort.signal).then(setFound, (error: unknown) => {
+        if (!abort.signal.aborted) setErrorMessage(errorMessageOf(error));
       });
-    }, PAUSE_MS);
+    }, DEBOUNCE_MS);
     return () => {
       clearTimeout(timer);
-      leaving.abort();
+      abort.abort();
     };
   }, [session, text]);
   return (
@@ -60,7 +60,7 @@ export function TableSearch({
         value={text}
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />
-      {trouble !== '' && <p class="trouble">{trouble}</p>}
+      {errorMessage !== '' && <p class="trouble">{errorMessage}</p>}
       {found?.length === 0 && <p class="hint">{query.noTable}</p>}
       <ul>
         {(found ?? []).map(({ db, name }) => (
@@ -68,7 +68,7 @@ export function TableSearch({
             <button
               type="button"
               class="name"
-              onClick={() => onAsk(`select last_row(*) from ${quoteName(db)}.${quoteName(name)}`)}
+              onClick={() => onRun(`select last_row(*) from ${quoteName(db)}.${quoteName(name)}`)}
             >
               {name}
             </button>

@@ -2,7 +2,7 @@
 import { timeText } from '../../model/table.ts';
 import { LAST_MS } from '../../model/time-range.ts';
 import { useWords } from '../../words/choose.ts';
-import type { RangeHands } from './use-time-range.ts';
+import type { RangeControl } from './use-time-range.ts';
 
 const REFRESH_MS = [0, 5000, 15_000, 60_000] as const;
 
@@ -17,7 +17,7 @@ function betweenText(from: number, to: number): string {
 }
 
 /** Offers the preset ranges, and shows a range that was selected in a chart. */
-export function RangeChoice({ hands: { range, choose } }: { readonly hands: RangeHands }) {
+export function RangeChoice({ control: { range, choose } }: { readonly control: RangeControl }) {
   const { query } = useWords();
   return (
     <select

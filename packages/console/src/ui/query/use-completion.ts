@@ -11,22 +11,22 @@ const [MAX_DBS, MAX_TABLES] = [10, 30];
  * statements are not delayed.
  */
 export function useCompletion(session: Session, dbs: readonly string[]): SQLNamespace {
-  const [known, setKnown] = useState<SQLNamespace>({});
+  const [names, setNames] = useState<SQLNamespace>({});
   useEffect(() => {
-    const leaving = new AbortController();
-    const learn = async (): Promise<void> => {
+    const abort = new AbortController();
+    const load = async (): Promise<void> => {
       const schema: Record<string, Record<string, SQLNamespace>> = {};
       for (const db of dbs.slice(0, MAX_DBS)) {
         const tables: Record<string, SQLNamespace> = (schema[db] = {});
         for (const { name } of (await tablesOf(session, db)).slice(0, MAX_TABLES)) {
-          if (leaving.signal.aborted) return;
+          if (abort.signal.aborted) return;
           tables[name] = (await columnsOf(session, db, name)).map((column) => column.name);
         }
       }
-      if (!leaving.signal.aborted) setKnown(schema);
+      if (!abort.signal.aborted) setNames(schema);
     };
-    learn().catch(() => {}); // e.g. a database was dropped meanwhile; keep the previous names
-    return () => leaving.abort();
+    load().catch(() => {}); // e.g. a database was dropped meanwhile; keep the previous names
+    return () => abort.abort();
   }, [session, dbs]);
-  return known;
+  return names;
 }

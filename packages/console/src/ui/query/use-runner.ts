@@ -2,15 +2,15 @@
 import type { SqlDialect } from '@tdnode/common';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { verbOf } from '../../model/first-tokens.ts';
-import { Refusal, sentenceOf } from '../../net/failure.ts';
+import { ServerError, errorMessageOf } from '../../net/server-error.ts';
 import { followRows, type LiveOptions } from '../../net/live.ts';
 import type { Session } from '../../net/session.ts';
-import { runSql, type Answer, type RunOptions } from '../../net/sql.ts';
+import { runSql, type StatementResult, type RunOptions } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 
 /** The status of the current or last statement. */
 export type Outcome =
-  | { readonly kind: 'nothing' | 'cancelled'; readonly answer?: undefined }
+  | { readonly kind: 'nothing' | 'cancelled'; readonly result?: undefined }
   | {
       readonly kind: 'running';
       readonly rows: number;
@@ -18,21 +18,21 @@ export type Outcome =
        * The previous result, shown until the new one arrives. A large one is released at once to
        * avoid holding both.
        */
-      readonly answer: Answer | undefined;
+      readonly result: StatementResult | undefined;
     }
   | {
       readonly kind: 'failed';
-      readonly sentence: string;
-      readonly refusal: Refusal | undefined;
+      readonly message: string;
+      readonly serverError: ServerError | undefined;
       /** The rows that a subscription delivered before it failed. */
-      readonly answer?: Answer | undefined;
+      readonly result?: StatementResult | undefined;
     }
-  | { readonly kind: 'answer' | 'live'; readonly answer: Answer };
+  | { readonly kind: 'answer' | 'live'; readonly result: StatementResult };
 
 const MAX_KEPT_ROWS = 100_000;
 
-function keptAnswer({ answer }: Outcome): Answer | undefined {
-  return answer?.kind === 'rows' && answer.table.rows <= MAX_KEPT_ROWS ? answer : undefined;
+function retainedResult({ result }: Outcome): StatementResult | undefined {
+  return result?.kind === 'rows' && result.table.rows <= MAX_KEPT_ROWS ? result : undefined;
 }
 
 /** The state and controls that `useRunner` returns. */
@@ -57,16 +57,16 @@ export function useRunner(session: Session, dialect: SqlDialect | undefined): Ru
     const own = (running.current = new AbortController());
     const noteRows = (rows: number): void => {
       if (running.current !== own) return;
-      setOutcome((before) => ({ kind: 'running', rows, answer: keptAnswer(before) }));
+      setOutcome((before) => ({ kind: 'running', rows, result: retainedResult(before) }));
     };
     noteRows(0);
-    const onAnswer = (answer: Answer): void => {
-      if (running.current === own) setOutcome({ kind: 'live', answer });
+    const onResult = (result: StatementResult): void => {
+      if (running.current === own) setOutcome({ kind: 'live', result });
     };
     const options = { dialect, signal: own.signal };
     isLive.current = verbOf(sql) === 'subscribe';
     const after = isLive.current
-      ? await liveOutcomeOf(session, sql, { ...options, words, onAnswer })
+      ? await liveOutcomeOf(session, sql, { ...options, words, onResult })
       : await outcomeOf(session, sql, { ...options, onRows: noteRows });
     if (running.current !== own) return undefined;
     running.current = undefined;
@@ -82,7 +82,7 @@ async function outcomeOf(
   options: RunOptions & { readonly signal: AbortSignal },
 ): Promise<Outcome> {
   try {
-    return { kind: 'answer', answer: await runSql(session, sql, options) };
+    return { kind: 'answer', result: await runSql(session, sql, options) };
   } catch (error) {
     if (options.signal.aborted) return { kind: 'cancelled' };
     return failureOf(error);
@@ -95,17 +95,17 @@ async function liveOutcomeOf(
   sql: string,
   options: LiveOptions,
 ): Promise<Outcome> {
-  let answer: Answer | undefined;
-  const onAnswer = (newest: Answer): void => options.onAnswer((answer = newest));
+  let result: StatementResult | undefined;
+  const onResult = (newest: StatementResult): void => options.onResult((result = newest));
   try {
-    return await followRows(session, sql, { ...options, onAnswer });
+    return await followRows(session, sql, { ...options, onResult });
   } catch (error) {
-    if (!options.signal.aborted) return { ...failureOf(error), answer };
-    return answer === undefined ? { kind: 'cancelled' } : { kind: 'answer', answer };
+    if (!options.signal.aborted) return { ...failureOf(error), result };
+    return result === undefined ? { kind: 'cancelled' } : { kind: 'answer', result };
   }
 }
 
 function failureOf(error: unknown): Extract<Outcome, { readonly kind: 'failed' }> {
-  const refusal = error instanceof Refusal ? error : undefined;
-  return { kind: 'failed', sentence: sentenceOf(error), refusal };
+  const serverError = error instanceof ServerError ? error : undefined;
+  return { kind: 'failed', message: errorMessageOf(error), serverError };
 }

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { TimeRange } from '../../model/time-range.ts';
 
 /** The shared time range, and the functions that change it. */
-export interface RangeHands {
+export interface RangeControl {
   readonly range: TimeRange;
   readonly choose: (range: TimeRange) => void;
   /** Narrows the range from a chart selection; `zoomOut` restores the previous one. */
@@ -10,11 +10,13 @@ export interface RangeHands {
   readonly zoomOut: () => void;
 }
 
-const FIRST: TimeRange = { kind: 'last', ms: 86_400_000 };
+const DEFAULT_RANGE: TimeRange = { kind: 'last', ms: 86_400_000 };
 
 /** The time range shared by all tabs, with a stack of zoom levels. */
-export function useTimeRange(): RangeHands {
-  const [[range, ...before], setRanges] = useState<readonly [TimeRange, ...TimeRange[]]>([FIRST]);
+export function useTimeRange(): RangeControl {
+  const [[range, ...before], setRanges] = useState<readonly [TimeRange, ...TimeRange[]]>([
+    DEFAULT_RANGE,
+  ]);
   const [last, ...earlier] = before;
   return {
     range,

@@ -3,9 +3,9 @@ import { useEffect, useState } from 'preact/hooks';
 import { ErrorCode } from '@tdnode/common';
 import { bytesText, countText } from '../../model/format.ts';
 import { minuteText, type Row } from '../../model/table.ts';
-import { Refusal, sentenceOf } from '../../net/failure.ts';
+import { ServerError, errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
-import { askRows } from '../../net/sql.ts';
+import { queryRows } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 import { List, type ListColumn } from '../list.tsx';
 
@@ -22,24 +22,24 @@ export function BackupList({ session }: { readonly session: Session }) {
   const [listing, setListing] = useState<Listing | undefined>();
   const load = (): void => {
     setListing(undefined);
-    askRows(session, 'show backups').then(
+    queryRows(session, 'show backups').then(
       (rows) => setListing({ rows: rows.toReversed() }),
       (error: unknown) => setListing({ error }),
     );
   };
   useEffect(load, [session]);
   const { rows = [], error } = listing ?? {};
-  const hasNoTarget = error instanceof Refusal && error.code === ErrorCode.COM_OPS_NOT_SUPPORT;
+  const hasNoTarget = error instanceof ServerError && error.code === ErrorCode.COM_OPS_NOT_SUPPORT;
   const empty = hasNoTarget ? recovery.noTarget : recovery.noBackups;
   const columns: ListColumn<Row>[] = [
-    { head: 'ID', cell: (row) => <code>{row['id']}</code> },
-    { head: people.database, cell: (row) => row['db_name'] },
-    { head: recovery.takenAt, cell: (row) => timeOf(row['taken_time']) },
-    { head: recovery.restorableUntil, cell: (row) => timeOf(row['restorable_until']) },
-    { head: cluster.tables, cell: (row) => countText(Number(row['tables'])), isNumber: true },
-    { head: cluster.bytes, cell: (row) => bytesText(Number(row['bytes'])), isNumber: true },
+    { header: 'ID', cell: (row) => <code>{row['id']}</code> },
+    { header: people.database, cell: (row) => row['db_name'] },
+    { header: recovery.takenAt, cell: (row) => timeOf(row['taken_time']) },
+    { header: recovery.restorableUntil, cell: (row) => timeOf(row['restorable_until']) },
+    { header: cluster.tables, cell: (row) => countText(Number(row['tables'])), isNumber: true },
+    { header: cluster.bytes, cell: (row) => bytesText(Number(row['bytes'])), isNumber: true },
     {
-      head: recovery.status,
+      header: recovery.status,
       cell: ({ status }) =>
         status === 'complete' ? recovery.complete : <span class="trouble">{status}</span>,
     },
@@ -50,7 +50,7 @@ export function BackupList({ session }: { readonly session: Session }) {
       rows={rows}
       columns={columns}
       empty={listing === undefined ? '…' : empty}
-      trouble={error === undefined || hasNoTarget ? '' : sentenceOf(error)}
+      errorMessage={error === undefined || hasNoTarget ? '' : errorMessageOf(error)}
     >
       <button type="button" onClick={load}>
         {query.refresh}

@@ -2,10 +2,10 @@
 import { droppedOf, graceOf } from '../../model/dropped.ts';
 import { fullName, type DataObject, type Removal } from '../../model/removal.ts';
 import { findDropped } from '../../net/dropped.ts';
-import { sentenceOf } from '../../net/failure.ts';
+import { errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
-import { useAct } from '../action.tsx';
+import { useOpenAction } from '../action.tsx';
 import { useRows } from '../list.tsx';
 import { useVariables } from '../use-variables.ts';
 import { useDrops } from './drop-notice.tsx';
@@ -27,7 +27,7 @@ export function useConfirmRemoval(
   session: Session,
 ): (removal: Removal, sql: string, send: Send) => void {
   const { recovery } = useWords();
-  const act = useAct();
+  const act = useOpenAction();
   const { report } = useDrops();
   // A drop that is final, or has nothing to drop, must not offer to undo an earlier drop of that name.
   const drop = async (object: DataObject, send: Send): Promise<void> => {
@@ -39,7 +39,7 @@ export function useConfirmRemoval(
       const isNew = dropped !== undefined && dropped.droppedAt !== before.value?.droppedAt;
       report(isNew ? { kind: 'dropped', dropped } : undefined);
     } catch (error) {
-      report({ kind: 'lookupFailed', trouble: sentenceOf(error) });
+      report({ kind: 'lookupFailed', errorMessage: errorMessageOf(error) });
     }
   };
   return ({ verb, object }, sql, send) => {

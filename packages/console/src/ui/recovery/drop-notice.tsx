@@ -4,7 +4,7 @@ import { useContext, useMemo, useState } from 'preact/hooks';
 import type { Dropped } from '../../model/dropped.ts';
 import { fullName, undropSql } from '../../model/removal.ts';
 import { minuteText } from '../../model/table.ts';
-import { sentenceOf } from '../../net/failure.ts';
+import { errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
 import { runSql } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
@@ -13,8 +13,8 @@ import type { Words } from '../../words/en.ts';
 /** What the notice reports. */
 export type Notice =
   | { readonly kind: 'dropped' | 'undoing' | 'undone'; readonly dropped: Dropped }
-  | { readonly kind: 'undoFailed'; readonly dropped: Dropped; readonly trouble: string }
-  | { readonly kind: 'lookupFailed'; readonly trouble: string };
+  | { readonly kind: 'undoFailed'; readonly dropped: Dropped; readonly errorMessage: string }
+  | { readonly kind: 'lookupFailed'; readonly errorMessage: string };
 
 /** Drops, undrops and purges made in this console. */
 export interface Drops {
@@ -32,10 +32,10 @@ export function useDrops(): Drops {
 }
 
 function textOf({ recovery }: Words, notice: Notice): string {
-  if (notice.kind === 'lookupFailed') return recovery.lookupFailed(notice.trouble);
+  if (notice.kind === 'lookupFailed') return recovery.lookupFailed(notice.errorMessage);
   const { dropped } = notice;
   const name = `${recovery.kinds[dropped.kind]} ${fullName(dropped)}`;
-  if (notice.kind === 'undoFailed') return recovery.undoFailed(name, notice.trouble);
+  if (notice.kind === 'undoFailed') return recovery.undoFailed(name, notice.errorMessage);
   if (notice.kind === 'undone') return recovery.undone(name);
   return recovery.wasDropped(name, minuteText(dropped.purgeAt));
 }
@@ -62,10 +62,10 @@ export function DropNotices({
       await runSql(session, undropSql(dropped), { dialect: 2 });
       report({ kind: 'undone', dropped });
     } catch (error) {
-      setNotice({ kind: 'undoFailed', dropped, trouble: sentenceOf(error) });
+      setNotice({ kind: 'undoFailed', dropped, errorMessage: errorMessageOf(error) });
     }
   };
-  const hasFailed = notice !== undefined && 'trouble' in notice;
+  const hasFailed = notice !== undefined && 'errorMessage' in notice;
   return (
     <DropsContext.Provider value={drops}>
       <div class="notice" role="status">

@@ -6,7 +6,7 @@ import { mayWrite } from '../../model/rights.ts';
 import { minuteText } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
-import { useAct } from '../action.tsx';
+import { useOpenAction } from '../action.tsx';
 import { List, useRows, type ListColumn } from '../list.tsx';
 import { useDrops } from './drop-notice.tsx';
 
@@ -16,9 +16,9 @@ const MAX_ROWS = 200;
 /** Lists the newest drops first. */
 export function DroppedList({ session }: { readonly session: Session }) {
   const { recovery, cluster, people } = useWords();
-  const act = useAct();
+  const act = useOpenAction();
   const { changes, report } = useDrops();
-  const { rows, trouble } = useRows(session, 'show dropped', EVERY_MS, changes);
+  const { rows, errorMessage } = useRows(session, 'show dropped', EVERY_MS, changes);
   const { rows: privileges = [] } = useRows(session, 'show user privileges', EVERY_MS);
   const all = droppedOf((rows ?? []).slice(0, MAX_ROWS));
   const purgeAll = (): void =>
@@ -30,13 +30,13 @@ export function DroppedList({ session }: { readonly session: Session }) {
       onDone: report,
     });
   const columns: ListColumn<Dropped>[] = [
-    { head: people.name, cell: fullName },
-    { head: recovery.kind, cell: ({ kind }) => recovery.kinds[kind] },
-    { head: cluster.tables, cell: ({ tables }) => countText(tables), isNumber: true },
-    { head: recovery.droppedAt, cell: ({ droppedAt }) => minuteText(droppedAt) },
-    { head: recovery.purgeAt, cell: ({ purgeAt }) => minuteText(purgeAt) },
+    { header: people.name, cell: fullName },
+    { header: recovery.kind, cell: ({ kind }) => recovery.kinds[kind] },
+    { header: cluster.tables, cell: ({ tables }) => countText(tables), isNumber: true },
+    { header: recovery.droppedAt, cell: ({ droppedAt }) => minuteText(droppedAt) },
+    { header: recovery.purgeAt, cell: ({ purgeAt }) => minuteText(purgeAt) },
     {
-      head: '',
+      header: '',
       cell: (dropped) => {
         if (!mayWrite(privileges, session.user, dropped.db)) return undefined;
         if (latestDrop(all, dropped) === dropped) return <Tools dropped={dropped} />;
@@ -50,7 +50,7 @@ export function DroppedList({ session }: { readonly session: Session }) {
       rows={all}
       columns={columns}
       empty={rows === undefined ? '…' : recovery.nothingDropped}
-      trouble={trouble}
+      errorMessage={errorMessage}
     >
       {(rows?.length ?? 0) > MAX_ROWS && <p class="hint">{recovery.newestOnly(MAX_ROWS)}</p>}
       {all.length > 0 && mayWrite(privileges, session.user, undefined) && (
@@ -64,7 +64,7 @@ export function DroppedList({ session }: { readonly session: Session }) {
 
 function Tools({ dropped }: { readonly dropped: Dropped }) {
   const { recovery, people } = useWords();
-  const act = useAct();
+  const act = useOpenAction();
   const { report } = useDrops();
   const name = `${recovery.kinds[dropped.kind]} ${fullName(dropped)}`;
   const undrop = (): void =>

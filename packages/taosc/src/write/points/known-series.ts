@@ -29,7 +29,7 @@ export class KnownSeries {
   }
 
   /** Records a measurement's supertable. If it replaces another one, the series lose their tables. */
-  learn(measurement: string, supertable: Supertable): void {
+  setSupertable(measurement: string, supertable: Supertable): void {
     const number = this.numberOf(measurement);
     const before = this.#uids[number];
     if (before !== 0 && before !== supertable.schemaUid) this.series.forget(number);
@@ -38,7 +38,7 @@ export class KnownSeries {
   }
 
   /** Invalidates the supertable of one measurement, or of all. */
-  unlearn(measurement?: string): void {
+  invalidate(measurement?: string): void {
     const number = measurement === undefined ? undefined : this.#numbers.get(measurement);
     if (measurement === undefined) this.supertables.fill(undefined);
     else if (number !== undefined) this.supertables[number] = undefined;

@@ -1,6 +1,6 @@
 /** The lookups and DDL for a write of points: its database, supertables and child tables. */
-import { ErrorCode, TaosError, sentenceOf, type Logger } from '@tdnode/common';
-import { taggedStable, type DbMeta, type MnodeService, type Session } from '@tdnode/contracts';
+import { ErrorCode, TaosError, errorMessageOf, type Logger } from '@tdnode/common';
+import { taggedSupertable, type DbMeta, type MnodeService, type Session } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
 import type { CacheInvalidator } from '../../cache-invalidator.ts';
 import { isPermanent } from '../write-errors.ts';
@@ -85,14 +85,15 @@ export class PointCatalog {
     for (const name of measurements) {
       const table = mnode.peekTable?.(this.#db, name);
       if (table === undefined && isTableName(name)) asked.push(name);
-      else known.learn(name, supertableOf(name, table));
+      else known.setSupertable(name, supertableOf(name, table));
     }
     for (let from = 0; from < asked.length; from += TABLES_PER_CALL) {
       const names = asked.slice(from, from + TABLES_PER_CALL);
       await invalidator.fill(
         this.#db,
         () => mnode.tables(this.#db, names),
-        (tables) => names.forEach((name, i) => known.learn(name, supertableOf(name, tables[i]))),
+        (tables) =>
+          names.forEach((name, i) => known.setSupertable(name, supertableOf(name, tables[i]))),
       );
     }
   }
@@ -107,7 +108,7 @@ export class PointCatalog {
         const hasDetail = error.detail !== undefined && error.detail !== error.message;
         this.failed.set(
           statement,
-          `${statement}: ${hasDetail ? `${error.message}: ` : ''}${sentenceOf(error)}`,
+          `${statement}: ${hasDetail ? `${error.message}: ` : ''}${errorMessageOf(error)}`,
         );
       }
     }
@@ -120,7 +121,7 @@ export class PointCatalog {
     series: readonly NewSeries[],
     known: KnownSeries,
   ): Promise<void> {
-    const tagged = taggedStable(name, supertable.schemaUid, supertable.schema);
+    const tagged = taggedSupertable(name, supertable.schemaUid, supertable.schema);
     for (let from = 0; from < series.length; from += TABLES_PER_CALL) {
       const wanted = series
         .slice(from, from + TABLES_PER_CALL)

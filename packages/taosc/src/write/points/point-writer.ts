@@ -51,7 +51,7 @@ export class PointWriter {
       for (const database of db === '' ? this.#databases.values() : [this.#databases.get(db)]) {
         if (database === undefined) continue;
         if (table === undefined) database.meta = undefined;
-        database.known.unlearn(table);
+        database.known.invalidate(table);
       }
     });
     const limit = new SeriesLimit(options.maxSeries, options.mnode);

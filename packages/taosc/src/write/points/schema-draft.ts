@@ -13,7 +13,7 @@ import {
   type Column,
 } from '@tdnode/common';
 import { printName } from '@tdnode/sql';
-import { noRoomFor } from '../rows/measurement-rows.ts';
+import { columnLimitMessage } from '../rows/measurement-rows.ts';
 import { PLACEHOLDER_TAG, qualifiedName, sentName, type Role } from './stored-names.ts';
 import type { Supertable } from './supertable.ts';
 
@@ -127,7 +127,7 @@ export class SchemaDraft {
     if (counts.tag > TAGS_MAX)
       return `"${this.#measurement}" has no room for ${what}: at most ${TAGS_MAX} tags`;
     if (counts.field + Math.max(counts.tag, 1) > COLUMNS_MAX)
-      return noRoomFor(this.#measurement, what);
+      return columnLimitMessage(this.#measurement, what);
     if (bytes <= ROW_BYTES_MAX) return undefined;
     return `"${this.#measurement}" has no room for ${what}: its ${role}s would take ${bytes} bytes, and ${ROW_BYTES_MAX} are allowed`;
   }

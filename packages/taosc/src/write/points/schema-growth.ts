@@ -40,8 +40,8 @@ export function fieldsFit({ fields }: PointRows): boolean {
   return true;
 }
 
-function mayNeedGrowth({ filled, column, textMax }: FieldColumn): boolean {
-  return filled > 0 && (column === undefined || textMax > column.bytes);
+function mayNeedGrowth({ filled, column, maxTextBytes }: FieldColumn): boolean {
+  return filled > 0 && (column === undefined || maxTextBytes > column.bytes);
 }
 
 /** Admits the rows in their order, so that a row that exceeds a limit is refused and the later ones still get their columns. */

@@ -21,7 +21,7 @@ export class SeriesCache {
    * The series that followed each one last time. Senders repeat their order, and comparing one key
    * is cheaper than a hash lookup.
    */
-  #followers = new Int32Array(64);
+  #successors = new Int32Array(64);
   #last = 0;
   #size = 0;
   #keyBytes = 0;
@@ -33,7 +33,7 @@ export class SeriesCache {
 
   /** The series of a key, or -1. */
   find(bytes: Uint8Array, from: number, to: number): number {
-    if (this.follow(bytes, from) === to) return this.#last;
+    if (this.matchPredicted(bytes, from) === to) return this.#last;
     const series = this.#keys.find(bytes, from, to);
     if (series >= 0) this.#found(series);
     return series;
@@ -44,10 +44,10 @@ export class SeriesCache {
    * last series again. If so, sets `last` and returns the offset after the key; otherwise returns
    * -1. The match may be only a prefix of the actual key.
    */
-  follow(bytes: Uint8Array, from: number): number {
+  matchPredicted(bytes: Uint8Array, from: number): number {
     const last = this.#last;
     if (last >= this.#size) return -1;
-    let series = this.#followers[last]!;
+    let series = this.#successors[last]!;
     let end = series < this.#size ? this.#keys.endOfNth(series, bytes, from) : -1;
     if (end < 0 && series !== last) {
       series = last;
@@ -59,7 +59,7 @@ export class SeriesCache {
 
   #found(series: number): void {
     if (series === this.#last) return;
-    this.#followers[this.#last] = series;
+    this.#successors[this.#last] = series;
     this.#last = series;
   }
 
@@ -94,6 +94,6 @@ export class SeriesCache {
     this.uids = grown(this.uids, new Float64Array(size));
     this.vgIds = grown(this.vgIds, new Int32Array(size));
     this.measurements = grown(this.measurements, new Uint32Array(size));
-    this.#followers = grown(this.#followers, new Int32Array(size));
+    this.#successors = grown(this.#successors, new Int32Array(size));
   }
 }

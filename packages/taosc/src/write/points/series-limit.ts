@@ -47,11 +47,11 @@ export class SeriesLimit {
   }
 
   async #tablesOf(db: string, session: Session): Promise<number> {
-    const answer = await this.#mnode.execute('show databases', session);
-    if (answer.kind !== 'rows') return 0;
-    const column = (name: string): number => answer.columns.findIndex((one) => one.name === name);
+    const result = await this.#mnode.execute('show databases', session);
+    if (result.kind !== 'rows') return 0;
+    const column = (name: string): number => result.columns.findIndex((one) => one.name === name);
     const [names, counts] = [column('name'), column('ntables')];
-    for (const { rows, columns } of answer.batches)
+    for (const { rows, columns } of result.batches)
       for (let row = 0; row < rows; row++) {
         const name = vectorValue(columns[names]!, row);
         if (name instanceof Uint8Array && Buffer.from(name).toString() === db)

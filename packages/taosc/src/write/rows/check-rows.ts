@@ -10,7 +10,7 @@ import {
   type DbOptions,
   type Precision,
 } from '@tdnode/common';
-import { numberMisfit } from './conversion.ts';
+import { numberMismatch } from './conversion.ts';
 import type { FieldColumn } from './field-column.ts';
 import type { MeasurementRows } from './measurement-rows.ts';
 
@@ -86,7 +86,7 @@ function checkField(rows: MeasurementRows, field: FieldColumn, noun: string): vo
 
 function checkValue(rows: MeasurementRows, field: FieldColumn, row: number, noun: string): void {
   const value = field.exact.get(row) ?? field.numbers[row]!;
-  const misfit = numberMisfit(value, field.type);
+  const misfit = numberMismatch(value, field.type);
   if (misfit !== undefined) rows.refuse(row, `${noun} "${field.name}" ${misfit}`);
   else if (sqlTypes[field.type].range !== undefined) field.exact.set(row, BigInt(value));
 }

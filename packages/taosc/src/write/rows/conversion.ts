@@ -15,7 +15,7 @@ import { characters } from './field-column.ts';
  * Returns why a column of this type cannot hold a number, as a phrase to follow its name, or
  * undefined if it can.
  */
-export function numberMisfit(value: number | bigint, type: SqlType): string | undefined {
+export function numberMismatch(value: number | bigint, type: SqlType): string | undefined {
   const { range, name } = sqlTypes[type];
   if (range !== undefined) {
     if (typeof value === 'number' && !Number.isInteger(value))
@@ -39,7 +39,7 @@ function isDouble(value: bigint): boolean {
 }
 
 /** Like `numberMismatch`, for a string. */
-export function textMisfit(text: Uint8Array, { type, bytes }: Column): string | undefined {
+export function stringMismatch(text: Uint8Array, { type, bytes }: Column): string | undefined {
   if (type === SqlType.NCHAR && !isUtf8(text)) return 'is NCHAR, and the value is not valid UTF-8';
   const length = type === SqlType.NCHAR ? characters(text, 0, text.length) : text.length;
   return length > bytes
@@ -55,7 +55,7 @@ export function convertTag(value: TagValue | string, tag: Column): ConvertedTag 
   if (value === null) return { value };
   if (isStringType(tag.type)) {
     const text = value instanceof Uint8Array ? value : Buffer.from(String(value));
-    if (tag.type !== SqlType.JSON) return checked(text, textMisfit(text, tag), tag);
+    if (tag.type !== SqlType.JSON) return checked(text, stringMismatch(text, tag), tag);
     const json = jsonTagOf(text);
     return json.reason === undefined ? json : { reason: `tag "${tag.name}": ${json.reason}` };
   }
@@ -63,7 +63,7 @@ export function convertTag(value: TagValue | string, tag: Column): ConvertedTag 
   const number = typeof given === 'string' ? numberIn(given, tag.type) : given;
   if (number === undefined)
     return checked(null, `is ${typeName(tag.type)} and cannot hold "${given}"`, tag);
-  const misfit = numberMisfit(number, tag.type);
+  const misfit = numberMismatch(number, tag.type);
   return checked(misfit === undefined ? storedNumber(number, tag.type) : null, misfit, tag);
 }
 

@@ -37,7 +37,7 @@ export class FieldColumn {
   nulls = new Uint8Array(0);
   text = new Uint8Array(0);
   /** An upper bound of the byte length of the request's strings. */
-  textMax = 0;
+  maxTextBytes = 0;
   /** The number of rows that have a value or NULL; 0 if the request does not have this field. */
   filled = 0;
   /** Whether a NULL was sent, which needs a column as much as a value does. */
@@ -62,7 +62,7 @@ export class FieldColumn {
    * Whether a typed protocol may store a value of this kind here. A TIMESTAMP accepts ticks of any
    * numeric kind.
    */
-  takes(kind: FieldKind): boolean {
+  accepts(kind: FieldKind): boolean {
     if (kind === this.kind) return true;
     return this.type === SqlType.TIMESTAMP && kind !== 'string' && kind !== 'boolean';
   }
@@ -100,7 +100,7 @@ export class FieldColumn {
     const { text } = this;
     if (length > SHORT) text.set(bytes.subarray(from, to), start);
     else for (let i = 0; i < length; i++) text[start + i] = bytes[from + i]!;
-    if (length > this.textMax) this.textMax = length;
+    if (length > this.maxTextBytes) this.maxTextBytes = length;
     this.offsets[row + 1] = end;
     this.nulls[row >> 3]! &= ~(1 << (row & 7));
     this.filled = row + 1;
@@ -115,9 +115,9 @@ export class FieldColumn {
   }
 
   /** Removes the rows from `row` on. */
-  takeBack(row: number): void {
+  truncate(row: number): void {
     if (row === 0) {
-      this.textMax = 0;
+      this.maxTextBytes = 0;
       this.hasSentNull = false;
     }
     if (this.exact.size > 0) for (let at = row; at < this.filled; at++) this.exact.delete(at);

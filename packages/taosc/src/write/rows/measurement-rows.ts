@@ -54,7 +54,7 @@ export class MeasurementRows<Stored extends StoredFields = StoredFields> {
     this.isUsed = true;
     if (this.refused.size > 0) this.refused.clear();
     if (stored === this.stored && this.#newFields === 0) {
-      for (let i = 0; i < this.fields.length; i++) this.fields[i]!.takeBack(0);
+      for (let i = 0; i < this.fields.length; i++) this.fields[i]!.truncate(0);
       return;
     }
     this.stored = stored;
@@ -74,9 +74,9 @@ export class MeasurementRows<Stored extends StoredFields = StoredFields> {
   }
 
   /** Removes the row added last. */
-  takeBack(): void {
+  removeLast(): void {
     this.rows--;
-    for (const field of this.fields) if (field.filled > this.rows) field.takeBack(this.rows);
+    for (const field of this.fields) if (field.filled > this.rows) field.truncate(this.rows);
   }
 
   /** Excludes a row from the write. Only its first reason is kept. */
@@ -109,7 +109,8 @@ export class MeasurementRows<Stored extends StoredFields = StoredFields> {
     if (known !== undefined) return known;
     const column = this.stored?.fields.get(name);
     if (column === undefined) {
-      if (this.#newFields === MAX_NEW_FIELDS) return noRoomFor(this.name, `field "${name}"`);
+      if (this.#newFields === MAX_NEW_FIELDS)
+        return columnLimitMessage(this.name, `field "${name}"`);
       this.#newFields++;
     }
     this.#memory.take(FIELD_BYTES);
@@ -134,7 +135,7 @@ export class MeasurementRows<Stored extends StoredFields = StoredFields> {
 }
 
 /** The error message for a column or tag beyond the limit. */
-export function noRoomFor(measurement: string, what: string): string {
+export function columnLimitMessage(measurement: string, what: string): string {
   return `"${measurement}" has no room for ${what}: at most ${COLUMNS_MAX - 1} fields and tags together`;
 }
 

@@ -12,7 +12,7 @@ import {
   type StrVector,
   type Vector,
 } from '@tdnode/common';
-import { textMisfit } from '../rows/conversion.ts';
+import { stringMismatch } from '../rows/conversion.ts';
 import type { FieldColumn } from '../rows/field-column.ts';
 import { kindOf } from '../rows/field-kind.ts';
 import type { MeasurementRows } from '../rows/measurement-rows.ts';
@@ -103,7 +103,7 @@ function copyStrings(
     const misfit =
       isPlain && end - start <= column.bytes
         ? undefined
-        : textMisfit(bytes.subarray(start, end), column);
+        : stringMismatch(bytes.subarray(start, end), column);
     if (misfit === undefined) field.setText(first + i, bytes, start, end);
     else rows.refuse(first + i, `column "${column.name}" ${misfit}`);
   }

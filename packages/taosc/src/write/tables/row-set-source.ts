@@ -67,7 +67,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     const memory = new WriteMemory(pool);
     try {
       const found = this.#findTables();
-      if (!('uids' in found)) return loader.meet(found);
+      if (!('uids' in found)) return loader.load(found);
       return this.#encode(this.#copy(found, memory), found, storedTables);
     } catch (error) {
       // Reject instead of throwing, so that a mismatch with a cached schema is retried with a fresh
@@ -82,7 +82,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     this.#hasMargin = this.#write.isPartial && error.code === ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE;
     if (this.#hasMargin) return true;
     if (!isStale(error) && error.code !== ErrorCode.TSC_INVALID_OPERATION) return false;
-    this.#environment.cache.forgetting(() => this.#findTables());
+    this.#environment.cache.withEviction(() => this.#findTables());
     return true;
   }
 
@@ -109,16 +109,16 @@ export class RowSetSource implements WriteSource<RowsWritten> {
         const model = supertable === undefined ? -1 : cache.findTable(database, nameOf(supertable));
         const name = supertable ?? table.name;
         if (model < 0) tables.set(tableKey(db, name), { db, name });
-        else if (!cache.isStable(model))
+        else if (!cache.isSupertable(model))
           throw invalidOperation('invalid table name', `${db}.${name} is not a supertable`);
         else {
-          const stableSchema = cache.schema(model);
+          const supertableSchema = cache.schema(model);
           children.push({
             db,
-            stable: name,
+            supertable: name,
             name: table.name,
-            stableSchema,
-            tags: bindTags(set, table, stableSchema.schema),
+            supertableSchema,
+            tags: bindTags(set, table, supertableSchema.schema),
           });
         }
       }
@@ -129,7 +129,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
 
   #addTarget(targets: Targets, table: number, db: string, name: string): void {
     const { cache } = this.#environment;
-    if (cache.isStable(table))
+    if (cache.isSupertable(table))
       throw invalidOperation('invalid table name', `${db}.${name} is a supertable`);
     targets.names.push(name);
     targets.uids.push(cache.uid(table));

@@ -1,0 +1,137 @@
+import {
+  ErrorCode,
+  TaosError,
+  backoffMs,
+  leaderSearchMs,
+  sleep,
+  withJitter,
+  type Backoff,
+  type Clock,
+  type Random,
+} from '@tdnode/common';
+import {
+  NetworkError,
+  RedirectError,
+  type Call,
+  type CallClient,
+  type CallLimits,
+} from '@tdnode/contracts';
+
+/** Backoff between rounds, doubling from the first value to the maximum. */
+const BACKOFF: Backoff = { firstMs: 50, maxMs: 500 };
+
+/** Dependencies of `LeaderFinder`. */
+export interface LeaderFinderOptions {
+  readonly client: Pick<CallClient, 'call'>;
+  /** The mnodes' endpoints, the most likely leader first. They may change at any time. */
+  readonly mnodes: () => readonly string[];
+  /** Returns false for an endpoint that is known to be unreachable, which is then deprioritized. */
+  readonly mayAnswer?: (endPoint: string) => boolean;
+  readonly clock: Clock;
+  readonly random: Random;
+  /**
+   * How long a call may search for a leader. The default is 10 s, or more with a long election
+   * timeout.
+   */
+  readonly searchMs?: number;
+  /** `electionTimeout` from taos.cfg; if omitted, its default. */
+  readonly electionTimeoutMs?: number | undefined;
+}
+
+/**
+ * Sends calls to the mnode leader. It tries the last known leader first, follows redirects, and
+ * cycles through the other mnodes until the deadline. A call that is not idempotent is resent only
+ * if it certainly was not executed.
+ */
+export class LeaderFinder {
+  readonly #options: LeaderFinderOptions;
+  #leader: string | undefined;
+
+  constructor(options: LeaderFinderOptions) {
+    this.#options = options;
+  }
+
+  /** The endpoint that last responded as the leader. */
+  get leader(): string | undefined {
+    return this.#leader;
+  }
+
+  /** Calls the leader, searching for it if necessary. */
+  async call<Q, R>(call: Call<Q, R>, request: Q, limits: CallLimits = {}): Promise<R> {
+    const {
+      clock,
+      electionTimeoutMs,
+      searchMs = leaderSearchMs(10_000, electionTimeoutMs),
+    } = this.#options;
+    const begin = clock.monotonic();
+    const end = begin + searchMs;
+    for (let round = 1; ; round++) {
+      const isEarly = clock.monotonic() < begin + searchMs / 2;
+      const outcome = await this.#round(call, request, { ...limits, isEarly });
+      if ('value' in outcome) return outcome.value;
+      const pauseMs = backoffMs(BACKOFF, round);
+      if (limits.signal?.aborted === true || clock.monotonic() + pauseMs > end) throw outcome.error;
+      await sleep(withJitter(pauseMs, this.#options.random), limits.signal);
+    }
+  }
+
+  /**
+   * Tries each mnode once, redirect targets first, and throws any error that a retry would not fix.
+   * In the first half of a search, the round ends at an unreachable mnode if another has responded,
+   * since that one may become the leader.
+   */
+  async #round<Q, R>(
+    call: Call<Q, R>,
+    request: Q,
+    { isEarly, ...limits }: CallLimits & { readonly isEarly: boolean },
+  ): Promise<{ readonly value: R } | { readonly error: TaosError }> {
+    const tried = new Set<string>();
+    const queue = [...this.#options.mnodes()];
+    const { mayAnswer = () => true } = this.#options;
+    const tryFirst = (endPoints: readonly string[]): void => {
+      queue.unshift(...endPoints.filter((endPoint) => mayAnswer(endPoint)));
+      queue.push(...endPoints);
+    };
+    if (this.#leader !== undefined) tryFirst([this.#leader]);
+    let hasAnswered = false;
+    let last: TaosError = new TaosError(ErrorCode.MND_NOT_READY, undefined, {
+      detail: 'this dnode does not know where the mnodes are yet',
+    });
+    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
+      if (tried.has(next)) continue;
+      if (isEarly && hasAnswered && !mayAnswer(next)) break;
+      tried.add(next);
+      try {
+        const value = await this.#options.client.call(next, call, request, limits);
+        this.#leader = next;
+        return { value };
+      } catch (error) {
+        if (!isRetryable(error, call.isIdempotent)) throw error;
+        if (this.#leader === next) this.#leader = undefined;
+        hasAnswered ||= !(error instanceof NetworkError);
+        if (error instanceof RedirectError) tryFirst(error.where);
+        else last = error;
+      }
+    }
+    return { error: last };
+  }
+}
+
+function isRetryable(error: unknown, isIdempotent: boolean): error is TaosError {
+  if (error instanceof NetworkError) return isIdempotent || !error.wasSent;
+  return isLeaderChangeError(error, isIdempotent);
+}
+
+/**
+ * Whether a failed call may be retried on another mnode. That is so if it was not executed because
+ * the mnode was not the leader or there was none, or if its outcome is unknown
+ * (`MND_ACTION_IN_PROGRESS`) and it is idempotent.
+ */
+export function isLeaderChangeError(error: unknown, isIdempotent: boolean): error is TaosError {
+  if (error instanceof RedirectError) return true;
+  if (!(error instanceof TaosError)) return false;
+  const { code } = error;
+  return (
+    code === ErrorCode.MND_NOT_READY || (isIdempotent && code === ErrorCode.MND_ACTION_IN_PROGRESS)
+  );
+}

@@ -1,0 +1,112 @@
+import { quoteName, quoteText } from '../../model/quote.ts';
+import { timeText, type Row } from '../../model/table.ts';
+import type { Session } from '../../net/session.ts';
+import { useWords } from '../../words/choose.ts';
+import type { Words } from '../../words/en.ts';
+import { useOpenAction, type Action } from '../action.tsx';
+import { List, useRows, type ListColumn } from '../list.tsx';
+import type { Live } from '../use-cluster.ts';
+import { RightsList } from './rights-list.tsx';
+import { TokenList } from './token-list.tsx';
+
+interface Props {
+  readonly live: Live;
+  readonly session: Session;
+}
+
+const EVERY_MS = 15_000;
+const PRIVILEGES = ['read', 'write', 'super'] as const;
+/** Internal users, which cannot be used to log in. */
+const INTERNAL_USERS: ReadonlySet<unknown> = new Set(['monitor', '_root']);
+
+function addUser({ people }: Words, onDone: () => void): Action {
+  return {
+    title: people.add,
+    fields: [
+      { name: 'name', label: people.name },
+      { name: 'password', label: people.password, kind: 'password' },
+      { name: 'right', label: people.right, choices: PRIVILEGES, value: 'read' },
+    ],
+    sql: ({ name = '', password = '', right = 'read' }) => [
+      `create user ${quoteName(name)} pass ${quoteText(password)}`,
+      `alter user ${quoteName(name)} privilege ${right}`,
+    ],
+    onDone,
+  };
+}
+
+function changePassword({ people }: Words, name: string): Action {
+  return {
+    title: `${people.change}: ${name}`,
+    help: people.changeHelp,
+    fields: [{ name: 'password', label: people.password, kind: 'password' }],
+    sql: ({ password = '' }) => [`alter user ${quoteName(name)} pass ${quoteText(password)}`],
+  };
+}
+
+/** Manages users, their privileges and their tokens. */
+export function UsersPage({ live, session }: Props) {
+  const words = useWords();
+  const { people } = words;
+  const act = useOpenAction();
+  const { rows = [], reload } = useRows(session, 'show users', EVERY_MS);
+  const isRoot = live.state?.here['dnode']?.privilege === 'super';
+  const mayChange = (name: unknown): boolean =>
+    (isRoot && !INTERNAL_USERS.has(name)) || name === session.user;
+  const tools = (row: Row): preact.JSX.Element => {
+    const name = String(row['name']);
+    return (
+      <div class="buttons">
+        {mayChange(name) && (
+          <button type="button" onClick={() => act(changePassword(words, name))}>
+            {people.change}
+          </button>
+        )}
+        {isRoot && name !== 'root' && !INTERNAL_USERS.has(name) && (
+          <button
+            type="button"
+            onClick={() =>
+              act({
+                title: `${people.drop}: ${name}`,
+                sql: () => [`drop user ${quoteName(name)}`],
+                isDangerous: true,
+                onDone: reload,
+              })
+            }
+          >
+            {people.drop}
+          </button>
+        )}
+      </div>
+    );
+  };
+  const names = rows.map((row) => String(row['name'])).filter((name) => !INTERNAL_USERS.has(name));
+  const columns: ListColumn<Row>[] = [
+    { header: people.name, cell: (row) => row['name'] },
+    { header: people.right, cell: (row) => row['privilege'] },
+    {
+      header: people.since,
+      cell: (row) => timeText(Number(row['create_time']), 0, 0).slice(0, 10),
+    },
+    { header: '', cell: tools },
+  ];
+  return (
+    <div class="people page">
+      <h1>{words.pages.people}</h1>
+      <List title={people.users} rows={rows} columns={columns} empty="–">
+        {isRoot && (
+          <button type="button" onClick={() => act(addUser(words, reload))}>
+            {people.add}
+          </button>
+        )}
+      </List>
+      <RightsList
+        session={session}
+        isRoot={isRoot}
+        users={names.filter((name) => name !== 'root')}
+        dbs={Object.keys(live.state?.databases ?? {})}
+      />
+      <TokenList session={session} isRoot={isRoot} users={names} />
+    </div>
+  );
+}

@@ -1,0 +1,74 @@
+import { bytesText, shortCount } from '../../model/format.ts';
+import { quoteName } from '../../model/quote.ts';
+import { useWords } from '../../words/choose.ts';
+import type { Words } from '../../words/en.ts';
+import { useOpenAction, type Action } from '../action.tsx';
+import type { Live } from '../use-cluster.ts';
+
+/** The options of `alter database`, mapped to their columns in `show databases`. */
+const OPTIONS = {
+  keep: 'keep0,keep1,keep(D)',
+  replica: 'replica',
+  quorum: 'quorum',
+  blocks: 'blocks',
+  cachelast: 'cachelast',
+  comp: 'comp',
+} as const;
+type Option = keyof typeof OPTIONS;
+
+/** Returns an option's value, collapsing `3650,3650,3650` to one number. */
+function valueOf(live: Live, db: string, option: Option): string {
+  const text = String(live.state?.databases[db]?.[OPTIONS[option]] ?? '');
+  const parts = text.split(',');
+  return parts.every((part) => part === parts[0]) ? parts[0]! : text;
+}
+
+function optionsForm({ query }: Words, live: Live, db: string): Action {
+  const names = Object.keys(OPTIONS) as Option[];
+  const before = Object.fromEntries(names.map((name) => [name, valueOf(live, db, name)]));
+  return {
+    title: query.optionsOf(db),
+    help: query.optionsHelp,
+    fields: names.map((name) => ({ name, label: query.options[name], value: before[name]! })),
+    sql: (values) =>
+      names
+        .filter((name) => values[name] !== before[name])
+        .map((name) => `alter database ${quoteName(db)} ${name} ${values[name]}`),
+  };
+}
+
+/**
+ * Total rows or bytes of a database. Each vgroup counts its largest replica, since the others may
+ * be catching up.
+ */
+function totalOf(live: Live, db: string, metric: 'rows' | 'bytes'): number {
+  const maxByVgroup = new Map<number, number>();
+  for (const vnode of Object.values(live.state?.vnodes ?? {}))
+    if (vnode.db === db)
+      maxByVgroup.set(vnode.vgId, Math.max(maxByVgroup.get(vnode.vgId) ?? 0, vnode[metric]));
+  return Array.from(maxByVgroup.values()).reduce((sum, count) => sum + count, 0);
+}
+
+/** Shows a database's size and retention, and lets superusers change its options. */
+export function DatabaseSummary({ live, db }: { readonly live: Live; readonly db: string }) {
+  const words = useWords();
+  const { query } = words;
+  const act = useOpenAction();
+  const bytes = totalOf(live, db, 'bytes');
+  return (
+    <li class="tree-tools">
+      <p class="hint">
+        {query.holds(
+          shortCount(totalOf(live, db, 'rows')),
+          bytes === 0 ? query.inMemory : bytesText(bytes),
+          valueOf(live, db, 'keep'),
+        )}
+      </p>
+      {live.state?.here['dnode']?.privilege === 'super' && (
+        <button type="button" onClick={() => act(optionsForm(words, live, db))}>
+          {query.change}
+        </button>
+      )}
+    </li>
+  );
+}

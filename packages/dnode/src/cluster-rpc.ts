@@ -1,0 +1,229 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Clock, Config, FileSystem, Logger } from '@tdnode/common';
+import {
+  commandCalls,
+  entrust,
+  greet,
+  imageCalls,
+  requestJoin,
+  operationCalls,
+  ping,
+  renewSecret,
+  serve,
+  serveFallbacks,
+  serveVnodes,
+  status,
+  withFallbacks,
+  type CallClient,
+  type DnodeAddress,
+  type DnodeCommands,
+  type DnodeOperations,
+  type ImageService,
+  type StatusResponse,
+  type StatusReport,
+  type JoinCaller,
+  type VnodeService,
+} from '@tdnode/contracts';
+import type { Mnode } from '@tdnode/mnode';
+import {
+  Authenticator,
+  ClusterSecret,
+  RateLimitedLog,
+  RpcClient,
+  RpcServer,
+  type TlsOptions,
+} from '@tdnode/rpc';
+import { Admission } from './admission.ts';
+import type { MnodeRouter } from './mnode-router.ts';
+import { feedOf, localLeaderSource, serveMnode } from './serve/serve-mnode.ts';
+import { serveSqlClients, type SqlBackend } from './serve/serve-sql.ts';
+
+/** Dependencies of `ClusterRpc`. */
+export interface ClusterRpcOptions {
+  readonly config: Config;
+  readonly fs: FileSystem;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly tls: TlsOptions | undefined;
+  /** Empty before this dnode has joined a cluster. */
+  readonly clusterId: () => string;
+  /** 0 before this dnode has joined a cluster. */
+  readonly dnodeId: () => number;
+  /** Whether dataDir records a cluster membership. */
+  readonly isMember: boolean;
+  /** firstEp and secondEp, excluding this dnode. */
+  readonly seedNodes: readonly string[];
+  /** Called when this dnode has received the cluster secret. */
+  readonly onSecret: () => void;
+  readonly featureLevel: () => number;
+}
+
+/** The services that are exposed on serverPort. */
+export interface RpcServices {
+  /** Local vnodes only: a request for any other fails instead of being forwarded. */
+  readonly vnodes: VnodeService;
+  readonly mnodes: MnodeRouter;
+  readonly commands: DnodeCommands;
+  readonly images: ImageService;
+  readonly operations: DnodeOperations;
+  /** The coordinator, which executes users' statements. */
+  readonly sql: SqlBackend;
+  /** Throws RedirectError unless this dnode hosts the mnode leader. */
+  readonly requireLeader: () => void;
+  /**
+   * Applies the cluster map that the local mnode has just sent to another dnode, whose vnodes may
+   * be needed immediately.
+   */
+  readonly updateClusterMap: (
+    dnodes: readonly DnodeAddress[],
+    mnodes: readonly DnodeAddress[],
+  ) => void;
+}
+
+/**
+ * This dnode's RPC server on serverPort, and its client for calls to other dnodes
+ * (docs/protocol/rpc.md). Calls between dnodes are signed with a key derived from the cluster
+ * secret; users' statements carry a name and password. Unauthenticated callers can only use the
+ * join protocol, which tells them this dnode's identity and why they have not been admitted.
+ */
+export class ClusterRpc {
+  readonly client: RpcClient;
+  /**
+   * Wraps `client` with fallbacks for calls that have a different form at the base feature level.
+   */
+  readonly calls: CallClient;
+  readonly secret: ClusterSecret;
+  readonly admission: Admission;
+  readonly tls: TlsOptions | undefined;
+  readonly #options: ClusterRpcOptions;
+  readonly #auth: Authenticator;
+  readonly #server: RpcServer;
+  readonly #endPoint: string;
+  readonly #log: RateLimitedLog;
+  #stopChanges: (() => void) | undefined;
+
+  constructor(options: ClusterRpcOptions) {
+    const { config, fs, clock, logger, clusterId, dnodeId, isMember, seedNodes, onSecret } =
+      options;
+    this.#options = options;
+    this.#endPoint = `${config.fqdn}:${config.serverPort}`;
+    this.#log = new RateLimitedLog(logger, 'DND', clock);
+    this.secret = new ClusterSecret({
+      fs,
+      file: `${config.dataDir}/dnode/secret.json`,
+      preset: config.clusterSecret,
+      isMember,
+    });
+    this.tls = options.tls;
+    const auth = new Authenticator(this.secret.rpc, { clusterId, endPoint: this.#endPoint }, clock);
+    this.#auth = auth;
+    this.#server = new RpcServer({ auth, clock, logger, tls: this.tls });
+    this.client = new RpcClient({ auth, clock, tls: this.tls, level: options.featureLevel });
+    this.calls = withFallbacks(this.client, options.featureLevel);
+    this.admission = new Admission({
+      secret: this.secret,
+      endPoint: this.#endPoint,
+      version: config.version,
+      clusterId,
+      dnodeId,
+      client: this.client,
+      seedNodes,
+      clock,
+      logger,
+      tls: this.tls,
+      onSecretReceived: onSecret,
+    });
+  }
+
+  /**
+   * Serves only `greet` until a member of a cluster calls it, and returns that caller. Returns
+   * undefined after `waitMs`.
+   */
+  async waitForCaller(waitMs: number): Promise<JoinCaller | undefined> {
+    const { config, clock, logger } = this.#options;
+    const server = new RpcServer({ auth: this.#auth, clock, logger, tls: this.tls });
+    let onCaller: (caller: JoinCaller) => void = () => {};
+    const caller = new Promise<JoinCaller>((resolve) => (onCaller = resolve));
+    server.handleUnsigned(greet, async (peer) => {
+      if (peer.clusterId !== '') onCaller(peer);
+      return this.admission.greet();
+    });
+    await server.listen({ port: config.serverPort });
+    const over = new AbortController();
+    try {
+      return await Promise.race([caller, sleep(waitMs, undefined, { signal: over.signal })]);
+    } finally {
+      over.abort();
+      await server.close();
+    }
+  }
+
+  /** Registers the handlers and starts listening. */
+  async open(services: RpcServices): Promise<void> {
+    const { config } = this.#options;
+    const { vnodes, mnodes, images, requireLeader } = services;
+    const server = this.#server;
+    const metadata = localLeaderSource(mnodes, requireLeader);
+    const leader = metadata.current;
+    serveVnodes(server, vnodes);
+    serve(server, commandCalls, services.commands);
+    serve(server, imageCalls, images);
+    serve(server, operationCalls, services.operations);
+    serveFallbacks(server, { vnodes, images, feed: feedOf(metadata) });
+    this.#stopChanges = serveMnode(server, metadata);
+    serveSqlClients(server, services.sql);
+    server.handle(status, (report, { caller }) =>
+      this.#status(services, leader(), report, caller.dialled),
+    );
+    server.handleUnsigned(greet, async (peer) => {
+      this.#warnOfForeign(peer);
+      return this.admission.greet();
+    });
+    server.handle(renewSecret, async (renewal) => this.admission.receiveRenewal(renewal));
+    server.handleUnsigned(entrust, (sealedSecret) => this.admission.receiveSecret(sealedSecret));
+    server.handleUnsigned(requestJoin, async (peer) => leader().onJoinRequest(peer));
+    server.handle(ping, () => this.admission.greet());
+    await server.listen({ port: config.serverPort });
+  }
+
+  /** Stops the server; the client stays usable. */
+  async close(): Promise<void> {
+    this.#stopChanges?.();
+    await this.#server.close();
+  }
+
+  /** Closes the client; pending calls fail. */
+  async closeClient(): Promise<void> {
+    await this.client.close();
+  }
+
+  /**
+   * Warns when another cluster greets this dnode: that cluster ran `create dnode` for it, but it
+   * will never join.
+   */
+  #warnOfForeign({ endPoint, clusterId }: JoinCaller): void {
+    const own = this.#options.clusterId();
+    if (clusterId === '' || own === '' || clusterId === own) return;
+    const [from, other] = [endPoint, clusterId].map((word) => word.replaceAll(/[^\w.:-]/g, '?'));
+    this.#log.warn(
+      'foreign',
+      `${from} of cluster ${other} contacted this dnode, which belongs to cluster ${own}: to join that cluster, stop this dnode, set firstEp to ${from}, and empty its dataDir`,
+    );
+  }
+
+  async #status(
+    services: RpcServices,
+    mnode: Mnode,
+    report: StatusReport,
+    dialled: string,
+  ): Promise<StatusResponse> {
+    if (dialled.toLowerCase() !== this.#endPoint.toLowerCase())
+      this.#log.warn(
+        `dialled ${report.endPoint}`,
+        `${report.endPoint} tried to connect to ${dialled} but reached ${this.#endPoint}: that name resolves to this host`,
+      );
+    const answer = await mnode.onStatus(report);
+    if (answer.kind === 'welcome') services.updateClusterMap(answer.dnodes, answer.mnodes);
+    return answer;
+  }
+}

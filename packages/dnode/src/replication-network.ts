@@ -1,0 +1,228 @@
+import {
+  ErrorCode,
+  TaosError,
+  errorMessageOf,
+  systemRandom,
+  type Clock,
+  type Config,
+  type Logger,
+  type VgId,
+} from '@tdnode/common';
+import type { DnodeAddress, VnodeService } from '@tdnode/contracts';
+import { MNODE_VGID } from '@tdnode/mnode';
+import type { PeerAddress, SendLane, Transport } from '@tdnode/sync';
+import type { EngineClient } from '@tdnode/vnode';
+import type { ClusterMap } from './cluster-map.ts';
+import type { ClusterRpc } from './cluster-rpc.ts';
+import type { IdentityFiles } from './identity.ts';
+import { KnownArbitrator } from './known-arbitrator.ts';
+import type { MnodeHost } from './mnode-host.ts';
+import { NO_VGROUP } from './write-frames.ts';
+import { WriteForwarder } from './write-forwarder.ts';
+
+/** The transport listens on serverPort plus this. */
+const TRANSPORT_OFFSET = 10;
+/** The arbitrator's peer id, which no dnode has. */
+const ARBITRATOR_ID = 0;
+/** Used if `arbitrator` in taos.cfg has no port. */
+const ARBITRATOR_PORT = 6042;
+/** Delay between attempts to open the port. */
+const RETRY_MS = 5_000;
+/** Interval at which a disconnected arbitrator is asked whether it needs the secret. */
+const OFFER_SECRET_MS = 1_000;
+
+/** Dependencies of `ReplicationNetwork`. */
+export interface ReplicationNetworkOptions {
+  readonly config: Config;
+  readonly engines: Pick<EngineClient, 'onSend' | 'receiveFrame' | 'peerLost' | 'vnodes'>;
+  readonly mnode: Pick<MnodeHost, 'receiveFrame' | 'peerLost'>;
+  readonly map: ClusterMap;
+  readonly rpc: Pick<ClusterRpc, 'admission' | 'secret' | 'tls'>;
+  /** Stores which arbitrator has received the secret. */
+  readonly files: IdentityFiles;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Called when a connected dnode has become unreachable. */
+  readonly onLost: (dnodeId: number) => void;
+  /** This dnode's identity; the id is 0 before it has joined. */
+  readonly identity: () => { readonly dnodeId: number; readonly clusterId: string };
+}
+
+/**
+ * The replication connections to the other dnodes, on serverPort + 10. Frames pass between the
+ * transport and the engines or the mnode as opaque bytes. The only dnode of a cluster opens no port
+ * and does not load the transport, unless taos.cfg names an arbitrator.
+ */
+export class ReplicationNetwork {
+  readonly #options: ReplicationNetworkOptions;
+  readonly #writes: WriteForwarder;
+  readonly #arbitrator: KnownArbitrator;
+  #transport: Transport | undefined;
+  #arbitratorSince = 0;
+  #isStarting = false;
+  #isClosed = false;
+  #retry: NodeJS.Timeout | undefined;
+  #offerTimer: NodeJS.Timeout | undefined;
+
+  constructor(options: ReplicationNetworkOptions) {
+    this.#options = options;
+    const { engines, map, clock, files, logger } = options;
+    this.#arbitrator = new KnownArbitrator(files, logger, clock);
+    this.#writes = new WriteForwarder({
+      vnodes: engines.vnodes,
+      clock,
+      send: (dnodeId, vgId, parts) => this.send(dnodeId, vgId, parts, 'live'),
+    });
+    engines.onSend(({ vgId, peer, bytes, lane }) => this.send(peer, vgId, [bytes], lane));
+    map.onChange(() => this.updatePeers());
+  }
+
+  /**
+   * Makes the set of peers match the cluster map, and starts the transport when it is first needed.
+   */
+  updatePeers(): void {
+    const { map, identity } = this.#options;
+    if (this.#isClosed || identity().dnodeId === 0) return;
+    if (this.#transport !== undefined) {
+      const { arbitrator } = this.#options.config;
+      const peers = map.dnodes.map(peerOf);
+      this.#transport.setPeers(arbitrator === '' ? peers : [...peers, arbitratorOf(arbitrator)]);
+    } else if (!(map.isAlone && this.#options.config.arbitrator === '') && !this.#isStarting) {
+      void this.#start();
+    }
+  }
+
+  /** Returns false only if the dnode is known to be unreachable at this moment. */
+  mayAnswer(dnodeId: number): boolean {
+    return this.#transport?.isUp(dnodeId) ?? true;
+  }
+
+  /** When the arbitrator connected, in epoch ms; undefined while it is disconnected. */
+  get arbitratorSince(): number | undefined {
+    return this.#transport?.isUp(ARBITRATOR_ID) === true ? this.#arbitratorSince : undefined;
+  }
+
+  /** Throws if the cluster has other dnodes and the replication port is not open. */
+  requireOpen(): void {
+    const { map, config } = this.#options;
+    if (map.isAlone || this.#transport !== undefined) return;
+    throw new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, {
+      detail: `port ${config.serverPort + TRANSPORT_OFFSET} (replication) is not open`,
+    });
+  }
+
+  /** Returns a writer for the vnodes of a dnode, or undefined while it is disconnected. */
+  writesTo(dnodeId: number): Pick<VnodeService, 'write'> | undefined {
+    if (this.#transport?.isUp(dnodeId) !== true) return undefined;
+    return { write: (vgId, kind, payload) => this.#writes.write(dnodeId, vgId, kind, payload) };
+  }
+
+  /**
+   * Sends a frame without a delivery guarantee. Returns false if the transport did not accept it.
+   */
+  send(dnodeId: number, vgId: number, parts: readonly Uint8Array[], lane: SendLane): boolean {
+    return this.#transport?.send(dnodeId, vgId, parts, lane) === true;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    clearTimeout(this.#retry);
+    clearInterval(this.#offerTimer);
+    await this.#writes.close();
+    await this.#transport?.close();
+  }
+
+  async #start(): Promise<void> {
+    const { config, logger } = this.#options;
+    const port = config.serverPort + TRANSPORT_OFFSET;
+    this.#isStarting = true;
+    try {
+      const transport = await this.#open(port);
+      if (this.#isClosed) return await transport.close();
+      this.#transport = transport;
+      logger.info('SYN', `replication server listening on port ${port}`);
+      if (config.arbitrator !== '')
+        this.#offerTimer = setInterval(() => void this.#offerSecret(transport), OFFER_SECRET_MS);
+      this.updatePeers();
+    } catch (error) {
+      const isTaken = (error as { readonly code?: unknown }).code === 'EADDRINUSE';
+      const what = isTaken ? 'is in use by another program' : `cannot be opened: ${String(error)}`;
+      const again = `retrying every ${RETRY_MS / 1000} s`;
+      logger.error('SYN', `port ${port} (replication) ${what}; ${again}`);
+      this.#retry = setTimeout(() => this.updatePeers(), RETRY_MS);
+    } finally {
+      this.#isStarting = false;
+    }
+  }
+
+  /** Sends the secret to a new arbitrator, which refuses all connections until it has one. */
+  async #offerSecret(transport: Transport): Promise<void> {
+    const { rpc, config, logger } = this.#options;
+    const { host, port } = arbitratorOf(config.arbitrator);
+    const address = `${host}:${port}`;
+    if (transport.isUp(ARBITRATOR_ID)) {
+      this.#arbitrator.markVerified(address);
+      return;
+    }
+    if (!this.#arbitrator.maySendSecret(address)) return;
+    try {
+      await rpc.admission.entrustArbitrator(address);
+    } catch (error) {
+      logger.debug(
+        'SYN',
+        () => `the arbitrator did not accept the secret: ${errorMessageOf(error)}`,
+      );
+    }
+  }
+
+  async #open(port: number): Promise<Transport> {
+    const { config, rpc, engines, mnode, clock, logger, identity } = this.#options;
+    const sync = await import('@tdnode/sync');
+    const { dnodeId, clusterId } = identity();
+    const transport = new sync.Transport({
+      self: { dnodeId, endPoint: `${config.fqdn}:${config.serverPort}` },
+      listen: { port },
+      keys: rpc.secret.transport,
+      clusterId,
+      clock,
+      random: systemRandom,
+      logger,
+      tls: rpc.tls,
+      timing: sync.transportTiming(config.electionTimeout),
+    });
+    transport.onFrame((from, vgId, bytes) => {
+      if (vgId === NO_VGROUP) this.#writes.receive(from, bytes);
+      else if (vgId === MNODE_VGID) mnode.receiveFrame(bytes);
+      else engines.receiveFrame(vgId as VgId, bytes);
+    });
+    transport.onPeer((event) => {
+      const { kind, dnodeId } = event;
+      if (kind === 'up' && dnodeId === ARBITRATOR_ID) this.#arbitratorSince = clock.now();
+      if (kind !== 'down') return;
+      this.#writes.peerLost(dnodeId);
+      mnode.peerLost(dnodeId);
+      engines.peerLost(dnodeId);
+      setImmediate(() => {
+        if (!transport.isUp(dnodeId)) this.#options.onLost(dnodeId); // not just a reconnect
+      });
+    });
+    await transport.start();
+    return transport;
+  }
+}
+
+function peerOf({ dnodeId, endPoint }: DnodeAddress): PeerAddress {
+  const { host, port } = split(endPoint);
+  return { dnodeId, host, port: port + TRANSPORT_OFFSET };
+}
+
+/** `tarbitrator` listens on the configured port itself, without the offset, and never dials. */
+function arbitratorOf(endPoint: string): PeerAddress {
+  return { dnodeId: ARBITRATOR_ID, ...split(endPoint), neverDials: true };
+}
+
+function split(endPoint: string): { readonly host: string; readonly port: number } {
+  const colon = endPoint.lastIndexOf(':');
+  if (colon < 0) return { host: endPoint, port: ARBITRATOR_PORT };
+  return { host: endPoint.slice(0, colon), port: Number(endPoint.slice(colon + 1)) };
+}

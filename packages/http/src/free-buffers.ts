@@ -1,0 +1,30 @@
+/**
+ * Frees large dead buffers immediately. Left to the garbage collector, request bodies cause several
+ * full collections per second.
+ */
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
+
+/** Smaller buffers are not worth the cost of the call. */
+const MIN_BYTES = 4096;
+
+/** A closed port: buffers transferred to it are freed. */
+const nowhere = closedPort();
+
+function closedPort(): MessagePort {
+  const { port1, port2 } = new MessageChannel();
+  port1.close();
+  port2.close();
+  return port1;
+}
+
+/**
+ * Frees, and thereby detaches, each large buffer that spans its whole `ArrayBuffer`. Other buffers
+ * are left alone.
+ */
+export function freeBuffers(buffers: readonly Uint8Array[]): void {
+  const own: ArrayBuffer[] = [];
+  for (const { buffer, length } of buffers)
+    if (length >= MIN_BYTES && buffer.byteLength === length && buffer instanceof ArrayBuffer)
+      own.push(buffer);
+  if (own.length > 0) nowhere.postMessage(undefined, own);
+}

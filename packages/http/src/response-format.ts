@@ -1,0 +1,29 @@
+/** Selects the JSON response format of a REST request. */
+import type { IncomingMessage } from 'node:http';
+
+/** The response format of TDengine 2.1.2 or of TDengine 3. */
+export type ResponseFormat = 2 | 3;
+
+/** The value of `restfulDialect`. */
+export type ResponseFormatChoice = 'auto' | '2' | '3';
+
+/**
+ * Returns the response format for a request. With `auto`, it is 3 for recognized TDengine 3
+ * clients.
+ *
+ * Most of their drivers put `req_id` in the URL. JDBC-RESTful does not, yet it needs format 3: it
+ * reads types by name, and yields NULL for numeric type codes. Its requests differ from the 2.x
+ * driver's only by a space in `Accept-Encoding`, because the older driver leaves that header to
+ * Apache HttpClient, which writes `gzip,deflate`.
+ */
+export function responseFormatOf(
+  { headers, url = '' }: Pick<IncomingMessage, 'headers' | 'url'>,
+  choice: ResponseFormatChoice = 'auto',
+): ResponseFormat {
+  if (choice !== 'auto') return choice === '3' ? 3 : 2;
+  if (url.includes('req_id=')) return 3;
+  const isDriver =
+    headers['accept-encoding'] === 'gzip, deflate' &&
+    headers['user-agent']?.startsWith('Apache-HttpClient/') === true;
+  return isDriver ? 3 : 2;
+}

@@ -1,0 +1,114 @@
+import { ErrorCode, TaosError, requireAccess, type TagValue } from '@tdnode/common';
+import type { Session, TableMeta, TaggedSupertable } from '@tdnode/contracts';
+import { noSuchTable, requireDb, requireUser, type Context } from '../context.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import { addChildren, missingOf, namesOf, type NewChild } from './child-tables.ts';
+import { checkTableName, requireTable, awaitDelivery } from './tables.ts';
+
+/** A request for child tables of one supertable. */
+export interface ChildTableRequest {
+  readonly db: string;
+  readonly supertable: TaggedSupertable;
+  readonly tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[];
+  readonly session: Session;
+  /** See `MnodeService.ensureChildTables`. */
+  readonly rowsFollow: boolean;
+}
+
+interface Call {
+  readonly wanted: ChildTableRequest;
+  readonly resolve: (tables: Promise<TableMeta[]>) => void;
+}
+
+/**
+ * Creates the child tables that writes need. Requests that arrive before the next microtask share
+ * one WAL record and one message per vgroup. This matters for Prometheus, whose first request has
+ * hundreds of metrics and makes one call for each.
+ */
+export class ChildTableBatcher {
+  readonly #context: Context;
+  #calls: Call[] = [];
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /**
+   * Returns the tables, creating those that are missing. Throws what `create table` would, or the
+   * reason why a vgroup cannot take their rows.
+   */
+  ensure(wanted: ChildTableRequest): Promise<TableMeta[]> {
+    return new Promise((resolve) => {
+      if (this.#calls.push({ wanted, resolve }) === 1) queueMicrotask(() => void this.#run());
+    });
+  }
+
+  async #run(): Promise<void> {
+    const calls = this.#calls;
+    this.#calls = [];
+    if (calls.length > 1) await this.#createBatch(calls);
+    for (const { wanted, resolve } of calls) resolve(this.#ensureOne(wanted));
+  }
+
+  /**
+   * Creates the missing tables of all calls together. Errors are ignored here: each call then
+   * retries alone and gets its own error.
+   */
+  async #createBatch(calls: readonly Call[]): Promise<void> {
+    const byDb = new Map<DbState, NewChild[]>();
+    for (const { wanted } of calls) {
+      try {
+        const { db, children } = this.#childrenOf(wanted);
+        const all = byDb.get(db);
+        if (all === undefined) byDb.set(db, children);
+        else for (const child of children) all.push(child);
+      } catch {
+        // `#ensureOne` reports the error to the caller.
+      }
+    }
+    await Promise.allSettled(
+      Array.from(byDb, async ([db, children]) => {
+        const missing = missingOf(db, children);
+        if (missing.length > 0) await addChildren(this.#context, db, missing);
+      }),
+    );
+  }
+
+  async #ensureOne(wanted: ChildTableRequest): Promise<TableMeta[]> {
+    const context = this.#context;
+    const { db, children } = this.#childrenOf(wanted);
+    const missing = missingOf(db, children);
+    const [reason] =
+      missing.length === 0
+        ? await awaitDelivery(context, db, namesOf(children))
+        : await addChildren(context, db, missing, wanted.rowsFollow);
+    // A vgroup that has not received its new table cannot take the rows that follow.
+    if (reason !== undefined) throw reason;
+    if (missing.length > 0) context.sdb.requireLeader(); // If leadership was lost, the new leader delivers the change.
+    return wanted.tables.map(({ name }) => requireTable(db, name));
+  }
+
+  #childrenOf({ db: dbName, supertable: known, tables, session }: ChildTableRequest): {
+    readonly db: DbState;
+    readonly children: NewChild[];
+  } {
+    const context = this.#context;
+    context.sdb.requireLeader();
+    requireAccess(requireUser(context, session.user), [{ db: dbName, right: 'write' }]);
+    const db = requireDb(context, dbName, session);
+    const supertable = db.supertables.get(known.name);
+    if (supertable === undefined) throw noSuchTable(known.name);
+    if (supertable.uid !== known.uid)
+      throw new TaosError(ErrorCode.TDB_INVALID_TABLE_ID, undefined, {
+        detail: `supertable ${known.name} was dropped and created again`,
+      });
+    for (const { name } of tables) checkTableName(name);
+    // As if the table had been created just before the tags changed: a dropped tag's value is gone, an added tag is NULL.
+    const { schema } = supertable;
+    const places = schema.tags.map(({ colId }) => known.tagIds.indexOf(colId));
+    const children = tables.map(({ name, tags }) => {
+      return { name, supertable, schema, tags: places.map((at) => tags[at] ?? null) };
+    });
+    return { db, children };
+  }
+}

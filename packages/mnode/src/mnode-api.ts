@@ -1,0 +1,145 @@
+/** The public API of the mnode. DESIGN.md describes when the dnode makes each call. */
+import type { Clock, FileSystem, Logger } from '@tdnode/common';
+import type {
+  DnodeCommands,
+  DnodeOperations,
+  ImageService,
+  JoinResponse,
+  MemberChange,
+  MnodeService,
+  StatusResponse,
+  StatusReport,
+  JoinCaller,
+  StreamDefinition,
+  VnodeReport,
+  VnodeService,
+} from '@tdnode/contracts';
+import type { VerifiedCredentials } from '@tdnode/rpc';
+import type { AlertStore } from './alerts/alert-store.ts';
+import type { DnodeInfo } from './cluster/cluster-context.ts';
+import type { SecretCourier } from './cluster/admission.ts';
+import type { Ping } from './cluster/prober.ts';
+import type { StreamRuns } from './cluster/stream-runs.ts';
+import type { MnodeConfig } from './config.ts';
+import type { BackupAge, OpenJobs } from './job-service.ts';
+import type { EarlyCheckpoint } from './sdb/early-checkpoint.ts';
+import type { MnodeReplication } from './sdb/replication.ts';
+
+/** The dependencies and settings of an mnode. */
+export interface MnodeOptions {
+  readonly fs: FileSystem;
+  /** The mnode's own folder, `dataDir/mnode`. */
+  readonly dir: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Access to the vnodes, which must already be open. */
+  readonly vnodes: VnodeService;
+  readonly config: MnodeConfig;
+  readonly dnode: DnodeInfo;
+  /** What `show variables` prints. */
+  readonly variables: () => readonly (readonly [name: string, value: string])[];
+  /** How each dnode is reached, this one included. */
+  readonly commands: (dnodeId: number) => DnodeCommands;
+  readonly images: (dnodeId: number) => ImageService;
+  readonly openJobs: OpenJobs;
+  /** Since when (ms) the configured `tarbitrator` has been connected, or undefined if it is not. */
+  readonly arbitratorSince?: () => number | undefined;
+  /**
+   * How `show connections`, `show queries`, `kill` and `alter dnode` reach dnodes. If omitted, the
+   * lists are empty.
+   */
+  readonly operations?: (dnodeId: number) => DnodeOperations;
+  /** Whether replication has a connection to a dnode. Defaults to always true. */
+  readonly isConnected?: (dnodeId: number) => boolean;
+  /** Asks the endpoint of a silent dnode for its identity. If omitted, dnodes are not probed. */
+  readonly ping?: Ping;
+  /**
+   * Delivers the cluster secret to a newly created dnode. If omitted, only dnodes that have the
+   * secret can join.
+   */
+  readonly courier?: SecretCourier;
+  /** The progress that `show streams` prints. If omitted, queries appear as never run. */
+  readonly streamRuns?: StreamRuns;
+  /**
+   * The dnode's cache of verified credentials, shared by all mnodes that it uses. Defaults to a
+   * private cache.
+   */
+  readonly verified?: VerifiedCredentials;
+  /** The checkpoint, if it has already been read. */
+  readonly early?: EarlyCheckpoint | undefined;
+  /** The transport between mnodes. If omitted, this mnode is permanently the only one. */
+  readonly replication?: MnodeReplication;
+}
+
+/** The metadata service, plus the calls with which its dnode drives it. */
+export interface Mnode extends MnodeService {
+  readonly clusterId: string;
+  /**
+   * Returns the dnodes of a vgroup's replicas, the likely leader first, or undefined for an unknown
+   * vgroup.
+   */
+  replicasOf(vgId: number): readonly number[] | undefined;
+  /**
+   * Whether the vgroup's database keeps the first of several rows with the same timestamp
+   * (`update 0`).
+   */
+  keepsFirst(vgId: number): boolean;
+  /**
+   * Whether this mnode is the leader. Only the leader serves; the others throw RedirectError, or
+   * 828 while there is no leader.
+   */
+  readonly isLeader: boolean;
+  /** Set when this mnode's disk has failed. It must then be closed and reopened. */
+  readonly failure: unknown;
+  /**
+   * Set along with `failure` when the other mnodes have continued without this replica. It must not
+   * be reopened.
+   */
+  readonly isSuperseded: boolean;
+  /**
+   * Returns the continuous queries that this dnode runs. Leader only: other dnodes get theirs in
+   * status responses.
+   */
+  streams(): readonly StreamDefinition[];
+  /** The alert rules and their state; undefined unless this mnode is the leader. Each leadership has its own. */
+  readonly alerts: AlertStore | undefined;
+  /** How old the backups of this cluster are; empty unless this mnode is the leader. */
+  backupAges(): readonly BackupAge[];
+  /** Throws RedirectError or 828 unless this mnode is the leader. */
+  requireLeader(): void;
+  /** Handles a frame from another mnode, and may keep a reference to it. Never throws. */
+  receiveFrame(frame: Uint8Array<ArrayBuffer>): void;
+  /** Call every `MNODE_TICK_MS`. Never throws or blocks. */
+  tickReplica(): void;
+  /** Called when the connection to another dnode's mnode breaks. */
+  peerLost(dnodeId: number): void;
+  /**
+   * Called when the last connection to a dnode closes. Its mnode and vnodes count as offline until
+   * it reports again.
+   */
+  dnodeLost(dnodeId: number): void;
+  /** Returns this dnode's report for vgId 1. */
+  report(): VnodeReport;
+  /** `DnodeCommands.changeMembers` of vgId 1. */
+  changeMembers(change: MemberChange): Promise<void>;
+  /**
+   * Transfers leadership to another mnode before a planned shutdown. Resolves when that has
+   * happened or is not possible.
+   */
+  handOver(): Promise<void>;
+  /** Handles a dnode's status report. Leader only. */
+  onStatus(report: StatusReport): Promise<StatusResponse>;
+  /** Handles a join request from a dnode that lacks the cluster secret. Leader only. */
+  onJoinRequest(request: JoinCaller): JoinResponse;
+  /**
+   * Advances moves, drops, mnode membership and leader balancing. Call about every 100 ms; it has
+   * no effect unless this mnode is the leader. Never rejects, and overlapping calls start no second
+   * pass.
+   */
+  tick(): Promise<void>;
+  /**
+   * Waits for running deliveries, writes a checkpoint if this is the only mnode, and closes the
+   * WAL.
+   */
+  close(): Promise<void>;
+}

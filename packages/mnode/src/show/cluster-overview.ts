@@ -1,0 +1,120 @@
+/**
+ * `show cluster dnodes` and `show cluster vnodes`, which add what TDengine 2.1.2's lists omit:
+ * load, sizes, replication lag and moves.
+ */
+import { dnodeOf, mayAccess } from '@tdnode/common';
+import type { AdminResult, Session, VnodeReport } from '@tdnode/contracts';
+import {
+  MNODE_VGID,
+  allVgroups,
+  holdersOf,
+  leaderOf,
+  mnodeRoleOf,
+  roleOf,
+  type VgroupPlace,
+} from '../cluster/view.ts';
+import { requireUser, stateOf, type Context } from '../context.ts';
+import { reasonOf, roleNames, statusOf } from './cluster.ts';
+import { bigint, float, int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
+
+const DAMAGE_CHARACTERS = 128;
+
+const dnodeColumns = [
+  smallint('id'),
+  text('end_point', 134),
+  text('status', 10),
+  text('reason', 24),
+  text('role', 5),
+  text('mnode', 12),
+  smallint('cores'),
+  float('cpu'),
+  float('memory'),
+  float('disk'),
+  time('create_time'),
+  text('mnode_damage', DAMAGE_CHARACTERS),
+];
+
+/** One row per dnode. `mnode` is the role of its mnode, or empty. Loads are percentages. */
+export function showClusterDnodes(context: Context): AdminResult {
+  const { dnodes, mnodes } = stateOf(context);
+  const rows = Array.from(dnodes.values(), (dnode): Cell[] => {
+    const { id, endPoint, role, created } = dnode;
+    const { cores, load, vnodes } = context.cluster.liveness.of(id);
+    const mnodeRole = id === context.dnode.id ? 'master' : mnodeRoleOf(context.cluster, id);
+    return [
+      id,
+      endPoint,
+      statusOf(context, dnode),
+      reasonOf(context, dnode),
+      roleNames[role],
+      mnodes.has(id) ? mnodeRole : '',
+      cores,
+      load.cpu,
+      load.memory,
+      load.disk,
+      created,
+      damageText(id === context.dnode.id ? context.sdb.report() : vnodes.get(MNODE_VGID)),
+    ];
+  });
+  return rowsResult(dnodeColumns, rows);
+}
+
+const vnodeColumns = [
+  int('vnode'),
+  smallint('dnode'),
+  text('db', 32),
+  text('status', 12),
+  int('tables'),
+  bigint('rows'),
+  bigint('bytes'),
+  bigint('version'),
+  bigint('lag'),
+  text('move', 4),
+  text('damage', DAMAGE_CHARACTERS),
+];
+
+/**
+ * One row per replica. `lag` is the number of versions behind the leader. `move` is `in` for a
+ * move's target and `out` for its source.
+ */
+export function showClusterVnodes(context: Context, session: Session): AdminResult {
+  const user = requireUser(context, session.user);
+  const seen = [...allVgroups(stateOf(context))].filter(({ db }) =>
+    mayAccess(user, { db: db.name, right: 'any' }),
+  );
+  const rows = seen.flatMap((place) =>
+    holdersOf(place.vgroup).map((dnodeId) => vnodeRow(context, place, dnodeId)),
+  );
+  return rowsResult(vnodeColumns, rows);
+}
+
+function vnodeRow({ cluster }: Context, { db, vgroup }: VgroupPlace, dnodeId: number): Cell[] {
+  const { vgId, tables, move } = vgroup;
+  const report = cluster.liveness.of(dnodeId).vnodes.get(vgId);
+  const leader = leaderOf(cluster, vgroup);
+  const newest = leader && cluster.liveness.of(leader.dnodeId).vnodes.get(vgId)?.version;
+  const version = report?.version ?? 0;
+  const isMember = leader?.members.voters.some((id) => dnodeOf(id) === dnodeId) === true;
+  const isComing = move?.target === dnodeId && !isMember;
+  return [
+    vgId,
+    dnodeId,
+    db.name,
+    roleOf(cluster, vgroup, dnodeId),
+    tables,
+    report?.rows ?? 0,
+    report?.storage ?? 0,
+    version,
+    Math.max(0, (newest ?? version) - version),
+    isComing ? 'in' : move?.source === dnodeId ? 'out' : '',
+    damageText(report).slice(0, DAMAGE_CHARACTERS),
+  ];
+}
+
+function damageText(report: VnodeReport | undefined): string {
+  if (report?.damage !== undefined) return `out of service: ${report.damage}`;
+  if (report?.damaged === undefined) return '';
+  const { files, count, isBeyondRepair } = report.damaged;
+  const more = count > 1 ? ` and ${count - 1} more` : '';
+  return `${isBeyondRepair ? 'no sound copy' : 'repairing'}: ${files[0]}${more}`;
+}

@@ -1,0 +1,34 @@
+/** The base class of scan decorators. It forwards every call to the wrapped scan. */
+import type { BlockCursor, Scan, ScanSpec, ScanTable, TagTest } from '../scan.ts';
+
+export class ForwardingScan implements Scan {
+  protected readonly scan: Scan;
+
+  constructor(scan: Scan) {
+    this.scan = scan;
+  }
+
+  table(uid: number): ScanTable | undefined {
+    return this.scan.table(uid);
+  }
+
+  childTables(supertableUid: number, tests?: readonly TagTest[]): Iterable<ScanTable> {
+    return this.scan.childTables(supertableUid, tests);
+  }
+
+  childTableCount(supertableUid: number): number {
+    return this.scan.childTableCount(supertableUid);
+  }
+
+  open(table: ScanTable, spec: ScanSpec): BlockCursor {
+    return this.scan.open(table, spec);
+  }
+
+  countRows(table: ScanTable, from: number, to: number): number | undefined {
+    return this.scan.countRows(table, from, to);
+  }
+
+  lastRow(table: ScanTable, colIds: readonly number[]): ReturnType<Scan['lastRow']> {
+    return this.scan.lastRow(table, colIds);
+  }
+}

@@ -1,0 +1,47 @@
+import type { Statement } from '../ast/statement.ts';
+import type { ParseOptions } from '../parser/cursor.ts';
+import { parseStatement } from '../parser/statement.ts';
+import { SelectTemplate } from './select-template.ts';
+import { PlainLiterals } from './plain-literals.ts';
+
+/** Longer statements are not cached. */
+const MAX_SQL_LENGTH = 2048;
+/** The size of the direct-mapped cache, a power of two. On a collision the later select wins. */
+const SLOTS = 1024;
+
+/**
+ * The parse cache. Dashboards repeat a few queries with different times and names. A select that
+ * differs from a cached one only in plain literals of its where clause, or in the trailing digits
+ * of its table's name, reuses that tree with the new values substituted.
+ */
+export class ParseCache {
+  readonly #templates: (SelectTemplate | undefined)[] = Array.from({ length: SLOTS });
+  /** The hash last seen in each slot. A select is cached on its second occurrence. */
+  readonly #seen = new Int32Array(SLOTS);
+  readonly #literals = new PlainLiterals();
+
+  /**
+   * Like `parseStatement`, except that on a cache hit the spans refer to the text of the cached
+   * select. Both dialects share the cache, since only escapes are parsed differently and a text
+   * with escapes is never cached.
+   */
+  parse(text: string, options?: Pick<ParseOptions, 'dialect'>): Statement {
+    const literals = this.#literals;
+    if (text.length > MAX_SQL_LENGTH || !mayBeSelect(text) || !literals.find(text))
+      return parseStatement(text, options);
+    const { hash } = literals;
+    const slot = hash & (SLOTS - 1);
+    const tree = this.#templates[slot]?.instantiate(text, literals);
+    if (tree !== undefined) return tree;
+    const statement = parseStatement(text, options);
+    const template =
+      this.#seen[slot] === hash ? SelectTemplate.of(text, statement, literals) : undefined;
+    if (template !== undefined) this.#templates[slot] = template;
+    this.#seen[slot] = hash;
+    return statement;
+  }
+}
+
+function mayBeSelect(text: string): boolean {
+  return (text.charCodeAt(0) | 0x20) === 0x73;
+}

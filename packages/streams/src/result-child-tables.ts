@@ -1,0 +1,144 @@
+/**
+ * The child tables of a result supertable, one per source table: their names, and their tag values,
+ * which follow the source's.
+ */
+import { createHash } from 'node:crypto';
+import { encodeChanges, type TableMeta } from '@tdnode/contracts';
+import { convertTag } from '@tdnode/taosc';
+import { fingerprint, type TaggedTable } from './result-batch.ts';
+import type { ResultLayout } from './result-layout.ts';
+import { readTags, type Reader } from './stream-reads.ts';
+
+const NAME_BYTES_MAX = 192;
+
+/** Why the results of source tables were not stored, by the table's name. */
+export type TableFailures = Map<string, string>;
+
+/** The table for the results of one source table, with the tag values that it should have. */
+export interface Target<Source> extends TaggedTable {
+  readonly source: Source;
+  /** Undefined if it does not exist yet. */
+  readonly meta: TableMeta | undefined;
+}
+
+/** Caches the child tables' tag values, so that only changes are written. */
+export class ResultChildTables {
+  readonly #layout: ResultLayout;
+  readonly #reader: Reader;
+  /** Fingerprints by child table name. */
+  readonly #tags = new Map<string, string>();
+
+  static async open(
+    layout: ResultLayout,
+    reader: Reader,
+    signal: AbortSignal,
+  ): Promise<ResultChildTables> {
+    const childTables = new ResultChildTables(layout, reader);
+    const tags = layout.links.map(({ result }) => result);
+    for await (const tables of readTags(layout.meta, tags, reader, signal))
+      childTables.remember(tables);
+    return childTables;
+  }
+
+  private constructor(layout: ResultLayout, reader: Reader) {
+    this.#layout = layout;
+    this.#reader = reader;
+  }
+
+  get count(): number {
+    return this.#tags.size;
+  }
+
+  /** `hourly_d1` for the source table `d1`, or a hash if that is too long. */
+  nameOf(source: string): string {
+    const name = `${this.#layout.meta.name}_${source}`;
+    if (Buffer.byteLength(name) <= NAME_BYTES_MAX) return name;
+    return `t_${createHash('sha256').update(name).digest('hex')}`;
+  }
+
+  /** Records the current tag values of child tables. */
+  remember(childTables: readonly TaggedTable[]): void {
+    for (const { name, tags } of childTables) this.#tags.set(name, fingerprint(tags));
+  }
+
+  /**
+   * Looks up the child tables for these source tables and updates their tags. Unusable ones are
+   * added to `failures`.
+   */
+  async prepare<Source extends TaggedTable>(
+    sources: readonly Source[],
+    failures: TableFailures,
+  ): Promise<Target<Source>[]> {
+    if (sources.length === 0) return [];
+    const wanted = sources.map((source) => this.#childTableOf(source));
+    const metas = await this.#reader.environment.mnode.tables(
+      this.#layout.meta.db,
+      wanted.map(({ name }) => name),
+    );
+    const targets: Target<Source>[] = [];
+    for (const [i, source] of sources.entries()) {
+      const target = { ...wanted[i]!, source, meta: metas[i] };
+      const obstacle = this.#obstacleTo(target);
+      if (target.meta === undefined) this.#tags.delete(target.name);
+      if (obstacle === undefined) targets.push(target);
+      else failures.set(source.name, obstacle);
+    }
+    await this.#setTags(targets);
+    return targets;
+  }
+
+  /**
+   * Copies changed tag values to the existing child tables. Returns the error if one of them cannot
+   * take its values.
+   */
+  async copyTags(sources: readonly TaggedTable[]): Promise<string | undefined> {
+    const failures: TableFailures = new Map();
+    const changed = sources.filter((source) => {
+      const childTable = this.#childTableOf(source);
+      return this.#tags.has(childTable.name) && this.#differs(childTable);
+    });
+    await this.prepare(changed, failures);
+    const [reason] = failures.values();
+    return reason;
+  }
+
+  #childTableOf({ name, tags }: TaggedTable): TaggedTable {
+    return { name: this.nameOf(name), tags: this.#layout.tagPositions.map((at) => tags[at]!) };
+  }
+
+  #differs({ name, tags }: TaggedTable): boolean {
+    return this.#tags.get(name) !== fingerprint(tags);
+  }
+
+  #obstacleTo({ name, tags, meta }: Target<unknown>): string | undefined {
+    const { meta: supertable, links } = this.#layout;
+    if (meta !== undefined && meta.schemaUid !== supertable.uid)
+      return `table ${meta.db}.${name} exists and is not a subtable of ${supertable.name}`;
+    for (const [at, { result }] of links.entries()) {
+      const converted = convertTag(tags[at]!, result);
+      if ('reason' in converted) return `table ${supertable.db}.${name}: ${converted.reason}`;
+    }
+    return undefined;
+  }
+
+  async #setTags(targets: readonly Target<unknown>[]): Promise<void> {
+    const byVgroup = new Map<TableMeta['vgId'], Target<unknown>[]>();
+    for (const target of targets) {
+      if (target.meta === undefined || !this.#differs(target)) continue;
+      if (!byVgroup.has(target.meta.vgId)) byVgroup.set(target.meta.vgId, []);
+      byVgroup.get(target.meta.vgId)!.push(target);
+    }
+    for (const [vgId, changed] of byVgroup) {
+      const changes = changed.flatMap(({ meta, tags }) =>
+        this.#layout.links.map(({ result: { colId } }, at) => ({
+          kind: 'setTag' as const,
+          uid: meta!.uid,
+          colId,
+          value: tags[at]!,
+        })),
+      );
+      await this.#reader.environment.vnodes.write(vgId, 'change', encodeChanges(changes));
+      this.remember(changed);
+    }
+  }
+}

@@ -1,0 +1,367 @@
+import type { FileSystem, Logger, Random } from '@tdnode/common';
+import type { ReplicaId } from '../core/types.ts';
+import type { SnapshotMeta } from '../driver/replica-state.ts';
+import type { SnapshotSource, StagedFile, StateMachine } from '../driver/state-machine.ts';
+import type { Bandwidth } from './bandwidth.ts';
+import {
+  decodeSnapshotFrame,
+  encodeSnapshotFrame,
+  type FrameBody,
+  type SnapshotFrame,
+} from './frames.ts';
+import { Refill } from './refill.ts';
+import { RefillSupplier } from './refill-supplier.ts';
+import { FileSource, type SourceBody } from './source.ts';
+import { isSafeName } from './staging.ts';
+import { FileTarget } from './target.ts';
+
+export type { Bandwidth } from './bandwidth.ts';
+
+/**
+ * The log retained for a follower that is receiving a snapshot may grow to this size, however small
+ * the snapshot is.
+ */
+const KEPT_LOG_BYTES = 1024 * 1024 * 1024;
+
+/** Staged files are kept for this many ticks without an offer: ten minutes for vnodes. */
+const STAGED_TICKS = 6000;
+
+/** After a full disk, offers are ignored for this many ticks: ten seconds for vnodes. */
+const FULL_TICKS = 100;
+
+/**
+ * An offer that is postponed because of damaged files fails after this many ticks. The core then
+ * requests it again.
+ */
+const POSTPONED_TICKS = 60;
+
+/**
+ * An offer id includes the leader's term, so that the offers that a deposed leader keeps repeating
+ * can be ignored.
+ */
+const OFFERS_PER_TERM = 65_536;
+const termOf = (offerId: number): number => Math.floor(offerId / OFFERS_PER_TERM);
+
+/** The dependencies of a `SnapshotTransfer`. */
+export interface SnapshotTransferServices {
+  readonly vgId: number;
+  readonly id: ReplicaId;
+  readonly fs: FileSystem;
+  readonly logger: Logger;
+  readonly random: Random;
+  readonly machine: StateMachine;
+  readonly bandwidth?: Bandwidth;
+  readonly send: (to: ReplicaId, parts: readonly Uint8Array[], lane: 'bulk') => void;
+  readonly snapshotMetaAt: (version: number) => SnapshotMeta;
+  readonly term: () => number;
+  /** Whether this snapshot may replace the log. */
+  readonly wants: (snapshotMeta: SnapshotMeta) => boolean;
+  /** Installs the snapshot. It and its metadata are durable when this returns. */
+  readonly install: (
+    files: readonly StagedFile[],
+    snapshotMeta: SnapshotMeta,
+    time: number,
+  ) => void;
+  /** The latest write time in the log. */
+  readonly lastTime: () => number;
+  /** The other voters. */
+  readonly peers: () => readonly ReplicaId[];
+  readonly isLeader: () => boolean;
+  /**
+   * Reports that the follower has everything up to `version`, or (undefined) that the transfer
+   * failed.
+   */
+  readonly sent: (to: ReplicaId, version: number | undefined) => void;
+}
+
+/**
+ * Sends and receives the snapshots of one replica. A follower that is too far behind copies the
+ * leader's immutable files and then continues from the log. See "Snapshot files" in
+ * docs/protocol/sync.md.
+ *
+ * Any frame may be lost, duplicated or delayed. Requests are repeated until they get a response, an
+ * offer is identified by its sender and id, and a replica that does not need an offered snapshot
+ * responds with `done` immediately.
+ */
+export class SnapshotTransfer {
+  readonly #services: SnapshotTransferServices;
+  readonly #sources = new Map<ReplicaId, FileSource>();
+  /** Followers whose offer is waiting for a repair, with the ticks waited so far. */
+  readonly #postponed = new Map<ReplicaId, number>();
+  readonly #refill: Refill | undefined;
+  readonly #supplier: RefillSupplier | undefined;
+  #target: FileTarget | undefined;
+  #offers = 0;
+  /** Ticks since the last incoming transfer. */
+  #idleTicks = 0;
+  /** The remaining ticks for which offers are ignored. */
+  #fullTicks = 0;
+
+  constructor(services: SnapshotTransferServices) {
+    this.#services = services;
+    const { machine, snapshotMetaAt } = services;
+    if (machine.refill === undefined) return;
+    const send = (to: ReplicaId, body: FrameBody): void => this.#send(to, body);
+    this.#refill = new Refill({
+      ...services,
+      machine: machine.refill,
+      send,
+      awaitsSnapshot: (peer) => this.#postponed.has(peer),
+      onDiskFull: (from, error) => this.#logDiskFull(from, error),
+    });
+    this.#supplier = new RefillSupplier({
+      machine: machine.refill,
+      send,
+      // The receiver keeps its own log, so it uses only the version in the metadata.
+      serve: (to, offerId, files) =>
+        this.#serve(to, offerId, files, {
+          ...snapshotMetaAt(machine.filesVersion),
+          version: files.version,
+        }),
+      onCorrupt: (name) => machine.noteCorrupt?.(name),
+    });
+  }
+
+  /** Starts sending a snapshot to `to`, as soon as the files are fit to be sent. */
+  offer(to: ReplicaId): void {
+    this.#sources.get(to)?.close();
+    this.#sources.delete(to);
+    if (!this.#tryOffer(to)) this.#postponed.set(to, 0);
+  }
+
+  /**
+   * Corrupt files are never offered. Files with holes are, but only once no other replica can fill
+   * them: see `Refill.mayStillRecover`.
+   */
+  #tryOffer(to: ReplicaId): boolean {
+    const { machine, snapshotMetaAt } = this.#services;
+    const snapshot = this.#refill?.mayStillRecover === true ? undefined : machine.openSnapshot();
+    if (snapshot === undefined) return false;
+    this.#postponed.delete(to);
+    // The term keeps offer ids distinct from those before a restart.
+    const offerId = this.#services.term() * OFFERS_PER_TERM + (++this.#offers % OFFERS_PER_TERM);
+    this.#sources.set(to, this.#serve(to, offerId, snapshot, snapshotMetaAt(snapshot.version)));
+    return true;
+  }
+
+  #serve(
+    to: ReplicaId,
+    offerId: number,
+    snapshot: SnapshotSource,
+    snapshotMeta: SnapshotMeta,
+  ): FileSource {
+    const { bandwidth, lastTime } = this.#services;
+    const send = (body: SourceBody): void => this.#send(to, { ...body, offerId });
+    return new FileSource({
+      to,
+      offerId,
+      snapshot,
+      snapshotMeta,
+      time: lastTime(),
+      bandwidth,
+      send,
+    });
+  }
+
+  /**
+   * The first log version that followers will need after their snapshots, or Infinity. Once the
+   * log's size, `logBytes`, exceeds both the snapshot and `KEPT_LOG_BYTES`, it is not retained,
+   * because a new snapshot is cheaper.
+   */
+  keepLogFrom(logBytes: number): number {
+    let from = Infinity;
+    for (const { version, sizeBytes } of this.#sources.values())
+      if (logBytes <= Math.max(KEPT_LOG_BYTES, sizeBytes)) from = Math.min(from, version + 1);
+    return from;
+  }
+
+  /** Handles a frame of a snapshot transfer or refill. */
+  receive(bytes: Uint8Array): void {
+    const { vgId, id } = this.#services;
+    const frame = decodeSnapshotFrame(bytes, vgId);
+    if (frame === undefined || frame.to !== id) return;
+    if (frame.offerId < 0) this.#receiveForRefill(frame);
+    else this.#receiveForSnapshot(frame);
+  }
+
+  /** A refill begins only between replicas of one term, which rules out a copy from before a forced takeover. */
+  #receiveForRefill(frame: SnapshotFrame): void {
+    const isOpening = frame.kind === 'need' || frame.kind === 'offer';
+    if (isOpening && frame.term !== this.#services.term()) return;
+    if (frame.kind === 'need' || frame.kind === 'request' || frame.kind === 'done')
+      this.#supplier?.receive(frame);
+    else this.#refill?.receive(frame);
+  }
+
+  #receiveForSnapshot(frame: SnapshotFrame): void {
+    const { term } = this.#services;
+    switch (frame.kind) {
+      case 'need':
+      case 'busy':
+      case 'decline':
+      case 'behind':
+        return;
+      case 'offer':
+        if (termOf(frame.offerId) >= term()) this.#onOffer(frame);
+        return;
+      case 'request': {
+        const source = this.#sources.get(frame.from);
+        if (source?.offerId === frame.offerId) source.request(frame);
+        return;
+      }
+      case 'chunk':
+        if (this.#target?.from !== frame.from || this.#target.offerId !== frame.offerId) return;
+        this.#withStaging(frame.from, () => this.#target?.chunk(frame));
+        this.#installIfComplete();
+        return;
+      case 'done':
+        this.#onDone(frame);
+        return;
+    }
+  }
+
+  /** Advances the timers of all transfers by one tick. */
+  tick(): void {
+    for (const [to, source] of this.#sources) {
+      if (source.tick()) continue;
+      if (source.corrupt !== undefined) this.#services.machine.noteCorrupt?.(source.corrupt);
+      this.#finish(to, undefined);
+    }
+    this.#refill?.tick();
+    this.#supplier?.tick();
+    this.#tickPostponed();
+    this.#fullTicks = Math.max(0, this.#fullTicks - 1);
+    if (this.#target === undefined) this.#expireStaged();
+    else this.#tickTarget();
+  }
+
+  #tickPostponed(): void {
+    for (const [to, ticks] of this.#postponed) {
+      if (this.#services.isLeader() && ticks < POSTPONED_TICKS) {
+        if (!this.#tryOffer(to)) this.#postponed.set(to, ticks + 1);
+        continue;
+      }
+      this.#postponed.delete(to);
+      this.#finish(to, undefined);
+    }
+  }
+
+  #logDiskFull(from: ReplicaId, error: Error): void {
+    this.#services.logger.error('SYN', `files from replica ${from} do not fit: ${error.message}`);
+  }
+
+  #tickTarget(): void {
+    this.#withStaging(this.#target!.from, () => {
+      if (this.#target?.tick() === false) this.#stopReceiving();
+    });
+    this.#installIfComplete();
+  }
+
+  /**
+   * Removes staged files if no offer has resumed them for `STAGED_TICKS`. They use space, and their
+   * hard links keep deleted files alive.
+   */
+  #expireStaged(): void {
+    if (++this.#idleTicks !== STAGED_TICKS) return;
+    const { fs, machine } = this.#services;
+    if (fs.exists(machine.stagingFolder)) fs.removeFolder(machine.stagingFolder);
+  }
+
+  /** Stops all transfers. Staged files are kept. */
+  close(): void {
+    this.#stopSending();
+    this.#refill?.close();
+    this.#stopReceiving();
+  }
+
+  #stopSending(): void {
+    for (const source of this.#sources.values()) source.close();
+    this.#sources.clear();
+    this.#supplier?.close();
+  }
+
+  #onOffer(offer: Extract<SnapshotFrame, { kind: 'offer' }>): void {
+    const { wants, machine, fs, logger } = this.#services;
+    const { from, offerId, snapshotMeta, files } = offer;
+    if (!wants(snapshotMeta)) {
+      this.#send(from, { kind: 'done', offerId, version: snapshotMeta.version });
+      return;
+    }
+    if (this.#fullTicks > 0) return;
+    if (this.#target?.from === from && this.#target.offerId === offerId) return;
+    const unsafe = files.find(({ name }) => !isSafeName(name));
+    if (unsafe !== undefined) {
+      logger.warn('SYN', `replica ${from} offers a file with an unusable name: ${unsafe.name}`);
+      return;
+    }
+    this.#stopReceiving();
+    this.#withStaging(from, () => {
+      const place = {
+        fs,
+        folder: machine.stagingFolder,
+        kept: machine.keptFiles?.() ?? [],
+        onCorrupt: (name: string) =>
+          logger.error('SYN', `${name} is damaged here: it is copied from replica ${from}`),
+      };
+      this.#target = new FileTarget(place, offer, (file, offset, length) =>
+        this.#send(from, { kind: 'request', offerId, file, offset, length }),
+      );
+    });
+    this.#installIfComplete();
+  }
+
+  /**
+   * Runs `work`, which writes to the staging folder. A full disk ends the transfer, not the
+   * replica, and a later offer retries.
+   */
+  #withStaging(from: ReplicaId, work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      if (!(error instanceof Error) || !('code' in error) || error.code !== 'ENOSPC') throw error;
+      this.#logDiskFull(from, error);
+      this.#fullTicks = FULL_TICKS;
+      this.#stopReceiving();
+    }
+  }
+
+  #installIfComplete(): void {
+    const target = this.#target;
+    const staging = target?.complete;
+    if (target === undefined || staging === undefined) return;
+    this.#target = undefined;
+    // The log may have caught up meanwhile. The staged files then stay for a while, in case they
+    // are needed after all.
+    if (this.#services.wants(target.snapshotMeta)) {
+      // Files that are being sent are pinned by name, and the snapshot has other files of these names.
+      this.#stopSending();
+      this.#services.install(staging.staged(), target.snapshotMeta, target.time);
+      staging.remove();
+    }
+    const { from, offerId, snapshotMeta } = target;
+    this.#send(from, { kind: 'done', offerId, version: snapshotMeta.version });
+  }
+
+  #onDone({ from, offerId, version }: Extract<SnapshotFrame, { kind: 'done' }>): void {
+    const source = this.#sources.get(from);
+    if (source?.offerId === offerId && version >= source.version) this.#finish(from, version);
+  }
+
+  #finish(to: ReplicaId, version: number | undefined): void {
+    this.#sources.get(to)?.close();
+    this.#sources.delete(to);
+    this.#services.sent(to, version);
+  }
+
+  #stopReceiving(): void {
+    this.#target?.close();
+    this.#target = undefined;
+    this.#idleTicks = 0;
+  }
+
+  #send(to: ReplicaId, body: FrameBody): void {
+    const { vgId, id, term, send } = this.#services;
+    const frame = { ...body, from: id, to, term: term() } as SnapshotFrame;
+    send(to, [encodeSnapshotFrame(vgId, frame)], 'bulk');
+  }
+}

@@ -1,0 +1,171 @@
+/**
+ * Small results are merged on the calling thread and large ones on a merge thread, with the same
+ * rows and no leaks.
+ */
+import {
+  ErrorCode,
+  SharedPool,
+  SqlType,
+  TaosError,
+  encodeBatch,
+  f64Vector,
+  silentLogger,
+  timeZone,
+  vectorValue,
+  type Batch,
+} from '@tdnode/common';
+import { planSelect, type PlanEnvironment, type PlanHost } from '@tdnode/query';
+import { parseStatement, type SelectStatement } from '@tdnode/sql';
+import { until } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+import type { MergePort } from './merge-port.ts';
+import { MergeService } from './merge-service.ts';
+import { MergeThreads } from './merge-threads.ts';
+import { runMerge } from './run-merge.ts';
+import type { FromMerge } from './protocol.ts';
+
+const BATCH_ROWS = 4096;
+
+const schema = {
+  version: 1,
+  columns: [{ name: 'ts', type: SqlType.TIMESTAMP, bytes: 8, colId: 1 }],
+  tags: [{ name: 'a', type: SqlType.INT, bytes: 4, colId: 1 }],
+};
+
+/** Selects the distinct values of two vnodes, in order. */
+const plan = planSelect(
+  parseStatement('select distinct a from st') as SelectStatement,
+  {
+    table: () => ({ uid: 1, db: 'd', name: 'st', kind: 'stable', vgId: 0, schema }),
+    vgroups: () => [2, 3],
+    precision: 'ms',
+    timeZone: timeZone('UTC'),
+    dialect: 2,
+    memoryBudgetBytes: 1 << 30,
+  } as unknown as PlanEnvironment,
+);
+
+/** Runs merge services on this thread, copying messages as between threads. */
+class Ports {
+  started = 0;
+  ended = 0;
+  kill: (() => void) | undefined;
+
+  readonly start = (): MergePort => {
+    this.started++;
+    let receive: (message: FromMerge) => void = () => undefined;
+    const service = new MergeService({
+      post: (message) => queueMicrotask(() => receive(structuredClone(message))),
+      pause: () => new Promise((resolve) => setImmediate(resolve)),
+    });
+    return {
+      post: (message) => service.receive(structuredClone(message)),
+      listen: (listener) => (receive = listener),
+      onExit: (gone) => (this.kill = () => gone(new Error('killed'))),
+      terminate: () => void this.ended++,
+    };
+  };
+}
+
+class World {
+  readonly ports = new Ports();
+  readonly merges = new MergeThreads(silentLogger, SharedPool.ofSize(1 << 30), this.ports.start);
+  readonly abort = new AbortController();
+  open = 0;
+
+  /** Each vnode sends `batches` batches. The second repeats half of the first one's values. */
+  host(batches: number, onBatch?: (n: number) => void): PlanHost {
+    const stream = async function* (this: World, first: number): AsyncGenerator<Uint8Array> {
+      this.open++;
+      try {
+        for (let b = 0; b < batches; b++) {
+          onBatch?.(b);
+          const from = first + b * BATCH_ROWS;
+          const data = Float64Array.from({ length: BATCH_ROWS }, (_, i) => from + i);
+          yield encodeBatch({ rows: BATCH_ROWS, columns: [f64Vector(data)] });
+        }
+      } finally {
+        this.open--;
+      }
+    };
+    return {
+      open: ({ vgId }) => stream.call(this, vgId === 2 ? 0 : (batches * BATCH_ROWS) / 2),
+      pause: () => new Promise((resolve) => setImmediate(resolve)),
+    };
+  }
+
+  result(host: PlanHost): AsyncGenerator<Batch> {
+    const { merges, abort } = this;
+    const signal = AbortSignal.any([abort.signal]);
+    return runMerge(plan, host, { merges, user: 'root', signal, work: undefined });
+  }
+
+  async rows(host: PlanHost): Promise<number[]> {
+    const rows: number[] = [];
+    for await (const batch of this.result(host))
+      for (let i = 0; i < batch.rows; i++) rows.push(vectorValue(batch.columns[0]!, i) as number);
+    return rows;
+  }
+}
+
+test.each([
+  ['little', 4, 0],
+  ['much', 60, 1],
+])('%s', async (_name, batches, threads) => {
+  const world = new World();
+  const rows = await world.rows(world.host(batches));
+  expect(rows).toEqual(Array.from({ length: batches * 1.5 * BATCH_ROWS }, (_, i) => i));
+  expect(world.ports.started).toBe(threads);
+  await until(() => expect(world.open).toBe(0));
+  // The thread is reused, and `close` terminates it.
+  await world.rows(world.host(batches));
+  expect(world.ports.started).toBe(threads);
+  world.merges.close();
+  expect(world.ports.ended).toBe(threads);
+});
+
+test('a fragment that fails in mid-stream fails the query and closes the others', async () => {
+  const world = new World();
+  const host = world.host(60, (n) => {
+    if (n === 50) throw new TaosError(ErrorCode.VND_IS_DROPPING);
+  });
+  await expect(world.rows(host)).rejects.toMatchObject({ code: ErrorCode.VND_IS_DROPPING });
+  await until(() => expect(world.open).toBe(0));
+});
+
+test('killing a query terminates its thread at once', async () => {
+  const world = new World();
+  const host = world.host(1000, (n) => {
+    if (n === 100) world.abort.abort(new TaosError(ErrorCode.TSC_QUERY_CANCELLED));
+  });
+  await expect(world.rows(host)).rejects.toMatchObject({ code: ErrorCode.TSC_QUERY_CANCELLED });
+  expect(world.ports.ended).toBe(1);
+  await until(() => expect(world.open).toBe(0));
+});
+
+test('a thread that exits fails only its own query', async () => {
+  const world = new World();
+  const host = world.host(100, (n) => {
+    if (n === 90) world.ports.kill!();
+  });
+  await expect(world.rows(host)).rejects.toMatchObject({ code: ErrorCode.QRY_APP_ERROR });
+  await expect(world.rows(world.host(60))).resolves.toHaveLength(90 * BATCH_ROWS);
+  expect(world.ports.started).toBe(2);
+});
+
+test('an idle thread that exits is not reused', async () => {
+  const world = new World();
+  await world.rows(world.host(60));
+  world.ports.kill!();
+  await expect(world.rows(world.host(60))).resolves.toHaveLength(90 * BATCH_ROWS);
+  expect(world.ports.started).toBe(2);
+});
+
+test('clients that stop reading do not block other queries', async () => {
+  const world = new World();
+  const stalled = Array.from({ length: 10 }, () => world.result(world.host(20)));
+  for (const result of stalled) expect((await result.next()).done).toBe(false);
+  await expect(world.rows(world.host(20))).resolves.toHaveLength(30 * BATCH_ROWS);
+  for (const result of stalled) await result.return(undefined);
+  await until(() => expect(world.open).toBe(0));
+});

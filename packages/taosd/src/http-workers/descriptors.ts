@@ -1,0 +1,33 @@
+/**
+ * Duplicates a connection's file descriptor for another thread. Node cannot transfer a socket, and
+ * closes the descriptor with the socket object, so the other thread gets a duplicate that it alone
+ * owns (docs/decisions/0007-http-workers.md).
+ */
+import type { Socket } from 'node:net';
+
+/** The Linux `fcntl` command that duplicates a descriptor with close-on-exec set. */
+const F_DUPFD_CLOEXEC = 1030;
+
+/**
+ * Duplicates a socket's descriptor. Returns undefined if descriptors are exhausted or the socket is
+ * closed.
+ */
+export type CopyDescriptor = (socket: Socket) => number | undefined;
+
+/** Loads the FFI library and returns a function that duplicates descriptors with `fcntl`. */
+export async function descriptorCopier(): Promise<CopyDescriptor> {
+  const { default: koffi } = await import('koffi');
+  const fcntl = koffi.load(null).func('int fcntl(int fd, int command, ...)') as (
+    fd: number,
+    command: number,
+    type: 'int',
+    from: number,
+  ) => number;
+  return (socket) => {
+    const { _handle: handle } = socket as unknown as {
+      readonly _handle: { readonly fd: number } | null;
+    };
+    const copy = handle === null ? -1 : fcntl(handle.fd, F_DUPFD_CLOEXEC, 'int', 0);
+    return copy < 0 ? undefined : copy;
+  };
+}

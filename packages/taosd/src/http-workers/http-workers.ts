@@ -1,0 +1,334 @@
+import type { Socket } from 'node:net';
+import { Worker, type MessagePort } from 'node:worker_threads';
+import { relayLogEntry, errorMessageOf, threadEntry, type Config } from '@tdnode/common';
+import {
+  clientOf,
+  operationCalls,
+  serve,
+  serveVnodes,
+  type ResponseStream,
+  type Service,
+} from '@tdnode/contracts';
+import { serveMnode, type Dnode } from '@tdnode/dnode';
+import type { MetricsSource, ReadyProbe } from '@tdnode/http';
+import type { Monitor } from '@tdnode/monitor';
+import type { ProtocolCounts } from '@tdnode/protocols';
+import { ThreadCalls, type CertificateFiles, type ThreadMessage, type TlsPem } from '@tdnode/rpc';
+import type {
+  QueryResources,
+  QueryResourcesShare,
+  DatabaseChoice,
+  CurrentDatabases,
+} from '@tdnode/taosc';
+import type { MemoryGovernor } from '../memory-governor.ts';
+import type { WorkRegistry } from './work-registry.ts';
+import { mainCalls, workerCalls } from './calls.ts';
+import { ConnectionCounts } from './connections.ts';
+import { descriptorCopier, type CopyDescriptor } from './descriptors.ts';
+
+/** The services and settings that HTTP workers depend on. */
+export interface HttpWorkersOptions {
+  readonly config: Config;
+  /** The number of HTTP threads, including the main thread. */
+  readonly httpThreads: number;
+  readonly certificates: CertificateFiles;
+  readonly dnode: Dnode;
+  readonly monitor: Monitor;
+  readonly work: WorkRegistry;
+  readonly use: CurrentDatabases;
+  readonly queryResources: QueryResources;
+  readonly memory: MemoryGovernor;
+  readonly setVariable: (name: string, value: string | undefined) => void;
+  readonly isReady: ReadyProbe;
+  readonly metrics: () => MetricsSource;
+  /** Streams a user's console events. */
+  readonly follow: (user: string, signal: AbortSignal) => AsyncIterable<string>;
+}
+
+/** The `workerData` of an HTTP worker. */
+export interface HttpWorkerData {
+  readonly config: Config;
+  readonly index: number;
+  readonly httpThreads: number;
+  /**
+   * The certificate as validated by the main thread. The files may be in the middle of a renewal.
+   */
+  readonly pem: TlsPem | undefined;
+  readonly queryResources: QueryResourcesShare;
+  /** The buffer of the `MemoryLedger`. */
+  readonly ledger: SharedArrayBuffer;
+  readonly connections: SharedArrayBuffer;
+  /** One byte, which is 1 while this dnode is the only one in its cluster. */
+  readonly soleDnodeFlag: SharedArrayBuffer;
+  /** The feature level, read through `sharedLevel`. */
+  readonly featureLevel: SharedArrayBuffer;
+}
+
+/** A message from the main thread to a worker. */
+export type WorkerMessage =
+  | { readonly kind: 'parcels'; readonly parcels: readonly ThreadMessage[] }
+  | { readonly kind: 'certificate'; readonly pem: TlsPem }
+  /** Transfers ownership of a connection's descriptor to the worker. */
+  | { readonly kind: 'connection'; readonly descriptor: number }
+  /** A direct channel to engine thread `engine` of `engines`. */
+  | {
+      readonly kind: 'engine';
+      readonly engine: number;
+      readonly engines: number;
+      readonly port: MessagePort;
+    };
+
+interface WorkerHandle {
+  readonly worker: Worker;
+  readonly calls: Service<typeof workerCalls>;
+  /** Whether the worker accepts connections. */
+  isOpen: boolean;
+}
+
+/** Delay before a worker is restarted, to avoid a tight crash loop. */
+const RESTART_MS = 1000;
+/** How long a worker may take to drain at shutdown. */
+const CLOSE_MS = 15_000;
+
+/**
+ * Starts the workers. Returns undefined if only one HTTP thread is configured, or if the platform
+ * cannot hand connections to another thread.
+ */
+export async function startHttpWorkers(
+  options: HttpWorkersOptions,
+): Promise<HttpWorkers | undefined> {
+  if (options.httpThreads < 2) return undefined;
+  try {
+    return new HttpWorkers(options, await descriptorCopier());
+  } catch (error) {
+    options.monitor.logger.warn(
+      'HTP',
+      `one thread serves REST instead of ${options.httpThreads} (httpWorkers): ${errorMessageOf(error)}`,
+    );
+    return undefined;
+  }
+}
+
+/**
+ * The pool of HTTP workers (`httpWorkers`). Each worker has its own coordinator, and reads
+ * requests, parses them, merges results and writes responses in its own thread.
+ *
+ * The main thread accepts connections and assigns each to the thread that has the fewest. It also
+ * owns the dnode-wide state and forwards the workers' mnode and vnode calls as bytes. A worker that
+ * exits loses its connections and is replaced.
+ */
+export class HttpWorkers {
+  readonly #options: HttpWorkersOptions;
+  readonly #copy: CopyDescriptor;
+  readonly #connections: ConnectionCounts;
+  /** Keyed by thread index, starting at 1. */
+  readonly #workers = new Map<number, WorkerHandle>();
+  #counts = { points: 0, refusedPoints: 0, refusedSeries: 0, unstoredItems: 0, refusedLogins: 0 };
+  #isClosing = false;
+
+  /** Starts the threads. Each receives connections as soon as it is ready. */
+  constructor(options: HttpWorkersOptions, copy: CopyDescriptor) {
+    this.#options = options;
+    this.#copy = copy;
+    this.#connections = new ConnectionCounts(options.httpThreads);
+    options.use.share((choice) => this.#broadcastUse(choice, undefined));
+    const { tls } = options.certificates;
+    tls?.onChange(() => {
+      const message: WorkerMessage = { kind: 'certificate', pem: tls.pem };
+      for (const { worker } of this.#workers.values()) worker.postMessage(message);
+    });
+    for (let index = 1; index < options.httpThreads; index++) this.#start(index);
+  }
+
+  /** The workers' protocol counters and refused logins since startup. */
+  get counts(): ProtocolCounts & { readonly refusedLogins: number } {
+    return this.#counts;
+  }
+
+  /** Resolves once the workers' pending counts are included in `counts` and in the monitor. */
+  async collectCounts(): Promise<void> {
+    const httpThreads = Array.from(this.#workers.values()).filter(({ isOpen }) => isOpen);
+    // A worker that exits meanwhile has nothing left to report.
+    await Promise.all(httpThreads.map(({ calls }) => calls.reportNow().catch(() => undefined)));
+  }
+
+  /** The number of open connections per thread. */
+  get connections(): readonly number[] {
+    return Array.from({ length: this.#options.httpThreads }, (_, thread) =>
+      this.#connections.of(thread),
+    );
+  }
+
+  /**
+   * Assigns a new connection to the least loaded thread. Returns false if the main thread must
+   * serve it.
+   */
+  dispatch(socket: Socket): boolean {
+    const connections = this.#connections;
+    const open = Array.from(this.#workers.keys()).filter(
+      (index) => this.#workers.get(index)!.isOpen,
+    );
+    const index = connections.leastLoaded([0, ...open]);
+    const worker = this.#workers.get(index)?.worker;
+    const descriptor = worker === undefined ? undefined : this.#copy(socket);
+    if (descriptor === undefined) {
+      connections.increment(0);
+      socket.once('close', () => connections.decrement(0));
+      return false;
+    }
+    connections.increment(index);
+    const message: WorkerMessage = { kind: 'connection', descriptor };
+    worker!.postMessage(message);
+    socket.destroy(); // closes only this thread's descriptor; the duplicate keeps the connection open
+    return true;
+  }
+
+  /** Lets the workers finish their current requests, then terminates them. */
+  async close(): Promise<void> {
+    this.#isClosing = true;
+    await Promise.all(
+      Array.from(this.#workers.values(), async ({ worker, calls, isOpen }) => {
+        const late = new Promise<void>((resolve) => setTimeout(resolve, CLOSE_MS).unref());
+        if (isOpen) await Promise.race([calls.close().catch(() => undefined), late]);
+        await worker.terminate();
+      }),
+    );
+  }
+
+  #start(index: number): void {
+    const { config, httpThreads, queryResources, dnode } = this.#options;
+    const share = queryResources.newShare();
+    const connections = this.#connections.cells;
+    const { singleDnodeFlag: soleDnodeFlag } = dnode.directEngineAccess;
+    const ledger = this.#options.memory.ledger.buffer;
+    const pem = this.#options.certificates.tls?.pem;
+    const workerData: HttpWorkerData = {
+      config,
+      index,
+      httpThreads,
+      pem,
+      queryResources: share,
+      ledger,
+      connections,
+      soleDnodeFlag,
+      featureLevel: dnode.features.shared,
+    };
+    const worker = new Worker(threadEntry(new URL('./worker-thread.js', import.meta.url)), {
+      workerData,
+      execArgv: [],
+    });
+    const channel = new ThreadCalls({
+      post: (parcels, transfer) => {
+        const message: WorkerMessage = { kind: 'parcels', parcels };
+        worker.postMessage(message, transfer as ArrayBuffer[]);
+      },
+      soon: (task) => void setImmediate(task),
+    });
+    const handle: WorkerHandle = { worker, calls: clientOf(workerCalls, channel), isOpen: false };
+    this.#workers.set(index, handle);
+    worker.on('message', (parcels: readonly ThreadMessage[]) => channel.receive(parcels));
+    const stopServing = this.#serve(index, handle, channel);
+    const stopVisits = dnode.directEngineAccess.connect(index, (engine, engines, port) => {
+      const message: WorkerMessage = { kind: 'engine', engine, engines, port };
+      worker.postMessage(message, [port]);
+    });
+    const unregister = this.#options.work.add(clientOf(operationCalls, channel));
+    let cause: unknown;
+    worker.on('error', (error) => (cause = error));
+    worker.on('exit', () => {
+      this.#workers.delete(index);
+      this.#connections.reset(index);
+      queryResources.releaseShare(share);
+      stopServing();
+      stopVisits();
+      unregister();
+      channel.end('the HTTP worker has exited');
+      if (!this.#isClosing) this.#restart(index, cause);
+    });
+    for (const choice of this.#options.use.choices())
+      void applied(handle, handle.calls.use(choice));
+    handle.calls.open().then(
+      () => (handle.isOpen = true),
+      () => undefined, // the exit handler reports the failure
+    );
+  }
+
+  #restart(index: number, cause: unknown): void {
+    const why = cause === undefined ? 'no reason given' : errorMessageOf(cause);
+    this.#options.monitor.logger.error(
+      'HTP',
+      `HTTP worker ${index} exited, its clients must reconnect: ${why}`,
+    );
+    setTimeout(() => {
+      if (!this.#isClosing) this.#start(index);
+    }, RESTART_MS).unref();
+  }
+
+  /** Serves a worker's calls. The returned function stops forwarding mnode changes to it. */
+  #serve(index: number, handle: WorkerHandle, channel: ThreadCalls): () => void {
+    const { dnode, monitor, work, use, setVariable, isReady, metrics, follow } = this.#options;
+    serveVnodes(channel, dnode.vnodes);
+    serve(channel, operationCalls, work.operations(setVariable));
+    serve(channel, mainCalls, {
+      report: ({ statements, ...counts }) => {
+        monitor.meter.add(statements);
+        this.#count(counts);
+      },
+      slowStatement: (event) => monitor.noteSlow(event),
+      heldThread: (piece) => monitor.stalls.note(piece),
+      log: (entry) => relayLogEntry(monitor.logger, entry),
+      use: async (choice) => {
+        use.learn(choice);
+        await this.#broadcastUse(choice, index);
+      },
+      ready: () => isReady(),
+      metrics: ({ user }) => metrics()(user),
+      follow: ({ user }) => linesOf((signal) => follow(user, signal)),
+    });
+    return serveMnode(channel, {
+      current: () => dnode.mnode,
+      onChange: (listener) => dnode.mnode.onChange(listener),
+      push: (news) => dnode.mnode.trackDelivery(applied(handle, handle.calls.news(news))),
+    });
+  }
+
+  #count(counts: ProtocolCounts & { readonly refusedLogins: number }): void {
+    const before = this.#counts;
+    this.#counts = {
+      points: before.points + counts.points,
+      refusedPoints: before.refusedPoints + counts.refusedPoints,
+      refusedSeries: before.refusedSeries + counts.refusedSeries,
+      unstoredItems: before.unstoredItems + counts.unstoredItems,
+      refusedLogins: before.refusedLogins + counts.refusedLogins,
+    };
+  }
+
+  /**
+   * Sends a database selection to all workers except its origin. Resolves once those that have
+   * clients have applied it.
+   */
+  async #broadcastUse(choice: DatabaseChoice, origin: number | undefined): Promise<void> {
+    const others = [...this.#workers].filter(([index]) => index !== origin);
+    await Promise.all(others.map(([, handle]) => applied(handle, handle.calls.use(choice))));
+  }
+}
+
+/**
+ * Resolves when none of a worker's clients can see the state before a change: once it has applied the change, or has
+ * exited. A worker that is still starting has no clients.
+ */
+function applied({ isOpen }: WorkerHandle, change: Promise<void>): Promise<void> {
+  const settled = change.catch(() => undefined);
+  return isOpen ? settled : Promise.resolve();
+}
+
+/** Converts lines to a byte stream that stops when its reader cancels. */
+function linesOf(lines: (signal: AbortSignal) => AsyncIterable<string>): ResponseStream {
+  const controller = new AbortController();
+  return {
+    cancel: () => controller.abort(),
+    async *[Symbol.asyncIterator]() {
+      for await (const line of lines(controller.signal)) yield Buffer.from(line);
+    },
+  };
+}

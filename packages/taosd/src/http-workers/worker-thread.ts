@@ -1,0 +1,189 @@
+/**
+ * Entry point of an HTTP worker: a REST server without a listener of its own, and a coordinator
+ * that reaches the mnode and the vnodes through the main thread.
+ */
+import { Socket } from 'node:net';
+import { parentPort, workerData } from 'node:worker_threads';
+import { MnodeClient } from '@tdnode/client';
+import {
+  MemoryLedger,
+  assert,
+  collectWhenIdle,
+  collectWhenTight,
+  systemClock,
+  systemRandom,
+  threadLogger,
+} from '@tdnode/common';
+import { clientOf, operationCalls, serve, sharedLevel } from '@tdnode/contracts';
+import { RestServer } from '@tdnode/http';
+import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
+import { Protocols } from '@tdnode/protocols';
+import { ReloadableTls, ThreadCalls } from '@tdnode/rpc';
+import {
+  Audit,
+  Coordinator,
+  MergeThreads,
+  QueryResources,
+  RunningWork,
+  CurrentDatabases,
+} from '@tdnode/taosc';
+import { DirectEngineClient, toEnginePort, nodeScheduler } from '@tdnode/vnode';
+import { webSocketRoutes } from '@tdnode/websocket';
+import { consoleRoutes } from '../console.ts';
+import { capsOf } from '../memory-limit.ts';
+import { watchThreads } from '../monitoring.ts';
+import { coordinatorSettings, restSettings, subscribeSettings } from '../serving.ts';
+import { mainCalls, workerCalls } from './calls.ts';
+import { ConnectionCounts } from './connections.ts';
+import type { HttpWorkerData, WorkerMessage } from './http-workers.ts';
+import { workerVnodes } from './worker-vnodes.ts';
+
+/** Interval between reports of counters to the main thread. */
+const REPORT_MS = 250;
+/** How much of a statement is logged, in bytes or characters. */
+const MAX_LOGGED_SQL = 1024;
+
+const port = parentPort;
+assert(port !== null, 'this module runs in a worker thread');
+const {
+  config,
+  index,
+  httpThreads,
+  queryResources: share,
+  connections: cells,
+  soleDnodeFlag,
+} = workerData as HttpWorkerData;
+const { featureLevel } = workerData as HttpWorkerData;
+
+const channel = new ThreadCalls({
+  post: (parcels, transfer) => port.postMessage(parcels, transfer as ArrayBuffer[]),
+  soon: (task) => void setImmediate(task),
+});
+
+/** Calls do not fail for lack of a peer, because the main thread outlives this one. */
+const main = clientOf(mainCalls, channel);
+
+const logger = threadLogger(`http-${index}`, (entry) => void main.log(entry));
+
+/** Truncates a statement for the log. */
+function truncateSql<T extends string | Uint8Array>(sql: T): T {
+  return sql.slice(0, MAX_LOGGED_SQL) as T;
+}
+
+watchThreads(({ ms, by }) => void main.heldThread({ thread: 'door', ms, by: truncateSql(by) }));
+
+const clock = systemClock;
+const mnode = new MnodeClient({
+  client: channel,
+  mnodes: () => [''],
+  clock,
+  random: systemRandom,
+  searchMs: 0, // the main thread locates the leader
+});
+const engines = new DirectEngineClient(index, nodeScheduler, capsOf(config).writes);
+const vnodes = workerVnodes(channel, engines, soleDnodeFlag);
+const operations = clientOf(operationCalls, channel);
+const work = new RunningWork(clock, { first: index + 1, step: httpThreads });
+const use = new CurrentDatabases(clock);
+use.share((choice) => main.use(choice));
+const meter = new StatementMeter();
+const audit = new Audit(logger, clock);
+const merges = MergeThreads.over(QueryResources.shared(share), logger);
+
+const sql = new Coordinator({
+  ...coordinatorSettings(config, httpThreads, logger),
+  mnode,
+  vnodes,
+  featureLevel: sharedLevel(featureLevel),
+  merges,
+  work,
+  use,
+  audit,
+  setVariable: (name, value) => void operations.setVariable({ name, value }),
+  observer: (event) => {
+    meter.note(event);
+    if (event.elapsedMs >= SLOW_MS)
+      void main.slowStatement({ ...event, sql: truncateSql(event.sql) });
+  },
+});
+const protocols = new Protocols(sql, clock, logger);
+
+/** Streams a user's console events from the main thread. */
+async function* follow(user: string, signal: AbortSignal): AsyncGenerator<string> {
+  const lines = main.follow({ user });
+  signal.addEventListener('abort', () => lines.cancel());
+  for await (const line of lines) yield Buffer.from(line).toString();
+}
+
+const { pem } = workerData as HttpWorkerData;
+const tls = pem === undefined ? undefined : new ReloadableTls(pem);
+
+const rest = new RestServer({
+  ...restSettings(config, httpThreads, tls),
+  service: sql,
+  subscriptions: subscribeSettings(config, httpThreads, sql),
+  logger,
+  isReady: () => main.ready(),
+  metrics: (user) => main.metrics({ user }),
+  routes: [...protocols.routes, ...consoleRoutes({ isFull: false, follow })],
+  sockets: webSocketRoutes(sql, clock),
+});
+
+function receive(message: WorkerMessage): void {
+  if (message.kind === 'parcels') channel.receive(message.parcels);
+  else if (message.kind === 'connection') serveConnection(message.descriptor);
+  else if (message.kind === 'certificate') tls?.replace(message.pem);
+  else engines.connect(message.engine, message.engines, toEnginePort(message.port));
+}
+
+const connections = new ConnectionCounts(httpThreads, cells);
+
+/** Serves a connection that the main thread has already accepted and counted. */
+function serveConnection(descriptor: number): void {
+  const options = { fd: descriptor, readable: true, writable: true, allowHalfOpen: true };
+  const socket = new Socket(options);
+  socket.once('close', () => connections.decrement(index));
+  socket.setNoDelay(true);
+  rest.adopt(socket);
+}
+
+const countsNow = () => ({ ...protocols.counts, refusedLogins: audit.refusedLogins });
+let reported = countsNow();
+
+/** Sends the main thread the counter increments since the last report, if there are any. */
+function reportCounts(): void {
+  const now = countsNow();
+  const news = {
+    points: now.points - reported.points,
+    refusedPoints: now.refusedPoints - reported.refusedPoints,
+    refusedSeries: now.refusedSeries - reported.refusedSeries,
+    unstoredItems: now.unstoredItems - reported.unstoredItems,
+    refusedLogins: now.refusedLogins - reported.refusedLogins,
+  };
+  reported = now;
+  if (meter.totalOfAll() > 0 || Object.values(news).some((count) => count > 0))
+    void main.report({ ...news, statements: Array.from(meter.take()) });
+}
+setInterval(reportCounts, REPORT_MS).unref();
+
+serve(channel, operationCalls, {
+  work: () => work.list(),
+  kill: (target) => work.kill(target),
+  setVariable: () => {}, // the main thread owns the settings
+});
+serve(channel, workerCalls, {
+  use: (choice) => use.learn(choice),
+  news: (news) => mnode.applyChanges(news),
+  reportNow: reportCounts,
+  open: () => rest.open(),
+  close: async () => {
+    await rest.close();
+    await protocols.close();
+    merges.close();
+    reportCounts();
+  },
+});
+
+port.on('message', receive);
+collectWhenIdle();
+collectWhenTight(new MemoryLedger((workerData as HttpWorkerData).ledger));

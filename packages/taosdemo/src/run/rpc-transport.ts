@@ -1,0 +1,31 @@
+import { collectRows, type CollectedRows, type ClusterClient } from '@tdnode/client';
+import type { Transport } from './transport.ts';
+
+/** Sends statements over RPC to the dnodes' serverPorts. */
+export class RpcTransport implements Transport {
+  readonly #client: ClusterClient;
+
+  constructor(client: ClusterClient) {
+    this.#client = client;
+  }
+
+  async execute(sql: string | Uint8Array, dnodeIndex: number): Promise<number> {
+    const result = await this.#client.execute(sql, { dnodeIndex });
+    if (result.kind === 'affected') return result.rows;
+    await collectRows(result);
+    return 0;
+  }
+
+  async query(
+    sql: string,
+    { dnodeIndex, db }: { readonly dnodeIndex: number; readonly db?: string },
+  ): Promise<CollectedRows> {
+    return collectRows(
+      await this.#client.execute(sql, db === undefined ? { dnodeIndex } : { dnodeIndex, db }),
+    );
+  }
+
+  close(): Promise<void> {
+    return this.#client.close();
+  }
+}

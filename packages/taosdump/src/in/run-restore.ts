@@ -1,0 +1,89 @@
+/**
+ * A restore: schemas, child tables, rows, continuous queries and users. Every step is idempotent.
+ */
+import type { ClusterClient } from '@tdnode/client';
+import type { RestoreCommand } from '../arguments.ts';
+import { restoreStreams } from '../catalog/streams.ts';
+import { restoreUsers } from '../catalog/users.ts';
+import { DumpError } from '../dump-error.ts';
+import { Dump } from '../format/dump.ts';
+import type { Outcome, Output } from '../report/output.ts';
+import { Progress } from '../report/progress.ts';
+import { select, selectedTotals, type Selection } from '../selection.ts';
+import { SchemaScript } from '../target/schema-script.ts';
+import type { SchemaPlan } from './plan-restore.ts';
+import { requireFiles, restoreRows, type RowsRestore } from './restore-rows.ts';
+import { restoreSchema } from './restore-schema.ts';
+import { restoreTags } from './restore-tags.ts';
+import { RowTally } from './row-sender.ts';
+
+/** Restores the selection, resuming an interrupted restore if there is one. */
+export async function runRestore(
+  client: ClusterClient,
+  command: RestoreCommand,
+  output: Output,
+): Promise<Outcome> {
+  const { schemaOnly } = command;
+  const dump = new Dump(command.folder);
+  if (dump.manifest.scope.format === 'csv')
+    throw new DumpError(
+      `${command.folder} holds CSV files, which cannot be restored; dump without --csv`,
+    );
+  const selection = select(dump, command);
+  if (!schemaOnly) requireFiles(selection);
+  const script = new SchemaScript(selection);
+  const restore = { client, command, selection, output };
+  const plans = await restoreSchema({ client, selection, script, schemaOnly }, output.print);
+  await restoreChildren(plans, restore);
+  const { rows, expired, refused, refusals } = schemaOnly
+    ? new RowTally()
+    : await restoreRows(plans, restore);
+  for (const warning of dump.warnings) output.warn(warning);
+  if (expired > 0)
+    output.warn(
+      `skipped ${expired} row(s) older than keep; raise keep and restore again to get them`,
+    );
+  const problems = refused > 0 ? [`${refused} row(s) were refused`, ...refusals] : [];
+  problems.push(...(await restoreQueries(client, selection, output)));
+  if (command.databases === undefined && !selection.hasTableList && command.renames.length === 0)
+    problems.push(...(await restoreUsers(client, dump.folder)));
+  return { totals: { ...selectedTotals(selection), rows, expired, refused }, problems };
+}
+
+async function restoreChildren(
+  plans: readonly SchemaPlan[],
+  { client, command, selection, output }: RowsRestore,
+): Promise<void> {
+  const supertables = plans.filter(({ schema }) => schema.def.kind === 'stable');
+  const progress = new Progress('child tables', supertables.length);
+  const restore = { client, dump: selection.dump, replacesTags: command.replacesTags, progress };
+  for (const plan of supertables) {
+    const differing = await restoreTags(plan, restore);
+    if (differing.length === 0) continue;
+    const others = differing.length > 1 ? ` and ${differing.length - 1} more tables` : '';
+    output.warn(
+      `kept the tags of ${differing[0]}${others}, which differ from the dump's; --replace-tags sets them`,
+    );
+  }
+  progress.stop();
+}
+
+/** Restores the continuous queries, and returns the failures that count as problems. */
+async function restoreQueries(
+  client: ClusterClient,
+  { dump, databases, hasTableList, renames }: Selection,
+  output: Output,
+): Promise<readonly string[]> {
+  const { streams = [], scope } = dump.manifest;
+  const chosen = streams.filter(({ db }) => databases.some(({ def }) => def.name === db));
+  if (hasTableList) {
+    if (chosen.length > 0)
+      output.print('continuous queries are restored only with their whole database');
+    return [];
+  }
+  const failures = await restoreStreams(client, chosen, renames);
+  if (scope.tables === undefined) return failures;
+  // A dump of selected tables also lists the queries of other tables, so failures are expected.
+  for (const failure of failures) output.print(failure);
+  return [];
+}

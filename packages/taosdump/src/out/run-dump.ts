@@ -1,0 +1,151 @@
+import * as fs from 'node:fs';
+import type { DumpCommand } from '../arguments.ts';
+import type { UnreachableTables } from '../catalog/unreachable-tables.ts';
+import { readCatalog, hiddenOptions } from '../catalog/read-catalog.ts';
+import { schemaSql } from '../catalog/schema-sql.ts';
+import { DumpError } from '../dump-error.ts';
+import {
+  DUMP_VERSION,
+  DumpFolder,
+  type DatabaseDef,
+  type DumpScope,
+  type FileRecord,
+  type Manifest,
+} from '../format/manifest.ts';
+import type { Outcome } from '../report/output.ts';
+import { Progress } from '../report/progress.ts';
+import type { Totals } from '../report/result-file.ts';
+import type { DumpSource } from '../source/dump-source.ts';
+import { runWorkers } from '../workers.ts';
+import { dumpTags, dumpedChildren } from './dump-tags.ts';
+import { dumpUnit } from './dump-unit.ts';
+import type { DumpRun } from './dump-run.ts';
+import { planUnits, type Unit } from './plan-units.ts';
+
+/**
+ * Dumps schemas, tags and rows, resuming an interrupted dump if there is one. Each data file is
+ * written atomically by one worker.
+ */
+export async function runDump(
+  source: DumpSource,
+  command: DumpCommand,
+  print: (line: string) => void,
+): Promise<Outcome> {
+  const folder = new DumpFolder(command.folder);
+  const manifest = await beginOrResume(source, command, { folder, print });
+  for (const note of source.notes) print(note);
+  const done = new Set(folder.readProgress().map(({ file }) => file));
+  const units: Unit[] = [];
+  const lost = await source.findLost(manifest.databases);
+  const tagsRun = { source, folder, manifest, lost };
+  for (const database of manifest.databases) {
+    for (const schema of database.tables) {
+      const children =
+        schema.kind === 'normal'
+          ? []
+          : ((await dumpedChildren(tagsRun, database, schema)) ??
+            (await dumpTags(tagsRun, database, schema)));
+      units.push(...planUnits(database, schema, { children, scope: manifest.scope }));
+    }
+  }
+  const remaining = command.schemaOnly
+    ? []
+    : reachable(units, lost).filter(({ file }) => !done.has(file));
+  const progress = new Progress('dump out', remaining.length);
+  const run: DumpRun = { source, command, folder, manifest, progress, print };
+  await runWorkers(command.threads, remaining, (unit, worker) => dumpUnit(unit, run, worker));
+  progress.stop();
+  const streams = await source.readStreams(manifest.databases);
+  const records = folder.readProgress();
+  const ended = new Date().toISOString();
+  folder.writeManifest({ ...manifest, ended, streams, files: records.length });
+  const users = await source.dumpUsers(folder, manifest.scope);
+  if (users !== undefined) print(users);
+  return {
+    totals: totalsOf(manifest.databases, records),
+    problems: lost.warnings,
+  };
+}
+
+/** Removes unreachable tables from the units, and drops units that become empty. */
+function reachable(units: readonly Unit[], lost: UnreachableTables): Unit[] {
+  return units.flatMap((unit) => {
+    const { name } = unit.database;
+    if (!lost.hasAny(name)) return [unit];
+    const tables = unit.tables.filter((table) => !lost.has(name, table));
+    return tables.length === 0 ? [] : [{ ...unit, tables }];
+  });
+}
+
+async function beginOrResume(
+  source: DumpSource,
+  command: DumpCommand,
+  { folder, print }: { readonly folder: DumpFolder; readonly print: (line: string) => void },
+): Promise<Manifest> {
+  const scope = scopeOf(command);
+  const old = folder.readManifest();
+  if (old?.ended !== undefined) {
+    throw new DumpError(`${folder.path} already holds a complete dump; choose another folder`);
+  }
+  if (old !== undefined) {
+    if (JSON.stringify(old.scope) !== JSON.stringify(scope)) {
+      throw new DumpError(
+        `${folder.path} holds a dump that was started with other options; repeat them to resume, or choose another folder`,
+      );
+    }
+    folder.repairProgress();
+    print(`resuming the dump of ${old.begun}`);
+    return old;
+  }
+  const databases = await readCatalog(source.catalog, scope, command.withSystem);
+  const hidden = hiddenOptions(databases);
+  if (hidden.length > 0)
+    print(`only root can read these database options, so dbs.sql omits them: ${hidden.join(', ')}`);
+  const manifest: Manifest = {
+    version: DUMP_VERSION,
+    server: await serverVersion(source),
+    begun: new Date().toISOString(),
+    ended: undefined,
+    scope,
+    databases,
+  };
+  fs.writeFileSync(folder.filePath('dbs.sql'), schemaSql(databases, command.withoutProperties));
+  folder.writeManifest(manifest);
+  return manifest;
+}
+
+async function serverVersion({ catalog }: DumpSource): Promise<string> {
+  const [row = {}] = await catalog.rows('select server_version()');
+  return String(Object.values(row)[0] ?? '');
+}
+
+function scopeOf(command: DumpCommand): DumpScope {
+  const { databases, tables, from, to, schemaOnly, withoutProperties } = command;
+  const { tablesPerFile, format, rest } = command;
+  return {
+    databases,
+    tables,
+    from,
+    to,
+    schemaOnly,
+    withoutProperties,
+    tablesPerFile,
+    format,
+    ...(rest !== undefined && { rest }),
+  };
+}
+
+/** Counts the contents of the written files. */
+function totalsOf(databases: readonly DatabaseDef[], records: readonly FileRecord[]): Totals {
+  const schemas = databases.flatMap(({ tables }) => tables);
+  const count = (kind: 'rows' | 'tags', of: (record: FileRecord) => number): number =>
+    records.filter((record) => record.kind === kind).reduce((sum, record) => sum + of(record), 0);
+  return {
+    databases: databases.length,
+    supertables: schemas.filter(({ kind }) => kind === 'stable').length,
+    tables:
+      schemas.filter(({ kind }) => kind === 'normal').length +
+      count('tags', ({ tables }) => tables.length),
+    rows: count('rows', ({ tables }) => tables.reduce((sum, { rows }) => sum + rows, 0)),
+  };
+}

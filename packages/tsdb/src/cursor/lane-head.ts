@@ -1,0 +1,157 @@
+/**
+ * The per-lane state of a merge. A piece's timestamps are decoded only when the piece has to be
+ * split.
+ */
+import { firstRegularRow, type Vector } from '@tdnode/common';
+import type { ValueRange } from '../codec/column-range.ts';
+import type { StringPredicate } from '../codec/string-filter.ts';
+import type { RowRanges } from '../codec/column-sums.ts';
+import type { TimeRange } from '../manifest/manifest.ts';
+import type { Lane, Piece } from './piece.ts';
+import type { BlockScratch, ScratchPool } from './scratch.ts';
+import { lowerBound } from './search.ts';
+
+/** A piece and its decoded vectors. Several blocks and runs may refer to it. */
+export class OpenPiece {
+  readonly piece: Piece;
+  readonly #pool: ScratchPool;
+  #scratch: BlockScratch | undefined;
+  #ts: Float64Array | undefined;
+  readonly #columns: Vector[] = [];
+  /** The number of decoded rows of each column. */
+  readonly #decoded: number[] = [];
+
+  constructor(piece: Piece, pool: ScratchPool) {
+    this.piece = piece;
+    this.#pool = pool;
+  }
+
+  ts(): Float64Array {
+    return (this.#ts ??= this.piece.ts(this.#memory()));
+  }
+
+  /** The timestamp of a row. */
+  timeAt(row: number): number {
+    const { stride, tsFirst } = this.piece;
+    return stride > 0 ? tsFirst + row * stride : this.ts()[row]!;
+  }
+
+  /** The first row in `[begin, end)` at or after a time, or `end`. */
+  firstAt(time: number, begin: number, end: number): number {
+    const { stride, tsFirst } = this.piece;
+    if (stride === 0) return lowerBound(this.ts(), time, begin, end);
+    return firstRegularRow({ first: tsFirst, stride }, time, begin, end);
+  }
+
+  /** The first row in `[begin, end)` after a time, or `end`. */
+  firstAfter(time: number, begin: number, end: number): number {
+    const row = this.firstAt(time, begin, end);
+    return row < end && this.timeAt(row) === time ? row + 1 : row;
+  }
+
+  /** Decodes column i. Rows from `end` on are unspecified. */
+  column(i: number, end = this.piece.rows): Vector {
+    const known = this.#columns[i];
+    if (known !== undefined && end <= this.#decoded[i]!) return known;
+    // A second request for more rows suggests further ones, so decode the whole column.
+    const wanted = known === undefined ? end : this.piece.rows;
+    this.#decoded[i] = wanted;
+    return (this.#columns[i] = this.piece.column(i, this.#memory(), wanted));
+  }
+
+  /** As in `ScanBlock`. */
+  test(i: number, range: ValueRange, bits: Int32Array): boolean {
+    return this.#columns[i] === undefined && this.piece.test(i, range, bits);
+  }
+
+  /** As in `ScanBlock`. */
+  lacks(i: number, text: Uint8Array): boolean {
+    return this.#columns[i] === undefined && this.piece.lacks(i, text);
+  }
+
+  /** As in `ScanBlock`. */
+  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
+    return this.#columns[i] === undefined && this.piece.mark(i, isWanted, mask);
+  }
+
+  /** As in `Piece`. */
+  sums(i: number, ranges: RowRanges, into: Float64Array): boolean {
+    return this.#columns[i] === undefined && this.piece.sums(i, ranges, into);
+  }
+
+  /** Returns the scratch memory to the pool, which invalidates all decoded vectors. */
+  release(): void {
+    if (this.#scratch !== undefined) this.#pool.release(this.#scratch);
+    this.#scratch = undefined;
+    this.#ts = undefined;
+    this.#columns.length = 0;
+  }
+
+  #memory(): BlockScratch {
+    return (this.#scratch ??= this.#pool.take());
+  }
+}
+
+/**
+ * A lane's position in a merge: its current piece, clipped to the time range, and the rows that
+ * remain of it.
+ */
+export class LaneHead {
+  readonly #lane: Lane;
+  readonly #range: TimeRange;
+  readonly #pool: ScratchPool;
+  /** The current piece; meaningless once `isDone`. */
+  current!: OpenPiece;
+  /** Rows [begin, end) of the piece remain. */
+  begin = 0;
+  end = 0;
+  /** The timestamps of the first and last remaining row. */
+  tsFirst = 0;
+  tsLast = 0;
+  isDone = false;
+
+  /** `range` is the time range to read from the lane. */
+  constructor(lane: Lane, range: TimeRange, pool: ScratchPool) {
+    this.#lane = lane;
+    this.#range = range;
+    this.#pool = pool;
+    this.load();
+  }
+
+  /** Whether no row of the piece has been consumed or clipped. */
+  get isWhole(): boolean {
+    return this.begin === 0 && this.end === this.current.piece.rows;
+  }
+
+  /** Advances to the lane's next piece that has rows in range. */
+  load(): void {
+    const { from, to } = this.#range;
+    for (let piece = this.#lane.next(); piece !== undefined; piece = this.#lane.next()) {
+      const current = new OpenPiece(piece, this.#pool);
+      this.current = current;
+      this.begin = 0;
+      this.end = piece.rows;
+      this.tsFirst = piece.tsFirst;
+      this.tsLast = piece.tsLast;
+      if (piece.tsFirst < from) this.cutBefore(current.firstAt(from, 0, this.end));
+      if (piece.tsLast > to && this.begin < this.end) {
+        this.cutAfter(current.firstAfter(to, this.begin, this.end));
+      }
+      if (this.begin < this.end) return;
+      current.release();
+    }
+    this.isDone = true;
+  }
+
+  /** Consumes the rows before `row`. */
+  cutBefore(row: number): void {
+    this.begin = row;
+    if (row < this.end) this.tsFirst = this.current.timeAt(row);
+  }
+
+  /** Consumes the rows from `row` on. */
+  cutAfter(row: number): void {
+    this.end = row;
+    if (row > this.begin) this.tsLast = this.current.timeAt(row - 1);
+  }
+}

@@ -1,0 +1,74 @@
+/** Concurrent jobs of each kind. Two, so that one long job does not block all short ones. */
+const MAX_FLUSHES = 2;
+const MAX_REWRITES = 2;
+
+/** The part of a vnode that the background scheduler looks at. */
+export interface BackgroundWorker {
+  readonly hasWork: boolean;
+  readonly isFlushing: boolean;
+  /** Whether a rewrite (a compaction, or any other job that is not a flush) is in progress. */
+  readonly isRewriting: boolean;
+}
+
+/** Gives a vnode one time slice, in which it may start a rewrite only if `mayRewrite` is set. */
+export type RunSlice<Vnode> = (vnode: Vnode, mayRewrite: boolean) => void;
+
+/**
+ * Decides which vnodes of an engine get time for background work. A running flush or compaction
+ * holds megabytes of buffers, and one thread gains nothing from running many, so only a few run at
+ * once and the others wait in FIFO order.
+ */
+export class BackgroundScheduler<Vnode extends BackgroundWorker> {
+  readonly #flushes = new Set<Vnode>();
+  /** Vnodes that wait for permission to start a rewrite. */
+  readonly #rewrites = new Set<Vnode>();
+
+  /**
+   * Gives a time slice to each of the open `vnodes` that has work and is not queued behind other
+   * flushes.
+   */
+  run(vnodes: readonly Vnode[], runSlice: RunSlice<Vnode>): void {
+    const flushing = this.#firstFlushes(vnodes);
+    let rewrites = countRewrites(vnodes);
+    for (const vnode of vnodes) {
+      if (!vnode.hasWork || (vnode.isFlushing && !flushing.includes(vnode))) continue;
+      const mayRewrite = !vnode.isRewriting && rewrites < MAX_REWRITES && this.#rewrites.size === 0;
+      runSlice(vnode, mayRewrite);
+      if (mayRewrite) rewrites += Number(vnode.isRewriting);
+      else if (!vnode.isRewriting) this.#rewrites.add(vnode);
+    }
+    if (this.#rewrites.size > 0) this.#startRewrites(vnodes, runSlice);
+  }
+
+  #firstFlushes(vnodes: readonly Vnode[]): Vnode[] {
+    for (const vnode of vnodes) if (vnode.isFlushing) this.#flushes.add(vnode);
+    const first: Vnode[] = [];
+    for (const vnode of this.#flushes) {
+      if (!vnode.isFlushing || !vnodes.includes(vnode)) this.#flushes.delete(vnode);
+      else if (first.push(vnode) === MAX_FLUSHES) break;
+    }
+    return first;
+  }
+
+  #startRewrites(vnodes: readonly Vnode[], runSlice: RunSlice<Vnode>): void {
+    let rewrites = countRewrites(vnodes);
+    for (const vnode of this.#rewrites) {
+      if (rewrites >= MAX_REWRITES) return;
+      this.#rewrites.delete(vnode);
+      // A flushing vnode is queued again after its flush.
+      if (vnode.isFlushing || !vnodes.includes(vnode)) continue;
+      runSlice(vnode, true);
+      rewrites += Number(vnode.isRewriting);
+    }
+  }
+}
+
+/**
+ * Counts running rewrites. One that is stalled behind a flush that waits for other replicas does
+ * not count.
+ */
+function countRewrites(vnodes: readonly BackgroundWorker[]): number {
+  let count = 0;
+  for (const { hasWork, isRewriting } of vnodes) if (hasWork && isRewriting) count++;
+  return count;
+}

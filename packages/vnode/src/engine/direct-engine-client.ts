@@ -1,0 +1,106 @@
+import { ErrorCode, type VgId } from '@tdnode/common';
+import { NetworkError, type WriteResult } from '@tdnode/contracts';
+import { PendingRequests, engineExitError } from './pending-requests.ts';
+import { vnodeMethods, type EngineChannel } from './engine-calls.ts';
+import { Outbox } from './outbox.ts';
+import { nodeScheduler, type EnginePort, type Scheduler } from './port.ts';
+import type { FromEngine, ToEngine } from './protocol.ts';
+
+interface EngineConnection extends EngineChannel {
+  readonly outbox: Outbox;
+  readonly pending: PendingRequests;
+}
+
+/**
+ * Gives a thread other than the main one, such as an HTTP worker, direct access to this dnode's
+ * engines for writes and queries. It does not supervise them: while an engine is down, requests
+ * must go through the main thread.
+ */
+export class DirectEngineClient {
+  /** Only for vnodes for which `reaches` is true. */
+  readonly vnodes = vnodeMethods((vgId) => this.#of(vgId));
+  readonly #requester: number;
+  readonly #scheduler: Scheduler;
+  readonly #engines: (EngineConnection | undefined)[] = [];
+  readonly #queueBytes: number | undefined;
+  #isSendScheduled = false;
+
+  /**
+   * `requester` is this thread's number, above 0 and below `MAX_REQUESTERS`. For `queueBytes`, see
+   * `Outbox`.
+   */
+  constructor(requester: number, scheduler: Scheduler = nodeScheduler, queueBytes?: number) {
+    this.#queueBytes = queueBytes;
+    this.#requester = requester;
+    this.#scheduler = scheduler;
+  }
+
+  /** Sets the connection to one of `count` engines, after its start or restart. */
+  connect(engine: number, count: number, port: EnginePort): void {
+    this.#engines.length = count;
+    const outbox = new Outbox(port, this.#requester, this.#queueBytes);
+    const connection = channelTo(port, outbox, new PendingRequests(this.#requester));
+    this.#engines[engine] = connection;
+    port.listen((message) => receive(connection, message));
+    port.onExit((cause) => {
+      if (this.#engines[engine] === connection) this.#engines[engine] = undefined;
+      const why = `engine ${engine} exited: ${cause.message}`;
+      const error = new NetworkError(ErrorCode.VND_APP_ERROR, true, why, cause);
+      connection.outbox.fail(error, new NetworkError(ErrorCode.VND_APP_ERROR, false, why, cause));
+      connection.pending.fail(error, engineExitError(why, cause));
+    });
+  }
+
+  /** Whether the vnode's engine is connected. */
+  reaches(vgId: VgId): boolean {
+    return this.#engines[vgId % this.#engines.length] !== undefined;
+  }
+
+  /** Writes rows, like `VnodeService.write`. */
+  submit(vgId: VgId, payload: Uint8Array): Promise<WriteResult> {
+    const written = this.#of(vgId).outbox.add(vgId, 'submit', payload);
+    if (!this.#isSendScheduled) {
+      this.#isSendScheduled = true;
+      this.#scheduler.soon(() => this.#sendBatches());
+    }
+    return written;
+  }
+
+  #of(vgId: VgId): EngineConnection {
+    return this.#engines[vgId % this.#engines.length]!;
+  }
+
+  #sendBatches(): void {
+    this.#isSendScheduled = false;
+    for (const connection of this.#engines) connection?.outbox.sendIfIdle();
+  }
+}
+
+/** Builds a channel that sends each request after the writes that preceded it. */
+function channelTo(port: EnginePort, outbox: Outbox, pending: PendingRequests): EngineConnection {
+  const post = (message: ToEngine): void => {
+    outbox.send();
+    port.post(message, []);
+  };
+  return {
+    outbox,
+    pending,
+    call(method, request) {
+      const { message, response } = pending.call(method, request);
+      post(message);
+      return response;
+    },
+    read(read) {
+      const { message, reader } = pending.read(port, read);
+      post(message);
+      return reader;
+    },
+  };
+}
+
+function receive({ outbox, pending }: EngineConnection, message: FromEngine): void {
+  if (message.kind === 'rows' || message.kind === 'reply') pending.receive(message);
+  if (message.kind !== 'turn') return;
+  for (const response of message.responses) outbox.settle(response);
+  for (const response of message.late ?? []) outbox.settleLate(response);
+}

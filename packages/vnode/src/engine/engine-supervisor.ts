@@ -1,0 +1,203 @@
+import type { MessagePort } from 'node:worker_threads';
+import { ErrorCode, type Clock, type Logger } from '@tdnode/common';
+import { NetworkError } from '@tdnode/contracts';
+import { PendingRequests, engineExitError } from './pending-requests.ts';
+import type {
+  EngineChannel,
+  EngineMethod,
+  EngineRead,
+  EngineRequest,
+  EngineResponse,
+} from './engine-calls.ts';
+import type { FragmentReader } from './fragment-reader.ts';
+import { Outbox } from './outbox.ts';
+import type { EnginePort, Scheduler, StartEngine } from './port.ts';
+import type { FromEngine, ToEngine } from './protocol.ts';
+import { RestartBackoff } from './restart-backoff.ts';
+
+/**
+ * An engine's messages other than responses to calls and queries. `ready` is passed on only for the
+ * first start, after which the vnodes are known.
+ */
+export type EngineEvent = Exclude<FromEngine, { kind: 'rows' | 'reply' }>;
+
+/** Dependencies and callbacks of an `EngineSupervisor`. */
+export interface EngineSupervisorServices {
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly logger: Logger;
+  /** See `Outbox`. */
+  readonly queueBytes?: number | undefined;
+  readonly receive: (message: EngineEvent, outbox: Outbox) => void;
+  /** Called after every start of the engine, once its vnodes are open. */
+  readonly onOpen?: (index: number) => void;
+  /**
+   * Called if the engine exits before it has opened its vnodes. A restart would fail the same way.
+   */
+  readonly onLost: (error: Error) => void;
+}
+
+/**
+ * Supervises one engine from the main thread: owns its port and pending requests, and restarts it.
+ *
+ * An engine that exits unexpectedly (out of memory, a bug) is restarted at once and opens its
+ * vnodes from disk, as after a process restart; acknowledged writes are in their WALs. Requests in
+ * progress fail. Unsent and new requests go to the new engine.
+ *
+ * An engine that keeps crashing is restarted with a growing backoff, during which all requests are
+ * rejected. Otherwise reopening its vnodes would starve the other threads of CPU.
+ */
+export class EngineSupervisor implements EngineChannel {
+  readonly #index: number;
+  readonly #start: StartEngine;
+  readonly #services: EngineSupervisorServices;
+  readonly #pending = new PendingRequests(0);
+  readonly outbox: Outbox;
+  #port: EnginePort;
+  #dnodeId: number | undefined;
+  #startedAt = 0;
+  /** Whether the current thread has opened its vnodes. */
+  #isOpen = false;
+  #startCount = 0;
+  #isTerminating = false;
+  readonly #backoff = new RestartBackoff();
+  #cancelStart: (() => void) | undefined;
+  /** Set while there is no engine, during a backoff or permanently. */
+  #unavailableError: Error | undefined;
+
+  constructor(index: number, start: StartEngine, services: EngineSupervisorServices) {
+    this.#index = index;
+    this.#start = start;
+    this.#services = services;
+    this.#port = this.#spawn();
+    this.outbox = new Outbox(this.#port, 0, services.queueBytes);
+  }
+
+  /** False during a backoff and after a permanent failure. */
+  get isRunning(): boolean {
+    return this.#unavailableError === undefined;
+  }
+
+  /** Whether the engine is running and has opened its vnodes. */
+  get isOpen(): boolean {
+    return this.isRunning && this.#isOpen;
+  }
+
+  /** Sends the dnode id to the engine, and remembers it for restarts. */
+  identify(dnodeId: number): void {
+    this.#dnodeId = dnodeId;
+    this.#port.post({ kind: 'identify', dnodeId }, []);
+  }
+
+  /** Gives another thread a direct connection to the engine, valid until the engine exits. */
+  attach(requester: number, port: MessagePort): void {
+    this.#port.post({ kind: 'visitor', requester, port }, [port]);
+  }
+
+  /** Sends a control message, after the pending writes and frames. */
+  post(message: Exclude<ToEngine, { kind: 'work' }>): void {
+    this.outbox.send();
+    this.#port.post(message, []);
+  }
+
+  call<K extends EngineMethod>(method: K, request: EngineRequest<K>): Promise<EngineResponse<K>> {
+    if (this.#unavailableError !== undefined) return Promise.reject(this.#unavailableError);
+    const { message, response } = this.#pending.call(method, request);
+    this.post(message);
+    return response;
+  }
+
+  read(read: EngineRead): FragmentReader {
+    const { message, reader } = this.#pending.read(this.#port, read);
+    if (this.#unavailableError === undefined) this.post(message);
+    else reader.fail(this.#unavailableError);
+    return reader;
+  }
+
+  /** Terminates the engine, which must have been closed. */
+  async terminate(): Promise<void> {
+    this.#isTerminating = true;
+    this.#cancelStart?.();
+    await this.#port.terminate();
+  }
+
+  #spawn(): EnginePort {
+    const port = this.#start(this.#dnodeId);
+    this.#isOpen = false;
+    this.#startedAt = this.#services.clock.monotonic();
+    port.listen((message) => this.#receive(message));
+    port.onExit((error) => this.#handleExit(error));
+    return port;
+  }
+
+  #receive(message: FromEngine): void {
+    switch (message.kind) {
+      case 'rows':
+      case 'reply':
+        this.#pending.receive(message);
+        return;
+      case 'ready':
+        this.#isOpen = true;
+        this.#services.onOpen?.(this.#index);
+        if (this.#startCount++ === 0) this.#services.receive(message, this.outbox);
+        else this.#logRecovery(message.vnodes.length);
+        return;
+      case 'held':
+      case 'turn':
+      case 'log':
+        this.#services.receive(message, this.outbox);
+    }
+  }
+
+  #logRecovery(vnodes: number): void {
+    const { clock, logger } = this.#services;
+    const tookMs = Math.round(clock.monotonic() - this.#startedAt);
+    logger.warn('VND', `engine ${this.#index} recovered, ${vnodes} vnodes after ${tookMs} ms`);
+  }
+
+  /** Handles an unexpected exit of the engine. */
+  #handleExit(cause: Error): void {
+    if (this.#isTerminating) return;
+    const { clock, logger, onLost } = this.#services;
+    const what = `engine ${this.#index} exited: ${cause.message}`;
+    const isFatal = !this.#isOpen;
+    const pauseMs = isFatal ? Infinity : this.#backoff.next(clock.monotonic() - this.#startedAt);
+    logger.error(
+      'VND',
+      `${what}; ${describeRestart(pauseMs)}, ${this.#pending.streams} queries and ${this.#pending.calls} calls in progress failed`,
+    );
+    const inFlightError = new NetworkError(ErrorCode.VND_APP_ERROR, true, what, cause);
+    if (pauseMs === 0) this.#restart(inFlightError);
+    else this.#backOff(inFlightError, pauseMs);
+    this.#pending.fail(inFlightError, engineExitError(what, cause));
+    if (isFatal) onLost(inFlightError);
+  }
+
+  #restart(inFlightError: Error): void {
+    this.#unavailableError = undefined;
+    this.#port = this.#spawn();
+    this.outbox.reconnect(this.#port, inFlightError);
+  }
+
+  /**
+   * Rejects all requests for `pauseMs` and then restarts the engine, or never if it is Infinity.
+   */
+  #backOff(inFlightError: NetworkError, pauseMs: number): void {
+    this.#unavailableError = new NetworkError(
+      ErrorCode.VND_APP_ERROR,
+      false,
+      inFlightError.message,
+      inFlightError,
+    );
+    this.outbox.fail(inFlightError, this.#unavailableError);
+    if (pauseMs === Infinity) return;
+    const { scheduler } = this.#services;
+    this.#cancelStart = scheduler.later(pauseMs, () => this.#restart(inFlightError));
+  }
+}
+
+/** Describes the restart decision, for the log. */
+function describeRestart(pauseMs: number): string {
+  if (pauseMs === Infinity) return 'its vnodes were not open yet';
+  return pauseMs === 0 ? 'restarting it' : `restarting it in ${pauseMs / 1000} s`;
+}

@@ -1,0 +1,78 @@
+import type { VgId } from '@tdnode/common';
+import { recordBytes } from '@tdnode/wal';
+import { RecordType } from '../record-type.ts';
+import type { VnodeWrite } from '../vnode-write.ts';
+import { LATER, toWire, type BatchResponse, type ToEngine, type WireError } from './protocol.ts';
+
+type WorkMessage = Extract<ToEngine, { kind: 'work' }>;
+
+/**
+ * The writes of consecutive `work` messages, indexed by vnode for execution and by batch for the
+ * responses.
+ */
+export class WriteBatch {
+  readonly byVnode = new Map<VgId, VnodeWrite[]>();
+  readonly #batches: { readonly batchId: number; readonly writes: VnodeWrite[] }[] = [];
+
+  /** Whether no message was added. A message without writes counts, since it needs a response. */
+  get isEmpty(): boolean {
+    return this.#batches.length === 0;
+  }
+
+  /** Adds one message's writes. */
+  add(message: WorkMessage): void {
+    const all: VnodeWrite[] = [];
+    message.chunks.forEach((chunk, i) => {
+      const vgId = message.vgIds[i]!;
+      let writes = this.byVnode.get(vgId);
+      if (writes === undefined) this.byVnode.set(vgId, (writes = []));
+      readChunk(chunk, (write) => {
+        write.batchId = message.batchId;
+        write.index = all.length;
+        writes.push(write);
+        all.push(write);
+      });
+    });
+    this.#batches.push({ batchId: message.batchId, writes: all });
+  }
+
+  /** Builds the response to each batch. A write that is still waiting gets `LATER`. */
+  responses(): BatchResponse[] {
+    return this.#batches.map(({ batchId, writes }) => {
+      const errors: [number, WireError][] = [];
+      const versions = writes.map((write, i) => {
+        const { version, error, isWaiting } = write;
+        write.isPosted = true;
+        if (isWaiting) return LATER;
+        if (error === undefined) return version;
+        errors.push([i, toWire(error)]);
+        return 0;
+      });
+      return { batchId, versions, errors };
+    });
+  }
+}
+
+function readChunk(chunk: ArrayBuffer, take: (write: VnodeWrite) => void): void {
+  const bytes = new Uint8Array(chunk);
+  const view = new DataView(chunk);
+  for (let at = 0; at < bytes.length;) {
+    const length = view.getUint32(at, true);
+    const type = view.getUint8(at + 8);
+    const kind =
+      type === RecordType.submit ? 'submit' : type === RecordType.change ? 'change' : 'digest';
+    take({
+      kind,
+      bytes,
+      at,
+      length,
+      version: 0,
+      error: undefined,
+      isWaiting: false,
+      isPosted: false,
+      batchId: 0,
+      index: 0,
+    });
+    at += recordBytes(length);
+  }
+}
