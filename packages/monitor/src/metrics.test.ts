@@ -127,6 +127,24 @@ test('statements: a histogram whose count is its last bucket', async () => {
     expect(text.split('\n')).toContain(line);
 });
 
+test.each([
+  ['tdnode_vnode_flushes{vgroup="5",db="d"} 1', 'tdnode_vnode_commits{vgroup="5",db="d"} 1'],
+  [
+    'tdnode_vnode_last_flush_seconds{vgroup="5",db="d"} 0.25',
+    'tdnode_vnode_last_commit_seconds{vgroup="5",db="d"} 0.25',
+  ],
+  ['tdnode_http_worker_connections{worker="1"} 2', 'tdnode_door_connections{door="1"} 2'],
+  [
+    'tdnode_thread_stall_seconds_count{thread="http"} 1',
+    'tdnode_thread_held_seconds_count{thread="door"} 1',
+  ],
+])('%s is also served under its older name', async (...lines) => {
+  const stalls = new StallMeter(silentLogger, new ManualClock());
+  stalls.note({ thread: 'http', ms: 30, by: '' });
+  const { text } = await page([{ vgId: 5, stats }], undefined, stalls)();
+  expect(text.split('\n')).toEqual(expect.arrayContaining(lines));
+});
+
 test('a stall is counted, and logged without passwords', async () => {
   const lines: string[] = [];
   const logger: Logger = { ...silentLogger, warn: (_module, text) => void lines.push(text) };

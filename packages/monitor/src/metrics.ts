@@ -145,13 +145,7 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   registerProtocols(registry, sources);
   registerHttpWorkers(registry, sources);
   registerStatements(registry, sources.meter);
-  registry.registerMetric(
-    histogram('tdnode_thread_held_seconds', 'Tasks that blocked a thread for 25 ms or more', () =>
-      sources.stalls
-        .counts()
-        .map((one) => ({ ...one, label: { thread: one.thread }, bounds: stallBounds })),
-    ),
-  );
+  registerStalls(registry, sources.stalls);
   const fillVnodes = registerVnodes(registry);
   const fillStreams = registerStreams(registry);
   const fillBackups = registerBackups(registry);
@@ -308,21 +302,39 @@ function registerCertificates(registry: Registry, sources: MetricsSources): void
   );
 }
 
+function registerStalls(registry: Registry, meter: StallMeter): void {
+  const register = (name: string, help: string, httpLabel: string): void =>
+    registry.registerMetric(
+      histogram(name, help, () =>
+        meter.counts().map(({ thread, ...counts }) => ({
+          ...counts,
+          label: { thread: thread === 'http' ? httpLabel : thread },
+          bounds: stallBounds,
+        })),
+      ),
+    );
+  register('tdnode_thread_stall_seconds', 'Tasks that blocked a thread for 25 ms or more', 'http');
+  register('tdnode_thread_held_seconds', 'Older name of tdnode_thread_stall_seconds', 'door');
+}
+
 function registerHttpWorkers(registry: Registry, sources: MetricsSources): void {
-  registry.registerMetric(
-    new Gauge({
-      name: 'tdnode_door_connections',
-      help: 'Open REST connections by HTTP worker (httpWorkers)',
-      labelNames: ['door'],
-      registers: [],
-      collect() {
-        this.reset();
-        sources
-          .workerConnections()
-          .forEach((open, worker) => this.set({ door: String(worker) }, open));
-      },
-    }),
-  );
+  const register = (name: string, help: string, label: string): void =>
+    registry.registerMetric(
+      new Gauge({
+        name,
+        help,
+        labelNames: [label],
+        registers: [],
+        collect() {
+          this.reset();
+          sources
+            .workerConnections()
+            .forEach((open, worker) => this.set({ [label]: String(worker) }, open));
+        },
+      }),
+    );
+  register('tdnode_http_worker_connections', 'Open REST connections by HTTP worker', 'worker');
+  register('tdnode_door_connections', 'Older name of tdnode_http_worker_connections', 'door');
 }
 
 /** Each counter's name after `tdnode_`, its help text, and its field. */
@@ -411,12 +423,10 @@ const vnodeGauges: readonly (readonly [
     ({ compactionBacklog }) => compactionBacklog,
   ],
   ['log_records', 'Records retained in the WAL', ({ logRecords }) => logRecords],
-  ['commits', 'Memtable flushes since startup', ({ commits }) => commits],
-  [
-    'last_commit_seconds',
-    'Duration of the last flush',
-    ({ lastCommitMs }) => seconds(lastCommitMs),
-  ],
+  ['flushes', 'Memtable flushes since startup', ({ commits }) => commits],
+  ['commits', 'Older name of tdnode_vnode_flushes', ({ commits }) => commits],
+  ['last_flush_seconds', 'Duration of the last flush', lastFlushSeconds],
+  ['last_commit_seconds', 'Older name of tdnode_vnode_last_flush_seconds', lastFlushSeconds],
   ['version', 'Last applied version', ({ version }) => version],
   ['log_version', 'Last version in the WAL', ({ replication }) => replication.lastVersion],
   [
@@ -440,9 +450,8 @@ function lagOf({ replication, version }: VnodeStats): number {
   return Math.max(0, replication.commit - version);
 }
 
-function seconds(ms: number | undefined): number | undefined {
-  const MS_PER_SECOND = 1000;
-  return ms === undefined ? undefined : ms / MS_PER_SECOND;
+function lastFlushSeconds({ lastCommitMs }: VnodeStats): number | undefined {
+  return lastCommitMs === undefined ? undefined : lastCommitMs / 1000;
 }
 
 function registerVnodes(registry: Registry): (vnodes: readonly VnodeGauges[]) => void {

@@ -27,7 +27,7 @@ export class StallMeter {
   readonly #counts = {
     main: { seconds: 0, buckets: new Float64Array(stallBounds.length + 1) },
     engine: { seconds: 0, buckets: new Float64Array(stallBounds.length + 1) },
-    door: { seconds: 0, buckets: new Float64Array(stallBounds.length + 1) },
+    http: { seconds: 0, buckets: new Float64Array(stallBounds.length + 1) },
   };
 
   constructor(logger: Logger, clock: Clock) {
@@ -47,7 +47,7 @@ export class StallMeter {
     const which =
       thread === 'main'
         ? 'the main thread'
-        : thread === 'door'
+        : thread === 'http'
           ? 'an HTTP worker'
           : 'an engine thread';
     this.#log.warn(thread, `${which} was blocked for ${Math.round(ms)} ms by ${what}`);
@@ -55,7 +55,7 @@ export class StallMeter {
 
   /** Returns the histogram of each kind of thread. */
   counts(): StallCounts[] {
-    return (['main', 'engine', 'door'] as const).map((thread) => {
+    return (['main', 'engine', 'http'] as const).map((thread) => {
       const { seconds, buckets } = this.#counts[thread];
       let sum = 0;
       return { thread, seconds, buckets: Array.from(buckets, (n) => (sum += n)) };

@@ -49,7 +49,9 @@ test('dnodes notice new files on all ports and threads, trust the new authority,
   const metrics = async (): Promise<string> => (await fetch(`${a.rest}/metrics`)).text();
   await until(async () => {
     const held = await Promise.all([handshake(a.port + 11), handshake(a.port + 11)]);
-    const isWorkerServing = /tdnode_door_connections\{door="1"\} [1-9]/.test(await metrics());
+    const isWorkerServing = /tdnode_http_worker_connections\{worker="1"\} [1-9]/.test(
+      await metrics(),
+    );
     for (const socket of held) socket.destroy();
     return isWorkerServing;
   });

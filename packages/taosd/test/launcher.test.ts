@@ -71,7 +71,7 @@ test('a running server needs none of its files', async () => {
     );
   await until(async () => {
     const pages = await Promise.all((await onNewConnections('/metrics')).map((one) => one.text()));
-    return pages.some((page) => /^tdnode_door_connections\{door="1"\} [1-9]/m.test(page));
+    return pages.some((page) => /^tdnode_http_worker_connections\{worker="1"\} [1-9]/m.test(page));
   });
   // Overwritten in place, as `cp` does. The native addons are mapped into memory, and can only be unlinked.
   for (const entry of readdirSync(path.join(folder, 'dist'), {

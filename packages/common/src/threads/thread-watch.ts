@@ -17,7 +17,7 @@ export type WorkName = string | Uint8Array;
 
 /** One unit of work that blocked its thread. */
 export interface ThreadStall {
-  readonly thread: 'main' | 'engine' | 'door';
+  readonly thread: 'main' | 'engine' | 'http';
   readonly ms: number;
   /** Empty if the work was not named. */
   readonly by: WorkName;

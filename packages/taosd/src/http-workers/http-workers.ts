@@ -147,9 +147,9 @@ export class HttpWorkers {
 
   /** Resolves once the workers' pending counts are included in `counts` and in the monitor. */
   async collectCounts(): Promise<void> {
-    const httpThreads = Array.from(this.#workers.values()).filter(({ isOpen }) => isOpen);
+    const workers = Array.from(this.#workers.values()).filter(({ isOpen }) => isOpen);
     // A worker that exits meanwhile has nothing left to report.
-    await Promise.all(httpThreads.map(({ calls }) => calls.reportNow().catch(() => undefined)));
+    await Promise.all(workers.map(({ calls }) => calls.reportNow().catch(() => undefined)));
   }
 
   /** The number of open connections per thread. */

@@ -70,7 +70,7 @@ function truncateSql<T extends string | Uint8Array>(sql: T): T {
   return sql.slice(0, MAX_LOGGED_SQL) as T;
 }
 
-watchThreads(({ ms, by }) => void main.heldThread({ thread: 'door', ms, by: truncateSql(by) }));
+watchThreads(({ ms, by }) => void main.heldThread({ thread: 'http', ms, by: truncateSql(by) }));
 
 const clock = systemClock;
 const mnode = new MnodeClient({
