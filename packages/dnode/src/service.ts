@@ -30,7 +30,12 @@ import {
 } from '@tdnode/contracts';
 import { EarlyCheckpoint, MNODE_VGID, type AlertStore, type BackupAge } from '@tdnode/mnode';
 import { VerifiedCredentials, type TlsOptions } from '@tdnode/rpc';
-import { startEngineThreads, type EngineClient } from '@tdnode/vnode';
+import {
+  CLUSTER_STATE_BYTES,
+  ClusterStateByte,
+  startEngineThreads,
+  type EngineClient,
+} from '@tdnode/vnode';
 import { ClusterMap } from './cluster-map.ts';
 import { ClusterRpc } from './cluster-rpc.ts';
 import { DirectEngineAccess } from './direct-engine-access.ts';
@@ -123,10 +128,7 @@ export class Dnode {
    * survives leader changes.
    */
   readonly #verified = new VerifiedCredentials();
-  /**
-   * Shared with the engines. Byte 0 is 1 while the mnode accepts this dnode's reports; byte 1
-   * counts the responses that were applied.
-   */
+  /** Shared with the engines; see `ClusterStateByte`. */
   readonly #clusterState: Uint8Array<SharedArrayBuffer>;
 
   /** Opens everything under `dataDir`; throws TaosError or CorruptionError when metadata cannot be read. */
@@ -135,7 +137,7 @@ export class Dnode {
     const files = new IdentityFiles(fs, config.dataDir);
     const identity = files.readIdentity();
     const map = new ClusterMap(files);
-    const clusterState = new SharedArrayBuffer(2);
+    const clusterState = new SharedArrayBuffer(CLUSTER_STATE_BYTES);
     const features = new FeatureLevel(files, logger);
     const starting = startEngineThreads({
       dataDir: config.dataDir,
@@ -463,8 +465,9 @@ export class Dnode {
           this.#options.onJoined(joined);
           this.#engines.identify(joined.dnodeId);
         },
-        onOnlineChange: (isOnline) => void Atomics.store(this.#clusterState, 0, isOnline ? 1 : 0),
-        onConfirmed: () => void Atomics.add(this.#clusterState, 1, 1),
+        onOnlineChange: (isOnline) =>
+          void Atomics.store(this.#clusterState, ClusterStateByte.isOnline, isOnline ? 1 : 0),
+        onConfirmed: () => void Atomics.add(this.#clusterState, ClusterStateByte.confirmations, 1),
         onFeatureLevel: (level) => features.raise(level),
         onMnode: (replicaId) => this.#host.applyAssignment(replicaId),
         onDropped: (message) => this.#options.onDropped?.(message),

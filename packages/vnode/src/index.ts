@@ -1,5 +1,6 @@
 export { EngineClient } from './engine/engine-client.ts';
 export type { EngineClientServices } from './engine/engine-client.ts';
+export { CLUSTER_STATE_BYTES, ClusterStateByte } from './engine/cluster-state.ts';
 export { startEngineThreads } from './engine/start-threads.ts';
 export type { EngineThreadsOptions } from './engine/start-threads.ts';
 export { startLocalEngine } from './engine/local-engine.ts';

@@ -22,6 +22,7 @@ import {
 } from '@tdnode/common';
 import { sharedLevel } from '@tdnode/contracts';
 import { runFragment } from '@tdnode/query';
+import { CLUSTER_STATE_BYTES, ClusterStateByte } from './cluster-state.ts';
 import { ResponseRouter } from './response-router.ts';
 import { Engine } from './engine.ts';
 import { nodeScheduler, type Scheduler } from './port.ts';
@@ -43,7 +44,8 @@ const pool = memory === undefined ? undefined : new SharedPool(memory);
 const { ledger: cells, archiveBytes, dropGraceMs } = workerData as ThreadData;
 const { secondaryDirs, placementLock, featureLevel } = workerData as ThreadData;
 const ledger = cells === undefined ? MemoryLedger.of(count) : new MemoryLedger(cells);
-const clusterState = new Uint8Array((workerData as ThreadData).clusterState);
+const { clusterState } = workerData as ThreadData;
+const state = new Uint8Array(clusterState ?? new SharedArrayBuffer(CLUSTER_STATE_BYTES));
 
 const post = (message: FromEngine, transfer: readonly ArrayBuffer[]): void => {
   port.postMessage(message, transfer as ArrayBuffer[]);
@@ -73,8 +75,10 @@ const engine = new Engine({
   place,
   secondaryDirs,
   placementLock,
-  othersAgree: () => Atomics.load(clusterState, 0) === 1,
-  ...(clusterState.length > 1 ? { confirmations: () => Atomics.load(clusterState, 1) } : {}),
+  othersAgree: () => Atomics.load(state, ClusterStateByte.isOnline) === 1,
+  ...(clusterState === undefined
+    ? {}
+    : { confirmations: () => Atomics.load(state, ClusterStateByte.confirmations) }),
   ...(featureLevel === undefined ? {} : { featureLevel: sharedLevel(featureLevel) }),
   clock: systemClock,
   logger,

@@ -22,16 +22,7 @@ export interface EngineThreadsOptions {
   readonly archiveBytes?: number;
   /** Bytes per second that the scrub may read, over all engines; omitted or 0: no scrub. */
   readonly scrubRate?: number;
-  /**
-   * Cluster state that the main thread shares with the engines:
-   * - Byte 0 is 1 while the cluster accepts this dnode's status reports, which it does not if the
-   *   dnode's clock is off by minutes (`VnodeServices.othersAgree`).
-   * - Byte 1 counts, modulo 256, the mnode's confirmations of the vnodes' options
-   *   (`VnodeServices.confirmations`).
-   *
-   * If omitted, there is no cluster: the engines get a single zero byte, and the missing byte 1
-   * means that they wait for no confirmations.
-   */
+  /** See `ClusterStateByte`. If omitted, the dnode counts as offline and has no mnode. */
   readonly clusterState?: SharedArrayBuffer;
   /** See `sharedLevel`. Omitted if there is no cluster. */
   readonly featureLevel?: SharedArrayBuffer;
@@ -64,7 +55,7 @@ export interface ThreadData {
   readonly archiveBytes: number;
   /** This engine's share. */
   readonly scrubRate: number;
-  readonly clusterState: SharedArrayBuffer;
+  readonly clusterState: SharedArrayBuffer | undefined;
   readonly featureLevel: SharedArrayBuffer | undefined;
   readonly index: number;
   readonly count: number;
@@ -83,7 +74,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
   const { dataDir, keepDropped, engines: count, logger, onLost, queryPool } = options;
   const { hasArbitrator = false, secondaryDirs = [] } = options;
   const placementLock = new SharedArrayBuffer(4);
-  const { reserveBytes = 0, clusterState = new SharedArrayBuffer(1) } = options;
+  const { reserveBytes = 0, clusterState } = options;
   const starts = Array.from({ length: count }, (_, index): StartEngine => {
     return (dnodeId = options.dnodeId) => {
       const memory = queryPool?.newSlot();
