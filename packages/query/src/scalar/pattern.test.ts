@@ -61,6 +61,16 @@ test('matching time is bounded by the lengths of the pattern and the string', ()
 });
 
 test.each([
+  ['^a+?$', '', true],
+  ['\\b', 'x', false],
+  ['[\\d]', '\\', true],
+  ['\\s', '\v', true],
+  ['\\é', 'é', true],
+])('%s keeps its POSIX meaning, which differs from that in RE2', (pattern, text, expected) => {
+  expect(matches(pattern, text)).toBe(expected);
+});
+
+test.each([
   '(a',
   'a)',
   '[a',

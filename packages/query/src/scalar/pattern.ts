@@ -1,30 +1,30 @@
 /**
- * Regular expressions of `match`: POSIX extended ones, with `\d \w \s` and their opposites besides. A text matches when
- * some part of it has the form; `^` and `$` are its ends.
+ * The regular expressions of the `match` operator: POSIX extended syntax, plus `\d \w \s` and their
+ * negations. A pattern matches if it matches any substring; `^` and `$` anchor it to the ends.
  *
- * All states that the text could be in are followed at once, so that time is bounded by the lengths of pattern and text:
- * no pattern makes the search go back (JavaScript's own may take years over thirty letters). What states a set of
- * states goes on to for a byte is remembered.
+ * The pattern is compiled to an NFA over UTF-8 bytes, from which a DFA is built lazily. There is no
+ * backtracking, so the time is linear in the text. docs/decisions/0001-dependencies.md explains why
+ * this is not re2js.
  *
  *   pattern := branch ('|' branch)*        branch := (atom ('*' | '+' | '?' | '{' n (',' m?)? '}')*)*
  *   atom    := character | '.' | '[' set ']' | '(' pattern ')' | '^' | '$' | '\' character
  */
 import { invalidOperation } from '@tdnode/common';
 
-/** Longest pattern, characters, and most states it may have: repetitions are written out. */
+/** Limits on a pattern's characters, and on its NFA states after counted repetitions are expanded. */
 const MAX_LENGTH = 128;
 const MAX_STATES = 2000;
-/** Remembered sets of states; beyond them all are forgotten. */
+/** The DFA is discarded when it has more states than this. */
 const MAX_SETS = 1000;
 
-/** A state: takes a byte of `set` and goes on, or goes on to several without taking one. */
+/** An NFA state. Only `bytes` consumes input; `start` and `end` are the anchors. */
 type State =
   | { readonly kind: 'bytes'; readonly set: Uint8Array; next: number }
   | { readonly kind: 'split'; next: number; other: number }
   | { readonly kind: 'start' | 'end'; next: number }
   | { readonly kind: 'match' };
 
-/** A part of the machine: where it begins, and what must be led on from its end. */
+/** An NFA fragment: its first state, and setters that connect its exits to a successor. */
 interface Part {
   readonly begin: number;
   readonly ends: readonly ((to: number) => void)[];
@@ -56,7 +56,7 @@ function single(byte: number): Uint8Array {
   return between(byte, byte + 1);
 }
 
-/** First bytes of characters of two, three and four bytes, and all further ones. */
+/** The lead bytes of UTF-8 sequences of two, three and four bytes. */
 const LEADS = [between(0xc0, 0xe0), between(0xe0, 0xf0), between(0xf0, 256)] as const;
 const CONTINUATION = between(0x80, 0xc0);
 
@@ -72,7 +72,7 @@ class Compiler {
       this.#refuse(`a pattern is limited to ${MAX_LENGTH} characters`);
   }
 
-  /** Number of the first state. */
+  /** Returns the index of the initial state. */
   compile(): number {
     const whole = this.#alternatives();
     if (this.#at < this.#text.length) this.#refuse('unmatched )');
@@ -115,13 +115,13 @@ class Compiler {
     return { begin: parts[0]!.begin, ends: parts.at(-1)!.ends };
   }
 
-  /** A part that takes nothing. */
+  /** A fragment that matches the empty string. */
   #empty(): Part {
     const state: State = { kind: 'split', next: -1, other: -1 };
     return { begin: this.#add(state), ends: [(to) => (state.next = state.other = to)] };
   }
 
-  /** An atom with its repetitions, of which each counts for all before it; those from `end` on are not read. */
+  /** Parses an atom and its quantifiers before `end`. Each quantifier applies to the atom with its earlier ones. */
   #repeated(end = this.#text.length): Part {
     const from = this.#at;
     let part = this.#atom();
@@ -141,7 +141,7 @@ class Compiler {
     }
   }
 
-  /** A part so many times; `read` reads it again for each after the first. */
+  /** Repeats a fragment `least` to `most` times. `read` compiles each further copy. */
   #times(first: Part, read: () => Part, least: number, most: number): Part {
     const after = this.#at;
     let isUsed = false;
@@ -176,7 +176,7 @@ class Compiler {
     return { begin: this.#add(state), ends: [...ends, (to) => (state.other = to)] };
   }
 
-  /** `{n}`, `{n,}`, `{n,m}`; undefined where the brace is a character. */
+  /** `{n}`, `{n,}`, `{n,m}`; undefined if the brace is a literal. */
   #range(): readonly [number, number] | undefined {
     const rest = this.#text.slice(this.#at, this.#at + 12).join('');
     const found = /^\{(\d{1,3})(,(\d{1,3})?)?\}/.exec(rest);
@@ -259,7 +259,7 @@ class Compiler {
     return { begin: this.#add(state), ends: [(to) => (state.next = to)] };
   }
 
-  /** One character: ASCII ones as `isIn` says; of the others all, or those that are told by their code. */
+  /** One character for which `isIn` holds. A set has either all non-ASCII characters or only listed ones. */
   #anyOf(isIn: (code: number) => boolean): Part {
     const ascii = new Uint8Array(256);
     for (let code = 0; code < 0x80; code++) if (isIn(code)) ascii[code] = 1;
@@ -267,7 +267,7 @@ class Compiler {
     return this.#either(this.#byte(ascii), others);
   }
 
-  /** Any character beyond ASCII: two to four bytes. */
+  /** Any non-ASCII character: two to four bytes. */
   #wide(): Part {
     const rest = this.#byte(CONTINUATION);
     const [third, second] = [this.#byte(CONTINUATION), this.#byte(CONTINUATION)];
@@ -283,7 +283,7 @@ class Compiler {
     return { begin, ends: rest.ends };
   }
 
-  /** Characters beyond ASCII that the set at hand names one by one. */
+  /** The non-ASCII characters that the current set lists. */
   #listed(isIn: (code: number) => boolean): Part {
     const named = new Set(this.#text.filter((character) => character.codePointAt(0)! >= 0x80));
     const parts = [...named]
@@ -304,7 +304,7 @@ class Compiler {
   }
 }
 
-/** Characters and ranges `a-z` as a test on codes. */
+/** Converts characters and ranges such as `a-z` to a predicate on code points. */
 function rangesOf(items: readonly string[]): (code: number) => boolean {
   const ranges: [number, number][] = [];
   for (let i = 0; i < items.length; i++) {
@@ -316,31 +316,32 @@ function rangesOf(items: readonly string[]): (code: number) => boolean {
   return (code) => ranges.some(([low, high]) => code >= low && code <= high);
 }
 
-/** A set of states that a text may be in, with what follows for each byte. */
+/** A DFA state: a set of NFA states, with its cached transitions. */
 interface StateSet {
   readonly states: readonly number[];
   readonly isMatch: boolean;
-  /** By byte; undefined: not asked yet. */
+  /** By byte; undefined until it is first needed. */
   readonly next: (StateSet | undefined)[];
   /** Whether the pattern matches if the text ends here. */
   matchesAtEnd: boolean | undefined;
 }
 
+/** A compiled pattern of the `match` operator. */
 export class Pattern {
   readonly #states: readonly State[];
   readonly #begin: number;
   readonly #sets = new Map<string, StateSet>();
-  /** Where every text begins. */
+  /** The DFA's initial state. */
   #start: StateSet | undefined;
 
-  /** Throws TaosError for what is no pattern. */
+  /** Throws TaosError if the pattern is invalid or too large. */
   constructor(text: string) {
     const compiler = new Compiler(text);
     this.#begin = compiler.compile();
     this.#states = compiler.states;
   }
 
-  /** Whether a part of the UTF-8 text `bytes[from, to)` has the form. */
+  /** Whether a substring of the UTF-8 text `bytes[from, to)` matches. */
   matches(bytes: Uint8Array, from: number, to: number): boolean {
     let set = (this.#start ??= this.#setOf([this.#begin], true, false));
     for (let i = from; i < to; i++) {
@@ -348,7 +349,7 @@ export class Pattern {
       set = set.next[bytes[i]!] ??= this.#after(set, bytes[i]!);
     }
     if (set.isMatch) return true;
-    // With the text at its end `$` lets pass; on an empty text `^` does too.
+    // At the end of the text `$` matches, and so does `^` if the text is empty.
     return (set.matchesAtEnd ??= this.#setOf(set.states, from === to, true).isMatch);
   }
 
@@ -363,12 +364,12 @@ export class Pattern {
       const state = this.#states[number]!;
       if (state.kind === 'bytes' && state.set[byte] === 1) next.push(state.next);
     }
-    // The form may begin anywhere.
+    // A match may start at any position.
     next.push(this.#begin);
     return this.#setOf(next, false, false);
   }
 
-  /** The states that are reached without taking a byte. */
+  /** The epsilon closure of `from`, as an interned DFA state. */
   #setOf(from: readonly number[], atStart: boolean, atEnd: boolean): StateSet {
     const reached = new Set<number>();
     const open = [...from];
