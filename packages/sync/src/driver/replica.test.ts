@@ -423,6 +423,8 @@ test('a vote is on the disk before it is sent', () => {
   }).toThrow('EIO');
   expect(follower.replica.failure).toBeDefined();
   expect(
-    follower.sent.every(({ frame }) => new DataView(frame.buffer).getFloat64(16, true) <= term + 1),
+    follower.sent.every(
+      ({ frame }) => new DataView(frame.buffer, frame.byteOffset).getUint32(16, true) <= term + 1,
+    ),
   ).toBe(true);
 });
