@@ -24,10 +24,10 @@ const onLocalhost = {
 };
 
 test.each([
-  ['secondEp is of a cluster', 'h2:6030', 'c', true],
-  ['secondEp has joined none', 'h2:6030', '', false],
-  ['secondEp does not answer', 'h2:6030', undefined, false],
-  ['there is no other', 'H1:6030', 'c', false],
+  ['secondEp belongs to a cluster', 'h2:6030', 'c', true],
+  ['secondEp has not joined a cluster', 'h2:6030', '', false],
+  ['secondEp does not respond', 'h2:6030', undefined, false],
+  ['secondEp is this dnode', 'H1:6030', 'c', false],
 ])('%s', async (_, secondEp, clusterId, wanted) => {
   const client = answering(clusterId);
   const config = { secondEp, fqdn: 'localhost' };
@@ -44,9 +44,9 @@ test.each([
 });
 
 test.each([
-  ['a member of a cluster calls', 'c', undefined, true],
-  ['nobody calls, and secondEp has started meanwhile', undefined, 'c', true],
-  ['nobody is there', undefined, undefined, false],
+  ['a cluster member connects', 'c', undefined, true],
+  ['no dnode connects, and secondEp has started meanwhile', undefined, 'c', true],
+  ['no other dnode is reachable', undefined, undefined, false],
 ])('with a name that other hosts can reach: %s', async (_, callerOf, secondOf, wanted) => {
   let client = answering(undefined);
   const waitForCaller = async () => {

@@ -36,7 +36,7 @@ async function untilFilled(): Promise<void> {
 
 test.each([
   ['a dataDir', 1, '.'],
-  ['the folder of a vnode', 2, 'vnode/vnode2'],
+  ['a vnode directory', 2, 'vnode/vnode2'],
 ])('%s that is lost is rebuilt under the same name', async (_, rows, lost) => {
   await sql(cluster.first, `insert into d.t values (${1_600_000_000_000 + rows}, ${rows})`);
   await untilFilled();

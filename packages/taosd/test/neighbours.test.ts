@@ -90,7 +90,7 @@ test('queries share one memory budget: one that does not fit is refused, and its
 
 test.each([
   ['groups', GROUPS, 0],
-  ['a sort that has no room in memory', `select *, ${PADDING} from g.m order by b`, 1],
+  ['a sort that does not fit in memory', `select *, ${PADDING} from g.m order by b`, 1],
 ])('%s: a client that disconnects releases its resources', async (_name, sql, onDisk) => {
   const response = await stall(sql);
   expect((await taken())[onDisk]).toBeGreaterThan(2 ** 20);

@@ -42,7 +42,7 @@ const onHost = (name: string, story: () => Promise<void> | void): void =>
     await story();
   });
 
-onHost('installed by the manual it starts, and says so to whoever asks', () => {
+onHost('starts when installed as the manual describes, and reports its status', () => {
   run(`echo '${NAME}' >>/etc/hosts`);
   expect(run('scripts/install.sh -y')).toContain('systemctl start taosd');
   run('systemctl start taosd');
@@ -52,7 +52,7 @@ onHost('installed by the manual it starts, and says so to whoever asks', () => {
   expect(run('/usr/local/taos/bin/taosd.sh start')).toContain('already running');
 });
 
-onHost('a stop is told to systemd, and leaves no error', () => {
+onHost('a stop goes through systemd and logs no error', () => {
   expect(run('/usr/local/taos/bin/taosd.sh stop')).toContain('stopped by systemd');
   expect(run('systemctl show --property Result,ActiveState taosd')).toBe(
     'Result=success\nActiveState=inactive\n',
@@ -61,12 +61,12 @@ onHost('a stop is told to systemd, and leaves no error', () => {
   expect(machines.run('hadoop1', '/usr/local/taos/bin/taosd.sh status').status).toBe(3);
 });
 
-onHost('root may repair what the service owns, and the service goes on with it', () => {
+onHost('a repair run as root leaves all files owned by the service user', () => {
   expect(run('taosd --repair')).toContain('all data is usable again');
   expect(run('find /var/lib/taos ! -user taos')).toBe('');
 });
 
-onHost('a name service that comes late delays the start only', async () => {
+onHost('late name resolution only delays the start', async () => {
   run(`mkdir -p ${DROP_IN.replace('/override.conf', '')}`);
   run(`printf '[Service]\\nRestartSec=50ms\\n' >${DROP_IN}; systemctl daemon-reload`);
   machines.configure('hadoop1', '/etc/hosts', ['192.168.169.131 not-yet']);
@@ -77,7 +77,7 @@ onHost('a name service that comes late delays the start only', async () => {
   await untilShown('systemctl is-active taosd', /^active/u);
 });
 
-onHost('an upgrade keeps what the administrator changed of the service', () => {
+onHost('an upgrade keeps local changes to the service', () => {
   run('taos -h hadoop1 -s "create database kept;"');
   run('systemctl cat taosd >/etc/systemd/system/tarbitratord.service'); // a unit written by the administrator
   run('systemctl disable taosd');
@@ -88,7 +88,7 @@ onHost('an upgrade keeps what the administrator changed of the service', () => {
   expect(machines.run('hadoop1', 'systemctl is-enabled taosd').output).toBe('disabled\n');
 });
 
-onHost('removed, it leaves data and configuration', () => {
+onHost('uninstalling keeps the data and configuration', () => {
   run('rmtaos');
   expect(machines.run('hadoop1', 'systemctl is-active taosd').output).toBe('inactive\n');
   run('test -d /var/lib/taos/mnode -a -e /etc/taos/taos.cfg -a ! -e /usr/local/taos');

@@ -57,7 +57,7 @@ for (const { stopped, other, db } of [
   { stopped: 'hadoop1', other: 'hadoop2', db: 'a' },
   { stopped: 'hadoop2', other: 'hadoop1', db: 'b' },
 ])
-  onHosts(`${stopped} is stopped in good order while somebody writes`, async () => {
+  onHosts(`${stopped} is stopped gracefully during writes`, async () => {
     await inSync(other, db);
     const end = await startWriter(other, db);
     hosts.run(stopped, 'systemctl stop taosd');
@@ -82,25 +82,28 @@ function ledByFirst(): string {
   throw new Error('hadoop1 leads no vgroup');
 }
 
-onHosts('hadoop2 loses its disk: what hadoop1 leads goes on, its metadata too', async () => {
-  led = ledByFirst();
-  await inSync('hadoop1', led);
-  const end = await startWriter('hadoop1', led);
-  hosts.wipe('hadoop2');
-  makeTables('alone', 1);
-  hosts.sql('hadoop1', 'insert into alone.t0 values (now, 1)');
-  const { rows, failures } = await end();
-  expect(failures).toEqual([]);
-  expect(rowsOf('hadoop1', led)).toBe(rows);
+onHosts(
+  'hadoop2 loses its disk: the vgroups that hadoop1 leads and the metadata stay available',
+  async () => {
+    led = ledByFirst();
+    await inSync('hadoop1', led);
+    const end = await startWriter('hadoop1', led);
+    hosts.wipe('hadoop2');
+    makeTables('alone', 1);
+    hosts.sql('hadoop1', 'insert into alone.t0 values (now, 1)');
+    const { rows, failures } = await end();
+    expect(failures).toEqual([]);
+    expect(rowsOf('hadoop1', led)).toBe(rows);
 
-  hosts.run('hadoop2', 'systemctl start taosd'); // under its name, with an empty disk
-  await hosts.untilReady();
-  await inSync('hadoop1', led);
-  expect(rowsOf('hadoop2', led)).toBe(rows);
-});
+    hosts.run('hadoop2', 'systemctl start taosd'); // under its name, with an empty disk
+    await hosts.untilReady();
+    await inSync('hadoop1', led);
+    expect(rowsOf('hadoop2', led)).toBe(rows);
+  },
+);
 
 onHosts(
-  'what hadoop2 led is there too, once somebody says that its disk is gone for good',
+  'the vgroups that hadoop2 led become available once its disk is declared permanently lost',
   async () => {
     hosts.run('hadoop1', 'systemctl stop taosd');
     hosts.run('hadoop1', 'taosd --take-over hadoop2 --yes');
@@ -113,24 +116,27 @@ onHosts(
   },
 );
 
-onHosts('hadoop1 loses its disk: hadoop2 takes over, and fills it when it is back', async () => {
-  hosts.sql('hadoop1', 'drop database alone'); // has no other copy
-  await inSync('hadoop1', led);
-  const rows = Number(rowsOf('hadoop1', led));
-  hosts.wipe('hadoop1');
-  hosts.run('hadoop2', 'systemctl stop taosd');
-  hosts.run('hadoop2', 'taosd --take-over hadoop1 --yes');
-  hosts.run('hadoop2', 'systemctl start taosd');
-  await hosts.untilRows(
-    'hadoop2',
-    `select count(*) from ${led}.meters`,
-    ([row]) => row?.[0] === rows,
-  );
-  hosts.sql('hadoop2', `insert into ${led}.t0 values (now, 1)`);
+onHosts(
+  'hadoop1 loses its disk: hadoop2 takes over, and resynchronizes it when it returns',
+  async () => {
+    hosts.sql('hadoop1', 'drop database alone'); // has no other copy
+    await inSync('hadoop1', led);
+    const rows = Number(rowsOf('hadoop1', led));
+    hosts.wipe('hadoop1');
+    hosts.run('hadoop2', 'systemctl stop taosd');
+    hosts.run('hadoop2', 'taosd --take-over hadoop1 --yes');
+    hosts.run('hadoop2', 'systemctl start taosd');
+    await hosts.untilRows(
+      'hadoop2',
+      `select count(*) from ${led}.meters`,
+      ([row]) => row?.[0] === rows,
+    );
+    hosts.sql('hadoop2', `insert into ${led}.t0 values (now, 1)`);
 
-  hosts.configure('hadoop1', ['secondEp hadoop2:6030']); // otherwise it would not know which cluster to join
-  hosts.run('hadoop1', 'systemctl start taosd');
-  await hosts.untilReady('hadoop2');
-  await inSync('hadoop2', led);
-  expect(rowsOf('hadoop1', led)).toBe(rows + 1);
-});
+    hosts.configure('hadoop1', ['secondEp hadoop2:6030']); // otherwise it would not know which cluster to join
+    hosts.run('hadoop1', 'systemctl start taosd');
+    await hosts.untilReady('hadoop2');
+    await inSync('hadoop2', led);
+    expect(rowsOf('hadoop1', led)).toBe(rows + 1);
+  },
+);

@@ -93,13 +93,13 @@ const scenes: readonly {
     end: [300, 300, 300, 300],
   },
   {
-    name: 'full at minTablesPerVnode, then in steps of tableIncStepPerVnode from the first vgroup on',
+    name: 'filled to minTablesPerVnode, then in steps of tableIncStepPerVnode from the first vgroup on',
     settings: { maxVgroupsPerDb: 4, minTablesPerVnode: 100, tableIncStepPerVnode: 100 },
     rule: { min: 100, step: 100, max: 4 },
     end: [300, 300, 300, 300],
   },
   {
-    name: 'more vgroups than cores: the first ones have less to do',
+    name: 'more vgroups than cores: six vgroups of 200 tables each',
     settings: { maxVgroupsPerDb: 8, minTablesPerVnode: 200, tableIncStepPerVnode: 200 },
     rule: { min: 200, step: 200, max: 8 },
     end: [200, 200, 200, 200, 200, 200],

@@ -57,7 +57,7 @@ function usedDisk(): MemoryFileSystem {
 }
 
 test.each<FileOperation>(['open', 'create', 'write', 'truncate', 'sync', 'syncFolder'])(
-  'any one %s that is refused leaves nothing open, and the next try finds everything',
+  'a failure of any single %s leaves nothing open, and a retry finds all rows',
   (operation) => {
     const disk = usedDisk();
     let refused = 0;

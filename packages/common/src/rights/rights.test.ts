@@ -13,19 +13,19 @@ test.each<[string, UserRights, Access[], Access[]]>([
   ['a new user', u({ privilege: 'writable' }), [read('a'), write('a'), write(ALL_DATABASES)], []],
   ['a reader', u({ privilege: 'readable' }), [read('a'), any('a')], [write('a')]],
   [
-    'who may read one database',
+    'a user who may read one database',
     u({ privilege: 'readable', grants: [power] }),
     [read('power'), any('power')],
     [write('power'), read('b'), any('b'), read(ALL_DATABASES)],
   ],
   [
-    'who may write everywhere and read nothing',
+    'a user who may write everywhere and read nothing',
     u({ privilege: 'writable', grants: [everywhere] }),
     [write('a'), any('a'), write(ALL_DATABASES)],
     [read('a')],
   ],
   [
-    'who lost everything',
+    'a user with all privileges revoked',
     u({ privilege: 'writable', grants: [] }),
     [],
     [read('a'), write('a'), any('a')],

@@ -66,7 +66,7 @@ describe('the same two rows', () => {
   const plain = `ts,v,s\n${T},1234.5,a b\n${U},,é\n`;
   test.each<[string, string | Uint8Array, Record<string, string>?]>([
     ['plain', plain],
-    ['no header, no last line end', plain.slice(7, -1)],
+    ['no header, no final newline', plain.slice(7, -1)],
     ['BOM and CRLF', `\ufeff${plain.replaceAll('\n', '\r\n')}`],
     ['CR', plain.replaceAll('\n', '\r')],
     ['UTF-16 with tabs', Buffer.from(`\ufeff${plain.replaceAll(',', '\t')}`, 'utf16le')],
@@ -74,7 +74,7 @@ describe('the same two rows', () => {
     ['semicolons and decimal commas', `ts;v;s\n${T};1.234,5;a b\n${U};;é\n`],
     ['decimal commas without a header', `${T};1234,5;a b\n${U};;é\n`],
     ['thousands', `ts,v,s\n${T},"1,234.5",a b\n${U},n/a,é\n`],
-    ['another order, units in names', `S,Time,V (kW)\na b,${T},1234.5\né,${U},\n`],
+    ['reordered columns, units in names', `S,Time,V (kW)\na b,${T},1234.5\né,${U},\n`],
     [
       'titles, units and a comment',
       `Report,,\nMade,${T}\n\nts,v,s\nUTC,kW,-\n${plain.slice(7)}# end\n,,\n`,
@@ -84,7 +84,10 @@ describe('the same two rows', () => {
     ['separators at line ends', plain.replaceAll('\n', ',\n')],
     ['row numbers', `,ts,v,s\n0,${T},1234.5,a b\n1,${U},,é\n`],
     ['padding and both quotes', ` '${T}' , "1234.5", 'a b'\n"${U}",NULL , é \n`],
-    ['date and time apart', 'date,time,v,s\n13.01.2024,08:05,1234.5,a b\n13.01.2024,08:05:01,,é\n'],
+    [
+      'separate date and time columns',
+      'date,time,v,s\n13.01.2024,08:05,1234.5,a b\n13.01.2024,08:05:01,,é\n',
+    ],
     ['seconds since 1970', `${MS / 1000},1234.5,a b\n${MS / 1000 + 1},,é\n`],
     ['a column to ignore', `ts,x,v,s\n${T},1,1234.5,a b\n${U},2,,é\n`, { ignore: 'x' }],
   ])('%s', async (_, data, options = {}) => {

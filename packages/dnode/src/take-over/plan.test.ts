@@ -5,12 +5,12 @@ import { planTakeOver } from './plan.ts';
 const none = { learners: [], arbitrator: false };
 
 test.each<[string, Config, number[], 'taken' | 'incomplete' | undefined]>([
-  ['the slave of a master that is gone', { ...none, voters: [1], standby: 2 }, [1], 'taken'],
-  ['the master of a slave that is gone', { ...none, voters: [2], standby: 1 }, [1], undefined],
-  ['one of three that lost one', { ...none, voters: [1, 2, 3] }, [1], undefined],
-  ['one of three that lost two', { ...none, voters: [1, 2, 3] }, [1, 3], 'taken'],
+  ['the follower of a lost leader', { ...none, voters: [1], standby: 2 }, [1], 'taken'],
+  ['the leader of a lost follower', { ...none, voters: [2], standby: 1 }, [1], undefined],
+  ['one of three replicas, with one lost', { ...none, voters: [1, 2, 3] }, [1], undefined],
+  ['one of three replicas, with two lost', { ...none, voters: [1, 2, 3] }, [1, 3], 'taken'],
   ['one of two voters', { ...none, voters: [1, 2], arbitrator: true }, [1], 'taken'],
-  ['a copy that was never whole', { ...none, voters: [1], learners: [2] }, [1], 'incomplete'],
+  ['a learner that never caught up', { ...none, voters: [1], learners: [2] }, [1], 'incomplete'],
   ['alone', { ...none, voters: [2] }, [1], undefined],
 ])('%s', (_, config, gone, expected) => {
   const copy = { vgId: 2, name: 'd', config, lastVersion: 7 };

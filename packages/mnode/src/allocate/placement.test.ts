@@ -32,7 +32,7 @@ const scripts: readonly { name: string; config: PlacementConfig; steps: readonly
     ],
   },
   {
-    name: '300 a vgroup, then all grow to 1000 and the first fills',
+    name: '300 per vgroup, then all grow to 1000 and the first fills',
     config: { ...defaults, minTablesPerVnode: 300 },
     steps: [
       { add: 1200, tables: [300, 300, 300, 300] },
@@ -41,7 +41,7 @@ const scripts: readonly { name: string; config: PlacementConfig; steps: readonly
     ],
   },
   {
-    name: 'steps of 100, three vgroups: growth goes round',
+    name: 'steps of 100, three vgroups: they grow round-robin',
     config: { ...defaults, maxVgroupsPerDb: 3, minTablesPerVnode: 100, tableIncStepPerVnode: 100 },
     steps: [
       { add: 300, tables: [100, 100, 100] },
@@ -53,7 +53,7 @@ const scripts: readonly { name: string; config: PlacementConfig; steps: readonly
     ],
   },
   {
-    name: 'one vgroup only: small room grows fourfold, then by steps',
+    name: 'one vgroup only: a small capacity grows fourfold, then by steps',
     config: { ...defaults, maxVgroupsPerDb: 1, minTablesPerVnode: 4, tableIncStepPerVnode: 4 },
     steps: [
       { add: 4, tables: [4] },
@@ -61,7 +61,7 @@ const scripts: readonly { name: string; config: PlacementConfig; steps: readonly
     ],
   },
   {
-    name: 'the limit: what fits is placed, the rest refused, a freed slot is found again',
+    name: 'at the limit: tables that fit are placed, the rest are refused, and a freed slot is reused',
     config: {
       maxVgroupsPerDb: 2,
       minTablesPerVnode: 10,

@@ -88,7 +88,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'it learns',
+    'the target is a learner that is catching up',
     {
       move: [2, 1],
       voters: [1],
@@ -98,7 +98,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'it has caught up',
+    'the learner has caught up',
     {
       move: [2, 1],
       voters: [1],
@@ -108,7 +108,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'a voter: the source is master and hands over',
+    'the target is a voter: the source is the leader and transfers leadership',
     {
       move: [2, 1],
       voters: [1, two],
@@ -117,7 +117,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'replica 2 was asked for while it moved: both stay',
+    'replica 2 was requested during the move: both replicas stay',
     {
       move: [2, 1],
       voters: [1, two],
@@ -127,7 +127,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'replica 2 was asked for, and the source is being dropped',
+    'replica 2 was requested, and the source is being dropped',
     {
       move: [2, 1],
       voters: [1, two],
@@ -138,7 +138,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'the target is no slave yet: nobody to hand over to',
+    'the target is not a follower yet: no transfer target',
     {
       move: [2, 1],
       voters: [1, two],
@@ -147,7 +147,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'the source is slave',
+    'the source is a follower',
     {
       move: [2, 1],
       voters: [1, two],
@@ -157,15 +157,15 @@ test.each<[string, Scene]>([
   ],
   ['the source has left', { move: [2, 1], voters: [two], vnodes: { 2: ['master', 9] }, step: end }],
   [
-    'one replica more, no source',
+    'adding a replica, with no source',
     { move: [2, 0], voters: [1, two], vnodes: { 1: ['master', 9], 2: ['slave', 9] }, step: end },
   ],
   [
-    'the target went away before it began',
+    'the target went offline before the move began',
     { move: [2, 1], voters: [1], offline: [2], vnodes: { 1: ['master', 9] }, step: end },
   ],
   [
-    'the target went away as a learner',
+    'the target went offline as a learner',
     {
       move: [2, 1],
       voters: [1],
@@ -176,7 +176,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'one replica less: the slave that has most follows the master',
+    'removing the leader: leadership goes to the most up-to-date follower',
     {
       move: [0, 1],
       voters: [1, 2, 3],
@@ -186,7 +186,7 @@ test.each<[string, Scene]>([
   ],
   ['the last voter stays', { move: [0, 1], voters: [1], vnodes: { 1: ['master', 9] }, step: end }],
   [
-    'a source that is away leaves too',
+    'an offline source is removed too',
     {
       move: [0, 3],
       voters: [1, 2, 3],
@@ -196,7 +196,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'the copy of an earlier life is still a member: it leaves first',
+    'a replica of an earlier incarnation is still a member: it is removed first',
     {
       move: [2, 0],
       voters: [1, 2, 3],
@@ -205,7 +205,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'a vnode of an earlier life is on the target: another one is made',
+    'a vnode of an earlier incarnation is on the target: a new one is created',
     {
       move: [2, 0],
       voters: [1],
@@ -215,7 +215,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'the copy was lost while it learned: its id is not used again',
+    'the replica was lost as a learner: its id is not reused',
     {
       move: [2, 0],
       voters: [1],
@@ -225,7 +225,7 @@ test.each<[string, Scene]>([
     },
   ],
   [
-    'a master of another life needs no copy',
+    'a leader of another incarnation needs no new replica',
     {
       move: [2, 0],
       voters: [1, 2],

@@ -66,26 +66,41 @@ const leader = vnode('master', 9, { members });
 const follower = vnode('slave', 9);
 
 test.each<[string, number, StatusReport[], string[]]>([
-  ['all as it should be', 2, [report(1, leader), report(2, follower), report(3, follower)], []],
-  ['a vgroup that begins: its vnode is made', 3, [report(1), report(2), report(3)], ['create']],
   [
-    'somebody has data: an empty copy must not vote',
+    'all replicas match the metadata',
+    2,
+    [report(1, leader), report(2, follower), report(3, follower)],
+    [],
+  ],
+  ['a new vgroup: its vnode is created', 3, [report(1), report(2), report(3)], ['create']],
+  [
+    'another replica has data: an empty replica must not vote',
     3,
     [report(1, leader), report(2, follower), report(3)],
     [],
   ],
-  ['somebody may have data: it is away', 3, [report(1), report(3)], []],
-  ['old options', 2, [report(1, leader), report(2, { ...follower, optionsHash: 7 })], ['alter']],
-  ['a vgroup that was dropped', 4, [report(4, { ...follower, vgId: 1 }), report(4)], []],
-  ['a vnode too many, the master knows', 4, [report(1, leader), report(4, follower)], ['drop']],
+  ['an offline replica may have data', 3, [report(1), report(3)], []],
   [
-    'a vnode too many, but there is no master to say so',
+    'outdated options',
+    2,
+    [report(1, leader), report(2, { ...follower, optionsHash: 7 })],
+    ['alter'],
+  ],
+  ['a vgroup that was dropped', 4, [report(4, { ...follower, vgId: 1 }), report(4)], []],
+  [
+    'a surplus vnode, confirmed by the leader',
+    4,
+    [report(1, leader), report(4, follower)],
+    ['drop'],
+  ],
+  [
+    'a surplus vnode, with no leader to confirm it',
     4,
     [report(1, follower), report(4, follower)],
     [],
   ],
   [
-    'a vnode that the records do not know yet and the log does',
+    'a vnode that is in the Raft configuration but not yet in the metadata',
     4,
     [
       report(1, vnode('master', 9, { members: { ...members, voters: [1, 2, 3, 4] } })),
@@ -100,7 +115,7 @@ test.each<[string, number, StatusReport[], string[]]>([
     ['alter'],
   ],
   [
-    'a vgroup that never was: the metadata is older than the vnode',
+    'an unknown vgroup: the metadata is older than the vnode',
     4,
     [report(4, { ...follower, vgId: 90 })],
     [],

@@ -141,7 +141,7 @@ test('a percentile over more values than one piece can hold', async () => {
 
 test.each([
   ['many columns', Array.from({ length: 1000 }, () => 'a').join()],
-  ['a long text', `a, '${'x'.repeat(100_000)}'`],
+  ['a long string', `a, '${'x'.repeat(100_000)}'`],
 ])('wider rows give shorter batches: %s', async (_what, items) => {
   for (const rest of ['', ' order by ts', ' order by ts limit 3000']) {
     const { work } = start(`select ${items} from st${rest}`);

@@ -281,7 +281,7 @@ const large: World = {
 };
 
 test.each([
-  ['sorting an inner answer', 'select * from (select ts, a from st) order by a desc'],
+  ['sorting a subquery result', 'select * from (select ts, a from st) order by a desc'],
   [
     'a function that needs all rows at once',
     'select twa(a) from (select ts, a from t0 limit 100000)',
@@ -293,7 +293,7 @@ test.each([
 test.each([
   ['rows pass through', 'select a from (select ts, a from st)', 40_000],
   ['a join holds two batches', 'select x.a, y.a from t0 x, t1 y where x.ts = y.ts', 20_000],
-  ['an aggregate sees pieces', 'select count(*) from (select a from t0)', 1],
+  ['an aggregate consumes batches', 'select count(*) from (select a from t0)', 1],
 ])('memory: %s within the budget', async (_what, sql, rows) => {
   expect((await query(sql, large)).rows).toHaveLength(rows);
 });

@@ -75,16 +75,16 @@ function maxBlocksPerSlice(sql: string): number {
 }
 
 test.each([
-  ['a group a row', 'select count(*) from st group by tbname, a'],
-  ['a window a row', 'select count(*) from st interval(1s) group by tbname'],
+  ['one group per row', 'select count(*) from st group by tbname, a'],
+  ['one window per row', 'select count(*) from st interval(1s) group by tbname'],
 ])('%s, in an engine', (_name, sql) => {
   expect(maxBlocksPerSlice(sql)).toBeLessThanOrEqual(2);
 });
 
 test.each([
-  ['a group a row', 'select count(*) from st group by tbname, a'],
-  ['a window a row', 'select count(*) from st interval(1s) group by tbname'],
-  ['rows of all tables in one order', 'select * from st order by ts desc'],
+  ['one group per row', 'select count(*) from st group by tbname, a'],
+  ['one window per row', 'select count(*) from st interval(1s) group by tbname'],
+  ['a global sort over all tables', 'select * from st order by ts desc'],
 ])('%s', async (_name, sql) => {
   // Each fragment sends ten batches or more, and each of the two may have one in flight.
   expect(await maxBatchesBetweenPauses(sql)).toBeLessThanOrEqual(4);

@@ -43,7 +43,10 @@ test.each([
     'a having clause',
     'select max(a) from st interval(10s) group by tbname having max(a) > 5 limit 5',
   ],
-  ['functions that look further', 'select twa(a) from st interval(10s) group by tbname limit 5'],
+  [
+    'functions that read other windows',
+    'select twa(a) from st interval(10s) group by tbname limit 5',
+  ],
 ])('%s may need all blocks', (_name, sql) => {
   expect(rowsRead(sql)).toBe(TABLES * ROWS);
 });

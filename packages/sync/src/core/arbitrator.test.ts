@@ -52,11 +52,11 @@ const isGranted = (output: ArbitratorOutput): boolean =>
 test.each([
   ['a member of the next term', 2, {}, true],
   ['a member in a pre-vote', 2, { isPreVote: true }, true],
-  ['who has its vote of this term', 1, { term: 3 }, true],
-  ['another in this term', 2, { term: 3 }, false],
+  ['the candidate that it voted for in this term', 1, { term: 3 }, true],
+  ['another candidate in this term', 2, { term: 3 }, false],
   ['an older term', 2, { term: 2 }, false],
-  ['who is not in sync', 3, {}, false],
-  ['who is of an earlier era', 2, { era: 2 }, false],
+  ['a candidate outside the in-sync set', 3, {}, false],
+  ['a candidate from an earlier era', 2, { era: 2 }, false],
 ])('%s', (_, from, more, expected) => {
   const output = answer(new ArbitratorCore(KNOWN, {}), vote(from, more));
   expect(isGranted(output)).toBe(expected);
@@ -83,10 +83,10 @@ test('denies votes while a leader is live, unless it transfers leadership or its
 });
 
 test.each([
-  ['a strike', inSync(3, [1], 6), [1], 3],
+  ['a removal from the in-sync set', inSync(3, [1], 6), [1], 3],
   ['a repeated message', inSync(3, [1], 5), [1, 2], 3],
-  ['a master of the past', inSync(2, [1], 6), [1, 2], 3],
-  ['a master elected without its vote', inSync(9, [1], 6), [1], 9],
+  ['a leader of an earlier term', inSync(2, [1], 6), [1, 2], 3],
+  ['a leader elected without its vote', inSync(9, [1], 6), [1], 9],
 ])('%s', (_, message, members, term) => {
   const core = new ArbitratorCore(KNOWN, {});
   const output = answer(core, message);

@@ -217,9 +217,9 @@ test('4.2.1 of the thesis: a learner with an empty log does not vote', () => {
  * a power failure.
  */
 test.each([
-  ['the entry after which others begin', [3, 2], [2, 2]],
-  ['an entry among others', [1, 1], [2, 2, 2]],
-  ['it, and has not got that far yet', [1, 1], [2]],
+  ['the entry that precedes the appended ones', [3, 2], [2, 2]],
+  ['an entry within the appended range', [1, 1], [2, 2, 2]],
+  ['a final entry beyond the appended range', [1, 1], [2]],
 ] as const)(
   '5.4: never truncates final entries, and is superseded if the leader lacks %s',
   (_, prev, terms) => {

@@ -38,10 +38,15 @@ function lines(source: LineSource, text: string): string[] {
 }
 
 test.each<[string, LineSource, string, string[]]>([
-  ['a statement over lines', 'terminal', 'select\n*\nfrom t;', ['select\n*\nfrom t']],
-  ['two on a line', 'terminal', 'show dnodes;show users;', ['show dnodes', 'show users']],
+  ['a multi-line statement', 'terminal', 'select\n*\nfrom t;', ['select\n*\nfrom t']],
+  [
+    'two statements on one line',
+    'terminal',
+    'show dnodes;show users;',
+    ['show dnodes', 'show users'],
+  ],
   ['quit without semicolon', 'terminal', 'quit', ['quit']],
-  ['a string over lines', 'terminal', "insert 'a\nb;\nc';", ["insert 'a\nb;\nc'"]],
+  ['a multi-line string', 'terminal', "insert 'a\nb;\nc';", ["insert 'a\nb;\nc'"]],
   [String.raw`\G without semicolon`, 'terminal', 'show dnodes\\G', ['show dnodes\\G']],
   ['lines of a 2.1.2 file', 'file', 'use d\nselect 1', ['use d', 'select 1']],
   [
@@ -56,7 +61,7 @@ test.each<[string, LineSource, string, string[]]>([
     'with x as (select 1)\nselect * from x union\nselect 2\nselect 3',
     ['with x as (select 1)\nselect * from x union\nselect 2', 'select 3'],
   ],
-  ['comments of files', 'file', '# create it\nuse d;\n#end', ['use d']],
+  ['comments in files', 'file', '# create it\nuse d;\n#end', ['use d']],
   ['continued lines', 'file', 'select \\\n* from t', ['select  * from t']],
   [
     'nested selects',

@@ -126,7 +126,7 @@ test('excessive limits in 2.1.2 files are capped', () => {
 
 test.each<[string, Edit, string]>([
   [
-    'a text for a number',
+    'a string instead of a number',
     (f) => Object.assign(f.databases[0]!.super_tables[0]!, { insert_rows: 'many' }),
     'a.json: databases[0].super_tables[0].insert_rows is "many", it must be an integer of at least 0',
   ],
@@ -136,7 +136,7 @@ test.each<[string, Edit, string]>([
     'a.json: thread_count is -1, it must be an integer from 1 to 1000',
   ],
   [
-    'something else than yes and no',
+    'a value other than yes or no',
     (f) => Object.assign(f.databases[0]!.dbinfo, { drop: true }),
     'a.json: databases[0].dbinfo.drop is true, it must be "yes" or "no"',
   ],
@@ -152,17 +152,17 @@ test.each<[string, Edit, string]>([
   ],
   ['no databases', (f) => Object.assign(f, { databases: [] }), 'a.json: databases is missing'],
   [
-    'an object where a list belongs',
+    'an object instead of a list',
     (f) => Object.assign(f, { databases: {} }),
     'a.json: databases is {}, it must be a list, [ … ]',
   ],
   [
-    'no time',
+    'an invalid time',
     (f) => Object.assign(f.databases[0]!.super_tables[0]!, { start_timestamp: 'soon' }),
     'start_timestamp is "soon", it must be "now", ms since 1970',
   ],
   [
-    'an unknown type of file',
+    'an unknown file type',
     (f) => Object.assign(f, { filetype: 'consume' }),
     'a.json: filetype is "consume", it must be "insert", "query" or "subscribe"',
   ],

@@ -34,11 +34,11 @@ test('the checksum does not depend on batch boundaries', () => {
 
 test.each<[string, readonly Cell[], readonly Cell[]]>([
   ['NULL and an empty string', [null], [new Uint8Array(0)]],
-  ['0 and minus nought', [0], [-0]],
-  ['a number and a whole number', [1], [1n]],
+  ['0 and negative zero', [0], [-0]],
+  ['a number and a bigint', [1], [1n]],
   ['the order', [1, 2], [2, 1]],
   [
-    'where one string ends',
+    'string boundaries',
     [new Uint8Array([1]), new Uint8Array([2, 3])],
     [new Uint8Array([1, 2]), new Uint8Array([3])],
   ],

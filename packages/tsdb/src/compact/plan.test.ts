@@ -28,19 +28,29 @@ const plan = (segments: SegmentEntry[]): number[] | undefined =>
 
 test.each([
   ['too few files', [4, 4, 4], 10, undefined],
-  ['four of a size', [4, 4, 4, 4], 10, [0, 1, 2, 3]],
-  ['a large old file stays out', [4000, 4, 4, 4, 4], 10, [1, 2, 3, 4]],
-  ['and joins when enough came', [20, 4, 4, 4, 4], 10, [0, 1, 2, 3, 4]],
-  ['the youngest waits when its neighbour is large', [4, 4, 4, 4, 900, 4], 10, [0, 1, 2, 3, 4]],
-  ['a young large file takes older small ones along', [1, 1, 1, 900], 10, [0, 1, 2, 3]],
-  ['full blocks wait', [4, 4, 4, 4, 4], 4096, undefined],
+  ['four files of equal size', [4, 4, 4, 4], 10, [0, 1, 2, 3]],
+  ['a large old file is excluded', [4000, 4, 4, 4, 4], 10, [1, 2, 3, 4]],
   [
-    'full blocks of many files do not',
+    'a larger old file is included once enough data has accumulated',
+    [20, 4, 4, 4, 4],
+    10,
+    [0, 1, 2, 3, 4],
+  ],
+  [
+    'the newest file is excluded when its neighbour is large',
+    [4, 4, 4, 4, 900, 4],
+    10,
+    [0, 1, 2, 3, 4],
+  ],
+  ['a large new file is merged with older small ones', [1, 1, 1, 900], 10, [0, 1, 2, 3]],
+  ['a few files with full blocks are not compacted', [4, 4, 4, 4, 4], 4096, undefined],
+  [
+    'many files with full blocks are compacted',
     Array.from({ length: 16 }, () => 4),
     4096,
     Array.from({ length: 16 }, (_, i) => i),
   ],
-  ['nothing beyond the largest size', [600_000, 600_000, 600_000, 600_000], 10, undefined],
+  ['no merge exceeds the maximum size', [600_000, 600_000, 600_000, 600_000], 10, undefined],
 ])('%s', (_, sizes, rowsPerBlock, expected) => {
   expect(plan(files(sizes, rowsPerBlock))).toEqual(expected);
 });

@@ -93,7 +93,7 @@ test.each([
     ],
   ],
   [
-    'a merged file stands where its sources stood',
+    'a merged file takes the position of its sources',
     { added: [entry(1, 9)], removed: [1, 2] },
     [
       [1, 9],
@@ -102,7 +102,7 @@ test.each([
     ],
   ],
   [
-    'a merged file stays before younger ones',
+    'a merged file stays before newer ones',
     { added: [entry(1, 9)], removed: [2] },
     [
       [1, 1],
@@ -112,7 +112,7 @@ test.each([
     ],
   ],
   [
-    'files go without a successor',
+    'files are removed without a replacement',
     { added: [], removed: [1, 4] },
     [
       [1, 2],

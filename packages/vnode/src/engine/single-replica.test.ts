@@ -59,8 +59,8 @@ test('an idle vnode writes nothing and sends no frames', async () => {
 });
 
 test.each([
-  ['before the answers', { walLevel: 2, fsync: 0 }],
-  ['behind the answers', { walLevel: 1, fsync: 3000 }],
+  ['before the acknowledgements', { walLevel: 2, fsync: 0 }],
+  ['after the acknowledgements', { walLevel: 1, fsync: 3000 }],
 ] as const)(
   'after a failed WAL sync %s, reads continue, and writes resume once everything is flushed',
   async (_, options) => {

@@ -217,7 +217,7 @@ test('a missing config.json is restored from the mnode', () => {
 
 test.each([
   ['the manifest', 'tsdb/manifest'],
-  ['the log', 'wal/'],
+  ['the WAL', 'wal/'],
   ['a segment', 'tsdb/'],
 ] as const)('%s is missing: opening fails, and a repair keeps the rest', (_name, part) => {
   const fs = copyOf(example.fs);

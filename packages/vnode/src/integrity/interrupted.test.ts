@@ -37,8 +37,8 @@ function repairedContents(fs: MemoryFileSystem): unknown {
 }
 
 test.each([
-  ['a record of the log', nameIn('wal', '.log'), 300],
-  ['the header of the log', nameIn('wal', '.log'), 3],
+  ['a WAL record', nameIn('wal', '.log'), 300],
+  ['the WAL header', nameIn('wal', '.log'), 3],
   ['a block of a segment', nameIn('tsdb', '.seg'), 20],
   ['the manifest', `${FOLDER}/tsdb/manifest`, 20],
   ['config.json', `${FOLDER}/config.json`, 20],
