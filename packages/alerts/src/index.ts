@@ -1,2 +1,1 @@
 export { Alerting } from './alerting.ts';
-export type { AlertingOptions } from './alerting.ts';

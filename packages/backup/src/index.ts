@@ -1,5 +1,4 @@
-export { openTarget, type TargetSettings } from './target.ts';
-export { FolderStore } from './folder-store.ts';
+export { openTarget } from './target.ts';
 export type { ObjectStore, StoredObject } from './object-store.ts';
 export { Repository, backupId } from './repository.ts';
 export type * from './manifest.ts';

@@ -1,4 +1,4 @@
 export { helpText, parseCommandLine } from './command-line.ts';
 export type { GivenOptions } from './given-options.ts';
-export type { OptionSpec, Program } from './program.ts';
+export type { Program } from './program.ts';
 export { UsageError } from './usage-error.ts';

@@ -3,15 +3,7 @@ export { BoundedCache } from './cache/bounded-cache.ts';
 export { backoffMs, withJitter, type Backoff } from './retry/backoff.ts';
 export { sleep } from './retry/sleep.ts';
 export { ErrorCode, errorHttpStatus } from './errors/codes.ts';
-export type { ErrorSymbol } from './errors/codes.ts';
-export {
-  TaosError,
-  invalidOperation,
-  notSupportedYet,
-  errorMessageOf,
-  syntaxError,
-} from './errors/taos-error.ts';
-export type { TaosErrorOptions } from './errors/taos-error.ts';
+export { TaosError, invalidOperation, errorMessageOf, syntaxError } from './errors/taos-error.ts';
 export { CorruptionError } from './errors/corruption-error.ts';
 export * from './types/sql-type.ts';
 export { parseSqlDialect, type SqlDialect } from './types/sql-dialect.ts';
@@ -19,7 +11,7 @@ export { JSON_BYTES_MAX, jsonTagOf } from './types/json-tag.ts';
 export { unsupportedType } from './types/unsupported-types.ts';
 export { INVALID_HEX, stringText, varbinaryOf, varbinaryText } from './types/varbinary.ts';
 export type { Column, Precision, Schema, TableKind, TagValue } from './types/schema.ts';
-export type { Term, TableUid, Tid, Version, VgId } from './types/ids.ts';
+export type { Term, VgId } from './types/ids.ts';
 export {
   dnodeOf,
   isLaterIncarnation,
@@ -40,9 +32,9 @@ export { decodeBatch, decodeOwnBatch, encodeBatch } from './block/batch-codec.ts
 export { ColumnForm, readSubmit, summarizeSubmit } from './block/submit.ts';
 export type { SubmitColumn, SubmitGroup, SubmitSummary } from './block/submit.ts';
 export { SubmitWriter, encodeSubmit } from './block/submit-writer.ts';
-export type { SubmitColumnSource, SubmitGroupSource } from './block/submit-writer.ts';
+export type { SubmitColumnSource } from './block/submit-writer.ts';
 export { mergedOrder, orderByTime, type EarlierRows } from './block/time-order.ts';
-export { firstRegularRow, type RegularTimes } from './block/regular-times.ts';
+export { firstRegularRow } from './block/regular-times.ts';
 export { nativeValues } from './block/native-values.ts';
 export { ByteReader } from './bytes/byte-reader.ts';
 export { ByteWriter } from './bytes/byte-writer.ts';
@@ -53,9 +45,8 @@ export type { FileFinding, RepairReport } from './fs/file-finding.ts';
 export { replaceFile } from './fs/replace-file.ts';
 export { copyAside, copyFile, setAside } from './fs/set-aside.ts';
 export { ScratchDisk } from './fs/scratch-disk.ts';
-export type { ScratchDiskOptions, ScratchFile } from './fs/scratch-disk.ts';
+export type { ScratchFile } from './fs/scratch-disk.ts';
 export { Trash } from './fs/trash.ts';
-export type { TrashOptions } from './fs/trash.ts';
 export { systemClock } from './clock/clock.ts';
 export type { Clock } from './clock/clock.ts';
 export { seededRandom, systemRandom } from './random/random.ts';
@@ -123,9 +114,9 @@ export {
   widthInRow,
 } from './types/schema-limits.ts';
 export { hasFlag, parameterNames, parameters } from './config/parameters.ts';
-export type { Config, Parameter, ParameterName } from './config/parameters.ts';
+export type { Config, ParameterName } from './config/parameters.ts';
 export { defaultConfig, describeProblem, formatProblem, parseConfig } from './config/load.ts';
-export type { ConfigProblem, LoadedConfig } from './config/load.ts';
+export type { ConfigProblem } from './config/load.ts';
 export { alertTargetsOf, type AlertTarget } from './config/alert-targets.ts';
 export { readHostDefaults } from './config/host.ts';
 export type { HostDefaults } from './config/host.ts';
@@ -136,13 +127,13 @@ export type { DebugFlags } from './log/debug-flags.ts';
 export { relayLogEntry, threadLogger } from './log/thread-logger.ts';
 export type { LogEntry } from './log/thread-logger.ts';
 export { openFileLogger } from './log/file-logger.ts';
-export type { FileLogger, FileLoggerOptions } from './log/file-logger.ts';
+export type { FileLogger } from './log/file-logger.ts';
 export { configPage, errorsPage } from './reference/pages.ts';
 export { SharedPool } from './threads/shared-pool.ts';
 export type { PoolSlot } from './threads/shared-pool.ts';
 export { isHeapFull } from './threads/heap-limit.ts';
 export { collectWhenIdle, collectWhenTight } from './threads/idle-garbage.ts';
-export { STALL_MS, ThreadWatch, nameOfWork, threadWatch } from './threads/thread-watch.ts';
+export { STALL_MS, nameOfWork, threadWatch } from './threads/thread-watch.ts';
 export type { ThreadStall } from './threads/thread-watch.ts';
 export { offCpuTimer } from './threads/thread-time.ts';
 export {

@@ -3,7 +3,6 @@ export { importCsv, previewCsv } from './load/import-csv.ts';
 export type { ImportPreview, ImportSummary } from './load/import-csv.ts';
 export { readValueRows } from './load/value-rows.ts';
 export { parseImportOptions } from './options.ts';
-export type { ImportOptions } from './options.ts';
 export type { ImportJob, ImportProgress, ImportTarget } from './plan/import-plan.ts';
 export type { Database, TableName } from './plan/table-schema.ts';
 export { RFC_4180 } from './read/quote-styles.ts';

@@ -1,8 +1,6 @@
-export { IdentityFiles } from './identity.ts';
-export type { DnodeEndPoint, DnodeIdentity } from './identity.ts';
-export { mnodeConfig } from './mnode-config.ts';
+export type { DnodeIdentity } from './identity.ts';
 export { scheduleTakeOver, prepareTakeOver } from './take-over/take-over.ts';
-export type { GoneDnode, TakeOver } from './take-over/take-over.ts';
+export type { TakeOver } from './take-over/take-over.ts';
 export type { ReadinessCheck } from './readiness.ts';
 export { Dnode } from './service.ts';
 export type { DnodeOptions } from './service.ts';

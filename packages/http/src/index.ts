@@ -13,7 +13,6 @@ export type {
 } from './web-route.ts';
 export type { RestTls } from './tls-gate.ts';
 export { siteRoutes } from './site-routes.ts';
-export type { SiteFile } from './site-routes.ts';
 export type { ReadyProbe } from './health.ts';
 export type { MetricsSource } from './metrics-route.ts';
 export type { ResponseFormatChoice } from './response-format.ts';

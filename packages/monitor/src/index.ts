@@ -1,14 +1,10 @@
 export { Monitor } from './monitor.ts';
-export type { MonitorOptions, MonitorTarget } from './monitor.ts';
 export { readHostCounters } from './host-counters.ts';
-export type { HostCounters } from './host-counters.ts';
-export type { Writer } from './log-tables.ts';
-export type { MetricsPage, MetricsSources, VnodeGauges } from './metrics.ts';
+export type { MetricsPage } from './metrics.ts';
 export type { AlertFigures } from './alert-metrics.ts';
 export type { MemoryReport } from './memory-report.ts';
 export { scraper } from './scrape.ts';
 export { ClusterWatch } from './events/cluster-watch.ts';
-export type { ClusterWatchOptions } from './events/cluster-watch.ts';
 export { requireConsoleCapacity, eventRoute } from './events/event-route.ts';
 export type { EventSource } from './events/event-route.ts';
 export { SLOW_MS } from './slow-queries.ts';

@@ -1,5 +1,5 @@
 export { Protocols } from './protocols.ts';
-export type { OpenPorts, ProtocolCounts } from './protocols.ts';
+export type { ProtocolCounts } from './protocols.ts';
 export { readPoints } from './add-point.ts';
 export { parseJson } from './body-text.ts';
 export { BadRequestError } from './failure.ts';

@@ -1,14 +1,5 @@
 /** Planning and running of SELECT: binder, logical plan, rules, physical plan, operators and functions. */
-export type {
-  BlockCursor,
-  ColumnStats,
-  RunBatch,
-  Scan,
-  ScanBlock,
-  ScanSpec,
-  ScanTable,
-  TagTest,
-} from './scan.ts';
+export type { BlockCursor, RunBatch, Scan, ScanSpec, ScanTable, TagTest } from './scan.ts';
 export { TABLE_NAME } from './scan.ts';
 export { spellingsOf } from './dialect/dialect-2-conditions.ts';
 export { PlanCache } from './plan/plan-cache.ts';
@@ -28,10 +19,8 @@ export { planDelete } from './plan/plan-delete.ts';
 export type { DeletePlan } from './plan/plan-delete.ts';
 export { explainPlan } from './physical/explain.ts';
 export { decodeCounts } from './exec/counting-scan.ts';
-export type { ScanCounts } from './exec/counting-scan.ts';
 export { compileRe2, type Re2Pattern } from './scalar/re2.ts';
 export { QueryMemory } from './exec/query-memory.ts';
 export { stringVector } from './functions/cells.ts';
 export { planSubscription, subscribedTable, wholeRowsFragment } from './plan/plan-subscription.ts';
-export type { SubscriptionPlan } from './plan/plan-subscription.ts';
 export { withTicks } from './exec/result-ticks.ts';

@@ -1,29 +1,22 @@
 export { Authenticator, hashOf, proofOf, constantTimeEquals } from './auth/authenticator.ts';
-export type {
-  Caller,
-  NodeIdentity,
-  Signature,
-  SignedRequest,
-  SigningKeys,
-} from './auth/authenticator.ts';
+export type { Caller, SigningKeys } from './auth/authenticator.ts';
 export { readAuthorization, type Authorization, type Login } from './auth/authorization.ts';
 export type { CertificateValidity } from './auth/certificate-checks.ts';
 export { CertificateFiles } from './auth/certificate-files.ts';
-export { deriveClusterKeys, type ClusterKeys } from './auth/cluster-key.ts';
+export { deriveClusterKeys } from './auth/cluster-key.ts';
 export { ClusterSecret, SECRET_STAGES, type SecretStage } from './auth/cluster-secret.ts';
 export { MessageTags, TAG_BYTES } from './auth/message-tags.ts';
 export { ReloadableTls, followCertificate, secureContextOptions } from './auth/reloadable-tls.ts';
 export { SecretRecipient, fingerprintOf, secretContext, sealSecret } from './auth/sealed-secret.ts';
-export type { SealedSecret } from './auth/sealed-secret.ts';
 export { encodeToken } from './auth/taosd-token.ts';
 export { watchTls } from './auth/tls-mismatch.ts';
 export { loadClientTls } from './auth/tls.ts';
-export type { ClientTls, TlsConfig, TlsOptions, TlsPem } from './auth/tls.ts';
+export type { ClientTls, TlsOptions, TlsPem } from './auth/tls.ts';
 export { VerifiedCredentials } from './auth/verified-credentials.ts';
 export { Connections } from './client/connections.ts';
 export { networkFailure } from './client/network-failure.ts';
 export { framesOf } from './client/remote-stream.ts';
-export { RpcClient, type RpcClientOptions } from './client/rpc-client.ts';
+export { RpcClient } from './client/rpc-client.ts';
 export { openFilesMax, socketsWithin } from './limits/open-files.ts';
 export { RateLimitedLog } from './limits/rate-limited-log.ts';
 export { ConnectionLimiter } from './limits/connection-limiter.ts';
@@ -32,7 +25,6 @@ export { addressOf, hostOf, loginOf } from './server/client-address.ts';
 export { watchLogin } from './server/login-watch.ts';
 export { readBody } from './server/request-body.ts';
 export { RpcServer } from './server/rpc-server.ts';
-export type { CallContext, RawHandler, RpcServerOptions } from './server/rpc-server.ts';
-export { ThreadCalls, type ThreadMessage, type ThreadPort } from './threads/thread-calls.ts';
+export { ThreadCalls, type ThreadMessage } from './threads/thread-calls.ts';
 export { FrameKind, type Frame } from './wire/stream-frame.ts';
 export { PROTOCOL_VERSION } from './wire/version.ts';

@@ -1,1 +1,1 @@
-export { StreamRunner, type StreamRunnerOptions } from './stream-runner.ts';
+export { StreamRunner } from './stream-runner.ts';

@@ -7,8 +7,7 @@ export type {
 } from './sql-service.ts';
 export { Coordinator } from './coordinator.ts';
 export type { CoordinatorOptions } from './coordinator.ts';
-export type { Catalog } from './catalog.ts';
-export type { DataService, QueryResult, WriteContext } from './data-service.ts';
+export type { DataService, QueryResult } from './data-service.ts';
 export { firstColumnStrings } from './first-column-strings.ts';
 export { Audit } from './audit.ts';
 export { recordedText } from './recorded-text.ts';
@@ -18,7 +17,7 @@ export type { QueryResourcesShare } from './merge/query-resources.ts';
 export { RunningWork } from './running-work.ts';
 export { CurrentDatabases } from './current-databases.ts';
 export type { DatabaseChoice } from './current-databases.ts';
-export type { StatementEvent, StatementObserver } from './observe.ts';
+export type { StatementEvent } from './observe.ts';
 export { statementKinds } from './statement-kind.ts';
 export type { StatementKind } from './statement-kind.ts';
 export { SERIES_KEY_MAX, PointBatch } from './write/points/point-batch.ts';
@@ -38,7 +37,7 @@ export type { StopSignal } from './stop-signal.ts';
 export { applyTdengine3Names } from './tdengine3-names.ts';
 export type * from './feed/feed-types.ts';
 export type { SubscriptionStart } from './feed/subscription.ts';
-export type { AlertColumn, AlertRows } from './alerts/plan-alert.ts';
+export type { AlertRows } from './alerts/plan-alert.ts';
 
 // For the `streams` package, which reads and writes like a coordinator.
 export { StatementQuarantine } from './statement-quarantine.ts';

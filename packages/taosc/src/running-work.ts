@@ -35,7 +35,7 @@ const IDLE_MS = 60_000;
 const SQL_CHARACTERS = 512;
 
 /** A query that can be killed. */
-export class RunningQuery {
+class RunningQuery {
   readonly number: number;
   readonly sql: string;
   readonly createdAt: number;

@@ -1,2 +1,0 @@
-export { startServices } from './wire.ts';
-export type { Services } from './wire.ts';

@@ -15,7 +15,7 @@ export const MAX_ROWS_PER_REQUEST = 32_766;
 export const MAX_COLUMNS = 1023;
 
 /** The data columns of the `meters` supertable. */
-export const METER_COLUMNS: readonly ColumnSpec[] = [
+const METER_COLUMNS: readonly ColumnSpec[] = [
   { name: 'current', type: 'FLOAT', width: 0, meaning: 'current' },
   { name: 'voltage', type: 'INT', width: 0, meaning: 'voltage' },
   { name: 'phase', type: 'FLOAT', width: 0, meaning: 'phase' },

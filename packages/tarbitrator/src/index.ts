@@ -1,2 +1,0 @@
-export { startArbitrator } from './service.ts';
-export type { ArbitratorOptions, RunningArbitrator } from './service.ts';

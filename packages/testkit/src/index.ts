@@ -1,14 +1,13 @@
 export { MemoryFileSystem } from './fs/memory-file-system.ts';
-export type { CrashOptions, Fate } from './fs/memory-file-system.ts';
 export { CrashError, FaultyFileSystem } from './fs/faulty-file-system.ts';
 export type { Fault, FileOperation } from './fs/faulty-file-system.ts';
 export { rewriteScript, runScript } from './datadriven.ts';
-export type { ScriptCommand, ScriptResult } from './datadriven.ts';
+export type { ScriptCommand } from './datadriven.ts';
 export { pageDump } from './page-dump.ts';
 export { assertNothingOpen } from './leaks.ts';
 export { ManualClock } from './manual-clock.ts';
 export { matchesOutput, parseTutorial } from './tutorial.ts';
-export type { Command, Section, Step } from './tutorial.ts';
+export type { Command, Step } from './tutorial.ts';
 export { writeCertificate } from './certificate.ts';
 export type { CertificateSettings } from './certificate.ts';
 export { LIMIT_MS, pause, until } from './wait.ts';

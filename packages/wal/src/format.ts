@@ -7,7 +7,7 @@
 import { crc32 } from 'node:zlib';
 
 /** `TDNDWAL\n` as eight bytes. */
-export const SEGMENT_MAGIC = new Uint8Array([0x54, 0x44, 0x4e, 0x44, 0x57, 0x41, 0x4c, 0x0a]);
+const SEGMENT_MAGIC = new Uint8Array([0x54, 0x44, 0x4e, 0x44, 0x57, 0x41, 0x4c, 0x0a]);
 
 /** The format that is written. Format 1, which has no write times, is still read. */
 export const FORMAT_VERSION = 2;
@@ -28,7 +28,7 @@ export const SEGMENT_HEADER_BYTES = 32;
 export const RECORD_HEADER_BYTES = 32;
 
 /** A larger length is treated as corruption. This is far above the size of any real write. */
-export const MAX_PAYLOAD_BYTES = 256 * 1024 * 1024;
+const MAX_PAYLOAD_BYTES = 256 * 1024 * 1024;
 
 /** The offsets of a record header's fields. */
 export const RecordField = {

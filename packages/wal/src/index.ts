@@ -5,10 +5,7 @@ export { RECORD_HEADER_BYTES, RecordField, readRecordHeader, recordBytes } from 
 export type { LogRecord, RecordHeader } from './format.ts';
 export { DamagedRecordError } from './record-run.ts';
 export { FIRST_INTERNAL_TYPE } from './segment-index.ts';
-export type { TermRun } from './segment-index.ts';
 export { checkLog, firstLogVersion, visitIntactRecords } from './check.ts';
-export type { LogCheck, LogDamage, LogFileCheck } from './check.ts';
 export { createEmptyLog, repairLog, repairLogWithoutLoss } from './repair.ts';
-export type { LogRepair } from './repair.ts';
 export { logFindings, versionsText } from './findings.ts';
-export { recordsIn, verifiedRecordsIn, type CopiedRecord } from './records-in.ts';
+export { recordsIn, verifiedRecordsIn } from './records-in.ts';

@@ -128,11 +128,6 @@ export class ByteWriter {
     this.#length += padding;
   }
 
-  /** Overwrites four bytes written earlier. */
-  patchU32(offset: number, value: number): void {
-    this.#view.setUint32(offset, value, true);
-  }
-
   /** The bytes so far, as a view: valid until the next write. */
   view(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);

@@ -59,11 +59,3 @@ export function invalidOperation(reason: string, detail?: string): TaosError {
     detail === undefined ? {} : { detail },
   );
 }
-
-/**
- * Error 256, `not supported yet: <what>`, for a recognized feature that this version does not
- * implement.
- */
-export function notSupportedYet(what: string): TaosError {
-  return new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, `not supported yet: ${what}`);
-}

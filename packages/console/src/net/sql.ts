@@ -36,7 +36,7 @@ export interface RunOptions {
 }
 
 /** Memory limit for one result. */
-export const MAX_RESULT_BYTES = 100_000_000;
+const MAX_RESULT_BYTES = 100_000_000;
 
 /** Sends a statement; resolves with the text of a successful response. */
 export async function postSql(

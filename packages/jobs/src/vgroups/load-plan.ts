@@ -33,7 +33,7 @@ export interface LoadPlan {
 }
 
 /** A skew up to this value counts as balanced. */
-export const TOLERATED_SKEW = 1.2;
+const TOLERATED_SKEW = 1.2;
 /** A plan does not split beyond this many vgroups per dnode. */
 const VGROUPS_PER_DNODE = 4;
 const EPSILON = 1e-9;

@@ -61,7 +61,7 @@ export interface PlannedMove extends MoveGoal {
  * Limits on concurrent moves, per dnode and in total. Moves share disks and network with clients.
  */
 export const MOVES_PER_DNODE = 5;
-export const MOVES_PER_CLUSTER = 16;
+const MOVES_PER_CLUSTER = 16;
 
 /** Tolerance for comparing scores, which are sums of fractions. */
 const SCORE_EPSILON = 1e-6;

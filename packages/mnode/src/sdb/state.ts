@@ -18,8 +18,6 @@ import type { DbState } from './db-state.ts';
 import type { TopicState } from './feed-state.ts';
 import { VgroupIndex } from './vgroup-index.ts';
 
-export type Privilege = UserState['privilege'];
-
 export interface SdbState {
   /** The last level that was logged; 0 before the first. See `levelInForce`. */
   featureLevel: number;

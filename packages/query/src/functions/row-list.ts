@@ -36,7 +36,7 @@ function bytesOf(value: TagValue): number {
   return ROW_BYTES + (value instanceof Uint8Array ? 2 * value.length : 0);
 }
 
-export class RowList implements Aggregator {
+class RowList implements Aggregator {
   readonly #type: SqlType;
   readonly #rule: RowRule;
   /** Ascending by rank. */

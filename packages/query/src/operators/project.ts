@@ -22,7 +22,7 @@ export interface BlockRows {
 }
 
 /** Type of an output of a rows fragment. */
-export function outputType(output: RowOutput, columns: readonly ScanColumn[]): SqlType {
+function outputType(output: RowOutput, columns: readonly ScanColumn[]): SqlType {
   switch (output.kind) {
     case 'time':
       return SqlType.TIMESTAMP;

@@ -74,7 +74,7 @@ export function preCampaign(state: CoreState): void {
  * Starts an election in the next term. `isTransfer` means that the leader requested it with
  * `timeoutNow`.
  */
-export function campaign(state: CoreState, isTransfer: boolean): void {
+function campaign(state: CoreState, isTransfer: boolean): void {
   becomeCandidate(state, isTransfer);
   if (!tallyVotes(state)) requestVotes(state, state.term);
 }

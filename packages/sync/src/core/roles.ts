@@ -180,7 +180,7 @@ export function adoptConfig(state: CoreState): void {
 }
 
 /** Restarts the election timer with a timeout of `base` ticks plus a random 1 to `spread` ticks. */
-export function resetElection(state: CoreState, base: number, spread: number): void {
+function resetElection(state: CoreState, base: number, spread: number): void {
   state.electionElapsed = 0;
   state.electionTimeout = 0;
   state.electionBase = base;

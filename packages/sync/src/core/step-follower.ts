@@ -133,7 +133,7 @@ function updateKnownMarks(state: CoreState, { commit, final }: Append | Heartbea
  * Advances the follower's marks to the leader's, as far as the local log is matched and persisted
  * (`commit`) or synced (`final`).
  */
-export function followCommit(state: CoreState): void {
+function followCommit(state: CoreState): void {
   const reach = Math.min(state.matched, state.persisted);
   state.commit = Math.max(state.commit, Math.min(state.knownCommit, reach));
   state.final = Math.max(

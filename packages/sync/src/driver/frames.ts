@@ -12,7 +12,7 @@ import { checkRecords, type ReplicaLog } from './replica-log.ts';
 import type { SendLane } from '../transport/send-queue.ts';
 
 /** Frame kinds from this one on belong to snapshot transfers and refills. */
-export const FIRST_SNAPSHOT_KIND = 64;
+const FIRST_SNAPSHOT_KIND = 64;
 
 /** The offset of the kind byte in a frame. */
 const KIND_OFFSET = 4;

@@ -2,7 +2,7 @@
  * The versions of the replication protocol, newest last. Any change to a message's encoding needs a
  * new one, which `codec.test.ts` enforces. Peers with different versions refuse to connect.
  */
-export const PROTOCOL_VERSIONS = [
+const PROTOCOL_VERSIONS = [
   /** append, appendAck, heartbeat, heartbeatAck, vote, voteAck, timeoutNow, inSync, inSyncAck. */
   1,
   /** A config may have a standby, and `voteAck` reports whether the candidate's log is behind. */

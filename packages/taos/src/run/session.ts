@@ -17,7 +17,7 @@ import type { Screen } from './screen.ts';
 import { runEncodedScript, type Outcome } from './script.ts';
 
 /** Rows shown on a terminal for a select without LIMIT. */
-export const SHOWN_ROWS = 100;
+const SHOWN_ROWS = 100;
 /** Maximum nesting of `source`. */
 const MAX_SOURCE_DEPTH = 16;
 

@@ -83,7 +83,7 @@ export class PlanInputs {
 }
 
 /** One fragment's batches, buffered so that they can be replayed from the start. */
-export class ReplayableStream implements AsyncIterableIterator<Uint8Array> {
+class ReplayableStream implements AsyncIterableIterator<Uint8Array> {
   readonly #source: AsyncIterator<Uint8Array>;
   readonly #inputs: PlanInputs;
   #buffered: Uint8Array[] = [];

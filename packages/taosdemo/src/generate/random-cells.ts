@@ -26,7 +26,7 @@ export function randomCells(column: ColumnSpec, index: number, random: Random): 
 }
 
 /** Returns one random SQL literal for a column. */
-export function randomCell({ type, width, meaning }: ColumnSpec, random: Random): string {
+function randomCell({ type, width, meaning }: ColumnSpec, random: Random): string {
   const below = (limit: number): number => Math.floor(random.next() * limit);
   switch (meaning) {
     case 'current':

@@ -35,7 +35,7 @@ export interface ColumnDef {
 }
 
 /** Appends a batch's column to `into`; strings are copied. */
-export function appendCells(into: Cell[], vector: Vector, rows: number, type: SqlType): void {
+function appendCells(into: Cell[], vector: Vector, rows: number, type: SqlType): void {
   if (vector.kind === 'f64') {
     appendNumbers(into, vector.data, rows, type);
     return;

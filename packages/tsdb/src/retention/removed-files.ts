@@ -2,7 +2,7 @@ import { Trash } from '@tdnode/common';
 import type { StoreOptions } from '../store/options.ts';
 
 /** The folder for expired files, relative to the store's. */
-export const REMOVED = 'removed';
+const REMOVED = 'removed';
 const KEEP_MS = 86_400_000;
 
 /**

@@ -23,7 +23,7 @@ export interface RunSearch {
 }
 
 /** Run number `run` of a page. */
-export function runAt(page: IndexPage, run: number): StoredRun {
+function runAt(page: IndexPage, run: number): StoredRun {
   const { runs } = page;
   return {
     tid: runs.tid[run]!,

@@ -7,7 +7,7 @@ import type { EngineMemory } from './engine-memory.ts';
  * Longest wait for memory. Shorter than the 30 s after which another dnode abandons a forwarded
  * write with an unknown outcome.
  */
-export const MAX_DELAY_MS = 20_000;
+const MAX_DELAY_MS = 20_000;
 
 /** The parts of the engine that `DelayedWrites` uses. */
 export interface DelayedWritesHost {
