@@ -114,7 +114,7 @@ const PLANTED = {
 export type Plant = keyof typeof PLANTED;
 
 /** The names of all planted bugs. */
-export const PLANTS = Object.keys(PLANTED) as readonly Plant[];
+const PLANTS = Object.keys(PLANTED) as readonly Plant[];
 
 /** The bugs that a few seeds find. */
 export const QUICK_PLANTS: readonly Plant[] = [

@@ -14,7 +14,8 @@ import { countValues, sumDense, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 import { checkedInteger } from './checked-integer.ts';
 
-const MAX_EXACT = 2 ** 53;
+/** 2⁵³ itself is excluded, because a sum of 2⁵³ + 1 is rounded to it. */
+const MAX_EXACT = Number.MAX_SAFE_INTEGER;
 
 class FloatSum implements Aggregator {
   /** NaN until the slot has a value. */
@@ -101,7 +102,8 @@ class IntegerSum implements Aggregator {
   }
 
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
-    if (stats === undefined) return false;
+    // Block statistics admit a sum of 2⁵³, which may be rounded.
+    if (stats === undefined || Math.abs(stats.sum) > MAX_EXACT) return false;
     if (stats.nullCount < block.rows) this.#plus(slot, stats.sum);
     return true;
   }
