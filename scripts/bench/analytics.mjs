@@ -6,7 +6,7 @@ import { ratioCell, Timings } from './checked-query.mjs';
 import { DuckDb } from './duckdb.mjs';
 import { noise, START } from './workloads.mjs';
 
-export const says = 'asof join and lag over a million rows, beside DuckDB';
+export const description = 'asof join and lag over a million rows, beside DuckDB';
 
 const ROWS = 1_000_000;
 const DEVICES = 100;

@@ -3,7 +3,7 @@ import { Timings } from './checked-query.mjs';
 import { generateFleet, statementsOf } from './iot-fleet.mjs';
 import { iotQueries, PLACES } from './iot-queries.mjs';
 
-export const says = 'the twelve IoT queries of TSBS';
+export const description = 'the twelve IoT queries of TSBS';
 
 export async function run(servers, { scale, turns, print, showProgress }) {
   const trucks = generateFleet(scale);

@@ -75,12 +75,12 @@ test("a joining dnode receives the secret of its seed node's cluster, once", asy
   const leader = await node('c1');
   leader.secret.ensureOwnSecret();
   const joiner = await node('', { seedNodes: [leader.endPoint] });
-  await leader.admission.entrust(joiner.endPoint);
-  expect([joiner.secret.forMembers, joiner.taken()]).toEqual([leader.secret.forMembers, 1]);
+  await leader.admission.sendSecretToDnode(joiner.endPoint);
+  expect([joiner.secret.ownSecret, joiner.taken()]).toEqual([leader.secret.ownSecret, 1]);
   expect(await joiner.client.call(leader.endPoint, ping, undefined)).toMatchObject({
     clusterId: 'c1',
   });
-  await expect(leader.admission.entrust(joiner.endPoint)).rejects.toMatchObject({
+  await expect(leader.admission.sendSecretToDnode(joiner.endPoint)).rejects.toMatchObject({
     detail: `${joiner.endPoint} already has a different secret`,
   });
 });
@@ -90,7 +90,7 @@ test('a foreign cluster cannot capture a joining dnode', async () => {
   leader.secret.ensureOwnSecret();
   impostor.secret.ensureOwnSecret();
   const joiner = await node('', { seedNodes: [leader.endPoint] });
-  await expect(impostor.admission.entrust(joiner.endPoint)).rejects.toMatchObject({
+  await expect(impostor.admission.sendSecretToDnode(joiner.endPoint)).rejects.toMatchObject({
     detail: expect.stringContaining('has that secret'),
   });
   expect([joiner.secret.isMissing, joiner.taken()]).toEqual([true, 0]);
@@ -100,7 +100,7 @@ test('a secret configured in taos.cfg is never sent', async () => {
   const leader = await node('c1', { preset: 'plum-lantern' });
   const joiner = await node('', { seedNodes: [leader.endPoint] });
   for (const brought of [
-    leader.admission.entrust(joiner.endPoint),
+    leader.admission.sendSecretToDnode(joiner.endPoint),
     leader.admission.entrustArbitrator(joiner.endPoint),
   ])
     await expect(brought).rejects.toMatchObject({
@@ -118,12 +118,12 @@ test('the public secret is replaced on all members, even after an interrupted at
   const endPoints = members.map(({ endPoint }) => endPoint);
   const [leader, second, third] = members as [Node, Node, Node];
   await expect(leader.admission.renew([...endPoints, '127.0.0.1:1'])).rejects.toThrow();
-  expect(members.map(({ secret }) => secret.isPublic)).toEqual([true, true, true]);
+  expect(members.map(({ secret }) => secret.isDefault)).toEqual([true, true, true]);
   for (const { client } of members)
     for (const to of endPoints) await client.call(to, ping, undefined);
   await second.admission.renew(endPoints); // a new leader
-  expect(members.map(({ secret }) => secret.isPublic)).toEqual([false, false, false]);
-  expect(new Set(members.map(({ secret }) => secret.forMembers)).size).toBe(1);
+  expect(members.map(({ secret }) => secret.isDefault)).toEqual([false, false, false]);
+  expect(new Set(members.map(({ secret }) => secret.ownSecret)).size).toBe(1);
   await third.client.call(leader.endPoint, ping, undefined);
 });
 
@@ -137,7 +137,7 @@ test('a new leader completes a renewal that was interrupted in the last stage', 
   for (const { secret } of members) secret.store('new', 'used');
   members[1]!.secret.store('new', 'only');
   await members[1]!.admission.renew(members.map(({ endPoint }) => endPoint));
-  expect(members.map(({ secret }) => secret.isPublic)).toEqual([false, false, false]);
+  expect(members.map(({ secret }) => secret.isDefault)).toEqual([false, false, false]);
 });
 
 test("a new leader does not send the secret to an impostor at a member's address", async () => {

@@ -61,26 +61,27 @@ export class Admission {
   }
 
   /**
-   * Describes this dnode, also to unauthenticated callers. The public key is included only while
-   * the secret is missing or public.
+   * Describes this dnode, also to unauthenticated callers. While its cluster secret is missing or
+   * the built-in default, `letterBox` is the public key to which a new secret can be sealed;
+   * otherwise it is empty.
    */
   greet(): GreetResponse {
     const { endPoint, clusterId, dnodeId, version, secret } = this.#options;
-    const wants = secret.isMissing || secret.isPublic;
+    const wants = secret.isMissing || secret.isDefault;
     const letterBox = wants ? this.#recipient().publicKey : '';
     return { endPoint, clusterId: clusterId(), dnodeId: dnodeId(), version, letterBox };
   }
 
   /**
    * Returns the identity of the dnode at an endpoint. The unsigned response is used for a dnode
-   * that waits for a secret or belongs to another cluster; any other must prove that it knows the
-   * secret.
+   * whose secret is missing or the default, or that belongs to another cluster; any other must
+   * prove that it knows the secret.
    */
-  async identify(asked: string): Promise<PingResponse> {
-    const greeting = await this.#greetPeer(asked);
+  async identify(peerEndPoint: string): Promise<PingResponse> {
+    const greeting = await this.#greetPeer(peerEndPoint);
     const isForeign = greeting.clusterId !== '' && greeting.clusterId !== this.#options.clusterId();
     const isOutsider = greeting.letterBox !== '' || isForeign;
-    return isOutsider ? greeting : this.#options.client.call(asked, ping, undefined);
+    return isOutsider ? greeting : this.#options.client.call(peerEndPoint, ping, undefined);
   }
 
   /**
@@ -112,19 +113,20 @@ export class Admission {
     onSecretReceived();
   }
 
-  get isPublic(): boolean {
-    return this.#options.secret.isPublic;
+  get isDefault(): boolean {
+    return this.#options.secret.isDefault;
   }
 
   /**
-   * Replaces the public secret here and on `members`, in stages such that dnodes in adjacent stages
-   * can still communicate. This dnode drops the public secret last, so that it knows to resume an
-   * interrupted renewal.
+   * Replaces the default secret here and on `members`. In stage `offered` the new secret is
+   * accepted, then it is used for signing, and in stage `only` the default is rejected, so dnodes
+   * one stage apart can still communicate. This dnode drops the default last, so that it knows to
+   * resume an interrupted renewal.
    */
   async renew(members: readonly string[]): Promise<void> {
     const { secret, logger } = this.#options;
     if (secret.isPreset) return;
-    const wasPublic = secret.isPublic;
+    const wasPublic = secret.isDefault;
     const text = secret.replacement();
     for (const stage of SECRET_STAGES) {
       if (stage !== 'only') secret.store(text, stage);
@@ -139,8 +141,8 @@ export class Admission {
     const { client, endPoint } = this.#options;
     if (to.toLowerCase() === endPoint.toLowerCase()) return;
     const clusterId = this.#options.clusterId();
-    // Use the signed `ping`: with the unsigned `greet`, an impostor at a member's address could
-    // obtain the secret of a cluster that has long had its own.
+    // Use the signed `ping`. `renew` also runs after the default secret is gone, and an impostor
+    // that answered the unsigned `greet` would then obtain the real one.
     const { letterBox } = await client.call(to, ping, undefined);
     if (letterBox === '') return; // already in the last stage
     const sealedSecret = sealSecret(text, letterBox, secretContext(clusterId, to));
@@ -150,12 +152,12 @@ export class Admission {
   /** Stores one stage of the secret that replaces the public one. */
   receiveRenewal({ clusterId, stage, ...sealedSecret }: Renewal): void {
     const { secret, endPoint } = this.#options;
-    if (!secret.isPublic) throw refusal(`${endPoint} already has a secret`);
+    if (!secret.isDefault) throw refusal(`${endPoint} already has a secret`);
     secret.store(this.#recipient().open(sealedSecret, secretContext(clusterId, endPoint)), stage);
   }
 
   /** Dials a dnode that was added by `create dnode` and sends it the secret. */
-  async entrust(to: string): Promise<void> {
+  async sendSecretToDnode(to: string): Promise<void> {
     const peer = await this.#greetPeer(to);
     if (peer.endPoint.toLowerCase() !== to.toLowerCase())
       throw refusal(`${to} resolves to a dnode that calls itself ${peer.endPoint}`);
@@ -185,7 +187,7 @@ export class Admission {
       throw refusal(
         `this cluster's secret is configured in taos.cfg: set clusterSecret on ${to} too`,
       );
-    const text = secret.forMembers;
+    const text = secret.ownSecret;
     if (text === undefined)
       throw refusal('this cluster has no secret of its own until all its dnodes have been online');
     const sealedSecret = sealSecret(text, peer.letterBox, secretContext(clusterId, peer.endPoint));

@@ -27,12 +27,12 @@ export class DirectEngineAccess {
    * engine, and a new one whenever an engine restarts. Returns a function that unsubscribes.
    */
   connect(
-    threadId: number,
+    requester: number,
     onPort: (engine: number, engines: number, port: MessagePort) => void,
   ): () => void {
     return this.#engines.onOpen((engine) => {
       const { port1, port2 } = new MessageChannel();
-      this.#engines.attach(engine, threadId, port1);
+      this.#engines.attach(engine, requester, port1);
       onPort(engine, this.#engines.size, port2);
     });
   }

@@ -62,21 +62,24 @@ export interface MembershipOptions {
   /** Called when the mnode starts or stops accepting this dnode's reports. */
   readonly onOnlineChange: (isOnline: boolean) => void;
   /**
-   * Called after each accepted report, once the local vnodes have applied the commands and options
-   * of the response.
+   * Called after each accepted report, once the response's commands for the local vnodes have
+   * finished or failed.
    */
   readonly onConfirmed: () => void;
   /** Called with the cluster's feature level from a status response. */
   readonly onFeatureLevel: (level: number) => void;
-  /** Called with the replica id of the mnode that this dnode should host, or 0 for none. */
+  /**
+   * Called with the Raft replica id (dnode id and incarnation) of the mnode that this dnode should
+   * host, or 0 for none.
+   */
   readonly onMnode: (replicaId: number) => void;
   /** Called when this dnode was dropped from its cluster and must exit. */
   readonly onDropped: (message: string) => void;
 }
 
 /**
- * Explains why a dnode has not joined. `seedNodes` is empty if taos.cfg names only this dnode, but
- * an existing cluster kept it from founding one.
+ * Explains why a dnode has not joined. If `seedNodes` is empty, taos.cfg names only this dnode,
+ * which did not found a cluster because it detected an existing one.
  */
 export function notJoinedMessage(
   endPoint: string,
@@ -89,9 +92,9 @@ export function notJoinedMessage(
 }
 
 /**
- * Maintains this dnode's cluster membership. It sends join requests until it is admitted, then a
- * status report every `statusInterval`, and applies the responses (docs/protocol/rpc.md,
- * `mnode.status`).
+ * Maintains this dnode's cluster membership. It sends join requests until it has the cluster
+ * secret, then a status report every `statusInterval`, and applies the responses
+ * (docs/protocol/rpc.md, `mnode.status`).
  *
  * A dnode that has never joined serves nothing and reports the reason. A dropped dnode learns of
  * the drop here and exits.

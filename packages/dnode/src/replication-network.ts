@@ -182,7 +182,7 @@ export class ReplicationNetwork {
     const transport = new sync.Transport({
       self: { dnodeId, endPoint: `${config.fqdn}:${config.serverPort}` },
       listen: { port },
-      keys: rpc.secret.transport,
+      keys: rpc.secret.replication,
       clusterId,
       clock,
       random: systemRandom,

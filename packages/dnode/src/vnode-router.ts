@@ -65,7 +65,10 @@ export interface VnodeRouterOptions {
   readonly electionTimeoutMs?: number | undefined;
 }
 
-/** How long a call is retried. A failover takes less time. */
+/**
+ * How long a call is retried, unless a long election timeout requires more. A failover takes less
+ * time.
+ */
 const SEARCH_MS = 8_000;
 const BACKOFF: Backoff = { firstMs: 10, maxMs: 200 };
 /** The leader is one hop from any replica that knows it. */
@@ -74,7 +77,10 @@ const LEADER_HOPS = 2;
 /** The retry state of one call. */
 interface Search {
   readonly vgId: VgId;
-  /** False for rows, which are idempotent only in a database that keeps the first of two. */
+  /**
+   * False for rows, which are idempotent only in a database that keeps the first row of a
+   * timestamp.
+   */
   readonly isIdempotent: boolean;
   /** In monotonic ms. */
   deadline: number;
@@ -97,10 +103,10 @@ export class VnodeRouter {
   readonly vnodes: VnodeService = {
     ...routed(vnodeCalls, (invoke, request, call) => {
       if ('dnodeId' in request) return invoke(this.#service(request.dnodeId));
-      assert(!isStream(call), 'a stream from the leader has its own route');
+      assert(!isStream(call), 'streaming calls without a dnodeId use #stream');
       return this.#call(request.vgId, call.isIdempotent, async (service) => invoke(service));
     }),
-    write: (vgId, kind, payload) => this.#submit(vgId, kind, payload),
+    write: (vgId, kind, payload) => this.#routeWrite(vgId, kind, payload),
     query: (request) => this.#stream(request, true, (service, sent) => service.query(sent)),
     feed: (request) => this.#stream(request, false, (service, sent) => service.feed(sent)),
   };
@@ -129,11 +135,11 @@ export class VnodeRouter {
     return this.#options.map.isAlone;
   }
 
-  #submit(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
+  #routeWrite(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
     const { map, local, hasLocal } = this.#options;
     if (map.isAlone && hasLocal(vgId)) return local.write(vgId, kind, payload);
     const own = payload.slice(); // the caller may reuse its buffer before the retries end
-    // If the last row of a timestamp wins, a repeated write could overwrite a newer one.
+    // Rows need not wait for earlier writes.
     if (kind === 'submit') return this.#write(vgId, kind, own);
     // Metadata changes are numbered, so the vnode ignores a repeated one.
     return this.#inOrder(vgId, () => this.#write(vgId, kind, own));
@@ -179,7 +185,10 @@ export class VnodeRouter {
     return atLeast === undefined ? undefined : { dnodeId: this.#choose(search), atLeast };
   }
 
-  /** Called when the mnode may have written to vnodes for a client of this dnode, at versions that are unknown here. */
+  /**
+   * Makes follower reads ask the leaders for their versions again. Called when the mnode may have
+   * changed tables for a client of this dnode, which must then read its own changes.
+   */
   forgetVersions(): void {
     this.#followerReads.forget();
   }
@@ -261,7 +270,10 @@ export class VnodeRouter {
     };
   }
 
-  /** A new leader may have acknowledged writes that this dnode has not seen, so followers wait again. */
+  /**
+   * A new leader may have acknowledged writes that this dnode has not seen, so the minimum version
+   * for follower reads is fetched again.
+   */
   #noteLeader(vgId: VgId, leader: number | undefined): void {
     if (leader === undefined) return void this.#leaders.delete(vgId);
     if (this.#leaders.get(vgId) !== leader) this.#followerReads.forget(vgId);
@@ -287,7 +299,7 @@ export class VnodeRouter {
     return new NetworkError(error.code, error.wasSent, detail, error);
   }
 
-  /** False if the vgroup has moved to a new dnode that is not yet in the cluster map. */
+  /** True unless the placement lists another dnode, which may not be in the cluster map yet. */
   #isOnlyHere(vgId: VgId): boolean {
     const { places, self } = this.#options;
     return places.replicasOf(vgId)?.every((id) => id === self()) !== false;
@@ -301,6 +313,7 @@ export class VnodeRouter {
   }
 
   async #write(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
+    // If the last row of a timestamp wins, repeated rows could overwrite newer ones.
     const isIdempotent = kind !== 'submit';
     const result = await this.#call(vgId, isIdempotent, (vnode) =>
       vnode.write(vgId, kind, payload),

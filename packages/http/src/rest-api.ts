@@ -155,14 +155,14 @@ export class RestApi {
     const {
       zone,
       rowLimit,
-      responseFormat: defaultFormat,
+      responseFormat: choice,
       logger,
       stallTimeoutMs = STALL_TIMEOUT_MS,
     } = this.#options;
     const gzip = wantsGzip(raw.headers['accept-encoding']);
     const wanted = {
       accept: raw.headers.accept,
-      responseFormat: responseFormatOf(raw, defaultFormat),
+      responseFormat: responseFormatOf(raw, choice),
     };
     const { format, isUnlimited } = await rowFormatOf(
       result,

@@ -55,7 +55,7 @@ function page(
     }),
     certificates: () => [{ parameter: 'tlsCert', notBefore: 0, notAfter: 5000 }],
     refusedLogins: () => 7,
-    workerConnections: () => [3, 2],
+    httpThreadConnections: () => [3, 2],
     protocolCounts: () => ({ points: 11, refusedPoints: 12, refusedSeries: 13, unstoredItems: 14 }),
     featureLevel: () => 36,
     mnodeDamagedFiles: () => 1,

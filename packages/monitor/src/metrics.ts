@@ -74,7 +74,7 @@ export interface MetricsSources {
   /**
    * Open REST connections per HTTP worker, the main thread first; empty if that is the only one.
    */
-  workerConnections(): readonly number[];
+  httpThreadConnections(): readonly number[];
   /**
    * The recently active clients, the running queries, and the memory and disk space that those use.
    */
@@ -328,8 +328,8 @@ function registerHttpWorkers(registry: Registry, sources: MetricsSources): void 
         collect() {
           this.reset();
           sources
-            .workerConnections()
-            .forEach((open, worker) => this.set({ [label]: String(worker) }, open));
+            .httpThreadConnections()
+            .forEach((open, thread) => this.set({ [label]: String(thread) }, open));
         },
       }),
     );

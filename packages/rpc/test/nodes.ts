@@ -50,7 +50,7 @@ export async function listeningServer(
   const host = settings.tls === undefined ? '127.0.0.1' : 'localhost';
   const endPoint = `${host}:${port}`;
   if (settings.endPoint === undefined) (identity as { endPoint: string }).endPoint = endPoint;
-  return { server, endPoint, start: auth.start };
+  return { server, endPoint, start: auth.bootId };
 }
 
 /** Creates a client of the same cluster, unless the settings say otherwise. */

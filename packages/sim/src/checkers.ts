@@ -98,7 +98,7 @@ export class Checkers {
     if (!node.wasLeader && replica.applied > replica.commit)
       fail(node, `applied ${replica.applied}, committed ${replica.commit}`);
     this.#checkFinal(node, replica);
-    if (filesVersion > replica.flushLimit && !isOnlyVoter(replica))
+    if (filesVersion > replica.flushableVersion && !isOnlyVoter(replica))
       fail(node, `files up to ${filesVersion}, final ${replica.finalVersion}`);
   }
 

@@ -139,11 +139,11 @@ export class ListProcess implements SimProcess {
   flush(): void {
     const { replica } = this;
     replica.requestFinal(replica.applied);
-    const version = Math.min(replica.commit, replica.flushLimit, replica.applied);
+    const version = Math.min(replica.commit, replica.flushableVersion, replica.applied);
     if (version <= this.#machine.filesVersion) return;
-    replica.noteFiles(version);
+    replica.prepareFlush(version);
     this.#machine.flush(version);
-    replica.dropLog();
+    replica.trimLog();
   }
 
   contents(): Contents {

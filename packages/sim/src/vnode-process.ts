@@ -177,7 +177,7 @@ export class VnodeProcess implements SimProcess {
   }
 
   contents(): Contents | undefined {
-    if (this.#vnode.unopened !== undefined) return undefined;
+    if (this.#vnode.openError !== undefined) return undefined;
     try {
       return this.#read();
     } catch (error) {

@@ -224,7 +224,7 @@ function fieldsText(message: Message): string {
     case 'vote':
       return `${message.isPreVote ? ' pre' : ''}${message.isTransfer ? ' transfer' : ''} log ${message.lastVersion}/t${message.lastTerm}`;
     case 'voteAck':
-      return `${message.isPreVote ? ' pre' : ''} ${message.isGranted ? 'yes' : message.isBehind ? 'no, behind' : 'no'}`;
+      return `${message.isPreVote ? ' pre' : ''} ${message.isGranted ? 'yes' : message.isCandidateBehind ? 'no, behind' : 'no'}`;
     case 'inSync':
     case 'inSyncAck':
       return ` ${inSyncText(message.inSync)}`;

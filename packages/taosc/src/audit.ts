@@ -14,12 +14,12 @@ const TEXT_BYTES = 1024;
  */
 export class Audit {
   readonly #logger: Logger;
-  readonly #rare: RateLimitedLog;
+  readonly #rateLimitedLog: RateLimitedLog;
   #refusedLogins = 0;
 
   constructor(logger: Logger, clock: Clock) {
     this.#logger = logger;
-    this.#rare = new RateLimitedLog(logger, 'DND', clock);
+    this.#rateLimitedLog = new RateLimitedLog(logger, 'DND', clock);
   }
 
   /** The number of logins refused for a wrong user or password since startup. */
@@ -31,7 +31,7 @@ export class Audit {
   refused(user: string, address: string): void {
     this.#refusedLogins++;
     const host = address.slice(0, Math.max(0, address.lastIndexOf(':')));
-    this.#rare.warn(host, `a login from ${host} was refused: user ${quotedUser(user)}`);
+    this.#rateLimitedLog.warn(host, `a login from ${host} was refused: user ${quotedUser(user)}`);
   }
 
   /** Logs a successful statement if it is administrative and came from a client. */

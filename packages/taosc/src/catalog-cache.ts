@@ -33,7 +33,7 @@ export class CatalogCache implements InsertCatalog {
   #uids = new Float64Array(64);
   #vgIds = new Int32Array(64);
   #schemaOf = new Uint32Array(64);
-  #supertables = new Uint8Array(64);
+  #supertableFlags = new Uint8Array(64);
   #tables = 0;
   /** An undefined slot is invalidated; the tables that refer to it count as not cached. */
   #schemas: (TableSchema | undefined)[] = [];
@@ -106,7 +106,7 @@ export class CatalogCache implements InsertCatalog {
   }
 
   isSupertable(table: number): boolean {
-    return this.#supertables[table] === 1;
+    return this.#supertableFlags[table] === 1;
   }
 
   uid(table: number): number {
@@ -153,7 +153,7 @@ export class CatalogCache implements InsertCatalog {
     }
     this.#uids[table] = meta.uid;
     this.#vgIds[table] = meta.vgId;
-    this.#supertables[table] = meta.kind === 'stable' ? 1 : 0;
+    this.#supertableFlags[table] = meta.kind === 'stable' ? 1 : 0;
     this.#schemaOf[table] = this.#schemaOrdinal(meta, ordinal, database.meta);
     return table;
   }
@@ -244,8 +244,8 @@ export class CatalogCache implements InsertCatalog {
     schemaOf.set(this.#schemaOf);
     this.#schemaOf = schemaOf;
     const supertables = new Uint8Array(size);
-    supertables.set(this.#supertables);
-    this.#supertables = supertables;
+    supertables.set(this.#supertableFlags);
+    this.#supertableFlags = supertables;
   }
 }
 

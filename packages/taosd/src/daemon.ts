@@ -38,12 +38,12 @@ const DROPPED_STATUS = 78;
 /** Runs the server until a stop signal or a fatal error. Resolves with the exit status. */
 export async function runDaemon(
   file: DataDirChoice,
-  printError: (line: string) => void,
+  printToStderr: (line: string) => void,
 ): Promise<number> {
   const { config, problems } = file;
   const loadingServices = import('./wire.ts'); // slow, so it overlaps with the checks
   loadingServices.catch(() => undefined); // awaited below
-  for (const problem of problems) printError(formatProblem(problem));
+  for (const problem of problems) printToStderr(formatProblem(problem));
   let services: Services | undefined;
   onReloadSignal(() => services?.reloadCertificates()); // polling detects a change during startup
   let logger: FileLogger | undefined;
@@ -56,7 +56,7 @@ export async function runDaemon(
     resolving.catch(() => undefined); // awaited below
     checkFolder('logDir', config.logDir);
     checkFolder('dataDir', config.dataDir);
-    logger = await openLog(config, printError);
+    logger = await openLog(config, printToStderr);
     handleLogSignals(config, logger);
     for (const problem of problems) logger.warn('UTL', describeProblem(problem));
     logStart(config, logger);
@@ -64,7 +64,7 @@ export async function runDaemon(
     disks = openDisks(file.dirs);
     for (const folder of disks.secondary) logger.info('DND', `dataDir ${folder} also holds vnodes`);
     for (const failure of disks.failures) {
-      printError(`taosd: ${failure}`);
+      printToStderr(`taosd: ${failure}`);
       logger.error('DND', failure);
     }
     const warning = await resolving;
@@ -72,13 +72,13 @@ export async function runDaemon(
     const { startServices } = await loadingServices;
     services = await startServices(config, disks.secondary, logger);
     logger.info('DND', 'TDengine is initialized successfully');
-    if (file.isMissing) for (const line of welcomeLines(config)) printError(line);
+    if (file.isMissing) for (const line of welcomeLines(config)) printToStderr(line);
     collectWhenIdle();
     notifySystemd('READY=1', logger);
-    return await untilStopped(services, logger, printError);
+    return await untilStopped(services, logger, printToStderr);
   } catch (error) {
     const message = startupMessage(error);
-    printError(`taosd: ${message}`);
+    printToStderr(`taosd: ${message}`);
     logger?.error('DND', message);
     return 1;
   } finally {
@@ -87,12 +87,12 @@ export async function runDaemon(
   }
 }
 
-function openLog(config: Config, printError: (line: string) => void): Promise<FileLogger> {
+function openLog(config: Config, printToStderr: (line: string) => void): Promise<FileLogger> {
   return openFileLogger(config, {
     clock: systemClock,
     zone: timeZone(config.timezone),
     pid: process.pid,
-    terminal: (line) => printError(line.trimEnd()),
+    terminal: (line) => printToStderr(line.trimEnd()),
   });
 }
 
@@ -133,7 +133,7 @@ function notifySystemd(state: ServiceState, logger: FileLogger): void {
 function untilStopped(
   services: Services,
   logger: FileLogger,
-  printError: (line: string) => void,
+  printToStderr: (line: string) => void,
 ): Promise<number> {
   return new Promise((resolve) => {
     const stop = (status: number): void => {
@@ -156,14 +156,14 @@ function untilStopped(
     });
     const stopOnDrop = async (): Promise<void> => {
       const message = await services.dropped;
-      printError(`taosd: ${message}`);
+      printToStderr(`taosd: ${message}`);
       logger.error('DND', message);
       stop(DROPPED_STATUS);
     };
     void stopOnDrop();
     services.lost.catch((error: unknown) => {
       const message = `fatal error, taosd exits and must be restarted: ${startupMessage(error)}`;
-      printError(`taosd: ${message}`);
+      printToStderr(`taosd: ${message}`);
       logger.error('DND', message);
       stop(1);
     });

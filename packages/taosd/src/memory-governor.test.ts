@@ -32,16 +32,16 @@ function governed() {
 
 test('memtables and caches shrink first, then queries, each down to an eighth', () => {
   const { limitsAt, queries, governor } = governed();
-  queries.change(0, 200 * MIB);
+  queries.tryResize(0, 200 * MIB);
   expect(limitsAt(600)).toEqual([80, 320, 320]);
   expect(governor.ledger.isTight).toBe(false);
   expect(limitsAt(1056)).toEqual([40, 160, 320]);
   expect(governor.ledger.isTight).toBe(true);
   expect(limitsAt(1194)).toEqual([10, 40, 222]);
-  expect(queries.change(0, 30 * MIB)).toBe(false);
+  expect(queries.tryResize(0, 30 * MIB)).toBe(false);
   expect(limitsAt(2000)).toEqual([10, 40, 40]);
   expect(limitsAt(700)).toEqual([80, 320, 320]);
-  expect(queries.change(0, 30 * MIB)).toBe(true);
+  expect(queries.tryResize(0, 30 * MIB)).toBe(true);
 });
 
 test('an exceeded limit is logged once, with the parts', () => {

@@ -124,7 +124,7 @@ export function metricsSource(
         unstoredItems: unstoredItems + (others?.unstoredItems ?? 0),
       };
     },
-    workerConnections: () => workers?.connections ?? [],
+    httpThreadConnections: () => workers?.connections ?? [],
     certificates: () => parts.certificates.validities,
     memory: () => parts.memory.report(),
     dnodeId: () => dnode.dnodeId,

@@ -22,7 +22,7 @@ export interface SecretListenerOptions {
   readonly logger: Logger;
   readonly tls: TlsOptions | undefined;
   /** Called once the secret is stored and its sender has, or is about to get, the response. */
-  readonly onTaken: () => void;
+  readonly onSecretReceived: () => void;
 }
 
 /**
@@ -33,17 +33,27 @@ export interface SecretListenerOptions {
 export async function openSecretListener(
   options: SecretListenerOptions,
 ): Promise<{ readonly port: number; close(): Promise<void> }> {
-  const { secret, cluster, endPoint, port, version, clock, logger, tls, onTaken } = options;
-  const box = new SecretRecipient();
-  const fingerprint = fingerprintOf(box.publicKey);
+  const {
+    secret,
+    cluster,
+    endPoint,
+    port,
+    version,
+    clock,
+    logger,
+    tls,
+    onSecretReceived: onTaken,
+  } = options;
+  const recipient = new SecretRecipient();
+  const fingerprint = fingerprintOf(recipient.publicKey);
   const auth = new Authenticator(secret.rpc, { clusterId: () => '', endPoint }, clock);
   const server = new RpcServer({ auth, clock, logger, tls });
   server.handleUnsigned(greet, async () => {
-    return { dnodeId: 0, endPoint, clusterId: '', version, letterBox: box.publicKey };
+    return { dnodeId: 0, endPoint, clusterId: '', version, letterBox: recipient.publicKey };
   });
-  server.handleUnsigned(entrust, async (letter) => {
-    const text = box.open(letter, secretContext(letter.clusterId, endPoint));
-    const refusal = cluster.refusal(letter);
+  server.handleUnsigned(entrust, async (sealedSecret) => {
+    const text = recipient.open(sealedSecret, secretContext(sealedSecret.clusterId, endPoint));
+    const refusal = cluster.refusal(sealedSecret);
     if (refusal !== undefined)
       throw new TaosError(ErrorCode.SYN_MISMATCHED_CLUSTERID, undefined, { detail: refusal });
     secret.store(text);

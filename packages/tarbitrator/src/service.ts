@@ -64,7 +64,7 @@ export async function startArbitrator(options: ArbitratorOptions): Promise<Start
     ...options,
     cluster,
     clock,
-    onTaken: () => {
+    onSecretReceived: () => {
       running = running.then(async (listener) => {
         await listener.close();
         return startVoting({ ...options, port: listener.port }, cluster);
@@ -86,7 +86,7 @@ async function startVoting(
   const transport = new Transport({
     self: { dnodeId: ARBITRATOR, endPoint },
     listen: { port },
-    keys: secret.transport,
+    keys: secret.replication,
     clusterId: '',
     clock,
     random: systemRandom,

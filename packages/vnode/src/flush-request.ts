@@ -21,7 +21,7 @@ export function advanceFlush(
   vnode: Vnode,
   { version, compacts }: Pick<FlushRequest, 'version' | 'compacts'>,
 ): FlushProgress {
-  if (vnode.unopened !== undefined) throw vnode.unopened;
+  if (vnode.openError !== undefined) throw vnode.openError;
   if (!vnode.flushUpTo(version)) return { kind: 'flushing' };
   if (!compacts) return { kind: 'done' };
   const { store } = vnode;

@@ -41,8 +41,9 @@ export type FlushState = 'idle' | 'waiting' | 'writing';
  * drop that removes rows from the frozen memtable would become permanent with its files, so it
  * makes the flush wait again. A sole replica never rolls back and does not wait for a majority.
  *
- * The table metadata is saved before the store is released, and the WAL is trimmed only after the
- * store has finished. A crash at any point therefore leaves every record in the files or in the WAL.
+ * The table metadata is saved before the store may write the memtable, and the WAL is trimmed only
+ * after the store has finished. A crash at any point therefore leaves every record in the files or
+ * in the WAL.
  */
 export class Flusher {
   readonly #host: FlushHost;
@@ -64,7 +65,7 @@ export class Flusher {
   get state(): FlushState {
     if (this.#version === 0) return 'idle';
     const { store } = this.#host;
-    return store.flushNeeds > store.flushLimit ? 'waiting' : 'writing';
+    return store.flushRequiredVersion > store.flushPermittedVersion ? 'waiting' : 'writing';
   }
 
   /** Whether a flush has completed since the WAL was last trimmed. The next `tick` trims it. */
@@ -92,12 +93,13 @@ export class Flusher {
   }
 
   /**
-   * Sets the store's limit for the `idle` state, so that the next flush needs its own release. A
-   * sole replica has no limit, which tells the store that nothing will be rolled back.
+   * Withdraws the store's permission to write versions above the flushed one, so that the next
+   * flush must wait for its own. A sole replica has no limit, which tells the store that nothing
+   * will be rolled back.
    */
   resetLimit(): void {
     const { store, replica } = this.#host;
-    store.flushLimit = replica.isAlone ? Infinity : store.flushedVersion;
+    store.flushPermittedVersion = replica.isAlone ? Infinity : store.flushedVersion;
   }
 
   /** Makes `tick` flush until the files cover `version`, or the applied version if that is lower. */
@@ -110,7 +112,7 @@ export class Flusher {
   tick(now: number): void {
     if (now < this.#retryAt) return;
     const { log, store } = this.#host;
-    if (this.#needsWalTrim || log.isReviewDue(now, store.flushedVersion)) this.#trimWal();
+    if (this.#needsWalTrim || log.isTrimDue(now, store.flushedVersion)) this.#trimWal();
     switch (this.state) {
       case 'idle':
         if (this.#isDue) this.#freeze();
@@ -161,10 +163,13 @@ export class Flusher {
     return isRetained && replica.isAlone && replica.syncedVersion < this.#version;
   }
 
-  /** From `idle` to `waiting`. Records without rows are flushed too, by a manifest that covers them. */
+  /**
+   * From `idle` to `waiting`. If the records added no rows, the flush only advances the manifest's
+   * version.
+   */
   #freeze(): void {
     const { store, appliedVersion } = this.#host;
-    store.flushLimit = store.flushedVersion;
+    store.flushPermittedVersion = store.flushedVersion;
     if (!store.beginFlush(appliedVersion)) return this.#complete();
     this.#version = appliedVersion;
     this.#hasStartedSync = false;
@@ -174,18 +179,18 @@ export class Flusher {
   /** From `waiting` to `writing` if the records are final; otherwise requests what is missing. */
   #tryRelease(): void {
     const { store, metaStore, replica } = this.#host;
-    const required = store.flushNeeds;
-    if (replica.flushLimit < required) return replica.requestFinal(required);
+    const required = store.flushRequiredVersion;
+    if (replica.flushableVersion < required) return replica.requestFinal(required);
     if (this.#needsWalSync && !this.#hasStartedSync) {
       this.#hasStartedSync = true;
       replica.syncLater();
     }
     if (this.#needsWalSync) return;
     this.#delayTicksOnError(() => {
-      replica.noteFiles(this.#version);
+      replica.prepareFlush(this.#version);
       metaStore.save(this.#version);
     });
-    store.flushLimit = required;
+    store.flushPermittedVersion = required;
     this.#host.hasWork = true;
   }
 
@@ -208,8 +213,8 @@ export class Flusher {
 
   #trimWal(): void {
     this.#delayTicksOnError(() => {
-      this.#host.replica.dropLog();
-      this.#host.log.dropEarlier();
+      this.#host.replica.trimLog();
+      this.#host.log.trimCopiedRecords();
     });
     this.#needsWalTrim = false;
   }

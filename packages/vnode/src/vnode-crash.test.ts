@@ -189,7 +189,7 @@ test('a flush lost in a power failure does not affect a later write with the sam
   write(before, 'change', createMeters([7]));
   before.replica.sync();
   write(before, 'submit', submitMeters([{ uid: 7, rows: [[NOW, 1]] }]));
-  before.replica.noteFiles(before.appliedVersion);
+  before.replica.prepareFlush(before.appliedVersion);
   const after = disk.crash({ data: 'drop', names: 'drop' });
   const faulty = new FaultyFileSystem(after);
   const vnode = open(faulty, { walLevel: 1 });

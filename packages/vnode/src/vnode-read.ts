@@ -27,7 +27,7 @@ export function* readVnode(
   read: EngineRead,
   runFragment: RunFragment,
 ): Generator<Uint8Array | undefined> {
-  if (vnode.unopened !== undefined) throw vnode.unopened;
+  if (vnode.openError !== undefined) throw vnode.openError;
   try {
     yield* framesOf(vnode, read, runFragment);
   } catch (error) {

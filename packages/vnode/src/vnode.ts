@@ -41,9 +41,9 @@ export interface VnodeServices {
   /** Free disk space below which removed files are deleted instead of kept. Default 0. */
   readonly reserveBytes?: number;
   /** Whether the online dnodes agree with this one's clock; omitted: there are no others. */
-  readonly othersAgree?: () => boolean;
+  readonly clocksAgree?: () => boolean;
   /** Counts, modulo 256, the mnode's confirmations that this dnode's vnodes have the current options. Omitted: there is no mnode. */
-  readonly confirmations?: () => number;
+  readonly optionConfirmations?: () => number;
   /** The cluster's feature level; omitted: that of this build. */
   readonly featureLevel?: () => number;
   /** Bytes of WAL that are kept for the archive, at most; omitted or 0: nothing is archived. */
@@ -76,7 +76,7 @@ export class Vnode {
   metaStore: MetaStore;
   store: Store;
   /** Set if the files could not be opened. Both are then empty, and the vnode only keeps its WAL and votes. */
-  unopened: CorruptionError | undefined;
+  openError: CorruptionError | undefined;
   readonly healer: VnodeHealer;
   readonly replica: Replica;
   /** Decides which rows have expired and which timestamps may be written. */
@@ -125,10 +125,10 @@ export class Vnode {
     this.#services = services;
     this.#folder = folder;
     this.#config = config;
-    const { metaStore, store, unopened } = openFiles(opening);
+    const { metaStore, store, openError } = openFiles(opening);
     this.metaStore = metaStore;
     this.store = store;
-    this.unopened = unopened;
+    this.openError = openError;
     this.appliedVersion = store.flushedVersion;
     this.retention = new Retention(this);
     try {
@@ -178,7 +178,7 @@ export class Vnode {
 
   /** Applies one WAL record to memory. */
   replay(record: Omit<LogRecord, 'term'>): void {
-    if (this.unopened !== undefined) return;
+    if (this.openError !== undefined) return;
     const { version, payload } = record;
     if (record.type === RecordType.retention) return this.retention.replay(version, payload);
     if (record.type === RecordType.digest)
@@ -257,7 +257,7 @@ export class Vnode {
   writeRefusal(): unknown {
     const { replica } = this;
     if (replica.failure !== undefined) return replica.failure;
-    return replica.refusal()?.reason === 'notMaster' ? this.redirect() : this.unopened;
+    return replica.refusal()?.reason === 'notMaster' ? this.redirect() : this.openError;
   }
 
   /** An error that names the leader's endpoint, if it is known. */
@@ -281,8 +281,8 @@ export class Vnode {
   }
 
   /** Whether the clocks of the other dnodes agree with this one's. */
-  get othersAgree(): boolean {
-    return this.#services.othersAgree?.() ?? true;
+  get clocksAgree(): boolean {
+    return this.#services.clocksAgree?.() ?? true;
   }
 
   /** No change above this level may be logged, since a replica might not read it. */
@@ -291,8 +291,8 @@ export class Vnode {
   }
 
   /** See `VnodeServices.confirmations`. */
-  get confirmations(): number | undefined {
-    return this.#services.confirmations?.();
+  get optionConfirmations(): number | undefined {
+    return this.#services.optionConfirmations?.();
   }
 
   /** Called by the replica's state machine. */
@@ -310,10 +310,10 @@ export class Vnode {
     closeVnodeFiles(this);
     between();
     const opening = { services: this.#services, folder: this.#folder, config: this.#config };
-    const { metaStore, store, unopened } = openFiles(opening);
+    const { metaStore, store, openError } = openFiles(opening);
     this.metaStore = metaStore;
     this.store = store;
-    this.unopened = unopened;
+    this.openError = openError;
     this.#flusher.resetLimit();
     this.hasWork = true;
   }
@@ -331,11 +331,12 @@ export class Vnode {
       this.replica.syncLater();
     }
     // Other replicas have joined, so records can now be rolled back.
-    if (!this.replica.isAlone && this.store.flushLimit === Infinity) this.#flusher.resetLimit();
+    if (!this.replica.isAlone && this.store.flushPermittedVersion === Infinity)
+      this.#flusher.resetLimit();
     this.readViews.expire(now);
     this.pins.expire(now);
     this.healer.tick();
-    if (this.unopened !== undefined) return;
+    if (this.openError !== undefined) return;
     this.retention.tick();
     this.#flusher.tick(now);
   }
@@ -348,8 +349,8 @@ export class Vnode {
   }
 
   /** Runs flushes, compaction, retention and repairs until the monotonic `deadline`. */
-  runSlice(deadline: number, mayRewrite = true): 'idle' | 'more' {
-    const isBusy = this.store.runSlice(deadline, mayRewrite) === 'more';
+  runSlice(deadline: number, mayCompact = true): 'idle' | 'more' {
+    const isBusy = this.store.runSlice(deadline, mayCompact) === 'more';
     const isHealing = this.healer.runSlice(deadline);
     this.hasWork = isBusy || isHealing;
     this.#flusher.afterSlice();
@@ -364,7 +365,7 @@ export class Vnode {
 
   /** Flushes synchronously, as far as the records are final, and trims the WAL. Throws disk errors. */
   flush(): void {
-    if (this.unopened === undefined) this.#flusher.flushNow();
+    if (this.openError === undefined) this.#flusher.flushNow();
   }
 
   stats(): VnodeStats {

@@ -59,7 +59,7 @@ export class SegmentIndex {
     this.#count = Math.max(0, version - this.firstVersion + 1);
     this.#terms = this.#terms.filter((run) => run.version <= version);
     this.#internalVersions = this.#internalVersions.filter(
-      (internalVersions) => internalVersions <= version,
+      (internalVersion) => internalVersion <= version,
     );
   }
 

@@ -89,7 +89,7 @@ export class TaosSession implements WebSocketListener {
       return;
     }
     const begun = this.#services.clock.monotonic();
-    const response = (more: Members): string =>
+    const encodeResponse = (more: Members): string =>
       textResponse(
         message.action,
         message.requestId,
@@ -98,9 +98,9 @@ export class TaosSession implements WebSocketListener {
       );
     try {
       const more = await this.#handleText(message, begun);
-      if (more !== undefined) await this.#peer.send(response(more));
+      if (more !== undefined) await this.#peer.send(encodeResponse(more));
     } catch (error) {
-      await this.#peer.send(response(failureOf(error)));
+      await this.#peer.send(encodeResponse(failureOf(error)));
     }
   }
 
@@ -238,13 +238,13 @@ export class TaosSession implements WebSocketListener {
       clientAddress: this.#peer.clientAddress,
       connection: this.#connection,
     });
-    const response = applyTdengine3Names(executed);
-    if (response.kind === 'affected') {
-      if (response.db !== undefined) login.db = response.db;
-      return { is_update: true, affected_rows: response.rows, id: 0, ...noFields };
+    const result = applyTdengine3Names(executed);
+    if (result.kind === 'affected') {
+      if (result.db !== undefined) login.db = result.db;
+      return { is_update: true, affected_rows: result.rows, id: 0, ...noFields };
     }
-    const id = this.#results.open(response);
-    const { columns, precision } = response;
+    const id = this.#results.open(result);
+    const { columns, precision } = result;
     return { is_update: false, affected_rows: 0, id, ...fieldsOf(columns, precision) };
   }
 

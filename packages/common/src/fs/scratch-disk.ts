@@ -81,7 +81,7 @@ class UnlinkedFile implements ScratchFile {
 
   close(): void {
     this.#handle.close();
-    this.#disk.pool.change(this.#size, 0);
+    this.#disk.pool.tryResize(this.#size, 0);
     this.#size = 0;
   }
 }
@@ -97,7 +97,7 @@ function reserveSpace(disk: ScratchDiskOptions, size: number, more: number): voi
     throw refusal(
       `the disk of ${folder} has ${free} bytes free, of which ${reserveBytes} stay free (minimalTmpDirGB)`,
     );
-  if (!pool.change(size, size + more))
+  if (!pool.tryResize(size, size + more))
     throw refusal(
       `the queries of this dnode use ${pool.takenBytes} of ${pool.sizeBytes} bytes there (maxTmpDirGB)`,
     );

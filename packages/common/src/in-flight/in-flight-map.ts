@@ -78,9 +78,9 @@ export class InFlightMap<V> {
   #grow(): void {
     const keys = this.#keys;
     const values = this.#values;
-    const slots = keys.length * 2;
-    this.#keys = Array.from({ length: slots }, () => FREE);
-    this.#values = Array.from({ length: slots }, () => undefined);
+    const slotCount = keys.length * 2;
+    this.#keys = Array.from({ length: slotCount }, () => FREE);
+    this.#values = Array.from({ length: slotCount }, () => undefined);
     this.#size = 0;
     for (let i = 0; i < keys.length; i++) if (keys[i] !== FREE) this.set(keys[i]!, values[i]!);
   }

@@ -7,7 +7,7 @@ const FOLDED = EXACT.map((byte) => (byte >= 65 && byte <= 90 ? byte + 32 : byte)
 
 /** From this length on, a native comparison is faster than a loop. */
 const LONG = 64;
-// oxlint-disable-next-line typescript/unbound-method -- it is called on arrays that are no Buffers, which it takes
+// oxlint-disable-next-line typescript/unbound-method -- invoked with `.call` on plain Uint8Arrays, which it accepts
 const { compare } = Buffer.prototype;
 
 /** A snapshot of a map's entries, in insertion order. Those with a negative value are deleted. */
@@ -28,7 +28,7 @@ export interface NameList {
  * Names are stored consecutively in an arena. A slot table (open addressing, linear probing, load
  * at most 1/2) holds entry numbers, and an entry holds the hash, arena offset, length and value. A
  * deletion leaves a tombstone, which counts towards the load until the next rebuild. The overhead
- * is about 25 to 33 bytes per name.
+ * is 22 to 44 bytes per name, depending on how full the arrays are.
  */
 export class NameMap {
   #slots = new Uint32Array(64);
@@ -79,9 +79,9 @@ export class NameMap {
     return this.#find(bytes, from, to, FOLDED);
   }
 
-  #find(bytes: Uint8Array, from: number, to: number, letters: Uint8Array): number {
-    const hash = hashName(bytes, from, to, letters);
-    const slot = this.#slotOf(bytes, from, to, hash, letters);
+  #find(bytes: Uint8Array, from: number, to: number, byteMap: Uint8Array): number {
+    const hash = hashName(bytes, from, to, byteMap);
+    const slot = this.#slotOf(bytes, from, to, hash, byteMap);
     return slot < 0 ? -1 : this.#values[this.#slots[slot]! - 1]!;
   }
 
@@ -89,7 +89,7 @@ export class NameMap {
    * If the `nth` inserted name (from 0) occurs in `bytes` at `from`, returns its end offset,
    * otherwise -1. Valid only for maps without deletions.
    */
-  endOfNth(nth: number, bytes: Uint8Array, from: number): number {
+  matchNthAt(nth: number, bytes: Uint8Array, from: number): number {
     const length = this.#lengths[nth]!;
     const end = from + length;
     if (end > bytes.length) return -1;
@@ -178,7 +178,7 @@ export class NameMap {
     from: number,
     to: number,
     hash: number,
-    letters: Uint8Array = EXACT,
+    byteMap: Uint8Array = EXACT,
   ): number {
     const slots = this.#slots;
     const mask = slots.length - 1;
@@ -187,7 +187,7 @@ export class NameMap {
       if (mark === EMPTY) return -1;
       if (mark === TOMBSTONE) continue;
       const entry = mark - 1;
-      if (this.#hashes[entry] === hash && this.#equals(entry, bytes, from, to, letters))
+      if (this.#hashes[entry] === hash && this.#equals(entry, bytes, from, to, byteMap))
         return slot;
     }
   }
@@ -197,14 +197,14 @@ export class NameMap {
     bytes: Uint8Array,
     from: number,
     to: number,
-    letters: Uint8Array,
+    byteMap: Uint8Array,
   ): boolean {
     const length = to - from;
     if (this.#lengths[entry] !== length) return false;
     const arena = this.#arena;
     const start = this.#starts[entry]!;
     for (let i = 0; i < length; i++) {
-      if (arena[start + i] !== letters[bytes[from + i]!]) return false;
+      if (arena[start + i] !== byteMap[bytes[from + i]!]) return false;
     }
     return true;
   }
@@ -286,18 +286,18 @@ function hashName(
   bytes: Uint8Array,
   from: number,
   to: number,
-  letters: Uint8Array = EXACT,
+  byteMap: Uint8Array = EXACT,
 ): number {
   let hash = 0x811c9dc5;
   let i = from;
   for (; i + 4 <= to; i += 4) {
-    const low = letters[bytes[i]!]! | (letters[bytes[i + 1]!]! << 8);
-    const high = letters[bytes[i + 2]!]! | (letters[bytes[i + 3]!]! << 8);
+    const low = byteMap[bytes[i]!]! | (byteMap[bytes[i + 1]!]! << 8);
+    const high = byteMap[bytes[i + 2]!]! | (byteMap[bytes[i + 3]!]! << 8);
     const part = Math.imul(low | (high << 16), 0xcc9e2d51);
     hash ^= Math.imul((part << 15) | (part >>> 17), 0x1b873593);
     hash = (Math.imul((hash << 13) | (hash >>> 19), 5) + 0xe6546b64) | 0;
   }
-  for (; i < to; i++) hash = Math.imul(hash ^ letters[bytes[i]!]!, 0x01000193);
+  for (; i < to; i++) hash = Math.imul(hash ^ byteMap[bytes[i]!]!, 0x01000193);
   hash ^= hash >>> 15;
   hash = Math.imul(hash, 0x2c1b3c6d);
   return (hash ^ (hash >>> 12)) >>> 0;

@@ -9,9 +9,9 @@ test('threads share one budget, and a released slot is reused', () => {
   const pool = SharedPool.ofSize(4 * MIB);
   const slot = pool.newSlot();
   const other = new SharedPool(slot);
-  expect(pool.change(0, 3 * MIB)).toBe(true);
-  expect(other.change(0, 2 * MIB)).toBe(false);
-  expect(other.change(0, MIB)).toBe(true);
+  expect(pool.tryResize(0, 3 * MIB)).toBe(true);
+  expect(other.tryResize(0, 2 * MIB)).toBe(false);
+  expect(other.tryResize(0, MIB)).toBe(true);
   expect(pool.takenBytes).toBe(pool.sizeBytes);
   pool.forget(slot);
   expect(pool.takenBytes).toBe(3 * MIB);
@@ -23,7 +23,7 @@ test('releasing a slot also releases those of its child threads', () => {
   const worker = pool.newSlot();
   const merge = new SharedPool(worker).newSlot();
   const neighbour = pool.newSlot();
-  for (const slot of [worker, merge, neighbour]) new SharedPool(slot).change(0, MIB);
+  for (const slot of [worker, merge, neighbour]) new SharedPool(slot).tryResize(0, MIB);
   pool.forget(worker);
   expect(pool.takenBytes).toBe(MIB);
 });
@@ -35,11 +35,11 @@ test('usage returns to zero after any sequence of reservations is released', () 
       const pool = SharedPool.ofSize(5 * MIB);
       const held = holders.map((steps) => {
         let before = 0;
-        for (const bytes of steps) if (pool.change(before, bytes)) before = bytes;
+        for (const bytes of steps) if (pool.tryResize(before, bytes)) before = bytes;
         return before;
       });
       expect(pool.takenBytes).toBeLessThanOrEqual(pool.sizeBytes);
-      for (const bytes of held) pool.change(bytes, 0);
+      for (const bytes of held) pool.tryResize(bytes, 0);
       expect(pool.takenBytes).toBe(0);
     }),
   );

@@ -1,7 +1,7 @@
 const PAGE_BYTES = 64 * 1024;
 /**
  * Layout of the cells: the pages in use, the pool size, the current limit, the pages of each slot,
- * and then the parent of each slot.
+ * and then, for each slot, the slot of the thread that allocated it.
  */
 const TAKEN = 0;
 const SIZE = 1;
@@ -26,7 +26,7 @@ export class SharedPool {
   readonly #cells: Int32Array;
   readonly #slot: number;
 
-  /** Creates a pool, and gives the calling thread its first slot. */
+  /** Creates a pool, and assigns the pool's first slot to the calling thread. */
   static ofSize(bytes: number): SharedPool {
     const cells = new SharedArrayBuffer((FIRST_SLOT + 2 * MAX_SLOTS) * 4);
     const view = new Int32Array(cells);
@@ -62,10 +62,10 @@ export class SharedPool {
 
   /**
    * Resizes a reservation from `before` to `bytes`, each rounded up to pages. Returns false and
-   * changes nothing if growing it would exceed `share` of the limit. A share below 1 leaves
-   * headroom for other callers.
+   * changes nothing if growth would take the pool's total usage above `share` × the limit. A share
+   * below 1 leaves headroom for other callers.
    */
-  change(before: number, bytes: number, share = 1): boolean {
+  tryResize(before: number, bytes: number, share = 1): boolean {
     const pages = Math.ceil(bytes / PAGE_BYTES) - Math.ceil(before / PAGE_BYTES);
     if (pages === 0) return true;
     const taken = Atomics.add(this.#cells, TAKEN, pages) + pages;

@@ -1,18 +1,18 @@
 /**
- * Cooperative scheduling of long work on the event loop. Tasks that yield are resumed one at a time
- * and in order, so I/O waits for at most one time slice.
+ * Cooperative scheduling of long work on the event loop. Tasks that yield are resumed one per
+ * iteration, in order within each of two queues, so I/O waits for at most one time slice.
  *
- * A short statement needs several iterations: it arrives, waits for a disk or another thread, and
- * is answered. After a slice of more than a few ms, the scheduler therefore leaves that many
- * iterations free.
+ * A short SQL statement needs several iterations: it arrives, waits for a disk or another thread,
+ * and is answered. Before a slice of more than a few ms, a task therefore passes
+ * `SHORT_STATEMENT_ITERATIONS`, so that such a statement can finish before the next task resumes.
  */
 
 /** The event loop iterations that a short statement needs. */
 export const SHORT_STATEMENT_ITERATIONS = 3;
 
 /**
- * Statements of at least this size take milliseconds to parse and to execute, so each step is
- * scheduled as a long slice.
+ * Statements of at least this size take milliseconds to parse and to execute, so parsing and
+ * execution each run as a long slice (`iterationsAfter` > 1).
  */
 export const LONG_STATEMENT_BYTES = 16 * 1024;
 
@@ -30,7 +30,7 @@ interface YieldedTask {
  */
 const queues: Record<'short' | 'long', YieldedTask[]> = { short: [], long: [] };
 let isScheduling = false;
-let isLongSlice = false;
+let wasLastSliceLong = false;
 
 /** When work began in the current iteration, in monotonic ms. */
 let begunAt: number | undefined;
@@ -48,8 +48,8 @@ export function isTimeSliceOver(now: number): boolean {
 }
 
 /**
- * Resolves in a later event loop iteration. After the caller's next slice, no other yielded task is
- * resumed for `iterationsAfter` iterations.
+ * Resolves in a later event loop iteration. The task after the caller resumes `iterationsAfter`
+ * iterations later; 1 means in the next iteration.
  */
 export function yieldToEventLoop(iterationsAfter = 1): Promise<void> {
   return new Promise((wake) => {
@@ -62,8 +62,8 @@ export function yieldToEventLoop(iterationsAfter = 1): Promise<void> {
 
 function wakeOne(): void {
   const { short, long } = queues;
-  isLongSlice = short.length === 0 || (!isLongSlice && long.length > 0);
-  const { wake, iterationsAfter } = (isLongSlice ? long : short).shift()!;
+  wasLastSliceLong = short.length === 0 || (!wasLastSliceLong && long.length > 0);
+  const { wake, iterationsAfter } = (wasLastSliceLong ? long : short).shift()!;
   wake();
   setImmediate(skipIterations, iterationsAfter);
 }

@@ -46,9 +46,9 @@ export function addEvents(
 ): ClusterEvent[] {
   const all = [...list];
   for (const one of events) {
-    const match = all.findIndex((other) => canMerge(other, one));
-    if (match < 0) all.unshift(one);
-    else all[match] = merged(all[match]!, one);
+    const matchIndex = all.findIndex((other) => canMerge(other, one));
+    if (matchIndex < 0) all.unshift(one);
+    else all[matchIndex] = merged(all[matchIndex]!, one);
   }
   return all.slice(0, MAX_EVENTS);
 }

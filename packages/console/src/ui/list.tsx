@@ -26,7 +26,7 @@ export function useRows(
   useEffect(() => {
     const abort = new AbortController();
     let timer = 0;
-    const reload = async (): Promise<void> => {
+    const load = async (): Promise<void> => {
       try {
         setRows(await queryRows(session, sql, { signal: abort.signal }));
         setErrorMessage('');
@@ -34,9 +34,9 @@ export function useRows(
         if (abort.signal.aborted) return;
         setErrorMessage(errorMessageOf(error));
       }
-      if (everyMs !== undefined) timer = setTimeout(() => void reload(), everyMs);
+      if (everyMs !== undefined) timer = setTimeout(() => void load(), everyMs);
     };
-    void reload();
+    void load();
     return () => {
       abort.abort();
       clearTimeout(timer);

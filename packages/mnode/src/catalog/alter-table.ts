@@ -66,7 +66,7 @@ export async function alterTable(
   const db = requireDb(context, statement.table.db, session);
   const table = requireTable(db, statement.table.name);
   const { action } = statement;
-  if (statement.supertable && table.kind !== 'stable')
+  if (statement.isSupertable && table.kind !== 'stable')
     throw invalidOperation('table is not super table', table.name);
   checkTarget(action, table);
   if (action.kind === 'setTag')

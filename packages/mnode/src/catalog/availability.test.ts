@@ -32,7 +32,7 @@ test('while a dnode is down, new tables go to the existing vgroup; afterwards to
 test('maxTablesPerVnode still holds while a dnode is down', async () => {
   const { harness, tableCounts } = await withDnodeDown(2);
   await harness.sql('create table t1 using s tags (1)', 'd');
-  expect(await harness.response('create table t2 using s tags (2)', 'd')).toMatchObject({
+  expect(await harness.responseTo('create table t2 using s tags (2)', 'd')).toMatchObject({
     code: 820,
   });
   expect(await tableCounts()).toEqual([2]);

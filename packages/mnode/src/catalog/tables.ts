@@ -146,7 +146,7 @@ export async function dropTable(
       const final = { kind: 'dropStable', db: db.name, uid: supertable.uid } as const;
       await commit(context, [softDropRecord(context, db.name, supertable) ?? final]);
     } else {
-      if (statement.supertable) {
+      if (statement.isSupertable) {
         throw new TaosError(ErrorCode.MND_INVALID_TABLE_TYPE, undefined, {
           detail: `${name} is not a supertable`,
         });

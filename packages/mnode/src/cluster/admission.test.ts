@@ -12,8 +12,8 @@ test('a joining dnode gets the reason why the secret could not be delivered', as
     logger: silentLogger,
     liveness: { isOnline: () => false },
     courier: {
-      isPublic: false,
-      entrust: () =>
+      isDefault: false,
+      sendSecretToDnode: () =>
         Promise.reject(new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, { detail })),
       renew: async () => undefined,
     },

@@ -8,9 +8,9 @@ import type { Liveness } from './liveness.ts';
 /** Delivers the cluster secret to other dnodes. Failures are TaosErrors with a readable detail. */
 export interface SecretCourier {
   /** Whether the public default secret of older clusters is still accepted. */
-  readonly isPublic: boolean;
+  readonly isDefault: boolean;
   /** Connects to `fqdn:port` and delivers the cluster secret. */
-  entrust(endPoint: string): Promise<void>;
+  sendSecretToDnode(endPoint: string): Promise<void>;
   /**
    * Replaces the public secret on these dnodes and on this one. Safe to repeat after an
    * interruption at any point.
@@ -106,7 +106,7 @@ export class AdmissionController {
     const missing = members.find(({ id }) => !liveness.isOnline(id));
     if (missing !== undefined) {
       const name = `dnode ${missing.id} (${missing.endPoint})`;
-      if (courier.isPublic)
+      if (courier.isDefault)
         this.#log.warn('public', `${PUBLIC}; it is replaced when ${name} is online too`);
       return;
     }
@@ -127,7 +127,7 @@ export class AdmissionController {
     if (courier === undefined || this.#dialled.has(id)) return;
     this.#dialled.add(id);
     try {
-      await courier.entrust(endPoint);
+      await courier.sendSecretToDnode(endPoint);
       this.#failures.delete(id);
     } catch (error) {
       const failure = `cannot send the cluster secret to ${endPoint}: ${errorMessageOf(error)}`;

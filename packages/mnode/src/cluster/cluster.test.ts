@@ -80,13 +80,13 @@ test('refuses duplicate or invalid endpoints, unknown dnodes, dropping the mnode
     ['alter dnode 1 balance "vnode:2-dnode:2"', 823],
   ];
   for (const [sql, code] of codes)
-    expect([sql, (await harness.response(sql)).code]).toEqual([sql, code]);
+    expect([sql, (await harness.responseTo(sql)).code]).toEqual([sql, code]);
 });
 
 test('the number of dnodes is limited to what a status response can list', async () => {
   const harness = await ClusterHarness.open();
   for (let i = 2; i <= DNODES_MAX; i++) await harness.sql(`create dnode 'h${i}:6030'`);
-  expect(await harness.response("create dnode 'late:6030'")).toMatchObject({ code: 256 });
+  expect(await harness.responseTo("create dnode 'late:6030'")).toMatchObject({ code: 256 });
   await harness.sql("drop dnode 'h7:6030'");
   await harness.sql("create dnode 'late:6030'");
 });
@@ -191,7 +191,7 @@ test('a dataDir that was copied to another host is refused', async () => {
 test('without dnode operations, show connections is empty and kill finds nothing', async () => {
   const harness = await ClusterHarness.open();
   expect(await harness.sql('show connections')).toEqual([]);
-  expect((await harness.response('kill connection 7')).code).toBe(782);
+  expect((await harness.responseTo('kill connection 7')).code).toBe(782);
 });
 
 test('a new leader waits the usual timeout before it reports a dnode as silent', async () => {

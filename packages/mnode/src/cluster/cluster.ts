@@ -338,10 +338,10 @@ export class Cluster implements ClusterView {
     if (mnode === undefined || dnodeId === this.self) return;
     const id = mnodeReplicaId(mnode);
     const { voters, learners } = this.#context.sdb.replica.config.config;
-    const isRunning = report.vnodes.some(
+    const reportsReplica = report.vnodes.some(
       ({ vgId, replicaId }) => vgId === MNODE_VGID && replicaId === id,
     );
-    if (isRunning || !(voters.includes(id) || learners.includes(id))) return;
+    if (reportsReplica || !(voters.includes(id) || learners.includes(id))) return;
     const life = nextIncarnation(this.state.lastMnodeIncarnation);
     await this.#context.sdb.propose([{ kind: 'putMnode', mnode: { ...mnode, life } }]);
     this.#context.logger.warn('MND', `dnode ${dnodeId} has lost its mnode and gets a new one`);

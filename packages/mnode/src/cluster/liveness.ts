@@ -62,7 +62,7 @@ const idle: HostLoad = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
  * Offline reasons that only mean that no report arrived, or that come from a probe and may be
  * outdated.
  */
-const SILENT_REASONS: ReadonlySet<string> = new Set<OfflineReason>([
+const INCONCLUSIVE_REASONS: ReadonlySet<string> = new Set<OfflineReason>([
   'status msg timeout',
   'status not received',
   'status reset by mnode',
@@ -71,7 +71,7 @@ const SILENT_REASONS: ReadonlySet<string> = new Set<OfflineReason>([
 /**
  * Whether the dnode is online, or awaited since this mnode became the leader. Both states time out.
  */
-function mayStillReport({ isOnline, reason }: DnodeStatus): boolean {
+function canTimeOut({ isOnline, reason }: DnodeStatus): boolean {
   return isOnline || reason === 'status reset by mnode';
 }
 
@@ -91,7 +91,10 @@ export class Liveness {
   readonly #dnodes = new Map<number, DnodeStatus>();
   /** Dnodes whose vnode reports itself as leader, by vgId. May include offline dnodes. */
   readonly #claimants = new Map<number, readonly number[]>();
-  /** Vgroups that have just begun. Until a report includes them, reports may predate them. */
+  /**
+   * Vgroups that have just accepted their first change (`hasBegun`). Until a report includes them,
+   * reports may predate them.
+   */
   readonly #unreported = new Set<number>();
 
   constructor(options: LivenessOptions) {
@@ -229,7 +232,7 @@ export class Liveness {
       if (!state.dnodes.has(id)) {
         for (const vgId of status.vnodes.keys()) this.#claim(vgId, id, false);
         this.#dnodes.delete(id);
-      } else if (id !== self && mayStillReport(status) && now - status.lastSeenAt > limit) {
+      } else if (id !== self && canTimeOut(status) && now - status.lastSeenAt > limit) {
         this.#dnodes.set(id, { ...status, isOnline: false, reason: 'status msg timeout' });
         if (status.isOnline) lost.push(id);
       }
@@ -239,8 +242,9 @@ export class Liveness {
   }
 
   /**
-   * Members that have been silent for longer than `offlineThreshold`, and new dnodes that have been refused for as long. A member
-   * whose reports are refused does not expire, nor does a new dnode that has not started yet.
+   * Dnodes that have joined and been silent for longer than `offlineThreshold`, and new dnodes that
+   * have been refused for as long. A member whose reports are refused does not expire, nor does a
+   * new dnode that has not started yet.
    */
   expired(state: SdbState, self: number, now: number): number[] {
     const limit = this.#options.parameters.offlineThreshold * 1000;
@@ -257,7 +261,7 @@ export class Liveness {
   overdue(state: SdbState, self: number, now: number): number[] {
     const limit = MISSED_REPORTS * this.#options.parameters.statusInterval * 1000;
     return this.#silent(state, self, now, limit).filter((id) =>
-      SILENT_REASONS.has(this.of(id).reason),
+      INCONCLUSIVE_REASONS.has(this.of(id).reason),
     );
   }
 
@@ -323,7 +327,8 @@ export class Liveness {
 
   /**
    * Returns whether a dnode has changed its endpoint: the old one is offline and the new one
-   * belongs to no other dnode. If both report, one of them is a copy.
+   * belongs to no other dnode. If both endpoints report the same id, one runs on a copied
+   * `dataDir`.
    */
   #hasMoved(state: SdbState, { id }: DnodeState, { endPoint }: StatusReport): boolean {
     const isTaken = [...state.dnodes.values()].some(

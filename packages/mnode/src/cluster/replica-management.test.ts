@@ -59,12 +59,12 @@ test('a dead dnode is replaced by a host of another name: alter dnode … endpoi
   await harness.fill('d', 1, 'replica 3');
   await harness.run(4);
   const rename = "alter dnode 3 endpoint 'h4'";
-  expect(await harness.response(rename)).toMatchObject({
+  expect(await harness.responseTo(rename)).toMatchObject({
     code: ErrorCode.MND_INVALID_DNODE_CFG_OPTION,
   });
   third.isUp = false;
   await harness.run(6);
-  expect(await harness.response("alter dnode 3 endpoint 'h2:6030'")).toMatchObject({
+  expect(await harness.responseTo("alter dnode 3 endpoint 'h2:6030'")).toMatchObject({
     code: ErrorCode.MND_DNODE_ALREADY_EXIST,
   });
   await harness.sql(rename);
@@ -229,7 +229,7 @@ test('manual moves work when balancing is off', async () => {
     ['alter dnode 1 balance "2-2"', 512],
   ];
   for (const [sql, code] of codes)
-    expect([sql, (await harness.response(sql)).code]).toEqual([sql, code]);
+    expect([sql, (await harness.responseTo(sql)).code]).toEqual([sql, code]);
   await harness.sql('alter dnode 1 balance "vnode:2-dnode:2"');
   await harness.run(3);
   expect(harness.copies()).toEqual({ 1: 1, 2: 1 });

@@ -58,7 +58,7 @@ test('a dnode of release 0.2.0 that reports level 34 is treated as having the ba
   await harness.run(2);
   expect(await levelFor(harness, old)).toBe(Level.base);
   await harness.sql("create user u pass 'x'");
-  expect(await harness.response('grant read on *.* to u')).toMatchObject({ status: 'succ' });
+  expect(await harness.responseTo('grant read on *.* to u')).toMatchObject({ status: 'succ' });
 });
 
 test.each([34, 35])('maxFeatureLevel %d reports the base level', (maxLevel) => {

@@ -8,7 +8,7 @@ import {
 } from '@tdnode/contracts';
 import { lastChangeOf } from '../sdb/change-queue.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
-import { owedChildren } from '../sdb/old-changes.ts';
+import { undeliveredChildTables } from '../sdb/old-changes.ts';
 import type { Sdb } from '../sdb/sdb.ts';
 import type { VgroupPlace } from '../sdb/vgroup-index.ts';
 import { planResync } from './resync.ts';
@@ -18,7 +18,10 @@ import { sendCommand, type CommandRoutes, type VgroupCommand } from './vnode-com
  * A message ends with the change that reaches this size, because a vnode applies it in one step.
  */
 const MESSAGE_BYTES = 32 * 1024;
-/** Consecutive refusals after which an attempt fails. A deposed leader may still be sending. */
+/**
+ * Consecutive refusals after which an attempt fails. A few are normal while messages of a deposed
+ * mnode leader still move the vnode's position.
+ */
 const MAX_REFUSALS = 3;
 /** Puts the numbers after a takeover above any that the lost leader can have assigned. */
 const NUMBERS_PER_EPOCH = 2 ** 32;
@@ -32,22 +35,28 @@ export interface SenderServices extends CommandRoutes {
   /** Returns the error for a vgroup that cannot serve, or undefined if it may. */
   unavailability(place: VgroupPlace): TaosError | undefined;
   /**
-   * Called when a vgroup has accepted a change. Resolves once its initial replicas can no longer be
-   * recreated empty.
+   * Called when a vgroup has accepted a change. Resolves once `hasBegun` is committed, after which
+   * a missing replica is never created empty again.
    */
   noteBegun(vgId: number): Promise<void>;
 }
 
 interface Waiter {
   readonly number: number;
-  /** Rows follow on the same ordered path, so it is enough that the change has been sent. */
-  readonly isFollowed: boolean;
+  /**
+   * Set if the caller's rows queue behind the change on the same path, so that it need not be
+   * confirmed.
+   */
+  readonly resolvesOnSend: boolean;
   readonly settle: (failure: unknown) => void;
 }
 
 /** This leader's delivery state for one vgroup. */
 interface Link {
-  /** The vnode has confirmed that a majority has synced the changes up to this number. */
+  /**
+   * The vnode has confirmed that a majority has synced the changes up to this number; -1 after a
+   * renumbering.
+   */
   confirmed: number;
   /**
    * The vnode's last change may differ from `confirmed`, so it is queried before anything is sent.
@@ -97,14 +106,14 @@ export class ChangeSender {
   async commit(
     records: readonly SdbRecord[],
     commands: readonly VgroupCommand[],
-    isFollowed: boolean,
+    resolvesOnSend: boolean,
   ): Promise<readonly unknown[]> {
     const { sdb } = this.#services;
     const dbs = new Set(records.flatMap((record) => ('db' in record ? [record.db] : [])));
     const vgroupsNow = (): VgroupState[] =>
       [...dbs].flatMap((db) => sdb.state.dbs.get(db)?.vgroups ?? []);
     const before = new Map(vgroupsNow().map((vgroup) => [vgroup, lastChangeOf(vgroup)]));
-    const decided = sdb.decide(records);
+    const decided = sdb.proposeAndAwaitOutcome(records);
     const changed = vgroupsNow().filter((vgroup) => before.get(vgroup) !== lastChangeOf(vgroup));
     for (const vgroup of changed) if (!before.has(vgroup)) this.#linkOf(vgroup).isNew = true;
     const marks = marksOf(changed);
@@ -113,7 +122,7 @@ export class ChangeSender {
     const sent = commands.map((command) =>
       sendCommand(this.#services, command).then(nothing, (error: unknown) => error),
     );
-    return failuresOf([...sent, ...marks.map((mark) => this.#deliver(mark, isFollowed))]);
+    return failuresOf([...sent, ...marks.map((mark) => this.#deliver(mark, resolvesOnSend))]);
   }
 
   /**
@@ -154,8 +163,8 @@ export class ChangeSender {
   }
 
   /**
-   * Returns the records that remove confirmed changes from the queues, or undefined while any queue
-   * is unnumbered.
+   * Returns the records that remove confirmed changes from the queues, or undefined while a queue
+   * from release 0.1.0 has not yet been given numbers.
    */
   trims(): SdbRecord[] | undefined {
     const { state } = this.#services.sdb;
@@ -191,13 +200,17 @@ export class ChangeSender {
    * Resolves with undefined once the vgroup has the changes up to the mark, or with the error if it
    * cannot get them yet.
    */
-  #deliver({ vgId, number }: Mark, isFollowed: boolean): Promise<unknown> {
+  #deliver({ vgId, number }: Mark, resolvesOnSend: boolean): Promise<unknown> {
     const vgroup = this.#services.sdb.state.vgroups.find(vgId)?.vgroup;
     if (vgroup === undefined) return Promise.resolve();
     const link = this.#linkOf(vgroup);
     link.target = Math.max(link.target, number);
     return new Promise((resolve) => {
-      link.waiters.push({ number, isFollowed: isFollowed && vgroup.hasBegun, settle: resolve });
+      link.waiters.push({
+        number,
+        resolvesOnSend: resolvesOnSend && vgroup.hasBegun,
+        settle: resolve,
+      });
       if (link.isRunning) return;
       link.isRunning = true;
       // Statements whose records were synced together share a message.
@@ -246,7 +259,7 @@ export class ChangeSender {
     throw new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
   }
 
-  /** Sends at most one message. */
+  /** Sends at most one batch of changes. */
   async #step(vgId: number, link: Link): Promise<void> {
     const services = this.#services;
     const place = this.#placeOf(vgId, link);
@@ -286,7 +299,7 @@ export class ChangeSender {
       'change',
       joinChanges([head, ...payloads]),
     );
-    settle(link, ({ number, isFollowed }) => isFollowed && number <= last, undefined);
+    settle(link, ({ number, resolvesOnSend }) => resolvesOnSend && number <= last, undefined);
     await written;
     await this.#services.noteBegun(vgId);
     link.confirmed = last;
@@ -300,7 +313,11 @@ export class ChangeSender {
     const trimmed = Math.max(above, lastChangeOf(vgroup), sdb.epoch * NUMBERS_PER_EPOCH) + 1;
     // The empty change keeps the vgroup behind until it has had the resync, also under later
     // leaders.
-    const payloads = [...owedChildren(db, vgroup), ...vgroup.changes.payloads, encodeChanges([])];
+    const payloads = [
+      ...undeliveredChildTables(db, vgroup),
+      ...vgroup.changes.payloads,
+      encodeChanges([]),
+    ];
     await sdb.propose([{ kind: 'setChanges', db: db.name, vgId, trimmed, payloads }]);
     link.confirmed = -1;
     link.isInDoubt = true;

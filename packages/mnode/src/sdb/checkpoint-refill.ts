@@ -26,7 +26,7 @@ import { emptyState } from './state.ts';
 /** A checkpoint, or an empty state at the start of the log in place of one. */
 export interface OpenedCheckpoint extends Checkpoint {
   /** Why the state is a placeholder. */
-  readonly unopened?: CorruptionError;
+  readonly openError?: CorruptionError;
 }
 
 /**
@@ -48,7 +48,7 @@ export function openCheckpoint(
     if (!(error instanceof CorruptionError)) throw error;
     const replica = inspectReplica(fs, dir);
     if (replica === undefined || votersAndStandby(replica.config).length < 2) throw error;
-    return { state: emptyState(), version: replica.logStart, bytes: 0, unopened: error };
+    return { state: emptyState(), version: replica.logStart, bytes: 0, openError: error };
   }
 }
 
@@ -57,7 +57,7 @@ export interface RefilledMachine extends Pick<
   StateMachine,
   'filesVersion' | 'openSnapshot' | 'install'
 > {
-  readonly unopened: CorruptionError | undefined;
+  readonly openError: CorruptionError | undefined;
 }
 
 /** The dependencies of a `CheckpointRefill`. */
@@ -85,7 +85,7 @@ export class CheckpointRefill implements RefillMachine {
   }
 
   request(): Uint8Array | undefined {
-    if (this.#machine.unopened === undefined) return undefined;
+    if (this.#machine.openError === undefined) return undefined;
     if (this.#request !== undefined) return this.#request;
     const writer = new ByteWriter(8);
     writer.f64(Math.max(1, this.#machine.filesVersion));
@@ -99,7 +99,7 @@ export class CheckpointRefill implements RefillMachine {
 
   install(files: readonly StagedFile[], version: number, from: ReplicaId): 'later' | 'replaced' {
     const replica = this.#services.replica();
-    if (version > Math.min(replica.applied, replica.flushLimit)) return 'later';
+    if (version > Math.min(replica.applied, replica.flushableVersion)) return 'later';
     replica.reloadMachine(version, () => this.#machine.install(files, version));
     this.#services.logger.info('SDB', `the checkpoint was restored from replica ${from}`);
     return 'replaced';
@@ -119,7 +119,7 @@ export class CheckpointRefill implements RefillMachine {
     const machine = this.#machine;
     const minVersion = new ByteReader(request).f64();
     const poll = (): ReturnType<Supply['poll']> => {
-      if (machine.unopened !== undefined) return 'declined';
+      if (machine.openError !== undefined) return 'declined';
       return machine.filesVersion < minVersion ? 'behind' : (machine.openSnapshot() ?? 'waiting');
     };
     return { poll, cancel: () => {} };

@@ -44,7 +44,7 @@ export function withTagIds(
  * Returns the child table creations among a vgroup's `owed` records. A resync derives everything
  * else from the catalog.
  */
-export function owedChildren(db: DbState, { owed }: VgroupState): Uint8Array[] {
+export function undeliveredChildTables(db: DbState, { owed }: VgroupState): Uint8Array[] {
   const records = owed.map((bytes) => decodeRecord(bytes));
   const schemas = records.flatMap((record, at) =>
     record.kind === 'putSchema' ? [{ record, at }] : [],

@@ -68,7 +68,7 @@ export class SdbMachine implements StateMachine {
    * Set while the state is an empty placeholder to which nothing is applied: the error that the
    * checkpoint gave.
    */
-  unopened: CorruptionError | undefined;
+  openError: CorruptionError | undefined;
   readonly #fs: FileSystem;
   readonly #dir: string;
   readonly #onRole: (role: Role) => void;
@@ -93,8 +93,8 @@ export class SdbMachine implements StateMachine {
     this.#bytesWanted = checkpointBytes ?? CHECKPOINT_BYTES;
     this.refill = new CheckpointRefill(options, this);
     this.#load(openCheckpoint(fs, dir, () => options.early?.take() ?? readCheckpoint(fs, dir)));
-    if (this.unopened !== undefined)
-      options.logger.error('SDB', `${this.unopened.message}; restoring it from another mnode`);
+    if (this.openError !== undefined)
+      options.logger.error('SDB', `${this.openError.message}; restoring it from another mnode`);
   }
 
   get state(): SdbState {
@@ -141,13 +141,13 @@ export class SdbMachine implements StateMachine {
   }
 
   apply(records: readonly LogRecord[]): void {
-    if (this.unopened !== undefined) return;
+    if (this.openError !== undefined) return;
     for (const { version, payload } of records)
       this.applyBatch(version, payload.length, decodeBatch(payload));
   }
 
   rollback(toVersion: number, records: Iterable<LogRecord>): void {
-    if (this.unopened === undefined) this.#load(readCheckpoint(this.#fs, this.#dir));
+    if (this.openError === undefined) this.#load(readCheckpoint(this.#fs, this.#dir));
     for (const record of records) this.apply([record]);
     this.outcomes.reject(undone(), toVersion);
   }
@@ -236,17 +236,17 @@ export class SdbMachine implements StateMachine {
 
   /** Whether the checkpoint on disk is known to be corrupt. */
   get isCorrupt(): boolean {
-    return this.unopened !== undefined || this.#health.isCorrupt;
+    return this.openError !== undefined || this.#health.isCorrupt;
   }
 
   /** Checks the checkpoint for corruption, either now or only if the background check is due. */
   verify(when: 'now' | 'if due'): void {
-    if (this.#filesVersion === 0 || this.unopened !== undefined) return;
+    if (this.#filesVersion === 0 || this.openError !== undefined) return;
     if (when === 'now' || this.#health.isDue) this.#health.read();
   }
 
   openSnapshot(): SnapshotSource | undefined {
-    if (this.unopened !== undefined) return undefined;
+    if (this.openError !== undefined) return undefined;
     const version = this.#filesVersion;
     if (version === 0) return { version, files: [], read: () => new Uint8Array(0), release() {} };
     const bytes = this.#health.read();
@@ -269,9 +269,9 @@ export class SdbMachine implements StateMachine {
     this.outcomes.reject(new UndecidedError()); // A checkpoint does not show which proposals it includes.
   }
 
-  #load({ state, version, bytes, unopened }: OpenedCheckpoint): void {
+  #load({ state, version, bytes, openError }: OpenedCheckpoint): void {
     this.#abandon();
-    this.unopened = unopened;
+    this.openError = openError;
     this.#state = state;
     this.#filesVersion = version;
     this.#checkpointBytes = bytes;

@@ -46,10 +46,10 @@ export interface SdbOptions extends Pick<MachineOptions, 'early'> {
   readonly heldFrom?: ((logBytes: number) => number) | undefined;
 }
 
-/** A leader without a checkpoint offers its leadership at this interval: 2 s. */
+/** A leader whose checkpoint could not be opened tries to resign at this interval: 2 s. */
 const RESIGN_TICKS = 2000 / MNODE_TICK_MS;
 
-/** The state file is verified at this interval: 30 s. */
+/** The replica's file with its term and vote is verified at this interval: 30 s. */
 const VERIFY_TICKS = 30_000 / MNODE_TICK_MS;
 
 /** Election timeouts for which a proposal waits to learn its outcome from the next leader. */
@@ -64,8 +64,9 @@ const HANDOVER_TICKS = 15_000 / MNODE_TICK_MS;
  *
  * The leader applies a change as soon as it is in its own WAL, so a caller that validates and
  * proposes in one event loop iteration sees all earlier proposals. The caller gets its response
- * once a majority has synced the change. Before a deposed leader follows another, it rolls back
- * uncommitted changes by rebuilding the state from checkpoint and WAL.
+ * once a majority has synced the change; the mnode syncs every record, so committed implies final.
+ * Before a deposed leader follows another, it rolls back uncommitted changes by rebuilding the
+ * state from checkpoint and WAL.
  *
  * A sole mnode takes the same path, as a majority of one. The changes of one event loop iteration
  * share a message to the followers and an fsync. A failed append changes nothing. After a failed
@@ -117,15 +118,15 @@ export class Sdb {
       checkpointBytes: options.replication?.checkpointBytes,
       soon: this.#soon,
     });
-    const { filesVersion, unopened } = this.#machine;
-    // A placeholder at version 0 must not vote with an empty log either.
-    const gone = lostLog(fs, dir, Math.max(filesVersion, unopened === undefined ? 0 : 1));
+    const { filesVersion, openError } = this.#machine;
+    // An unreadable checkpoint proves that a WAL existed. Without it, this replica must not vote.
+    const gone = lostLog(fs, dir, Math.max(filesVersion, openError === undefined ? 0 : 1));
     if (gone !== undefined) throw gone;
     this.#replica = openReplica(options, this.#machine, () => this.#persistSoon());
     this.#changes = new MemberChanges(this.#replica);
     try {
       this.#replica.start();
-      if (unopened !== undefined && this.#replica.isAlone) throw unopened; // It has taken over as the sole member, so no mnode can refill it.
+      if (openError !== undefined && this.#replica.isAlone) throw openError; // no peer can send it a checkpoint
     } catch (error) {
       // The caller retries, and each attempt would otherwise leak file handles.
       this.#replica.close();
@@ -173,7 +174,7 @@ export class Sdb {
     return this.#replica.failure;
   }
 
-  /** The number of takeovers of the metadata. See `epochOf`. */
+  /** The number of forced recoveries without a majority (`taosd --take-over`). See `epochOf`. */
   get epoch(): number {
     return epochOf(this.#replica.term);
   }
@@ -190,25 +191,28 @@ export class Sdb {
     return this.state.dnodes.get(dnodeOf(leader))?.endPoint;
   }
 
-  /** Unless this mnode is the leader, throws RedirectError, or 828 if no leader is known. */
+  /**
+   * Unless this mnode is the leader, throws RedirectError, or MND_NOT_READY if no leader is known.
+   */
   requireLeader(): void {
     if (!this.isLeader) throw notLeader(this.leaderEndPoint);
   }
 
   /**
    * Logs and applies a change immediately, and resolves when it is committed. Rejects if it is
-   * refused, in which case nothing changed, or with 828 if leadership ends before the commit. Use
-   * it for the leader's own work, which the next leader redoes.
+   * refused, in which case nothing changed, or with MND_NOT_READY if leadership ends before the
+   * commit. Use it for the leader's own work, which the next leader redoes.
    */
   async propose(records: readonly SdbRecord[]): Promise<void> {
     if (records.length > 0) await this.#machine.waiting.until(this.#log(records));
   }
 
   /**
-   * Like `propose`, for client requests: it keeps waiting across a leader change. Rejects with 828
-   * only if nothing changed, and with 769 if the outcome is unknown.
+   * Like `propose`, for client requests: it keeps waiting across a leader change. Rejects with
+   * MND_NOT_READY only if nothing changed, and with MND_ACTION_IN_PROGRESS if the outcome is
+   * unknown.
    */
-  async decide(records: readonly SdbRecord[]): Promise<void> {
+  async proposeAndAwaitOutcome(records: readonly SdbRecord[]): Promise<void> {
     if (records.length > 0) await this.#machine.outcomes.until(this.#log(records));
   }
 
@@ -253,6 +257,7 @@ export class Sdb {
     const isNeeded =
       records.length > 0 || this.#machine.hasUncheckpointedRecords || this.#needsNewCheckpoint;
     this.#isCheckpointRequested = false;
+    // `told` is the stored name of the record at which every replica writes a checkpoint.
     if (isNeeded) await this.propose([...records, { kind: 'told' }]);
   }
 
@@ -281,10 +286,12 @@ export class Sdb {
 
   /** Whether the state is an empty placeholder until another mnode has sent a checkpoint. */
   get isPlaceholder(): boolean {
-    return this.#machine.unopened !== undefined;
+    return this.#machine.openError !== undefined;
   }
 
-  /** A full disk only postpones the repair. */
+  /**
+   * Rewrites the replica's state file if it is corrupt. A failure is retried at the next interval.
+   */
   #verifyState(): void {
     try {
       this.#replica.verifyState();
@@ -399,7 +406,7 @@ export class Sdb {
     try {
       this.#machine.finishWriting();
     } catch (error) {
-      this.#noteWritten(error);
+      this.#onCheckpointFinished(error);
     }
   }
 
@@ -482,20 +489,20 @@ export class Sdb {
     const isFinal = due !== undefined && due.version <= replica.finalVersion;
     if (!isFinal || replica.failure !== undefined) return;
     try {
-      replica.noteFiles(due.version);
+      replica.prepareFlush(due.version);
     } catch (error) {
       this.#machine.dropDue();
-      this.#noteWritten(error);
+      this.#onCheckpointFinished(error);
       return;
     }
-    this.#machine.writeDue((error) => this.#noteWritten(error));
+    this.#machine.writeDue((error) => this.#onCheckpointFinished(error));
   }
 
   /** Called when a checkpoint is in place, or has failed with `error`. */
-  #noteWritten(error: unknown): void {
+  #onCheckpointFinished(error: unknown): void {
     try {
       if (error !== undefined) throw error;
-      this.#replica.dropLog();
+      this.#replica.trimLog();
     } catch (cause) {
       this.#logger.error('SDB', `no checkpoint could be written: ${String(cause)}`);
     }
@@ -536,8 +543,8 @@ function openReplica(options: SdbOptions, machine: SdbMachine, onSynced: () => v
 }
 
 /**
- * Returns an error if the WAL is missing. A checkpoint is always accompanied by a segment, possibly
- * one that was cut off entirely.
+ * Returns an error if the WAL is missing. A checkpoint is always accompanied by a WAL file,
+ * possibly only a `.log.cut` that a truncation left.
  */
 export function lostLog(fs: FileSystem, dir: string, version: number): CorruptionError | undefined {
   const names = fs.list(`${dir}/wal`);

@@ -36,7 +36,7 @@ export async function showCreateTable(
 ): Promise<AdminResult> {
   const db = requireDb(context, statement.table.db, session);
   const table = requireTable(db, statement.table.name);
-  if (statement.supertable && table.kind !== 'stable') {
+  if (statement.isSupertable && table.kind !== 'stable') {
     throw new TaosError(ErrorCode.TSC_INVALID_VALUE, undefined, {
       detail: `${table.name} is not a supertable`,
     });

@@ -109,12 +109,13 @@ export class ClusterHarness {
 
   /** Runs a statement that must succeed, and returns its rows. */
   async sql(sql: string, db?: string): Promise<readonly (readonly unknown[])[]> {
-    const response = await this.response(sql, db);
-    if (response.status === 'error') throw new Error(`${sql}: ${response.code} ${response.desc}`);
-    return response.data ?? [];
+    const responseTo = await this.responseTo(sql, db);
+    if (responseTo.status === 'error')
+      throw new Error(`${sql}: ${responseTo.code} ${responseTo.desc}`);
+    return responseTo.data ?? [];
   }
 
-  response(sql: string, db?: string): Promise<RestResponse> {
+  responseTo(sql: string, db?: string): Promise<RestResponse> {
     return responseOf(this.mnode, sql, { user: 'root', db, timezone: 'UTC', dialect: 2 });
   }
 

@@ -135,14 +135,14 @@ async function* followedBy(first: Batch[], rest: AsyncIterator<Batch>): AsyncGen
 /** Partitions are ordered by their first rows, and the sort is stable. Empties `batches`. */
 export async function arrange(
   batches: Batch[],
-  resultColumns: readonly PlanColumn[],
+  inputColumns: readonly PlanColumn[],
   { keys, order }: Pick<Partitioning, 'keys' | 'order'>,
   { pause }: Pick<RunningHost, 'pause'>,
 ): Promise<Partitions> {
   const count = batches.reduce((sum, { rows }) => sum + rows, 0);
   const pauseIfLarge = async (): Promise<void> => (count > PIECE_ROWS ? pause() : undefined);
   const columns: Vector[] = [];
-  for (const [at, { type }] of resultColumns.entries()) {
+  for (const [at, { type }] of inputColumns.entries()) {
     columns.push(concatColumn(batches, at, type));
     await pauseIfLarge();
   }

@@ -43,7 +43,7 @@ export class QueryMemory {
     const tooMuch = bytes > 0 ? this.#check(held) : undefined;
     if (tooMuch !== undefined) return tooMuch;
     const share = held > SMALL_QUERY_BYTES ? LARGE_QUERY_SHARE : 1;
-    if (this.#pool?.change(this.#bytes, held, share) === false) {
+    if (this.#pool?.tryResize(this.#bytes, held, share) === false) {
       const { takenBytes, limitBytes, sizeBytes } = this.#pool;
       const bound = limitBytes < sizeBytes ? 'what memoryLimit leaves them' : 'queryBufferSize';
       return refused(
@@ -56,7 +56,7 @@ export class QueryMemory {
 
   /** Returns all of the query's memory to the pool. */
   release(): void {
-    this.#pool?.change(this.#bytes, 0);
+    this.#pool?.tryResize(this.#bytes, 0);
     this.#bytes = 0;
   }
 

@@ -1,8 +1,8 @@
 /**
  * Authenticates RPC traffic between dnodes (docs/protocol/rpc.md, "Authentication"). A request is
  * signed with HMAC-SHA256 over its method, path, dialled endpoint, caller endpoint, cluster id,
- * time, signer id, sequence number, receiver incarnation and body hash. The response carries a
- * proof that its sender knows the key too.
+ * time, signer id, sequence number, receiver's boot id and body hash. The response carries a proof
+ * that its sender knows the key too.
  *
  * Invariants: the signature is checked on the headers alone, before the body is read. Comparisons
  * take constant time. An unauthenticated request gets only a refusal and leaves no state behind.
@@ -22,8 +22,8 @@ export interface NodeIdentity {
 }
 
 /**
- * Returns the current keys of one protocol. The first key signs, and all of them are accepted. The
- * list is empty while this process has no secret, so it can neither sign nor verify.
+ * Returns the current keys of either RPC or replication. The first key signs, and all of them are
+ * accepted. The list is empty while this process has no secret, so it can neither sign nor verify.
  */
 export type SigningKeys = () => readonly Uint8Array[];
 
@@ -44,23 +44,23 @@ export interface Caller {
   readonly signature: string;
   /** Epoch ms, on the caller's clock. */
   readonly time: number;
-  /** The incarnation of the signing process; `sequence` is its number for this request. */
+  /** The boot id of the signing process; `sequence` is its number for this request. */
   readonly signer: string;
   readonly sequence: number;
-  /** The receiver's incarnation as the caller knows it; empty if unknown. */
-  readonly start: string;
+  /** The receiver's boot id as the caller knows it; empty if unknown. */
+  readonly receiverBootId: string;
 }
 
 /** The parts of a request that the caller supplies for signing. */
-export interface SignedRequest {
+export interface RequestToSign {
   readonly method: string;
   /** Includes the query string, if any. */
   readonly path: string;
   /** The dialled endpoint. */
   readonly to: string;
   readonly bodyHash: string;
-  /** The receiver's incarnation (`Authenticator.start`), if known. */
-  readonly start?: string | undefined;
+  /** The receiver's boot id (`Authenticator.bootId`), if known. */
+  readonly receiverBootId?: string | undefined;
 }
 
 /** The headers that sign a request, with the MAC and the key that produced it. */
@@ -79,11 +79,11 @@ export class Authenticator {
   readonly #clock: Clock;
   readonly #guard = new ReplayGuard();
   /**
-   * The incarnation: a random id of this process. After a restart it is a new signer, whose
-   * sequence starts at 1, and a new receiver. Requests name the receiver's incarnation, so one
-   * recorded before a restart cannot be replayed after it.
+   * A random id of this process. After a restart it is a new signer, whose sequence starts at 1,
+   * and a new receiver. Requests name the receiver's boot id, so one recorded before a restart
+   * cannot be replayed after it.
    */
-  readonly start = randomBytes(12).toString('hex');
+  readonly bootId = randomBytes(12).toString('hex');
   #sequence = 0;
 
   constructor(keys: SigningKeys, identity: NodeIdentity, clock: Clock) {
@@ -93,7 +93,7 @@ export class Authenticator {
   }
 
   /** Signs a request; throws TaosError while there is no secret. */
-  sign(request: SignedRequest): Signature {
+  sign(request: RequestToSign): Signature {
     const [key] = this.#keys();
     if (key === undefined)
       throw refusal(
@@ -105,9 +105,9 @@ export class Authenticator {
       from: this.#identity.endPoint,
       cluster: this.#identity.clusterId(),
       time: String(this.#clock.now()),
-      signer: this.start,
+      signer: this.bootId,
       seq: String(++this.#sequence),
-      start: request.start ?? '',
+      start: request.receiverBootId ?? '',
       body: request.bodyHash,
     };
     const headers: Record<string, string> = {};
@@ -126,7 +126,7 @@ export class Authenticator {
     const mac = headers['x-td-mac'];
     if (typeof mac !== 'string' || !fields.every((field) => typeof field === 'string'))
       throw refusal(ErrorCode.RPC_AUTH_REQUIRED, 'the request is not signed');
-    const [to, from, clusterId, time, signer, sequence, start] = fields as string[];
+    const [to, from, clusterId, time, signer, sequence, receiverBootId] = fields as string[];
     const keys = this.#keys();
     const key = keys.find((one) =>
       constantTimeEquals(mac, proofOf(one, 'request', method, path, ...(fields as string[]))),
@@ -148,18 +148,18 @@ export class Authenticator {
       time: Number(time),
       signer: signer!,
       sequence: Number(sequence),
-      start: start!,
+      receiverBootId: receiverBootId!,
     };
   }
 
   /**
    * Checks that a verified request is recent and not a replay. With `same`, it must also come from
-   * this cluster and be addressed to this dnode; `any` is for joining. Throws a TaosError that is
-   * meaningful on both sides.
+   * this cluster (once this dnode has joined one) and be addressed to this dnode; `any` is for
+   * joining. Throws a TaosError whose text makes sense in both the caller's and the receiver's log.
    */
   admit(caller: Caller, cluster: 'same' | 'any'): void {
     this.#checkFresh(caller);
-    if (cluster === 'same') this.#checkDestination(caller);
+    if (cluster === 'same') this.#checkClusterAndEndpoint(caller);
   }
 
   /** Explains a bad signature, based on the sender's unverified claims. */
@@ -192,7 +192,7 @@ export class Authenticator {
       );
   }
 
-  #checkDestination({ from, clusterId, dialled }: Caller): void {
+  #checkClusterAndEndpoint({ from, clusterId, dialled }: Caller): void {
     const own = this.#identity.clusterId();
     if (own !== '' && clusterId !== own) {
       const other = clusterId === '' ? 'no cluster yet' : `cluster ${clusterId}`;

@@ -24,14 +24,14 @@ const isAcceptedBy = (signer: ClusterSecret, other: ClusterSecret): boolean =>
 test('a founder generates a random secret, which survives a restart', () => {
   const fs = disk();
   const founder = open(fs);
-  expect([founder.isMissing, founder.forMembers]).toEqual([true, undefined]);
+  expect([founder.isMissing, founder.ownSecret]).toEqual([true, undefined]);
   founder.ensureOwnSecret();
-  expect(founder.forMembers).toMatch(/^[\w-]{32}$/u);
-  expect(open(fs, true).forMembers).toBe(founder.forMembers);
+  expect(founder.ownSecret).toMatch(/^[\w-]{32}$/u);
+  expect(open(fs, true).ownSecret).toBe(founder.ownSecret);
   const other = open(disk());
   other.ensureOwnSecret();
   expect(isAcceptedBy(founder, other)).toBe(false);
-  expect(() => other.store(founder.forMembers!)).toThrow(
+  expect(() => other.store(founder.ownSecret!)).toThrow(
     expect.objectContaining({ detail: 'this process already has a different secret' }),
   );
 });
@@ -40,9 +40,9 @@ test('taos.cfg overrides the file, unless it sets the public secret', () => {
   const fs = disk();
   const preset = open(fs, false, 'plum-lantern');
   preset.ensureOwnSecret();
-  expect([preset.forMembers, fs.exists(FILE)]).toEqual(['plum-lantern', false]);
+  expect([preset.ownSecret, fs.exists(FILE)]).toEqual(['plum-lantern', false]);
   expect(open(fs, false, PUBLIC_SECRET).isMissing).toBe(true);
-  expect(open(fs, true, PUBLIC_SECRET).isPublic).toBe(true);
+  expect(open(fs, true, PUBLIC_SECRET).isDefault).toBe(true);
 });
 
 test('the public secret is replaced in compatible stages, and rejected at the end', () => {
@@ -56,17 +56,17 @@ test('the public secret is replaced in compatible stages, and rejected at the en
   check();
   for (const stage of SECRET_STAGES)
     for (const i of [0, 1, 2]) {
-      expect(dnodes[i]!.forMembers).toBeUndefined();
+      expect(dnodes[i]!.ownSecret).toBeUndefined();
       dnodes[i]!.store(text, stage);
       check();
       dnodes = files.map((fs) => open(fs, true)); // all of them restart
       check();
     }
   for (const dnode of dnodes) {
-    expect([dnode.isPublic, dnode.forMembers]).toEqual([false, text]);
+    expect([dnode.isDefault, dnode.ownSecret]).toEqual([false, text]);
     expect(isAcceptedBy(public_, dnode)).toBe(false);
     dnode.store(text, 'offered'); // a new leader cannot undo a stage
-    expect(dnode.isPublic).toBe(false);
+    expect(dnode.isDefault).toBe(false);
   }
 });
 

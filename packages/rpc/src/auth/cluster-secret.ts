@@ -32,18 +32,18 @@ interface Stored {
 }
 
 /**
- * This process's cluster secret: from taos.cfg if it is set there, otherwise from a file that only
- * its owner can read (docs/protocol/joining.md).
+ * This process's cluster secret: from taos.cfg if that sets one other than the default, otherwise
+ * from a file that only its owner can read (docs/protocol/joining.md).
  *
- * A member without either uses the public default secret. A cluster replaces that online, in stages
- * whose neighbours are compatible: all dnodes accept the new secret, then all sign with it, then
- * all reject the old one.
+ * A member without either uses the public default secret. A cluster replaces that online, in
+ * stages, such that dnodes one stage apart can still communicate: all dnodes accept the new secret,
+ * then all sign with it, then all reject the old one.
  */
 export class ClusterSecret {
   readonly #options: ClusterSecretOptions;
   #stored: Stored | undefined;
   #rpc: readonly Uint8Array[] = [];
-  #transport: readonly Uint8Array[] = [];
+  #replication: readonly Uint8Array[] = [];
   #public: ClusterKeys | undefined;
   /** The keys of the stored secret, cached across stages because they are expensive to derive. */
   #own: ClusterKeys | undefined;
@@ -58,9 +58,9 @@ export class ClusterSecret {
   /** The keys for calls on serverPort. */
   readonly rpc: SigningKeys = () => this.#rpc;
   /** The keys for replication. */
-  readonly transport: SigningKeys = () => this.#transport;
+  readonly replication: SigningKeys = () => this.#replication;
 
-  /** Whether taos.cfg sets the secret, which overrides the file. */
+  /** Whether taos.cfg sets a secret other than the default, which overrides the file. */
   get isPreset(): boolean {
     const { preset } = this.#options;
     return preset !== '' && preset !== PUBLIC_SECRET;
@@ -72,7 +72,7 @@ export class ClusterSecret {
   }
 
   /** Whether the public secret is still accepted. */
-  get isPublic(): boolean {
+  get isDefault(): boolean {
     return !this.isPreset && !this.isMissing && this.#stored?.stage !== 'only';
   }
 
@@ -80,9 +80,9 @@ export class ClusterSecret {
    * The secret to send to a new member; undefined while it is missing or the public one is still
    * accepted.
    */
-  get forMembers(): string | undefined {
+  get ownSecret(): string | undefined {
     if (this.isPreset) return this.#options.preset;
-    return this.isPublic ? undefined : this.#stored?.secret;
+    return this.isDefault ? undefined : this.#stored?.secret;
   }
 
   /**
@@ -93,7 +93,10 @@ export class ClusterSecret {
     return this.#stored?.secret ?? newSecret();
   }
 
-  /** Gives a single-dnode cluster its own secret, unless taos.cfg sets one. */
+  /**
+   * Gives a single-dnode cluster its own secret, unless taos.cfg sets one. It skips the stages, so
+   * there must be no other dnode.
+   */
   ensureOwnSecret(): void {
     if (!this.isPreset) this.store(this.replacement(), 'only');
   }
@@ -106,8 +109,8 @@ export class ClusterSecret {
     const known = this.#stored;
     if (known !== undefined && known.secret !== secret && known.stage !== 'offered')
       throw refusal('this process already has a different secret');
-    const isBehind = known?.secret === secret && rankOf(stage) <= rankOf(known.stage);
-    if (isBehind) return;
+    const isAlreadyReached = known?.secret === secret && rankOf(stage) <= rankOf(known.stage);
+    if (isAlreadyReached) return;
     const text = `${JSON.stringify({ secret, stage })}\n`;
     const { fs, file } = this.#options;
     replaceFile(fs, file, new TextEncoder().encode(text), OWNER_ONLY);
@@ -130,7 +133,7 @@ export class ClusterSecret {
   /** Sets the accepted keys. The first one signs. */
   #setKeys(keys: readonly ClusterKeys[]): void {
     this.#rpc = keys.map(({ rpc }) => rpc);
-    this.#transport = keys.map(({ transport }) => transport);
+    this.#replication = keys.map(({ transport: replication }) => replication);
   }
 
   #read(): Stored | undefined {

@@ -257,7 +257,12 @@ export class RpcClient implements CallClient {
     { path, body }: Message,
     signal: AbortSignal,
   ): Promise<RpcResponse> {
-    const request = { method: 'POST', path, to: endPoint, start: this.#incarnations.get(endPoint) };
+    const request = {
+      method: 'POST',
+      path,
+      to: endPoint,
+      receiverBootId: this.#incarnations.get(endPoint),
+    };
     const signature =
       cluster === 'unsigned' ? undefined : this.#auth.sign({ ...request, bodyHash: hashOf(body) });
     const response = await this.#connections.request(endPoint, lane, {

@@ -175,7 +175,7 @@ function sendTampered(
     method: 'POST',
     path: '/rpc/test.echo',
     to: endPoint,
-    start: incarnations.get(endPoint),
+    receiverBootId: incarnations.get(endPoint),
     bodyHash: hashOf(body),
   });
   const lines = [
@@ -232,7 +232,7 @@ test('a request cannot be replayed or modified', async () => {
     method: 'POST',
     path: '/rpc/test.echo',
     to: endPoint,
-    start: incarnations.get(endPoint),
+    receiverBootId: incarnations.get(endPoint),
     bodyHash: hashOf(encode(word, { word: 'a' })),
   });
   const signedForA = (lines: string[]): void => {

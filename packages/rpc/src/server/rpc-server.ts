@@ -72,7 +72,7 @@ export interface CallContext {
 /** An HTTP handler that does its own authentication. It must always respond. */
 export type RawHandler = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
 
-/** A call at one level of its request. */
+/** A call, and the feature level at which its request is encoded. */
 interface Route {
   readonly call: AnyCall;
   readonly level: number;
@@ -96,8 +96,8 @@ interface UnsignedEntry extends Route {
 /**
  * The server on serverPort (docs/protocol/rpc.md). It serves the calls of other dnodes and, through
  * raw handlers, SQL clients. It uses the Node.js HTTP server directly: a framework would read
- * bodies before the sender is verified on the headers, and would cost a single dnode 16 MiB for
- * nothing.
+ * bodies before the sender is verified on the headers, and would add 16 MiB of memory even to a
+ * dnode without peers.
  */
 export class RpcServer implements CallServer {
   readonly #options: RpcServerOptions;
@@ -109,7 +109,7 @@ export class RpcServer implements CallServer {
   #running = 0;
   /**
    * The remote ports of connections with a running request. Two hosts that use the same port both
-   * count as busy.
+   * count as busy until either request ends.
    */
   readonly #busyPorts = new Set<number>();
   /** Set by `close`; called when the last request finishes. */
@@ -191,7 +191,7 @@ export class RpcServer implements CallServer {
     watchTls(server, this.#options.tls !== undefined, (address, message) =>
       this.#log.warn(`${address} tls`, `a connection from ${address} is refused: ${message}`),
     );
-    await listenEverywhere(host, (address) => listening(server, port, address));
+    await listenWithIpv4Fallback(host, (address) => listening(server, port, address));
     return (server.address() as AddressInfo).port;
   }
 
@@ -233,9 +233,9 @@ export class RpcServer implements CallServer {
       const entry = this.#entries.get(path);
       checkRequest(request, entry);
       caller = auth.verify(request.headers, 'POST', path);
-      if (caller.start !== auth.start) {
-        await readBody(request, entry.call.maxBytes); // an early close would look like a failure
-        response.setHeader('x-td-start', auth.start);
+      if (caller.receiverBootId !== auth.bootId) {
+        await readBody(request, entry.call.maxBytes); // otherwise the caller may see a reset instead of the header
+        response.setHeader('x-td-start', auth.bootId);
         throw new TaosError(ErrorCode.RPC_INVALID_SESSION_ID, undefined, {
           detail: 'the request is for an earlier incarnation of this dnode',
         });
@@ -303,7 +303,10 @@ export class RpcServer implements CallServer {
     this.#send(response, status, encode(failureShape, failure), caller);
   }
 
-  /** Encodes the response at the highest level that both ends know, so that it does not depend on when they learn the cluster's. */
+  /**
+   * Encodes the response at the highest level that both ends know, so that decoding works even if
+   * one end has not yet learned the cluster's feature level.
+   */
   #respond<R>(
     response: ServerResponse,
     { response: shape }: Call<unknown, R>,
@@ -348,7 +351,7 @@ function proofOfResponse({ key, signature }: Caller, status: number, body: strin
  * Listens on `host`. Without one, listens on all IPv6 and IPv4 addresses, or only IPv4 if IPv6 is
  * unavailable.
  */
-async function listenEverywhere(
+async function listenWithIpv4Fallback(
   host: string | undefined,
   listen: (host: string) => Promise<unknown>,
 ): Promise<void> {

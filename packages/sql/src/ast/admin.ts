@@ -129,7 +129,7 @@ export interface ShowCreateUser extends Span {
 export interface ShowCreateTable extends Span {
   readonly kind: 'showCreateTable';
   /** Written `show create stable`. */
-  readonly supertable: boolean;
+  readonly isSupertable: boolean;
   readonly table: TableName;
 }
 

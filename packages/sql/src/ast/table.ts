@@ -66,7 +66,7 @@ export interface StreamClauses {
 export interface DropTable extends Span {
   readonly kind: 'dropTable';
   /** Written `drop stable`. */
-  readonly supertable: boolean;
+  readonly isSupertable: boolean;
   readonly ifExists: boolean;
   readonly table: TableName;
 }
@@ -75,7 +75,7 @@ export interface DropTable extends Span {
 export interface AlterTable extends Span {
   readonly kind: 'alterTable';
   /** Written `alter stable`. */
-  readonly supertable: boolean;
+  readonly isSupertable: boolean;
   readonly table: TableName;
   readonly action: AlterTableAction;
 }

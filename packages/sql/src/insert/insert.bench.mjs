@@ -33,7 +33,7 @@ function catalog() {
     generation: 0,
     findTable: (_database, { bytes, from, to }) => names.findFolded(bytes, from, to),
     databaseName: () => 'db',
-    isStable: () => false,
+    isSupertable: () => false,
     uid: (table) => 1000 + table,
     vgId: (table) => 2 + (table & 3),
     schema: () => schema,

@@ -15,7 +15,14 @@ export function parseAlterTable(
 ): ast.AlterTable {
   const table = parseTableName(cursor);
   const action = parseAction(cursor);
-  return { kind: 'alterTable', supertable, table, action, start, end: cursor.previousEnd };
+  return {
+    kind: 'alterTable',
+    isSupertable: supertable,
+    table,
+    action,
+    start,
+    end: cursor.previousEnd,
+  };
 }
 
 /** action ::= add | drop | modify | change | rename | set | 'keep' signed */

@@ -149,5 +149,11 @@ function parseShowCreate(cursor: Cursor, start: number): ShowStatement {
   const supertable = cursor.optionalKeyword('stable');
   if (!supertable) cursor.expect(Keyword.table, 'database, user, table or stable');
   const table = parseTableName(cursor);
-  return { kind: 'showCreateTable', supertable, table, start, end: cursor.previousEnd };
+  return {
+    kind: 'showCreateTable',
+    isSupertable: supertable,
+    table,
+    start,
+    end: cursor.previousEnd,
+  };
 }

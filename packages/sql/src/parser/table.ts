@@ -132,7 +132,14 @@ function parseTagName(cursor: Cursor): string {
 export function parseDropTable(cursor: Cursor, start: number, supertable: boolean): ast.DropTable {
   const ifExists = parseIfExists(cursor);
   const table = parseTableName(cursor);
-  return { kind: 'dropTable', supertable, ifExists, table, start, end: cursor.previousEnd };
+  return {
+    kind: 'dropTable',
+    isSupertable: supertable,
+    ifExists,
+    table,
+    start,
+    end: cursor.previousEnd,
+  };
 }
 
 /** describe ::= ('describe' | 'desc') tableName */

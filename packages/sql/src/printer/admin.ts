@@ -55,7 +55,7 @@ export function printAdminStatement(statement: AdminStatement): string {
     case 'showCreateUser':
       return `show create user ${printName(statement.name)}`;
     case 'showCreateTable':
-      return `show create ${statement.supertable ? 'stable' : 'table'} ${printTableName(statement.table)}`;
+      return `show create ${statement.isSupertable ? 'stable' : 'table'} ${printTableName(statement.table)}`;
     case 'createDnode':
       return `create dnode ${printDnode(statement.endPoint)}`;
     case 'dropDnode':

@@ -31,7 +31,11 @@ export function printTableStatement(statement: TableStatement): string {
   }
 }
 
-function tableOrSupertable({ supertable }: { readonly supertable: boolean }): string {
+function tableOrSupertable({
+  isSupertable: supertable,
+}: {
+  readonly isSupertable: boolean;
+}): string {
   return supertable ? 'stable' : 'table';
 }
 

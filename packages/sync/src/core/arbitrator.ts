@@ -160,7 +160,7 @@ export class ArbitratorCore {
       term: isGranted ? term : this.#state.term,
       isPreVote,
       isGranted,
-      isBehind: false,
+      isCandidateBehind: false,
       inSync: this.#state.inSync,
     });
   }

@@ -1,21 +1,22 @@
 /**
- * Computes the leader's three marks.
+ * Computes the leader's `commit`, `final` and `acknowledged` versions, and from them `appliable`,
+ * the highest version that the state machine may apply.
  *
  * `commit` is the highest version persisted on a majority of the voters or, while the arbitrator is
- * in use, on every replica that is or may become a member of the in-sync set. It advances only to
- * an entry of the current term, because older entries are safe only together with one (figure 8 of
- * the Raft paper). A sole voter needs no such entry, since no other replica can have been elected
- * without its vote.
+ * in use, on every replica that the arbitrator has in its in-sync set or has been asked to add
+ * (`required`). It advances only to an entry of the current term, because older entries are safe
+ * only together with one (figure 8 of the Raft paper). A sole voter needs no such entry, since no
+ * other replica can have been elected without its vote.
  *
  * `final` applies the same rule to synced entries. A power failure loses entries that were only
  * written, so Raft's safety proof holds for this mark alone, and only final entries may be flushed.
  * If every write is synced, the two marks are equal.
  *
  * `acknowledged` is the highest version whose clients get a response:
- * - With quorum 1, local persistence suffices while all voters are streaming. Otherwise the entry
- *   must be committed, so that the next stop or crash cannot leave an acknowledged write on one
- *   replica only. The same applies after `timeoutNow` was sent, because the target may still be
- *   elected without the entry.
+ * - With quorum 1, local persistence suffices while all voters are streaming or, with an
+ *   arbitrator, while all required replicas respond. Otherwise the entry must be committed, so that
+ *   the next stop or crash cannot leave an acknowledged write on one replica only. The same applies
+ *   after `timeoutNow` was sent, because the target may still be elected without the entry.
  * - With quorum ≥ 2, the entry must be persisted on that many replicas and also committed, so that
  *   every later leader has it.
  * - With `majority` (metadata), the entry must be committed. A sole voter commits alone, but still
@@ -135,8 +136,8 @@ function standbyLimit(state: CoreState, { followers }: LeaderState): number {
   const { standby } = currentConfig(state);
   const follower = standby === undefined ? undefined : followers.get(standby);
   if (follower === undefined || !isResponsive(state, follower)) return Infinity;
-  const isFollowing = follower.lagTicks < STUCK_TIMEOUTS * state.settings.electionTicks;
-  return isFollowing ? follower.matched : Infinity;
+  const isKeepingUp = follower.lagTicks < STUCK_TIMEOUTS * state.settings.electionTicks;
+  return isKeepingUp ? follower.matched : Infinity;
 }
 
 function hasSilentRequired(state: CoreState, leading: LeaderState): boolean {

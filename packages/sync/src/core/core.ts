@@ -246,9 +246,9 @@ export class ReplicaCore {
   }
 
   #onHigherTerm(message: Message): void {
-    const isLeader =
+    const isFromLeader =
       message.kind === 'append' || message.kind === 'heartbeat' || message.kind === 'timeoutNow';
-    if (isLeader) becomeFollower(this.#state, message.term, message.from);
+    if (isFromLeader) becomeFollower(this.#state, message.term, message.from);
     else becomeUnsynced(this.#state, message.term);
   }
 

@@ -113,7 +113,7 @@ function awaitedStandby(state: CoreState): ReplicaId | undefined {
 function tallyVotes(state: CoreState): boolean {
   if (awaitedStandby(state) !== undefined) return false;
   const result = countVotes(electorate(currentConfig(state)), state.votes);
-  // After a lost vote, the replica retries at its next election timeout.
+  // If it does not win, the replica retries at its next election timeout.
   if (result !== 'won') return false;
   if (state.role === 'preCandidate') campaign(state, false);
   else becomeLeader(state);
@@ -130,9 +130,9 @@ export function hasLiveLeader(state: CoreState): boolean {
  * Handles a vote request whose term has been checked. Learners vote too, because the candidate's
  * config may be newer than theirs.
  *
- * A replica whose log is ahead of a pre-candidate's campaigns itself, even as a learner. After all
- * hosts lose power its extra entries may have been acknowledged, and the candidate may be unable to
- * win without its vote.
+ * If this replica's log is ahead of the pre-candidate's, it starts its own pre-vote, even as a
+ * learner. After all hosts lose power its extra entries may have been acknowledged, and the
+ * candidate may be unable to win without its vote.
  */
 export function onVote(state: CoreState, message: Vote): void {
   if (message.isPreVote) {
@@ -140,8 +140,8 @@ export function onVote(state: CoreState, message: Vote): void {
     const isAhead = !isUpToDate(state, message);
     const isGranted = mayParticipate && message.term > state.term && !isAhead;
     sendVoteAck(state, message, isGranted);
-    const isWaiting = state.role === 'learner' || state.role === 'follower';
-    if (mayParticipate && isAhead && isWaiting) {
+    const isFollowerOrLearner = state.role === 'learner' || state.role === 'follower';
+    if (mayParticipate && isAhead && isFollowerOrLearner) {
       becomeUnsynced(state, Math.max(state.term, message.term - 1));
       preCampaign(state);
     }
@@ -170,7 +170,7 @@ export function sendVoteAck(state: CoreState, message: Vote, isGranted: boolean)
     term: isGranted ? message.term : Math.max(state.term, message.isPreVote ? message.term - 1 : 0),
     isPreVote: message.isPreVote,
     isGranted,
-    isBehind: !isUpToDate(state, message),
+    isCandidateBehind: !isUpToDate(state, message),
     inSync: NO_IN_SYNC,
   });
 }
@@ -202,17 +202,17 @@ export function onTimeoutNow(state: CoreState, from: ReplicaId): void {
 export function onVoteAck(state: CoreState, message: VoteAck): void {
   if (message.isPreVote !== (state.role === 'preCandidate')) return;
   // The standby is ahead and will campaign itself, so keep waiting.
-  if (message.isBehind && message.from === awaitedStandby(state)) return;
-  if (message.isBehind && deferToNewerLog(state)) return;
+  if (message.isCandidateBehind && message.from === awaitedStandby(state)) return;
+  if (message.isCandidateBehind && deferToNewerLog(state)) return;
   state.votes.set(message.from, message.isGranted);
   rememberInSync(state, message);
   tallyVotes(state);
 }
 
 /**
- * Leaves the election to a replica with a more up-to-date log, and returns whether it did. This
- * happens only once until a leader is accepted, because that replica may be unable to reach a
- * majority or may not be in the in-sync set.
+ * Leaves the election to a replica with a more up-to-date log, and returns whether it did. It
+ * defers at most once between two leaders, because the replica with the newer log may be unable to
+ * reach a majority or may not be in the in-sync set.
  */
 function deferToNewerLog(state: CoreState): boolean {
   if (state.role !== 'preCandidate' || state.hasDeferred) return false;

@@ -156,7 +156,7 @@ test('5.4.2, figure 8: an entry of an earlier term is not committed by counting 
       term: 4,
       isPreVote: kind === 'pre',
       isGranted: true,
-      isBehind: false,
+      isCandidateBehind: false,
       inSync: NO_IN_SYNC,
     };
     leader.step({ kind: 'message', message });

@@ -45,7 +45,7 @@ export class ReplicaLog implements LogView {
   }
 
   /** Whether new records are cached for followers and for `apply`. */
-  set keepsTail(keeps: boolean) {
+  set cachesRecentRecords(keeps: boolean) {
     // The cache must have no gaps, so it restarts empty when it is enabled again.
     if (!keeps) this.#tail.clear();
     this.#keepsTail = keeps;

@@ -21,7 +21,7 @@ import { STATE_FILE, type SnapshotMeta } from './replica-state.ts';
 import { StateFile } from './state-file.ts';
 import type { StagedFile } from './state-machine.ts';
 import { TickClock } from './tick-clock.ts';
-import { endTakeOver, isTakeOverOrdered } from './take-over.ts';
+import { endTakeOver, isTakeOverRequested } from './take-over.ts';
 
 /**
  * One replica of a vgroup. It drives the Raft core and connects it to the WAL, the state file and
@@ -54,6 +54,7 @@ export class Replica {
   readonly #ticks: TickClock;
   readonly #damage: WalDamageHandler;
   #configVersion = -1;
+  /** As `show vgroups` prints it: `unsynced` means that no leader is known, and `slave` caught up. */
   #role: Role = 'unsynced';
   #term = 0;
   /** Pending inputs, each with the records of its message, if any. */
@@ -79,15 +80,15 @@ export class Replica {
     this.#stateFile = new StateFile(services.fs, options.folder, state);
     this.#log = log;
     this.#internalWriter = new InternalEntryWriter(log);
-    this.#durability = new DurabilityTracker(log, services.machine, (held) =>
-      this.#onDurable(held),
+    this.#durability = new DurabilityTracker(log, services.machine, (version) =>
+      this.#onDurable(version),
     );
     if (services.onSynced !== undefined) log.log.onSynced = services.onSynced;
     this.#ticks = new TickClock(services.clock, options.tickMs);
     this.#damage = new WalDamageHandler({ ...services, ...options });
     this.#applier = new Applier(services.machine, log);
     this.#acks = new AckTracker(log.lastVersion);
-    const takesOver = isTakeOverOrdered(services.fs, options.folder);
+    const takesOver = isTakeOverRequested(services.fs, options.folder);
     const commit = services.machine.filesVersion;
     const start = { log, configs: log.configs(), commit, takesOver, ...state };
     this.#core = services.createCore?.(start, options) ?? new ReplicaCore(start, options);
@@ -183,7 +184,7 @@ export class Replica {
    * Versions up to this one may be flushed. A single-replica group does not wait for its WAL,
    * because its files cannot conflict with another replica.
    */
-  get flushLimit(): number {
+  get flushableVersion(): number {
     return this.isAlone ? Infinity : this.#core.final;
   }
 
@@ -264,7 +265,7 @@ export class Replica {
    * payload.
    */
   add(bytes: Uint8Array, at: number, length: number, type: number): number {
-    assert(type < FIRST_INTERNAL_TYPE, 'record types of the group are its own');
+    assert(type < FIRST_INTERNAL_TYPE, 'types from FIRST_INTERNAL_TYPE on are reserved for Raft');
     return this.#log.log.add(bytes, at, length, type);
   }
 
@@ -282,9 +283,9 @@ export class Replica {
   }
 
   /**
-   * Makes written records durable (syncing them if required), and then applies and acknowledges
-   * them. Call it at the end of each event loop iteration. If the sync runs in the background,
-   * `ReplicaServices.onSynced` signals when to call it again.
+   * Persists written records, which includes a sync only if `durability` requires one, and then
+   * applies and acknowledges them. Call it at the end of each event loop iteration. If the sync
+   * runs in the background, `ReplicaServices.onSynced` signals when to call it again.
    */
   persist(): void {
     this.wake();
@@ -359,7 +360,10 @@ export class Replica {
     return this.#request({ kind: 'transfer', to });
   }
 
-  /** For a leader that cannot serve: transfers leadership to a random follower that is in sync, if there is one. */
+  /**
+   * For a leader that cannot serve: transfers leadership to a random follower that has caught up
+   * (role `slave`), if there is one.
+   */
   resign(): void {
     const followers = this.peers.filter(({ role }) => role === 'slave');
     if (followers.length === 0 || this.refusal()?.reason === 'transferring') return;
@@ -378,8 +382,8 @@ export class Replica {
    * Saves the snapshot metadata for `version`. Must be called before the machine installs files
    * flushed up to that version. Throws on I/O errors.
    */
-  noteFiles(version: number): void {
-    assert(version <= this.flushLimit, 'only what is final goes into files');
+  prepareFlush(version: number): void {
+    assert(version <= this.flushableVersion, 'only final entries are flushed');
     this.#stateFile.prepareFlush(
       this.#snapshotMetaAt(version),
       this.#services.machine.filesVersion,
@@ -393,7 +397,7 @@ export class Replica {
   reloadMachine(version: number, reload: () => void): void {
     this.#guard(() => {
       const { applied } = this.#applier;
-      this.noteFiles(version);
+      this.prepareFlush(version);
       reload();
       this.#applier.applied = this.#services.machine.filesVersion;
       this.#applier.apply(applied);
@@ -404,14 +408,16 @@ export class Replica {
    * Drops flushed WAL segments that no responsive follower, snapshot transfer or outside reader
    * needs.
    */
-  dropLog(): void {
+  trimLog(): void {
     const { filesVersion } = this.#services.machine;
     this.#guard(() => this.#durability.reportFlushed());
     this.#log.flushed(filesVersion);
     const { sizeBytes } = this.#log.log;
-    const copied = this.#snapshots.keepLogFrom(sizeBytes);
-    const held = this.#services.heldFrom?.(sizeBytes) ?? Infinity;
-    const needed = this.#log.neededFrom(Math.min(this.#core.keepLogFrom, copied, held));
+    const neededBySnapshots = this.#snapshots.keepLogFrom(sizeBytes);
+    const neededByReaders = this.#services.heldFrom?.(sizeBytes) ?? Infinity;
+    const needed = this.#log.neededFrom(
+      Math.min(this.#core.keepLogFrom, neededBySnapshots, neededByReaders),
+    );
     this.#log.dropBefore(Math.min(filesVersion + 1, needed), (version) =>
       this.#stateFile.setLogBase(this.#snapshotMetaAt(version)),
     );
@@ -624,7 +630,9 @@ export class Replica {
   }
 
   #onDurable(version: number): void {
-    if (this.#ticks.isOverdue) this.#tick(); // the group may have moved on; entries that this tick writes are not synced yet
+    // Tick first: after a pause, a leader may have to step down instead of acknowledging. `version`
+    // excludes any entries that the tick appends.
+    if (this.#ticks.isOverdue) this.#tick();
     const synced = this.#log.log.syncedVersion;
     this.#step({ kind: 'persisted', version, term: this.#log.termOf(version), synced });
   }
@@ -653,7 +661,7 @@ export class Replica {
   #onConfigChanged(): void {
     this.#configVersion = this.#core.config.version;
     this.#stateFile.isAlone = this.#core.isAlone;
-    this.#log.keepsTail = !this.isAlone;
+    this.#log.cachesRecentRecords = !this.isAlone;
   }
 
   #snapshotMetaAt(version: number): SnapshotMeta {

@@ -43,7 +43,7 @@ export class StateFile {
 
   /** The snapshot metadata at exactly `version`, if any. */
   snapshotMetaAt(version: number): SnapshotMeta | undefined {
-    return this.#state.snapshotMetas.find((snapshotMetaAt) => snapshotMetaAt.version === version);
+    return this.#state.snapshotMetas.find((meta) => meta.version === version);
   }
 
   /**

@@ -88,7 +88,7 @@ export interface KeptFile extends SnapshotFile {
 
 /** A snapshot whose files are pinned for sending. */
 export interface SnapshotSource {
-  /** The last version that the files contain. It must have been passed to `Replica.noteFiles`. */
+  /** The last version that the files contain. It must have been passed to `Replica.prepareFlush`. */
   readonly version: number;
   readonly files: readonly SnapshotFile[];
   /** Reads part of a file. Returns fewer than `length` bytes only at its end. */

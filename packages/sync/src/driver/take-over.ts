@@ -14,13 +14,13 @@ export function orderTakeOver(fs: FileSystem, folder: string): void {
 }
 
 /** Whether a takeover is pending for the replica in `folder`. */
-export function isTakeOverOrdered(fs: FileSystem, folder: string): boolean {
+export function isTakeOverRequested(fs: FileSystem, folder: string): boolean {
   return fs.exists(`${folder}/${ORDER_FILE}`);
 }
 
 /** Removes the marker, if any, after the takeover is durable. */
 export function endTakeOver(fs: FileSystem, folder: string): void {
-  if (!isTakeOverOrdered(fs, folder)) return;
+  if (!isTakeOverRequested(fs, folder)) return;
   fs.unlink(`${folder}/${ORDER_FILE}`);
   fs.syncFolder(folder);
 }

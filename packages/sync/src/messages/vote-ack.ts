@@ -9,14 +9,16 @@ export interface VoteAck extends Envelope {
   readonly isPreVote: boolean;
   readonly isGranted: boolean;
   /** Whether the candidate's log is less up to date than the sender's. */
-  readonly isBehind: boolean;
+  readonly isCandidateBehind: boolean;
   /** Arbitrator only, else NO_IN_SYNC. */
   readonly inSync: InSyncSet;
 }
 
 /** Writes the fields that follow the envelope. See docs/protocol/sync.md for the layout. */
 export function encodeVoteAck(writer: ByteWriter, message: VoteAck): void {
-  writer.u8((message.isPreVote ? 1 : 0) | (message.isGranted ? 2 : 0) | (message.isBehind ? 4 : 0));
+  writer.u8(
+    (message.isPreVote ? 1 : 0) | (message.isGranted ? 2 : 0) | (message.isCandidateBehind ? 4 : 0),
+  );
   encodeInSyncSet(writer, message.inSync);
 }
 
@@ -28,7 +30,7 @@ export function decodeVoteAck(reader: ByteReader, envelope: Envelope): VoteAck {
     ...envelope,
     isPreVote: (flags & 1) !== 0,
     isGranted: (flags & 2) !== 0,
-    isBehind: (flags & 4) !== 0,
+    isCandidateBehind: (flags & 4) !== 0,
     inSync: decodeInSyncSet(reader),
   };
 }

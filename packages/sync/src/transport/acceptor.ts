@@ -92,7 +92,7 @@ export class Acceptor {
           );
     this.#server = server;
     watchTls(server, tls !== undefined, this.#options.onRefused);
-    const shares = this.#shares();
+    const limiter = this.#newLimiter();
     server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
       const name = nameOf(socket);
@@ -100,7 +100,7 @@ export class Acceptor {
         this.#sockets.delete(socket);
         this.#proved.delete(name);
       });
-      shares.enter(socket);
+      limiter.enter(socket);
     });
     server.on('request', (_request, response) => {
       response.writeHead(426, { connection: 'close' }).end('replication between dnodes only\n');
@@ -116,7 +116,7 @@ export class Acceptor {
     return (server.address() as AddressInfo).port;
   }
 
-  #shares(): ConnectionLimiter {
+  #newLimiter(): ConnectionLimiter {
     const { maxSockets = socketsWithin(MAX_SOCKETS, SHARE_OF_FILES), onRefused } = this.#options;
     return new ConnectionLimiter({
       max: maxSockets,

@@ -59,7 +59,7 @@ export interface HttpWorkerData {
   readonly ledger: SharedArrayBuffer;
   readonly connections: SharedArrayBuffer;
   /** One byte, which is 1 while this dnode is the only one in its cluster. */
-  readonly soleDnodeFlag: SharedArrayBuffer;
+  readonly singleDnodeFlag: SharedArrayBuffer;
   /** The feature level, read through `sharedLevel`. */
   readonly featureLevel: SharedArrayBuffer;
 }
@@ -199,7 +199,7 @@ export class HttpWorkers {
     const { config, httpThreads, queryResources, dnode } = this.#options;
     const share = queryResources.newShare();
     const connections = this.#connections.cells;
-    const { singleDnodeFlag: soleDnodeFlag } = dnode.directEngineAccess;
+    const { singleDnodeFlag } = dnode.directEngineAccess;
     const ledger = this.#options.memory.ledger.buffer;
     const pem = this.#options.certificates.tls?.pem;
     const workerData: HttpWorkerData = {
@@ -210,7 +210,7 @@ export class HttpWorkers {
       queryResources: share,
       ledger,
       connections,
-      soleDnodeFlag,
+      singleDnodeFlag,
       featureLevel: dnode.features.shared,
     };
     const worker = new Worker(threadEntry(new URL('./worker-thread.js', import.meta.url)), {
@@ -228,7 +228,7 @@ export class HttpWorkers {
     this.#workers.set(index, handle);
     worker.on('message', (parcels: readonly ThreadMessage[]) => channel.receive(parcels));
     const stopServing = this.#serve(index, handle, channel);
-    const stopVisits = dnode.directEngineAccess.connect(index, (engine, engines, port) => {
+    const disconnectEngines = dnode.directEngineAccess.connect(index, (engine, engines, port) => {
       const message: WorkerMessage = { kind: 'engine', engine, engines, port };
       worker.postMessage(message, [port]);
     });
@@ -240,7 +240,7 @@ export class HttpWorkers {
       this.#connections.reset(index);
       queryResources.releaseShare(share);
       stopServing();
-      stopVisits();
+      disconnectEngines();
       unregister();
       channel.end('the HTTP worker has exited');
       if (!this.#isClosing) this.#restart(index, cause);

@@ -51,7 +51,7 @@ const {
   httpThreads,
   queryResources: share,
   connections: cells,
-  soleDnodeFlag,
+  singleDnodeFlag,
 } = workerData as HttpWorkerData;
 const { featureLevel } = workerData as HttpWorkerData;
 
@@ -81,7 +81,7 @@ const mnode = new MnodeClient({
   searchMs: 0, // the main thread locates the leader
 });
 const engines = new DirectEngineClient(index, nodeScheduler, capsOf(config).writes);
-const vnodes = workerVnodes(channel, engines, soleDnodeFlag);
+const vnodes = workerVnodes(channel, engines, singleDnodeFlag);
 const operations = clientOf(operationCalls, channel);
 const work = new RunningWork(clock, { first: index + 1, step: httpThreads });
 const use = new CurrentDatabases(clock);

@@ -4,17 +4,17 @@ import type { DirectEngineClient } from '@tdnode/vnode';
 
 /**
  * Creates the vnode client of an HTTP worker. While the dnode is the only one in its cluster
- * (`soleDnodeFlag` is 1), every vnode is local and frequent calls go straight to the engine
+ * (`singleDnodeFlag` is 1), every vnode is local and frequent calls go straight to the engine
  * threads. All other calls go through the main thread, which knows where vnodes are and which
  * replica leads.
  */
 export function workerVnodes(
   main: CallClient,
   engines: DirectEngineClient,
-  soleDnodeFlag: SharedArrayBuffer,
+  singleDnodeFlag: SharedArrayBuffer,
 ): VnodeService {
   const routed = remoteVnodes(main);
-  const isAlone = new Uint8Array(soleDnodeFlag);
+  const isAlone = new Uint8Array(singleDnodeFlag);
   /**
    * Vgroups that no local engine has. Their calls go to the main thread, which reports the cause.
    */

@@ -80,8 +80,8 @@ export class JsonReader {
   oneOf<W extends string>(key: string, words: readonly W[], fallback: W): W {
     if (!this.has(key)) return fallback;
     const value = String(this.#object[key]).toLowerCase();
-    const scalar = words.find((one) => one.toLowerCase() === value);
-    if (scalar !== undefined) return scalar;
+    const word = words.find((one) => one.toLowerCase() === value);
+    if (word !== undefined) return word;
     throw this.#wrong(key, `one of ${words.join(', ')}`);
   }
 

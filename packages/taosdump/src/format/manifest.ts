@@ -112,9 +112,9 @@ export class DumpFolder {
 
   /** Returns the full path of a file in the dump, creating its parent folder. */
   filePath(file: string): string {
-    const filePath = path.join(this.path, file);
-    fs.mkdirSync(path.dirname(filePath), { recursive: true });
-    return filePath;
+    const fullPath = path.join(this.path, file);
+    fs.mkdirSync(path.dirname(fullPath), { recursive: true });
+    return fullPath;
   }
 
   /** Returns undefined if the folder holds no dump. */

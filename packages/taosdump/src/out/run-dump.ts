@@ -36,7 +36,7 @@ export async function runDump(
   for (const note of source.notes) print(note);
   const done = new Set(folder.readProgress().map(({ file }) => file));
   const units: Unit[] = [];
-  const lost = await source.findLost(manifest.databases);
+  const lost = await source.findUnreachable(manifest.databases);
   const tagsRun = { source, folder, manifest, lost };
   for (const database of manifest.databases) {
     for (const schema of database.tables) {

@@ -19,7 +19,7 @@ export interface DumpSource {
   readonly catalog: CatalogReader;
   /** Caveats of this source, printed at the start of a dump. */
   readonly notes: readonly string[];
-  findLost(databases: readonly DatabaseDef[]): Promise<UnreachableTables>;
+  findUnreachable(databases: readonly DatabaseDef[]): Promise<UnreachableTables>;
   childTables(db: string, schema: TableSchemaDef, lost: UnreachableTables): AsyncIterable<Children>;
   /** The rows of a file's tables, table after table and in time order. */
   unitRows(query: UnitQuery, reading: UnitReading): AsyncIterable<TableRows>;
@@ -34,7 +34,7 @@ export function clusterSource(client: ClusterClient): DumpSource {
   return {
     catalog: clusterCatalog(client),
     notes: [],
-    findLost: (databases) => findUnreachable(client, databases),
+    findUnreachable: (databases) => findUnreachable(client, databases),
     childTables: (db, schema, lost) => childTables(client, db, schema, lost),
     unitRows: (query, reading) => unitRows(client, query, reading),
     readStreams: (databases) => readStreams(client, databases),

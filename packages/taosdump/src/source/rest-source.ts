@@ -42,7 +42,7 @@ export function restSource(client: RestClient): DumpSource {
   return {
     catalog: new RestCatalog(client),
     notes: NOTES,
-    findLost: () => Promise.resolve(new UnreachableTables()),
+    findUnreachable: () => Promise.resolve(new UnreachableTables()),
     childTables: (db, schema) => childTables(client, db, schema),
     unitRows: (query, reading) => unitRows(client, query, reading),
     readStreams: () => Promise.resolve([]),

@@ -36,7 +36,7 @@ test('a string filter evaluates each piece once when the rows of two pieces inte
     return { open: opens[i & 1]!, from: row, to: row + 1 };
   });
   const spec = { colIds: [2], types: [SqlType.BINARY], scratch: () => pool.take() };
-  const block = new RunsBlock(runs, { rows: runs.length, duplicates: 0 }, spec);
+  const block = new RunsBlock(runs, { rows: runs.length, duplicateRows: 0 }, spec);
   const mask = new Uint8Array(runs.length);
   expect(block.mark(0, () => true, mask)).toBe(true);
   expect([...mask]).toEqual(runs.map(({ from }) => (from % 3 === 0 ? 1 : 0)));

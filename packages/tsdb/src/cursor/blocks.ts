@@ -123,13 +123,13 @@ export class RunsBlock implements ScanBlock {
   #ends: Int32Array | undefined;
   readonly #columns: Vector[] = [];
 
-  /** `duplicates` is the number of rows that are merged into other rows. */
+  /** `duplicateRows` is the number of rows that are merged into other rows. */
   constructor(
     runs: readonly Run[],
-    { rows, duplicates }: { readonly rows: number; readonly duplicates: number },
+    { rows, duplicateRows }: { readonly rows: number; readonly duplicateRows: number },
     spec: BlockSpec,
   ) {
-    this.rows = rows - duplicates;
+    this.rows = rows - duplicateRows;
     this.#runRows = rows;
     this.#runs = runs;
     this.#spec = spec;

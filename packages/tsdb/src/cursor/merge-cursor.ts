@@ -201,7 +201,7 @@ export class MergeCursor implements BlockCursor {
   #finishRuns(): ScanBlock {
     const runs = this.#runs;
     if (this.#spec.descending) runs.reverse();
-    const size = { rows: this.#runRows, duplicates: this.#runDuplicates };
+    const size = { rows: this.#runRows, duplicateRows: this.#runDuplicates };
     const block = new RunsBlock(runs, size, this.#blockSpec());
     this.#runs = [];
     this.#runRows = 0;

@@ -9,7 +9,7 @@ const T0 = 1_600_000_000_000;
 class Host {
   monotonic = 0;
   error = 0;
-  othersAgree = true;
+  clocksAgree = true;
   time = new RetentionClock(T0, 0);
   /** True time since 1970. */
   now = T0;
@@ -19,8 +19,8 @@ class Host {
     for (let passed = 0; passed < ms; passed += 60_000) {
       this.monotonic += 60_000;
       this.now += 60_000;
-      const { monotonic, othersAgree } = this;
-      this.time.observe({ wall: this.now + this.error, monotonic, othersAgree });
+      const { monotonic, clocksAgree } = this;
+      this.time.observe({ wall: this.now + this.error, monotonic, clocksAgree });
     }
   }
 
@@ -71,13 +71,13 @@ test('the clock never goes back, and keeps running while the wall clock is behin
 test('a host that was off for a month catches up after a day of accumulated uptime, if the others agree', () => {
   const host = new Host();
   host.restart(30 * DAY);
-  host.othersAgree = false;
+  host.clocksAgree = false;
   for (let evening = 0; evening < 3; evening++) {
     host.run(10 * HOUR);
     expect(host.ahead).toBeLessThan(-29 * DAY);
     host.restart(14 * HOUR);
   }
-  host.othersAgree = true;
+  host.clocksAgree = true;
   host.run(60_000);
   expect(host.ahead).toBe(0);
 });

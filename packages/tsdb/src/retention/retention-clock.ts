@@ -19,7 +19,7 @@ export interface RetentionClockState {
 export interface ClockReading {
   readonly wall: number;
   readonly monotonic: number;
-  readonly othersAgree: boolean;
+  readonly clocksAgree: boolean;
 }
 
 /**
@@ -65,7 +65,7 @@ export class RetentionClock {
   }
 
   /** Advances the clock from a reading. Call it regularly. */
-  observe({ wall, monotonic, othersAgree }: ClockReading): void {
+  observe({ wall, monotonic, clocksAgree }: ClockReading): void {
     const passed = monotonic - this.#at;
     this.#timeMs += passed;
     this.#at = monotonic;
@@ -75,7 +75,7 @@ export class RetentionClock {
         this.#leadMs > 0 && leadMs > this.#leadMs - HOUR_MS && leadMs < this.#leadMs + DAY_MS;
       this.#leadUptimeMs = isSame ? this.#leadUptimeMs + passed : 0;
       this.#leadMs = leadMs;
-      if (this.#leadUptimeMs < PROBATION_MS || !othersAgree) return;
+      if (this.#leadUptimeMs < PROBATION_MS || !clocksAgree) return;
     }
     this.#timeMs = Math.max(this.#timeMs, wall);
     this.#leadMs = 0;

@@ -92,15 +92,15 @@ export class Background {
   }
 
   /**
-   * Runs at least one step, and continues until the deadline. Without `mayRewrite`, no compaction
+   * Runs at least one step, and continues until the deadline. Without `mayCompact`, no compaction
    * starts.
    */
-  run(deadline: number, mayRewrite = true): 'idle' | 'more' {
+  run(deadline: number, mayCompact = true): 'idle' | 'more' {
     const { clock } = this.#host;
     if (clock.monotonic() < this.#retryAt) return 'idle';
     do {
       try {
-        if (!this.step(!mayRewrite && !this.isRewriting)) return 'idle';
+        if (!this.step(!mayCompact && !this.isRewriting)) return 'idle';
       } catch (error) {
         this.#recordError(error);
         return 'idle';

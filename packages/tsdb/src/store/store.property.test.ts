@@ -308,19 +308,19 @@ function checkLast(
 }
 
 function isUndoable({ store }: StoreModel): boolean {
-  return store.flushLimit !== Infinity;
+  return store.flushPermittedVersion !== Infinity;
 }
 
 /** Makes all versions so far final, so that they cannot be rolled back. */
 function makeFinal(model: StoreModel): void {
-  if (isUndoable(model)) model.store.flushLimit = model.log.length;
+  if (isUndoable(model)) model.store.flushPermittedVersion = model.log.length;
 }
 
 /** Reopens the store and restores its flush limit. */
 function keepingLimit(model: StoreModel, reopen: () => void): void {
-  const { flushLimit } = model.store;
+  const { flushPermittedVersion } = model.store;
   reopen();
-  model.store.flushLimit = flushLimit;
+  model.store.flushPermittedVersion = flushPermittedVersion;
 }
 
 function run(model: StoreModel, op: Operation, held: Reading[]): void {
@@ -362,7 +362,7 @@ function run(model: StoreModel, op: Operation, held: Reading[]): void {
     case 'undo': {
       if (!isUndoable(model)) return;
       while (held.length > 0) held.pop()!.cursor.close();
-      return keepingLimit(model, () => model.undoTo(store.flushLimit));
+      return keepingLimit(model, () => model.undoTo(store.flushPermittedVersion));
     }
     case 'drop':
       if (!model.dropped.has(op.tid)) model.drop(op.tid);
@@ -401,35 +401,46 @@ test.each([
   [0, 'undone', 0],
   [1, 'undone', 0],
   [2, 'undone', 0],
-])('update %i, writes are %s: reads like a plain map of rows', (update, _, flushLimit) => {
-  let compactions = 0;
-  fc.assert(
-    fc.property(fc.array(operation, { minLength: 1, maxLength: 80, size: 'max' }), (operations) => {
-      const columns = [
-        column(1, SqlType.TIMESTAMP),
-        ...FIRST_TYPES.map((type, i) => column(i + 2, type)),
-      ];
-      const fs = new MemoryFileSystem();
-      fs.makeFolder('/v');
-      const model = new StoreModel(fs, new ManualClock(BASE), { ...testOptions, update }, columns);
-      const held: Reading[] = [];
-      model.store.flushLimit = flushLimit;
-      for (const op of operations) run(model, op, held);
-      while (held.length > 0) checkRead(held.pop()!);
-      checkAll(model);
-      makeFinal(model);
-      model.store.flush();
-      checkAll(model);
-      checkBatches(model, [1, 2, 3, 4], -Infinity, Infinity);
-      while (model.store.runSlice(0) === 'more');
-      expect(model.store.isCompacting).toBe(false);
-      expect(model.store.stats().compactionBacklog).toBe(0);
-      checkAll(model);
-      model.store.close();
-      assertNothingOpen(fs);
-      compactions += model.compactions;
-    }),
-    { numRuns: (flushLimit === Infinity ? 50 : 20) * RUNS_FACTOR, seed: 42 },
-  );
-  expect(compactions).toBeGreaterThan(10);
-});
+])(
+  'update %i, writes are %s: reads like a plain map of rows',
+  (update, _, flushPermittedVersion) => {
+    let compactions = 0;
+    fc.assert(
+      fc.property(
+        fc.array(operation, { minLength: 1, maxLength: 80, size: 'max' }),
+        (operations) => {
+          const columns = [
+            column(1, SqlType.TIMESTAMP),
+            ...FIRST_TYPES.map((type, i) => column(i + 2, type)),
+          ];
+          const fs = new MemoryFileSystem();
+          fs.makeFolder('/v');
+          const model = new StoreModel(
+            fs,
+            new ManualClock(BASE),
+            { ...testOptions, update },
+            columns,
+          );
+          const held: Reading[] = [];
+          model.store.flushPermittedVersion = flushPermittedVersion;
+          for (const op of operations) run(model, op, held);
+          while (held.length > 0) checkRead(held.pop()!);
+          checkAll(model);
+          makeFinal(model);
+          model.store.flush();
+          checkAll(model);
+          checkBatches(model, [1, 2, 3, 4], -Infinity, Infinity);
+          while (model.store.runSlice(0) === 'more');
+          expect(model.store.isCompacting).toBe(false);
+          expect(model.store.stats().compactionBacklog).toBe(0);
+          checkAll(model);
+          model.store.close();
+          assertNothingOpen(fs);
+          compactions += model.compactions;
+        },
+      ),
+      { numRuns: (flushPermittedVersion === Infinity ? 50 : 20) * RUNS_FACTOR, seed: 42 },
+    );
+    expect(compactions).toBeGreaterThan(10);
+  },
+);

@@ -223,9 +223,9 @@ function frozen(steps: number): { model: StoreModel; version: number } {
   const { model } = newModel();
   model.write(rowsAt(1, [BASE, BASE + DAY]));
   const version = model.log.length;
-  model.store.flushLimit = 0;
+  model.store.flushPermittedVersion = 0;
   model.store.beginFlush();
-  model.store.flushLimit = version;
+  model.store.flushPermittedVersion = version;
   for (let i = 0; i < steps; i++) model.store.runSlice(-Infinity);
   return { model, version };
 }
@@ -245,12 +245,12 @@ test.each(['delete', 'drop'] as const)(
       if (model.store.flushedVersion === version) break;
       removals[kind](model, version + 1);
       while (model.store.runSlice(Infinity) === 'more');
-      expect(model.store.flushNeeds).toBe(version + 1);
+      expect(model.store.flushRequiredVersion).toBe(version + 1);
       expect(model.store.flushedVersion, `${steps} steps`).toBe(0);
-      model.store.flushLimit = version + 1;
+      model.store.flushPermittedVersion = version + 1;
       while (model.store.runSlice(Infinity) === 'more');
       expect(model.store.flushedVersion).toBe(version);
-      expect(model.store.flushNeeds).toBe(0);
+      expect(model.store.flushRequiredVersion).toBe(0);
       waited++;
     }
     expect(waited).toBeGreaterThan(1);
@@ -273,7 +273,7 @@ test('a drop that may be rolled back abandons the running compaction and prevent
       model.store.flush();
     }
     const { flushedVersion } = model.store;
-    model.store.flushLimit = flushedVersion;
+    model.store.flushPermittedVersion = flushedVersion;
     model.store.compact();
     for (let i = 0; i < steps; i++) model.store.runSlice(-Infinity);
     if (model.store.stats().files < 4) break;
@@ -312,7 +312,7 @@ test('a delete that is pending during a compaction can still be rolled back or m
   for (const isFinal of [false, true]) {
     for (let steps = 0; steps < 8; steps++) {
       const { model, flushed } = fourFiles();
-      model.store.flushLimit = flushed;
+      model.store.flushPermittedVersion = flushed;
       for (let i = 0; i < steps; i++) model.store.runSlice(-Infinity);
       model.deleteRows(1, BASE + 5, BASE + 34);
       const left = [0, 1, 2, 3, 4, 35, 36, 37, 38, 39];
@@ -321,7 +321,7 @@ test('a delete that is pending during a compaction can still be rolled back or m
       expect(rowsNow(model)).toEqual(left);
       if (isFinal) {
         model.write(rowsAt(1, [BASE + 10])); // rewrites a deleted timestamp
-        model.store.flushLimit = model.log.length;
+        model.store.flushPermittedVersion = model.log.length;
         model.store.flush();
         while (model.store.runSlice(Infinity) === 'more');
         expect(rowsNow(model)).toEqual([...left.slice(0, 5), 10, ...left.slice(5)]);

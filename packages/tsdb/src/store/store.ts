@@ -101,11 +101,11 @@ export class Store {
   readonly #trash: Trash;
   readonly #lastRows: LastRowCache;
   /** The highest version that may be flushed. The owner may still roll back later versions. */
-  flushLimit = Infinity;
+  flushPermittedVersion = Infinity;
   /** The state of the vgroup's retention clock. Every flush saves it in the manifest. */
   time: RetentionClockState | undefined;
-  /** See `flushNeeds`. */
-  #flushNeeds = 0;
+  /** See `flushRequiredVersion`. */
+  #flushRequiredVersion = 0;
   /** The version of the last drop. */
   #dropVersion = 0;
   /** No rows were deleted or expired after this version. */
@@ -159,7 +159,7 @@ export class Store {
         }),
         manifest: () => this.#files.manifest,
         nextJob: (onlyFlush) => this.#planner.next(onlyFlush),
-        mayInstallFlush: () => this.#flushNeeds <= this.flushLimit,
+        mayInstallFlush: () => this.#flushRequiredVersion <= this.flushPermittedVersion,
         install: (next, kind) => this.#install(next, kind),
       },
       new ManifestInstaller(options.fs, options.dir),
@@ -196,12 +196,12 @@ export class Store {
   }
 
   /**
-   * The version that `flushLimit` must reach before the current flush can finish, or 0 if there is
+   * The version that `flushPermittedVersion` must reach before the current flush can finish, or 0 if there is
    * no flush. It is the flush's last version, or that of a later delete, drop or expiry: these
    * remove rows from the frozen memtable, so the flush would make them permanent.
    */
-  get flushNeeds(): number {
-    return this.#flushNeeds;
+  get flushRequiredVersion(): number {
+    return this.#flushRequiredVersion;
   }
 
   /** Pins the current segment files until the caller releases them. */
@@ -362,7 +362,7 @@ export class Store {
       return false;
     this.#version = Math.max(upTo, this.#version);
     this.#frozen = { table: this.#active, upTo: this.#version };
-    this.#flushNeeds = this.#version;
+    this.#flushRequiredVersion = this.#version;
     this.#active = new MemTable(this.#span);
     this.#waitingSince = undefined;
     return true;
@@ -371,22 +371,22 @@ export class Store {
   /**
    * Runs at least one step of background work, and continues until `deadline` (in
    * `clock.monotonic()` time). Retention comes first, then a flush, then compaction. Without
-   * `mayRewrite`, only the first two start. Returns 'more' if it should be called again soon. An
+   * `mayCompact`, only the first two start. Returns 'more' if it should be called again soon. An
    * I/O error is logged and recorded in `stats().lastError`, and the job is retried a second later.
    */
-  runSlice(deadline: number, mayRewrite = true): 'idle' | 'more' {
+  runSlice(deadline: number, mayCompact = true): 'idle' | 'more' {
     this.#files.evictIdleIndexes(this.#options.clock.monotonic());
     this.#trash.tick();
-    return this.#background.run(deadline, mayRewrite);
+    return this.#background.run(deadline, mayCompact);
   }
 
-  /** Completes the current flush synchronously, if `flushLimit` allows it. Throws on I/O errors. */
+  /** Completes the current flush synchronously, if `flushPermittedVersion` allows it. Throws on I/O errors. */
   finishFlush(): void {
     while (this.#background.step(true));
   }
 
   /**
-   * Flushes both memtables synchronously, as far as `flushLimit` allows. On an I/O error it throws,
+   * Flushes both memtables synchronously, as far as `flushPermittedVersion` allows. On an I/O error it throws,
    * and the rows stay in memory.
    */
   flush(upTo = this.#version): void {
@@ -618,10 +618,12 @@ export class Store {
       healer: this.healer,
       get removable() {
         const { segments } = store.#files.manifest;
-        return store.#expired.among(segments, store.flushLimit);
+        return store.#expired.among(segments, store.flushPermittedVersion);
       },
       get flushable() {
-        return store.#flushNeeds <= store.flushLimit ? store.#frozen : undefined;
+        return store.#flushRequiredVersion <= store.flushPermittedVersion
+          ? store.#frozen
+          : undefined;
       },
       get hasUndoableDrop() {
         return store.#isUndoable && store.#dropVersion > store.flushedVersion;
@@ -636,7 +638,7 @@ export class Store {
 
   /** Whether the owner may roll back applied versions. */
   get #isUndoable(): boolean {
-    return this.flushLimit !== Infinity;
+    return this.flushPermittedVersion !== Infinity;
   }
 
   /**
@@ -645,7 +647,7 @@ export class Store {
    */
   #recordRemoval(version: number): void {
     this.#recordWrite(version);
-    if (this.#frozen !== undefined) this.#flushNeeds = version;
+    if (this.#frozen !== undefined) this.#flushRequiredVersion = version;
   }
 
   #install(manifest: Manifest, kind: JobKind): void {
@@ -669,7 +671,7 @@ export class Store {
     if (kind === 'salvage') this.#planner.salvaged();
     if (kind === 'flush') {
       this.#frozen = undefined;
-      this.#flushNeeds = 0;
+      this.#flushRequiredVersion = 0;
     }
     this.healer.manifestReplaced();
     logger.debug(

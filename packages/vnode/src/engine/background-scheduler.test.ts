@@ -10,8 +10,8 @@ function newVnode(rewritesLeft: number) {
   return { ...state, steps: 0, rewritesLeft, rewritesDone: 0 };
 }
 
-function step(vnode: ReturnType<typeof newVnode>, mayRewrite: boolean): void {
-  if (!vnode.isFlushing && mayRewrite && vnode.rewritesLeft > 0) vnode.isRewriting = true;
+function step(vnode: ReturnType<typeof newVnode>, mayCompact: boolean): void {
+  if (!vnode.isFlushing && mayCompact && vnode.rewritesLeft > 0) vnode.isRewriting = true;
   vnode.hasWork = vnode.isFlushing || vnode.isRewriting;
   if (!vnode.hasWork || ++vnode.steps < STEPS) return;
   if (vnode.isRewriting) {

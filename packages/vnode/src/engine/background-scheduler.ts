@@ -10,8 +10,8 @@ export interface BackgroundWorker {
   readonly isRewriting: boolean;
 }
 
-/** Gives a vnode one time slice, in which it may start a rewrite only if `mayRewrite` is set. */
-export type RunSlice<Vnode> = (vnode: Vnode, mayRewrite: boolean) => void;
+/** Gives a vnode one time slice, in which it may start a rewrite only if `mayCompact` is set. */
+export type RunSlice<Vnode> = (vnode: Vnode, mayCompact: boolean) => void;
 
 /**
  * Decides which vnodes of an engine get time for background work. A running flush or compaction
@@ -32,9 +32,9 @@ export class BackgroundScheduler<Vnode extends BackgroundWorker> {
     let rewrites = countRewrites(vnodes);
     for (const vnode of vnodes) {
       if (!vnode.hasWork || (vnode.isFlushing && !flushing.includes(vnode))) continue;
-      const mayRewrite = !vnode.isRewriting && rewrites < MAX_REWRITES && this.#rewrites.size === 0;
-      runSlice(vnode, mayRewrite);
-      if (mayRewrite) rewrites += Number(vnode.isRewriting);
+      const mayCompact = !vnode.isRewriting && rewrites < MAX_REWRITES && this.#rewrites.size === 0;
+      runSlice(vnode, mayCompact);
+      if (mayCompact) rewrites += Number(vnode.isRewriting);
       else if (!vnode.isRewriting) this.#rewrites.add(vnode);
     }
     if (this.#rewrites.size > 0) this.#startRewrites(vnodes, runSlice);

@@ -2,7 +2,7 @@
 export const ClusterStateByte = {
   /**
    * 1 while the cluster accepts this dnode's status reports, which it does not if the dnode's clock
-   * is off by minutes (`VnodeServices.othersAgree`).
+   * is off by minutes (`VnodeServices.clocksAgree`).
    */
   isOnline: 0,
   /** Counts, modulo 256, the mnode's confirmations of options (`VnodeServices.confirmations`). */

@@ -39,7 +39,7 @@ test('batch ids carry the number of the writing thread', async () => {
   if (work?.kind !== 'work') throw new Error('nothing was sent');
   expect(work.batchId % MAX_REQUESTERS).toBe(5);
   const response = { batchId: work.batchId, versions: [7], errors: [] };
-  emit({ kind: 'turn', responses: [response] });
+  emit({ kind: 'output', responses: [response] });
   expect(await written).toEqual({ version: 7 });
 });
 

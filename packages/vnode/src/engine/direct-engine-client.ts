@@ -100,7 +100,7 @@ function channelTo(port: EnginePort, outbox: Outbox, pending: PendingRequests): 
 
 function receive({ outbox, pending }: EngineConnection, message: FromEngine): void {
   if (message.kind === 'rows' || message.kind === 'reply') pending.receive(message);
-  if (message.kind !== 'turn') return;
+  if (message.kind !== 'output') return;
   for (const response of message.responses) outbox.settle(response);
   for (const response of message.late ?? []) outbox.settleLate(response);
 }

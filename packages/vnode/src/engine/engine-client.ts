@@ -241,14 +241,14 @@ export class EngineClient {
 
   #receive(message: EngineEvent, outbox: Outbox): void {
     switch (message.kind) {
-      case 'turn':
-        this.#handleTurn(outbox, message);
+      case 'output':
+        this.#handleOutput(outbox, message);
         return;
       case 'ready':
         this.#ready(message.vnodes);
         return;
-      case 'held':
-        threadWatch.report(message.held);
+      case 'stall':
+        threadWatch.report(message.stall);
         return;
       case 'log':
         relayLogEntry(this.#services.logger, message);
@@ -262,8 +262,8 @@ export class EngineClient {
   }
 
   /** Sends frames first: other replicas are waiting for them, and the engine for their buffers. */
-  #handleTurn(outbox: Outbox, turn: Extract<FromEngine, { kind: 'turn' }>): void {
-    const { responses, sent = [], late = [], roles = [] } = turn;
+  #handleOutput(outbox: Outbox, output: Extract<FromEngine, { kind: 'output' }>): void {
+    const { responses, sent = [], late = [], roles = [] } = output;
     for (const { peer, lane, run } of sent) {
       visitFrames(run, (vgId, bytes) => this.#sendFrame?.({ vgId, peer, bytes, lane }));
       if (lane !== 'bulk') outbox.recycle(run.buffer);

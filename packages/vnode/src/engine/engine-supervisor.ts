@@ -91,7 +91,7 @@ export class EngineSupervisor implements EngineChannel {
 
   /** Gives another thread a direct connection to the engine, valid until the engine exits. */
   attach(requester: number, port: MessagePort): void {
-    this.#port.post({ kind: 'visitor', requester, port }, [port]);
+    this.#port.post({ kind: 'attach', requester, port }, [port]);
   }
 
   /** Sends a control message, after the pending writes and frames. */
@@ -142,8 +142,8 @@ export class EngineSupervisor implements EngineChannel {
         if (this.#startCount++ === 0) this.#services.receive(message, this.outbox);
         else this.#logRecovery(message.vnodes.length);
         return;
-      case 'held':
-      case 'turn':
+      case 'stall':
+      case 'output':
       case 'log':
         this.#services.receive(message, this.outbox);
     }

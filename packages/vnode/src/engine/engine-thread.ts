@@ -53,7 +53,7 @@ const post = (message: FromEngine, transfer: readonly ArrayBuffer[]): void => {
 
 const logger = threadLogger(`engine-${index}`, (entry) => post({ kind: 'log', ...entry }, []));
 
-threadWatch.listen((held) => post({ kind: 'held', held }, []), offCpuTimer());
+threadWatch.listen((stall) => post({ kind: 'stall', stall }, []), offCpuTimer());
 
 /**
  * Runs a task under the thread's watchdog, which reports it as `work` if it blocks for too long.
@@ -75,10 +75,10 @@ const engine = new Engine({
   place,
   secondaryDirs,
   placementLock,
-  othersAgree: () => Atomics.load(state, ClusterStateByte.isOnline) === 1,
+  clocksAgree: () => Atomics.load(state, ClusterStateByte.isOnline) === 1,
   ...(clusterState === undefined
     ? {}
-    : { confirmations: () => Atomics.load(state, ClusterStateByte.confirmations) }),
+    : { optionConfirmations: () => Atomics.load(state, ClusterStateByte.confirmations) }),
   ...(featureLevel === undefined ? {} : { featureLevel: sharedLevel(featureLevel) }),
   clock: systemClock,
   logger,
@@ -103,19 +103,19 @@ function drain(from: MessagePort, first: ToEngine): void {
     if (next === undefined) break;
     messages.push(next.message);
   }
-  for (const message of messages) if (message.kind === 'visitor') attach(message);
+  for (const message of messages) if (message.kind === 'attach') attach(message);
   watched('(writes and calls)', () => engine.drain(messages));
 }
 
 /** Serves another thread on its own port, until that port closes. */
-function attach({ requester, port: own }: Extract<ToEngine, { kind: 'visitor' }>): void {
+function attach({ requester, port: own }: Extract<ToEngine, { kind: 'attach' }>): void {
   const detach = router.add(requester, (message, transfer) =>
     own.postMessage(message, transfer as ArrayBuffer[]),
   );
   own.on('message', (message: ToEngine) => drain(own, message));
   own.on('close', () => {
     detach();
-    engine.drain([{ kind: 'left', requester }]);
+    engine.drain([{ kind: 'detach', requester }]);
   });
 }
 

@@ -44,11 +44,11 @@ import { VnodeDisks, type DiskServices } from './vnode-disks.ts';
 import { createVnodeFolder, setVnodeAside, writeConfig } from './vnode-folder.ts';
 import { VnodeSlots } from './vnode-slots.ts';
 
-/** Longest time that queries run between two drains. */
+/** The length of one time slice of queries. */
 const SLICE_MS = 5;
 /**
- * Time slice of background work. Shorter, since few writers wait for their acknowledgements at a
- * time.
+ * Time slice of background work. It is shorter than that of queries, because a writer that awaits
+ * its acknowledgement is stalled for the whole slice.
  */
 const BACKGROUND_MS = 1;
 /**
@@ -77,9 +77,9 @@ export interface EngineServices extends DiskServices {
   readonly hasArbitrator?: boolean;
   /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
-  /** See `VnodeServices`. */
-  readonly othersAgree?: () => boolean;
-  readonly confirmations?: () => number;
+  /** The cluster's state, as described in `VnodeServices`. */
+  readonly clocksAgree?: () => boolean;
+  readonly optionConfirmations?: () => number;
   readonly featureLevel?: () => number;
   /** Bytes per WAL segment. Default: the WAL's own. */
   readonly segmentBytes?: number;
@@ -189,10 +189,10 @@ export class Engine {
     return {
       ...this.#images.handlers(),
       tids: ({ vgId, uids }) =>
-        Uint32Array.from(uids, (uid) => this.#leader(vgId).meta.tables.find(uid)),
-      tags: ({ vgId, uid }) => this.#leader(vgId).meta.tagsOf(uid),
+        Uint32Array.from(uids, (uid) => this.#leaderVnode(vgId).meta.tables.find(uid)),
+      tags: ({ vgId, uid }) => this.#leaderVnode(vgId).meta.tagsOf(uid),
       stats: ({ vgId }) => this.#slots.get(vgId).stats(),
-      catalog: ({ vgId, withTables }) => this.#leader(vgId).meta.catalog(withTables),
+      catalog: ({ vgId, withTables }) => this.#leaderVnode(vgId).meta.catalog(withTables),
       flush: (request) => this.#flush(request),
       create: ({ config, incarnation }) => this.#create(config, incarnation),
       alter: (config) => this.#alter(config),
@@ -307,8 +307,8 @@ export class Engine {
   /**
    * Reopens a vnode whose replica has stopped after a disk failure or a bug. Two cases are
    * quarantined instead:
-   * - A superseded replica is moved to vnode_bak/ regardless of `vnodeBak`, since it may have the
-   *   only copy of some rows.
+   * - A replica that a newer incarnation has replaced is moved to vnode_bak/ regardless of
+   *   `vnodeBak`, since it may have the only copy of some rows.
    * - A replica with corrupt files stays in place.
    *
    * The mnode rebuilds either as soon as the other replicas can continue without it.
@@ -411,9 +411,9 @@ export class Engine {
       case 'identify':
         this.#identify(message.dnodeId);
         return;
-      case 'visitor': // handled by the thread's entry point
+      case 'attach': // handled by the thread's entry point
         return;
-      case 'left':
+      case 'detach':
         this.#replication.cancelReadsOf(message.requester);
         this.#runner.cancelAllOf(message.requester);
         return;
@@ -490,11 +490,11 @@ export class Engine {
   }
 
   /** Returns the vnode if it is the leader; otherwise throws a redirect. */
-  #leader(vgId: VgId): Vnode {
+  #leaderVnode(vgId: VgId): Vnode {
     const vnode = this.#slots.get(vgId);
     this.#replication.wake(vnode);
     if (vnode.readiness(undefined) !== 'ready') throw vnode.redirect();
-    if (vnode.unopened !== undefined) throw vnode.unopened;
+    if (vnode.openError !== undefined) throw vnode.openError;
     return vnode;
   }
 
@@ -538,7 +538,7 @@ export class Engine {
     this.#cancelTimer?.();
     this.#cancelMemoryTimer?.();
     this.#replication.close();
-    this.#expireSeeds(Infinity);
+    this.#removeUnfinishedVnodes(Infinity);
     this.#delayed.rejectAll(new TaosError(ErrorCode.VND_IS_CLOSING));
     let failure: unknown;
     for (const vnode of this.#slots.vnodes()) {
@@ -581,10 +581,10 @@ export class Engine {
     this.#runner.pump(clock.monotonic() + SLICE_MS);
     const vnodes = Array.from(this.#slots.vnodes());
     let hasFreed = false;
-    this.#background.run(vnodes, (vnode, mayRewrite) => {
+    this.#background.run(vnodes, (vnode, mayCompact) => {
       const isUrgent = this.#memory.isUrgent(vnode) || vnode.store.isCompactionBehind;
       const sliceMs = isUrgent ? URGENT_MS : BACKGROUND_MS;
-      vnode.runSlice(clock.monotonic() + sliceMs, mayRewrite);
+      vnode.runSlice(clock.monotonic() + sliceMs, mayCompact);
       if (!vnode.needsWalTrim) return;
       hasFreed = true;
       this.#tickOne(vnode);
@@ -610,7 +610,7 @@ export class Engine {
     this.#cancelTimer = scheduler.later(Math.max(0, due - clock.monotonic()), () => this.#tick());
   }
 
-  #expireSeeds(now: number): void {
+  #removeUnfinishedVnodes(now: number): void {
     try {
       this.#images.expire(now);
     } catch (error) {
@@ -636,7 +636,7 @@ export class Engine {
       vnode.hasWork = true;
     }
     this.#grantScrub();
-    this.#expireSeeds(this.#services.clock.monotonic());
+    this.#removeUnfinishedVnodes(this.#services.clock.monotonic());
     this.#manageMemory();
     this.#replication.armTimer();
     this.#schedule();

@@ -106,7 +106,7 @@ export class Outbox {
   /** Payload bytes of unsent writes, and of sent ones whose batch has no response yet. */
   #stagedBytes = 0;
   #sentBytes = 0;
-  /** Set while there is no engine, during a backoff or permanently. */
+  /** Set while the engine is down, whether it awaits a restart or has stopped for good. */
   #failure: Error | undefined;
 
   /**
@@ -167,7 +167,7 @@ export class Outbox {
     this.#frames.push(singleRun(vgId, [bytes]));
   }
 
-  /** Returns the buffer of a transmitted run to the engine with the next batch. */
+  /** Queues the buffer of frames that were sent to a peer, for the engine to reuse. */
   recycle(buffer: ArrayBuffer): void {
     this.#spent.push(buffer);
   }

@@ -71,7 +71,7 @@ export interface CallMessage<K extends EngineMethod = EngineMethod> {
  * bytes.
  */
 export type ToEngine =
-  /** A batch of writes and frames. The response is a `turn` with the same batch id. */
+  /** A batch of writes and frames. The response is an `output` with the same batch id. */
   | {
       readonly kind: 'work';
       readonly batchId: number;
@@ -86,9 +86,9 @@ export type ToEngine =
   | ReadMessage
   | { readonly kind: 'peerLost'; readonly peer: number }
   /** Attaches another thread, which sends its requests through `port`. */
-  | { readonly kind: 'visitor'; readonly requester: number; readonly port: MessagePort }
+  | { readonly kind: 'attach'; readonly requester: number; readonly port: MessagePort }
   /** An attached thread has exited, so its streams are cancelled. */
-  | { readonly kind: 'left'; readonly requester: number }
+  | { readonly kind: 'detach'; readonly requester: number }
   /** Sets the dnode id. Vnodes do not open before that. */
   | { readonly kind: 'identify'; readonly dnodeId: number }
   | { readonly kind: 'credit'; readonly stream: number; readonly count: number }
@@ -99,7 +99,7 @@ export type ToEngine =
 export type FromEngine =
   /** The output of one engine iteration: a drain of the message queue, or a timer tick. */
   | {
-      readonly kind: 'turn';
+      readonly kind: 'output';
       /** One for each batch that was processed. */
       readonly responses: readonly BatchResponse[];
       /** Results of writes that were answered `LATER`. */
@@ -121,7 +121,7 @@ export type FromEngine =
       readonly error?: WireError;
     }
   /** A task blocked the engine for longer than its time slice. */
-  | { readonly kind: 'held'; readonly held: ThreadStall }
+  | { readonly kind: 'stall'; readonly stall: ThreadStall }
   | { readonly kind: 'ready'; readonly vnodes: readonly OpenedVnode[] }
   | ({ readonly kind: 'log' } & LogEntry);
 

@@ -282,11 +282,11 @@ export class EngineReplication {
     const sent = this.#outgoing.take();
     const roles = this.#roles.splice(0);
     if (late.length + sent.length + roles.length === 0) {
-      if (responses.length > 0) post({ kind: 'turn', responses }, []);
+      if (responses.length > 0) post({ kind: 'output', responses }, []);
       return;
     }
     const transfer = sent.map(({ run }) => run.buffer);
-    post({ kind: 'turn', responses, late, sent, roles }, transfer);
+    post({ kind: 'output', responses, late, sent, roles }, transfer);
   }
 
   #takeLate(): LateResponse[] {

@@ -19,7 +19,7 @@ function routed(): {
 
 const response = (batchId: number) => ({ batchId, versions: [1], errors: [] });
 const turn = (...batchIds: number[]): FromEngine => ({
-  kind: 'turn',
+  kind: 'output',
   responses: batchIds.map(response),
 });
 
@@ -39,7 +39,7 @@ test('rows and replies go to their requester, and other messages to the main thr
   const rows = { kind: 'rows', stream: MAX_REQUESTERS + 1, batches: [], isLast: true } as const;
   const reply = { kind: 'reply', call: 3 * MAX_REQUESTERS + 2 } as const;
   const role = { vgId: 2, role: 'master', term: 1 };
-  const news = { kind: 'turn', responses: [], late: [], sent: [], roles: [role] } as unknown;
+  const news = { kind: 'output', responses: [], late: [], sent: [], roles: [role] } as unknown;
   for (const message of [rows, reply, news as FromEngine]) router.post(message, []);
   expect(got).toEqual({ main: [news], first: [rows], second: [reply] });
   detach();

@@ -6,7 +6,7 @@ import {
   type LateResponse,
 } from './protocol.ts';
 
-type Turn = Extract<FromEngine, { kind: 'turn' }>;
+type Output = Extract<FromEngine, { kind: 'output' }>;
 
 /**
  * Routes an engine's responses to the thread that sent the request, which the request id encodes
@@ -34,7 +34,7 @@ export class ResponseRouter {
     if (this.#others.size === 0) this.#main(message, transfer);
     else if (message.kind === 'rows') this.#route(message.stream, message, transfer);
     else if (message.kind === 'reply') this.#route(message.call, message, transfer);
-    else if (message.kind === 'turn') this.#split(message, transfer);
+    else if (message.kind === 'output') this.#split(message, transfer);
     else this.#main(message, transfer);
   };
 
@@ -46,10 +46,10 @@ export class ResponseRouter {
   }
 
   /**
-   * Splits a `turn` message: frames and role changes go to the main thread, and write responses to
+   * Splits an `output` message: frames and role changes go to the main thread, and write responses to
    * the thread that sent the writes.
    */
-  #split(turn: Turn, transfer: readonly ArrayBuffer[]): void {
+  #split(turn: Output, transfer: readonly ArrayBuffer[]): void {
     const { late = [], sent = [], roles = [] } = turn;
     const parts = new Map<number, { responses: BatchResponse[]; late: LateResponse[] }>();
     const partOf = (batchId: number): { responses: BatchResponse[]; late: LateResponse[] } => {
@@ -63,9 +63,9 @@ export class ResponseRouter {
     const own = parts.get(0);
     if (own !== undefined || sent.length + roles.length > 0) {
       const { responses, late: ownLate } = own ?? { responses: [], late: [] };
-      this.#main({ kind: 'turn', responses, late: ownLate, sent, roles }, transfer);
+      this.#main({ kind: 'output', responses, late: ownLate, sent, roles }, transfer);
     }
     for (const [requester, part] of parts)
-      if (requester > 0) this.#others.get(requester)?.({ kind: 'turn', ...part }, []);
+      if (requester > 0) this.#others.get(requester)?.({ kind: 'output', ...part }, []);
   }
 }

@@ -129,12 +129,12 @@ function threadPort(data: ThreadData, ended: () => void): EnginePort {
   return {
     post: (message, transfer) => worker.postMessage(message, transfer as ArrayBuffer[]),
     listen: (receive) => void worker.on('message', (message: FromEngine) => receive(message)),
-    onExit: (onExit) => {
+    onExit: (listener) => {
       let cause: Error | undefined;
       worker.on('error', (error: Error) => (cause = error));
       // Wait for 'exit', since only then has the thread stopped writing files.
       worker.on('exit', (code) => {
-        if (!isTerminating) onExit(cause ?? new Error(`exit code ${code}`));
+        if (!isTerminating) listener(cause ?? new Error(`exit code ${code}`));
       });
     },
     terminate: async () => {

@@ -67,7 +67,7 @@ test('copied records are removed when expired or no longer contiguous, and expir
   expired.clock.advance(KEEP.ms + 1);
   replaced.log.reset(200);
   for (const { retained, fs } of [expired, replaced]) {
-    retained.dropEarlier();
+    retained.trimCopiedRecords();
     expect(fs.list('/v/wal_earlier')).toEqual([]);
   }
   expect(expired.retained.range).toEqual({ first: 71, wantsEarlier: false });
@@ -95,7 +95,7 @@ test('without a topic, only a recent read retains the WAL', () => {
   retained.lease(60);
   expect(retained.heldFrom()).toBe(40);
   clock.advance(31_000);
-  expect(retained.isReviewDue(clock.monotonic(), 100)).toBe(true);
+  expect(retained.isTrimDue(clock.monotonic(), 100)).toBe(true);
   expect(retained.heldFrom()).toBe(60);
 });
 

@@ -111,7 +111,7 @@ export class RetainedLog {
    * Whether it is time to drop records that are no longer needed. `now` is monotonic; versions up
    * to `flushed` are in segment files.
    */
-  isReviewDue(now: number, flushed: number): boolean {
+  isTrimDue(now: number, flushed: number): boolean {
     if (now < this.#reviewAt) return false;
     this.#reviewAt = now + REVIEW_MS;
     this.#rotateLeases(now);
@@ -131,7 +131,7 @@ export class RetainedLog {
    * Removes the copied records that no reader needs, or that are no longer contiguous with the
    * replica's WAL.
    */
-  dropEarlier(): void {
+  trimCopiedRecords(): void {
     if (this.#earlier.isEmpty) return;
     const needed = this.heldFrom();
     const copied = this.#copied();

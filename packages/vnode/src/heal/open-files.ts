@@ -24,8 +24,8 @@ export function rebuiltMark(folder: string, part: Part): string {
 }
 
 /** Returns the part that prevented the vnode in `folder` from opening. */
-export function partOf(folder: string, unopened: CorruptionError): Part {
-  return unopened.file.startsWith(`${folder}/tsdb`) ? 'tsdb' : 'meta';
+export function partOf(folder: string, openError: CorruptionError): Part {
+  return openError.file.startsWith(`${folder}/tsdb`) ? 'tsdb' : 'meta';
 }
 
 const PLACEHOLDERS = 'placeholder';
@@ -35,7 +35,7 @@ export interface VnodeFiles {
   readonly metaStore: MetaStore;
   readonly store: Store;
   /** Set if these are placeholders: the error from opening the real files. */
-  readonly unopened: CorruptionError | undefined;
+  readonly openError: CorruptionError | undefined;
 }
 
 /** The store's options that do not depend on the folder. */
@@ -56,7 +56,7 @@ export function openVnodeFiles(options: FileOptions, folder: string): VnodeFiles
   }
   // A placeholder at version 0 cannot prove that nothing was flushed, so it must not vote with an
   // empty WAL.
-  const flushed = Math.max(files.store.flushedVersion, files.unopened === undefined ? 0 : 1);
+  const flushed = Math.max(files.store.flushedVersion, files.openError === undefined ? 0 : 1);
   const noLog = lostLog(fs, folder, flushed);
   if (noLog === undefined) return files;
   closeVnodeFiles(files);
@@ -64,7 +64,7 @@ export function openVnodeFiles(options: FileOptions, folder: string): VnodeFiles
 }
 
 /** Closes both, even if the first throws. */
-export function closeVnodeFiles({ metaStore, store }: Omit<VnodeFiles, 'unopened'>): void {
+export function closeVnodeFiles({ metaStore, store }: Omit<VnodeFiles, 'openError'>): void {
   try {
     metaStore.close();
   } finally {
@@ -91,7 +91,8 @@ function openReal(options: FileOptions, folder: string): VnodeFiles {
     const noManifest = lostManifest(fs, folder);
     if (noManifest !== undefined) throw noManifest;
     store = openStore({ ...options, dir: `${folder}/tsdb`, columnsOf }, folder);
-    if (metaStore.version >= store.flushedVersion) return { metaStore, store, unopened: undefined };
+    if (metaStore.version >= store.flushedVersion)
+      return { metaStore, store, openError: undefined };
     const what = `changes after version ${metaStore.version} are missing`;
     throw new CorruptionError(`${folder}/meta`, 0, what);
   } catch (error) {
@@ -119,26 +120,26 @@ function openStore(options: StoreOptions, folder: string): Store {
 }
 
 /**
- * Opens placeholders and leaves the real files untouched. Throws `unopened` if there is no other
+ * Opens placeholders and leaves the real files untouched. Throws `openError` if there is no other
  * replica to fetch from.
  */
 function openPlaceholders(
   options: FileOptions,
   folder: string,
-  unopened: CorruptionError,
+  openError: CorruptionError,
 ): VnodeFiles {
   const { fs, clock, logger } = options;
   const replica = inspectReplica(fs, folder);
-  const isRebuilt = unopened.file === rebuiltMark(folder, partOf(folder, unopened));
+  const isRebuilt = openError.file === rebuiltMark(folder, partOf(folder, openError));
   if (replica === undefined || (votersAndStandby(replica.config).length < 2 && !isRebuilt))
-    throw unopened;
+    throw openError;
   const dir = `${folder}/${PLACEHOLDERS}`;
   fs.removeFolder(dir);
   fs.makeFolder(dir);
   const version = flushedVersion(fs, folder) ?? replica.logStart;
   const metaStore = MetaStore.open(fs, dir, { clock, logger });
   const store = Store.placeholder({ ...options, dir, columnsOf: () => undefined }, version);
-  return { metaStore, store, unopened };
+  return { metaStore, store, openError };
 }
 
 /** Returns undefined if the manifest is missing or corrupt. */

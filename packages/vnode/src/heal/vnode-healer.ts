@@ -57,7 +57,7 @@ export interface HealerHost {
   readonly metaStore: MetaStore;
   readonly appliedVersion: number;
   /** Set if `store` and `metaStore` are placeholders: the error from opening the real files. */
-  readonly unopened: CorruptionError | undefined;
+  readonly openError: CorruptionError | undefined;
   hasWork: boolean;
   /** Closes metadata and store, calls `between` to modify their files, and reopens them. */
   reopenFiles(between: () => void): void;
@@ -115,9 +115,9 @@ export class VnodeHealer implements RefillMachine {
 
   /** Returns undefined if no damage is known. */
   report(): DamageReport | undefined {
-    const { unopened, store, replica } = this.#host;
+    const { openError, store, replica } = this.#host;
     const files = [
-      ...(unopened === undefined ? [] : [unopened.file.slice(this.#folder.length + 1)]),
+      ...(openError === undefined ? [] : [openError.file.slice(this.#folder.length + 1)]),
       ...(this.#isMetaCorrupt ? ['meta'] : []),
       ...store.healer.damagedFiles.map((name) => `tsdb/${name}`),
     ];
@@ -142,14 +142,14 @@ export class VnodeHealer implements RefillMachine {
 
   /** Performs due repairs. Throws on I/O errors. */
   tick(): void {
-    const { clock, store, replica, metaStore, unopened } = this.#host;
+    const { clock, store, replica, metaStore, openError } = this.#host;
     this.#logUnopened();
     store.healer.salvages = !replica.isAlone;
-    if (unopened !== undefined && this.#isExhausted && clock.monotonic() >= this.#resignAt) {
+    if (openError !== undefined && this.#isExhausted && clock.monotonic() >= this.#resignAt) {
       this.#resignAt = clock.monotonic() + RESIGN_MS;
       replica.resign();
     }
-    const isUnaided = replica.isAlone && (unopened !== undefined || store.healer.holes.length > 0);
+    const isUnaided = replica.isAlone && (openError !== undefined || store.healer.holes.length > 0);
     if (!(isUnaided || this.#isMetaCorrupt) || clock.monotonic() < this.#retryAt) return;
     const retryAt = clock.monotonic() + RETRY_MS;
     try {
@@ -181,8 +181,8 @@ export class VnodeHealer implements RefillMachine {
 
   /** Pins all files. Returns undefined while one of them is corrupt. */
   openSnapshot(): SnapshotSource | undefined {
-    const { store, unopened } = this.#host;
-    if (unopened !== undefined || store.healer.hasCorruptSegment) return undefined;
+    const { store, openError } = this.#host;
+    if (openError !== undefined || store.healer.hasCorruptSegment) return undefined;
     this.#verifyMeta();
     if (this.#isMetaCorrupt) return undefined;
     const pinned = { version: store.flushedVersion, segments: store.pinSegments() };
@@ -190,8 +190,8 @@ export class VnodeHealer implements RefillMachine {
   }
 
   request(): Uint8Array | undefined {
-    const { unopened, store } = this.#host;
-    const cause = unopened ?? store.healer.request();
+    const { openError, store } = this.#host;
+    const cause = openError ?? store.healer.request();
     if (cause === undefined) return undefined;
     if (this.#request?.cause !== cause) {
       const request: RefillRequest =
@@ -233,8 +233,8 @@ export class VnodeHealer implements RefillMachine {
    * Transfers leadership to the sender if this leader has no usable files and so can serve nothing.
    */
   offered(from: ReplicaId): void {
-    const { unopened, replica } = this.#host;
-    if (unopened !== undefined && replica.role === 'master') replica.transfer(from);
+    const { openError, replica } = this.#host;
+    if (openError !== undefined && replica.role === 'master') replica.transfer(from);
   }
 
   install(
@@ -247,7 +247,7 @@ export class VnodeHealer implements RefillMachine {
     const isUnopened = cause instanceof CorruptionError;
     // Table metadata may be ahead of the WAL, since it skips changes that it already has.
     const isMeta = isUnopened && this.#kindFor(cause) === 'meta';
-    if (!isMeta && version > Math.min(appliedVersion, replica.flushLimit)) return 'later';
+    if (!isMeta && version > Math.min(appliedVersion, replica.flushableVersion)) return 'later';
     const before = this.report()!.files.join(', ');
     if (isMeta) {
       const install = (): void => installFiles(this.#fs, this.#folder, files, ['meta']);
@@ -266,11 +266,11 @@ export class VnodeHealer implements RefillMachine {
   }
 
   exhausted(): void {
-    const { store, unopened } = this.#host;
+    const { store, openError } = this.#host;
     const files = this.report()!.files.join(', ');
-    if (unopened !== undefined && this.#isRebuilt) {
+    if (openError !== undefined && this.#isRebuilt) {
       this.#log('warn', 'no other replica has usable files: serving those that --repair rebuilt');
-      const part = partOf(this.#folder, unopened);
+      const part = partOf(this.#folder, openError);
       this.#reload(store.flushedVersion, () => removeRebuiltMark(this.#fs, this.#folder, part));
     } else if (store.healer.acceptLoss()) {
       this.#log('warn', `${files}: no other replica has the rows that --repair reported as lost`);
@@ -287,8 +287,8 @@ export class VnodeHealer implements RefillMachine {
     const flushTo = kind === 'partialPatch' ? this.#host.appliedVersion : minVersion;
     let writer: PatchWriter | undefined;
     const poll = (): ReturnType<Supply['poll']> => {
-      const { unopened, store } = this.#host;
-      if (unopened !== undefined) return this.#respondUnopened(request, to);
+      const { openError, store } = this.#host;
+      if (openError !== undefined) return this.#respondUnopened(request, to);
       if (store.healer.hasCorruptSegment && writer === undefined) return 'waiting';
       // Files with holes would replace segments that may have the missing rows.
       if (kind === 'allFiles' && store.healer.holes.length > 0) return 'declined';
@@ -314,7 +314,7 @@ export class VnodeHealer implements RefillMachine {
     if (holes.length > 0)
       return this.#isExhausted && !holes.some((hole) => hole.isAccepted) ? 'declined' : 'waiting';
     // Of several replicas with rebuilt files, only the one with the lowest id may end up keeping them.
-    const isRival = this.#isRebuilt && this.#kindFor(this.#host.unopened!) === kind;
+    const isRival = this.#isRebuilt && this.#kindFor(this.#host.openError!) === kind;
     return isRival && this.#host.replica.id < to ? 'waiting' : 'declined';
   }
 
@@ -327,7 +327,7 @@ export class VnodeHealer implements RefillMachine {
     if (store.flushedVersion >= version) return false;
     if (this.#wantedVersion <= store.flushedVersion) this.#wantedSince = clock.monotonic();
     this.#wantedVersion = Math.max(this.#wantedVersion, version);
-    const isFinal = replica.flushLimit >= (store.flushNeeds || appliedVersion);
+    const isFinal = replica.flushableVersion >= (store.flushRequiredVersion || appliedVersion);
     return isFinal || clock.monotonic() - this.#wantedSince < FINAL_WAIT_MS;
   }
 
@@ -338,8 +338,8 @@ export class VnodeHealer implements RefillMachine {
     return openSnapshot({ fs: this.#fs, folder: this.#folder, version });
   }
 
-  #kindFor(unopened: CorruptionError): 'meta' | 'allFiles' {
-    return partOf(this.#folder, unopened) === 'meta' ? 'meta' : 'allFiles';
+  #kindFor(openError: CorruptionError): 'meta' | 'allFiles' {
+    return partOf(this.#folder, openError) === 'meta' ? 'meta' : 'allFiles';
   }
 
   get #isExhausted(): boolean {
@@ -347,14 +347,14 @@ export class VnodeHealer implements RefillMachine {
   }
 
   get #isRebuilt(): boolean {
-    const file = this.#host.unopened?.file;
+    const file = this.#host.openError?.file;
     return file === rebuiltMark(this.#folder, 'meta') || file === rebuiltMark(this.#folder, 'tsdb');
   }
 
   /** Returns whether the corrupt manifest, if that is the damage, could be rebuilt exactly. */
   #rebuildManifest(): boolean {
-    const { unopened, store } = this.#host;
-    if (unopened?.file !== `${this.#folder}/tsdb/manifest`) return false;
+    const { openError, store } = this.#host;
+    if (openError?.file !== `${this.#folder}/tsdb/manifest`) return false;
     const rebuild = planRebuild(this.#fs, this.#folder, store.flushedVersion);
     if (rebuild === undefined) return false;
     this.#reload(store.flushedVersion, rebuild);
@@ -399,9 +399,9 @@ export class VnodeHealer implements RefillMachine {
   }
 
   *#verifyAll(): Generator<number, void> {
-    const { clock, store, metaStore, replica, unopened } = this.#host;
+    const { clock, store, metaStore, replica, openError } = this.#host;
     replica.verifyState();
-    if (unopened !== undefined) return;
+    if (openError !== undefined) return;
     if (clock.monotonic() >= this.#metaScrubAt) {
       this.#metaScrubAt = clock.monotonic() + metaStore.sizeBytes / META_SCRUB_RATE;
       this.#verifyMeta();
@@ -418,10 +418,10 @@ export class VnodeHealer implements RefillMachine {
   }
 
   #logUnopened(): void {
-    const { unopened } = this.#host;
-    const isNew = unopened !== undefined && !this.#hasLoggedUnopened;
-    this.#hasLoggedUnopened = unopened !== undefined;
-    if (isNew) this.#log('error', `${unopened.message}; restoring it from another replica`);
+    const { openError } = this.#host;
+    const isNew = openError !== undefined && !this.#hasLoggedUnopened;
+    this.#hasLoggedUnopened = openError !== undefined;
+    if (isNew) this.#log('error', `${openError.message}; restoring it from another replica`);
   }
 
   #log(level: 'info' | 'warn' | 'error', text: string): void {

@@ -38,7 +38,11 @@ class Host {
     const logger: Logger = { ...silentLogger, info: (_, text) => void this.logLines.push(text) };
     const config = metersConfig({ keep: [30, 30, 30], days: 1 });
     const services = { fs: this.fs, clock: this.clock, logger, replication: unreachable(1) };
-    return Vnode.open({ ...services, confirmations: () => this.#confirmations }, '/v', config);
+    return Vnode.open(
+      { ...services, optionConfirmations: () => this.#confirmations },
+      '/v',
+      config,
+    );
   }
 
   restart(): void {

@@ -36,9 +36,9 @@ export interface RetentionHost {
   readonly replica: Replica;
   appliedVersion: number;
   /** Whether the clocks of the online dnodes agree with this one's. */
-  readonly othersAgree: boolean;
+  readonly clocksAgree: boolean;
   /** See `VnodeServices.confirmations`. */
-  readonly confirmations: number | undefined;
+  readonly optionConfirmations: number | undefined;
   /** Schedules a WAL sync within the database's `fsync` time. */
   syncSoon(): void;
   /** Applies a WAL record to memory. */
@@ -99,12 +99,12 @@ export class Retention {
    * Throws WAL errors; the work is retried later.
    */
   tick(): void {
-    const { clock, store, options, othersAgree } = this.#host;
+    const { clock, store, options, clocksAgree } = this.#host;
     const monotonic = clock.monotonic();
     if (monotonic < this.#clockCheckAt) return;
     this.#clockCheckAt = monotonic + CLOCK_CHECK_MS;
     const wall = clock.now();
-    this.#time.observe({ wall, monotonic, othersAgree });
+    this.#time.observe({ wall, monotonic, clocksAgree });
     store.time = this.#time.state(monotonic);
     const isExpiryDue = monotonic >= this.#expiryCheckAt && this.#areOptionsConfirmed();
     if ((!isExpiryDue && !this.#time.isStale(monotonic)) || !this.#mayWrite) return;
@@ -131,7 +131,7 @@ export class Retention {
    * because the first may respond to an earlier report.
    */
   #areOptionsConfirmed(): boolean {
-    const { confirmations } = this.#host;
+    const { optionConfirmations: confirmations } = this.#host;
     if (confirmations === undefined) return true;
     this.#dueAtCount ??= confirmations;
     return ((confirmations - this.#dueAtCount) & 0xff) >= 2;

@@ -48,10 +48,10 @@ export class SeriesCache {
     const last = this.#last;
     if (last >= this.#size) return -1;
     let series = this.#successors[last]!;
-    let end = series < this.#size ? this.#keys.endOfNth(series, bytes, from) : -1;
+    let end = series < this.#size ? this.#keys.matchNthAt(series, bytes, from) : -1;
     if (end < 0 && series !== last) {
       series = last;
-      end = this.#keys.endOfNth(series, bytes, from);
+      end = this.#keys.matchNthAt(series, bytes, from);
     }
     if (end >= 0) this.#found(series);
     return end;

@@ -28,7 +28,7 @@ export class WriteMemory {
 
   /** Releases the memory, after the write has been sent or has failed. */
   release(): void {
-    if (this.#bytes > ALLOWANCE_BYTES) this.#pool?.change(this.#bytes - ALLOWANCE_BYTES, 0);
+    if (this.#bytes > ALLOWANCE_BYTES) this.#pool?.tryResize(this.#bytes - ALLOWANCE_BYTES, 0);
     this.#bytes = 0;
   }
 
@@ -39,7 +39,7 @@ export class WriteMemory {
         detail: `this write needs more than ${Math.floor(limit / MIB)} MiB for its series, rows and fields: send it in smaller requests`,
       });
     const before = Math.max(0, this.#bytes - ALLOWANCE_BYTES);
-    if (this.#pool?.change(before, held - ALLOWANCE_BYTES) === false)
+    if (this.#pool?.tryResize(before, held - ALLOWANCE_BYTES) === false)
       throw new TaosError(ErrorCode.QRY_NOT_ENOUGH_BUFFER, undefined, {
         detail:
           'queries and other large writes hold the memory that this write needs (queryBufferSize): retry later',
