@@ -32,7 +32,9 @@ export interface AdmissionOptions {
   readonly clusterId: () => string;
   readonly dnodeId: () => number;
   readonly client: RpcClient;
-  /** firstEp and secondEp from taos.cfg, excluding this dnode. */
+  /**
+   * The dnodes to contact for joining: firstEp and secondEp from taos.cfg, excluding this dnode.
+   */
   readonly seedNodes: readonly string[];
   readonly clock: Clock;
   readonly logger: Logger;
@@ -42,17 +44,22 @@ export interface AdmissionOptions {
 }
 
 /**
- * Distributes the cluster secret (docs/protocol/joining.md). It implements both ends: the joining
- * dnode that receives the secret, and the mnode leader that sends it. Both log the fingerprint of
- * the key that the secret was sealed for.
+ * Distributes the cluster secret, from which dnodes derive the keys that sign their traffic
+ * (docs/protocol/joining.md). This class implements both ends: the joining dnode that receives the
+ * secret, and the mnode leader that sends it. The secret travels sealed, that is, encrypted for the
+ * recipient's public key, and both ends log that key's fingerprint. Older clusters use a publicly
+ * known default secret until `renew` replaces it.
  *
  * Invariants: the secret is sent only to an address that this process dialled, never in a response.
  * A joining dnode accepts a secret only if one of its seed nodes knows it too; otherwise any host
- * could pull it into a foreign cluster.
+ * could pull the dnode into a foreign cluster.
  */
 export class Admission {
   readonly #options: AdmissionOptions;
-  /** Created on first use, since most dnodes already have a secret. */
+  /**
+   * The key pair for receiving a secret. It is created on first use, since most dnodes already have
+   * a secret.
+   */
   #cachedRecipient: SecretRecipient | undefined;
   #isReceiving = false;
 
@@ -73,9 +80,9 @@ export class Admission {
   }
 
   /**
-   * Returns the identity of the dnode at an endpoint. The unsigned response is used for a dnode
-   * whose secret is missing or the default, or that belongs to another cluster; any other must
-   * prove that it knows the secret.
+   * Returns the identity of the dnode at an endpoint. If that dnode's secret is missing or the
+   * default, or it belongs to another cluster, its unsigned response to `greet` is accepted. Any
+   * other dnode must prove, by answering a signed `ping`, that it knows this cluster's secret.
    */
   async identify(peerEndPoint: string): Promise<PingResponse> {
     const greeting = await this.#greetPeer(peerEndPoint);
@@ -118,10 +125,11 @@ export class Admission {
   }
 
   /**
-   * Replaces the default secret here and on `members`. In stage `offered` the new secret is
-   * accepted, then it is used for signing, and in stage `only` the default is rejected, so dnodes
-   * one stage apart can still communicate. This dnode drops the default last, so that it knows to
-   * resume an interrupted renewal.
+   * Replaces the default secret here and at the endpoints in `members`; does nothing if taos.cfg
+   * sets the secret. In stage `offered` the new secret is accepted, in `used` it also signs, and in
+   * `only` the default is rejected, so dnodes one stage apart can still communicate. This dnode
+   * drops the default last, so that after an interruption `isDefault` shows that the renewal must
+   * be resumed.
    */
   async renew(members: readonly string[]): Promise<void> {
     const { secret, logger } = this.#options;
@@ -142,14 +150,17 @@ export class Admission {
     if (to.toLowerCase() === endPoint.toLowerCase()) return;
     const clusterId = this.#options.clusterId();
     // Use the signed `ping`. `renew` also runs after the default secret is gone, and an impostor
-    // that answered the unsigned `greet` would then obtain the real one.
+    // that answered the unsigned `greet` with its own public key would then obtain the real secret.
     const { letterBox } = await client.call(to, ping, undefined);
     if (letterBox === '') return; // already in the last stage
     const sealedSecret = sealSecret(text, letterBox, secretContext(clusterId, to));
     await client.call(to, renewSecret, { endPoint, clusterId, ...sealedSecret, stage });
   }
 
-  /** Stores one stage of the secret that replaces the public one. */
+  /**
+   * Stores the secret that replaces the default, at the given stage. Throws TaosError unless this
+   * dnode still accepts the default.
+   */
   receiveRenewal({ clusterId, stage, ...sealedSecret }: Renewal): void {
     const { secret, endPoint } = this.#options;
     if (!secret.isDefault) throw refusal(`${endPoint} already has a secret`);
@@ -166,8 +177,8 @@ export class Admission {
   }
 
   /**
-   * Sends the secret to the configured arbitrator if it is waiting for one. The name that the
-   * arbitrator reports is not checked.
+   * Sends the secret to the configured arbitrator if it is waiting for one. Unlike a dnode, the
+   * arbitrator need not report `to` as its own endpoint.
    */
   async entrustArbitrator(to: string): Promise<void> {
     const peer = await this.#greetPeer(to);
@@ -182,7 +193,8 @@ export class Admission {
   async #sendSecret(to: string, peer: GreetResponse): Promise<void> {
     const { client, secret, endPoint, logger } = this.#options;
     const clusterId = this.#options.clusterId();
-    // A configured secret disables trust on first use.
+    // Sending the secret trusts the host that answers at `to`. Setting the secret in taos.cfg opts
+    // out of that trust.
     if (secret.isPreset)
       throw refusal(
         `this cluster's secret is configured in taos.cfg: set clusterSecret on ${to} too`,

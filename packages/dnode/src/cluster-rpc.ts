@@ -51,7 +51,9 @@ export interface ClusterRpcOptions {
   readonly dnodeId: () => number;
   /** Whether dataDir records a cluster membership. */
   readonly isMember: boolean;
-  /** firstEp and secondEp, excluding this dnode. */
+  /**
+   * The dnodes to contact for joining: firstEp and secondEp from taos.cfg, excluding this dnode.
+   */
   readonly seedNodes: readonly string[];
   /** Called when this dnode has received the cluster secret. */
   readonly onSecret: () => void;
@@ -71,8 +73,8 @@ export interface RpcServices {
   /** Throws RedirectError unless this dnode hosts the mnode leader. */
   readonly requireLeader: () => void;
   /**
-   * Applies the cluster map that the local mnode has just sent to another dnode, whose vnodes may
-   * be needed immediately.
+   * Applies the lists of dnodes and mnodes that the local mnode has just put in a status response.
+   * This dnode may need the reporting dnode's vnodes at once, before its own next status report.
    */
   readonly updateClusterMap: (
     dnodes: readonly DnodeAddress[],
@@ -89,7 +91,8 @@ export interface RpcServices {
 export class ClusterRpc {
   readonly client: RpcClient;
   /**
-   * Wraps `client` with fallbacks for calls that have a different form at the base feature level.
+   * Wraps `client`. While the cluster is at the base feature level, it sends newer calls in the
+   * form of release 0.2.0 (docs/protocol/levels.md).
    */
   readonly calls: CallClient;
   readonly secret: ClusterSecret;
@@ -136,8 +139,8 @@ export class ClusterRpc {
   }
 
   /**
-   * Serves only `greet` until a member of a cluster calls it, and returns that caller. Returns
-   * undefined after `waitMs`.
+   * Listens on serverPort and serves only `greet`, until a member of some cluster calls. Returns
+   * that caller, or undefined if none has called within `waitMs`.
    */
   async waitForCaller(waitMs: number): Promise<JoinCaller | undefined> {
     const { config, clock, logger } = this.#options;
@@ -198,8 +201,8 @@ export class ClusterRpc {
   }
 
   /**
-   * Warns when another cluster greets this dnode: that cluster ran `create dnode` for it, but it
-   * will never join.
+   * Warns when a dnode of another cluster greets this one. That cluster ran `create dnode` for this
+   * endpoint, but this dnode will never join it.
    */
   #warnOfForeign({ endPoint, clusterId }: JoinCaller): void {
     const own = this.#options.clusterId();

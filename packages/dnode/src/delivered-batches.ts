@@ -1,14 +1,14 @@
 import { crc32 } from 'node:zlib';
 
 /**
- * Tracks the count and running CRC-32 of the batches delivered to a reader, so that a rerun of the
- * fragment can skip exactly those.
+ * Tracks the count and running CRC-32 of the batches delivered to a reader. If the fragment is run
+ * again on another replica, the new run can skip exactly those batches.
  */
 export class DeliveredBatches {
   readonly #keepsChecksum: boolean;
   #count = 0;
   #crc = 0;
-  /** Count and CRC-32 of the current run. */
+  /** Count and CRC-32 of the batches that the current run of the fragment has produced. */
   #seenCount = 0;
   #seenCrc = 0;
 
@@ -21,7 +21,7 @@ export class DeliveredBatches {
     return this.#count === 0;
   }
 
-  /** Whether the current run has repeated every delivered batch. */
+  /** Whether the current run has produced exactly the delivered batches, by count and checksum. */
   get isCaughtUp(): boolean {
     return this.#seenCount === this.#count && this.#seenCrc === this.#crc;
   }

@@ -3,8 +3,8 @@ import type { EngineClient } from '@tdnode/vnode';
 import type { ClusterMap } from './cluster-map.ts';
 
 /**
- * Gives other threads of this process (the HTTP workers) direct channels to the engines, and tells
- * them when they may use those.
+ * Gives other threads of this process (the HTTP workers) direct channels to the engines.
+ * `singleDnodeFlag` tells those threads when they may use the channels.
  */
 export class DirectEngineAccess {
   /**
@@ -23,8 +23,9 @@ export class DirectEngineAccess {
   }
 
   /**
-   * Connects the thread with the given id (above 0) to the engines. `onPort` receives one port per
-   * engine, and a new one whenever an engine restarts. Returns a function that unsubscribes.
+   * Connects the thread whose id is `requester` (above 0) to the engines. `onPort` receives the
+   * index of an engine, the number of engines and a port: once per engine, and again whenever an
+   * engine restarts. Returns a function that unsubscribes.
    */
   connect(
     requester: number,

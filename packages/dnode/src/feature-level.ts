@@ -1,4 +1,4 @@
-/** The cluster's feature level as this dnode knows it. */
+/** Access to the file in which the level is saved. */
 import { errorMessageOf, type Logger } from '@tdnode/common';
 import { sharedLevel } from '@tdnode/contracts';
 import type { IdentityFiles } from './identity.ts';
@@ -6,8 +6,10 @@ import type { IdentityFiles } from './identity.ts';
 type LevelFile = Pick<IdentityFiles, 'readFeatureLevel' | 'writeFeatureLevel'>;
 
 /**
- * The level only rises, and may lag behind the mnode's by a status report. It is saved, so that a restarted dnode uses it at once and
- * is not refused for a lower `maxFeatureLevel`.
+ * The cluster's feature level as this dnode knows it. The level only rises, and may lag behind the
+ * mnode's by one status report. It is saved, so that a restarted dnode uses it at once. The dnode
+ * also reports at least the saved level, so the mnode does not refuse it if `maxFeatureLevel` in
+ * its taos.cfg is lower.
  */
 export class FeatureLevel {
   /** Shares the level with other threads; see `sharedLevel`. */
@@ -30,7 +32,10 @@ export class FeatureLevel {
     }
   }
 
-  /** Applies the level from a status response. */
+  /**
+   * Adopts and saves the level from a status response, if it is higher. A failure to save is only
+   * logged.
+   */
   raise(level: number): void {
     if (level <= Atomics.load(this.#cell, 0)) return;
     Atomics.store(this.#cell, 0, level);

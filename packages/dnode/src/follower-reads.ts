@@ -3,8 +3,8 @@ import { BoundedCache, type Clock } from '@tdnode/common';
 /** How long a lagging replica is skipped. */
 const BEHIND_MS = 3_000;
 /**
- * More vgroups than a cluster has. Entries of dropped vgroups are not removed, so the map is
- * cleared at this size.
+ * The capacity of `#minVersions`, more vgroups than a cluster has. Entries of dropped vgroups are
+ * not removed, so beyond this size the oldest entry is evicted.
  */
 const MAX_VGROUPS = 10_000;
 
@@ -32,12 +32,12 @@ interface MinVersion {
 
 /**
  * Chooses the replica for a read when followers may serve reads (`slaveQuery`). Replicas are used
- * round-robin and must have applied the highest version that this dnode has seen acknowledged. A
- * client that stays with one dnode therefore reads its own writes, while other clients' writes may
- * briefly be missing.
+ * round-robin and must have applied the vgroup's minimum version: the highest version that this
+ * dnode has seen acknowledged. A client that stays with one dnode therefore reads its own writes,
+ * while writes through other dnodes may briefly be missing.
  *
- * A vgroup's version is fetched from its leader once and then advanced by each write through this
- * dnode. While it is unknown, or may have advanced unnoticed, reads go to the leader.
+ * The minimum version is fetched from the vgroup's leader once and then advanced by each write
+ * through this dnode. While it is unknown, at first and after `forget`, reads go to the leader.
  */
 export class FollowerReads {
   readonly #options: FollowerReadsOptions;
@@ -70,7 +70,8 @@ export class FollowerReads {
   }
 
   /**
-   * Skips a replica for `BEHIND_MS`, after it refused a read because it lags or is not a follower.
+   * Skips a replica for `BEHIND_MS`. Called after it refused a read because it lags, is not a
+   * follower, or has damaged files.
    */
   behind(vgId: number, dnodeId: number): void {
     const now = this.#options.clock.monotonic();
@@ -79,8 +80,8 @@ export class FollowerReads {
   }
 
   /**
-   * Discards a vgroup's version, as needed after a leader change. Without `vgId`, discards all
-   * versions.
+   * Discards a vgroup's minimum version, because it may have advanced unnoticed, as after a leader
+   * change. Without `vgId`, discards those of all vgroups.
    */
   forget(vgId?: number): void {
     if (vgId === undefined) this.#minVersions.clear();
@@ -93,13 +94,13 @@ export class FollowerReads {
   }
 
   /**
-   * Fetches the leader's version. Writes acknowledged in the meantime are included, and a `forget`
-   * in the meantime stays in effect. Never rejects.
+   * Sets the minimum version from the leader's last version. Writes acknowledged in the meantime
+   * are included, and a `forget` in the meantime stays in effect. Never rejects.
    */
   async #loadMinVersion(vgId: number): Promise<void> {
     const minVersion: MinVersion = { version: 0, isKnown: false };
     this.#minVersions.set(vgId, minVersion);
-    const version = await this.#options.askVersion(vgId).catch(() => undefined); // retried later
+    const version = await this.#options.askVersion(vgId).catch(() => undefined); // the next read asks again
     if (version !== undefined) {
       minVersion.version = Math.max(minVersion.version, version);
       minVersion.isKnown = true;

@@ -1,11 +1,11 @@
 /**
- * Decides whether a host with an empty dataDir may found a cluster. The first host of a cluster
- * names itself as firstEp. If its disk is lost, nothing local shows that the cluster exists, and it
- * would found a second one at the address that clients use. So it first asks secondEp, and then
- * listens for members that are looking for it.
+ * Decides whether a host with an empty dataDir may found (create) a cluster. The first host of a
+ * cluster names itself as firstEp. If its disk is lost, nothing local shows that the cluster
+ * exists, and the host would found a second cluster at the address that clients use. So the host
+ * first asks secondEp, and then listens for members that are looking for it.
  *
  * Neither check proves that there is no cluster, since all other hosts may be down. But the first
- * host must be able to start alone, so in that case it founds a cluster and logs it.
+ * host must be able to start alone, so it founds a cluster whenever both checks find none.
  */
 import { lookup } from 'node:dns/promises';
 import { ErrorCode, TaosError, errorMessageOf, type Config, type Logger } from '@tdnode/common';
@@ -14,7 +14,10 @@ import type { RpcClient } from '@tdnode/rpc';
 
 /** Attempts, of 3 s each, to reach a secondEp that accepts the request but responds too slowly. */
 const MAX_ATTEMPTS = 10;
-/** Longer than the 5 s interval at which the mnode leader probes an offline dnode. */
+/**
+ * How long to listen for members; longer than the 5 s interval at which the mnode leader probes an
+ * offline dnode.
+ */
 const LISTEN_MS = 6000;
 
 /** Dependencies of `clusterExists`. */
@@ -30,14 +33,14 @@ export interface FoundingOptions {
 
 /**
  * Whether this host must join an existing cluster instead of founding one: secondEp belongs to a
- * cluster, or a member of one calls.
+ * cluster, or a member of some cluster contacts this host within `LISTEN_MS`.
  */
 export async function clusterExists(founding: FoundingOptions): Promise<boolean> {
   const { config, endPoint, waitForCaller, logger } = founding;
   if (await isSecondEpMember(founding)) return true;
   if (await isLoopback(config.fqdn)) return false; // no other host can use this name
   const caller = await waitForCaller(LISTEN_MS);
-  if (caller === undefined) return isSecondEpMember(founding); // it may have started meanwhile
+  if (caller === undefined) return isSecondEpMember(founding); // secondEp may have started meanwhile
   const [from, clusterId] = [caller.endPoint, caller.clusterId].map((word) =>
     word.replaceAll(/[^\w.:-]/g, '?'),
   );

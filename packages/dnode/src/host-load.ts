@@ -14,7 +14,8 @@ export class LoadMeter {
   #before: CpuTimes = systemResources().cpuTimes();
 
   /**
-   * The disks are reported as one, which counts as full if none of them has `reserveBytes` free.
+   * The disks of `dataDirs` are reported as one disk, which counts as full if none of them has
+   * `reserveBytes` free.
    */
   constructor(dataDirs: readonly string[], reserveBytes: number) {
     this.#dataDirs = dataDirs;

@@ -3,9 +3,9 @@ import { RateLimitedLog } from '@tdnode/rpc';
 import type { IdentityFiles } from './identity.ts';
 
 /**
- * Remembers which arbitrator has proved that it knows the cluster secret. Setting `arbitrator` in
- * taos.cfg authorizes sending the secret to that address, and the first proof ends the
- * authorization. An impostor that later answers there and claims to have no secret gets nothing.
+ * Remembers the address of the arbitrator that has proved that it knows the cluster secret. Setting
+ * `arbitrator` in taos.cfg authorizes sending the secret to that address, but only until that
+ * proof. An impostor that later answers there and claims to have no secret gets nothing.
  */
 export class KnownArbitrator {
   readonly #files: Pick<IdentityFiles, 'readArbitrator' | 'writeArbitrator'>;

@@ -53,7 +53,9 @@ export interface MembershipOptions {
   readonly hasSecret: () => boolean;
   /** Returns false for a dnode that is known to be unreachable, which is then tried last. */
   readonly mayAnswer: (dnodeId: number) => boolean;
-  /** firstEp and secondEp. */
+  /**
+   * The dnodes to contact for joining: firstEp and secondEp from taos.cfg, excluding this dnode.
+   */
   readonly seedNodes: readonly string[];
   readonly clock: Clock;
   readonly logger: Logger;
@@ -78,8 +80,9 @@ export interface MembershipOptions {
 }
 
 /**
- * Explains why a dnode has not joined. If `seedNodes` is empty, taos.cfg names only this dnode,
- * which did not found a cluster because it detected an existing one.
+ * Explains why a dnode has not joined. Empty `seedNodes` mean that taos.cfg names only this dnode
+ * as firstEp and secondEp, and that it did not create a cluster because it detected an existing
+ * one.
  */
 export function notJoinedMessage(
   endPoint: string,
@@ -156,7 +159,7 @@ export class Membership {
     );
   }
 
-  /** Stores the identity of this dnode, after it was admitted to a cluster or has founded one. */
+  /** Stores the identity of this dnode, after it was admitted to a cluster or has created one. */
   join(identity: DnodeIdentity): void {
     this.#options.files.writeIdentity(identity);
     this.#identity = identity;
@@ -169,19 +172,25 @@ export class Membership {
     void this.#loop();
   }
 
-  /** Reports immediately, because a local replica has changed its role. */
+  /**
+   * Reports immediately, because a local replica has changed its role or the local mnode was
+   * created or removed. Does nothing before `start` and after `stopAnnouncing`.
+   */
   announce(): void {
     if (this.#isAnnouncing) void this.heartbeat();
   }
 
-  /** Stops immediate reports before a shutdown, whose leadership transfers would each cause one. */
+  /**
+   * Makes `announce` do nothing. Called before a shutdown, in which each leadership transfer would
+   * otherwise cause a report.
+   */
   stopAnnouncing(): void {
     this.#isAnnouncing = false;
   }
 
   /**
-   * Sends a report after the one in progress; concurrent calls share it. Resolves when that report
-   * has been answered or has failed.
+   * Sends a new report as soon as the one in progress, if any, has finished. Calls in the meantime
+   * share the new report. Resolves when it has been answered or has failed.
    */
   heartbeat(): Promise<void> {
     this.#queued ??= this.#heartbeatAfter(this.#running);

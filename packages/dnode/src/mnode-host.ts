@@ -16,7 +16,10 @@ import {
 } from '@tdnode/mnode';
 import { notHere } from './not-here.ts';
 
-/** The leader's cluster maintenance runs once per this many replica ticks. */
+/**
+ * The mnode leader's periodic cluster maintenance (`Mnode.tick`) runs once per this many Raft ticks
+ * of `MNODE_TICK_MS`.
+ */
 const WORK_TICKS = 2;
 /** Delay between attempts to reopen a failed mnode. */
 const REOPEN_MS = 1_000;
@@ -39,21 +42,22 @@ export interface MnodeHostOptions {
   /** Called with the local mnode when it becomes the leader, and with undefined when it is not. */
   readonly onLeader: (mnode: Mnode | undefined) => void;
   /**
-   * Called when the local mnode was created or removed, or changed its role. The cluster waits for
-   * a report of that.
+   * Called when the local mnode was created or removed, or changed its role, so that a status
+   * report can tell the cluster at once.
    */
   readonly onChange: () => void;
   readonly random?: Random;
 }
 
 /**
- * Manages the life cycle of this dnode's mnode, if it has one. It opens the mnode, feeds it ticks
- * and frames, reopens it after a disk failure, and creates or removes it as status responses
- * direct.
+ * Manages the life cycle of this dnode's mnode, if it has one. It opens the mnode, feeds it timer
+ * ticks and replication frames, reopens it after a disk failure, and creates or removes it as
+ * status responses direct.
  *
- * Invariants: an mnode created at the cluster's request joins the existing ones; only a dnode
- * without a cluster founds one. A damaged mnode that has peers is left untouched until their leader
- * notices its absence and assigns this dnode a new replica.
+ * Invariants: an mnode created at the cluster's request joins the existing mnodes; only a dnode
+ * without a cluster starts a new one. If the mnode is damaged and other mnodes exist, its files are
+ * left untouched until their leader notices that the replica is missing from status reports and
+ * assigns this dnode a new replica.
  */
 export class MnodeHost {
   readonly #options: MnodeHostOptions;
@@ -82,8 +86,9 @@ export class MnodeHost {
   }
 
   /**
-   * Opens the mnode on disk. If there is none, creates one that joins the others as `replicaId`, or
-   * founds a cluster if that is omitted. Throws CorruptionError if the files are damaged.
+   * Opens the mnode on disk. If there is none, creates one that joins the other mnodes as
+   * `replicaId` or, without `replicaId`, starts a new cluster. Throws CorruptionError if the files
+   * are damaged.
    */
   async open(dnodeId: number, replicaId?: number): Promise<Mnode> {
     const { fs, dir, logger, mnodes, send, onLeader, onChange } = this.#options;
@@ -124,8 +129,9 @@ export class MnodeHost {
   }
 
   /**
-   * Makes the local mnode the replica that the leader has assigned, or removes it if `replicaId` is
-   * 0. Calls are ignored while a transition is in progress.
+   * Makes the local mnode the replica that the leader has assigned (`replicaId` encodes dnode id
+   * and incarnation), deleting any other replica first. 0 only removes the mnode. Calls are ignored
+   * while the mnode is being opened or closed.
    */
   applyAssignment(replicaId: number): void {
     const present = this.#mnode?.report().replicaId ?? 0;
@@ -154,12 +160,16 @@ export class MnodeHost {
     return report === undefined ? [] : [report];
   }
 
-  /** How many of the mnode's files are known to be corrupt. */
+  /**
+   * How many of the mnode's files are known to be corrupt; 1 if damage prevents it from opening.
+   */
   get damagedFiles(): number {
     return this.#isDamaged ? 1 : (this.reports()[0]?.damaged?.count ?? 0);
   }
 
-  /** Changes the membership of vgroup 1; throws if there is no local mnode. */
+  /**
+   * Changes the Raft membership of the mnode group (vgroup 1); throws if there is no local mnode.
+   */
   async changeMembers(change: MemberChange): Promise<void> {
     if (this.#mnode === undefined) throw notHere('mnode');
     await this.#mnode.changeMembers(change);
@@ -197,8 +207,8 @@ export class MnodeHost {
   }
 
   /**
-   * Moves a superseded mnode, whose history the cluster has abandoned, to `mnode_bak`. A later
-   * status response may assign a new one.
+   * Closes a failed mnode that the other mnodes have continued without, and moves its files to
+   * `mnode_bak`. A later status response may assign this dnode a new replica.
    */
   #setAside(mnode: Mnode): void {
     const { dir, logger, onLeader } = this.#options;

@@ -27,7 +27,10 @@ export interface MnodeRouterOptions {
    * returns.
    */
   readonly onRemoteStatement: () => void;
-  /** Whether vnodes apply this process's writes in call order, regardless of their kinds. */
+  /**
+   * Whether vnodes apply this process's writes in call order, so that rows cannot overtake the
+   * creation of their table.
+   */
   readonly areWritesInOrder: () => boolean;
 }
 
@@ -39,8 +42,8 @@ interface Placement {
 
 /**
  * The metadata service for this dnode. It routes each call to the local mnode while that is the
- * leader, and to the leader by RPC otherwise. It also records the vgroup placements that it sees,
- * for the vnode router.
+ * leader, and to the leader by RPC otherwise. For the vnode router, it also records the placements
+ * that it sees: which dnodes hold the replicas of each vgroup.
  *
  * Until the dnode has joined a cluster, every call fails with `MND_NOT_READY` and the reason.
  */
@@ -49,7 +52,7 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
   readonly #listeners = new Set<(change: CatalogChange) => void>();
   /** Vgroup placements from database metadata; used only while the leader is remote. */
   readonly #placements = new Map<number, Placement>();
-  /** Catalog changes that other threads have not yet applied to their caches. */
+  /** One promise for each catalog change that another thread has not yet applied to its caches. */
   readonly #deliveries = new Set<Promise<void>>();
   #local: Mnode | undefined;
   #stopListening: (() => void) | undefined;
@@ -65,8 +68,8 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
   }
 
   /**
-   * Sets the local mnode as the leader, or undefined if the leader is remote. A change invalidates
-   * all caches.
+   * Routes calls to `mnode`, the local leader, or with undefined to a remote leader. If that is a
+   * change, the listeners are notified to invalidate all their caches.
    */
   setLocal(mnode: Mnode | undefined): void {
     if (mnode === this.#local) return;
@@ -86,7 +89,7 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
       }, isRepeatable(sql));
       return answer;
     } finally {
-      // Only `show` and `describe` return rows, and they change nothing.
+      // A statement that returns rows, such as `show` or `describe`, changes nothing.
       if (isRemote && answer?.kind !== 'rows') this.#options.onRemoteStatement();
       await this.changesDelivered();
     }
@@ -179,9 +182,10 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
   }
 
   /**
-   * Calls the local mnode if it is the leader, and otherwise the remote client. If the local leader
-   * fails because it has just gained or lost the role, the call is retried through the remote
-   * client until its deadline.
+   * Calls the local mnode if it is the leader, and otherwise the remote client. If the local call
+   * fails because the mnode has just gained or lost leadership, it is passed to the remote client,
+   * which retries until its deadline. A call whose outcome is unknown is passed on only if it is
+   * idempotent.
    */
   async #callLeader<T>(
     request: (service: MnodeService) => Promise<T>,

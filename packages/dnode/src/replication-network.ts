@@ -20,7 +20,7 @@ import type { MnodeHost } from './mnode-host.ts';
 import { NO_VGROUP } from './write-frames.ts';
 import { WriteForwarder } from './write-forwarder.ts';
 
-/** The transport listens on serverPort plus this. */
+/** The replication transport listens on serverPort plus this offset. */
 const TRANSPORT_OFFSET = 10;
 /** The arbitrator's peer id, which no dnode has. */
 const ARBITRATOR_ID = 0;
@@ -38,7 +38,7 @@ export interface ReplicationNetworkOptions {
   readonly mnode: Pick<MnodeHost, 'receiveFrame' | 'peerLost'>;
   readonly map: ClusterMap;
   readonly rpc: Pick<ClusterRpc, 'admission' | 'secret' | 'tls'>;
-  /** Stores which arbitrator has received the secret. */
+  /** Stores the address of the arbitrator that has proved that it knows the cluster secret. */
   readonly files: IdentityFiles;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -155,7 +155,11 @@ export class ReplicationNetwork {
     }
   }
 
-  /** Sends the secret to a new arbitrator, which refuses all connections until it has one. */
+  /**
+   * Runs periodically. While the arbitrator is disconnected, offers it the cluster secret, without
+   * which it refuses all replication connections. Once it has connected, records its address, so
+   * that the secret is never sent there again.
+   */
   async #offerSecret(transport: Transport): Promise<void> {
     const { rpc, config, logger } = this.#options;
     const { host, port } = arbitratorOf(config.arbitrator);
@@ -216,7 +220,10 @@ function peerOf({ dnodeId, endPoint }: DnodeAddress): PeerAddress {
   return { dnodeId, host, port: port + TRANSPORT_OFFSET };
 }
 
-/** `tarbitrator` listens on the configured port itself, without the offset, and never dials. */
+/**
+ * Returns the arbitrator's address. `tarbitrator` listens on the configured port itself, without
+ * `TRANSPORT_OFFSET`, and never opens connections.
+ */
 function arbitratorOf(endPoint: string): PeerAddress {
   return { dnodeId: ARBITRATOR_ID, ...split(endPoint), neverDials: true };
 }

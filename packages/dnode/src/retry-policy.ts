@@ -12,13 +12,16 @@ export interface FailedAttempt {
   readonly isIdempotent: boolean;
   /** Whether this dnode is shutting down. */
   readonly isClosed: boolean;
-  /** Whether the cluster has no other dnode, so that no other replica can exist. */
+  /** Whether the cluster has no other dnode and the metadata lists no replica elsewhere. */
   readonly isOnlyDnode: boolean;
   /** Whether the next backoff delay would end after the call's deadline. */
   readonly isExpired: boolean;
   /** The dnodes of the vgroup's replicas; undefined if the metadata has no such vgroup. */
   readonly replicas: readonly number[] | undefined;
-  /** Whether `replicas` was reloaded from the mnode after this failure, or the reload failed. */
+  /**
+   * The source of `replicas`: the cache, a reload from the mnode after this failure (`refreshed`),
+   * or the cache because that reload failed (`unavailable`).
+   */
   readonly placement: 'cached' | 'refreshed' | 'unavailable';
   /** The dnodes that have failed since the last backoff. */
   readonly failed: ReadonlySet<number>;
@@ -27,10 +30,11 @@ export interface FailedAttempt {
 }
 
 /**
+ * What to do after a failed attempt:
  * - `fail`: pass the error on to the caller.
  * - `lost`: report that the vnode is missing from the only dnode that should have it.
  * - `timeout`: report that no replica served the call in time.
- * - `refresh`: reload the vgroup's placement, and decide again.
+ * - `refresh`: reload the vgroup's list of replicas from the mnode, and decide again.
  * - `redirect`: call `redirectTo` now.
  * - `next`: call another replica now.
  * - `backoff`: wait, then start again with all replicas.
@@ -49,7 +53,8 @@ const NOT_EXECUTED: ReadonlySet<number> = new Set([
   ErrorCode.VND_INVALID_VGROUP_ID,
   ErrorCode.VND_IS_BALANCING,
   ErrorCode.VND_IS_FLOWCTRL,
-  // The replica's dnode has just joined; the next status response brings its endpoint.
+  // The replica's dnode is stopping, or it has just joined and the next status response brings its
+  // endpoint.
   ErrorCode.RPC_NETWORK_UNAVAIL,
 ]);
 
@@ -77,7 +82,8 @@ export function decideRetry(attempt: FailedAttempt): RetryDecision {
     // The only replica does not have the vnode, so a retry cannot succeed.
     if (placement === 'refreshed' && replicas.every((id) => id === dnodeId)) return 'lost';
   }
-  // Unreachable replicas are skipped: one that responded may become leader before they time out.
+  // Unreachable replicas are skipped: a replica that did respond may become the leader sooner than
+  // a call to an unreachable one would time out.
   const isUntried = (id: number): boolean => id !== dnodeId && !failed.has(id);
   return replicas?.some((id) => isUntried(id) && attempt.mayAnswer(id)) ? 'next' : 'backoff';
 }
@@ -94,7 +100,10 @@ export function isMissingVnode(error: unknown): boolean {
   return error instanceof TaosError && error.code === ErrorCode.VND_INVALID_VGROUP_ID;
 }
 
-/** Whether a replica refused because its files are damaged. A write refused so is not in the WAL. */
+/**
+ * Whether a replica refused a call because its files are damaged. A write that fails with this
+ * error is not in the WAL, so it is safe to retry.
+ */
 export function isDamage(error: unknown): error is TaosError {
   return error instanceof TaosError && error.code === ErrorCode.TDB_FILE_CORRUPTED;
 }

@@ -8,20 +8,20 @@ export interface StreamRoute {
   /** Resolves when `open` should be tried again, or rejects with the error for the reader. */
   readonly retry: (error: unknown) => Promise<void>;
   /**
-   * Whether a failure after the first row may be retried. If omitted, none is, and no checksum is
-   * kept.
+   * Whether a failure may be retried after a batch has been delivered. If omitted, no such failure
+   * is retried, and no checksum of the batches is kept.
    */
   readonly isResumable?: (error: unknown) => boolean;
 }
 
 /**
- * A fragment's result stream, with failover. The stream is opened immediately, and reopened on
- * another replica after a failure that precedes the first row.
+ * A fragment's result stream, with failover. The stream is opened immediately. After a failure
+ * before the first batch, it is reopened if `route.retry` allows, usually on another replica.
  *
- * After the first row, only a failure that the route considers resumable is retried. The other
+ * After the first batch, only a failure that the route considers resumable is retried. The other
  * replica runs the fragment from the start, and the batches that were already delivered are
  * skipped. Their checksum must match; if a concurrent write has changed them, the reader gets the
- * original error.
+ * error that interrupted the stream.
  */
 export class RoutedStream implements ResponseStream {
   readonly #route: StreamRoute;
@@ -43,7 +43,10 @@ export class RoutedStream implements ResponseStream {
     this.#current?.cancel();
   }
 
-  /** A failure here recurs during iteration, which decides whether to retry. */
+  /**
+   * Returns all batches if the response came in one piece, and otherwise undefined. Does not retry:
+   * a failure here recurs when the stream is iterated, and is handled there.
+   */
   async atOnce(): Promise<readonly Uint8Array[] | undefined> {
     return this.#current?.atOnce?.();
   }
@@ -65,8 +68,8 @@ export class RoutedStream implements ResponseStream {
   }
 
   /**
-   * Yields the undelivered batches of the current run. Ends early if the run differs from the
-   * delivered batches.
+   * Yields the batches of `#current` that the reader has not yet received. Ends early if its first
+   * batches differ from those already delivered.
    */
   async *#newBatches(): AsyncGenerator<Uint8Array> {
     if (this.#current === undefined) throw this.#openError;
@@ -90,7 +93,7 @@ export class RoutedStream implements ResponseStream {
     this.#open();
   }
 
-  /** An error is kept and thrown when the stream is read. */
+  /** Opens the stream. If that throws, the error is kept and thrown when the stream is read. */
   #open(): void {
     this.#current = undefined;
     try {

@@ -91,16 +91,16 @@ export interface DnodeOptions {
   readonly ledger: MemoryLedger;
 }
 
-/** Every cluster has this user, so looking it up tests that the mnode leader is reachable. */
+/** Every cluster has this user, so `ready` looks it up to test the metadata service. */
 const ROOT = 'root';
 
-/** The id of the dnode that founds a cluster. */
+/** The id of the dnode that creates a cluster. */
 const FIRST_DNODE_ID = 1;
 
 /** How long a command waits for the status report that announces its effect. */
 const REPORT_WAIT_MS = 1_000;
 
-/** How long one heartbeat searches for the mnode leader; the next one searches again. */
+/** How long one status report searches for the mnode leader; the next report searches again. */
 const SEARCH_MS = 500;
 
 /**
@@ -108,9 +108,9 @@ const SEARCH_MS = 500;
  * routing to other dnodes.
  *
  * Startup is bottom-up: the vnodes, the mnode (which resends changes that vnodes have missed), the
- * RPC port, and then status reports. Shutdown runs in reverse. With an empty dataDir, the host
- * named by firstEp founds a cluster unless it finds an existing one (founding.ts); every other host
- * requests to join.
+ * RPC port, and then status reports. Shutdown first transfers leaderships and stops the engines
+ * last. With an empty dataDir, the host named by firstEp creates a cluster unless it finds an
+ * existing one (founding.ts); every other host requests to join.
  */
 export class Dnode {
   readonly #options: DnodeOptions;
@@ -158,7 +158,7 @@ export class Dnode {
       ...(onLost === undefined ? {} : { onLost }),
       ...(queryPool === undefined ? {} : { queryPool }),
     });
-    const early = new EarlyCheckpoint(fs, mnodeFolder(config)); // overlaps with opening the vnodes
+    const early = new EarlyCheckpoint(fs, mnodeFolder(config)); // reads the mnode's checkpoint while the vnodes open
     const engines = await starting;
     for (const vnode of engines.opened) {
       if (vnode.error !== undefined) {
@@ -177,7 +177,7 @@ export class Dnode {
     });
     if (hasMnode(options, identity, map) && !(await dnode.#clusterExists()))
       await dnode.#openMnode();
-    early.take(); // discard it if unused: it would become stale
+    early.take(); // discard the checkpoint if unused: it would become stale
     return dnode;
   }
 
@@ -275,8 +275,8 @@ export class Dnode {
   }
 
   /**
-   * Resolves when all components of this dnode, and `others`, have responded. Rejects with an error
-   * that names the one that has not.
+   * Resolves when all components of this dnode, and `others`, have responded. Rejects with the
+   * first failure, or with an error that names the components that did not respond in time.
    */
   ready(others: readonly ReadinessCheck[] = []): Promise<void> {
     const engines = Array.from({ length: this.#engines.size }, (_, i) => ({
@@ -359,8 +359,8 @@ export class Dnode {
   }
 
   /**
-   * Records when a dnode became unreachable. The time only helps an operator to decide on a
-   * take-over.
+   * Saves the time at which a dnode became unreachable. It only helps an operator to decide on a
+   * takeover, so a failure to save it is just logged.
    */
   #noteLost(files: IdentityFiles, dnodeId: number): void {
     const { clock, logger } = this.#options;
@@ -477,8 +477,9 @@ export class Dnode {
   }
 
   /**
-   * The candidates for the mnode leader. The local mnode is included and called by RPC too, because
-   * it may be elected while the others are unreachable.
+   * The endpoints at which to look for the mnode leader. If this dnode has an mnode, its own
+   * endpoint comes first and is called by RPC like the others: the local mnode may be elected
+   * during the search, while the others are unreachable.
    */
   #mnodeCandidates(): readonly string[] {
     if (this.#membership.dnodeId === 0) return [];
@@ -553,8 +554,8 @@ export class Dnode {
   }
 
   /**
-   * The commands that this dnode executes. Those that change its vnodes return after a status
-   * report of the change, or after `REPORT_WAIT_MS`.
+   * The mnode leader's commands that this dnode executes. Those that create, alter or drop a vnode
+   * return after a status report of the change, or at most `REPORT_WAIT_MS` after the change.
    */
   #commands(): DnodeCommands {
     const own = this.#executor.commands;
@@ -571,14 +572,19 @@ export class Dnode {
     };
   }
 
-  /** The image service of this dnode. Calls that add a vnode also send a status report. */
+  /**
+   * The service that copies vgroups for backups, restores and splits (docs/protocol/images.md). Two
+   * of its calls add a vnode and so also send a status report: `finishSeed` opens a vnode built
+   * from a copy, and `attach` reopens a dropped one from `vnode_bak`.
+   */
   #images(): ImageService {
     const own = this.#executor.images;
     return {
       ...own,
       finishSeed: (request) => this.#reported(own.finishSeed(request)),
       attach: async (request) => {
-        // A drop in the response to an earlier report must not come after the vnode is back.
+        // The response to an earlier report may still order this vnode dropped. Complete a report
+        // first, so that such an order does not arrive after the vnode is reopened.
         await this.#reportNow();
         return this.#reported(own.attach(request));
       },
@@ -598,8 +604,8 @@ export class Dnode {
 }
 
 /**
- * Whether this dnode must open an mnode: it already has one, or is to found a cluster. Throws if
- * its mnode was the only copy and is missing.
+ * Whether this dnode must open an mnode: it has one on disk, or it has no identity and is its own
+ * firstEp, so that it may create a cluster. Throws if its mnode was the only copy and is missing.
  */
 function hasMnode(
   { config, fs }: DnodeOptions,

@@ -38,7 +38,9 @@ export interface VnodeState {
   readonly vgId: number;
   /** Empty if the configuration cannot be read. */
   readonly db: string;
-  /** Undefined if the vnode is quarantined. */
+  /**
+   * Undefined if the vnode is quarantined, that is, out of service because its files are damaged.
+   */
   readonly stats: VnodeStats | undefined;
 }
 
@@ -66,7 +68,8 @@ export class VnodeExecutor {
     this.#logger = logger;
     for (const one of engines.opened) this.#vnodes.set(one.vgId, one);
     const { images } = engines;
-    // Calls that open or remove a vnode wait for its other commands.
+    // Image calls copy vgroups for backups, restores and splits. Those that open or remove a vnode
+    // are queued behind its other commands.
     this.images = {
       ...images,
       attach: (request) =>
@@ -107,7 +110,7 @@ export class VnodeExecutor {
 
   /**
    * Whether the local vnode must be replaced, because it is damaged or from an earlier incarnation
-   * than the one requested.
+   * than the one requested. Incarnation 0, a vgroup's initial replica, never replaces a vnode.
    */
   async #isObsolete(vgId: VgId, incarnation: number): Promise<boolean> {
     const report = await this.#report(vgId);
@@ -201,7 +204,10 @@ export class VnodeExecutor {
   }
 }
 
-/** Converts a vnode's statistics to a report. Only a leader reports the members. */
+/**
+ * Converts a vnode's statistics to its entry in the status report. Only a leader reports the
+ * members and `lastChange`, the number of its last table metadata change.
+ */
 function describe(vgId: number, stats: VnodeStats): VnodeReport {
   const { tables, rows, fileBytes, lastChange, replication, damaged } = stats;
   // A vnode that could not open its table metadata does not know its last change.

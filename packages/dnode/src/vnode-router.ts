@@ -36,11 +36,14 @@ import {
 import { RoutedStream } from './routed-stream.ts';
 import { FollowerReads, type FollowerRead } from './follower-reads.ts';
 
-/** The placement of vgroups, from the cached metadata. */
+/** The placement of vgroups (which dnodes hold their replicas), from the cached metadata. */
 export interface VgroupPlaces {
   /** The replicas' dnode ids, the likely leader first; undefined for an unknown vgroup. */
   replicasOf(vgId: number): readonly number[] | undefined;
-  /** Whether the database keeps the first row of a timestamp, which makes writes idempotent. */
+  /**
+   * Whether the database ignores a row whose timestamp already exists (`update 0`), which makes
+   * writes of rows idempotent.
+   */
   keepsFirst(vgId: number): boolean;
   /** Reloads the vgroup's placement from the mnode. */
   refresh(vgId: number): Promise<void>;
@@ -54,7 +57,10 @@ export interface VnodeRouterOptions {
   readonly places: VgroupPlaces;
   /** False for a dnode that is known to be unreachable; it is tried last. */
   readonly mayAnswer: (dnodeId: number) => boolean;
-  /** Writes over an open connection to that dnode; undefined if they must use RPC. */
+  /**
+   * Returns a writer that uses the replication connection to that dnode; undefined if writes must
+   * use RPC.
+   */
   readonly writesTo?: (dnodeId: number) => Pick<VnodeService, 'write'> | undefined;
   readonly map: ClusterMap;
   readonly client: CallClient;
@@ -66,20 +72,20 @@ export interface VnodeRouterOptions {
 }
 
 /**
- * How long a call is retried, unless a long election timeout requires more. A failover takes less
- * time.
+ * How long a call is retried, unless a long election timeout requires more. It is longer than a
+ * failover takes.
  */
 const SEARCH_MS = 8_000;
 const BACKOFF: Backoff = { firstMs: 10, maxMs: 200 };
-/** The leader is one hop from any replica that knows it. */
+/** How many replicas `#leaderVersion` asks: any replica, and then the leader that it names. */
 const LEADER_HOPS = 2;
 
 /** The retry state of one call. */
 interface Search {
   readonly vgId: VgId;
   /**
-   * False for rows, which are idempotent only in a database that keeps the first row of a
-   * timestamp.
+   * False for writes of rows. Those are still retried as idempotent if the database ignores
+   * duplicate timestamps (`keepsFirst`).
    */
   readonly isIdempotent: boolean;
   /** In monotonic ms. */
@@ -90,7 +96,10 @@ interface Search {
   readonly failed: Set<number>;
   /** The dnode of the current attempt. */
   dnodeId: number;
-  /** The error of the first replica with damaged files; reported if no other replica responds. */
+  /**
+   * The error of the first replica with damaged files. It is reported if no other replica serves
+   * the call by the deadline.
+   */
   damage?: TaosError;
 }
 
@@ -130,7 +139,10 @@ export class VnodeRouter {
     });
   }
 
-  /** Whether rows and changes execute in the order of the `write` calls. Holds while all vnodes are in this process. */
+  /**
+   * Whether rows and table metadata changes execute in the order of the `write` calls. That is so
+   * while all vnodes are in this process.
+   */
   get areWritesInOrder(): boolean {
     return this.#options.map.isAlone;
   }
@@ -145,7 +157,10 @@ export class VnodeRouter {
     return this.#inOrder(vgId, () => this.#write(vgId, kind, own));
   }
 
-  /** A stream from the leader, or with `isSpread` from the replica that is next in the rotation. */
+  /**
+   * Opens a stream from the leader or, with `isSpread` and `slaveQuery`, from the replica that is
+   * next in the round-robin.
+   */
   #stream<Q extends Pick<QueryRequest, 'vgId' | 'atLeast'>>(
     request: Q,
     isSpread: boolean,
@@ -176,8 +191,9 @@ export class VnodeRouter {
   }
 
   /**
-   * The damaged replica may be the leader, so a follower may answer in its place, even with `slaveQuery 0`, once it has
-   * applied all that the leader has logged. Returns undefined while there is no leader.
+   * Picks a replica for a read that hit damaged files. The damaged replica may be the leader, so a
+   * follower may answer in its place, even with `slaveQuery 0`, once that follower has applied
+   * everything in the leader's WAL. Returns undefined while there is no leader.
    */
   async #anyReplica(search: Search): Promise<FollowerRead | undefined> {
     // If this call fails, so does the read that follows, and that failure is handled.
@@ -271,8 +287,9 @@ export class VnodeRouter {
   }
 
   /**
-   * A new leader may have acknowledged writes that this dnode has not seen, so the minimum version
-   * for follower reads is fetched again.
+   * Remembers the leader that a redirect named, or with undefined forgets the known leader. A new
+   * leader may have acknowledged writes that this dnode has not seen, so the minimum version for
+   * follower reads is fetched again.
    */
   #noteLeader(vgId: VgId, leader: number | undefined): void {
     if (leader === undefined) return void this.#leaders.delete(vgId);
@@ -299,7 +316,10 @@ export class VnodeRouter {
     return new NetworkError(error.code, error.wasSent, detail, error);
   }
 
-  /** True unless the placement lists another dnode, which may not be in the cluster map yet. */
+  /**
+   * True unless the placement lists another dnode. That can happen even while the cluster map has
+   * only this dnode, because the map may lag behind the metadata.
+   */
   #isOnlyHere(vgId: VgId): boolean {
     const { places, self } = this.#options;
     return places.replicasOf(vgId)?.every((id) => id === self()) !== false;
@@ -313,7 +333,8 @@ export class VnodeRouter {
   }
 
   async #write(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
-    // If the last row of a timestamp wins, repeated rows could overwrite newer ones.
+    // Rows are not idempotent in general: if a database updates rows with an existing timestamp, a
+    // repeated write could overwrite newer values.
     const isIdempotent = kind !== 'submit';
     const result = await this.#call(vgId, isIdempotent, (vnode) =>
       vnode.write(vgId, kind, payload),
@@ -340,7 +361,10 @@ export class VnodeRouter {
     return dnodeId === this.#options.self() || this.#options.mayAnswer(dnodeId);
   }
 
-  /** Serializes the changes of a vgroup. They build on each other, so retries must not reorder them. */
+  /**
+   * Serializes the table metadata changes of a vgroup. They build on each other, so retries must
+   * not reorder them.
+   */
   #inOrder<T>(vgId: number, write: () => Promise<T>): Promise<T> {
     const before = this.#changes.get(vgId);
     const result = before === undefined ? write() : before.then(write, write);
@@ -392,7 +416,9 @@ export class VnodeRouter {
   }
 }
 
-/** The error at the deadline if every reachable replica has redirected the call. */
+/**
+ * The error at the deadline if the last attempt ended in a redirect, so that no leader was found.
+ */
 function noLeader(vgId: number, searchMs: number): TaosError {
   return new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, {
     detail: `vgroup ${vgId} has had no master for ${searchMs / 1000} s: too few of its replicas reach each other, see show vgroups`,

@@ -42,12 +42,12 @@ interface PendingWrite {
 }
 
 /**
- * Forwards writes to the vnodes of other dnodes, and serves theirs, over the replication
- * connections. This avoids HTTP and a signature per write, and all frames of one event loop
- * iteration leave as one message per dnode. Each write gets its own response.
+ * Forwards writes to the vnodes of other dnodes, and executes the writes that those dnodes forward,
+ * over the replication connections. This avoids HTTP and a signature per write, and all frames of
+ * one event loop iteration leave as one message per dnode. Each write gets its own response.
  *
- * A write whose connection breaks fails with an error that says it may have been applied; one that
- * the transport rejects, with an error that says it was not. Writes in flight to a dnode are
+ * If its connection breaks, a write fails with an error that says it may have been applied. If the
+ * transport rejects it, the error says that it was not applied. Writes in flight to a dnode are
  * bounded in number here, and in bytes by the transport.
  */
 export class WriteForwarder {
@@ -85,7 +85,7 @@ export class WriteForwarder {
   /** Handles a frame from another dnode: a write for a local vnode, or a response. */
   receive(from: number, bytes: Uint8Array): void {
     const frame = readWriteFrame(bytes);
-    if (frame === undefined) return; // from a newer version; its sender times out
+    if (frame === undefined) return; // truncated or from a newer release; its sender times out
     if (frame.kind === 'write') {
       const { request, vgId, type, payload } = frame;
       this.#execute(from, request, () => this.#options.vnodes.write(vgId, type, payload));
@@ -138,8 +138,8 @@ export class WriteForwarder {
   }
 
   /**
-   * A response that the transport rejects is lost; the requester then sees a broken connection or a
-   * timeout.
+   * Sends a response. If the transport rejects it, the response is lost, and the requester sees a
+   * broken connection or a timeout.
    */
   #respond(to: number, frame: Uint8Array): void {
     this.#options.send(to, NO_VGROUP, [frame]);
@@ -172,7 +172,10 @@ function tooSlow(dnodeId: number): NetworkError {
   return new NetworkError(ErrorCode.RPC_TOO_SLOW, true, why);
 }
 
-/** The write was not applied, so it may be retried elsewhere. */
+/**
+ * The error for a write that arrives during shutdown. The write was not applied, so it may be
+ * retried elsewhere.
+ */
 function stopping(): TaosError {
   return new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, {
     detail: 'this dnode is stopping',

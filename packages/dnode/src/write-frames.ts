@@ -61,8 +61,8 @@ export function failedFrame(request: number, error: unknown): Uint8Array {
 }
 
 /**
- * Decodes a frame. Returns undefined if it is truncated or of an unknown kind, and throws TaosError
- * if its failure cannot be decoded.
+ * Decodes a frame. Returns undefined if it is truncated or of an unknown kind. Throws TaosError if
+ * the error in a `failed` frame cannot be decoded.
  */
 export function readWriteFrame(frame: Uint8Array): WriteFrame | undefined {
   const reader = new ByteReader(frame);

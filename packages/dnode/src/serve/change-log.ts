@@ -8,9 +8,9 @@ import {
 } from '@tdnode/contracts';
 
 /**
- * The mnode's recent catalog changes, which other dnodes poll to invalidate their caches. Each
- * instance numbers the changes within its own random `epoch`, so a leader change or restart makes
- * clients reset their caches once.
+ * The mnode's recent catalog changes, which other dnodes poll to invalidate their caches. A
+ * position in this log is a sequence number and an `epoch`, the random id of this instance. After a
+ * leader change or restart the epoch differs, so clients discard their caches once.
  */
 export class ChangeLog {
   readonly #epoch = randomBytes(8).toString('hex');
@@ -30,7 +30,10 @@ export class ChangeLog {
     return { epoch: this.#epoch, sequence: this.#sequence, changes: [change], isReset: false };
   }
 
-  /** Returns the changes after a position, or a reset if it is from another epoch or too old. */
+  /**
+   * Returns the changes after a position. If the position is from another epoch or too old, returns
+   * `isReset` instead, which tells the client to discard its caches.
+   */
   since(place: ChangePosition): CatalogUpdate {
     const missing = this.#sequence - place.sequence;
     const here = { epoch: this.#epoch, sequence: this.#sequence };

@@ -14,7 +14,7 @@ import type { MnodeRouter } from '../mnode-router.ts';
 import { notHere } from '../not-here.ts';
 import { ChangeLog } from './change-log.ts';
 
-/** The target of one server's metadata calls. */
+/** Supplies the mnode service that executes the metadata calls of one server. */
 export interface MnodeSource<S extends MnodeService = MnodeService> extends Pick<
   MnodeService,
   'onChange'
@@ -28,8 +28,8 @@ export interface MnodeSource<S extends MnodeService = MnodeService> extends Pick
 }
 
 /**
- * The source for calls from other dnodes: the local mnode while it is the leader. It bypasses the
- * router, because forwarding could loop.
+ * The source for calls from other dnodes: the local mnode while it is the leader. Otherwise the
+ * caller is redirected; forwarding its call through the router could loop between dnodes.
  */
 export function localLeaderSource(
   router: MnodeRouter,
@@ -51,7 +51,10 @@ export function feedOf({ current }: MnodeSource): FeedService {
   return routed(feedCalls, async (invoke) => invoke(current().feed));
 }
 
-/** Registers `catalogCalls` and `feedCalls`; returns a function that stops following the changes. */
+/**
+ * Registers the handlers of `catalogCalls` and `feedCalls`. Returns a function that stops recording
+ * catalog changes and ends the pending polls for them.
+ */
 export function serveMnode(server: CallServer, source: MnodeSource): () => void {
   const { current } = source;
   const changes = new ChangeLog();

@@ -15,8 +15,8 @@ export interface TakeOverPlan {
   /** The replicas that this dnode takes over. */
   readonly taken: readonly LocalCopy[];
   /**
-   * The replicas that cannot be taken over, because they never caught up or are being
-   * resynchronized.
+   * The replicas that cannot be taken over because they are neither a voter nor the standby: they
+   * never caught up or are being resynchronized.
    */
   readonly incomplete: readonly LocalCopy[];
 }

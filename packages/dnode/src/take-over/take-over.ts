@@ -1,6 +1,6 @@
 /**
- * Prepares a take-over on the files of a stopped dnode: finds the vgroups that are blocked by
- * permanently lost dnodes, and schedules their take-over for the next start.
+ * Prepares a takeover on the files of a stopped dnode: finds the vgroups that are blocked by
+ * permanently lost dnodes, and schedules their takeover for the next start.
  */
 import { CorruptionError, ErrorCode, TaosError, type FileSystem } from '@tdnode/common';
 import { MNODE_VGID } from '@tdnode/mnode';
@@ -15,7 +15,7 @@ export interface GoneDnode extends DnodeEndPoint {
   readonly lostAt: number | undefined;
 }
 
-/** A take-over plan, with the lost dnodes and the directories that it applies to. */
+/** A takeover plan, with the lost dnodes and the directories that it applies to. */
 export interface TakeOver extends TakeOverPlan {
   readonly gone: readonly GoneDnode[];
   /** The directories of the local replicas, by vgId. */
@@ -23,9 +23,9 @@ export interface TakeOver extends TakeOverPlan {
 }
 
 /**
- * Plans the take-over from the dnodes in `names` (comma-separated endpoints or host names) without
- * changing any replica. Throws a TaosError that lists the valid names if one does not identify
- * another dnode.
+ * Plans a takeover without changing any replica. `names` lists the lost dnodes, as comma-separated
+ * endpoints or host names. If a name does not identify exactly one other dnode, throws a TaosError
+ * that lists the valid names.
  */
 export function prepareTakeOver(
   fs: FileSystem,
@@ -46,7 +46,10 @@ export function prepareTakeOver(
   return { gone, folders, ...planTakeOver(localCopies(fs, folders), self, ids) };
 }
 
-/** Marks the planned replicas, so that the next start takes them over. */
+/**
+ * Writes a marker file into each replica of `taken`, so that it takes over its vgroup at the next
+ * start.
+ */
 export function scheduleTakeOver(fs: FileSystem, { taken, folders }: TakeOver): void {
   for (const { vgId } of taken) orderTakeOver(fs, folders.get(vgId)!);
 }
