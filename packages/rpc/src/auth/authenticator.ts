@@ -1,8 +1,9 @@
 /**
  * Authenticates RPC traffic between dnodes (docs/protocol/rpc.md, "Authentication"). A request is
  * signed with HMAC-SHA256 over its method, path, dialled endpoint, caller endpoint, cluster id,
- * time, signer id, sequence number, receiver's boot id and body hash. The response carries a proof
- * that its sender knows the key too.
+ * time, signer's boot id, sequence number, receiver's boot id and body hash. A boot id is a random
+ * id that a process chooses at startup. The response carries a proof, an HMAC that shows that its
+ * sender knows the key too.
  *
  * Invariants: the signature is checked on the headers alone, before the body is read. Comparisons
  * take constant time. An unauthenticated request gets only a refusal and leaves no state behind.
@@ -79,9 +80,9 @@ export class Authenticator {
   readonly #clock: Clock;
   readonly #guard = new ReplayGuard();
   /**
-   * A random id of this process. After a restart it is a new signer, whose sequence starts at 1,
-   * and a new receiver. Requests name the receiver's boot id, so one recorded before a restart
-   * cannot be replayed after it.
+   * A random id of this process. To its peers, a restarted process is therefore a new signer, whose
+   * sequence numbers start at 1, and a new receiver. Requests name the receiver's boot id, so a
+   * request recorded before a restart cannot be replayed after it.
    */
   readonly bootId = randomBytes(12).toString('hex');
   #sequence = 0;
@@ -153,9 +154,10 @@ export class Authenticator {
   }
 
   /**
-   * Checks that a verified request is recent and not a replay. With `same`, it must also come from
-   * this cluster (once this dnode has joined one) and be addressed to this dnode; `any` is for
-   * joining. Throws a TaosError whose text makes sense in both the caller's and the receiver's log.
+   * Checks that a verified request is recent and not a replay, and records its sequence number.
+   * With `same`, it must also come from this cluster (once this dnode has joined one) and be
+   * addressed to this dnode; `any` is for joining. Throws a TaosError whose text makes sense in
+   * both the caller's and the receiver's log.
    */
   admit(caller: Caller, cluster: 'same' | 'any'): void {
     this.#checkFresh(caller);

@@ -20,8 +20,9 @@ export interface Authorization {
 }
 
 /**
- * Reads `Basic`, TDengine's `Taosd`, and InfluxDB's `Token user:password` (also as `Bearer`). An API token may be the content of
- * any but `Basic`, where it is the password.
+ * Reads the schemes `Basic`, TDengine's `Taosd`, and InfluxDB's `Token user:password` (also as
+ * `Bearer`). An API token is sent as the password in `Basic`; in the other schemes it may also be
+ * the whole content.
  */
 export function readAuthorization(header: string): Authorization {
   const space = header.includes(' ') ? header.indexOf(' ') : header.length;

@@ -26,8 +26,10 @@ function validityOf(
 }
 
 /**
- * For tlsCert, the certificate of the chain that expires first. For tlsCa, the issuer of that chain, if the file has it: a bundle
- * may hold old and unrelated authorities, whose expiry does not matter.
+ * Returns up to two validity periods. For tlsCert, that of the certificate in the chain that
+ * expires first. For tlsCa, that of the chain's issuer, if the file has it (the last to expire, if
+ * it has several). Other authorities in tlsCa may be old or unrelated, so their expiry does not
+ * matter.
  */
 export function validitiesOf({ cert, ca = '' }: TlsPem): CertificateValidity[] {
   const chain = certificatesIn(cert);

@@ -3,15 +3,18 @@ import { ErrorCode, TaosError, replaceFile, type FileSystem } from '@tdnode/comm
 import type { SigningKeys } from './authenticator.ts';
 import { deriveClusterKeys, type ClusterKeys } from './cluster-key.ts';
 
-/** The well-known default of older clusters that never set a secret, used until it is replaced. */
+/**
+ * The default secret of older clusters that never set one, used until it is replaced. It is called
+ * public because it is in the source code, and so protects nothing.
+ */
 export const PUBLIC_SECRET = 'tdnode';
 
 const SECRET_BYTES = 24;
 const OWNER_ONLY = 0o600;
 
 /**
- * The stages of replacing the public secret, in order: the new secret is accepted, it signs, and it
- * is the only one accepted.
+ * The stages of replacing the public secret, in order. In `offered` the new secret is also
+ * accepted, in `used` it signs, and in `only` the public secret is no longer accepted.
  */
 export const SECRET_STAGES = ['offered', 'used', 'only'] as const;
 export type SecretStage = (typeof SECRET_STAGES)[number];
@@ -32,12 +35,12 @@ interface Stored {
 }
 
 /**
- * This process's cluster secret: from taos.cfg if that sets one other than the default, otherwise
- * from a file that only its owner can read (docs/protocol/joining.md).
+ * This process's cluster secret: from taos.cfg if that sets one other than `PUBLIC_SECRET`,
+ * otherwise from a file that only its owner can read (docs/protocol/joining.md).
  *
- * A member without either uses the public default secret. A cluster replaces that online, in
- * stages, such that dnodes one stage apart can still communicate: all dnodes accept the new secret,
- * then all sign with it, then all reject the old one.
+ * A cluster member that has a secret in neither place uses `PUBLIC_SECRET`. A cluster replaces that
+ * online, in stages, such that dnodes one stage apart can still communicate: all dnodes accept the
+ * new secret, then all sign with it, then all reject the old one.
  */
 export class ClusterSecret {
   readonly #options: ClusterSecretOptions;

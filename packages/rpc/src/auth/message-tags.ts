@@ -7,9 +7,9 @@ const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 
 /**
- * Authenticates the messages in one direction of a connection without TLS. A tag proves that the
- * sender knows the key and that the message is the next in sequence. Both ends keep an instance,
- * and each message advances both.
+ * Authenticates the messages in one direction of a connection without TLS. A tag (a message
+ * authentication code) proves that the sender knows the key and that the message is the next in
+ * sequence. Both ends keep an instance, and each message advances the counter in both.
  *
  * Tags are Poly1305 with a one-time key that ChaCha20 derives from the message number (RFC 8439,
  * 2.6). They cost a few µs per message and 0.1 ms per megabyte.

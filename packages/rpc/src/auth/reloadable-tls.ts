@@ -2,7 +2,10 @@
 import type { SecureContextOptions, Server } from 'node:tls';
 import type { TlsOptions, TlsPem } from './tls.ts';
 
-/** Holds the current certificate, key and authorities. Its fields are getters: pass the object on, do not spread it. */
+/**
+ * Holds the current certificate, key and certificate authorities. Its fields are getters, so pass
+ * the object itself on; a spread copy would not have them.
+ */
 export class ReloadableTls implements TlsOptions {
   #pem: TlsPem;
   readonly #listeners = new Set<() => void>();

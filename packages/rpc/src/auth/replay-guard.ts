@@ -10,10 +10,11 @@ interface Signer {
 export type ReplayVerdict = 'new' | 'replayed' | 'too many signers';
 
 /**
- * Accepts each signed request once. A signer numbers its requests from 1. Per signer, the guard
- * keeps the highest number seen and a bit for each of the last `REPLAY_WINDOW` numbers, as IPsec
- * does (RFC 4303, 3.4.3). Numbers below the window are refused. A signer may be forgotten once all
- * its requests would fail the time check.
+ * Accepts each signed request once. A signer (one run of a calling process) numbers its requests
+ * from 1. Per signer, the guard keeps the highest number seen and a bit for each of the last
+ * `REPLAY_WINDOW` numbers, as IPsec does (RFC 4303, 3.4.3). Numbers below the window are refused. A
+ * signer may be forgotten once all its requests are older than `MAX_CLOCK_SKEW_MS`, because
+ * `Authenticator` then refuses them by their timestamps.
  *
  * Invariant: only verified requests reach the guard, so unauthenticated clients use no memory.
  */
@@ -33,8 +34,8 @@ export class ReplayGuard {
   }
 
   /**
-   * Evicts signers that have been idle for twice the allowed skew, whose requests fail the time
-   * check anyway. Returns whether a slot is free.
+   * Evicts signers that have been idle for twice the allowed clock skew, whose requests are refused
+   * as too old anyway. Returns whether there is room for another signer.
    */
   #forgetOld(nowMs: number): boolean {
     for (const [name, { lastSeenMs }] of this.#signers) {
@@ -57,7 +58,10 @@ function markSeen(signer: Signer, sequence: number): boolean {
   return (byte & bit) === 0;
 }
 
-/** Clears the bits of the numbers `[from, to]`, whose slots are being reused. */
+/**
+ * Clears the bits of the sequence numbers `[from, to]` in the ring buffer `seen`, where they still
+ * stand for older numbers.
+ */
 function clear(seen: Uint8Array, from: number, to: number): void {
   if (to - from + 1 >= REPLAY_WINDOW) {
     seen.fill(0);

@@ -1,11 +1,11 @@
 /**
- * Encrypts the cluster secret for a process that shares no key with the sender
- * (docs/protocol/joining.md). The recipient publishes a public key that lasts for one process. The
- * sender generates an ephemeral key per message, derives a shared key (X25519, HKDF-SHA256) and
- * encrypts with ChaCha20-Poly1305.
+ * Seals (encrypts) the cluster secret for a process that shares no key with the sender
+ * (docs/protocol/joining.md). The recipient publishes a public key that lasts until its process
+ * exits. The sender generates an ephemeral key per message, derives a shared key (X25519,
+ * HKDF-SHA256) and encrypts with ChaCha20-Poly1305.
  *
- * This defeats eavesdropping but not a man in the middle, which only comparing the fingerprints in
- * both logs reveals.
+ * This defeats eavesdropping but not a man in the middle. An operator detects one only by comparing
+ * the key fingerprints that sender and recipient log.
  */
 import {
   createCipheriv,

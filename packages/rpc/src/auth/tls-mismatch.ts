@@ -9,9 +9,9 @@ const TLS_HANDSHAKE = 0x16;
 const NO_TLS = 'ERR_SSL_HTTP_REQUEST';
 
 /**
- * Reports connections that fail because only one side uses TLS, or during the handshake. The client
- * sees just a broken connection, so the server must explain. Other malformed requests get a 400, as
- * they do by default.
+ * Reports connections that fail because only one side uses TLS, or that break during the TLS
+ * handshake. The client sees just a broken connection, so the server must explain. Without TLS, any
+ * malformed request still gets HTTP status 400, as it does by default.
  */
 export function watchTls(
   server: Server,

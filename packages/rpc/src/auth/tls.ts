@@ -1,6 +1,6 @@
 /**
- * TLS between dnodes, on serverPort and serverPort + 10. The certificate proves the host name;
- * cluster membership is still proved by the secret.
+ * TLS between dnodes, on serverPort (RPC) and serverPort + 10 (replication). The certificate proves
+ * the host name; cluster membership is still proved by the cluster secret.
  */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { ErrorCode, TaosError, type Config } from '@tdnode/common';

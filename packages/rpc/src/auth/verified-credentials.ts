@@ -1,7 +1,10 @@
 import { BoundedCache, systemClock, tokenOwner, type Clock } from '@tdnode/common';
 
 const ENTRIES_MAX = 10_000;
-/** Tokens are verified again after this time, because their expiry produces no catalog change. */
+/**
+ * API tokens are verified again after this time, because a token expires without any metadata
+ * change that would invalidate its entry.
+ */
 const TOKEN_MS = 30_000;
 
 interface Verified {
@@ -12,12 +15,12 @@ interface Verified {
 
 /**
  * A bounded cache of verified passwords, which saves a scrypt per request. An entry is valid while
- * its user's `passwordId` is unchanged, so it survives a change of the mnode leader but not of the
- * password.
+ * its user's `passwordId`, an opaque value that changes with the password, stays the same. It
+ * therefore survives a change of the mnode leader but not of the password.
  *
- * Passwords are kept only in memory, in plain text, as the endpoints already keep the headers that
- * carry them. A `Map` compares its seeded hash before any characters, so lookup time reveals
- * nothing about a guess.
+ * Passwords are kept in plain text, but only in memory, where the HTTP servers already keep the
+ * headers that carry them. A `Map` compares the randomly seeded hash of a key before any
+ * characters, so lookup time reveals nothing about a guess.
  */
 export class VerifiedCredentials {
   /** By user and password. Insertion order makes the oldest entry the first to be evicted. */

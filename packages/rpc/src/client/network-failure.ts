@@ -4,7 +4,10 @@
 import { ErrorCode } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 
-/** Errors that occur before any byte of the request is sent. */
+/**
+ * Error codes that are taken to mean that connecting failed, so that no byte of the request was
+ * sent.
+ */
 const NEVER_SENT = new Set([
   'ECONNREFUSED',
   'EHOSTUNREACH',

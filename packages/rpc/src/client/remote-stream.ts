@@ -9,7 +9,7 @@ import { networkFailure } from './network-failure.ts';
 /** A streamed response whose headers have arrived. */
 export interface OpenedStream {
   readonly body: AsyncIterable<Uint8Array>;
-  /** Verifies the frames; undefined if they carry no tags. */
+  /** Verifies each frame's authentication tag; undefined with TLS, where frames carry no tags. */
   readonly tags: MessageTags | undefined;
 }
 

@@ -79,7 +79,8 @@ export class RpcClient implements CallClient {
   readonly #hasTls: boolean;
   readonly #level: () => number;
   /**
-   * The last known incarnation (`Authenticator.start`) of each endpoint, which requests must name.
+   * The last known boot id (`Authenticator.bootId`) of the process at each endpoint. Requests must
+   * name it, so that they cannot be replayed after that process restarts.
    */
   readonly #incarnations = new Map<string, string>();
   /** The errors created by `drop`. Calls that fail with one are not retried. */
@@ -229,8 +230,9 @@ export class RpcClient implements CallClient {
   }
 
   /**
-   * Sends a request, and resends it once if the receiver rejected it for not naming its current
-   * incarnation.
+   * Sends a request. If the receiver rejects it for not naming the receiver's current boot id, as
+   * on first contact or after a restart, learns the id from the response and resends the request
+   * once.
    */
   async #send(
     endPoint: string,
@@ -243,8 +245,8 @@ export class RpcClient implements CallClient {
     if (response.statusCode !== 401 || typeof start !== 'string') return response;
     const bytes = await this.#readVerified(endPoint, response, MAX_SMALL_BYTES);
     const refusal = errorOf(decode(failureShape, bytes));
-    // Resend only on this error code, and only if the proof covers it. Otherwise a man in the
-    // middle could have a request executed twice.
+    // Resend only on `RPC_INVALID_SESSION_ID`, and only if the response is signed. Otherwise a man
+    // in the middle could forge the refusal and have a request executed twice.
     const isProved = response.headers['x-td-proof'] !== undefined;
     if (!isProved || refusal.code !== ErrorCode.RPC_INVALID_SESSION_ID) throw refusal;
     this.#incarnations.set(endPoint, start);
@@ -297,8 +299,9 @@ export class RpcClient implements CallClient {
   }
 
   /**
-   * Throws unless the response is authentic. A proof may be absent only for an unsigned call, or
-   * for a refusal, which an attacker could cause anyway.
+   * Throws unless the response is authentic: its proof, an HMAC over the request's signature, the
+   * status and `content`, must match. The proof may be absent only for an unsigned call, or for a
+   * refusal, which an attacker could cause anyway.
    */
   #checkProof(
     endPoint: string,
@@ -346,7 +349,10 @@ export class RpcClient implements CallClient {
   }
 }
 
-/** Statuses of refusals that precede verification of the sender, and so carry no proof. */
+/**
+ * HTTP statuses of refusals that the server may send before it has verified the caller, and so
+ * without a proof.
+ */
 const UNSIGNED_STATUSES = new Set([401, 404, 426, 431, 503]);
 
 /** Reads the whole body; throws as soon as it exceeds `maxBytes`. */

@@ -14,9 +14,9 @@ export interface ConnectionLimiterOptions {
 
 /**
  * Limits the connections of a port and shares them fairly. One address may use all of them while
- * there is no competition. When the port is full, a new connection evicts an idle one, or one with
- * an incomplete request, of the address that has the most. So no client can lock out others by
- * opening sockets, and no running request is interrupted.
+ * there is no competition. When the port is full, a new connection evicts one from the address that
+ * has the most connections, provided that the evicted one is idle or its request is incomplete. So
+ * no client can lock out others by opening sockets, and no running request is interrupted.
  */
 export class ConnectionLimiter {
   readonly #options: ConnectionLimiterOptions;
@@ -29,10 +29,13 @@ export class ConnectionLimiter {
     this.#options = options;
   }
 
-  /** Registers a new connection. At the limit, either it or an evicted one is destroyed. */
+  /**
+   * Registers a new connection. At the limit, evicts another connection, or destroys the new one if
+   * none can be evicted.
+   */
   enter(socket: Socket): void {
     const address = hostOf(socket);
-    if (this.#sockets.get(address)?.has(socket) === true) return; // returning from an upgrade
+    if (this.#sockets.get(address)?.has(socket) === true) return; // already counted: handed back after an HTTP upgrade request
     if (this.#count >= this.#options.max && !this.#evictOne(address)) {
       socket.destroy();
       return;
@@ -67,9 +70,9 @@ export class ConnectionLimiter {
   }
 
   /**
-   * Evicts a connection of the address that has the most, and returns false if none qualifies. If
-   * that is the new connection's own address, only never-used connections qualify, because a client
-   * relies on its keep-alive connections.
+   * Evicts a connection of the address that has the most connections, and returns false if none
+   * qualifies. If that address is `newcomer`, the new connection's own, only never-used connections
+   * qualify, because a client relies on its keep-alive connections.
    */
   #evictOne(newcomer: string): boolean {
     const own = this.#sockets.get(newcomer)?.size ?? 0;

@@ -18,7 +18,10 @@ export const MAX_CLOCK_SKEW_MS = 300_000;
  * KiB per client.
  */
 export const REPLAY_WINDOW = 65_536;
-/** Signing processes that are tracked at a time; more suggests a restart loop. */
+/**
+ * How many calling processes the replay check tracks at a time. Requests of further ones are
+ * refused; so many suggest that a dnode is in a restart loop.
+ */
 export const MAX_SIGNERS = 1024;
 
 /** Sockets to one dnode for data. A stream occupies one for its duration. */
@@ -34,7 +37,9 @@ export const MAX_CONTROL_SOCKETS = 8;
 export const MAX_CALLS_IN_FLIGHT = 4096;
 /** Open connections of one server. */
 export const MAX_SERVER_SOCKETS = 5000;
-/** The largest share of the process's file descriptor limit that those connections may use. */
+/**
+ * The largest share of the process's file descriptor limit that one server's connections may use.
+ */
 export const SHARE_OF_FILES = 1 / 4;
 /** Time for a new connection to send its headers. */
 export const HEADERS_TIMEOUT_MS = 10_000;

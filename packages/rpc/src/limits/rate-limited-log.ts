@@ -4,9 +4,10 @@ const INTERVAL_MS = 10_000;
 const MAX_KINDS = 256;
 
 /**
- * Rate-limits warnings that remote hosts can trigger. Each kind is logged at most once in ten
- * seconds, with the number of suppressed lines. The number of kinds is bounded too, so a flood of
- * distinct names cannot exhaust memory.
+ * Rate-limits warnings that remote hosts can trigger. Each kind, a key that the caller chooses, is
+ * logged at most once in ten seconds, with the number of suppressed lines. While `MAX_KINDS` kinds
+ * have been logged within that time, warnings of new kinds are dropped, so a flood of distinct keys
+ * cannot exhaust memory.
  */
 export class RateLimitedLog {
   readonly #logger: Logger;

@@ -4,9 +4,9 @@ const CHECK_MS = 1000;
 
 /**
  * Rechecks a login every `CHECK_MS` during a long response. Calls `onRefused` once if
- * `authenticate` rejects it, as after a password change or a dropped user or token. Other failures,
- * such as an mnode without a leader, are ignored until the next check. Returns a function that
- * stops the checks.
+ * `authenticate` fails with `RPC_AUTH_FAILURE`, as after a password change or a dropped user or
+ * token. Other failures, such as an mnode without a leader, are ignored until the next check.
+ * Returns a function that stops the checks.
  */
 export function watchLogin(
   authenticate: () => Promise<unknown>,

@@ -108,8 +108,9 @@ export class RpcServer implements CallServer {
   #server: Server | undefined;
   #running = 0;
   /**
-   * The remote ports of connections with a running request. Two hosts that use the same port both
-   * count as busy until either request ends.
+   * The remote port numbers of connections with a running request, which the connection limiter
+   * must not evict. If two hosts use the same port number, both count as busy until the first of
+   * their requests ends.
    */
   readonly #busyPorts = new Set<number>();
   /** Set by `close`; called when the last request finishes. */
@@ -234,7 +235,7 @@ export class RpcServer implements CallServer {
       checkRequest(request, entry);
       caller = auth.verify(request.headers, 'POST', path);
       if (caller.receiverBootId !== auth.bootId) {
-        await readBody(request, entry.call.maxBytes); // otherwise the caller may see a reset instead of the header
+        await readBody(request, entry.call.maxBytes); // unread, the body may cause a TCP reset that hides `x-td-start`
         response.setHeader('x-td-start', auth.bootId);
         throw new TaosError(ErrorCode.RPC_INVALID_SESSION_ID, undefined, {
           detail: 'the request is for an earlier incarnation of this dnode',
@@ -304,8 +305,8 @@ export class RpcServer implements CallServer {
   }
 
   /**
-   * Encodes the response at the highest level that both ends know, so that decoding works even if
-   * one end has not yet learned the cluster's feature level.
+   * Encodes the response at the highest feature level that the builds of both ends support, so that
+   * decoding works even if one end has not yet learned the cluster's level.
    */
   #respond<R>(
     response: ServerResponse,
@@ -336,7 +337,7 @@ export class RpcServer implements CallServer {
   }
 }
 
-/** Serves a call at every level that its request has had. */
+/** Registers one path for each feature level at which the call's request has a distinct layout. */
 function addRoutes<R extends Route>(routes: Map<string, R>, route: Omit<R, 'level'>): void {
   for (const level of requestLevels(route.call))
     routes.set(pathOf(route.call, level), { ...route, level } as R);

@@ -9,7 +9,7 @@ import { FrameKind, frameHeader } from '../wire/stream-frame.ts';
 export interface StreamParts {
   /** The payload of a header frame that precedes the items. */
   readonly head?: Uint8Array;
-  /** If set, each frame is followed by its tag. */
+  /** If set, each frame is followed by its authentication tag. */
   readonly tags?: MessageTags;
 }
 

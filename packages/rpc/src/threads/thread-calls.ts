@@ -16,7 +16,10 @@ import {
 } from '@tdnode/contracts';
 import { STREAM_CREDIT, ThreadStream, sendItems } from './thread-stream.ts';
 
-/** One message between the threads. `id` is the caller's id for the call. */
+/**
+ * One message between the threads. `call` starts a call and `open` a stream; `id` is the number
+ * that the caller gave to either.
+ */
 export type ThreadMessage =
   | {
       readonly kind: 'call' | 'open';
@@ -79,7 +82,7 @@ class IncomingCall implements HandlerContext {
 const NOTHING = new Uint8Array(0);
 
 /**
- * Carries the same calls as RPC between two threads of one process. Both ends are client and
+ * Carries the same calls as RPC between two threads of one process. Each end is both client and
  * server, and the messages of one event loop iteration are posted together.
  *
  * There are no deadlines: a thread either responds or has exited. In the latter case the call fails

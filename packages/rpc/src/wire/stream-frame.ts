@@ -1,7 +1,8 @@
 /**
  * The frames of a streamed response (docs/protocol/rpc.md, "Streams"):
  * `u32 length, u8 kind, 3 zero bytes`, then `length` bytes. The last frame is `end` or `failure`; a
- * stream without one is broken. Between dnodes without TLS, a tag follows each frame.
+ * stream without one is broken. Between dnodes without TLS, an authentication tag (`MessageTags`)
+ * follows each frame.
  */
 import { malformed } from '@tdnode/codec';
 import { TAG_BYTES, type MessageTags } from '../auth/message-tags.ts';

@@ -7,10 +7,16 @@ import { Level, type AnyCall } from '@tdnode/contracts';
  */
 export const PROTOCOL_VERSION = 7;
 
-/** In a request, the highest level that the caller reads. In a response, the level of the body. Absent: the base level. */
+/**
+ * The header that carries a feature level. In a request, the highest level that the caller can
+ * decode; in a response, the level of the body. If absent, the base (oldest) level.
+ */
 export const LEVEL_HEADER = 'x-td-level';
 
-/** The highest of `levels` up to `limit`. Between two of a shape's levels, its layout is that of the lower one. */
+/**
+ * The highest of `levels` up to `limit`, and at least the base level. `levels` are those at which a
+ * message's layout changed, so the result is the layout that applies at `limit`.
+ */
 export function newestUpTo(levels: readonly number[], limit: number): number {
   return Math.max(Level.base, ...levels.filter((level) => level <= limit));
 }
@@ -21,7 +27,8 @@ export function requestLevels({ since, request }: AnyCall): number[] {
 }
 
 /**
- * Returns a call's URL path. It includes the request's level, so that the signature covers that.
+ * Returns a call's URL path. Above the base level the path includes the request's level, so that
+ * the request's signature covers the level.
  */
 export function pathOf({ name }: AnyCall, level: number): string {
   return level === Level.base ? `/rpc/${name}` : `/rpc/${name}/${level}`;
@@ -32,7 +39,10 @@ export function levelIn(header: string | string[] | undefined): number {
   return Math.max(Level.base, Number(header) || 0);
 }
 
-/** The part of a response's proof that covers the body: its hash and the level of its encoding. */
+/**
+ * Returns what the signature of a response covers of its body: the hash and, above the base level,
+ * the level of the encoding.
+ */
 export function provedContent(hash: string, level: number): string {
   return level === Level.base ? hash : `${hash} ${level}`;
 }
