@@ -1,17 +1,20 @@
 /**
  * Retries during a vgroup split. The vnode briefly refuses changes to the tables that are being
- * moved, so they are planned and sent again.
+ * moved (`TDB_TABLE_RECONFIGURE`), so the caller looks the tables up again and resends the changes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, TaosError } from '@tdnode/common';
 
 const PAUSE_MS = 25;
-/** 15 s in total: after a crash during a split, the next mnode leader must first abort it. */
+/**
+ * 15 s in total, because after a crash during a split, the refusals last until the next mnode
+ * leader has aborted the split.
+ */
 const MAX_PAUSES = 600;
 
 /**
- * If `error` is such a refusal and fewer than `MAX_PAUSES` pauses have been made, sleeps and
- * returns true.
+ * If `error` is a refusal because of a split and `pauses`, the number of sleeps so far, is below
+ * `MAX_PAUSES`, sleeps and returns true: the caller should retry. Otherwise returns false.
  */
 export async function pausedForSplit(error: unknown, pauses: number): Promise<boolean> {
   const isRefusal = error instanceof TaosError && error.code === ErrorCode.TDB_TABLE_RECONFIGURE;
@@ -20,7 +23,10 @@ export async function pausedForSplit(error: unknown, pauses: number): Promise<bo
   return true;
 }
 
-/** Runs `attempt`, which must look up its tables each time, until no split blocks it. */
+/**
+ * Runs `attempt`, which must look up its tables each time, until no split blocks it. After
+ * `MAX_PAUSES` retries the refusal is thrown.
+ */
 export async function retryAfterSplit<T>(attempt: () => Promise<T>): Promise<T> {
   for (let pauses = 0; ; pauses++) {
     try {

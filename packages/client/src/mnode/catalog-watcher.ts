@@ -43,7 +43,10 @@ export class CatalogWatcher {
     this.#events = events;
   }
 
-  /** The position up to which changes are known. */
+  /**
+   * The position in the mnode leader's change log up to which changes are known. Its `epoch`
+   * identifies that log, and differs after a leader change or restart.
+   */
   get position(): ChangePosition {
     return this.#position;
   }
@@ -94,8 +97,8 @@ export class CatalogWatcher {
         if (!signal.aborted) this.#events.onUpToDate();
         failures = 0;
       } catch {
-        // There is no leader at the moment, which callers that need one will log. The next poll
-        // returns the missed changes.
+        // There is no leader at the moment. Calls that need one report that, so it is not logged
+        // here. The next successful poll returns the missed changes.
         if (signal.aborted) return;
         await sleep(withJitter(backoffMs(BACKOFF, ++failures), this.#random), signal);
       }

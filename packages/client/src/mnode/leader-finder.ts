@@ -17,7 +17,7 @@ import {
   type CallLimits,
 } from '@tdnode/contracts';
 
-/** Backoff between rounds, doubling from the first value to the maximum. */
+/** Backoff between rounds over all mnodes, doubling from the first value to the maximum. */
 const BACKOFF: Backoff = { firstMs: 50, maxMs: 500 };
 
 /** Dependencies of `LeaderFinder`. */
@@ -76,9 +76,10 @@ export class LeaderFinder {
   }
 
   /**
-   * Tries each mnode once, redirect targets first, and throws any error that a retry would not fix.
-   * In the first half of a search, the round ends at an unreachable mnode if another has responded,
-   * since that one may become the leader.
+   * Tries each mnode once, the last known leader and redirect targets first, and throws any error
+   * that a retry would not fix. With `isEarly` (the first half of the search time), the round ends
+   * before an mnode that is known to be unreachable if another has responded: the one that
+   * responded may be elected sooner than the call would time out.
    */
   async #round<Q, R>(
     call: Call<Q, R>,
@@ -123,9 +124,9 @@ function isRetryable(error: unknown, isIdempotent: boolean): error is TaosError 
 }
 
 /**
- * Whether a failed call may be retried on another mnode. That is so if it was not executed because
- * the mnode was not the leader or there was none, or if its outcome is unknown
- * (`MND_ACTION_IN_PROGRESS`) and it is idempotent.
+ * Whether a failed call may be retried on another mnode. That is so if the call was not executed
+ * because the mnode was not the leader or there was no leader, or if the call is idempotent and its
+ * outcome is unknown (`MND_ACTION_IN_PROGRESS`).
  */
 export function isLeaderChangeError(error: unknown, isIdempotent: boolean): error is TaosError {
   if (error instanceof RedirectError) return true;

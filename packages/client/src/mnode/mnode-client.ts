@@ -65,8 +65,9 @@ export class MnodeClient implements MnodeService {
   async authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta> {
     const known = this.#users.verified(user, password);
     if (known !== undefined) return known;
-    // After a cache reset, as on a leader change, comparing `passwordId` is much cheaper for the
-    // mnode than hashing the password.
+    // The user is not cached, as after a leader change, but this password was verified before.
+    // Fetching the user and comparing its `passwordId`, which changes with the password, is much
+    // cheaper for the mnode than hashing the password.
     if (this.#users.wasVerified(user, password)) {
       const present = await this.user(user).catch(() => undefined); // a failure recurs below
       if (present !== undefined && this.#users.isVerified(present, password)) return present;

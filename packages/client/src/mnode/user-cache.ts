@@ -2,7 +2,10 @@ import { BoundedCache, type Clock } from '@tdnode/common';
 import { CHANGE_WAIT_MS, type UserMeta } from '@tdnode/contracts';
 import { VerifiedCredentials } from '@tdnode/rpc';
 
-/** A poll returns at least once per `CHANGE_WAIT_MS`, even without changes. */
+/**
+ * How long the cache is trusted after a successful poll for catalog changes. A poll returns at
+ * least once per `CHANGE_WAIT_MS`, even without changes.
+ */
 const FRESH_MS = CHANGE_WAIT_MS + 5_000;
 const MAX_USERS = 10_000;
 
@@ -57,12 +60,18 @@ export class UserCache {
     return this.#passwords.has(name, password);
   }
 
-  /** Whether the password was verified under the user's current `passwordId`. */
+  /**
+   * Whether the password was verified under the user's current `passwordId`, a value that changes
+   * with the password.
+   */
   isVerified({ name, passwordId }: UserMeta, password: string): boolean {
     return this.#passwords.has(name, password, passwordId);
   }
 
-  /** Caches a response, unless there was an invalidation since it was requested in `generation`. */
+  /**
+   * Caches a user, and `password` as verified. `generation` is the value read before the user was
+   * requested; if there was an invalidation since, nothing is cached.
+   */
   remember(generation: number, user: UserMeta, password?: string): void {
     if (generation !== this.#generation) return;
     this.#users.set(user.name, user);

@@ -25,13 +25,16 @@ export interface ClusterClientOptions {
   readonly retryTimeoutMs?: number;
   /** Sleeps for `ms`. */
   readonly pause: (ms: number) => Promise<void>;
-  /** Called once for each dnode that becomes unreachable, if there are others. */
+  /** Called the first time that a dnode is unreachable, if the client knows other dnodes. */
   readonly onUnreachable?: (endPoint: string, error: TaosError) => void;
 }
 
 /** Per-statement settings of a `ClusterClient`. */
 export interface ClusterSettings extends SqlSettings {
-  /** The index of the dnode to try first, modulo their number. Defaults to round-robin. */
+  /**
+   * The index in `endPoints` of the dnode to try first, modulo the number of dnodes. Defaults to
+   * round-robin.
+   */
   readonly dnodeIndex?: number;
   /** Overrides the client's setting. */
   readonly retryTimeoutMs?: number;
@@ -73,9 +76,9 @@ const TRANSIENT_CODES: ReadonlySet<number> = new Set([
  * the cluster fails over. It starts from the given endpoints and discovers the others with
  * `show dnodes`.
  *
- * Any statement may be executed twice, so callers must send only idempotent ones: `if not exists`,
- * rows with explicit timestamps, and reads. A result stream is not retried once its header has
- * arrived.
+ * Any statement may be executed twice, so callers must send only idempotent ones: DDL with
+ * `if not exists`, rows with explicit timestamps, and reads. A result stream is not retried once
+ * its header has arrived.
  */
 export class ClusterClient {
   readonly #options: ClusterClientOptions;
@@ -176,8 +179,8 @@ export class ClusterClient {
   }
 
   /**
-   * Returns a transient error, after marking the dnode unreachable if it is a network error. Throws
-   * any other error.
+   * Returns `error` if it is transient, after marking the dnode unreachable if it is a network
+   * error. Throws `error` otherwise.
    */
   #requireTransient(member: Member, error: unknown): TaosError {
     if (!(error instanceof TaosError) || !TRANSIENT_CODES.has(error.code)) throw error;

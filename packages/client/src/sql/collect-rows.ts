@@ -7,7 +7,7 @@ import type { ResultColumn, SqlCallResult } from '@tdnode/contracts';
 
 /**
  * One cell: a string for the string types, a bigint for integers beyond ±2⁵³, and an integer for
- * timestamps.
+ * timestamps. Byte values of other types become null.
  */
 export type CellValue = null | number | bigint | string;
 

@@ -62,7 +62,10 @@ export interface SqlSettings {
 
 type Body = AsyncIterable<Uint8Array> & { arrayBuffer(): Promise<ArrayBuffer> };
 
-/** Heartbeat interval. A connection that is silent for a minute is no longer listed. */
+/**
+ * The interval of the heartbeat that keeps this client in `show connections`, which drops a
+ * connection that is silent for a minute.
+ */
 const HELLO_MS = 20_000;
 /**
  * Longer than the 10 s for which a dnode searches for the mnode leader, so that the user sees that
@@ -116,13 +119,14 @@ export class SqlClient {
   }
 
   /**
-   * Checks the credentials, discovers the other dnodes, and stays listed in `show connections`
-   * until `close`. Without it `execute` works too, but cannot fail over.
+   * Checks the credentials, discovers the other dnodes, and keeps this client listed in
+   * `show connections` until `close`. `execute` also works without this call, but then cannot fail
+   * over.
    */
   async connect(): Promise<SqlWelcome> {
     const welcome = await this.#hello(false);
     this.#timer ??= setInterval(() => {
-      this.#hello(false).catch(() => undefined); // the next statement reports it
+      this.#hello(false).catch(() => undefined); // the next statement reports the failure
     }, HELLO_MS).unref();
     return welcome;
   }
@@ -142,8 +146,8 @@ export class SqlClient {
   }
 
   /**
-   * Writes typed rows, at most `MAX_ROW_WRITE_BYTES` when encoded. Like an insert, it is never sent
-   * twice.
+   * Writes typed rows, at most `MAX_ROW_WRITE_BYTES` when encoded. Like an insert, the write is
+   * resent only if it certainly did not arrive.
    */
   async writeRows(write: RowWrite, signal?: AbortSignal): Promise<RowsWritten> {
     const request = encode(rowWrite, write);
@@ -172,7 +176,11 @@ export class SqlClient {
     await this.#connections.close();
   }
 
-  /** Runs a request on the current dnode, and on the others in order after network errors. */
+  /**
+   * Runs a request on the current dnode, and on the others in order after network errors. Without
+   * `canRepeat`, a request that may have arrived is not resent: it fails, and the next request
+   * starts with another dnode.
+   */
   async #withFailover<T>(canRepeat: boolean, send: (endPoint: string) => Promise<T>): Promise<T> {
     for (const endPoint of this.#endPoints) {
       try {
