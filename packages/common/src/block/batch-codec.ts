@@ -74,8 +74,8 @@ function writeStrings(
 }
 
 /**
- * Like `decodeBatch`, but the batch takes ownership of `bytes`, so that its last user can free
- * them.
+ * Like `decodeBatch`, but the batch takes ownership of `bytes` (as `Batch.memory`), so that the
+ * last code to use the batch can free the buffer.
  */
 export function decodeOwnBatch(bytes: Uint8Array): Batch {
   const { rows, columns } = decodeBatch(bytes);

@@ -10,8 +10,9 @@ import {
 } from '../types/sql-type.ts';
 
 /**
- * Converts doubles to the type's native width in a submit payload (docs/format/submit.md), with NaN
- * as the type's NULL. 64-bit types are returned unchanged.
+ * Converts doubles to an array of the type's own width, as in a submit payload
+ * (docs/format/submit.md). NaN becomes the value that the type reserves for NULL. For 64-bit and
+ * string types, `values` is returned unchanged.
  */
 export function nativeValues(type: SqlType, values: Float64Array): ArrayBufferView {
   switch (type) {

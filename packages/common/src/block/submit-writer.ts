@@ -11,16 +11,22 @@ import {
   submitPrefixBytes,
 } from './submit.ts';
 
-/** Which table each run of rows belongs to: the rows of table i are `[rowFrom[i], rowFrom[i + 1])`. */
+/**
+ * The table of each run (a range of consecutive output rows): table `uids[i]` has the positions
+ * `[rowFrom[i], rowFrom[i + 1])`.
+ */
 export interface TableRuns {
   readonly uids: ArrayLike<number>;
   readonly rowFrom: ArrayLike<number>;
 }
 
-/** The source row for each output position; undefined means the identity. */
+/**
+ * For each output position, the index of its row in the source arrays. Undefined means that
+ * position i is source row i.
+ */
 export type SourceOrder = Uint32Array | undefined;
 
-/** What a payload records of a column. */
+/** The fields that identify a column in a payload. */
 export type ColumnId = Pick<Column, 'colId' | 'type'>;
 
 /** Up to this many elements, a loop copies faster than `set`. */
@@ -28,8 +34,10 @@ const SMALL_COPY = 48;
 const INITIAL_BYTES = 4096;
 
 /**
- * Appends groups to one reused buffer. A group is `beginGroup`, then one call per column, the timestamp first. Each of these calls
- * reads the positions that the group's tables cover.
+ * Appends groups (rows that share a schema and a set of columns; see submit.ts) to one reused
+ * buffer. To write a group, call `beginGroup`, then one column method per column, `times` first.
+ * Each column method copies the rows at the positions that `beginGroup` selected from its
+ * `TableRuns`.
  */
 export class SubmitWriter {
   #u8 = new Uint8Array(INITIAL_BYTES);
@@ -37,10 +45,13 @@ export class SubmitWriter {
   #i32 = new Int32Array(this.#u8.buffer);
   #f64 = new Float64Array(this.#u8.buffer);
   #end = 0;
-  /** Offsets of the open group and of its next directory entry. */
+  /**
+   * Byte offsets of the open group, and of the next entry in its column directory (the list of each
+   * column's id, type, encoding and location).
+   */
   #group = 0;
   #entry = 0;
-  /** The first position of the open group, and its number of rows. */
+  /** The open group's first position in the `TableRuns`, and its number of rows. */
   #from = 0;
   #rows = 0;
 
@@ -50,8 +61,8 @@ export class SubmitWriter {
   }
 
   /**
-   * Empties the writer, and releases its buffer if that exceeds `keptBytes`. The next group
-   * overwrites earlier views.
+   * Empties the writer, and releases its buffer if the buffer is larger than `keptBytes`. The next
+   * group may overwrite the bytes of views that `view` returned earlier.
    */
   clear(keptBytes: number): void {
     this.#end = 0;
@@ -94,7 +105,10 @@ export class SubmitWriter {
     words[(this.#end >> 2) - 1] = 0;
   }
 
-  /** Appends the primary timestamp column, from stored times. */
+  /**
+   * Appends the primary timestamp column and records the group's time range. `times` has one double
+   * per row, in the representation of time/stored-time.ts.
+   */
   times(column: ColumnId, times: Float64Array, order: SourceOrder): void {
     const rows = this.#rows;
     const from = this.#from;
@@ -114,8 +128,8 @@ export class SubmitWriter {
   }
 
   /**
-   * Appends a fixed-width column whose values already have the given form. `bytes` and `words` view
-   * the same memory.
+   * Appends a fixed-width column whose values are already encoded as `form` says. `bytes` and
+   * `words` must be views of the same memory.
    */
   fixed(
     column: ColumnId,
@@ -162,8 +176,8 @@ export class SubmitWriter {
   }
 
   /**
-   * Appends a string column. Row i is `text[offsets[i], offsets[i + 1])`, or NULL if bit i of
-   * `nulls` is set.
+   * Appends a string column. Source row i is `text[offsets[i], offsets[i + 1])`, or NULL if bit i
+   * of `nulls` is set. `offsets[0]` must be 0.
    */
   strings(
     column: ColumnId,
@@ -219,7 +233,11 @@ export class SubmitWriter {
     return bytes;
   }
 
-  /** An integer array wraps its values, so the unsigned array of a width serves the signed type too. */
+  /**
+   * Returns a view at byte `at` for the open group's values of a type narrower than 8 bytes.
+   * Integer arrays store values modulo their range, so the unsigned array of a width also stores
+   * the signed type correctly.
+   */
   #narrowView(type: SqlType, at: number): Float32Array | Uint32Array | Uint16Array | Uint8Array {
     const { buffer } = this.#u8;
     if (type === SqlType.FLOAT) return new Float32Array(buffer, at, this.#rows);
@@ -263,23 +281,28 @@ export class SubmitWriter {
   }
 }
 
-/** A group whose columns are already laid out, as tests and the simulation describe one. */
+/**
+ * A group whose columns are already encoded. Tests and the simulation build payloads from these.
+ */
 export interface SubmitGroupSource {
   readonly schemaUid: number;
   readonly schemaVersion: number;
   readonly rows: number;
-  /** The table and number of rows of each segment, in row order. */
+  /** The table and the number of rows of each segment (a run of one table's rows), in row order. */
   readonly uids: ArrayLike<number>;
   readonly rowCounts: ArrayLike<number>;
   readonly segments: number;
-  /** The timestamp first. */
+  /** The timestamp column comes first. */
   readonly columns: readonly SubmitColumnSource[];
 }
 
 /** One column of a `SubmitGroupSource`. */
 export interface SubmitColumnSource extends ColumnId {
   readonly form: ColumnForm;
-  /** For strings: offsets, bitmap, bytes. */
+  /**
+   * The encoded column, in pieces that are concatenated. For strings: the offsets, the NULL bitmap
+   * and the bytes.
+   */
   readonly data: readonly Uint8Array[];
 }
 

@@ -25,9 +25,15 @@
 import { assert } from '../errors/assert.ts';
 import type { SqlType } from '../types/sql-type.ts';
 
-/** Bytes of a group before the uids of its segments. */
+/**
+ * The size of a group's fixed header, which precedes the uids of its segments. In this file, a
+ * segment is a run of consecutive rows of one table, not a segment file.
+ */
 export const SUBMIT_GROUP_HEADER_BYTES = 40;
-/** Bytes of one column in the directory. */
+/**
+ * The size of one entry in a group's directory, the list that gives each column's id, type, form
+ * and location.
+ */
 export const SUBMIT_DIRECTORY_ENTRY_BYTES = 12;
 
 /** The encodings of a column's data (docs/format/submit.md). */
@@ -56,9 +62,9 @@ export interface SubmitGroup {
   readonly tsMax: number;
   /** Table of each segment. */
   readonly uids: Float64Array;
-  /** segments + 1 row numbers. */
+  /** The first row of each segment, followed by the group's number of rows. */
   readonly rowFrom: Uint32Array;
-  /** Stored time of each row. */
+  /** The timestamp of each row, in the representation of time/stored-time.ts. */
   readonly ts: Float64Array;
   /** All columns, the time column first. */
   readonly columns: readonly SubmitColumn[];
@@ -79,8 +85,9 @@ export function submitPrefixBytes(segments: number, columns: number): number {
 }
 
 /**
- * Returns views of a payload's groups. The caller must have verified the record's checksum, so a
- * malformed payload is a bug. `payload.byteOffset` must be a multiple of 8.
+ * Returns views of a payload's groups. The caller must have verified the checksum of the WAL record
+ * or message that carried the payload, so a malformed payload is a bug. `payload.byteOffset` must
+ * be a multiple of 8.
  */
 export function readSubmit(payload: Uint8Array): SubmitGroup[] {
   assert(payload.byteOffset % 8 === 0, 'a submit payload starts at a multiple of 8');
@@ -100,7 +107,10 @@ export interface SubmitSummary {
   readonly uids: readonly number[];
 }
 
-/** Reads only the group headers; the result stays valid when the payload is overwritten. */
+/**
+ * Counts the rows and lists the table of each segment, without reading any column. The result is a
+ * copy, so it stays valid when the payload is overwritten.
+ */
 export function summarizeSubmit(payload: Uint8Array): SubmitSummary {
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
   const uids: number[] = [];

@@ -8,8 +8,10 @@
 export type EarlierRows = Int32Array;
 
 /**
- * Sorts the rows of each table, `order[rowFrom[i], rowFrom[i + 1])`, and keeps one per timestamp: the first with `update` 0, else the
- * last. Both arrays are changed in place. Returns the rows to merge with `mergedOrder`, if `update` is 2 and there are any.
+ * Sorts the row indexes of each table i, `order[rowFrom[i], rowFrom[i + 1])`, by time and keeps one
+ * row per timestamp: the first if `update` is 0, otherwise the last. `order` and `rowFrom` are
+ * compacted in place. If `update` is 2 (merge duplicates column by column) and there were
+ * duplicates, returns the links to the dropped rows for `mergedOrder`; otherwise returns undefined.
  */
 export function orderByTime(
   order: Uint32Array,
@@ -39,7 +41,10 @@ export function orderByTime(
   return earlier;
 }
 
-/** Returns whether any table was not strictly ascending. */
+/**
+ * Sorts each table whose times do not strictly ascend, keeping equal times in row order. Returns
+ * whether there was such a table.
+ */
 function sortTables(
   order: Uint32Array,
   rowFrom: Uint32Array,
@@ -59,8 +64,8 @@ function sortTables(
 }
 
 /**
- * Returns the source rows of one column for the positions `[from, to)` of `order`. Of rows with the
- * same timestamp, it picks the last that is not NULL.
+ * Returns a variant of `order` for one column, filled at the positions `[from, to)`. Among rows
+ * with the same table and timestamp, it picks the last whose value in that column is not NULL.
  */
 export function mergedOrder(
   order: Uint32Array,

@@ -8,12 +8,12 @@
  * - `str`: NCHAR and JSON as UTF-8, BINARY and VARBINARY as arbitrary bytes. A NULL has its bit set
  *   in `nulls`.
  *
- * Invariants: arrays have at least `rows` elements, and those beyond are undefined. `nullCount` is
- * exact, or -1 if not counted. A vector returned by a scan belongs to the scan and is valid until
- * its next step.
+ * Invariants: arrays have at least as many elements as the batch has rows, and any further elements
+ * have arbitrary contents. `nullCount` is exact, or -1 if not counted. A vector returned by a scan
+ * belongs to the scan and is valid until the scan produces its next batch.
  *
- * Storage keeps native widths and reserved values instead, and decoders convert them to vectors
- * (docs/decisions/0002-three-vectors.md).
+ * Storage instead keeps each type in its own width, with a reserved value for NULL, and decoders
+ * convert that to vectors (docs/decisions/0002-three-vectors.md).
  */
 export interface F64Vector {
   readonly kind: 'f64';
@@ -48,7 +48,10 @@ export type Vector = F64Vector | I64Vector | StrVector;
 export interface Batch {
   readonly rows: number;
   readonly columns: readonly Vector[];
-  /** The buffer behind the columns, if the batch owns it. The batch's last user may free it. */
+  /**
+   * The buffer that the columns are views of, if the batch owns it. The last code to use the batch
+   * may free the buffer.
+   */
   readonly memory?: Uint8Array;
 }
 

@@ -46,7 +46,10 @@ export class ByteReader {
     return start;
   }
 
-  /** The next byte, which is not consumed; undefined at the end. */
+  /**
+   * Returns the next byte without consuming it, or undefined at the end. Unlike the other reads, it
+   * ignores an earlier error.
+   */
   peek(): number | undefined {
     return this.#bytes[this.#offset];
   }

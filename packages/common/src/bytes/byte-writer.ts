@@ -128,7 +128,7 @@ export class ByteWriter {
     this.#length += padding;
   }
 
-  /** The bytes so far, as a view: valid until the next write. */
+  /** Returns the bytes so far as a view, which is valid until the next write. */
   view(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }

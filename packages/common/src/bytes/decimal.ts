@@ -5,7 +5,7 @@ const POINT = 46;
 
 /** A double represents every integer with this many digits exactly. */
 export const SAFE_DIGITS = 15;
-/** 10ⁿ as doubles: exact up to 22. */
+/** 10⁰ to 10²², the powers of ten that a double represents exactly. */
 export const POWERS_OF_TEN = Float64Array.from({ length: 23 }, (_, i) => Number(`1e${i}`));
 
 const decoder = new TextDecoder('latin1');
@@ -17,9 +17,9 @@ const SPLITTER = 2 ** 27 + 1;
 
 /**
  * Returns the double nearest to (head · 10^more + tail) / 10^fraction, for up to 15 digits in
- * `head`, 4 in `tail` and a `fraction` of up to 22. The remainder of the rounded division is
- * computed exactly (Dekker's product), divided again and added as a correction. Returns NaN if the
- * result is too close to a tie between two doubles to decide.
+ * `head`, `more` ≤ 4 digits in `tail` and a `fraction` of up to 22. The remainder of the rounded
+ * division is computed exactly (Dekker's product), divided again and added as a correction. Returns
+ * NaN if the result is too close to a tie between two doubles to decide.
  */
 function nearestQuotient(head: number, tail: number, more: number, fraction: number): number {
   const scale = POWERS_OF_TEN[more]!;
@@ -47,9 +47,10 @@ function nearestQuotient(head: number, tail: number, more: number, fraction: num
 }
 
 /**
- * Returns the number in `[from, to)` times 10^exponent, correctly rounded. The range must consist
- * of at least one digit and at most one point. `end` is the end of the whole literal including its
- * exponent, which the slow path parses.
+ * Returns the number in `bytes[from, to)` times 10^exponent, correctly rounded. The range must
+ * consist of digits (at least one) and at most one decimal point. `end` is the end of the whole
+ * literal, including the text of its exponent: if exact arithmetic on doubles is not possible,
+ * `bytes[from, end)` is parsed as a string.
  */
 export function readDecimal(
   bytes: Uint8Array,

@@ -1,4 +1,7 @@
-/** An injectable source of time. Pure code takes times as arguments; drivers take a `Clock`. */
+/**
+ * An injectable source of time. Pure code takes times as arguments; code that does I/O or runs
+ * timers takes a `Clock`.
+ */
 export interface Clock {
   /** Wall-clock time, in whole epoch ms. */
   now(): number;

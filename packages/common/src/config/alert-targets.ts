@@ -7,7 +7,9 @@ import { alertParameters } from './table/alerts.ts';
 
 /** A receiver of notifications. */
 export interface AlertTarget {
-  /** In lower case, as SQL reads names. */
+  /**
+   * In lower case, because SQL statements refer to the target by name and SQL lower-cases names.
+   */
   readonly name: string;
   readonly kind: 'alertmanager' | 'webhook';
   readonly url: string;
@@ -30,8 +32,8 @@ export function alertTargetsOf({ alertTarget }: Pick<Config, 'alertTarget'>): Al
 }
 
 /**
- * Validates the words of one line, and returns `Config.alertTarget` with the line appended, or the
- * problem.
+ * Validates the words after `alertTarget` on one line. Returns the given `alertTarget` (the targets
+ * so far) with the new target appended, or a description of the problem.
  */
 export function withAlertTarget(
   alertTarget: string,

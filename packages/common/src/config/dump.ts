@@ -3,22 +3,22 @@ import type { Config, ParameterName } from './parameters.ts';
 import { hasFlag, parameterNames, parameters } from './parameters.ts';
 
 /**
- * `show variables` truncates names and values to these lengths (`column_meta` reports 24 and 41,
- * two more).
+ * `show variables` truncates names and values to these lengths. The `column_meta` of its REST
+ * response reports each as two bytes longer (24 and 41).
  */
 const MAX_NAME = 22;
 const MAX_VALUE = 39;
 
-/** Column of the values in the dump. */
+/** The width to which the dump pads a name, not counting its colon. */
 const NAME_WIDTH = 23;
 
 /**
- * Returns the rows in TDengine's order, which is the reverse of the parameter table. `epochMs`
- * determines the time zone's offset.
+ * Returns the rows of `show variables` in TDengine's order, which is the reverse of the parameter
+ * table. `epochMs` is the instant at which the time zone's UTC offset is shown.
  */
 export function showVariables(config: Config, epochMs = 0): [name: string, value: string][] {
   return parameterNames
-    .filter((name) => hasFlag(name, 'show') && name !== 'serverPort') // as in 2.1.2
+    .filter((name) => hasFlag(name, 'show') && name !== 'serverPort') // omitted in TDengine too
     .map((name): [string, string] => [
       name.slice(0, MAX_NAME),
       shownValue(config, name, epochMs).slice(0, MAX_VALUE),
@@ -26,7 +26,10 @@ export function showVariables(config: Config, epochMs = 0): [name: string, value
     .reverse();
 }
 
-/** Returns the lines of `taosd -C`: first the parameters of `show variables`, then the rest. */
+/**
+ * Returns the lines of `taosd -C`: first the parameters with the `show` flag, then the rest. Those
+ * with the `hidden` flag are omitted.
+ */
 export function dumpConfig(config: Config, epochMs = 0): string[] {
   const rule = '==================================';
   const shown = parameterNames.filter((name) => !hasFlag(name, 'hidden'));
@@ -52,7 +55,7 @@ export function dumpLine(config: Config, name: ParameterName, epochMs = 0): stri
 export function timeZoneLabel(timezone: string, epochMs: number): string {
   const posix = /^(?:UTC|GMT)([+-])(\d{1,2}):?(\d{2})?$/iu.exec(timezone);
   if (posix !== null) {
-    const sign = posix[1] === '-' ? '+' : '-'; // POSIX counts hours west
+    const sign = posix[1] === '-' ? '+' : '-'; // a POSIX offset is positive west of UTC
     return `${timezone} (UTC, ${sign}${posix[2]!.padStart(2, '0')}${posix[3] ?? '00'})`;
   }
   if (/^(UTC|GMT|Etc\/UTC)$/iu.test(timezone)) return '(UTC, +0000)';

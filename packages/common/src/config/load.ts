@@ -4,11 +4,11 @@
  *
  * Every problem is reported with its file, line, name, value and what is allowed:
  * - An unknown name is a warning that suggests the nearest name.
- * - A value out of range is a warning, and the default applies (as in 2.1.2).
+ * - A value out of range is a warning, and the line is ignored (as in TDengine 2.1.2).
  * - A value of the wrong type is an error, and the server refuses to start.
  *
- * If a name is repeated, the last line wins. The exceptions are `dataDir`, whose lines are also
- * returned as a list, and `alertTarget`, whose lines accumulate.
+ * If a name is repeated, the last valid line wins. The exceptions are `dataDir`, whose lines are
+ * also returned as a list, and `alertTarget`, whose lines accumulate.
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '../text/decode.ts';
 import { isTargetName, withAlertTarget } from './alert-targets.ts';
@@ -34,7 +34,10 @@ export interface DataDirLine {
   readonly file: string;
   readonly line: number;
   readonly folder: string;
-  /** Undefined if the line has no primary flag. */
+  /**
+   * Whether the line marks this folder as the primary one, which holds the metadata. Undefined if
+   * the line has no `<primary>` word.
+   */
   readonly isPrimary: boolean | undefined;
 }
 
@@ -50,7 +53,7 @@ export interface LoadedConfig {
 type Values = { -readonly [N in ParameterName]: string | number };
 
 const byLowerName = new Map(parameterNames.map((name) => [name.toLowerCase(), name]));
-// A legacy alias.
+// `doorThreads` is the former name of `httpWorkers`.
 byLowerName.set('doorthreads', 'httpWorkers');
 
 /** Parses taos.cfg, given as text or as the file's bytes; `fileName` goes into the problems. */
@@ -77,7 +80,8 @@ export function parseConfig(
     if (name === undefined) continue;
     const known = byLowerName.get(name.toLowerCase());
     const first = rest[0] ?? '';
-    // The first word may be a misplaced URL, which must not be shown.
+    // An alert target's first word may be a misplaced URL, which can contain secrets and must not
+    // appear in a message.
     const value = known === 'alertTarget' && !isTargetName(first) ? '' : first;
     const problem = known === undefined ? unknownName(name) : readLine(values, known, rest);
     if (problem === undefined) set.add(known!);
@@ -228,7 +232,10 @@ function tableDefaults(): Values {
   return Object.fromEntries(entries) as Values;
 }
 
-/** Fills in what depends on the host and on other values. */
+/**
+ * Fills in the defaults that depend on the host or on other parameters, and adds the port to
+ * `firstEp` and `secondEp` if they have none.
+ */
 function completed(values: Values, host: HostDefaults): Config {
   values.fqdn ||= host.fqdn;
   values.timezone ||= host.timezone;
@@ -237,7 +244,7 @@ function completed(values: Values, host: HostDefaults): Config {
   const own = `${values.fqdn}:${values.serverPort}`;
   values.firstEp = endPoint(String(values.firstEp), values.serverPort) || own;
   values.secondEp = endPoint(String(values.secondEp), values.serverPort) || own;
-  return values as Config; // each value was validated by its row
+  return values as Config; // each value was validated against its parameter
 }
 
 function charsetOf(locale: string): string {

@@ -1,6 +1,9 @@
 /** Suggestions for mistyped names, by edit distance. */
 
-/** Returns the nearest of `names`, if it is within two edits or a third of the input's length. */
+/**
+ * Returns the nearest of `names`, ignoring case, or undefined if none is close enough. The limit is
+ * two edits or a third of the length of `wrong`, whichever is more.
+ */
 export function nearestName<N extends string>(wrong: string, names: readonly N[]): N | undefined {
   const text = wrong.toLowerCase();
   let best: N | undefined;

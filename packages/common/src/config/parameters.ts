@@ -1,10 +1,10 @@
 /**
- * The table of all taos.cfg parameters, in the order in which TDengine 2.1.2 dumps them. The
- * loader, `show variables`, `taosd -C` and docs/reference/config.md are all derived from it. An
- * empty default of a string may be filled in from the host.
+ * The table of all taos.cfg parameters, in the order in which TDengine 2.1.2 prints them (the dump
+ * of `taosd -C`). The loader, `show variables`, `taosd -C` and docs/reference/config.md are all
+ * derived from it. An empty default of a string may be filled in from the host.
  *
  * Flags:
- * - `server`, `client`: which programs read it
+ * - `server`, `client`: which programs read the parameter
  * - `show`: listed by `show variables`
  * - `clusterWide`: must be equal on all dnodes
  * - `alterable`: accepted by `alter dnode`
@@ -12,7 +12,7 @@
  * - `hidden`: not dumped
  * - `secret`: dumped as asterisks
  * - `fixed`: set by the build, not by a file
- * - `unused`: accepted and validated for compatibility with 2.1.2, but without effect
+ * - `unused`: accepted and validated for compatibility with TDengine 2.1.2, but without effect
  */
 
 import { alertParameters } from './table/alerts.ts';

@@ -1,6 +1,6 @@
 /**
- * Throws if an invariant does not hold. This is for bugs: a failure stops the vnode instead of
- * being hidden in a response.
+ * Throws a plain `Error` if an invariant does not hold. This is for bugs: unlike a `TaosError`,
+ * which is returned to the client, a failure in a vnode stops that vnode.
  */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new Error(`assertion failed: ${message}`);

@@ -3,7 +3,10 @@ import { ErrorCode, errorText } from './codes.ts';
 
 /** The optional fields of a `TaosError`. */
 export interface TaosErrorOptions {
-  /** One sentence that names the offending name or value. It is never part of `desc`. */
+  /**
+   * One sentence that names the offending name or value. It is never part of the `desc` field of a
+   * REST response.
+   */
   readonly detail?: string;
   /** 0-based offset of the offending token in the statement, in bytes or characters. */
   readonly position?: number;
@@ -39,7 +42,10 @@ export function errorMessageOf(error: unknown): string {
   return error instanceof TaosError ? (error.detail ?? error.message) : String(error);
 }
 
-/** Error 534, `Syntax error in SQL`. The detail names the token, and `position` locates it. */
+/**
+ * Creates a `TSC_SQL_SYNTAX_ERROR` (`Syntax error in SQL`). The detail names the token, and
+ * `position` locates it.
+ */
 export function syntaxError(detail: string, position?: number): TaosError {
   return new TaosError(ErrorCode.TSC_SQL_SYNTAX_ERROR, undefined, {
     detail,
@@ -48,8 +54,8 @@ export function syntaxError(detail: string, position?: number): TaosError {
 }
 
 /**
- * Error 512, `invalid SQL: invalid operation: <reason>`, for a statement that parses but is
- * semantically invalid.
+ * Creates a `TSC_INVALID_OPERATION` with the text `invalid SQL: invalid operation: <reason>`, for a
+ * statement that parses but is semantically invalid.
  */
 export function invalidOperation(reason: string, detail?: string): TaosError {
   const text = `invalid SQL: invalid operation: ${reason}`;

@@ -5,8 +5,8 @@ export interface FileFinding {
   readonly file: string;
   readonly bytes: number;
   /**
-   * `torn` is a WAL tail left incomplete by a power failure. The next start saves and truncates it,
-   * and no synced data is lost.
+   * `torn` is a WAL tail left incomplete by a power failure. The next start saves a copy of that
+   * tail and truncates the file; no synced data is lost.
    */
   readonly state: 'ok' | 'torn' | 'damaged';
   /** The offset of the damage; 0 if there is none. */
@@ -19,7 +19,7 @@ export interface FileFinding {
 
 /** What a repair did, as messages for the operator. */
 export interface RepairReport {
-  /** The files that preserve what was removed. */
+  /** The paths of the files that preserve what the repair removed (see set-aside.ts). */
   readonly aside: readonly string[];
   /** The data that was lost, one item per line. */
   readonly lost: readonly string[];

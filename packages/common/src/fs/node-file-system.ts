@@ -18,8 +18,8 @@ class NodeFileHandle implements FileHandle {
   }
 
   /**
-   * Throws after `close`, because the system reuses the descriptor's number for the next file or
-   * socket.
+   * Throws after `close`, because the operating system reuses the descriptor's number for the next
+   * file or socket.
    */
   get #fd(): number {
     if (this.#isClosed) throw closedError(this.#path);
@@ -83,8 +83,9 @@ class NodeFileHandle implements FileHandle {
   }
 
   /**
-   * Syncs through a separate descriptor. The kernel reports a writeback error once per descriptor,
-   * and a concurrent `sync` must see it too.
+   * Syncs through a separate descriptor. The kernel reports a writeback error only once per
+   * descriptor, so on a shared descriptor this call could consume an error that a concurrent `sync`
+   * must see too.
    */
   syncLater(done: (error: Error | undefined) => void): void {
     const answer = (error: Error | undefined): void => {
@@ -95,7 +96,8 @@ class NodeFileHandle implements FileHandle {
     try {
       fd = fs.openSync(this.#path, 'r');
     } catch {
-      // Running out of descriptors says nothing about the data, so sync on this thread instead.
+      // The open failed, probably for lack of descriptors. That says nothing about the data, so
+      // sync on this thread instead.
       const error = failureOf(() => fs.fdatasyncSync(own));
       setImmediate(() => answer(error));
       return;

@@ -22,7 +22,7 @@ export interface ScratchDiskOptions {
   readonly fs: FileSystem;
   /** Created on demand. */
   readonly folder: string;
-  /** The space budget that all threads share. */
+  /** The budget of disk space that all threads share. */
   readonly pool: SharedPool;
   /** Bytes that must stay free on the disk. */
   readonly reserveBytes: number;
@@ -86,7 +86,10 @@ class UnlinkedFile implements ScratchFile {
   }
 }
 
-/** Reserves `more` bytes for a file of `size` bytes, or throws. */
+/**
+ * Reserves `more` further bytes in the shared budget for a file of `size` bytes. Throws
+ * `QRY_NO_DISKSPACE` if the budget is used up or the disk is nearly full.
+ */
 function reserveSpace(disk: ScratchDiskOptions, size: number, more: number): void {
   const { fs, folder, pool, reserveBytes } = disk;
   const isCheckDue =

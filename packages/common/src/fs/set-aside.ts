@@ -23,7 +23,10 @@ export function copyAside(fs: FileSystem, path: string, from = 0): string {
   return aside;
 }
 
-/** Copies a file from byte `from` on to a new file, and syncs that. The caller syncs the folder. */
+/**
+ * Copies a file from byte `from` onwards to the new file `to`, and syncs the copy. The caller syncs
+ * the folder.
+ */
 export function copyFile(fs: FileSystem, path: string, to: string, from = 0): void {
   const source = fs.open(path, 'read');
   try {

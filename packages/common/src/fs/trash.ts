@@ -4,7 +4,10 @@ import type { FileSystem } from './file-system.ts';
 
 const AGES = 'ages';
 const SCAN_MS = 60_000;
-/** Interval at which the ages are saved, which bounds how much of them a restart loses. */
+/**
+ * Interval at which the entries' ages are saved. A restart loses the age accumulated since the last
+ * save.
+ */
 const SAVE_MS = 600_000;
 
 /** The location and retention of a `Trash`. */
@@ -16,9 +19,7 @@ export interface TrashOptions {
   readonly folder: string;
   readonly keepMs: number;
   readonly reserveBytes: number;
-  /**
-   * Selects the entries, by name, that are never removed automatically. By default there are none.
-   */
+  /** Selects the entries, by name, that `tick` never deletes. By default there are none. */
   readonly isPrecious?: (name: string) => boolean;
 }
 

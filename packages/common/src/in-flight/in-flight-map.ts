@@ -46,7 +46,7 @@ export class InFlightMap<V> {
     const mask = this.#keys.length - 1;
     for (let slot = (free + 1) & mask; this.#keys[slot] !== FREE; slot = (slot + 1) & mask) {
       const home = homeOf(this.#keys[slot]!, mask);
-      if (((slot - home) & mask) < ((slot - free) & mask)) continue; // its home is after the gap
+      if (((slot - home) & mask) < ((slot - free) & mask)) continue; // its home slot is after the gap
       this.#keys[free] = this.#keys[slot]!;
       this.#values[free] = this.#values[slot];
       free = slot;
@@ -86,7 +86,10 @@ export class InFlightMap<V> {
   }
 }
 
-/** Returns a key's home slot. Fibonacci hashing spreads keys that share a stride. */
+/**
+ * Returns a key's home slot, the first that a lookup probes. Fibonacci hashing spreads keys that
+ * are multiples of a common step.
+ */
 function homeOf(key: number, mask: number): number {
   return (Math.imul(key | 0, 0x9e3779b1) >>> 8) & mask;
 }

@@ -1,7 +1,7 @@
 /**
- * Loads the CommonJS bundles that scripts/bundle.mjs writes to `dist`: programs at the top,
- * `threads/` and `lib/` below. A bundle is named by its path without the extension, such as `taosd`
- * or `lib/fastify`.
+ * Loads the CommonJS bundles that scripts/bundle.mjs writes to `dist`: programs directly in that
+ * folder, worker threads in `threads/` and libraries in `lib/`. A bundle is named by its path
+ * without the extension, such as `taosd` or `lib/fastify`.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -13,7 +13,7 @@ const EXTENSION = '.cjs';
 /** Folders of the bundles that a running server may load at any time. */
 const LAZY_FOLDERS = ['threads', 'lib'];
 
-/** Sources by bundle name, in memory that all threads share. */
+/** Bundle sources by name, pinned: read once at startup into memory that all threads share. */
 export type PinnedSources = ReadonlyMap<string, SharedArrayBuffer>;
 
 /** Reads every thread and library bundle now, so that a later upgrade of the files cannot mix two releases in one process. */
@@ -58,7 +58,8 @@ export class Bundles {
   }
 
   /**
-   * Compiles a bundle, using its code cache if that is valid; `cachedDataRejected` is then false.
+   * Compiles a bundle. If its V8 code cache (`<name>.code`) is valid, the cache is used and the
+   * script's `cachedDataRejected` is false.
    */
   compile(name: string): Script {
     const filename = this.#fileOf(name);

@@ -1,7 +1,8 @@
 /**
- * The envelope around V8's code cache. V8 checks only its own version, its flags and the length of the source; it aborts the
- * process on damaged data and runs the wrong code for another source of equal length. The envelope starts with a CRC-32 over the
- * runtime, the source and the data, so that V8 never sees such a cache.
+ * The file format of V8's code cache. V8 checks only its own version, its flags and the length of
+ * the source; it aborts the process on damaged data and runs the wrong code for another source of
+ * equal length. The file therefore starts with a CRC-32 over the runtime's version, the source and
+ * V8's data, so that V8 never sees a damaged or mismatched cache.
  */
 import { crc32 } from 'node:zlib';
 

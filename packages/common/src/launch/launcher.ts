@@ -10,15 +10,20 @@ interface Program {
   main(words: readonly string[]): Promise<number>;
 }
 
-/** A code cache is valid only under the flags that it was written with, so the build calls this too. */
+/**
+ * Sets V8's flags. A code cache is valid only under the flags that it was written with, so the
+ * build calls this too.
+ */
 export function setRuntimeFlags(): void {
-  // V8 11 (Node.js 20) has no mid-tier compiler and optimizes late. These collect type feedback from a function's second call
-  // instead of its eighth, and optimize after a seventh of the usual work.
+  // V8 11 (Node.js 20) has no mid-tier compiler and optimizes late. With these flags it collects
+  // type feedback from a function's second call instead of its eighth, and optimizes after a
+  // seventh of the usual work.
   if (process.versions.v8.startsWith('11.')) {
     setFlagsFromString('--interrupt-budget-factor-for-feedback-allocation=2');
     setFlagsFromString('--interrupt-budget=10000');
   }
-  // Idle threads collect their garbage (threads/idle-garbage.ts).
+  // Lets threads trigger garbage collection when they are idle or memory is tight
+  // (threads/idle-garbage.ts).
   setFlagsFromString('--expose-gc');
 }
 
@@ -36,7 +41,7 @@ export async function runProgram(name: string): Promise<never> {
   process.exit(await program.main(process.argv.slice(2)));
 }
 
-/** Runs the bundle of a worker thread from the sources that the main thread pinned. */
+/** Runs the bundle of a worker thread from the sources that the main thread read at startup. */
 export function runThread(name: string): void {
   const launch = sharedLaunch();
   if (launch === undefined) throw new Error(`thread ${name} was not started by the launcher`);

@@ -18,12 +18,19 @@ export function shareLaunch(launch: Launch): void {
   setEnvironmentData(KEY, launch);
 }
 
-/** Undefined where the compiled packages run without the launcher, as in tests and benchmarks of one package. */
+/**
+ * Returns what `shareLaunch` published. Undefined in programs other than `taosd`, and where the
+ * compiled packages run without the launcher, as in tests and benchmarks of one package.
+ */
 export function sharedLaunch(): Launch | undefined {
   return getEnvironmentData(KEY) as Launch | undefined;
 }
 
-/** What to pass to `new Worker` for the thread whose module is `module`. Under the launcher, no file has to exist for it. */
+/**
+ * Returns the URL to pass to `new Worker` for the thread whose source is `module`. Under the
+ * launcher (launcher.ts), it is a `data:` URL that runs the thread's bundle from memory, so the
+ * file `module` need not exist.
+ */
 export function threadEntry(module: URL): URL {
   const launch = sharedLaunch();
   if (launch === undefined) return module;

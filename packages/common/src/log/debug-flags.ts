@@ -22,7 +22,9 @@ const parameterOf = {
   UTL: 'uDebugFlag',
 } as const satisfies Record<LogModule, ParameterName>;
 
-/** The flags of a configuration: `debugFlag` other than 0 replaces all. */
+/**
+ * Returns each module's flag. If `debugFlag` is not 0, it overrides all the per-module parameters.
+ */
 export function debugFlags(config: Config): DebugFlags {
   const flags = Object.entries(parameterOf).map(([module, name]) => [
     module,

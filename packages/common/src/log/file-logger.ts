@@ -126,7 +126,7 @@ function microsecondClock(clock: Clock): () => number {
   let ahead = clock.now() - clock.monotonic();
   return () => {
     const wall = clock.now();
-    if (Math.abs(wall - ahead - clock.monotonic()) > 1000) ahead = wall - clock.monotonic(); // the clock was set
+    if (Math.abs(wall - ahead - clock.monotonic()) > 1000) ahead = wall - clock.monotonic(); // the wall clock jumped
     return Math.round((clock.monotonic() + ahead) * 1000);
   };
 }

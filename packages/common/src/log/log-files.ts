@@ -53,7 +53,7 @@ export class LogFiles {
   /** Lines dropped since the last one that was written. */
   #lost = 0;
   #compressing: Promise<void> = Promise.resolve();
-  /** Guards `#fd`, whose number may be reused after the close. */
+  /** Prevents any use of `#fd` after `close`, when the number may belong to another file. */
   #isClosed = false;
 
   /** Opens the most recently written file; throws if the folder is not writable. */
@@ -122,8 +122,8 @@ export class LogFiles {
       this.#index = next;
       this.#archive(full);
     } catch {
-      // The other file cannot be opened, or the full one cannot be archived: continue in the open
-      // one.
+      // The other file cannot be opened, or the full one cannot be archived. Logging continues in
+      // whichever file is open.
     }
     this.#lines = 0;
     this.#addBanner();
@@ -140,7 +140,7 @@ export class LogFiles {
     fs.renameSync(full, kept);
     this.#removeOld(Math.abs(keepDays) * DAY_MS);
     if (keepDays < 0)
-      this.#compressing = this.#compressing.then(() => compress(kept)).catch(() => undefined); // keep it
+      this.#compressing = this.#compressing.then(() => compress(kept)).catch(() => undefined); // stays uncompressed
   }
 
   /**

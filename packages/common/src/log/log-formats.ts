@@ -1,4 +1,7 @@
-/** The values of `logFormat`: what a record of pino looks like in the file. */
+/**
+ * The formats that the parameter `logFormat` selects. Each turns a record of the logging library
+ * pino into a line of the file.
+ */
 import { MAX_TIMESTAMP_BYTES, TimestampFormatter } from '../time/format.ts';
 import type { TimeZone } from '../time/time-zone.ts';
 import type { LogLevel, LogModule } from './logger.ts';
@@ -13,7 +16,7 @@ export interface LogRecord {
   readonly message: string;
 }
 
-/** One format. Every line ends with a line feed and has no other. */
+/** One log format. Every line ends with a line feed and contains no other line feed. */
 export interface LogFormat {
   /** The first text of each new file. */
   readonly banner: string;
@@ -32,7 +35,10 @@ const marks: Readonly<Record<LogLevel, string>> = {
   debug: '',
 };
 
-/** TDengine's lines, `MM/DD hh:mm:ss.uuuuuu PPPPPPPP MOD text`. Line breaks become spaces, so that a statement cannot forge lines. */
+/**
+ * TDengine's line format, `MM/DD hh:mm:ss.uuuuuu <pid> <module> <text>`. Line breaks become spaces,
+ * so that a logged SQL statement cannot forge log lines.
+ */
 export function textFormat(zone: TimeZone): LogFormat {
   const local = timeText(new TimestampFormatter(zone, 'us', 'local'));
   return {

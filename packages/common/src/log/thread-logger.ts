@@ -1,4 +1,7 @@
-/** The log of worker threads: they post entries to the main thread, whose loggers filter and write them. */
+/**
+ * Logging from worker threads: they post entries to the main thread, whose loggers filter and write
+ * them.
+ */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { logModules, type Logger, type LogLevel, type LogModule } from './logger.ts';
 
@@ -25,8 +28,8 @@ export function shareDebugLevels(): (module: LogModule, isDebug: boolean) => voi
 }
 
 /**
- * The logger of a worker thread. It builds a debug text only if the main thread would write it. Other levels are always posted,
- * because the monitor records them whatever the log level is.
+ * The logger of a worker thread. It builds a debug text only if the main thread would write it.
+ * Other levels are always posted, because package `monitor` records them whatever the log level is.
  */
 export function threadLogger(thread: string, post: (entry: LogEntry) => void): Logger {
   const cells = getEnvironmentData(KEY) as Uint8Array | undefined;

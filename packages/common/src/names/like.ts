@@ -12,7 +12,10 @@ const LITERAL_UNDERSCORE = '\uFDD1';
 /** The UTF-8 length of each of these noncharacters. */
 const LITERAL_BYTES = 3;
 
-/** A pattern of dialect 3 in the form that `matchesLike` reads: a wildcard after a backslash matches only itself. */
+/**
+ * Converts a pattern of SQL dialect 3 to the form that `matchesLike` reads, in which a wildcard
+ * after a backslash matches only itself.
+ */
 export function withEscapedWildcards(pattern: string): string {
   return pattern.replaceAll('\\%', LITERAL_PERCENT).replaceAll('\\_', LITERAL_UNDERSCORE);
 }
@@ -26,8 +29,8 @@ export interface LikeText {
 
 /**
  * Whether the text matches the pattern. With `characters`, `_` matches a whole UTF-8 character
- * instead of a byte. The time is at most the product of both lengths, because only the last `%` is
- * backtracked to.
+ * instead of a byte. The running time is at most proportional to the product of both lengths,
+ * because a mismatch backtracks only to the most recent `%`.
  */
 export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boolean): boolean {
   const { bytes, to } = text;

@@ -5,7 +5,7 @@ const TOMBSTONE = 0xffffffff;
 const EXACT = Uint8Array.from({ length: 256 }, (_, byte) => byte);
 const FOLDED = EXACT.map((byte) => (byte >= 65 && byte <= 90 ? byte + 32 : byte));
 
-/** From this length on, a native comparison is faster than a loop. */
+/** From this name length on, `Buffer.compare` is faster than a loop. */
 const LONG = 64;
 // oxlint-disable-next-line typescript/unbound-method -- invoked with `.call` on plain Uint8Arrays, which it accepts
 const { compare } = Buffer.prototype;
@@ -25,10 +25,11 @@ export interface NameList {
  * allocates no object or string per name. Names are compared byte for byte; `findFolded`
  * lower-cases an unquoted SQL name during the lookup, without copying it.
  *
- * Names are stored consecutively in an arena. A slot table (open addressing, linear probing, load
- * at most 1/2) holds entry numbers, and an entry holds the hash, arena offset, length and value. A
- * deletion leaves a tombstone, which counts towards the load until the next rebuild. The overhead
- * is 22 to 44 bytes per name, depending on how full the arrays are.
+ * Names are stored consecutively in one byte array, the arena. Each slot of the hash table (open
+ * addressing, linear probing, load at most 1/2) holds an entry's index plus 1, and an entry holds
+ * the hash, arena offset, length and value. A deletion leaves a tombstone, which counts towards the
+ * load until the next rebuild. The overhead is 22 to 44 bytes per name, depending on how full the
+ * arrays are.
  */
 export class NameMap {
   #slots = new Uint32Array(64);
@@ -245,8 +246,8 @@ export class NameMap {
   }
 
   /**
-   * Compacts the entries and rebuilds the slot table, sized for twice the live names or for
-   * `wanted` names.
+   * Compacts the entries and rebuilds the slot table, with capacity for twice the live names or for
+   * `wanted` names, whichever is more.
    */
   #rebuild(wanted = 0): void {
     let kept = 0;

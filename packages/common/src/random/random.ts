@@ -20,5 +20,5 @@ export function seededRandom(seed: number): Random {
   };
 }
 
-/** `Math.random`. Only programs use it directly. */
+/** `Math.random`. Only programs' entry points use it directly; other code takes a `Random`. */
 export const systemRandom: Random = { next: () => Math.random() };

@@ -32,7 +32,10 @@ const MEMORY_FILES = {
   2: { limit: 'memory.max', usage: 'memory.current', cache: 'inactive_file' },
 } as const;
 
-/** Not Linux, a controller that is not enabled, a removed group, or a sandbox that hides the file. */
+/**
+ * Error codes that mean a kernel file is unavailable: the system is not Linux, the controller is
+ * not enabled, the group was removed, or a sandbox hides the file.
+ */
 const UNAVAILABLE: ReadonlySet<unknown> = new Set([
   'ENOENT',
   'ENOTDIR',
@@ -41,7 +44,10 @@ const UNAVAILABLE: ReadonlySet<unknown> = new Set([
   'EPERM',
 ]);
 
-/** Reads a real file; throws errors other than "absent" and "forbidden". */
+/**
+ * Reads a real file. Returns undefined if it is absent or access is denied, and throws any other
+ * error.
+ */
 export function readKernelFile(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8');
@@ -78,7 +84,7 @@ export class Cgroup {
     return Math.min(...quotas);
   }
 
-  /** Both amounts are Infinity if there is no memory limit. */
+  /** Returns the memory limit and what is left of it. Both are Infinity if there is no limit. */
   memory(): CgroupMemory {
     const files = MEMORY_FILES[this.#memory.version];
     let limitBytes = Infinity;
@@ -102,7 +108,11 @@ function parseLimit(text: string | undefined): number {
   return limit > 0 && limit <= Number.MAX_SAFE_INTEGER ? limit : Infinity;
 }
 
-/** On a hybrid system a controller belongs to version 1 if a version 1 hierarchy lists it. */
+/**
+ * Finds the folders of this process's group for a controller. `groups` and `mounts` are the texts
+ * of /proc/self/cgroup and /proc/self/mountinfo. On a system with both cgroup versions, a
+ * controller belongs to version 1 if a version 1 hierarchy lists it.
+ */
 function findHierarchy(controller: Controller, groups: string, mounts: string): Hierarchy {
   const entries = Array.from(groups.matchAll(/^\d+:([^:\n]*):(.*)$/gmu));
   const legacy = entries.find(([, names = '']) => names.split(',').includes(controller));
@@ -124,7 +134,10 @@ function findHierarchy(controller: Controller, groups: string, mounts: string): 
   return { version, folders: candidates.toSorted((a, b) => b.length - a.length)[0] ?? [] };
 }
 
-/** A container often mounts only a subtree, `root`; a mount that does not contain the group gives no folders. */
+/**
+ * Returns the folders of `group` and its ancestors under one mount, innermost first. A container
+ * often mounts only the subtree `root`; a mount that does not contain the group gives no folders.
+ */
 function foldersOf(group: string, root: string, mountPoint: string): string[] {
   const names = group.split('/').filter((name) => name !== '');
   const rootNames = root.split('/').filter((name) => name !== '');

@@ -4,7 +4,7 @@
  * engine overwrites the row of its predecessor.
  */
 
-/** The figures of one engine, or their sum. */
+/** The memory use of one engine, or the sum over all engines. */
 export interface EngineUse {
   /** Bytes of all memtables, and of those among them that are being flushed. */
   readonly memtables: number;
@@ -17,7 +17,11 @@ export interface EngineUse {
   readonly vnodes: number;
 }
 
-/** Events since the start of the process. */
+/**
+ * The events that the ledger counts since the process started: flushes begun early to stay within
+ * the memory limit, writes that had to wait for a flush, and writes that were rejected instead of
+ * waiting any longer.
+ */
 export type MemoryEvent = 'earlyFlushes' | 'delayedWrites' | 'refusedWrites';
 
 /** The limits of all engines together, in bytes. */
@@ -57,7 +61,7 @@ const Row = {
   length: 6,
 } as const;
 
-/** One thread's view of the shared figures. */
+/** One thread's view of the shared buffer. */
 export class MemoryLedger {
   /** May be sent to another thread. */
   readonly buffer: SharedArrayBuffer;
@@ -91,7 +95,10 @@ export class MemoryLedger {
     this.#setBytes(Head.writes, writes);
   }
 
-  /** Whether the process is so close to its limit that threads should collect their garbage early. */
+  /**
+   * Whether the process uses enough of its memory limit (`isMemoryTight` in memory-plan.ts) that
+   * threads should collect their garbage early.
+   */
   get isTight(): boolean {
     return Atomics.load(this.#cells, Head.isTight) === 1;
   }
@@ -100,7 +107,7 @@ export class MemoryLedger {
     Atomics.store(this.#cells, Head.isTight, Number(isTight));
   }
 
-  /** Replaces the figures of one engine. */
+  /** Replaces the recorded memory use of one engine. */
   publish(engine: number, use: EngineUse): void {
     const at = rowAt(engine);
     this.#setBytes(at + Row.memtables, use.memtables);
@@ -111,7 +118,9 @@ export class MemoryLedger {
     Atomics.store(this.#cells, at + Row.vnodes, use.vnodes);
   }
 
-  /** The figures of all engines; sizes are rounded down to KiB. */
+  /**
+   * Returns the memory use of all engines together. Each engine's sizes are rounded down to KiB.
+   */
   sum(): EngineUse {
     const sum = { memtables: 0, flushing: 0, largest: 0, caches: 0, writes: 0, vnodes: 0 };
     for (let at = Head.length; at < this.#cells.length; at += Row.length) {

@@ -1,8 +1,12 @@
-/** How a dnode divides its memory limit. Pure; docs/operations/sizing.md explains the shares to operators. */
+/**
+ * Pure functions that divide a dnode's memory limit among its parts. Each part has a fixed cap, and
+ * some also have a current limit, which falls below the cap as the process fills up.
+ * docs/operations/sizing.md explains the shares to operators.
+ */
 
 const MIB = 1024 ** 2;
 
-/** The parts whose limits follow the memory in use. */
+/** Bytes for each of the parts whose current limit depends on the process's memory use. */
 export interface MemoryParts {
   readonly memtables: number;
   readonly caches: number;
@@ -37,7 +41,10 @@ const FULL_SHARE = 0.95;
 /** The fraction of its cap that a part always keeps, so that work can continue. */
 const FLOOR_SHARE = 1 / 8;
 
-/** Divides the limit `total` among the parts. `queryBytes` is `queryBufferSize`, if that is set. */
+/**
+ * Computes the caps from the dnode's memory limit `total`. `queryBytes` is `queryBufferSize`, if
+ * that is set; queries get at most three quarters of `total` even then.
+ */
 export function memoryCaps(total: number, queryBytes?: number): MemoryCaps {
   const share = (fraction: number, most: number): number =>
     Math.min(most, Math.floor((total * fraction) / MIB) * MIB);
@@ -53,9 +60,10 @@ export function memoryCaps(total: number, queryBytes?: number): MemoryCaps {
 }
 
 /**
- * Returns the current limits. Memtables and caches shrink linearly as the process fills up,
- * regardless of their own use: the allocator may keep the memory that they free, so emptying them
- * hardly lowers the resident size. Queries map new memory, and get what is left.
+ * Returns the current limits. Those of memtables and caches shrink linearly as the resident size
+ * grows, regardless of how much these parts hold: the allocator may keep the memory that they free,
+ * so emptying them hardly lowers the resident size. Queries map new memory, so their limit is what
+ * they already hold plus what is left below `FULL_SHARE`.
  */
 export function partLimits(caps: MemoryCaps, { resident, queries }: MemoryUse): MemoryParts {
   const within = (cap: number, bytes: number): number =>

@@ -1,4 +1,7 @@
-/** The CPU and memory that this process may use: the host's, reduced by cgroup limits. Nothing else asks `node:os` for them. */
+/**
+ * The CPU and memory that this process may use: the host's, reduced by cgroup limits. Other code
+ * gets these amounts from here, never from `node:os`.
+ */
 import os from 'node:os';
 import { Cgroup, readKernelFile } from './cgroup.ts';
 
@@ -20,8 +23,8 @@ export interface CpuTimes {
 }
 
 /**
- * Each core adds an engine thread, half an HTTP worker and, by default, one vnode per database with
- * a 96 MB write buffer.
+ * The memory that each usable core requires. A core adds an engine thread, half an HTTP worker and,
+ * by default, one vnode per database with up to 96 MB of memtables.
  */
 const MEMORY_BYTES_PER_CORE = 128 * 1024 ** 2;
 
@@ -48,7 +51,10 @@ export class Resources {
     return Math.max(1, Math.floor(cores));
   }
 
-  /** What the process may use: `wanted`, by default most of the host, but no more than the cgroup or the host has. */
+  /**
+   * Returns the memory that the process may use: `wanted` (by default `HOST_SHARE` of the host's
+   * memory), but no more than the cgroup or the host has.
+   */
   memoryLimitBytes(wanted = Math.floor(this.#host.totalmem() * HOST_SHARE)): number {
     return Math.min(wanted, this.memory().totalBytes);
   }
@@ -75,7 +81,10 @@ export class Resources {
     return { hostBusyMs, hostTotalMs, processMs: (user + system) / 1000 };
   }
 
-  /** CPU load between two readings, 0 to 1: the busy share of the host or the used share of the quota, whichever is higher. */
+  /**
+   * CPU load between two readings, 0 to 1: the busy share of the host, or the share of the cgroup's
+   * CPU quota that this process used, whichever is higher.
+   */
   cpuLoad(before: CpuTimes, now: CpuTimes): number {
     const totalMs = now.hostTotalMs - before.hostTotalMs;
     if (totalMs <= 0) return 0;

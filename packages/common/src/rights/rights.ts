@@ -1,9 +1,9 @@
 /**
  * The authorization rule for all statements, wherever they run.
  *
- * Until the first grant or revoke, a user has the privileges of TDengine 2.1 in all databases:
- * `writable` allows everything, and `readable` only reads. From then on, only the user's grants
- * apply.
+ * Until the first `grant` or `revoke` for a user, that user has the privileges of TDengine 2.1 in
+ * all databases: `super` and `writable` allow reads and writes, and `readable` only reads. From
+ * then on, only the user's grants apply.
  */
 import { ErrorCode } from '../errors/codes.ts';
 import { TaosError } from '../errors/taos-error.ts';

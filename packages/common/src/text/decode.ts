@@ -1,7 +1,7 @@
 /**
- * Decodes the text files that users supply. A byte order mark decides the encoding, then the name
- * that the user gave; otherwise the text is UTF-16 if it begins like it, or UTF-8. Invalid bytes
- * are never replaced silently. Runs in browsers too.
+ * Decodes the text files that users supply. The encoding is that of the byte order mark if there is
+ * one, else the one that the user named, else UTF-16 if the first four bytes have its pattern of
+ * zeros, else UTF-8. Invalid bytes are never replaced silently. Runs in browsers too.
  */
 
 /** A file is not in the expected encoding, or the encoding is unknown. */
@@ -20,7 +20,7 @@ export interface DecodeOptions {
   readonly marksInvalid?: boolean;
 }
 
-/** A lone surrogate, which no decoder produces. */
+/** Stands for invalid bytes. It is a lone surrogate, which valid input never decodes to. */
 const MARKER = '\udcff';
 const LONE_SURROGATE = /\p{Cs}/u;
 /** Enough to recognize a byte order mark or UTF-16. */
@@ -63,7 +63,10 @@ export async function* decodeTextStream(
 
 /** Decodes chunks that may be split anywhere, also inside a character. */
 export class TextStreamDecoder {
-  /** Final once the first text has been returned. */
+  /**
+   * The encoding in use. It may change when the first bytes are examined, but not once any text has
+   * been returned.
+   */
   encoding: string;
   hasBom = false;
   readonly #isNamed: boolean;
@@ -106,7 +109,9 @@ export class TextStreamDecoder {
     return text;
   }
 
-  /** Chooses the encoding; returns the length of the byte order mark. */
+  /**
+   * Chooses the encoding from the first four bytes, and returns the length of the byte order mark.
+   */
   #start([a, b, c, d]: Uint8Array): number {
     this.#isStarted = true;
     if ((a === 0xff && b === 0xfe && c === 0 && d === 0) || (a === 0 && b === 0 && c === 0xfe))
@@ -133,7 +138,8 @@ export class TextStreamDecoder {
 
   #decodeOther(decoder: Decoder, bytes: Uint8Array, isLast: boolean): string {
     try {
-      // Always as a stream: without it some Node.js versions decode Windows-1252 as Latin-1.
+      // Always decodes with `stream: true`, because otherwise some Node.js versions decode
+      // Windows-1252 as Latin-1.
       return decoder.decode(bytes, { stream: true }) + (isLast ? decoder.decode() : '');
     } catch {
       const lenient = new TextDecoder(this.encoding).decode(bytes, { stream: true });
@@ -166,7 +172,10 @@ function withMarkers(bytes: Uint8Array): string {
   return text;
 }
 
-/** The length without a last character whose remaining bytes are in the next chunk. */
+/**
+ * Returns the length of `bytes`, excluding an incomplete last character whose remaining bytes are
+ * in the next chunk.
+ */
 function endOfCompleteUtf8(bytes: Uint8Array): number {
   for (let back = 1; back <= Math.min(3, bytes.length); back++) {
     const byte = bytes[bytes.length - back]!;

@@ -1,8 +1,8 @@
 /**
  * Explicit garbage collection, for when a thread goes idle or memory is tight. V8 collects only
  * under allocation pressure, so on an idle server the garbage of a startup or a large query would
- * stay for hours, as a sixth of its memory. A collection pauses the thread for 10 to 30 ms
- * regardless of the number of tables, because rows and names are in typed arrays.
+ * stay for hours and make up a sixth of the server's memory. A collection pauses the thread for 10
+ * to 30 ms regardless of the number of tables, because rows and names are in typed arrays.
  */
 import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
@@ -20,7 +20,11 @@ const IDLE_UTILIZATION = 0.03;
 export class IdleDetector {
   #hasWorked = true;
 
-  /** `utilization` is the fraction of the time since the last sample that the thread was busy. */
+  /**
+   * Records one sample, and returns true if it is the first idle one since the start or since a
+   * busy one. `utilization` is the fraction of the time since the last sample that the thread was
+   * busy.
+   */
   isDue(utilization: number): boolean {
     if (utilization > BUSY_UTILIZATION) this.#hasWorked = true;
     if (!this.#hasWorked || utilization > IDLE_UTILIZATION) return false;
@@ -49,9 +53,15 @@ export function collectWhenIdle(): void {
 
 /** Polling intervals, by whether memory is tight. */
 const TIGHT_POLL_MS = { no: 500, yes: 100 } as const;
-/** After a collection, the thread works this many times its duration before the next one. */
+/**
+ * After a collection, the thread must be active for this many times the collection's duration
+ * before the next one, which bounds the share of time spent collecting.
+ */
 const WORK_PER_COLLECTION = 15;
-/** Less growth than this is not worth a collection. */
+/**
+ * If `heldBytes` has grown by less than this since its lowest value after the last collection,
+ * collecting is not worthwhile.
+ */
 const GROWTH_BYTES = 16 * 1024 ** 2;
 
 /**
@@ -63,8 +73,9 @@ function heldBytes(): number {
 }
 
 /**
- * Collects this thread's garbage early while `memory.isTight`. V8 is unaware of the dnode's limit,
- * and lets tens of MiB of dead buffers accumulate in each thread.
+ * Collects this thread's garbage early while `memory.isTight`, that is, while the process uses much
+ * of the dnode's memory limit. V8 is unaware of that limit, and lets tens of MiB of dead buffers
+ * accumulate in each thread.
  */
 export function collectWhenTight(memory: { readonly isTight: boolean }): void {
   const { gc: collect } = globalThis;

@@ -1,7 +1,9 @@
 const PAGE_BYTES = 64 * 1024;
 /**
- * Layout of the cells: the pages in use, the pool size, the current limit, the pages of each slot,
- * and then, for each slot, the slot of the thread that allocated it.
+ * Layout of the shared 32-bit cells, which count pages of `PAGE_BYTES`: the pages in use, the pool
+ * size and the current limit, then the slots (one cell per thread, with the pages that it has
+ * reserved), and then, for each slot, the slot of the parent thread. A slot is identified by the
+ * index of its cell.
  */
 const TAKEN = 0;
 const SIZE = 1;
@@ -19,8 +21,8 @@ export interface PoolSlot {
 
 /**
  * A budget of bytes, of memory or disk, that all threads of a process share through a
- * SharedArrayBuffer. Each thread has a slot that records its usage, so that the bytes can be
- * reclaimed if it exits unexpectedly.
+ * SharedArrayBuffer. Each thread has a slot that records its usage, so that its bytes can be
+ * reclaimed if the thread exits unexpectedly.
  */
 export class SharedPool {
   readonly #cells: Int32Array;

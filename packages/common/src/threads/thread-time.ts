@@ -9,15 +9,18 @@ const buffer = Buffer.alloc(64);
 const NS_PER_MS = 1e6;
 
 /**
- * Returns a function that reads this time, in ms since the thread started. Both must be called on
- * the measured thread.
+ * Returns a function that reads the thread's total off-CPU time, in ms since the thread started.
+ * `offCpuTimer` and the returned function must both be called on the measured thread.
  */
 export function offCpuTimer(): () => number {
   const waited = runQueueTimer();
   return () => performance.eventLoopUtilization().idle + waited();
 }
 
-/** Returns a reader of the run queue wait in ms. It is always 0 except on Linux. */
+/**
+ * Returns a function that reads how long this thread has waited for a CPU, in ms. It always returns
+ * 0 except on Linux.
+ */
 function runQueueTimer(): () => number {
   let file: number;
   try {

@@ -3,12 +3,15 @@ import { isMainThread } from 'node:worker_threads';
 /** Work that blocks its thread for at least this long is reported. */
 export const STALL_MS = 25;
 
-/** The maximum age of a reading of the off-CPU time. */
+/**
+ * The thread's off-CPU time (idle or waiting for a CPU) is read again at the start of a unit of
+ * work if the last reading is at least this old.
+ */
 const READ_MS = 20;
 
 /**
- * The bytes of a statement that are kept. They are copied, because the request's buffer is freed or
- * reused before the work ends.
+ * The number of a statement's first bytes that are kept as the name of the work. They are copied,
+ * because the request's buffer is freed or reused before the work ends.
  */
 const NAME_BYTES = 1024;
 
@@ -19,7 +22,7 @@ export type WorkName = string | Uint8Array;
 export interface ThreadStall {
   readonly thread: 'main' | 'engine' | 'http';
   readonly ms: number;
-  /** Empty if the work was not named. */
+  /** The name of the work that caused the stall; empty if the work was not named. */
   readonly by: WorkName;
 }
 
@@ -29,7 +32,7 @@ export interface ThreadStall {
  */
 export class ThreadWatch {
   readonly #thread: ThreadStall['thread'];
-  /** Undefined if the name is in `#bytes`. */
+  /** The name of the current work, or undefined if the name is in `#bytes`. */
   #text: string | undefined = '';
   readonly #bytes = new Uint8Array(NAME_BYTES);
   #byteCount = 0;
@@ -55,8 +58,8 @@ export class ThreadWatch {
 
   /**
    * Calls `onStall` for work that takes `STALL_MS` or more. `offCpuMs` returns the total time that
-   * the thread has been idle or waiting for a CPU, which is subtracted. It is read about 50 times a
-   * second.
+   * the thread has been idle or waiting for a CPU; such time does not count as work. On a busy
+   * thread, `offCpuMs` is called about 50 times a second.
    */
   listen(onStall: (stall: ThreadStall) => void, offCpuMs: () => number): void {
     this.#onStall = onStall;
@@ -97,7 +100,7 @@ export class ThreadWatch {
 /** The watch of the thread that this code runs in. */
 export const threadWatch = new ThreadWatch(isMainThread ? 'main' : 'engine');
 
-/** The characters of a statement that are passed to other threads. */
+/** The number of a statement's first characters that are passed to other threads. */
 const NAME_CHARACTERS = 200;
 
 /**

@@ -3,8 +3,9 @@
  * iteration, in order within each of two queues, so I/O waits for at most one time slice.
  *
  * A short SQL statement needs several iterations: it arrives, waits for a disk or another thread,
- * and is answered. Before a slice of more than a few ms, a task therefore passes
- * `SHORT_STATEMENT_ITERATIONS`, so that such a statement can finish before the next task resumes.
+ * and is answered. Before a slice of more than a few ms, a task therefore calls
+ * `yieldToEventLoop(SHORT_STATEMENT_ITERATIONS)`, so that such a statement can finish between that
+ * slice and the next task's.
  */
 
 /** The event loop iterations that a short statement needs. */
@@ -48,8 +49,9 @@ export function isTimeSliceOver(now: number): boolean {
 }
 
 /**
- * Resolves in a later event loop iteration. The task after the caller resumes `iterationsAfter`
- * iterations later; 1 means in the next iteration.
+ * Resolves in a later event loop iteration, when it is the caller's turn. Once the caller has
+ * resumed, the next waiting task resumes `iterationsAfter` iterations later (1 means in the next
+ * iteration). A value above 1 puts the caller in the queue of long slices.
  */
 export function yieldToEventLoop(iterationsAfter = 1): Promise<void> {
   return new Promise((wake) => {

@@ -1,6 +1,7 @@
 /**
- * Proleptic Gregorian calendar arithmetic on integers, without Date objects. Days count from
- * 1970-01-01. In these formulas the year starts in March, so that the leap day comes last.
+ * Proleptic Gregorian calendar arithmetic on integers, without Date objects. A civil date is a
+ * year, month and day, and days count from 1970-01-01. In these formulas the year starts in March,
+ * so that the leap day comes last, and an era is one 400-year cycle of leap years.
  */
 export const MS_PER_DAY = 86_400_000;
 

@@ -30,7 +30,9 @@ const nanoseconds: { readonly [unit: string]: number | undefined } = {
   w: 7 * 86_400e9,
 };
 
-/** Ticks of one second. */
+/**
+ * Returns the ticks per second. A tick is the unit of a database's timestamps: 1 ms, 1 µs or 1 ns.
+ */
 export function ticksPerSecond(precision: Precision): number {
   return precision === 'ms' ? 1e3 : precision === 'us' ? 1e6 : 1e9;
 }

@@ -6,7 +6,11 @@ import type { Precision } from '../types/schema.ts';
 import { civilDay, civilFromDays, civilMonth, civilYear } from './civil.ts';
 import type { TimeZone } from './time-zone.ts';
 
-/** `local`: `YYYY-MM-DD HH:MM:SS.mmm`; `utc`: with `T` and the zone's `+hhmm`; `rfc3339`: with `T` and `+hh:mm` or `Z`. */
+/**
+ * All styles show the time in the formatter's zone, even `utc`. `local` is
+ * `YYYY-MM-DD HH:MM:SS.mmm`; `utc` has `T` instead of the space and ends in the zone's `+hhmm`;
+ * `rfc3339` has `T` and ends in `+hh:mm` or `Z`.
+ */
 export type TimestampStyle = 'local' | 'utc' | 'rfc3339';
 
 /**
@@ -19,7 +23,7 @@ const DAY_SECONDS = 86_400;
 const HOUR_SECONDS = 3600;
 const ZERO = 48;
 
-/** Ticks per second and fractional digits, by precision. */
+/** Ticks (timestamp units) per second and fractional digits, by precision. */
 const scales = {
   ms: { ticks: 1e3, digits: 3 },
   us: { ticks: 1e6, digits: 6 },
@@ -42,7 +46,10 @@ export class TimestampFormatter {
   readonly #text = new Uint8Array(24);
   #textBytes = 0;
   #localDay = Number.NaN;
-  /** The start of the cached UTC day, and whether the zone's offset is constant throughout it. */
+  /**
+   * The start of the cached UTC day in epoch seconds, and whether the zone's offset is constant
+   * throughout that day.
+   */
   #day = Number.NaN;
   #isSteady = false;
   /** The range of epoch seconds for which the cache is valid; initially empty. */

@@ -1,15 +1,15 @@
 /**
  * Stored times: a row's time is one double all the way from the parser to the result
- * (docs/decisions/0003-nanoseconds.md).
- * - ms and us: the ticks since 1970, as integers within ±2⁵³.
- * - ns: the double whose bit pattern is the ticks, in sign and magnitude. Such doubles are ordered
- *   like their ticks, so comparing, searching, sorting and merging use the same exact code for
- *   every precision.
+ * (docs/decisions/0003-nanoseconds.md). A tick is one unit of the database's precision.
+ * - ms and us: the double's value is the ticks since 1970, an integer within ±2⁵³.
+ * - ns: the double's bit pattern is the ticks since 1970, in sign and magnitude. Such doubles are
+ *   ordered like their ticks, so comparing, searching, sorting and merging use the same exact code
+ *   for every precision.
  *
- * Invariants: a stored time in ns is within (-1, 1), which limits it to 146 years around 1970
- * (`NS_TIME_MAX`). No ms or us tick except 0 is in that range, so a stored time identifies its own
- * kind. In ns, adjacent doubles are one tick apart. Sums and differences must go through
- * `TimeArithmetic`.
+ * Invariants: a stored time in ns is within (-1, 1), which limits it to 146 years before or after
+ * 1970 (`NS_TIME_MAX`). No stored time in ms or us except 0 is in that range, so the value alone
+ * shows whether it is in ns. In ns, adjacent doubles are one tick apart. Sums and differences must
+ * go through `TimeArithmetic`.
  */
 import type { Precision } from '../types/schema.ts';
 import { ticksPerSecond } from './duration.ts';
@@ -37,23 +37,26 @@ export function storedNanoseconds(ticks: bigint): number {
   return double[0]!;
 }
 
-/** Like `storedNanoseconds`, for an integer within ±2⁵³, without a bigint. */
+/**
+ * Like `storedNanoseconds`, for epoch nanoseconds within ±2⁵³ that are given as a number, which
+ * avoids a bigint.
+ */
 export function storedTicks(ticks: number): number {
   if (ticks < 0) return -storedTicks(-ticks);
   return ofHalves(Math.floor(ticks / TWO_32), ticks % TWO_32);
 }
 
 /**
- * Returns the stored time of epoch seconds plus nanoseconds. The ticks have more bits than a double
- * holds, so they are computed in 32-bit halves, with the upper and lower bits of the seconds
- * multiplied separately.
+ * Returns the stored time, in ns precision, of epoch seconds plus nanoseconds. The ticks have more
+ * bits than a double holds, so they are computed in 32-bit halves, with the upper and lower bits of
+ * the seconds multiplied separately.
  */
 export function storedSecond(seconds: number, nanosecondsOfIt: number): number {
   if (seconds < 0 || seconds >= SECONDS_END)
     return storedNanoseconds(BigInt(seconds) * 1_000_000_000n + BigInt(nanosecondsOfIt));
   // Remainders use subtraction, because `%` on doubles is a function call.
   const upperSeconds = Math.floor(seconds / TWO_16);
-  const upper = upperSeconds * 1e9; // times 2¹⁶
+  const upper = upperSeconds * 1e9; // in units of 2¹⁶ ns
   const high = Math.floor(upper / TWO_16);
   const low =
     (upper - high * TWO_16) * TWO_16 + (seconds - upperSeconds * TWO_16) * 1e9 + nanosecondsOfIt;

@@ -27,8 +27,9 @@ const DOT = 46;
 const UPPER_T = 84;
 
 /**
- * Returns the ticks of the literal in `bytes[from, to)`, or NaN. The result is rounded beyond ±2⁵³;
- * use `parseNanosecondsBytes` for exact nanoseconds.
+ * Returns the time of the literal in `bytes[from, to)` in ticks (units of `precision` since 1970),
+ * or NaN if it is invalid. The result is rounded beyond ±2⁵³; use `parseNanosecondsBytes` for exact
+ * nanoseconds.
  */
 export function parseTimestampBytes(
   bytes: Uint8Array,

@@ -2,9 +2,9 @@
  * Resolves time zone names: IANA names through Intl, POSIX forms (`UTC-8` is eight hours east,
  * `UTC+8` west), and TDengine's `Asia/Shanghai (CST, +0800)`, of which only the first token counts.
  *
- * Intl is slow, so an IANA zone caches its offsets in slots of twelve days. A slot holds the
- * offsets at its start and end, and the instant of the transition between them. No zone changes
- * twice within twelve days.
+ * Intl is slow, so an IANA zone caches its offsets per slot, a period of twelve days. A slot holds
+ * the offsets at its start and end, and the instant of the transition between them. This relies on
+ * no zone changing its offset twice within twelve days.
  */
 import { BoundedCache } from '../cache/bounded-cache.ts';
 import { invalidOperation } from '../errors/taos-error.ts';
@@ -12,7 +12,10 @@ import { MS_PER_DAY } from './civil.ts';
 import type { TimeZone } from './time-zone.ts';
 
 const SLOT_MS = 12 * MS_PER_DAY;
-/** The slots cached per zone, 130 years' worth. The cache is cleared when it is full. */
+/**
+ * The slots cached per zone, about 130 years' worth. When the cache is full, a new slot evicts the
+ * one that was added first.
+ */
 const MAX_SLOTS = 4096;
 /** Intl refuses instants beyond this (ECMA-262, Time Range). */
 const MAX_INTL_MS = 8.64e15;

@@ -6,21 +6,24 @@ export interface DbOptions {
   readonly quorum: number;
   /** Days of data in one file partition. */
   readonly days: number;
-  /** keep0 ≤ keep1 ≤ keep2, in days. The community build of TDengine 2.1.2 uses the last. */
+  /**
+   * Three retention periods in days, in ascending order. Only the last takes effect, as in the
+   * community build of TDengine 2.1.2.
+   */
   readonly keep: readonly [number, number, number];
-  /** Size of one memory block, MiB; `cache` × `blocks` is a vnode's write memory. */
+  /** Size of one memory block, in MiB. `cache` × `blocks` limits the memtables of a vnode. */
   readonly cache: number;
   readonly blocks: number;
   readonly minRows: number;
   readonly maxRows: number;
   /**
-   * 0: nothing that is costly to decode; 1: column encodings; 2: also general-purpose compression
-   * where it helps.
+   * Compression of segment files. 0: only trivial encodings, such as for evenly spaced values; 1:
+   * all column encodings; 2: also general-purpose compression where it helps.
    */
   readonly comp: number;
   /**
-   * The WAL is synced every `fsync` ms. With `fsync` 0, level 2 syncs before each acknowledgement,
-   * and level 1 every second.
+   * The WAL is synced every `fsync` ms. With `fsync` 0, `walLevel` 2 syncs before each
+   * acknowledgement, and `walLevel` 1 every second.
    */
   readonly walLevel: number;
   readonly fsync: number;
@@ -31,7 +34,10 @@ export interface DbOptions {
   readonly update: number;
   readonly cacheLast: number;
   readonly precision: Precision;
-  /** Days ahead of the clock that a timestamp may be, where that is more than `days`. Absent instead of 0. */
+  /**
+   * How many days ahead of the clock a timestamp may be. It takes effect only if it exceeds `days`,
+   * which is the limit otherwise. A value of 0 is stored as an absent field.
+   */
   readonly future?: number;
 }
 

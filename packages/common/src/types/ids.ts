@@ -1,4 +1,6 @@
-/** Ids that must not be swapped carry a brand; at run time they are plain numbers. */
+/**
+ * Ids that must not be confused have distinct (branded) types; at run time they are plain numbers.
+ */
 declare const brand: unique symbol;
 type Branded<B extends string> = number & { readonly [brand]: B };
 

@@ -3,9 +3,12 @@
  * space, with sorted keys and one spelling per value, so that equal values have equal bytes.
  */
 
-/** Bytes of a JSON tag's canonical text, and its declared length. */
+/**
+ * The maximum bytes of a JSON tag's canonical text. It is also the declared length of every JSON
+ * tag.
+ */
 export const JSON_BYTES_MAX = 4095;
-/** Bytes of a key. */
+/** The maximum bytes of a key. */
 const JSON_KEY_BYTES_MAX = 256;
 /** Longer input is not parsed. Escapes and white space can make input several times as long as its canonical text. */
 const INPUT_BYTES_MAX = 16 * JSON_BYTES_MAX;
@@ -35,7 +38,8 @@ export function jsonTagOf(input: Uint8Array): JsonTag {
   if (parsed === null) return { value: null };
   if (typeof parsed !== 'object' || Array.isArray(parsed))
     return { reason: 'a JSON tag must be an object, such as {"key": "value"}' };
-  // The parsed object has rounded long integers and kept the last of equal keys, so the members are read from the text.
+  // `JSON.parse` has rounded long integers and kept the last of duplicate keys, so the members are
+  // read from the text.
   const members = new Map<string, string>();
   for (const [, quotedKey, token] of text.matchAll(MEMBER)) {
     const key = JSON.parse(quotedKey!) as string;

@@ -15,8 +15,8 @@ const INCARNATION_STEP = 65_536;
 export const MAX_INCARNATION = 32_767;
 
 /**
- * Returns the next incarnation, wrapping around to 1. By then no vote, entry or configuration
- * refers to the earlier use of that number.
+ * Returns the next incarnation, wrapping around from `MAX_INCARNATION` to 1. By the time that a
+ * number is reused, no vote, entry or configuration refers to its earlier use.
  */
 export function nextIncarnation(incarnation: number): number {
   return (incarnation % MAX_INCARNATION) + 1;
@@ -38,7 +38,8 @@ export function replicaIdOf(incarnation: number, dnodeId: number): number {
 }
 
 /**
- * Returns the dnode of a replica. 0 is the arbitrator, and `NO_REPLICA` (-1) is returned unchanged.
+ * Returns the dnode id of a replica. The special ids 0 (the arbitrator) and `NO_REPLICA` (-1) are
+ * returned unchanged.
  */
 export function dnodeOf(replicaId: number): number {
   return replicaId % INCARNATION_STEP;

@@ -2,15 +2,15 @@
 import type { Column } from './schema.ts';
 import { SqlType, isStringType } from './sql-type.ts';
 
-/** Bytes of a row, and of all tags together. */
+/** The maximum bytes of a row, and separately of all tags together. */
 export const ROW_BYTES_MAX = 16_384;
-/** Columns and tags of a table together. */
+/** The maximum number of columns and tags of a table together. */
 export const COLUMNS_MAX = 1024;
-/** Tags of a supertable. */
+/** The maximum number of tags of a supertable. */
 export const TAGS_MAX = 128;
-/** Bytes of the name of a column or tag. */
+/** The maximum bytes of the name of a column or tag. */
 export const COLUMN_NAME_MAX = 64;
-/** Bytes of the name of a table. */
+/** The maximum bytes of the name of a table. */
 export const TABLE_NAME_MAX = 192;
 
 /** Whether the name is that of a pseudocolumn, which no column or tag may have. */

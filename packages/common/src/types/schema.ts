@@ -8,15 +8,24 @@ export type Precision = 'ms' | 'us' | 'ns';
 export interface Column {
   readonly name: string;
   readonly type: SqlType;
-  /** Declared length: bytes of the type; for BINARY, VARBINARY and JSON bytes, for NCHAR characters. */
+  /**
+   * The declared length: the width of a fixed-width type, the maximum bytes for BINARY, VARBINARY
+   * and JSON, and the maximum characters for NCHAR.
+   */
   readonly bytes: number;
-  /** Never reused within a schema, so that old blocks name the right column. The time column is 1. */
+  /**
+   * Never reused within a schema, so that rows stored under an older schema still refer to the
+   * right column. The time column is 1.
+   */
   readonly colId: number;
 }
 
 /** The columns and tags of a supertable or normal table, at one version. */
 export interface Schema {
-  /** Incremented by each change. Blocks record the version that they were written under. */
+  /**
+   * Incremented by each change of the schema. Stored rows record the schema version that they were
+   * written under.
+   */
   readonly version: number;
   /** The first is the primary time column. */
   readonly columns: readonly Column[];

@@ -1,8 +1,8 @@
 /**
- * The SQL types and their numbers, as `column_meta` prints them. In storage, NULL is a reserved
- * value (docs/decisions/0002-three-vectors.md): the minimum of signed integers and TIMESTAMP, the
- * maximum of unsigned ones, 2 for BOOL, and NaN for FLOAT and DOUBLE. The string types have a null
- * bitmap instead.
+ * The SQL types and their numbers, as the `column_meta` of a REST response prints them. In storage,
+ * NULL is a reserved value (docs/decisions/0002-three-vectors.md): the minimum of signed integers
+ * and TIMESTAMP, the maximum of unsigned ones, 2 for BOOL, and NaN for FLOAT and DOUBLE. The string
+ * types have a null bitmap instead.
  */
 export const SqlType = {
   BOOL: 1,
@@ -62,9 +62,15 @@ export interface TypeInfo {
   readonly family: TypeFamily;
   /** Bytes of a value in files and memory; 0 where lengths vary. */
   readonly width: 0 | 1 | 2 | 4 | 8;
-  /** NULL in an array of plain numbers. 64-bit integers are doubles there, so theirs is NaN. */
+  /**
+   * The number that represents NULL in a typed array of this type's values. For 64-bit integers it
+   * is NaN, because such arrays hold them as doubles. It has no meaning for string types.
+   */
   readonly nullNumber: number;
-  /** The least and greatest value of an integer, BOOL or TIMESTAMP type. The value reserved for NULL is outside. */
+  /**
+   * The least and greatest value of an integer, BOOL or TIMESTAMP type. The range excludes the
+   * value that is reserved for NULL.
+   */
   readonly range: readonly [min: bigint, max: bigint] | undefined;
 }
 

@@ -7,7 +7,10 @@ const UNSUPPORTED: readonly { name: string; numbers: readonly number[]; instead:
   { name: 'mediumblob', numbers: [19], instead: 'varbinary(n)' },
 ];
 
-/** Why the type with this lower-case name or this number is refused; undefined if it is not one of them. */
+/**
+ * Returns the error message for an unsupported type, given by lower-case name or by number. Returns
+ * undefined for any type that is not in `UNSUPPORTED`.
+ */
 export function unsupportedType(type: string | number): string | undefined {
   const found = UNSUPPORTED.find(({ name, numbers }) =>
     typeof type === 'string' ? name === type : numbers.includes(type),

@@ -11,7 +11,10 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 /** The error message for a literal that `varbinaryOf` rejects. */
 export const INVALID_HEX = 'invalid varbinary data (\\x must be followed by pairs of hex digits)';
 
-/** The bytes that a string literal stands for: those it spells after `\x`, or else its own. Undefined if the digits are invalid. */
+/**
+ * Returns the bytes that a string literal stands for: its decoded hexadecimal digits if it starts
+ * with `\x`, otherwise the literal's own bytes. Returns undefined if the digits are invalid.
+ */
 export function varbinaryOf(literal: Uint8Array): Uint8Array | undefined {
   if (literal[0] !== BACKSLASH || literal[1] !== LETTER_X) return literal;
   if (literal.length % 2 !== 0) return undefined;
@@ -31,7 +34,7 @@ function digitOf(code: number): number {
   return lower >= 97 && lower <= 102 ? lower - 87 : -1;
 }
 
-/** `\x7F8290`, which `varbinaryOf` reads back. */
+/** Formats bytes as, for example, `\x7F8290`, which `varbinaryOf` reads back. */
 export function varbinaryText(bytes: Uint8Array): string {
   let text = '\\x';
   for (const byte of bytes) text += PAIRS[byte]!;

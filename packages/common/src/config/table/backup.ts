@@ -1,4 +1,7 @@
-/** Parameters for undoing drops, backups and splits. The mnode leader's values apply, so they should be equal on all dnodes. */
+/**
+ * The parameters of backups, of splits and of undoing drops. The mnode leader's values apply, so
+ * they should be equal on all dnodes.
+ */
 import { float, int32, int8, text } from './row.ts';
 
 /** The rows of the parameter table for drops, splits and backups. */

@@ -1,7 +1,13 @@
-/** The parameters of clustering, placement and storage, which come first in the dump of 2.1.2. */
+/**
+ * The parameters of clustering, placement and storage, which come first in the output of TDengine
+ * 2.1.2's `taosd -C`.
+ */
 import { float, int16, int32, int8, text, uint16 } from './row.ts';
 
-/** Rows in the order of the dump. */
+/**
+ * Rows of the parameter table, in the order in which `taosd -C` prints them. row.ts explains the
+ * arguments.
+ */
 export const clusterParameters = {
   firstEp: text(
     '',

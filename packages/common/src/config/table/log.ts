@@ -2,7 +2,10 @@
 import { release } from '../../launch/release.ts';
 import { choice, float, int32, int8, text } from './row.ts';
 
-/** Rows in the order of the dump. */
+/**
+ * Rows of the parameter table, in the order in which `taosd -C` prints them. row.ts explains the
+ * arguments.
+ */
 export const logParameters = {
   numOfLogLines: int32(
     10000000,

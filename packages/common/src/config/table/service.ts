@@ -1,7 +1,10 @@
 /** The parameters of queries, connections and services. */
 import { float, int32, int8, text, uint16 } from './row.ts';
 
-/** Rows in the order of the dump. */
+/**
+ * Rows of the parameter table, in the order in which `taosd -C` prints them. row.ts explains the
+ * arguments.
+ */
 export const serviceParameters = {
   mqttHostName: text('test.mosquitto.org', 64, 'server hidden unused', 'MQTT is not built in.'),
   mqttPort: text('1883', 8, 'server hidden unused', 'MQTT is not built in.'),
