@@ -13,9 +13,11 @@ export interface MnodeConfig {
   readonly cluster: ClusterParameters;
   /** taos.cfg `adjustMaster`: whether to spread leaders evenly. */
   readonly adjustMaster: boolean;
-  /** taos.cfg `dropGrace`; 0: drops are final. */
+  /** taos.cfg `dropGrace`: how long a drop can be undone; 0 makes drops irreversible. */
   readonly dropGraceMs: number;
-  /** taos.cfg `splitGrace`. */
+  /**
+   * taos.cfg `splitGrace`: how long a vgroup keeps the tables that a split has moved to another.
+   */
   readonly splitGraceMs: number;
   /** taos.cfg `feedKeep` and `feedMaxSize`. */
   readonly feedKeep: FeedKeep;
@@ -26,7 +28,7 @@ export interface MnodeConfig {
   readonly version: string;
 }
 
-/** The `backup…` parameters of taos.cfg. In each number, 0 turns the feature off. */
+/** The `backup…` parameters of taos.cfg. For each number, 0 turns the limit or feature off. */
 export interface BackupConfig {
   /** Resolves with undefined if no target is set. */
   readonly openTarget: () => Promise<ObjectStore | undefined>;

@@ -41,8 +41,8 @@ export interface Context extends ClusterContext {
 /**
  * Proposes at least one record and, once they are committed, sends vnodes the `commands` and the
  * table changes that follow from the records. A committed change stands: an unreachable vgroup
- * receives its part later, and its error is returned. For `rowsFollow`, see
- * `MnodeService.ensureChildTables`.
+ * receives its part later, and its error is returned. With `rowsFollow`, the caller writes rows
+ * next on the same path, so table changes are only sent and their acknowledgement is not awaited.
  */
 export async function commit(
   context: Context,
@@ -62,8 +62,8 @@ export function stateOf(context: Pick<Context, 'sdb'>): SdbState {
 }
 
 /**
- * Returns the named database, or else the session's. Throws 535 if there is no name, and 896 if the
- * database does not exist.
+ * Returns the named database, or else the session's. Throws TSC_DB_NOT_SELECTED if there is no
+ * name, and MND_DB_NOT_SELECTED if the database does not exist.
  */
 export function requireDb(context: Context, name: string | undefined, session: Session): DbState {
   const db = name ?? session.db;
@@ -79,7 +79,10 @@ export function requireDb(context: Context, name: string | undefined, session: S
   return state;
 }
 
-/** Like `requireDb`, for `show`. As in TDengine 2.1.2, a missing name is also error 896. */
+/**
+ * Like `requireDb`, for `show`. As in TDengine 2.1.2, a missing name also gives
+ * MND_DB_NOT_SELECTED.
+ */
 export function requireShownDb(
   context: Context,
   name: string | undefined,
@@ -106,7 +109,7 @@ export function requireUser(context: Context, name: string): UserState {
   return user;
 }
 
-/** Throws 771 for everyone but super users. */
+/** Throws MND_NO_RIGHTS for everyone but super users. */
 export function requireSuperRight(context: Context, session: Session): void {
   if (requireUser(context, session.user).privilege !== 'super') throw noRights(session);
 }

@@ -30,7 +30,9 @@ export interface JobService {
   backupAges(): readonly BackupAge[];
   /** See `Context.archiveNow`. */
   archiveNow(db: string): Promise<void>;
-  /** Ends the splits that have no running job. */
+  /**
+   * Abandons the unfinished splits that have no running job, such as those of an earlier leader.
+   */
   abandonSplits(): Promise<void>;
   /** Samples the load, and starts the backups that are due. To be called about once a second. */
   tick(): void;

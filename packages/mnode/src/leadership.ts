@@ -22,7 +22,7 @@ export class Leadership {
   readonly #epoch: number;
   /** The last undrop or purge. Never rejects. */
   #lastDropWork: Promise<unknown> = Promise.resolve();
-  /** Background work that is running, and the last error of each kind. */
+  /** The kinds of background work that are running; `#problems` has the last error of each kind. */
   readonly #running = new Set<string>();
   readonly #problems = new Map<string, string>();
 
@@ -43,7 +43,8 @@ export class Leadership {
     this.feeds.expireSessions();
     this.#inBackground('giving up a split', () => this.jobs.abandonSplits());
     if (cluster.isGathering) return;
-    // A wall clock that jumps ahead must not purge anything.
+    // A wall clock that jumps ahead must not purge anything early, so the time is capped by what
+    // the monotonic clock has measured in this term.
     const cutoff = Math.min(clock.now(), this.#epoch + clock.monotonic()) - config.dropGraceMs;
     this.#inBackground('purging', () => this.afterDropWork(() => purgeDue(context, cutoff)));
     this.#inBackground('freeing space', () => this.#cleanup.step());
@@ -57,7 +58,7 @@ export class Leadership {
     this.#stop.abort(notReady('the mnode is no longer the master'));
   }
 
-  /** Undrops and purges run one at a time. */
+  /** Runs an undrop or purge after all earlier ones have ended. */
   afterDropWork<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#lastDropWork.then(work);
     this.#lastDropWork = Promise.allSettled([result]);

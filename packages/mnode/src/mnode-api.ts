@@ -86,14 +86,14 @@ export interface Mnode extends MnodeService {
   keepsFirst(vgId: number): boolean;
   /**
    * Whether this mnode is the leader. Only the leader serves; the others throw RedirectError, or
-   * 828 while there is no leader.
+   * MND_NOT_READY while there is no leader.
    */
   readonly isLeader: boolean;
   /** Set when this mnode's disk has failed. It must then be closed and reopened. */
   readonly failure: unknown;
   /**
-   * Set along with `failure` when the other mnodes have continued without this replica. It must not
-   * be reopened.
+   * Set along with `failure` when the other mnodes have continued without this replica. This mnode
+   * must then not be reopened.
    */
   readonly isSuperseded: boolean;
   /**
@@ -101,11 +101,14 @@ export interface Mnode extends MnodeService {
    * status responses.
    */
   streams(): readonly StreamDefinition[];
-  /** The alert rules and their state; undefined unless this mnode is the leader. Each leadership has its own. */
+  /**
+   * The alert rules and their state; undefined unless this mnode is the leader. Each leadership
+   * term has its own store.
+   */
   readonly alerts: AlertStore | undefined;
   /** How old the backups of this cluster are; empty unless this mnode is the leader. */
   backupAges(): readonly BackupAge[];
-  /** Throws RedirectError or 828 unless this mnode is the leader. */
+  /** Throws RedirectError or MND_NOT_READY unless this mnode is the leader. */
   requireLeader(): void;
   /** Handles a frame from another mnode, and may keep a reference to it. Never throws. */
   receiveFrame(frame: Uint8Array<ArrayBuffer>): void;

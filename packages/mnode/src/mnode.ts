@@ -82,7 +82,7 @@ const RETRY_MS = 1000;
 
 /**
  * With `backupWal 1`, every mnode retains this much WAL in case it becomes the leader. The leader
- * retains up to four times as much.
+ * retains up to four times as much if the archive does not have it yet.
  */
 const RETAINED_BYTES = 64 * 1024 * 1024;
 
@@ -226,7 +226,7 @@ class LocalMnode implements Mnode {
 
   /**
    * A sole mnode is the leader immediately: it creates the cluster on first start and delivers
-   * pending changes.
+   * pending changes. Any other mnode does so when it is elected.
    */
   async start(): Promise<void> {
     const { sdb } = this.#context;
@@ -270,7 +270,8 @@ class LocalMnode implements Mnode {
       const created = sdb.state.clusterCreated;
       await sdb.propose([{ kind: 'putMnode', mnode: { dnodeId: dnode.id, created, life: 0 } }]);
     }
-    // Other dnodes may start later than the mnode; `tick` retries them.
+    // Only vgroups that are entirely on this dnode are awaited. Other dnodes may start later than
+    // the mnode; `tick` retries their vgroups.
     const own = [...sdb.state.vgroups.on(dnode.id)].filter(
       ({ vgroup }) => vgroup.replicas.length === 1,
     );
@@ -521,7 +522,11 @@ class LocalMnode implements Mnode {
     }
   }
 
-  /** The checkpoint keeps the changes that vgroups have not confirmed. */
+  /**
+   * Removes the confirmed changes from the vgroups' queues and has all mnodes write a checkpoint,
+   * which keeps the unconfirmed ones. Does nothing while a queue awaits renumbering. Failures are
+   * logged.
+   */
   async #checkpoint(): Promise<void> {
     const { sdb, sender, logger } = this.#context;
     try {

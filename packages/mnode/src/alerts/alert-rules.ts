@@ -18,7 +18,10 @@ import { commit, requireDb, requireUser, stateOf, type Context } from '../contex
 import type { DbState } from '../sdb/db-state.ts';
 import { findAlert } from '../sdb/state.ts';
 
-/** Size limit of a rule's statement, and of the labels or the values of one series. */
+/**
+ * Size limit of a rule's statement, and of the labels or the values of one series (one label set in
+ * the rule's result).
+ */
 export const ALERT_TEXT_BYTES = 16_000;
 
 const RULES_MAX = 1000;
@@ -65,7 +68,9 @@ export async function createAlert(
   return done;
 }
 
-/** Removes a rule. Its series stay until the evaluator has resolved them. */
+/**
+ * Removes a rule. Its active series stay until the evaluator (package `alerts`) has resolved them.
+ */
 export async function dropAlert(
   context: Context,
   { name, ifExists }: DropAlert,

@@ -20,12 +20,18 @@ import {
   type SeriesGroup,
 } from '../sdb/alert-state.ts';
 
-/** A state change of one series. */
+/**
+ * A state change of one series, which is one label set in a rule's result. An active series is
+ * pending or firing.
+ */
 export interface AlertTransition {
   readonly labels: string;
   /** Undefined if the series became inactive. */
   readonly series: AlertSeries | undefined;
-  /** The notification for the targets; undefined for a series that has not fired. */
+  /**
+   * The notification for the rule's targets (the receivers in taos.cfg); undefined for a series
+   * that has not fired.
+   */
   readonly event: AlertEvent | undefined;
 }
 
@@ -58,7 +64,7 @@ export interface AlertSummary {
   readonly rule: AlertRule;
   readonly firing: number;
   readonly pending: number;
-  /** Undefined until this leader has evaluated it. */
+  /** Undefined until this leader has evaluated the rule. */
   readonly run: AlertRun | undefined;
 }
 
@@ -101,7 +107,10 @@ export class AlertStore {
     return this.#context.sdb.state.alerts.queues;
   }
 
-  /** The names of the targets that a rule notifies. */
+  /**
+   * The names of the targets that a rule notifies: those that it lists, or else all configured
+   * ones.
+   */
   targetsOf({ targets }: Pick<AlertRule, 'targets'>): readonly string[] {
     return targets.length > 0 ? targets : this.#context.config.alertTargets;
   }
@@ -148,7 +157,7 @@ export class AlertStore {
 
   /**
    * Applies transitions immediately, each in the same log entry as its notification. Resolves when
-   * they are committed.
+   * they are committed. Throws if the active series would exceed `SERIES_BYTES_MAX`.
    */
   async save(origin: AlertOrigin, transitions: readonly AlertTransition[]): Promise<void> {
     this.signal.throwIfAborted();
@@ -197,7 +206,10 @@ export class AlertStore {
     return [change, ...trims, { kind: 'queueAlertMessage', targets, message }];
   }
 
-  /** Returns a record that evicts the queue's oldest messages if `bytes` more would not fit. */
+  /**
+   * Returns a record that evicts the queue's oldest messages if `bytes` more would not fit, and
+   * counts their events as dropped.
+   */
   #evictOldest(target: string, bytes: number): SdbRecord[] {
     const queue = this.queues.get(target);
     if (queue === undefined) return [];

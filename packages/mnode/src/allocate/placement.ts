@@ -3,20 +3,27 @@
  *
  * Vgroups fill strictly in order, starting with the one that took the last table. When all are
  * full, a vgroup is added. Once the vgroup limit is reached, the capacity of all vgroups grows and
- * filling restarts at the first. Freed slots are reused only after the current vgroup is full. An
- * unreachable vgroup gets no tables unless all are unreachable.
+ * filling restarts at the first. Capacity that dropped tables have freed in other vgroups is reused
+ * only after the current vgroup is full. An unreachable vgroup gets no tables unless all are
+ * unreachable.
  */
 export interface PlacementConfig {
   /** 0 means the total cores of the online dnodes, clamped to 2 to 64. */
   readonly maxVgroupsPerDb: number;
   /** Initial table capacity of a vgroup. */
   readonly minTablesPerVnode: number;
-  /** Capacity grows to multiples of this value. */
+  /**
+   * Capacity quadruples while that keeps it below this value, and then grows to the next multiple
+   * of this value.
+   */
   readonly tableIncStepPerVnode: number;
   readonly maxTablesPerVnode: number;
 }
 
-/** How full a database is. */
+/**
+ * How full a database is. `room` is the table capacity of each of its vgroups, and `current` the
+ * index of the vgroup that took the last table.
+ */
 export interface FillState {
   /** Tables in each vgroup, in order of creation. */
   readonly tables: readonly number[];
@@ -88,8 +95,8 @@ export function planPlacement(
 }
 
 /**
- * Returns the first vgroup with free capacity, searching from `current` and wrapping around, or -1
- * if all are full.
+ * Returns the first reachable vgroup with free capacity, searching from `current` and wrapping
+ * around, or -1 if there is none.
  */
 function findVgroupWithCapacity(
   tables: readonly number[],

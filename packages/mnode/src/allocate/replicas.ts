@@ -2,7 +2,7 @@ import { placementScore, type ScoredDnode } from '../balance/score.ts';
 
 /** A dnode that currently accepts vnodes. */
 export interface PlaceableDnode extends ScoredDnode {
-  /** Number of vgroups whose first replica is on this dnode. */
+  /** Number of vgroups whose first replica, normally the leader, is on this dnode. */
   readonly leaders: number;
 }
 

@@ -1,8 +1,8 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 
 /**
- * A client's recent hashing costs, from the widest scope to the narrowest. Compared
- * lexicographically.
+ * How many password hashes a client has recently caused, per scope from the widest (its host) to
+ * the narrowest (its connection). Compared lexicographically.
  */
 export type Costs = readonly number[];
 
@@ -48,8 +48,8 @@ export class HashQueue {
   }
 
   /**
-   * Runs `hash` once a slot is free. Throws TaosError 9 if the request is evicted from a full queue
-   * or abandoned.
+   * Runs `hash` once fewer than `runningMax` hashes are running. Throws RPC_TOO_SLOW if the request
+   * is evicted from a full queue or abandoned.
    */
   async run<T>(ticket: HashTicket, hash: () => Promise<T>): Promise<T> {
     if (this.#running < this.#runningMax) this.#running++;
@@ -90,8 +90,8 @@ export class HashQueue {
   }
 
   /**
-   * Removes and returns the best entry. A later entry beats an earlier one if `isPreferred` accepts
-   * their cost comparison.
+   * Removes and returns the preferred entry. A later entry is preferred to an earlier one if
+   * `isPreferred` accepts `compareCosts(later, earlier)`.
    */
   #take(isPreferred: (order: number) => boolean): Waiter | undefined {
     const costs = this.#waiting.map(({ ticket }) => ticket.costs());

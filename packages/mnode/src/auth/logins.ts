@@ -12,7 +12,7 @@ const WRONG_MAX = 1000;
 /** The user whose password is checked. */
 export interface LoginUser extends PasswordHash {
   readonly name: string;
-  /** See `UserMeta`. */
+  /** Changes with the password or the tokens, which invalidates cached results. */
   readonly passwordId: string;
 }
 
@@ -48,8 +48,8 @@ export class Logins {
   }
 
   /**
-   * Returns whether `password` is the user's. Throws TaosError 9 if the hash queue is full. For
-   * `client`, see `MnodeService`.
+   * Returns whether `password` is the user's. Throws RPC_TOO_SLOW if the hash queue is full or all
+   * waiting clients have disconnected. `client` determines the priority in that queue.
    */
   async isCorrect(user: LoginUser, password: string, client?: LoginClient): Promise<boolean> {
     if (this.#verified.has(user.name, password, user.passwordId)) return true;
@@ -66,7 +66,10 @@ export class Logins {
     return result;
   }
 
-  /** A shared verification has the priority of its cheapest client. */
+  /**
+   * A verification that several clients share has the priority of the one with the lowest recent
+   * costs, and is charged to the first.
+   */
   #ticketFor(user: string, clients: readonly (LoginClient | undefined)[]): HashTicket {
     const costs = (client: LoginClient | undefined): Costs =>
       keysOf(user, client).map((key) => this.#costs.of(key));

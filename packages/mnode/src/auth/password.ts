@@ -1,7 +1,7 @@
 /**
  * Password hashing: scrypt with a 16-byte salt, a 32-byte hash, N = 2^15, r = 8 and p = 1 (about 70
- * ms and 32 MiB). The C allocator returns a block of that size to the OS when it is freed; it would
- * retain one of half the size.
+ * ms and 32 MiB). The C allocator returns a freed block of 32 MiB to the OS, whereas it would
+ * retain the 16 MiB that N = 2^14 needs.
  */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import { HashQueue, type HashTicket } from './hash-queue.ts';
@@ -22,7 +22,10 @@ export interface PasswordHash {
   readonly hash: Uint8Array;
 }
 
-/** Formats a hash as `create user` accepts it in place of a password. No password is that long. */
+/**
+ * Formats a hash as `create user` accepts it in place of a password. The result exceeds the maximum
+ * password length, so the two cannot be confused.
+ */
 export function writeHash({ salt, hash }: PasswordHash): string {
   return `$scrypt$${Buffer.from(salt).toString('base64')}$${Buffer.from(hash).toString('base64')}`;
 }
@@ -47,8 +50,8 @@ export async function hashPassword(password: string): Promise<PasswordHash> {
 }
 
 /**
- * Returns whether `password` matches the hash; an empty hash matches nothing. Throws TaosError 9 if
- * the hash queue is full.
+ * Returns whether `password` matches the hash; an empty hash matches nothing. Throws RPC_TOO_SLOW
+ * if the hash queue is full or the ticket is abandoned.
  */
 export async function verifyPassword(
   password: string,

@@ -1,12 +1,15 @@
 import { BoundedCache, type Clock } from '@tdnode/common';
 
 const HALF_LIFE_MS = 10_000;
-/** More keys than can be charged before a charge has decayed. */
+/**
+ * Hashing is too slow to charge this many keys before a charge has decayed, so an eviction loses no
+ * significant cost.
+ */
 const KEYS_MAX = 10_000;
 
 /**
- * Counts the hashes recently caused per key, with a half-life of ten seconds. When full, it evicts
- * the least recently charged key.
+ * Counts the password hashes recently caused per key (a host, user or connection), with a half-life
+ * of ten seconds. When full, it evicts the least recently charged key.
  */
 export class RecentCosts {
   readonly #clock: Clock;

@@ -9,7 +9,7 @@ export function userMetaOf(user: UserState): UserMeta {
   let meta = cache.get(user);
   if (meta === undefined) {
     const { name, privilege, salt, grants, tokens, dialect } = user;
-    // Each new password has a new salt.
+    // Each new password has a new salt, so the salt identifies the password without revealing it.
     const saltHex = Buffer.from(salt).toString('hex');
     const passwordId = tokens === undefined ? saltHex : `${saltHex}-${tokensId(tokens)}`;
     meta = {

@@ -6,7 +6,7 @@
 /** A vgroup whose leadership could be transferred. */
 export interface LedVgroup {
   readonly vgId: number;
-  /** Dnode of the initial leader. */
+  /** Dnode of the vgroup's first replica, which is its initial leader. */
   readonly home: number;
   readonly leader: number;
   /** Dnodes with an in-sync follower. */

@@ -1,16 +1,19 @@
 /**
- * Pure planning of vgroup moves. It assumes that all running moves finish, and returns the moves to
- * start next.
+ * Pure planning of vgroup moves. A move adds a replica on a target dnode, removes one from a source
+ * dnode, or both. The plan assumes that all running moves finish, and returns the moves to start
+ * next.
  *
  * Priorities:
- * - Drain dropping dnodes. An offline one just loses its replicas if no other dnode can take them.
- * - Bring each vgroup to its database's replica count.
- * - With `balance 1`, move a vnode from the most loaded dnode to the least loaded one, provided
- *   that the source stays at least as loaded as the target.
+ * - Drain the dnodes that are being dropped. An offline one just loses its replicas if no other
+ *   dnode can take them.
+ * - Remove lost replicas and unwanted learners, and bring each vgroup to its database's replica
+ *   count.
+ * - With `balance 1`, and if nothing else is to be started, move a vnode from the most loaded dnode
+ *   to the least loaded one, provided that the source stays at least as loaded as the target.
  *
  * A dnode with a full disk is never a target. Balancing terminates: each move strictly lowers the
- * higher of two scores, so the descending list of all scores decreases lexicographically, and no
- * move is reversed unless something else changes.
+ * higher of two load scores (`placementScore`), so the descending list of all scores decreases
+ * lexicographically, and no move is reversed unless something else changes.
  */
 import type { Move } from '@tdnode/contracts';
 import { hasDiskSpace, placementScore, type ScoredDnode } from './score.ts';
@@ -31,11 +34,16 @@ export interface BalanceVgroup {
   readonly move: MoveGoal | undefined;
   /** Dnode of the leader. Undefined if there is none, in which case the vgroup cannot move. */
   readonly leader: number | undefined;
-  /** Members whose dnode is online but lacks the vnode, so the replica is lost. */
+  /**
+   * Dnodes that are online but have had no usable vnode of this vgroup for several status
+   * intervals, so their replica is lost.
+   */
   readonly lost: readonly number[];
-  /** The vgroup was placed by its measured load, so score balancing does not move it. */
+  /**
+   * `balance database` placed the vgroup by its measured load, so score balancing does not move it.
+   */
   readonly isPinned?: boolean;
-  /** Members that report damaged files. */
+  /** Dnodes whose replica reports damaged files. */
   readonly damaged?: readonly number[];
   /** Dnodes of unwanted learners, which an abandoned move left in the vgroup's membership. */
   readonly strays: readonly number[];
@@ -185,7 +193,7 @@ class Draft {
 
   /**
    * Picks the replica to remove: one on an unusable dnode, else a damaged one, else the one on the
-   * most loaded dnode. The leader comes last.
+   * most loaded dnode other than the leader's.
    */
   worst({ replicas, leader, damaged = [] }: BalanceVgroup): number {
     const badness = (id: number): number => {

@@ -61,11 +61,11 @@ export class BalanceRunner {
   /** When each member's vnode was first seen missing, by `vgId:dnodeId`. */
   readonly #missingSince = new Map<string, number>();
   /**
-   * The replica order before a lost replica was removed, so that it regains its position when it is
-   * recreated on the same dnode.
+   * By vgId, the replica order before a lost replica was removed, so that the replica regains its
+   * position when it is recreated on the same dnode.
    */
   readonly #replicasBefore = new Map<number, readonly number[]>();
-  /** The last obstacle logged for each dropping dnode. */
+  /** For each dnode that is being dropped, the last logged reason why it cannot be drained. */
   readonly #obstacles = new Map<number, string>();
   readonly #steady = new SteadyFollowers();
   #plannedAt = -Infinity;
@@ -91,7 +91,10 @@ export class BalanceRunner {
     this.wake();
   }
 
-  /** Notes the vgroups whose membership has changed according to a status report. */
+  /**
+   * Notes the vgroups whose membership has changed according to a status report, so that the next
+   * tick updates their sdb records.
+   */
   noteReport(vnodes: readonly VnodeReport[]): void {
     const { state } = this.#view;
     for (const { vgId, members } of vnodes) {
@@ -224,7 +227,8 @@ export class BalanceRunner {
         vnode: (id) => liveness.of(id).vnodes.get(vgId),
       });
       if (step.kind === 'wait') return;
-      // The replica that leaves may be the only one with WAL that subscribers have yet to read.
+      // The replica that leaves may be the only one with WAL that subscribers or the archive have
+      // yet to read, so that WAL is first copied to the others.
       const isLeaving =
         step.kind === 'changeMembers' && ['remove', 'transfer'].includes(step.change.kind);
       if (isLeaving && (await this.#context.fillLogs?.(vgId)) === false) return;
@@ -371,8 +375,8 @@ export class BalanceRunner {
   }
 
   /**
-   * Transfers the mnode leadership away from a dropping dnode, because only another leader can
-   * remove it.
+   * Transfers the mnode leadership away from this dnode, which is being dropped, because only
+   * another leader can remove its mnode.
    */
   async #leaveMnode(voters: readonly number[]): Promise<void> {
     const { state, liveness } = this.#view;
@@ -389,8 +393,9 @@ export class BalanceRunner {
 
   /**
    * Takes one step to bring the membership of vgroup 1 in line with the mnode records. A lost mnode
-   * is removed before its next incarnation joins; any other is removed after its replacement has
-   * joined.
+   * is removed before its next incarnation joins. Any other unwanted member is removed only after
+   * all reported new mnodes have been promoted. `leaving` is a dnode whose mnode is to be removed,
+   * or 0.
    */
   async #reconcileMnodeMembers(members: VgroupMembers, leaving: number): Promise<void> {
     const { state, liveness } = this.#view;
@@ -483,9 +488,10 @@ export class BalanceRunner {
   }
 
   /**
-   * With two replicas and no arbitrator, only the leader votes, so only its loss stops the vgroup.
-   * A planned stop leaves the second replica as leader. Users expect the first to survive the loss
-   * of the second, so the leadership is transferred back.
+   * Returns the transfers that give leadership back to the first of two replicas when there is no
+   * arbitrator. In such a pair only the leader votes, so only the leader's loss stops the vgroup. A
+   * planned stop of the first replica leaves the second as leader, but users expect the first to
+   * survive the loss of the second.
    */
   #transfersToFirstReplica(): LeaderTransfer[] {
     if (this.#hasArbitrator) return [];

@@ -1,6 +1,8 @@
 /**
- * Pure computation of a move's next step. The step is derived each time from the goal in the sdb,
- * the vgroup's membership and the status reports, so there is no progress to lose in a crash.
+ * Pure computation of a move's next step. A move adds a replica on the dnode `target`, removes one
+ * from the dnode `source`, or both; 0 means none. The step is derived each time from that goal in
+ * the sdb, the vgroup's membership and the status reports, so there is no progress to lose in a
+ * crash.
  *
  * The sequence is: add a learner on the target, let it catch up, promote it, transfer leadership
  * away from the source, remove the source, drop its vnode. The vgroup serves throughout.
@@ -62,7 +64,8 @@ function addTarget(vgroup: MovingVgroup): Step {
   const targetReport = vgroup.vnode(target);
   const isCreated = targetReport?.replicaId === id;
   if (member === id && !isCreated) return removal(target);
-  // A move recorded by a version without incarnations cannot create a replica.
+  // A move recorded by a release without incarnations (`life` 0) cannot create a replica, so it
+  // ends.
   if (!isCreated) return life === 0 ? done : { kind: 'createVnode', dnodeId: target, life };
   if (member === undefined) return change('addLearner', id);
   const source = vgroup.vnode(leader);
@@ -94,7 +97,8 @@ function removeSource(vgroup: MovingVgroup): Step {
  */
 function isNeededForRepair(vgroup: MovingVgroup): boolean {
   const { source } = vgroup.move;
-  // A quarantined copy counts: `taosd --repair` can bring it back with its segments.
+  // A quarantined vnode (one that is out of service because of damage) is not lost:
+  // `taosd --repair` can bring it back with its segments.
   const isLost = vgroup.vnode(source) === undefined && vgroup.isUsable(source);
   if (isLost || vgroup.isGone?.(source) === true) return false;
   return vgroup.members.voters

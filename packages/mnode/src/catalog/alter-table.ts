@@ -338,7 +338,7 @@ function renameTag({ name, newName, quoted }: RenameTag, entry: SchemaState): Sc
 
 /**
  * Tag values live in the vnode, like rows. The mnode logs nothing, and the statement fails if the
- * vgroup rejects the change.
+ * vgroup is unavailable or rejects the change.
  */
 async function setTag(
   context: Context,

@@ -11,7 +11,10 @@ export interface ChildTableRequest {
   readonly supertable: TaggedSupertable;
   readonly tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[];
   readonly session: Session;
-  /** See `MnodeService.ensureChildTables`. */
+  /**
+   * Whether the caller writes rows next on the same path as the new tables, so that the vnode's
+   * acknowledgement need not be awaited.
+   */
   readonly rowsFollow: boolean;
 }
 
@@ -84,7 +87,7 @@ export class ChildTableBatcher {
         : await addChildren(context, db, missing, wanted.rowsFollow);
     // A vgroup that has not received its new table cannot take the rows that follow.
     if (reason !== undefined) throw reason;
-    if (missing.length > 0) context.sdb.requireLeader(); // If leadership was lost, the new leader delivers the change.
+    if (missing.length > 0) context.sdb.requireLeader(); // Throws if leadership was lost: the change may then not have been sent, and the new leader delivers it.
     return wanted.tables.map(({ name }) => requireTable(db, name));
   }
 
@@ -103,7 +106,9 @@ export class ChildTableBatcher {
         detail: `supertable ${known.name} was dropped and created again`,
       });
     for (const { name } of tables) checkTableName(name);
-    // As if the table had been created just before the tags changed: a dropped tag's value is gone, an added tag is NULL.
+    // The caller may know older tags of the supertable. Values are matched by tag id, as if the
+    // table had been created just before the tags changed: a dropped tag's value is gone, an added
+    // tag is NULL.
     const { schema } = supertable;
     const places = schema.tags.map(({ colId }) => known.tagIds.indexOf(colId));
     const children = tables.map(({ name, tags }) => {

@@ -24,8 +24,8 @@ export interface NewChild {
   readonly name: string;
   readonly supertable: SchemaState;
   /**
-   * The supertable's schema when the tag values were read. It can change while a statement creates
-   * tables in another database.
+   * The supertable's schema when the tag values were read. `supertable.schema` can change while the
+   * statement waits for its tables in another database.
    */
   readonly schema: Schema;
   readonly tags: readonly TagValue[];
@@ -90,10 +90,10 @@ export function missingOf(db: DbState, children: readonly NewChild[]): NewChild[
 }
 
 /**
- * Creates tables that are known to be missing. Throws 820 if not all of them fit; those that fit
- * are still created. Like `commit`, returns the errors of the vgroups that have not received the
- * change. With `rowsFollow`, it does not wait for vgroups to acknowledge a change that has been
- * sent.
+ * Creates tables that are known to be missing. Throws MND_NO_ENOUGH_DNODES if not all of them fit;
+ * those that fit are still created. Like `commit`, returns the errors of the vgroups that have not
+ * received the change. With `rowsFollow`, it does not wait for vgroups to acknowledge a change that
+ * has been sent.
  */
 export async function addChildren(
   context: Context,
@@ -149,7 +149,10 @@ function changesOf(children: readonly NewChild[], from: number, to: number, uid:
 
 const NO_VALUE = 'illegal value or data overflow';
 
-/** Converts the entry's literals to one value per tag of the supertable. Throws 512. */
+/**
+ * Converts the entry's literals to one value per tag of the supertable. Throws
+ * TSC_INVALID_OPERATION.
+ */
 function tagsOf(entry: ChildTableEntry, supertable: SchemaState, sql: string): TagValue[] {
   const { tags } = supertable.schema;
   const { tagNames, tagValues } = entry;

@@ -44,8 +44,8 @@ const flagRange = [0, 255] as const;
 
 /**
  * Only validates; the coordinator that received the statement applies it to its own settings. In
- * TDengine 2.1.2 these belonged to the client process. Here they affect a shared server's log, so
- * the statement requires a super user.
+ * TDengine 2.1.2 these settings belonged to the client process. Here they affect a shared server's
+ * log, so the statement requires a super user.
  */
 export function alterLocal(
   context: Context,
@@ -93,7 +93,7 @@ function isFlagValue(name: string, text: string | undefined): boolean {
   return Number.isInteger(value) && value >= flagRange[0] && value <= flagRange[1];
 }
 
-/** Ends a connection or a query on any dnode. Throws 782 for an unknown id. */
+/** Ends a connection or a query on any dnode. Throws MND_INVALID_CONN_ID for an unknown id. */
 export async function kill(
   context: Context,
   statement: Kill,

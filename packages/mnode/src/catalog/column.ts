@@ -50,7 +50,7 @@ export function unknownType({ name, type }: ColumnDefinition): string {
     : `${name} ${type}`;
 }
 
-/** Returns the type of a data column. Throws 512 if it is unknown or JSON. */
+/** Returns the type of a data column. Throws TSC_INVALID_OPERATION if it is unknown or JSON. */
 export function columnTypeOf(definition: ColumnDefinition): SqlType {
   const type = typeOf(definition);
   if (type === undefined) throw invalidOperation('invalid data type', unknownType(definition));
@@ -61,7 +61,7 @@ export function columnTypeOf(definition: ColumnDefinition): SqlType {
   );
 }
 
-/** Throws 512 if a supertable would have a JSON tag beside another tag. */
+/** Throws TSC_INVALID_OPERATION if a supertable would have a JSON tag beside another tag. */
 export function checkJsonTag(tags: readonly Column[]): void {
   const json = tags.find(({ type }) => type === SqlType.JSON);
   if (json !== undefined && tags.length > 1)
@@ -92,7 +92,10 @@ export function isColumnName({ name, quoted }: Pick<ColumnDefinition, 'name' | '
   return quoted ? !isPseudoColumn(name) : isIdentifier(name);
 }
 
-/** Validates the columns of a new table or supertable and assigns ids from 1. Throws 512. */
+/**
+ * Validates the columns of a new table or supertable and assigns ids from 1. Throws
+ * TSC_INVALID_OPERATION.
+ */
 export function defineColumns(definitions: readonly ColumnDefinition[]): Column[] {
   if (definitions.length < 2 || definitions.length > COLUMNS_MAX)
     throw invalidOperation('illegal number of columns');
@@ -129,8 +132,8 @@ export function defineColumns(definitions: readonly ColumnDefinition[]): Column[
 }
 
 /**
- * Validates the tags of a new supertable and assigns ids from 1. Throws 512, or 878 if a single tag
- * is wider than a row.
+ * Validates the tags of a new supertable and assigns ids from 1. Throws TSC_INVALID_OPERATION, or
+ * MND_INVALID_CREATE_TABLE_MSG if a single tag exceeds `STRING_BYTES_MAX`.
  */
 export function defineTags(
   definitions: readonly ColumnDefinition[],
@@ -160,7 +163,7 @@ export function defineTags(
   return tags;
 }
 
-/** Validates one tag in isolation. Throws 512. */
+/** Validates one tag in isolation. Throws TSC_INVALID_OPERATION. */
 export function defineTag(definition: ColumnDefinition, colId: number): Column {
   const type = typeOf(definition);
   if (type === SqlType.TIMESTAMP)

@@ -115,7 +115,7 @@ export async function dropDatabase(
     );
   } finally {
     context.notify({ db: name, table: undefined });
-    // The drop also removed these users' grants.
+    // The drop also removed these users' grants, so their cached rights are invalidated.
     for (const user of granted) context.notify({ db: '', table: undefined, user });
   }
   return done;
@@ -142,7 +142,7 @@ export function syncDatabase(context: Context, statement: SyncDatabase): AdminRe
   return done;
 }
 
-/** Returns the database with this name. Throws 899 if there is none. */
+/** Returns the database with this name. Throws MND_INVALID_DB if there is none. */
 export function dbByName(context: Context, name: string): DbState {
   const db = stateOf(context).dbs.get(name);
   if (db === undefined) throw noSuchDb(name);

@@ -1,7 +1,8 @@
 /**
  * Options of `create database` and `alter database`, with their ranges and error codes. TDengine
- * rejects some in the client, with 512 and a message, and the others in the server, with 898, 913
- * or 820.
+ * rejects some invalid values in its client ("client errors": TSC_INVALID_OPERATION with a
+ * message), and the others in its server ("server errors": MND_INVALID_DB_OPTION,
+ * MND_INVALID_DB_OPTION_KEEP or MND_NO_ENOUGH_DNODES). This file gives the same codes.
  */
 import {
   ErrorCode,
@@ -20,7 +21,8 @@ interface OptionRule {
   readonly min: number;
   readonly max: number;
   /**
-   * The option's name in the client's error message. Undefined if the server rejects it, with 898.
+   * The option's name in the client error's message. Undefined if a value out of range is a server
+   * error (MND_INVALID_DB_OPTION).
    */
   readonly clientName?: string;
   /** Whether `alter database` accepts the option. */
@@ -70,8 +72,8 @@ export function newOptions(
 }
 
 /**
- * Parses the options of `alter database` (throws 512 or 898) and returns a function that applies
- * them to the current options.
+ * Parses the options of `alter database`, throwing for an unknown option or a value out of range.
+ * Returns a function that applies them to the current options and validates the result.
  */
 export function changeOptions(
   written: readonly Option[],

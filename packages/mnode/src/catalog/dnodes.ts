@@ -11,7 +11,8 @@ const PORT_MAX = 65_535;
 const END_POINT_BYTES_MAX = 133;
 
 /**
- * Registers an endpoint. The dnode learns its id from the response to its first status report.
+ * Registers an endpoint and invites it: for one day, the mnode leader gives it the cluster secret
+ * on request. The dnode learns its id from the response to its first status report.
  *
  * For a dnode that is being dropped, the statement cancels the drop, and balancing moves vnodes
  * back. For one that lacks the cluster secret, because it lost its disk or its invitation expired,
@@ -52,8 +53,8 @@ export async function createDnode(
 }
 
 /**
- * Throws 518 if exactly one of the two endpoints is a loopback address, which the other host would
- * resolve to itself.
+ * Throws TSC_INVALID_FQDN if exactly one of the two endpoints is a loopback address, which the
+ * other host would resolve to itself. `created` is the new endpoint.
  */
 export function requireReachable({ id, endPoint }: DnodeState, created: string): void {
   if (isLoopback(endPoint) === isLoopback(created)) return;
@@ -70,8 +71,8 @@ function isLoopback(endPoint: string): boolean {
 }
 
 /**
- * Normalizes an endpoint to `fqdn:port`, using `defaultPort` if it has none. Throws 512 if it is
- * invalid.
+ * Normalizes an endpoint to `fqdn:port`, using `defaultPort` if it has none. Throws
+ * TSC_INVALID_OPERATION if it is invalid.
  */
 export function endPointOf(text: string, defaultPort: string): string {
   const [host = '', port = defaultPort, ...more] = text.trim().toLowerCase().split(':');
@@ -126,7 +127,7 @@ function refused(code: number, detail: string): TaosError {
   return new TaosError(code, undefined, { detail });
 }
 
-/** Finds a dnode by id or endpoint. Throws 817 if there is none. */
+/** Finds a dnode by id or endpoint. Throws MND_DNODE_NOT_EXIST if there is none. */
 export function requireDnode(context: Context, idOrEndPoint: string): DnodeState {
   for (const dnode of stateOf(context).dnodes.values()) {
     const names = [String(dnode.id), dnode.endPoint.toLowerCase()];
@@ -135,7 +136,7 @@ export function requireDnode(context: Context, idOrEndPoint: string): DnodeState
   throw noSuchDnode(idOrEndPoint);
 }
 
-/** Returns error 817 for an unknown dnode. */
+/** Returns the error for an unknown dnode. */
 export function noSuchDnode(name: string): TaosError {
   return refused(ErrorCode.MND_DNODE_NOT_EXIST, `there is no dnode ${name}`);
 }

@@ -13,8 +13,9 @@ import { requireDnode } from './dnodes.ts';
  * Starts to drop a dnode: its vnodes move away, then its record is removed. An empty dnode is
  * removed immediately.
  *
- * Throws 820 if a permanent obstacle prevents draining, even if the drop has already started, and
- * 819 for the first mnode while it is the leader.
+ * Throws MND_NO_ENOUGH_DNODES if an operator must act before the dnode can be drained, even if the
+ * drop has already started, and MND_NO_REMOVE_MASTER for the dnode of the oldest mnode while that
+ * mnode is the leader.
  */
 export async function dropDnode(
   context: Context,
@@ -43,8 +44,9 @@ export async function dropDnode(
 }
 
 /**
- * Any other mnode leader transfers its leadership and is then dropped. The first mnode is the usual
- * seed node, so the operator must move the leadership explicitly.
+ * Throws if the dnode has the oldest mnode and that mnode is the leader. Other dnodes usually name
+ * it as `firstEp`, so the operator must move the leadership explicitly. Any other mnode leader
+ * transfers its leadership and is then dropped.
  */
 function refuseFirstLeader(context: Context, { id, endPoint }: DnodeState): void {
   const [first, ...others] = stateOf(context).mnodes.keys();

@@ -11,8 +11,9 @@ import { notReady } from '../sdb/refusals.ts';
 import { done } from './databases.ts';
 
 /**
- * Removes the vgroup and its tables. Throws 0x0301 while an online dnode may have a replica. A host
- * that returns later sets its replica aside, like any vnode that was dropped while it was offline.
+ * Removes the vgroup and its tables. Throws MND_ACTION_IN_PROGRESS while an online dnode may have a
+ * replica. A host that returns later is told to drop its replica, like any vnode that was dropped
+ * while the host was offline.
  */
 export async function dropVgroup(
   context: Context,

@@ -40,8 +40,8 @@ export function placeTables(context: Context, db: DbState, count: number): Table
 }
 
 /**
- * Returns whether the vgroup at an index is unreachable. False while a new leader is still
- * collecting reports.
+ * Returns whether the vgroup at an index is unreachable. False while a new mnode leader is still
+ * waiting for the dnodes' first status reports.
  */
 function isUnreachable({ cluster }: Context, db: DbState, at: number): boolean {
   return (
@@ -50,8 +50,10 @@ function isUnreachable({ cluster }: Context, db: DbState, at: number): boolean {
 }
 
 /**
- * Plans the tables' vgroups and the replicas of each new vgroup. If too few dnodes are online for a
- * new vgroup, the existing ones take the tables. Throws 820 if they cannot.
+ * Plans the tables' vgroups and the replicas of each new vgroup. If too few dnodes are connected
+ * for a new vgroup, the existing vgroups take the tables beyond their capacity. If they cannot,
+ * disconnected dnodes that have not timed out yet are used too. Throws MND_NO_ENOUGH_DNODES if
+ * those are also too few.
  */
 function planWithReplicas(
   context: Context,
@@ -77,10 +79,12 @@ function planWithReplicas(
   const connected = usable.filter(({ id }) => !cluster.liveness.of(id).isDisconnected);
   const onConnected = placesOn(connected.filter(hasDiskSpace)) ?? placesOn(connected);
   if (onConnected !== undefined) return { plan, places: onConnected };
-  // A new leader waits for the missing reports instead.
+  // A new mnode leader does not overfill vgroups, because dnodes may only seem offline: the client
+  // retries until they have reported.
   if (!cluster.isGathering && vgroups.some((_, at) => !before.isUnreachable(at))) {
     const overfilled = planPlacement(before, count, config.placement, vgroups.length);
-    // `room` stays, so that the new vgroup is created as soon as that is possible.
+    // The old capacity (`room`) is kept, so that the new vgroup is created as soon as there are
+    // enough dnodes.
     if (overfilled.refused === 0) return { plan: { ...overfilled, room }, places: [] };
   }
   const places = placesOn(usable);
@@ -99,7 +103,7 @@ export function placeableDnodes({ cluster }: Pick<Context, 'cluster'>): Placeabl
   }));
 }
 
-/** Returns error 820 for a database whose vgroups are all full. */
+/** Returns the error for a database whose vgroups are all full. */
 export function vgroupsFullError(db: DbState): TaosError {
   return new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
     detail: `${db.name} has ${db.vgroups.length} vgroups with ${db.room} tables each; raise maxVgroupsPerDb or maxTablesPerVnode`,

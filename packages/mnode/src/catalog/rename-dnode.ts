@@ -7,8 +7,8 @@ import { requireReachable, endPointOf } from './dnodes.ts';
 
 /**
  * Changes a dnode's endpoint. `text` is `fqdn:port`, or a host name, which keeps the port. Throws
- * 822 while the dnode is online, because its status reports then set the endpoint from its
- * taos.cfg.
+ * MND_INVALID_DNODE_CFG_OPTION while the dnode is online, because its status reports then set the
+ * endpoint from its taos.cfg.
  */
 export async function renameDnode(
   context: Context,

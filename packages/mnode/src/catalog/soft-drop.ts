@@ -3,7 +3,7 @@ import type { Context } from '../context.ts';
 
 /**
  * Returns the record for a reversible drop of a table or supertable or, without `table`, of the
- * database. Returns undefined if the grace period is 0, which makes drops final.
+ * database. Returns undefined if `dropGrace` is 0, which makes drops irreversible.
  */
 export function softDropRecord(
   context: Context,

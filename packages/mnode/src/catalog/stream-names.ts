@@ -15,7 +15,7 @@ import { streamDefinitions } from '../cluster/stream-assignment.ts';
 import type { SdbState } from '../sdb/state.ts';
 import { tableMeta } from './tables.ts';
 
-/** Throws 512, naming the continuous query, if one depends on the old name. */
+/** Throws TSC_INVALID_OPERATION, naming the continuous query, if one depends on the old name. */
 export function requireNoStreamUses(
   state: SdbState,
   table: TableMeta,

@@ -129,7 +129,10 @@ function isAlike(one: Column, other: Column): boolean {
   return one.name === other.name && one.type === other.type;
 }
 
-/** Ends a continuous query; its table remains. Throws 781 or 782 for an unknown id. */
+/**
+ * Ends a continuous query; its table remains. Its id is `vgId:uid` of that table, with vgId 0 for a
+ * supertable. Throws for an unknown id: see `noSuchStream`.
+ */
 export async function killStream(
   context: Context,
   statement: Kill,
@@ -144,7 +147,7 @@ export async function killStream(
   return emptyResult;
 }
 
-/** 781 if the vgroup in the id exists, else 782. */
+/** Returns MND_INVALID_STREAM_ID if the vgroup in the id exists, else MND_INVALID_CONN_ID. */
 function noSuchStream(context: Context, id: string): TaosError {
   const vgId = Number(id.split(':')[0]);
   const isThere = findVgroup(stateOf(context), vgId) !== undefined;

@@ -9,7 +9,7 @@ import type { Context } from '../context.ts';
 import type { VgroupCommand } from '../delivery/vnode-commands.ts';
 import { supertableKeepsOf, type DbState } from '../sdb/db-state.ts';
 
-/** Throws 512 unless `days` is between 1 and the database's `keep`. */
+/** Throws TSC_INVALID_OPERATION unless `days` is between 1 and the database's `keep`. */
 export function checkSupertableKeep({ name, options }: DbState, days: number): void {
   const most = options.keep[2];
   if (days >= 1 && days <= most) return;

@@ -30,13 +30,13 @@ export function nameTaken(db: DbState, name: string): boolean {
   return db.supertables.has(name) || db.tables.findText(name) >= 0;
 }
 
-/** Throws 512 for a name that is too long. */
+/** Throws TSC_INVALID_OPERATION for a name that is too long. */
 export function checkTableName(name: string): void {
   if (Buffer.byteLength(name) > NAME_BYTES_MAX)
     throw invalidOperation('name too long', `${name} is longer than ${NAME_BYTES_MAX} bytes`);
 }
 
-/** Returns error 864 for a table name that is taken. */
+/** Returns the error for a table name that is taken. */
 export function tableExistsError(name: string): TaosError {
   return new TaosError(ErrorCode.MND_TABLE_ALREADY_EXIST, undefined, { detail: name });
 }

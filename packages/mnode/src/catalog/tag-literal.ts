@@ -3,8 +3,8 @@ import { invalidOperation, isTextType, type Column, type TagValue } from '@tdnod
 import { convertLiteral, type Literal } from '@tdnode/sql';
 
 /**
- * Converts a literal to the tag's type. Throws 512, with the message `refusal` unless the tag is a
- * string.
+ * Converts a literal to the tag's type. On failure, throws TSC_INVALID_OPERATION with the message
+ * "tag value too long" for a text tag, and with `refusal` for any other.
  */
 export function tagValueOf(literal: Literal, tag: Column, refusal: string): TagValue {
   const converted = convertLiteral(literal, tag);

@@ -71,7 +71,10 @@ function requireNew(context: Context, name: string): void {
     throw new TaosError(ErrorCode.MND_USER_ALREADY_EXIST, undefined, { detail: name });
 }
 
-/** Validates a password token and returns its value. Throws 512, like TDengine's client. */
+/**
+ * Validates the password in a statement and returns its value. Throws TSC_INVALID_OPERATION, like
+ * TDengine's client.
+ */
 function checkedPassword(word: Word): string {
   if (!word.quoted) throw invalidOperation('password needs single quote marks enclosed');
   if (word.text === '') throw invalidOperation('password can not be empty');
@@ -130,7 +133,11 @@ function privilegeOf(word: Word): UserState['privilege'] {
   throw invalidOperation('invalid user rights', `${word.text}: read or write, without quotes`);
 }
 
-/** All users may change their own password and dialect. Only root may change root's, and super users those of others. */
+/**
+ * Throws unless the session's user may change the password and dialect of `user`. All users may
+ * change their own, and super users those of others, but only root may change root's. Those of
+ * internal users cannot be changed.
+ */
 function requireLoginRight(context: Context, user: UserState, session: Session): void {
   const operator = requireUser(context, session.user);
   if (isInternal(user.name)) throw noRights(session);
@@ -156,7 +163,10 @@ export async function dropUser(
   return done;
 }
 
-/** Throws 768, as the community edition of TDengine 2.1.2 does for all account statements. */
+/**
+ * Throws MND_MSG_NOT_PROCESSED, as the community edition of TDengine 2.1.2 does for all account
+ * statements.
+ */
 export function refuseAccounts(): never {
   throw new TaosError(ErrorCode.MND_MSG_NOT_PROCESSED, undefined, {
     detail: 'accounts are not supported',

@@ -5,14 +5,20 @@ import type { Sdb } from '../sdb/sdb.ts';
 import { Invitations } from './invitations.ts';
 import type { Liveness } from './liveness.ts';
 
-/** Delivers the cluster secret to other dnodes. Failures are TaosErrors with a readable detail. */
+/**
+ * Delivers the cluster secret, with which dnodes authenticate each other, to other dnodes. Failures
+ * are TaosErrors with a readable detail.
+ */
 export interface SecretCourier {
-  /** Whether the public default secret of older clusters is still accepted. */
+  /**
+   * Whether the public default secret is still accepted: the built-in, publicly known one that
+   * older clusters use.
+   */
   readonly isDefault: boolean;
   /** Connects to `fqdn:port` and delivers the cluster secret. */
   sendSecretToDnode(endPoint: string): Promise<void>;
   /**
-   * Replaces the public secret on these dnodes and on this one. Safe to repeat after an
+   * Replaces the public default secret on these dnodes and on this one. Safe to repeat after an
    * interruption at any point.
    */
   renew(endPoints: readonly string[]): Promise<void>;
@@ -47,7 +53,7 @@ export class AdmissionController {
   /** The error of the last failed delivery to each dnode. */
   readonly #failures = new Map<number, string>();
   #renewing: Promise<void> | undefined;
-  /** Whether this leader has seen the secret renewal complete on all members. */
+  /** Whether this leader has seen `SecretCourier.renew` complete on all dnodes that have joined. */
   #isRenewed = false;
 
   constructor(options: AdmissionOptions) {
@@ -75,30 +81,36 @@ export class AdmissionController {
     return { clusterId, detail: `it is dnode ${dnode.id} and is being contacted` };
   }
 
-  /** Handles `create dnode` for an existing dnode. Returns false if it needs no new invitation. */
+  /**
+   * Handles `create dnode` for an existing dnode. Returns whether it needed a new invitation, which
+   * is the permission to receive the secret.
+   */
   renew(dnode: DnodeState): boolean {
     return this.#invitations.renew(dnode, this.#options.clock.now());
   }
 
-  /** Invites the host that `alter dnode … endpoint` names as a member's replacement. */
+  /**
+   * Lets a dnode that has already joined receive the secret again, at the endpoint that
+   * `alter dnode … endpoint` has given it.
+   */
   invite(dnodeId: number): void {
     this.#invitations.invite(dnodeId, this.#options.clock.now());
   }
 
-  /** Called when a dnode reports, which proves that it has the secret. */
+  /** Called when a dnode reports, which proves that it has the secret. Ends its invitation. */
   joined(dnodeId: number): void {
     this.#invitations.joined(dnodeId);
   }
 
   /**
-   * Called when this mnode becomes the leader. The previous leader may have stopped during a
-   * renewal.
+   * Called when this mnode becomes the leader. Makes `tick` repeat the replacement of the default
+   * secret, because the previous leader may have stopped halfway.
    */
   begin(): void {
     this.#isRenewed = false;
   }
 
-  /** Replaces the public default secret as soon as all members are online. */
+  /** Replaces the public default secret as soon as all dnodes that have joined are online. */
   tick(): void {
     const { courier, sdb, liveness } = this.#options;
     if (courier === undefined || this.#isRenewed || this.#renewing !== undefined) return;

@@ -27,7 +27,10 @@ export interface ClusterContext {
   /** Invalidates catalog caches. */
   readonly notify: (change: CatalogChange) => void;
   readonly commands: (dnodeId: number) => DnodeCommands;
-  /** Copies a vgroup's retained WAL to its replicas that lack it; resolves with false while there is more to copy. Omitted: none is retained. */
+  /**
+   * Copies a vgroup's retained WAL to its replicas that lack it; resolves with false while there is
+   * more to copy. If omitted, no WAL is copied.
+   */
   readonly fillLogs?: (vgId: number) => Promise<boolean>;
   /** Whether replication currently has a connection to a dnode. */
   readonly isConnected: (dnodeId: number) => boolean;

@@ -5,7 +5,8 @@ const IDS_PER_DNODE = 1_000_000;
 
 /**
  * Lists and kills connections and queries across the cluster, for `show connections`,
- * `show queries` and `kill`. Each coordinator tracks its own and is queried on demand.
+ * `show queries` and `kill`. Each coordinator tracks its own connections and queries, and is asked
+ * for them on demand.
  *
  * A cluster-wide connection id encodes its dnode (dnode 1 starts at 1, dnode 2 at 1,000,001), so it
  * does not depend on which mnode leads.

@@ -45,9 +45,15 @@ export class Cluster implements ClusterView {
   readonly #prober: Prober | undefined;
   /** The last message logged per endpoint, to suppress repeats. */
   readonly #lastLogged = new BoundedCache<string, string>(LOGGED_MAX);
-  /** For each dnode that reports but has no replication connection, since when. */
+  /**
+   * For each dnode that reports but has no replication connection, the monotonic time at which that
+   * began.
+   */
   readonly #cutOffSince = new Map<number, number>();
-  /** Expired dnodes that are dropped as soon as another dnode can take their vnodes. */
+  /**
+   * Dnodes that have exceeded `offlineThreshold`, and are dropped as soon as another dnode can take
+   * their vnodes.
+   */
   readonly #awaitingReplacement = new Map<number, Obstacle>();
   #runningTick: Promise<void> | undefined;
   /** When this mnode became the leader. */
@@ -123,7 +129,8 @@ export class Cluster implements ClusterView {
       this.#logLostVgroups(dnode.id);
     }
     this.#runner.noteReport(report.vnodes);
-    // A new mnode is added to vgroup 1 once it has been reported; that must not wait for the next regular plan.
+    // A new mnode can join vgroup 1 once its dnode has reported it, so planning runs at the next
+    // tick instead of the next interval.
     if (this.joiningMnodes.has(dnode.id) && report.vnodes.some(({ vgId }) => vgId === MNODE_VGID))
       this.#runner.wake();
     await this.#persistReport(dnode, report);
@@ -195,9 +202,9 @@ export class Cluster implements ClusterView {
   }
 
   /**
-   * Records that a vgroup has accepted a change, after which its initial replicas are never
-   * recreated empty. Resolves when that is durable; its tables must not be reported as writable
-   * earlier.
+   * Records that a vgroup has accepted a change (`hasBegun`), after which its initial replicas are
+   * never recreated empty. Resolves when that record is committed; the vgroup's tables must not be
+   * reported as writable earlier.
    */
   async noteBegun(vgId: number): Promise<void> {
     const place = findVgroup(this.state, vgId);
@@ -279,8 +286,9 @@ export class Cluster implements ClusterView {
   }
 
   /**
-   * Drops dnodes that have been offline for `offlineThreshold`, provided that each of their vgroups
-   * keeps a live majority. A dnode with the only copy of any data stays.
+   * Starts to drop the dnodes that have been offline for `offlineThreshold`, provided that each of
+   * their vgroups keeps a live majority and is not reduced to one copy. A dnode with the only copy
+   * of any data stays.
    */
   async #dropExpired(now: number): Promise<void> {
     const { sdb, logger } = this.#context;
@@ -330,8 +338,9 @@ export class Cluster implements ClusterView {
   }
 
   /**
-   * A member of vgroup 1 that its dnode does not report is lost. Its id may have voted, so it gets
-   * a new incarnation before it is recreated.
+   * Gives a dnode's mnode a new incarnation if it is a member of vgroup 1 but missing from the
+   * dnode's report. Such a replica is lost, and it may have voted, so it must not be recreated
+   * under the same id.
    */
   async #renewMnode(dnodeId: number, report: StatusReport): Promise<void> {
     const mnode = this.state.mnodes.get(dnodeId);
@@ -363,7 +372,10 @@ export class Cluster implements ClusterView {
   }
 }
 
-/** Long enough for a reconnect. */
+/**
+ * How long a dnode may lack a replication connection before `isCutOff` reports it; long enough for
+ * a reconnect.
+ */
 const CUT_OFF_MS = 5_000;
 
 /** Status intervals for which a new leader waits for first reports. */

@@ -12,9 +12,9 @@ export type Admission =
 
 /**
  * Decides which endpoints may be given the cluster secret: those named by `create dnode`, for one
- * day or until they join. A member that lost its disk must be created again. A join request grants
- * nothing by itself; it only prompts the leader to contact an endpoint that an administrator
- * entered. Times are passed as arguments.
+ * day or until they join. That permission is an invitation. A member (a dnode that has joined) that
+ * lost its disk must be created again. A join request grants nothing by itself; it only prompts the
+ * leader to contact an endpoint that an administrator entered. Times are passed as arguments.
  */
 export class Invitations {
   /** Time of the last join request of each member that has lost the secret, by dnode id. */
@@ -23,8 +23,9 @@ export class Invitations {
   readonly #reinvitedAt = new Map<number, number>();
 
   /**
-   * Decides on a join request. `now` is in epoch ms, like `DnodeState.created`. A request in the
-   * name of an online member must come from another host and is refused.
+   * Checks a join request, and remembers one from an offline member, so that `renew` can invite it.
+   * `now` is in epoch ms, like `DnodeState.created`. A request in the name of an online member must
+   * come from another host and is refused.
    */
   decide(
     state: SdbState,
@@ -45,8 +46,10 @@ export class Invitations {
   }
 
   /**
-   * Handles `create dnode` for an existing dnode. Returns whether the dnode needed a new
-   * invitation.
+   * Handles `create dnode` for an existing dnode, and returns whether the dnode needed a new
+   * invitation. A member needs one if it has sent a join request within the last day, and is
+   * invited here. For a dnode that has never joined, the caller renews an expired invitation by
+   * resetting `created`.
    */
   renew({ id, hasJoined, created }: DnodeState, now: number): boolean {
     if (!hasJoined) return now - created >= INVITATION_MS;

@@ -1,6 +1,7 @@
 /**
- * Mnodes that are recorded in the metadata but are not voters of vgroup 1 yet. `show mnodes` already lists them, so an operator
- * expects one of them to take over when the leader is stopped; it can do so only once it is a voter.
+ * Mnodes that are recorded in the metadata but are not voters of vgroup 1 yet. `show mnodes`
+ * already lists them, so an operator expects one of them to become leader when the leader is
+ * stopped; it can do so only once it is a voter.
  */
 import { votersAndStandby } from '@tdnode/sync';
 import { MNODE_TICK_MS } from '../sdb/replication.ts';
@@ -55,7 +56,8 @@ export class JoiningMnodes {
   get #isSecondVoterExpected(): boolean {
     const { sdb } = this.#context;
     if (!sdb.isLeader || this.#voters.length > 2) return false;
-    // The arbitrator accepts a pair of voters only once their configuration is final, and a successor cannot finalize it alone.
+    // The arbitrator accepts a pair of voters only once their configuration entry is final. The
+    // next leader could not make that entry final alone, so this one waits for it.
     if (this.#voters.length === 2) return sdb.replica.config.version > sdb.replica.finalVersion;
     return [...sdb.state.mnodes.keys()].some(
       (id) => this.has(id) && this.#liveness.isOnline(id) && !this.#liveness.of(id).isDisconnected,

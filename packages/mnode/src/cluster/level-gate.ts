@@ -1,4 +1,7 @@
-/** Raises the cluster's feature level. See docs/protocol/levels.md. */
+/**
+ * Raises the cluster's feature level, which determines the records and messages that dnodes may
+ * use. See docs/protocol/levels.md.
+ */
 import { errorMessageOf } from '@tdnode/common';
 import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { levelInForce } from '../sdb/state.ts';
@@ -12,11 +15,17 @@ export interface DnodeReports {
   readonly isGathering: boolean;
 }
 
-/** Runs on the mnode leader, which consults it for each status response. The level is the lowest that any dnode reports. */
+/**
+ * Runs on the mnode leader, which consults it for each status response. It raises the level to the
+ * lowest that any dnode reports, and never lowers it.
+ */
 export class LevelGate {
   readonly #context: Pick<ClusterContext, 'sdb' | 'logger'>;
   readonly #reports: DnodeReports;
-  /** The proposal under way, which resolves with the committed level. The state shows its record, but that may be rolled back. */
+  /**
+   * The proposal under way, which resolves with the committed level. The sdb state already shows
+   * the new level, but the record may still be rolled back.
+   */
   #raising: Promise<number> | undefined;
   #lastLogged = '';
 
@@ -36,7 +45,11 @@ export class LevelGate {
     return this.#raising ?? levelInForce(state);
   }
 
-  /** An offline dnode may come back with an older build. One that has never reported holds no data, and is refused if it is too old. */
+  /**
+   * Returns the highest level that all dnodes support. An offline dnode counts as the base level,
+   * because it may come back with an older build. One that has never joined or reported is ignored:
+   * it holds no data, and is refused if it is too old.
+   */
   #supportedLevel(): number {
     let supported = BUILD_LEVEL;
     for (const { id, endPoint, hasJoined } of this.#context.sdb.state.dnodes.values()) {
@@ -55,7 +68,10 @@ export class LevelGate {
     return supported;
   }
 
-  /** A failure, as on a full disk, must not fail the status response; the next report tries again. */
+  /**
+   * Proposes `level` and returns the level that is then in force. A failure, as on a full disk,
+   * must not fail the status response; the next report tries again.
+   */
   async #raise(level: number): Promise<number> {
     const { sdb } = this.#context;
     const before = levelInForce(sdb.state);

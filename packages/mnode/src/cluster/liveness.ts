@@ -92,8 +92,9 @@ export class Liveness {
   /** Dnodes whose vnode reports itself as leader, by vgId. May include offline dnodes. */
   readonly #claimants = new Map<number, readonly number[]>();
   /**
-   * Vgroups that have just accepted their first change (`hasBegun`). Until a report includes them,
-   * reports may predate them.
+   * Vgroups that have just begun, that is, accepted their first change (`hasBegun`), and that no
+   * report has included since. Earlier reports may predate their vnodes, so their absence from
+   * those means nothing.
    */
   readonly #unreported = new Set<number>();
 
@@ -166,7 +167,10 @@ export class Liveness {
     return { kind: 'accepted', dnode: dnode.dnode, cameOnline: !before.isOnline };
   }
 
-  /** Notes that a vgroup has begun and may not appear in any report yet. */
+  /**
+   * Notes that a vgroup has just begun, so that `lacks` is false for it until a report has included
+   * it.
+   */
   expectVgroup(vgId: number): void {
     this.#unreported.add(vgId);
   }
@@ -242,9 +246,9 @@ export class Liveness {
   }
 
   /**
-   * Dnodes that have joined and been silent for longer than `offlineThreshold`, and new dnodes that
-   * have been refused for as long. A member whose reports are refused does not expire, nor does a
-   * new dnode that has not started yet.
+   * Returns the dnodes that have joined and been silent for longer than `offlineThreshold`, and the
+   * new dnodes that have been refused for as long. A joined dnode whose reports are refused does
+   * not expire, nor does a new dnode that has not started yet.
    */
   expired(state: SdbState, self: number, now: number): number[] {
     const limit = this.#options.parameters.offlineThreshold * 1000;
@@ -265,7 +269,10 @@ export class Liveness {
     );
   }
 
-  /** Records that a dnode which does not report has responded to a probe. */
+  /**
+   * Records that a dnode which does not report has responded to a probe, which postpones its
+   * expiry.
+   */
   markSeen(id: number, now: number): void {
     const status = this.#dnodes.get(id);
     if (status !== undefined) this.#dnodes.set(id, { ...status, lastSeenAt: now });
@@ -317,7 +324,7 @@ export class Liveness {
     this.#dnodes.set(id, { ...this.of(id, now), reason });
   }
 
-  /** Sets the offline reason of the dnode with this endpoint. */
+  /** Sets the offline reason of the dnode with this endpoint, unless it is online. */
   #mark(state: SdbState, endPoint: string, reason: OfflineReason, now: number): void {
     for (const { id, ...dnode } of state.dnodes.values()) {
       if (!sameEndPoint(dnode.endPoint, endPoint) || this.isOnline(id)) continue;
@@ -326,9 +333,9 @@ export class Liveness {
   }
 
   /**
-   * Returns whether a dnode has changed its endpoint: the old one is offline and the new one
-   * belongs to no other dnode. If both endpoints report the same id, one runs on a copied
-   * `dataDir`.
+   * Returns whether a report under another endpoint means that the dnode has changed its endpoint:
+   * the old one is offline and the new one belongs to no other dnode. If the old one is still
+   * online, one of the two hosts runs on a copied `dataDir`.
    */
   #hasMoved(state: SdbState, { id }: DnodeState, { endPoint }: StatusReport): boolean {
     const isTaken = [...state.dnodes.values()].some(

@@ -46,8 +46,9 @@ export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undef
 }
 
 /**
- * Like `obstacleTo`, for an automatic drop. That also waits for a replacement if it would leave a
- * vgroup with one copy, because the dropped dnode could not bring the other copy back.
+ * Like `obstacleTo`, for the automatic drop after `offlineThreshold`. Such a drop also waits for a
+ * replacement dnode if it would leave a vgroup with one copy, because a dropped dnode cannot rejoin
+ * with the other copy.
  */
 export function obstacleToExpiry(view: ClusterView, dnodeId: number): Obstacle | undefined {
   const obstacle = obstacleTo(view, dnodeId);
@@ -87,8 +88,9 @@ function isOnlyCopy(view: ClusterView, { vgroup }: VgroupPlace, dnodeId: number)
 }
 
 /**
- * Only a leader can remove replicas. A dnode counts as offline only after longer than an election
- * takes.
+ * Returns a message if the vgroup is unavailable or cannot elect a leader, which is needed to
+ * remove a replica. A dnode counts as offline only after longer than an election takes, so a vgroup
+ * that still has no leader by then is not merely between leaders.
  */
 function noLeader(view: ClusterView, place: VgroupPlace, dnodeId: number): string | undefined {
   const absence = unavailabilityOf(view, place);

@@ -1,6 +1,6 @@
 /**
- * Pure computation of the response to a status report: the lists of dnodes and mnodes, and commands
- * that make up for lost ones.
+ * Pure computation of the response to a status report: the lists of dnodes and mnodes, and the
+ * create, alter and drop commands that the dnode has missed.
  *
  * A vnode is dropped only when it is certainly not needed: its vgroup is permanently gone, or has a
  * leader on another dnode whose membership excludes this one.
@@ -80,7 +80,10 @@ export function repairCommands(
   return commands;
 }
 
-/** Whether a vnode has outdated options, or is quarantined and cannot read its own. */
+/**
+ * Whether a vnode has outdated options, or is out of service because of damage and cannot read its
+ * stored options.
+ */
 function needsConfig(vnode: Pick<VnodeReport, 'optionsHash' | 'damage'>, hash: number): boolean {
   return vnode.optionsHash === undefined ? vnode.damage !== undefined : vnode.optionsHash !== hash;
 }
@@ -95,9 +98,10 @@ function isOutside(view: ClusterView, vgroup: VgroupState, dnodeId: number): boo
 }
 
 /**
- * Returns whether the vgroup is still empty: it has acknowledged no change, and all other replicas
- * are online and empty. Otherwise an empty replica must neither serve nor vote; if there are other
- * replicas, the balancer replaces it with a learner.
+ * Returns whether the vgroup is still empty, so that a missing replica may simply be created: it
+ * has acknowledged no change, and all other replicas are online and empty. Otherwise an empty
+ * replica must neither serve nor vote; if there are other replicas, the balancer replaces the
+ * missing one with a learner.
  */
 function isNew(view: ClusterView, { vgroup }: VgroupPlace, dnodeId: number): boolean {
   if (vgroup.hasBegun) return false;

@@ -21,7 +21,10 @@ export interface ClusterView {
   readonly liveness: Liveness;
   /** Id of the local dnode, which is online without reporting. */
   readonly self: number;
-  /** Vgroups that this leader is about to add. Their vnodes are opened first, and must not be dropped as unknown meanwhile. */
+  /**
+   * Ids of the vgroups that this leader is about to add. Their vnodes are opened before the sdb
+   * lists them, and must not be dropped as unknown meanwhile.
+   */
   readonly building?: ReadonlySet<number>;
 }
 
@@ -53,7 +56,7 @@ export interface Leader {
 
 /**
  * Returns the online replica that reports itself as leader with the highest term, if any. Replicas
- * that the sdb lists take precedence over other claimants.
+ * that the sdb lists take precedence over other dnodes that report a leader of this vgroup.
  */
 export function leaderOf(view: ClusterView, vgroup: VgroupState): Leader | undefined {
   const claimants = view.liveness.claimantsOf(vgroup.vgId);
@@ -124,8 +127,8 @@ function isReachable({ liveness }: ClusterView, vgId: number, dnodeId: number): 
 }
 
 /**
- * Returns whether a vgroup that has begun is missing from all its dnodes although they are online.
- * Only an operator can recover it.
+ * Returns whether a vgroup that has accepted a change (`hasBegun`) is missing from all its dnodes
+ * although they are online. Only an operator can recover it.
  */
 export function isLost(
   { liveness }: ClusterView,
@@ -217,8 +220,8 @@ export function coresOnline({ state, liveness }: ClusterView): number {
 }
 
 /**
- * Returns all vgroups as input for the balancing plan. `isLost` reports the replicas that have been
- * missing for too long.
+ * Returns all vgroups as input for the balancing plan. `isReplicaLost` reports the replicas that
+ * have been missing for too long.
  */
 export function balanceVgroups(
   view: ClusterView,

@@ -19,11 +19,14 @@ import { sendCommand, type CommandRoutes, type VgroupCommand } from './vnode-com
  */
 const MESSAGE_BYTES = 32 * 1024;
 /**
- * Consecutive refusals after which an attempt fails. A few are normal while messages of a deposed
- * mnode leader still move the vnode's position.
+ * Consecutive refusals after which an attempt fails. A few are normal while late messages of a
+ * deposed mnode leader still advance the vnode's position.
  */
 const MAX_REFUSALS = 3;
-/** Puts the numbers after a takeover above any that the lost leader can have assigned. */
+/**
+ * Each takeover starts a new epoch. Change numbers then restart at the epoch times this value,
+ * above any that the lost leader can have assigned.
+ */
 const NUMBERS_PER_EPOCH = 2 ** 32;
 
 /** The dependencies of a `ChangeSender`. */
@@ -35,8 +38,8 @@ export interface SenderServices extends CommandRoutes {
   /** Returns the error for a vgroup that cannot serve, or undefined if it may. */
   unavailability(place: VgroupPlace): TaosError | undefined;
   /**
-   * Called when a vgroup has accepted a change. Resolves once `hasBegun` is committed, after which
-   * a missing replica is never created empty again.
+   * Called when a vgroup has accepted a change. Resolves once `hasBegun`, which records that fact,
+   * is committed; after that a missing replica is never created empty again.
    */
   noteBegun(vgId: number): Promise<void>;
 }
@@ -44,8 +47,8 @@ export interface SenderServices extends CommandRoutes {
 interface Waiter {
   readonly number: number;
   /**
-   * Set if the caller's rows queue behind the change on the same path, so that it need not be
-   * confirmed.
+   * Set if the caller's rows queue behind the change on the same path, so that the caller need not
+   * wait for the vnode to confirm the change.
    */
   readonly resolvesOnSend: boolean;
   readonly settle: (failure: unknown) => void;
@@ -59,10 +62,11 @@ interface Link {
    */
   confirmed: number;
   /**
-   * The vnode's last change may differ from `confirmed`, so it is queried before anything is sent.
+   * The number of the vnode's last change may differ from `confirmed`, so it is queried before
+   * anything is sent.
    */
   isInDoubt: boolean;
-  /** The vnode's tables do not match the numbered changes. */
+  /** The vnode's tables do not match the numbered changes, so it needs a resync. */
   isDiverged: boolean;
   /** This leader placed the vgroup, and a majority of its replicas may not exist yet. */
   isNew: boolean;
@@ -75,13 +79,15 @@ interface Link {
 }
 
 /**
- * Sends each vgroup its queue of changes (sdb/change-queue.ts), and vnodes their commands. It is
- * active only on the mnode leader.
+ * Sends each vgroup its queue of numbered table changes (sdb/change-queue.ts), and vnodes their
+ * commands. It is active only on the mnode leader.
  *
- * Each message names the change that it follows, and a vnode at another position refuses it. The
- * sender then queries the position and resumes from there. So no change is repeated, skipped or
- * reordered, regardless of which mnode sends it or how late it arrives. A vnode responds once a
- * majority has synced the message. An unreachable vgroup does not block the others.
+ * A vnode's position is the number of the last change that it has applied. Each message names the
+ * change that it follows, and a vnode at another position refuses it. The sender then queries the
+ * position and resumes from there. So no change is repeated, skipped or reordered, regardless of
+ * which mnode sends it or how late it arrives. If the queue no longer has the changes that a vnode
+ * needs, the sender does a resync: it compares the two catalogs and sends the differences. A vnode
+ * responds once a majority has synced the message. An unreachable vgroup does not block the others.
  */
 export class ChangeSender {
   readonly #services: SenderServices;
@@ -118,7 +124,7 @@ export class ChangeSender {
     for (const vgroup of changed) if (!before.has(vgroup)) this.#linkOf(vgroup).isNew = true;
     const marks = marksOf(changed);
     await decided;
-    if (!sdb.isLeader) return []; // The next leader sends them.
+    if (!sdb.isLeader) return []; // The next leader sends the commands and changes.
     const sent = commands.map((command) =>
       sendCommand(this.#services, command).then(nothing, (error: unknown) => error),
     );
@@ -136,7 +142,10 @@ export class ChangeSender {
     return failuresOf(marks.map((mark) => this.#deliver(mark, false)));
   }
 
-  /** Retries every vgroup that is behind or in doubt and has no delivery in progress. */
+  /**
+   * Retries every vgroup that may lack changes or whose position is in doubt, unless a delivery to
+   * it is in progress.
+   */
   async retry(): Promise<void> {
     const { sdb } = this.#services;
     for (const vgId of this.#links.keys())
@@ -152,8 +161,8 @@ export class ChangeSender {
   }
 
   /**
-   * Called with the last change that a vgroup's leader reports. An unexpected number triggers a
-   * check, because the vnode may have lost changes with its disk.
+   * Called with the number of the last change that a vgroup's leader reports. An unexpected number
+   * makes the next retry query the position, because the vnode may have lost changes with its disk.
    */
   noteReport(vgId: number, lastChange: number): void {
     const vgroup = this.#services.sdb.state.vgroups.find(vgId)?.vgroup;
@@ -163,8 +172,8 @@ export class ChangeSender {
   }
 
   /**
-   * Returns the records that remove confirmed changes from the queues, or undefined while a queue
-   * from release 0.1.0 has not yet been given numbers.
+   * Returns the records that remove confirmed changes from the queues, or undefined while any queue
+   * awaits renumbering, as after a takeover or an upgrade from release 0.1.0.
    */
   trims(): SdbRecord[] | undefined {
     const { state } = this.#services.sdb;
@@ -176,7 +185,10 @@ export class ChangeSender {
     });
   }
 
-  /** Called when this mnode loses leadership. The next leader sends the committed changes. */
+  /**
+   * Called when this mnode loses leadership. Resolves all waiters without an error, because the
+   * next leader sends the committed changes.
+   */
   abandon(): void {
     for (const link of this.#links.values()) settle(link, () => true, undefined);
     this.#links = new Map();
@@ -197,7 +209,7 @@ export class ChangeSender {
   }
 
   /**
-   * Resolves with undefined once the vgroup has the changes up to the mark, or with the error if it
+   * Resolves with undefined once the vgroup has the changes up to `number`, or with the error if it
    * cannot get them yet.
    */
   #deliver({ vgId, number }: Mark, resolvesOnSend: boolean): Promise<unknown> {
@@ -264,8 +276,8 @@ export class ChangeSender {
     const services = this.#services;
     const place = this.#placeOf(vgId, link);
     if (!place.vgroup.changes.isNumbered) return this.#renumber(vgId, link, 0);
-    // A vgroup that has begun is never created again: an empty vnode in place of a lost one would
-    // return empty results.
+    // A vgroup that has accepted a change is never created again: an empty vnode in place of a lost
+    // one would return empty results.
     if (!place.vgroup.hasBegun && (link.isNew || place.vgroup.replicas.length === 1))
       await sendCommand(services, { kind: 'create', config: services.configOf(place) });
     link.isNew = false;
@@ -280,8 +292,8 @@ export class ChangeSender {
     link.confirmed = Math.min(link.confirmed, after);
     if (after < vgroup.changes.trimmed || link.isDiverged) return this.#resync(vgId, link);
     link.isInDoubt = false;
-    // Changes beyond `confirmed` may not be synced yet. The response to an empty message confirms
-    // that they are.
+    // If the vnode is beyond `confirmed`, its last changes may not be synced yet. A message is then
+    // sent even if it is empty, because the response confirms that they are.
     if (after === link.confirmed && after >= link.target && vgroup.hasBegun) return;
     const payloads = nextMessage(vgroup, after, link.target);
     await this.#send(vgId, link, { after, last: after + payloads.length }, payloads);
@@ -311,8 +323,8 @@ export class ChangeSender {
     const { sdb } = this.#services;
     const { db, vgroup } = this.#placeOf(vgId, link);
     const trimmed = Math.max(above, lastChangeOf(vgroup), sdb.epoch * NUMBERS_PER_EPOCH) + 1;
-    // The empty change keeps the vgroup behind until it has had the resync, also under later
-    // leaders.
+    // The empty change keeps the queue ahead of the vnode until the resync is done, so that later
+    // leaders also see that one is needed.
     const payloads = [
       ...undeliveredChildTables(db, vgroup),
       ...vgroup.changes.payloads,

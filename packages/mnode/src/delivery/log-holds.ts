@@ -1,4 +1,7 @@
-/** Tells replicas how much of their WAL the archives or the change feed's readers still need. */
+/**
+ * Tells replicas how much of their WAL the archives or the change feed's readers still need. A hold
+ * is the first version that a replica must keep.
+ */
 import { errorMessageOf, type VgId } from '@tdnode/common';
 import type { LogReader } from '@tdnode/contracts';
 import { holdersOf } from '../cluster/view.ts';

@@ -1,6 +1,6 @@
 /**
- * Pure planning of the changes that bring a vnode's catalog in line with the mnode's when the
- * numbered changes cannot.
+ * Pure planning of a resync: the changes that bring a vnode's catalog in line with the mnode's when
+ * replaying the vgroup's queue of numbered changes cannot.
  */
 import { exactText } from '@tdnode/common';
 import { decodeChanges, type Change, type VnodeCatalog } from '@tdnode/contracts';
@@ -101,13 +101,14 @@ export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCata
 }
 
 /**
- * Returns the changes that restate which tables are hidden or moved. An open split keeps its
- * tables, because it may still finish.
+ * Returns the changes that restate which tables are hidden (dropped but not purged) or were moved
+ * by a split. The tables of an unfinished split are not released for writes, because the split may
+ * still finish.
  */
 function markChanges({ db, vgroup }: VgroupPlace, queue: readonly Change[]): Change[] {
   const { openSplit, lastSplit } = vgroup.marks;
   const uids = [...db.dropped.keys()].filter((id) => id > 0);
-  const changes: Change[] = queue.filter(({ kind }) => kind === 'reveal'); // for the new names
+  const changes: Change[] = queue.filter(({ kind }) => kind === 'reveal'); // They carry the new names of undropped tables.
   changes.push({ kind: 'hide', uids, isComplete: true });
   if (openSplit === 0)
     changes.push({ kind: 'release', after: lastSplit, target: lastSplit, uids: [] });

@@ -19,8 +19,8 @@ export interface CommandRoutes {
 }
 
 /**
- * Sends a command to the online dnodes. Rejects if failures leave too few that accepted it: a
- * majority for `create`, otherwise one.
+ * Sends a command to the online dnodes. Rejects if some fail and too few accepted it: a majority
+ * for `create`, otherwise one. Offline dnodes alone cause no rejection.
  */
 export async function sendCommand(routes: CommandRoutes, command: VgroupCommand): Promise<void> {
   const { commands } = routes;

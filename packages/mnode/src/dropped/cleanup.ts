@@ -1,4 +1,8 @@
-/** Frees the space that splits, purges and partial restores leave: it drops moved tables after `splitGrace`, and compacts marked vgroups. */
+/**
+ * Frees the space that splits, purges and partial restores leave: it drops moved tables after
+ * `splitGrace`, and compacts vgroups. A vgroup's marks, which are flags in the sdb, say which of
+ * the two it needs.
+ */
 import type { VgId } from '@tdnode/common';
 import { encodeChanges, type VgroupMarks } from '@tdnode/contracts';
 import { allVgroups, findVgroup, type VgroupPlace } from '../cluster/view.ts';
@@ -7,9 +11,12 @@ import { changeRecord, marksRecord } from '../delivery/marks.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
 
-/** This leader's progress on a vgroup, valid while its marks are the same object. */
+/**
+ * This leader's progress on a vgroup. It is keyed by the vgroup's `marks` object, so any change of
+ * the marks restarts it.
+ */
 interface Progress {
-  /** Monotonic ms. */
+  /** When this leader first saw these marks, in monotonic ms. The grace period counts from here. */
   readonly seenAt: number;
   /** The version that the replicas flush before they compact. */
   version?: number;
@@ -59,7 +66,10 @@ export class Cleanup {
     }
   }
 
-  /** Subscribers need the names and tags of moved tables for as long as the WAL has their rows. */
+  /**
+   * Returns how long a vgroup keeps the tables that a split has moved. Subscribers need their names
+   * and tags for as long as the WAL has their rows.
+   */
   #graceOf({ db: { feed } }: VgroupPlace): number {
     const { splitGraceMs, feedKeep } = this.#context.config;
     return Math.max(splitGraceMs, feed.topics.size === 0 ? 0 : feedKeepOf(feed, feedKeep)!.ms);

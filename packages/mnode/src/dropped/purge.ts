@@ -1,4 +1,4 @@
-/** Makes drops final: on request, when `dropGrace` has passed, and when a disk is full. */
+/** Makes drops irreversible: on request, when `dropGrace` has passed, and when a disk is full. */
 import { errorMessageOf, type VgId } from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import type { Purge } from '@tdnode/sql';
@@ -30,7 +30,10 @@ export async function purgeObjects(
   return { kind: 'affected', rows: entries.length };
 }
 
-/** Purges what was dropped before `cutoff`, and what was dropped on dnodes that are out of space. */
+/**
+ * Purges the objects that were dropped by `cutoff`, and the dropped objects with data on dnodes
+ * that are out of space.
+ */
 export async function purgeDue(context: Context, cutoff: number): Promise<void> {
   await purgeWhere(context, 'dropGrace has passed', ({ droppedAt }) => droppedAt <= cutoff);
   const { dnodes, vgroups } = stateOf(context);
@@ -42,8 +45,8 @@ export async function purgeDue(context: Context, cutoff: number): Promise<void> 
   const onFull = new Set(
     full.flatMap((id) => Array.from(vgroups.on(id), ({ vgroup }) => vgroup.vgId)),
   );
-  // A full dnode empties its vnode_bak automatically, and a database cannot be undropped without a
-  // majority of those copies.
+  // A dropped database's vnodes wait in the folder vnode_bak, which a full dnode empties
+  // automatically. The database cannot be undropped without a majority of each vgroup's copies.
   const isLost = ({ replicas }: VgroupState): boolean =>
     replicas.filter((id) => full.includes(id)).length * 2 >= replicas.length;
   await purgeWhere(context, 'a disk is full', (entry) =>
@@ -76,8 +79,8 @@ async function purgeWhere(
 }
 
 /**
- * Purges the entries. Their vgroups are compacted only if the space is needed urgently or much of
- * it is freed.
+ * Purges the entries. Their vgroups are marked for compaction, unless the purge is only due to
+ * `dropGrace` and its tables number less than a quarter of the database's.
  */
 async function purge(
   context: Context,
@@ -104,7 +107,10 @@ async function purge(
   for (const vgId of closed) if (db?.dropped.has(-vgId) !== true) await removeVnodes(context, vgId);
 }
 
-/** A dnode that is offline removes its copy when vnode_bak's own retention ends. */
+/**
+ * Deletes a closed vgroup's vnodes from vnode_bak on all online dnodes. A dnode that is offline
+ * removes its copy when vnode_bak's own retention ends.
+ */
 async function removeVnodes(context: Context, vgId: number): Promise<void> {
   const { cluster, images, logger } = context;
   const online = [...stateOf(context).dnodes.keys()].filter((id) => cluster.liveness.isOnline(id));

@@ -1,4 +1,8 @@
-/** `undrop`: reopens the closed vgroups that an object needs, then puts it back into the catalog with one record. */
+/**
+ * `undrop`: reopens the closed vgroups that an object needs, then puts the object back into the
+ * catalog with one record. A vgroup is closed when its database or its last table is dropped; its
+ * vnodes then wait in the folder vnode_bak.
+ */
 import {
   ErrorCode,
   TaosError,
@@ -76,7 +80,7 @@ export async function undropObject(
   return done;
 }
 
-/** Builds a scratch database that has only the vgroups to reopen. */
+/** Builds a scratch database, outside the replicated state, that has only the vgroups to reopen. */
 export function closedPart(db: DbState | undefined, entry: Dropped, name: string): DbState {
   if (db === undefined)
     return scratchDatabase(recordsOf(entry, name).filter(({ kind }) => kind !== 'putTables'));
@@ -120,10 +124,13 @@ function taken(detail: string): TaosError {
   return new TaosError(ErrorCode.MND_TABLE_ALREADY_EXIST, undefined, { detail });
 }
 
-/** Throws unless a majority of the replicas is back; the balancer replaces the others. */
+/**
+ * Reopens a closed vgroup's vnodes from vnode_bak. Throws unless that succeeds for a majority of
+ * the replicas; the balancer replaces the others.
+ */
 async function reopen(context: Context, db: DbState, vgroup: VgroupState): Promise<void> {
   const { vgId, replicas, hasBegun } = vgroup;
-  if (!hasBegun) return; // it has no data, and is created like a new one
+  if (!hasBegun) return; // The vgroup has no data, and is created like a new one.
   const config = vnodeConfig(context, db, vgId, replicas);
   const problems = new Map<number, string>();
   await Promise.all(

@@ -8,8 +8,9 @@ export interface Member {
 }
 
 /**
- * The vgroups that one consumer must read together: a vgroup made by a split stays with its parent until the group has committed the
- * parent's rows from before the split. That keeps the rows of each moved table in order.
+ * Groups the vgroups into families, each of which one consumer must read as a whole. A vgroup made
+ * by a split stays with its parent until the consumer group has committed the parent's rows from
+ * before the split. That keeps the rows of each moved table in order.
  */
 export function familiesOf(
   vgroups: readonly FeedVgroup[],
@@ -54,8 +55,8 @@ export function assignmentOf(
     [...shares.values()].reduce((a, b) => (b.length < a.length ? b : a)).push(family);
   const others = new Set(members.flatMap(({ id, vgIds }) => (id === memberId ? [] : vgIds)));
   const own = new Set(members.find(({ id }) => id === memberId)?.vgIds);
-  // If two members claim one family, as after a lost session, the member that it is assigned to
-  // wins.
+  // If two members claim one family, as after an expired session, the member to which the family is
+  // assigned keeps it.
   const isFree = (vgId: number): boolean => !others.has(vgId) || own.has(vgId);
   return (shares.get(memberId) ?? []).filter((family) => family.every(isFree)).flat();
 }

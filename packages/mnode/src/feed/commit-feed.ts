@@ -25,7 +25,7 @@ export async function commitReaders(
   await commit(context, [record], commands);
 }
 
-/** Throws 914 if there is no such topic. */
+/** Returns a topic and its database. Throws MND_INVALID_TOPIC if there is no such topic. */
 export function requireTopic(
   context: Context,
   name: string,

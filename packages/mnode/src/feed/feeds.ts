@@ -20,7 +20,10 @@ import { Members } from './members.ts';
 import { noSuchGroup } from './topics.ts';
 
 const GROUPS_MAX = 1000;
-/** For this long a new leader lets consumers keep their vgroups, so that all can report first. */
+/**
+ * For this long a new leader lets consumers keep their vgroups, so that all consumers can report
+ * before any vgroup is reassigned.
+ */
 const GATHER_MS = 2000;
 /** How often replicas are checked for missing retained WAL. */
 const FILL_MS = 60_000;
@@ -36,7 +39,10 @@ export class Feeds {
   readonly #gatheredAt: number;
   #fillAt = 0;
 
-  /** The caller waits until the state that was read is committed. */
+  /**
+   * The handlers may read uncommitted state, so the caller must wait for `Sdb.settled` before it
+   * responds.
+   */
   readonly service: FeedService = {
     topic: async ({ name }) => {
       const { db, topic } = requireTopic(this.#context, name);
@@ -63,14 +69,16 @@ export class Feeds {
     this.#gatheredAt = context.clock.monotonic() + GATHER_MS;
   }
 
-  /** To be called about once a second. */
+  /**
+   * Removes the consumers that have stopped sending heartbeats. To be called about once a second.
+   */
   expireSessions(): void {
     this.members.expire();
   }
 
   /**
-   * Removes the offsets of dropped continuous queries, and sends replicas the WAL holds of the
-   * remaining readers.
+   * Removes the offsets of dropped continuous queries, and sends replicas their WAL holds: the
+   * first version that the remaining readers need.
    */
   async hold(): Promise<void> {
     const context = this.#context;
@@ -174,7 +182,10 @@ function progressOf(state: ReaderState | undefined): FeedProgress | undefined {
   return state && { offsets: [...state.offsets], completeBefore: state.completeBefore };
 }
 
-/** A topic keeps all that its limits allow, for new groups and for seeks. Continuous queries keep only what they have yet to read. */
+/**
+ * Returns the first version of a vgroup's WAL that readers need. A topic keeps all that its limits
+ * allow, for new groups and for seeks. Continuous queries keep only what they have yet to read.
+ */
 function neededFrom({ feed }: DbState, vgId: number): number {
   if (feed.topics.size > 0) return 0;
   return Math.min(...Array.from(feed.streams.values(), ({ offsets }) => offsets.get(vgId) ?? 0));

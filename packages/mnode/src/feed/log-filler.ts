@@ -1,6 +1,7 @@
 /**
- * Copies retained WAL between the replicas of a vgroup. A replica that began with a snapshot, as after a move, lacks the records before
- * it, which the change feed and the archive may still need.
+ * Copies retained WAL between the replicas of a vgroup. A replica that began with a snapshot, as
+ * after a move, lacks the records before that snapshot, which the change feed and the archive may
+ * still need.
  */
 import { ErrorCode, TaosError, errorMessageOf, type VgId } from '@tdnode/common';
 import type { LogRange } from '@tdnode/contracts';
@@ -9,7 +10,7 @@ import { stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
 
-/** Bytes that one call copies to a replica. */
+/** One step stops copying to a replica after this many bytes. */
 const STEP_BYTES = 64 * 1024 * 1024;
 
 type FillContext = Pick<Context, 'sdb' | 'config' | 'cluster' | 'images' | 'logger'>;
@@ -18,7 +19,10 @@ type FillContext = Pick<Context, 'sdb' | 'config' | 'cluster' | 'images' | 'logg
 export interface Filled {
   /** False: there is more to copy. */
   readonly isDone: boolean;
-  /** The oldest version that any replica has. */
+  /**
+   * The oldest version that any online replica has; Infinity if none has responded or no WAL is
+   * retained.
+   */
   readonly first: number;
 }
 
@@ -36,7 +40,10 @@ export class LogFiller {
     this.#context = context;
   }
 
-  /** Takes a step among the replicas that are online. Rejects if one of them cannot store the records. */
+  /**
+   * Copies up to about `STEP_BYTES` to each online replica that lacks older records, from the one
+   * whose WAL reaches back furthest. Rejects if a replica cannot store the records.
+   */
   fill(vgId: number): Promise<Filled> {
     if (!this.#running.has(vgId))
       this.#running.set(
@@ -66,7 +73,10 @@ export class LogFiller {
     return { isDone, first: oldest.first };
   }
 
-  /** Undefined: the dnode has no replica that could be opened. */
+  /**
+   * Returns the versions in a replica's WAL, or undefined if the dnode has no replica that could be
+   * opened.
+   */
   async #rangeOf(dnodeId: number, vgId: VgId): Promise<LogRange | undefined> {
     try {
       return await this.#context.images(dnodeId).logRange({ vgId });
@@ -78,7 +88,10 @@ export class LogFiller {
     }
   }
 
-  /** Returns whether the target has all that it needs from the source. */
+  /**
+   * Copies earlier records to the target. Returns false if it stopped at `STEP_BYTES` and more are
+   * wanted.
+   */
   async #copy(vgId: VgId, source: number, target: number, start: LogRange): Promise<boolean> {
     let range = start;
     for (let copied = 0; range.wantsEarlier;) {
@@ -91,7 +104,10 @@ export class LogFiller {
     return true;
   }
 
-  /** Records that are corrupt at their source are lost, and must not block a move. */
+  /**
+   * Reads the records that precede `before`. Returns undefined if they are corrupt at the source:
+   * they are lost, and must not block a move.
+   */
   async #read(vgId: VgId, source: number, before: number): Promise<Uint8Array | undefined> {
     const { images, logger } = this.#context;
     try {

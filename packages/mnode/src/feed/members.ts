@@ -1,4 +1,7 @@
-/** The consumers of all groups. They are in the leader's memory only; a new leader learns of them from their next reports. */
+/**
+ * The members of all consumer groups. They are in the mnode leader's memory only; a new leader
+ * learns of them from their next heartbeats.
+ */
 import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 import type { ConsumerGroupKey, ConsumerReport } from '@tdnode/contracts';
 import type { Member } from './assignment.ts';

@@ -65,7 +65,10 @@ export function showConsumers(context: Context, session: Session, members: Membe
   return rowsResult(CONSUMER_COLUMNS, rows);
 }
 
-/** One row per group, topic and vgroup. The end is as the vgroup's leader last reported it, and NULL without one. */
+/**
+ * One row per group, topic and vgroup. `end_offset` is based on the last report of the vgroup's
+ * leader, and is NULL if the vgroup has no leader.
+ */
 export function showSubscriptions(
   context: Context,
   session: Session,

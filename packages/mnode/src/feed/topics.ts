@@ -106,7 +106,7 @@ export async function dropConsumerGroup(
   return done;
 }
 
-/** Returns error 915 for an unknown consumer group. */
+/** Returns the error for an unknown consumer group. */
 export function noSuchGroup(topic: string, group: string): TaosError {
   return new TaosError(ErrorCode.MND_INVALID_TOPIC_OPTION, 'Consumer group does not exist', {
     detail: `topic ${topic} has no consumer group ${group}`,

@@ -1,6 +1,7 @@
 /**
- * What the mnode stores of alerts. Rules belong to their database. Series and unsent notifications belong to the cluster, because
- * they outlive a dropped rule or database until its alerts are resolved.
+ * What the mnode stores of alerts. Rules belong to their database. Series (the label sets for which
+ * a rule is pending or firing) and unsent notifications belong to the cluster, because they outlive
+ * a dropped rule or database until its alerts are resolved.
  */
 import type { AlertMessage, AlertOrigin, AlertRule, AlertSeries } from '@tdnode/contracts';
 

@@ -47,7 +47,7 @@ export function applyOperation(state: SdbState, record: OperationRecord, apply: 
     case 'setMarks':
       vgroupOf(db!, record.vgId).marks = record.marks;
       return;
-    case 'queueChange': // Handled in change-queue.ts.
+    case 'queueChange': // `queueChanges` in change-queue.ts applies this record.
       return;
     case 'reserveIds':
       state.nextVgId = Math.max(state.nextVgId, record.nextVgId);

@@ -51,7 +51,7 @@ function inDb<R extends { readonly kind: string; readonly db: string }>(
 const operation: Applier<Parameters<typeof applyOperation>[1]> = (state, record) =>
   applyOperation(state, record, applyRecord);
 
-/** A record without an entry does not compile. */
+/** One function per kind of record. The type makes a missing kind a compile error. */
 const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> } = {
   cluster(state, { id, created }) {
     state.clusterId = id;
@@ -152,7 +152,8 @@ function skipIds(state: SdbState, { ids }: RecordOf<'skipIds'>): void {
   state.nextVgId = Math.max(state.nextVgId, ids.vgIds.to);
   state.nextDnodeId = Math.max(state.nextDnodeId, ids.dnodeIds.to);
   state.nextUid = Math.max(state.nextUid, ids.nextUid);
-  // Vnodes may have changes of the lost leader under the numbers that come next.
+  // After a takeover, vnodes may have changes of the lost leader under the numbers that come next,
+  // so every change queue must be renumbered.
   for (const { vgroups } of state.dbs.values())
     for (const { changes } of vgroups) changes.isNumbered = false;
 }
@@ -206,8 +207,9 @@ function addVgroup(state: SdbState, db: DbState, { vgId, replicas }: RecordOf<'a
 }
 
 /**
- * Marks vgroups with tables as begun. Release 0.1.0 checkpointed only tables that their vnodes
- * already had.
+ * Sets `hasBegun` for the vgroups of release 0.1.0, which did not record it. That release
+ * checkpointed only tables that their vnodes already had, apart from those in `owed`, so a vgroup
+ * with tables and nothing owed has accepted a change.
  */
 export function beginWithTables(db: DbState): void {
   for (const vgroup of db.vgroups)
@@ -216,8 +218,9 @@ export function beginWithTables(db: DbState): void {
 }
 
 /**
- * These records derive from status reports, not statements, so the vgroup may have been dropped
- * meanwhile. An older membership version never replaces a newer one.
+ * Applies a record about a vgroup's replicas, move or `hasBegun`. These records mostly derive from
+ * status reports, not statements, so the vgroup may have been dropped meanwhile. An older
+ * membership version never replaces a newer one.
  */
 function setMembers(
   state: SdbState,

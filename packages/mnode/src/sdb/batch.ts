@@ -36,7 +36,7 @@ export class BatchEncoder {
 }
 
 /**
- * Decodes a batch. The payloads of child table runs are views into `payload`. Throws
+ * Decodes a batch. The payloads in `putChildren` records are views into `payload`. Throws
  * CorruptionError.
  */
 export function decodeBatch(payload: Uint8Array): SdbRecord[] {

@@ -102,7 +102,10 @@ function holdersOfSchema(
   return ordinal < 0 ? [] : [vgroupOf(db, db.tables.vgId(ordinal))];
 }
 
-/** In logs of release 0.1.0, `told` says that vnodes have everything before it, except for what is `owed`. */
+/**
+ * Empties the queues that have no numbers yet. In logs of release 0.1.0, a `told` record says that
+ * vnodes have received all changes before it, except those in the vgroup's `owed`.
+ */
 function forgetUnnumbered(state: SdbState): void {
   for (const { vgroups } of state.dbs.values())
     for (const { changes } of vgroups) if (!changes.isNumbered) changes.payloads = [];

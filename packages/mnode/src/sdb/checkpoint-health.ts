@@ -41,7 +41,7 @@ export class CheckpointHealth {
     return this.#services.clock.monotonic() >= this.#dueAt;
   }
 
-  /** Called when a new checkpoint is in place. */
+  /** Called when a new checkpoint is in place. Clears `isCorrupt`. */
   replaced(): void {
     this.#isCorrupt = false;
   }

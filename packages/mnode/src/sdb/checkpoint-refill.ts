@@ -1,6 +1,8 @@
 /**
- * An mnode that starts with a corrupt checkpoint still has its term, vote and log. It votes and replicates with an empty state, serves
- * nothing, and fetches a checkpoint from another mnode (docs/protocol/sync.md, "Refills"). A request is the `f64` version to be reached.
+ * An mnode that starts with a corrupt checkpoint still has its term, vote and log. It votes and
+ * replicates with an empty state, serves nothing, and fetches a checkpoint from another mnode. That
+ * is a refill (docs/protocol/sync.md, "Refills"). A refill request is one `f64`: the minimum
+ * version of the checkpoint.
  */
 import {
   ByteReader,
@@ -23,7 +25,10 @@ import { firstLogVersion } from '@tdnode/wal';
 import { CHECKPOINT_FILE, type Checkpoint } from './checkpoint.ts';
 import { emptyState } from './state.ts';
 
-/** A checkpoint, or an empty state at the start of the log in place of one. */
+/**
+ * A checkpoint or, in place of a corrupt one, a placeholder: an empty state at the version where
+ * the log starts.
+ */
 export interface OpenedCheckpoint extends Checkpoint {
   /** Why the state is a placeholder. */
   readonly openError?: CorruptionError;
@@ -72,7 +77,10 @@ export class CheckpointRefill implements RefillMachine {
   readonly #services: CheckpointRefillServices;
   readonly #machine: RefilledMachine;
   #request: Uint8Array | undefined;
-  /** Whether no other mnode has a checkpoint that the log continues. */
+  /**
+   * Whether no other mnode has a checkpoint that is recent enough for this mnode's log to continue
+   * from it.
+   */
   isExhausted = false;
 
   constructor(services: CheckpointRefillServices, machine: RefilledMachine) {
@@ -114,7 +122,10 @@ export class CheckpointRefill implements RefillMachine {
     this.isExhausted = true;
   }
 
-  /** A checkpoint that is too old or corrupt is replaced when the leader has all mnodes write one. */
+  /**
+   * Offers this mnode's checkpoint to another mnode. If it is too old or corrupt, the offer waits
+   * until the leader has all mnodes write a new one.
+   */
   supply(request: Uint8Array): Supply {
     const machine = this.#machine;
     const minVersion = new ByteReader(request).f64();

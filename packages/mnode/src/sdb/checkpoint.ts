@@ -115,7 +115,10 @@ export function checkpointImage(state: SdbState, version: number): CheckpointIma
   };
 }
 
-/** Encodes the file header. `crc` is the checksum of all pieces, seeded with `crcOfHeader`. */
+/**
+ * Encodes the file header. `crc` is the checksum of all pieces, computed with `crcOfHeader` as its
+ * initial value.
+ */
 export function checkpointHeader(
   { version, byteLength }: CheckpointImage,
   crc: number,
@@ -130,7 +133,10 @@ export function checkpointHeader(
   return writer.view();
 }
 
-/** Returns the checksum of the header's version and length, which seeds the file's checksum. */
+/**
+ * Returns the checksum of the header's version and length, which is the initial value for the
+ * file's checksum.
+ */
 export function crcOfHeader(image: CheckpointImage): number {
   return crc32(checkpointHeader(image, 0).subarray(16));
 }

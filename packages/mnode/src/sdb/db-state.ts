@@ -32,7 +32,8 @@ export interface SchemaState {
 /** The table changes that a vgroup may not have received yet. See change-queue.ts. */
 export interface ChangeQueue {
   /**
-   * False until a leader has numbered the queue: in data of release 0.1.0, and after a takeover.
+   * False until a leader has given the queue numbers that it can trust: in data of release 0.1.0,
+   * which had none, and after a takeover, when vnodes may have used the next ones.
    */
   isNumbered: boolean;
   /** Changes up to this number have been removed. `payloads[0]` is the next one. */
@@ -64,7 +65,7 @@ export interface VgroupState {
   marks: VgroupMarks;
 }
 
-/** The marks of a new vgroup. */
+/** The marks (split, compaction and balancing state) of a new vgroup. */
 export const NO_MARKS: VgroupMarks = {
   openSplit: 0,
   lastSplit: 0,
@@ -96,7 +97,10 @@ export interface DbState {
   readonly feed: FeedState;
   /** By name. */
   readonly alerts: Map<string, AlertRule>;
-  /** By id, oldest first. */
+  /**
+   * The dropped objects that can be undropped, by id, oldest first. A table's id is its uid. A
+   * vgroup that was closed with its last table has its negated vgId.
+   */
   readonly dropped: Map<number, Dropped>;
 }
 

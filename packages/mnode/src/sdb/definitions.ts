@@ -14,7 +14,7 @@ export function userRecords(user: UserState): SdbRecord[] {
   return records;
 }
 
-/** Returns the records that recreate a database, except for its tables and fill mark. */
+/** Returns the records that recreate a database, except for its tables and `fillRecord`. */
 export function databaseDefinitions(db: DbState): SdbRecord[] {
   const { name, created, options } = db;
   return [

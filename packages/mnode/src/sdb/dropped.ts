@@ -1,6 +1,8 @@
 /**
- * Drops that can be undone. A dropped object leaves the catalog and is kept as the records that would create it again. Vnodes hide
- * dropped tables; a vgroup without other tables is closed, and its vnodes wait in vnode_bak. Page: docs/format/mnode.md.
+ * Drops that can be undone. A dropped object leaves the catalog and is kept as the records that
+ * would create it again. Vnodes hide dropped tables. A vgroup whose last table is dropped is
+ * closed: it becomes a dropped object under its negated vgId, and its vnodes wait in the folder
+ * vnode_bak. See docs/format/mnode.md.
  */
 import { exactText } from '@tdnode/common';
 import {
@@ -101,7 +103,7 @@ function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): 
   const records = encodeBatch([
     ...(schema.isStable ? [] : definitionOf(db, schema)),
     { kind: 'putTables', db: '', rows: encodeTableRows((add) => add(table)) },
-  ]).slice(); // without the encoder's padding: there may be very many
+  ]).slice(); // Copied to shed the encoder's padding, because there may be very many dropped tables.
   const supertableUid = schema.isStable ? schema.uid : 0;
   const common = { droppedAt, vgIds: [vgId] };
   db.dropped.set(id, {
@@ -122,7 +124,10 @@ function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): 
   apply(state, { kind: 'dropVgroup', db: db.name, vgId });
 }
 
-/** A schema, and the continuous query that writes it. */
+/**
+ * Returns the records that recreate a schema and the continuous query, if any, that writes its
+ * table.
+ */
 function definitionOf(db: DbState, schema: SchemaState): SdbRecord[] {
   const stream = db.streams.get(schema.uid);
   return [...schemaRecords('', schema), ...(stream === undefined ? [] : streamRecords('', stream))];
@@ -176,8 +181,9 @@ export function undrop(
 }
 
 /**
- * Returns a child table's name when its supertable is restored as `newSupertable`. The old names
- * stay free for a supertable that has replaced the dropped one.
+ * Returns a child table's name when its supertable is restored as `newSupertable`. Under a new name
+ * the children get a prefix, so that their old names stay free for the children of a supertable
+ * that has replaced the dropped one.
  */
 export function childName(child: string, supertable: string, newSupertable: string): string {
   return newSupertable === supertable ? child : `${newSupertable}_${child}`;
@@ -214,7 +220,8 @@ export function recordsOf({ records }: Pick<Dropped, 'records'>, db: string): Sd
 }
 
 /**
- * A closed vgroup has missed changes. Giving its queue numbers that no vnode has forces a resync.
+ * A closed vgroup has missed changes. Giving its queue numbers that no vnode has forces a resync,
+ * in which `ChangeSender` compares the vnode's catalog with the mnode's.
  */
 function forceResync(vgroup: VgroupState): void {
   vgroup.changes.trimmed = lastChangeOf(vgroup) + 1;

@@ -5,7 +5,10 @@ import type { FeedKeep, TopicDefinition } from '@tdnode/contracts';
 export interface ReaderState {
   /** The next offset to read, by vgroup. */
   readonly offsets: Map<number, number>;
-  /** See `FeedProgress`. */
+  /**
+   * For a continuous query, the windows that begin before this time are complete. NaN for a
+   * consumer group.
+   */
   completeBefore: number;
 }
 
@@ -18,9 +21,12 @@ export interface TopicState {
 /** A part of `DbState`. */
 export interface FeedState {
   readonly topics: Map<string, TopicState>;
-  /** The continuous queries that read this database, by the uid of their result table, which may be in another one. */
+  /**
+   * The continuous queries that read this database, by the uid of their result table, which may be
+   * in another database.
+   */
   readonly streams: Map<number, ReaderState>;
-  /** `wal_retention_period` and `wal_retention_size`; 0: as taos.cfg says. */
+  /** `wal_retention_period` and `wal_retention_size`; 0 means the default from taos.cfg. */
   keep: FeedKeep;
 }
 
@@ -29,7 +35,10 @@ export function emptyFeed(): FeedState {
   return { topics: new Map(), streams: new Map(), keep: { ms: 0, bytes: 0 } };
 }
 
-/** The limits within which vnodes keep flushed WAL for the feed; undefined: it has no readers. */
+/**
+ * The limits within which vnodes keep flushed WAL for the feed, or undefined if the feed has no
+ * readers.
+ */
 export function feedKeepOf(
   { topics, streams, keep }: FeedState,
   defaults: FeedKeep,

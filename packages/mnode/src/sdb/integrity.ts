@@ -143,7 +143,11 @@ function repairWal(
   }
 }
 
-/** Writes a checkpoint whose next ids are above those in use. */
+/**
+ * Writes a checkpoint whose next ids are above those in use, and resets the replica to a group of
+ * one at that version. Throws CorruptionError if the metadata lists other mnodes, which have the
+ * lost records.
+ */
 function skipUsedIds(fs: FileSystem, dir: string, used: UsedIds): void {
   const { state, version } = readState(fs, dir);
   state.nextUid = Math.max(state.nextUid, used.uid + 1);

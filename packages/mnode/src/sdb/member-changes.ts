@@ -3,7 +3,8 @@ import { votersAndStandby, type Config, type Refusal, type Replica } from '@tdno
 import { notReady } from './refusals.ts';
 
 /**
- * A change that is not committed within this many ticks is rejected with 828, but may still commit.
+ * A change that is not committed within this many ticks is rejected with MND_NOT_READY, but may
+ * still commit.
  */
 const TIMEOUT_TICKS = 40;
 

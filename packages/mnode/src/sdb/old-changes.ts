@@ -1,4 +1,7 @@
-/** Reads what release 0.1.0 left undelivered. Its records list tag values by position, without saying under which schema. */
+/**
+ * Reads the table changes that release 0.1.0 had not delivered to vnodes. Its records list tag
+ * values by position, without saying under which schema.
+ */
 import type { Schema } from '@tdnode/common';
 import { decodeChanges, decodeRecord, encodeChanges, type Change } from '@tdnode/contracts';
 import type { DbState, VgroupState } from './db-state.ts';
@@ -41,8 +44,9 @@ export function withTagIds(
 }
 
 /**
- * Returns the child table creations among a vgroup's `owed` records. A resync derives everything
- * else from the catalog.
+ * Returns the child table creations among a vgroup's `owed` (undelivered) records, because only
+ * they have the tag values. All other changes are recovered by comparing the vnode's catalog with
+ * the mnode's.
  */
 export function undeliveredChildTables(db: DbState, { owed }: VgroupState): Uint8Array[] {
   const records = owed.map((bytes) => decodeRecord(bytes));

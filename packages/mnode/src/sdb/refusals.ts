@@ -1,6 +1,6 @@
 /**
  * Client-facing errors for metadata that cannot be read or changed on this mnode. Callers that can
- * wait retry 828.
+ * wait retry after MND_NOT_READY.
  */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { RedirectError } from '@tdnode/contracts';
@@ -15,14 +15,14 @@ const MESSAGES: Readonly<Record<RefusalReason, string>> = {
   invalidChange: 'the change is not valid for the current mnode membership',
 };
 
-/** Returns the retryable error 828 with a detail. */
+/** Returns the retryable error MND_NOT_READY with a detail. */
 export function notReady(detail: string): TaosError {
   return new TaosError(ErrorCode.MND_NOT_READY, undefined, { detail });
 }
 
 /**
- * Returns the error for a vgroup that has begun but is missing from all its hosts. Such a vgroup is
- * never recreated empty.
+ * Returns the error for a vgroup that has accepted a change but is missing from all its hosts. Such
+ * a vgroup is never recreated empty.
  */
 export function lostVgroup(vgId: number, hosts: readonly string[]): TaosError {
   const where = hosts.join(', ');
@@ -54,7 +54,10 @@ export function undone(): TaosError {
   return notReady('another mnode became master before the change was committed: nothing changed');
 }
 
-/** Error 769: the outcome of a change is unknown. It may be retried only if it is idempotent. */
+/**
+ * MND_ACTION_IN_PROGRESS: the outcome of a change is unknown. The change may be retried only if it
+ * is idempotent.
+ */
 export class UndecidedError extends TaosError {
   constructor() {
     super(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {

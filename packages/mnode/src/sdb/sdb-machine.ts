@@ -54,8 +54,9 @@ export interface MachineOptions {
  * The metadata as a replicated state machine: it applies records, writes checkpoints and installs
  * those of other mnodes. The state always equals the checkpoint plus the records applied after it.
  *
- * Every mnode takes a checkpoint image at the same version, when it applies a `told` record. The
- * image (`due`) is written once that version is committed, a large one over many event loop
+ * Every mnode takes an image, which is an in-memory snapshot of the state, at the same version:
+ * when it applies a `told` record, the stored name of a checkpoint request. The image (`due`) is
+ * written as the checkpoint once that version is final, a large one over many event loop
  * iterations.
  */
 export class SdbMachine implements StateMachine {
@@ -65,8 +66,8 @@ export class SdbMachine implements StateMachine {
   readonly outcomes = new CommitWaiters();
   readonly refill: CheckpointRefill;
   /**
-   * Set while the state is an empty placeholder to which nothing is applied: the error that the
-   * checkpoint gave.
+   * The error from reading a corrupt checkpoint. While it is set, the state is an empty placeholder
+   * to which nothing is applied.
    */
   openError: CorruptionError | undefined;
   readonly #fs: FileSystem;
@@ -105,7 +106,7 @@ export class SdbMachine implements StateMachine {
     return this.#filesVersion;
   }
 
-  /** The image to write once its version is committed. Undefined while another is being written. */
+  /** The image to write once its version is final. Undefined while another is being written. */
   get due(): CheckpointImage | undefined {
     return this.#writing === undefined ? this.#due : undefined;
   }
@@ -162,16 +163,17 @@ export class SdbMachine implements StateMachine {
   }
 
   /**
-   * Called when leadership ends. Waiters get the mnode's error instead of the one for row writes.
+   * Called when leadership ends. Ignores the replica's error, which is worded for row writes, and
+   * rejects `waiting` with the mnode's own.
    */
   reject(): void {
     this.waiting.reject(deposed());
   }
 
   /**
-   * Writes the due checkpoint, which the replica must already have noted. `done` is called when it
-   * is in place, or with the I/O error. For a small checkpoint that happens synchronously; it never
-   * happens if the state is reloaded meanwhile.
+   * Writes the due checkpoint, for whose version `Replica.prepareFlush` must already have been
+   * called. `done` is called when the file is in place, or with the I/O error. For a small
+   * checkpoint that happens synchronously; it never happens if the state is reloaded meanwhile.
    */
   writeDue(done: (error?: unknown) => void): void {
     const image = this.#due!;
@@ -266,7 +268,7 @@ export class SdbMachine implements StateMachine {
     this.#fs.syncFolder(this.#dir);
     this.#load(readCheckpoint(this.#fs, this.#dir));
     assert(this.#filesVersion === version, 'the checkpoint is the one that was offered');
-    this.outcomes.reject(new UndecidedError()); // A checkpoint does not show which proposals it includes.
+    this.outcomes.reject(new UndecidedError()); // A checkpoint does not show which proposals it includes, so their outcome is unknown.
   }
 
   #load({ state, version, bytes, openError }: OpenedCheckpoint): void {

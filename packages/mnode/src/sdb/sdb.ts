@@ -42,7 +42,10 @@ export interface SdbOptions extends Pick<MachineOptions, 'early'> {
   readonly dnodeId: number;
   /** If omitted, this mnode is the only one. */
   readonly replication?: MnodeReplication;
-  /** See `ReplicaServices.heldFrom`. */
+  /**
+   * Given the WAL's size, returns the first version that must be kept even if a checkpoint covers
+   * it.
+   */
   readonly heldFrom?: ((logBytes: number) => number) | undefined;
 }
 
@@ -119,14 +122,15 @@ export class Sdb {
       soon: this.#soon,
     });
     const { filesVersion, openError } = this.#machine;
-    // An unreadable checkpoint proves that a WAL existed. Without it, this replica must not vote.
+    // A corrupt checkpoint proves that a WAL existed. If that WAL is gone, this replica must not
+    // vote.
     const gone = lostLog(fs, dir, Math.max(filesVersion, openError === undefined ? 0 : 1));
     if (gone !== undefined) throw gone;
     this.#replica = openReplica(options, this.#machine, () => this.#persistSoon());
     this.#changes = new MemberChanges(this.#replica);
     try {
       this.#replica.start();
-      if (openError !== undefined && this.#replica.isAlone) throw openError; // no peer can send it a checkpoint
+      if (openError !== undefined && this.#replica.isAlone) throw openError; // No peer can send this mnode a checkpoint.
     } catch (error) {
       // The caller retries, and each attempt would otherwise leak file handles.
       this.#replica.close();
@@ -174,7 +178,7 @@ export class Sdb {
     return this.#replica.failure;
   }
 
-  /** The number of forced recoveries without a majority (`taosd --take-over`). See `epochOf`. */
+  /** The number of takeovers (`taosd --take-over`) that the mnodes have been through. */
   get epoch(): number {
     return epochOf(this.#replica.term);
   }
@@ -239,7 +243,8 @@ export class Sdb {
 
   /**
    * Resolves when the current state is committed, so that a response based on it cannot be rolled
-   * back.
+   * back. Resolves at once if the replica has failed, and rejects if this mnode is not, or ceases
+   * to be, the leader.
    */
   async settled(): Promise<void> {
     this.requireLeader();
@@ -272,8 +277,8 @@ export class Sdb {
   }
 
   /**
-   * Requests a checkpoint because another mnode's is corrupt. That mnode writes a new one when the
-   * leader does.
+   * Makes a checkpoint due because another mnode's is corrupt. All mnodes write a checkpoint when
+   * the leader does, which replaces the corrupt one.
    */
   requestCheckpoint(): void {
     this.#isCheckpointRequested = true;
@@ -340,8 +345,8 @@ export class Sdb {
   }
 
   /**
-   * Transfers leadership to the first mnode that is ready. Resolves when leadership is gone or no
-   * mnode can take it.
+   * Transfers leadership to the first mnode that is in sync. Resolves when leadership is gone, when
+   * no other mnode is reachable, or after `HANDOVER_TICKS`.
    */
   async handOver(): Promise<void> {
     if (!this.isLeader || !this.#tryTransfer()) return;
@@ -543,8 +548,9 @@ function openReplica(options: SdbOptions, machine: SdbMachine, onSynced: () => v
 }
 
 /**
- * Returns an error if the WAL is missing. A checkpoint is always accompanied by a WAL file,
- * possibly only a `.log.cut` that a truncation left.
+ * Returns an error if the WAL after the checkpoint at `version` is missing; 0 means no checkpoint.
+ * A checkpoint is always accompanied by a WAL file, possibly only a `.log.cut` that a truncation
+ * left.
  */
 export function lostLog(fs: FileSystem, dir: string, version: number): CorruptionError | undefined {
   const names = fs.list(`${dir}/wal`);
@@ -555,8 +561,8 @@ export function lostLog(fs: FileSystem, dir: string, version: number): Corruptio
 
 /**
  * Creates the folders and syncs them, including those that a killed process left unsynced. A
- * joining mnode first records that it is a learner, so that it can never mistake itself for the
- * founder.
+ * joining mnode first records that it is a learner, so that after a crash it can never mistake
+ * itself for the first mnode of a new cluster.
  */
 function makeFolders({ fs, dir, dnodeId, replication }: SdbOptions): void {
   const join = replication?.join;

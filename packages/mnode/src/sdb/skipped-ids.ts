@@ -1,7 +1,7 @@
 /**
  * Id ranges that are skipped after a takeover. The mnode that took over may lack the last changes
- * of the lost one, so ids that it never recorded may be in use on other dnodes. Their vnodes are
- * not dropped, and new objects get ids above the range.
+ * of the lost one, so ids that it never recorded may be in use on other dnodes. Vnodes with such
+ * ids are not dropped, and new objects get ids above the range.
  */
 import type { SkippedIds } from '@tdnode/contracts';
 
@@ -13,14 +13,17 @@ export interface IdCounters {
   readonly skipped: readonly SkippedIds[];
 }
 
-/** More than an mnode can issue between its last replicated record and its failure. */
+/**
+ * How many ids of each kind are skipped: more than an mnode can issue between its last replicated
+ * record and its failure.
+ */
 const VGROUPS = 1000;
 const DNODES = 100;
 const UIDS = 2 ** 32;
 
 /**
- * Returns the ids that the first leader of `epoch` must skip, or undefined if they are already
- * skipped or there was no takeover.
+ * Returns the ids that the first leader of `epoch` (the number of takeovers so far) must skip, or
+ * undefined if they are already skipped or there was no takeover.
  */
 export function idsToSkip(state: IdCounters, epoch: number): SkippedIds | undefined {
   if (epoch <= (state.skipped.at(-1)?.epoch ?? 0)) return undefined;

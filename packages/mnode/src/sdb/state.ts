@@ -1,6 +1,6 @@
 /**
- * The in-memory metadata: plain data that only `applyRecord` changes, so that every replica and
- * every WAL replay gets the same state.
+ * The in-memory metadata: plain data that only `applyRecord` and `queueChanges` change, apart from
+ * the cache `addresses`, so that every replica and every WAL replay gets the same state.
  */
 import { replicaIdOf } from '@tdnode/common';
 import {
@@ -19,14 +19,17 @@ import type { TopicState } from './feed-state.ts';
 import { VgroupIndex } from './vgroup-index.ts';
 
 export interface SdbState {
-  /** The last level that was logged; 0 before the first. See `levelInForce`. */
+  /** The last feature level that was logged; 0 before the first. See `levelInForce`. */
   featureLevel: number;
   clusterId: string;
   clusterCreated: number;
   nextUid: number;
   nextVgId: number;
   nextDnodeId: number;
-  /** The last incarnation given to an mnode; 0 if there has only been the founder. */
+  /**
+   * The last incarnation given to an mnode; 0 if there has only been the mnode that created the
+   * cluster.
+   */
   lastMnodeIncarnation: number;
   readonly users: Map<string, UserState>;
   readonly dnodes: Map<number, DnodeState>;
@@ -39,12 +42,12 @@ export interface SdbState {
   readonly dropped: Map<number, Dropped>;
   /** The vgroups of all databases. */
   readonly vgroups: VgroupIndex;
-  /** Id ranges skipped because of takeovers, in epoch order. */
+  /** Id ranges skipped because of takeovers, oldest first. */
   readonly skipped: SkippedIds[];
   readonly alerts: AlertState;
 }
 
-/** The level whose features may be used. Those of the base level need no record. */
+/** The feature level whose features may be used. The base level is in force without a record. */
 export function levelInForce({ featureLevel }: SdbState): number {
   return Math.max(Level.base, featureLevel);
 }

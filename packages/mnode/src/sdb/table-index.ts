@@ -74,7 +74,10 @@ export class TableIndex {
     return this.#names.find(nameBytes, 0, length);
   }
 
-  /** Reserves capacity for `count` more tables, the same as adding them one by one would. */
+  /**
+   * Reserves capacity for `count` more tables, arriving at the capacity that adding them one by one
+   * would.
+   */
   reserve(count: number): void {
     this.#names.reserve(count);
     let capacity = this.#uids.length;

@@ -55,7 +55,7 @@ export function showCluster(context: Context): AdminResult {
   return rowsResult([text('id', 40), time('create_time')], [[clusterId, clusterCreated]]);
 }
 
-/** 1: all dnodes and the arbitrator are ready; 2: some are not. */
+/** Returns 1 if all dnodes and the arbitrator, if any, are ready, and 2 otherwise. */
 export function showClusterAlive(context: Context): AdminResult {
   const dnodes = [...stateOf(context).dnodes.values()];
   const lacksArbitrator =
@@ -73,8 +73,8 @@ export function reasonOf(context: Context, dnode: DnodeState): string {
 }
 
 /**
- * A dnode can report although its replication port is unreachable. It can then neither receive
- * vnodes nor replicate its writes.
+ * Returns a reason if a dnode reports although its replication port is unreachable, else ''. Such a
+ * dnode can neither receive vnodes nor replicate its writes.
  */
 function portReason({ cluster }: Context, { id, endPoint }: DnodeState): string {
   if (!cluster.isCutOff(id)) return '';
@@ -91,7 +91,10 @@ function dropReason({ cluster }: Context, { id }: DnodeState): string {
   return obstacle === undefined ? leftOn(cluster, id) : shortReason(obstacle);
 }
 
-/** Id 0, the connection time and `-`, as in TDengine 2.1.2. */
+/**
+ * The arbitrator's row has id 0, its connection time as `create_time`, and `-` as the offline
+ * reason, as in TDengine 2.1.2.
+ */
 function arbitratorRow({ arbitratorSince }: Context, endPoint: string): Cell[] {
   const since = arbitratorSince();
   const status = since === undefined ? 'offline' : 'ready';

@@ -3,8 +3,8 @@ import { invalidOperation, matchesLike } from '@tdnode/common';
 import type { Word } from '@tdnode/sql';
 
 /**
- * Returns a predicate for names, or undefined if there is no pattern. Throws 512 for an empty
- * pattern.
+ * Returns a predicate for names, or undefined if there is no pattern. Throws TSC_INVALID_OPERATION
+ * for an empty pattern.
  */
 export function nameFilter(like: Word | undefined): ((name: string) => boolean) | undefined {
   if (like === undefined) return undefined;

@@ -1,4 +1,7 @@
-/** `show streams` with the columns of 2.1.2, and `show cluster streams` with each query's lag, last error, dialect and options. */
+/**
+ * `show streams` with the columns of TDengine 2.1.2, and `show cluster streams` with each query's
+ * lag, last error, dialect and options.
+ */
 import {
   NO_STREAM_PROGRESS,
   STREAM_ERROR_CHARACTERS,
@@ -50,7 +53,10 @@ export function showStreams(context: Context, session: Session): AdminResult {
   return rowsResult(columns, rows);
 }
 
-/** A query is `waiting` until its first run on that dnode. Without an error, the time is NULL. */
+/**
+ * One row per continuous query. A query is `waiting` until its first run on the dnode to which it
+ * is assigned. Without an error, `last_error_time` is NULL.
+ */
 export function showClusterStreams(context: Context, session: Session): AdminResult {
   const rows = listStreams(context, session).map((stream) => {
     const { id, table, endPoint, isFailing, cycles, lagMs, error, errorAt, dialect } = stream;
