@@ -6,7 +6,10 @@ import { nextTime, storedNanoseconds, ticksOfStored, type Precision } from '@tdn
 
 const TICKS_PER_DAY: { readonly [P in Precision]: number } = { ms: 864e5, us: 864e8, ns: 864e11 };
 
-/** The immutable partitioning of one database. Timestamps are in their stored representation. */
+/**
+ * The immutable partitioning of one database. Timestamps are ticks, or for nanoseconds their stored
+ * form (docs/decisions/0003-nanoseconds.md).
+ */
 export class PartitionSpan {
   readonly #ticks: number;
   readonly #isNanoseconds: boolean;

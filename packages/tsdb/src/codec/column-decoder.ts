@@ -27,9 +27,15 @@ export interface ColumnShape {
   readonly type: SqlType;
   readonly rows: number;
   readonly nullCount: number;
-  /** The number of leading rows that the caller will read. Default: all. */
+  /**
+   * The number of leading rows that the caller will read; later rows may be left undecoded.
+   * Default: all.
+   */
   readonly wanted?: number;
-  /** In a shared block, the row counts of its runs. */
+  /**
+   * Set for a shared block (one that holds several tables): the row count of each table's run of
+   * rows.
+   */
   readonly runs?: Uint16Array | undefined;
 }
 
@@ -150,7 +156,7 @@ function decodeScaled(
   let end: number;
   if (source.bytes[at] === Encoding.SCALED) {
     const by = unscaler(places, isFloat);
-    const wanted = count === 0 ? to.wanted : rows; // exceptions follow the body, so its end is needed
+    const wanted = count === 0 ? to.wanted : rows; // unscaled values follow the body, so find its end
     end = readPackedValues(source, bodyAt, { rows, wanted, out: data, by, isFloat });
   } else {
     end =

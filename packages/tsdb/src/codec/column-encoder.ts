@@ -1,6 +1,7 @@
 /**
  * Encodes one column of one block. The encoding is chosen from the range of the values and a sample
- * of them, and is kept only if it is smaller than the plain encoding.
+ * of them, and is kept only if it is smaller than the plain encoding. The database's `comp` option
+ * limits the choice:
  *
  * - comp 0: ALL_NULL, LINEAR, PLAIN and STRINGS, which decode at memory speed.
  * - comp 1: all encodings.
@@ -45,7 +46,10 @@ export interface ColumnJob {
   readonly type: SqlType;
   readonly rows: number;
   readonly comp: 0 | 1 | 2;
-  /** In a shared block, the row counts of its runs. */
+  /**
+   * Set for a shared block (one that holds several tables): the row count of each table's run of
+   * rows.
+   */
   readonly runs?: Uint16Array | undefined;
 }
 
@@ -53,7 +57,9 @@ export interface ColumnJob {
 export class ColumnEncoder {
   /** Statistics of the last encoded column: `nullCount` always, the rest only for f64 vectors. */
   readonly measured: Measure = newMeasure();
-  /** Encodes the inner columns of RUNS. */
+  /**
+   * Encodes the two columns nested in the RUNS encoding: each run's first value, and the deltas.
+   */
   #inner: ColumnEncoder | undefined;
   #filled = new Float64Array(0);
   #low = new Int32Array(0);

@@ -18,19 +18,25 @@ export const Encoding = {
   LINEAR: 1,
   /** Values at their native width. */
   PLAIN: 2,
-  /** Packed integers. */
+  /** Bit-packed integers whose range is below 2³² (`packed-integers.ts`). */
   PACKED: 3,
-  /** Wide integers. */
+  /** Bit-packed integers whose range is 2³² or more (`wide-integers.ts`). */
   WIDE: 4,
-  /** Packed integers that are decimals times 10^places, then exceptions. */
+  /**
+   * Decimals times 10^places as PACKED integers, then the exceptions: values that do not survive
+   * this scaling (`decimals.ts`).
+   */
   SCALED: 5,
-  /** Like SCALED, with wide integers. */
+  /** Like SCALED, with WIDE integers. */
   SCALED_WIDE: 6,
-  /** One or two XOR lanes. */
+  /** Each 32-bit word XORed with that of the previous value (`xor.ts`). */
   XOR: 7,
   STRINGS: 8,
   DICTIONARY: 9,
-  /** The first values and the deltas of a shared block's runs. */
+  /**
+   * For a block of several tables: each table's first value, then the deltas within the tables
+   * (`run-deltas.ts`).
+   */
   RUNS: 10,
   /** Like RUNS, for decimals times 10^places, then exceptions. */
   SCALED_RUNS: 11,

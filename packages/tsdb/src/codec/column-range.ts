@@ -1,9 +1,10 @@
 /**
  * Evaluates a range filter on an encoded column without decoding it to doubles. Supports packed
- * integers and scaled decimals that have no NULLs and no exceptions.
+ * integers and scaled decimals that have no NULLs and no exceptions (values stored unscaled),
+ * unless they are packed as deltas of deltas (order 2 in `packed-integers.ts`).
  *
- * Unscaling is monotonic, so a range of values maps to a range of stored integers. Its bounds are
- * found by estimating them and unscaling their neighbours.
+ * Unscaling is monotonic, so a range of values maps to a range of stored integers. Each bound is
+ * estimated, then corrected by unscaling the neighbouring integers.
  */
 import { SqlType, isStringType } from '@tdnode/common';
 import type { AlignedBytes } from './aligned-bytes.ts';
@@ -66,7 +67,8 @@ export function testColumn(
 }
 
 /**
- * The smallest integer that unscales to at least `low`, or NaN if it is too large to search for.
+ * The smallest integer that unscales to at least `low`, or NaN if it is too large to search for. An
+ * infinite `low` is returned unchanged.
  */
 function integerFrom(low: number, estimate: number, valueOf: (q: number) => number): number {
   if (low - low !== 0) return low;
@@ -112,7 +114,11 @@ function testPacked(
   }
 }
 
-/** Tests the unpacked values in `work`. Returns the last distance. */
+/**
+ * Tests the unpacked values in `work`. For order 1 (deltas), `distance` is the preceding value
+ * minus the range's lower bound, and the last value's is returned. For order 0, it is that of a
+ * packed 0.
+ */
 function testWork(
   order: 0 | 1,
   distance: number,

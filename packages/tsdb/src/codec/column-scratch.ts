@@ -29,7 +29,7 @@ export class ColumnScratch {
     return this.#i32;
   }
 
-  /** Working memory of the decoders. */
+  /** A second working array, for the high 32 bits of values. */
   i32High(rows: number): Int32Array<ArrayBuffer> {
     if (this.#i32High.length < rows) this.#i32High = new Int32Array(rounded(rows));
     return this.#i32High;

@@ -1,6 +1,9 @@
 /**
  * Sums row ranges of an encoded integer column without decoding it, for queries such as an hourly
  * average. Supports the PACKED and LINEAR encodings without NULLs.
+ *
+ * As in `packed-integers.ts`, a distance is a value minus the block's minimum. Order 0 packs the
+ * distances, order 1 their deltas, and order 2 (not supported here) the deltas of the deltas.
  */
 import { isFloatType, isStringType } from '@tdnode/common';
 import type { AlignedBytes } from './aligned-bytes.ts';
@@ -40,7 +43,7 @@ export function sumColumn(
   sums: Float64Array,
 ): boolean {
   const { type, rows, min, max } = shape;
-  // Every flag rules it out: NULLs, deflated, or 64-bit integers.
+  // Any header flag (NULLs, deflated, 64-bit integers) requires a full decode.
   if (isStringType(type) || isFloatType(type) || source.bytes[at + 1] !== 0) return false;
   const bodyAt = at + COLUMN_HEADER;
   if (source.bytes[at] === Encoding.LINEAR) {

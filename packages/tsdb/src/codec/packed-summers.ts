@@ -1,8 +1,10 @@
 /**
- * Sums packed integers without materializing them. One function per bit width and order is
- * generated on first use, as in `unpackers.ts`. Narrow deltas, typical of slowly changing values,
- * are looked up several at a time in a table, which takes a third of the time of unpacking and
- * adding.
+ * Sums packed integers without materializing them. As in `packed-integers.ts`, a distance is a
+ * value minus the block's minimum; order 0 packs the distances and order 1 their deltas.
+ *
+ * One function per bit width and order is generated on first use, as in `unpackers.ts`. Narrow
+ * deltas, typical of slowly changing values, are looked up several at a time in a table, which
+ * takes a third of the time of unpacking and adding.
  */
 import { compileFunction, valueSource, wordsSource } from './unpackers.ts';
 
@@ -33,7 +35,7 @@ export function isSummable(order: 0 | 1, width: number): boolean {
   return width <= MAX_WIDTHS[order];
 }
 
-/** Sums full rounds of 32 values; see `Summer`. `width` must be at least 1. */
+/** Sums a multiple of 32 values; see `Summer`. `width` must be at least 1. */
 export function addRounds(
   packed: { readonly words: Int32Array; readonly order: 0 | 1; readonly width: number },
   at: number,

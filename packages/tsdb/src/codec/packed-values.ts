@@ -1,8 +1,10 @@
 /**
- * Decodes packed integers to doubles, unscaling decimals. These are the hot loops of a scan.
+ * Decodes packed integers to doubles, unscaling decimals. These are the hot loops of a scan. As in
+ * `packed-integers.ts`, a distance is a value minus the block's minimum (`origin`). Order 0 packs
+ * the distances, order 1 their deltas, and order 2 the deltas of the deltas.
  *
- * Full mini-blocks of orders 0 and 1 are decoded in one pass (`value-unpackers.ts`). The others are
- * unpacked into a 128-word buffer and converted from there.
+ * Full mini-blocks (128 values of one bit width) of orders 0 and 1 are decoded in one pass
+ * (`value-unpackers.ts`). The others are unpacked into a 128-word buffer and converted from there.
  */
 import { align8 } from './aligned-bytes.ts';
 import type { AlignedBytes } from './aligned-bytes.ts';
@@ -19,7 +21,7 @@ export interface ValueTarget {
    */
   readonly wanted?: number;
   readonly out: Float64Array;
-  /** FLOAT: fround(integer · by); others: integer / by. */
+  /** The scaling factor. A FLOAT is fround(integer · by), and any other value is integer / by. */
   readonly by: number;
   readonly isFloat: boolean;
 }

@@ -1,14 +1,16 @@
 /**
- * Tests packed integers against a range without materializing them, producing one bit per row. One
- * function per bit width and order is generated on first use, as in `unpackers.ts`.
+ * Tests packed integers against a range without materializing them, producing one bit per row.
+ * Order 0 packs values and order 1 their deltas (`packed-integers.ts`). One function per bit width
+ * and order is generated on first use, as in `unpackers.ts`.
  */
 import { compileFunction, valueSource, wordsSource } from './unpackers.ts';
 
 /**
  * Tests the values packed in `words[at, wordsEnd)`, a multiple of 32, and writes their bits
- * starting at `bits[to]`. Distances are relative to the lower bound of the range, and match if they
- * are at most `span`. For order 1, `distance` is that of the preceding value, and the last distance
- * is returned. For order 0, it is the distance of a packed 0.
+ * starting at `bits[to]`. A value's distance is the value minus the range's lower bound, and the
+ * value matches if that is at most `span` as an unsigned number. For order 1, `distance` is that of
+ * the preceding value, and the last distance is returned. For order 0, it is the distance of a
+ * packed 0.
  */
 type RangeTester = (
   words: Int32Array,

@@ -1,6 +1,7 @@
 /**
- * Integers of a block that holds runs of several tables. A table's values change little from row to row, but jump from one table to
- * the next, so the first value of each run and the steps within the runs are stored as two columns of their own.
+ * Encodes the integers of a block that holds several tables, each as one run of consecutive rows. A
+ * table's values change little from row to row, but jump from one table to the next, so the first
+ * value of each run and the steps (deltas) within the runs are stored as two separate columns.
  *
  *   0  u32  bytes of the first values
  *   4  u32  bytes of the steps
@@ -11,11 +12,14 @@ import type { AlignedBytes } from './aligned-bytes.ts';
 import { ColumnScratch } from './column-scratch.ts';
 
 const HEADER_BYTES = 8;
-/** Steps are exact doubles within this range. */
+/** If the values span no more than this, every step is exact as a double. */
 const MAX_RANGE = 2 ** 52;
 /** Below this many steps, the headers of two columns cost more than they save. */
 const MIN_STEPS = 64;
-/** The mean step must be this many times smaller than the range of the values. */
+/**
+ * The encoding is used only if the mean step is at least this many times smaller than the range of
+ * the values.
+ */
 const MIN_GAIN = 8;
 
 /** The type of both inner columns. */
@@ -34,7 +38,10 @@ export interface RunValues {
 const firstsScratch = new ColumnScratch();
 const stepsScratch = new ColumnScratch();
 
-/** Appends the encoding, using `encode` for the inner columns. Returns false, and appends nothing, where it would not save space. */
+/**
+ * Appends the encoding, using `encode` for the inner columns. Returns false, and appends nothing,
+ * if it is unlikely to save space or the steps would not be exact.
+ */
 export function appendRunDeltas(
   out: AlignedBytes,
   { values, rows, runs, range }: RunValues,

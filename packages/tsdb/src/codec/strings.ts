@@ -139,7 +139,10 @@ export function readDictionary(
   return out;
 }
 
-/** Runs up to this length are copied value by value, which is as cheap as a `copyWithin` call. */
+/**
+ * A value that repeats up to this many times is copied byte by byte, which is as cheap as a
+ * `copyWithin` call.
+ */
 const SHORT_RUN = 4;
 
 /** Writes a value `times` times at `end`. Returns the offset after the last copy. */

@@ -1,5 +1,8 @@
 /**
- * Fused unpackers that extract the bits, sum the deltas, unscale and store a double in one pass.
+ * Fused unpackers that extract the bits, sum the deltas, unscale and store a double in one pass. As
+ * in `packed-integers.ts`, a distance is a value minus the block's minimum (`origin`); order 0
+ * packs the distances and order 1 their deltas.
+ *
  * One function per bit width, order and kind of value is generated on first use, as in
  * `unpackers.ts`. They take 0.8 to 0.9 ns per value, half the time of unpacking and converting
  * separately.

@@ -1,8 +1,10 @@
 /**
  * Encodes integers within ±2⁵³ whose range is 2³² or more, such as timestamps with gaps or byte
- * counters. It works like `packed-integers.ts`, but computes on doubles and splits residuals of up
- * to 53 bits into two planes. Residuals are made non-negative by subtracting their minimum, because
- * zigzag would need one more bit than a double has.
+ * counters. It works like `packed-integers.ts`, but computes on doubles. The residuals are the
+ * values (order 0), their deltas (order 1) or the deltas of the deltas (order 2). They have up to
+ * 53 bits, and are split into a plane of the low 32 bits and a plane of the rest. Residuals are
+ * made non-negative by subtracting their minimum, because zigzag would need one more bit than a
+ * double has.
  *
  *   0   f64  first (order 1, 2), else 0
  *   8   f64  firstDelta (order 2), else 0

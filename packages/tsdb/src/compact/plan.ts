@@ -1,10 +1,11 @@
 /**
  * Plans size-tiered compactions. Pure.
  *
- * Only files that are adjacent in age are merged, which preserves the age order. Files with short
- * runs (many tables with few rows per flush) are merged early. Files with long runs gain little,
- * and are merged only when there are many. A file is included only if it is not much larger than
- * the younger ones together, so a row is rewritten O(log n) times.
+ * Only files that are adjacent in age are merged, which preserves the age order. A run is the rows
+ * of one table in one block. Files with short runs (many tables with few rows per flush) are merged
+ * early. Files with long runs gain little, and are merged only when there are many. A file is
+ * included only if it is not much larger than the younger ones together, so a row is rewritten
+ * O(log n) times.
  */
 import type { SegmentEntry } from '../manifest/manifest.ts';
 import type { BlockSizes } from '../segment/segment-writer.ts';
@@ -17,10 +18,10 @@ const SMALL_FILES_MIN = 4;
 const FULL_FILES_MIN = 16;
 /** A file is included if it is at most this many times the size of the younger ones together. */
 const SIZE_RATIO = 2;
-/** Larger files are never included, which bounds the duration of a compaction. */
+/** Larger files are never included in a size-tiered compaction, which bounds its duration. */
 const FILE_BYTES_MAX = 512 * 1024 * 1024;
 
-/** A requested compaction merges at most this many bytes and files at once. */
+/** A full compaction (`planFullCompaction`) merges at most this many bytes and files at once. */
 const REQUEST_BYTES_MAX = 8 * 1024 ** 3;
 const REQUEST_FILES_MAX = 64;
 
@@ -58,7 +59,10 @@ export function planFullCompaction(
   });
 }
 
-/** Whether a file has so many short blocks that sharing them is worth a rewrite. */
+/**
+ * Whether a file has several tables and short blocks on average, so that it is worth rewriting with
+ * several tables per block.
+ */
 export function hasShortBlocks({ info }: SegmentEntry, { shortRows }: CompactionRules): boolean {
   return info.tidLast > info.tidFirst && info.blocks > 1 && info.rows < info.blocks * shortRows;
 }

@@ -1,7 +1,7 @@
 /**
- * Merges adjacent files of a partition into one. It resolves duplicate timestamps, joins short
- * runs, and omits dropped tables, dropped columns and deleted rows. The generator yields after
- * about a block's worth of rows.
+ * Merges adjacent files of a partition into one. It resolves duplicate timestamps, joins short runs
+ * (a run is the rows of one table in one block), and omits dropped tables, dropped columns and
+ * deleted rows. The generator yields after about a block's worth of rows.
  *
  * Each table takes the cheapest correct path. A single long block, and leading blocks that are at
  * least half full, are copied without decoding. Short runs that do not overlap are appended from
@@ -62,8 +62,8 @@ class Merge {
   /** Decoded blocks that still have runs of later tables. */
   readonly #sources = new Map<StoredBlock, RowSource>();
   /**
-   * The current table's runs (oldest file first), their row count, and whether all their rows are
-   * visible.
+   * The current table's runs (oldest file first), their row count, and whether it is certain that
+   * none of their rows is deleted.
    */
   readonly #runs: StoredRun[] = [];
   #rows = 0;
@@ -118,7 +118,10 @@ class Merge {
     return tid;
   }
 
-  /** Returns false, and writes nothing, if the table needs the cursor. */
+  /**
+   * Writes the current table by copying its only block or by appending its short runs. Returns
+   * false, and writes nothing, if neither is possible.
+   */
   #writeDirectly(tid: number, columns: readonly ColumnKind[]): boolean {
     const runs = this.#runs;
     if (!this.#isVisible) return false;
@@ -139,8 +142,9 @@ class Merge {
   }
 
   /**
-   * Copies the table's first blocks while they are at least half full and precede all its other rows, so that rows which arrive in
-   * order are encoded once more at most. Returns the time at which the other rows begin; Infinity if there are none.
+   * Copies the table's first blocks undecoded while they are at least half full and precede all its
+   * other rows, so that rows which arrive in order are re-encoded at most once. Returns the time
+   * from which rows remain to be merged: -Infinity for all of them, Infinity for none.
    */
   *#copyFullBlocks(columns: readonly ColumnKind[]): Generator<void, number> {
     const runs = this.#runs;

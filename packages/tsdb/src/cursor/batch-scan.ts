@@ -1,9 +1,12 @@
 /**
- * Reads many tables block by block instead of table by table, for queries to which the order of rows does not matter. It goes
- * through one partition at a time, and hands out each shared block whole, with the runs that are wanted of it.
+ * Reads many tables block by block instead of table by table, for queries to which the order of
+ * rows does not matter. A run is one table's rows in a block or memtable, and a shared block holds
+ * the runs of several tables. The scan goes through one partition at a time, and returns each block
+ * whole, with a list of the runs that the query selects.
  *
- * Rows with the same time must still be resolved. So the runs of each table in the partition's memtables and files are first compared by
- * their time ranges, from the index alone, and a table whose runs overlap is read through an ordinary cursor.
+ * Duplicate timestamps must still be resolved. So the runs of each table in the partition's
+ * memtables and files are first compared by their time ranges, without reading any block, and a
+ * table whose runs overlap is read through an ordinary cursor.
  */
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
@@ -24,9 +27,15 @@ import type { BlockCursor, CursorSpec, RunBatch } from './scan.ts';
 import type { ScratchPool } from './scratch.ts';
 import { lowerBound } from './search.ts';
 
-/** A memtable's runs of this many rows are read through a cursor, which has statistics for them. */
+/**
+ * Runs of at least this many rows are long. A memtable's long runs are read through a cursor, which
+ * provides statistics for them.
+ */
 const LONG_ROWS = 256;
-/** A block is cached if fewer than one of its rows in this many is read. */
+/**
+ * A block's decoded columns are cached if the scan selects less than 1 / `CACHED_BELOW` of its
+ * rows.
+ */
 const CACHED_BELOW = 4;
 /** Tables to examine between yields. */
 const STEP_TABLES = 1024;
@@ -45,7 +54,7 @@ export interface BatchSources {
   readonly span: PartitionSpan;
   readonly duplicates: DuplicatePolicy;
   readonly scratches: ScratchPool;
-  /** Whether a table has deleted or missing rows, which only a cursor handles. */
+  /** Whether a table has deleted rows, or rows lost to corruption. Only a cursor handles those. */
   readonly needsCursor: (tid: number) => boolean;
   /** Opens a cursor on the store's state at the time of the call. */
   readonly cursor: (tid: number, spec: CursorSpec) => BlockCursor;
@@ -140,7 +149,7 @@ export class BatchScan {
     return [...found].toSorted(([a], [b]) => a - b);
   }
 
-  /** The pages that may have wanted rows. */
+  /** The file's index pages that may list selected rows. */
   *#pagesOf(file: SegmentFile): Generator<IndexPage, void> {
     const { tidFirst, tidLast } = file.entry.info;
     if (this.#positionOf(tidFirst) === this.#positionOf(tidLast + 1)) return;
@@ -180,7 +189,10 @@ export class BatchScan {
     }
   }
 
-  /** Records a run of a table, which needs a cursor if the run overlaps those before it. */
+  /**
+   * Adds a run to its table's time span, and switches the table to a cursor if the run overlaps the
+   * span so far.
+   */
   #recordRun(table: number, first: number, last: number): void {
     if (first <= this.#last[table]! && last >= this.#first[table]!) this.#useCursor(table);
     if (first < this.#first[table]!) this.#first[table] = first;

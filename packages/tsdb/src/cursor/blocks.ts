@@ -1,5 +1,6 @@
 /**
  * The two kinds of block that a cursor returns: a whole piece, or row ranges assembled from pieces.
+ * A piece is a range of rows from one file or memtable (`piece.ts`).
  */
 import { f64Vector, type SqlType, type Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
@@ -87,7 +88,7 @@ export class PieceBlock implements ScanBlock {
   }
 }
 
-/** Rows [from, to) of a piece. */
+/** Rows [from, to) of a piece. In this file, "run" means such a range. */
 export interface Run {
   readonly open: OpenPiece;
   readonly from: number;

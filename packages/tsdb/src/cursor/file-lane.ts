@@ -5,8 +5,9 @@ import type { Lane, Piece } from './piece.ts';
 import type { CursorSpec } from './scan.ts';
 
 /**
- * A lane over one table's runs in segment files, with one piece per run. The files belong to
- * different partitions, so their runs do not overlap.
+ * Iterates over one table's rows in segment files, as one input (lane) of a merge. It returns one
+ * piece per run, which is the table's rows in one block. The files belong to different partitions,
+ * so their runs do not overlap.
  */
 export class FileLane implements Lane {
   readonly #files: readonly IndexedFile[];

@@ -1,4 +1,7 @@
-/** Rows of a file as pieces: a whole block, or one table's run in a shared block. */
+/**
+ * Rows of a file as pieces, the units that a cursor merges: a whole block, or one table's rows (a
+ * run) in a block that several tables share.
+ */
 import type { Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { RowRanges } from '../codec/column-sums.ts';
@@ -12,7 +15,10 @@ import type { ColumnStats, CursorSpec } from './scan.ts';
 import type { BlockScratch } from './scratch.ts';
 import { concatVectors, nullVector } from './vectors.ts';
 
-/** All rows of a block, with its statistics. Columns are decoded into the reader's scratch, or with `isCached` into the cache. */
+/**
+ * All rows of a block, with its statistics. Columns are decoded into the caller's scratch memory
+ * or, with `isCached`, into the page cache.
+ */
 export class BlockPiece implements Piece {
   readonly rows: number;
   readonly tsFirst: number;

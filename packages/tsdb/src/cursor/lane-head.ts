@@ -1,6 +1,7 @@
 /**
- * The per-lane state of a merge. A piece's timestamps are decoded only when the piece has to be
- * split.
+ * The per-lane state of a merge. A lane is one input of the merge, and returns pieces: row ranges
+ * of a file or memtable that do not overlap in time (`piece.ts`). The merge decodes a piece's
+ * timestamps only when it has to split the piece.
  */
 import { firstRegularRow, type Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
@@ -59,22 +60,22 @@ export class OpenPiece {
     return (this.#columns[i] = this.piece.column(i, this.#memory(), wanted));
   }
 
-  /** As in `ScanBlock`. */
+  /** As `ScanBlock.test`. Returns false if the column is already decoded. */
   test(i: number, range: ValueRange, bits: Int32Array): boolean {
     return this.#columns[i] === undefined && this.piece.test(i, range, bits);
   }
 
-  /** As in `ScanBlock`. */
+  /** As `ScanBlock.lacks`. Returns false if the column is already decoded. */
   lacks(i: number, text: Uint8Array): boolean {
     return this.#columns[i] === undefined && this.piece.lacks(i, text);
   }
 
-  /** As in `ScanBlock`. */
+  /** As `ScanBlock.mark`. Returns false if the column is already decoded. */
   mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
     return this.#columns[i] === undefined && this.piece.mark(i, isWanted, mask);
   }
 
-  /** As in `Piece`. */
+  /** As `Piece.sums`. Returns false if the column is already decoded. */
   sums(i: number, ranges: RowRanges, into: Float64Array): boolean {
     return this.#columns[i] === undefined && this.piece.sums(i, ranges, into);
   }

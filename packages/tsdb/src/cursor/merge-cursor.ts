@@ -5,7 +5,10 @@ import type { DuplicatePolicy } from './duplicates.ts';
 import type { BlockCursor, CursorSpec, ScanBlock } from './scan.ts';
 import type { BlockScratch, ScratchPool } from './scratch.ts';
 
-/** The remainder of a piece becomes its own block if it has at least this many rows. */
+/**
+ * The remainder of a piece becomes its own block if it has at least this many rows and coalescing
+ * is disabled.
+ */
 const MIN_STANDALONE_ROWS = 256;
 
 /** Options of a `MergeCursor`. */
@@ -26,13 +29,13 @@ export interface MergeOptions {
 
 /**
  * Merges one table's lanes (files by age, then the frozen and the active memtable) into blocks in
- * time order.
+ * time order. A lane is a sequence of pieces, which are row ranges that do not overlap in time.
  *
  * A piece that overlaps no other is returned as is, undecoded and with its statistics. Where pieces
- * overlap, each step takes the longest row range that no other lane overlaps, so the cost is per
- * range instead of per row. Duplicate timestamps are resolved by lane age, according to `update`.
- * The cursor retains only each lane's current piece and the pieces that the current block refers
- * to.
+ * overlap, each step takes the longest row range (a run) that no other lane overlaps, so the cost
+ * is per range instead of per row. Duplicate timestamps are resolved by lane age, according to the
+ * database's `update` option. The cursor retains only each lane's current piece and the pieces that
+ * the current block refers to.
  *
  * A descending scan is symmetric: it consumes pieces from their ends, and reverses a block's ranges
  * before returning it.
@@ -44,7 +47,7 @@ export class MergeCursor implements BlockCursor {
   #heads: LaneHead[];
   #runs: Run[] = [];
   #runRows = 0;
-  /** The number of those rows that are merged into another row with the same timestamp. */
+  /** How many of `#runRows` are merged into another row with the same timestamp. */
   #runDuplicates = 0;
   /** Consumed pieces that the block being built, or the last returned block, may still refer to. */
   #consumed: OpenPiece[] = [];

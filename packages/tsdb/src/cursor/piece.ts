@@ -1,9 +1,10 @@
 /**
  * The inputs of a table's merge.
  *
- * A piece is a range of rows from one source: a run in a file, or up to a block's worth of rows in
- * a memtable. A lane is a sequence of pieces that do not overlap in time, in scan direction. A
- * table's lanes are ordered oldest first, and that order resolves duplicate timestamps.
+ * A piece is a range of rows from one source: the table's rows in one block of a file, or up to a
+ * block's worth of rows in a memtable. A lane is a sequence of pieces that do not overlap in time,
+ * in scan direction. A table's lanes are ordered oldest first, and that order resolves duplicate
+ * timestamps.
  */
 import type { Vector } from '@tdnode/common';
 import type { BlockScratch } from './scratch.ts';
@@ -12,7 +13,10 @@ import type { StringPredicate } from '../codec/string-filter.ts';
 import type { RowRanges } from '../codec/column-sums.ts';
 import type { ColumnStats } from './scan.ts';
 
-/** Rows from one source, strictly ascending in time. Valid until its lane advances. */
+/**
+ * Rows from one source, strictly ascending in time. A merge may still read a piece after its lane
+ * has advanced. In a batch scan, a piece may hold several tables, and ascends only within each.
+ */
 export interface Piece {
   readonly rows: number;
   readonly tsFirst: number;

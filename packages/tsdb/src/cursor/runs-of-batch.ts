@@ -1,4 +1,7 @@
-/** The selected runs of one block, in arrays that a scan reuses for each block. */
+/**
+ * The selected runs of one block, in arrays that a scan reuses for each block. A run is one table's
+ * rows in the block.
+ */
 import { nextTime } from '@tdnode/common';
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { BatchRuns, ScanBlock } from './scan.ts';

@@ -19,7 +19,10 @@ export interface CursorSpec {
   readonly colIds: readonly number[];
   /** The types of `colIds`. They determine the vector kind of a column that no row has. */
   readonly types: readonly SqlType[];
-  /** The time range in ticks, inclusive. */
+  /**
+   * The time range, inclusive, in ticks of the database's precision. Nanoseconds are in their
+   * stored form (docs/decisions/0003-nanoseconds.md).
+   */
   readonly from: number;
   readonly to: number;
   readonly descending: boolean;
@@ -90,7 +93,7 @@ export interface BlockCursor {
 /** Runs of a batch, ascending by row. A run is rows of one table, ascending in time. Only the first `count` entries are valid. */
 export interface BatchRuns {
   readonly count: number;
-  /** The table's position in the scan's list of tids. */
+  /** Each run's table, as a position in the scan's list of tids. */
   readonly table: readonly number[];
   /** Rows `[from, to)` of the block, and their first and last timestamp. */
   readonly from: readonly number[];
@@ -102,8 +105,8 @@ export interface BatchRuns {
 /** Rows of many tables in one block. */
 export interface RunBatch {
   /**
-   * Its timestamps ascend only within a run. `tsFirst` and `tsLast` are the minimum and maximum,
-   * and `first` and `last` in its statistics are meaningless.
+   * The block's timestamps ascend only within a run. `tsFirst` and `tsLast` are the minimum and
+   * maximum, and `first` and `last` in its statistics are meaningless.
    */
   readonly block: ScanBlock;
   /** Whether the runs cover all rows of the block. */

@@ -1,7 +1,7 @@
 /**
- * Flushes a frozen memtable to segment files, partition by partition and in tid order. Short runs
- * of adjacent tables are gathered together. The generator yields after about a block's worth of
- * rows, so writes never wait long.
+ * Flushes a frozen memtable to segment files, partition by partition and in tid order. Adjacent
+ * tables with few rows are gathered together in a batch. The generator yields after about a block's
+ * worth of rows, so writes never wait long.
  *
  * A flush does not merge with existing files. Duplicates are resolved at read time.
  */
@@ -23,7 +23,7 @@ import type { FlushStep } from './plan.ts';
 /** The input and settings of a flush. */
 export interface FlushInput {
   readonly table: MemTable;
-  /** The last version whose rows are in the table. */
+  /** The last version whose rows are in the memtable. */
   readonly upTo: number;
   readonly steps: readonly FlushStep[];
   readonly columnsOf: (tid: number) => readonly Column[] | undefined;
@@ -105,7 +105,10 @@ class PartitionFlush {
     return { colIds, types, from: this.#step.from, to: this.#step.to, descending: false };
   }
 
-  /** Gathers the columns that some row of the piece was written with. */
+  /**
+   * Gathers the columns that at least one row of the piece (a range of memtable rows) was written
+   * with.
+   */
   #sourceOf(piece: MemoryPiece): RowSource {
     const { table, scratch } = this.#input;
     const { pool } = table;
@@ -124,7 +127,7 @@ class PartitionFlush {
   }
 }
 
-/** The layouts of a piece's groups. */
+/** The ids of the column layouts of the submit groups that a piece's rows come from. */
 function layoutsOf(pool: GroupPool, piece: MemoryPiece): number[] {
   const { group, runBegin, runLast } = piece.range;
   const found: number[] = [];

@@ -1,4 +1,7 @@
-/** Geometry of holes: ranges of tables and times whose rows a store has lost. Pure. */
+/**
+ * Geometry and encoding of holes: ranges of tables and times whose rows a store has lost to
+ * corruption. Pure.
+ */
 import { nextTime, type ByteReader, type ByteWriter } from '@tdnode/common';
 import type { Hole, SegmentEntry, TimeRange } from '../manifest/manifest.ts';
 import type { CorruptPart } from '../segment/verify.ts';
@@ -6,7 +9,7 @@ import type { CorruptPart } from '../segment/verify.ts';
 /** A range of tids and a time range, both inclusive. */
 export type Region = Pick<Hole, 'tidFirst' | 'tidLast' | 'from' | 'to'>;
 
-/** A file with more bad blocks than this gets one hole that encloses them all. */
+/** A file with more lost regions than this gets one hole that encloses them all. */
 const HOLES_PER_FILE = 256;
 
 /** Everything that a segment may contain. */
@@ -32,7 +35,7 @@ export function holesOf(
   lost: readonly Region[],
   { flushedVersion, isAccepted }: { readonly flushedVersion: number; readonly isAccepted: boolean },
 ): Hole[] {
-  const version = info.maxVersion || flushedVersion; // a patch may have no version
+  const version = info.maxVersion || flushedVersion; // 0 in a segment from another replica
   const regions = lost.length > HOLES_PER_FILE ? [lost.reduce(enclosing)] : lost;
   return regions.map((region) => ({ ...region, partition, seq, version, isAccepted }));
 }
@@ -62,7 +65,10 @@ export function contains(outer: Region, inner: Region): boolean {
   return hasTables && outer.from <= inner.from && outer.to >= inner.to;
 }
 
-/** The parts of `holes` that lie in `others` too. Parts within another part are omitted, so repeating it adds nothing. */
+/**
+ * The parts of `holes` that lie in `others` too. A part is omitted if another one with at least its
+ * version contains it, so repeated intersections do not grow the list.
+ */
 export function commonHoles(holes: readonly Hole[], others: readonly Region[]): Hole[] {
   let common: Hole[] = [];
   for (const hole of holes) {

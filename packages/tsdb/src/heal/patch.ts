@@ -1,6 +1,7 @@
 /**
- * Patches: the rows that one store has within the holes of another. A patch is a folder with one segment per partition and
- * a manifest, whose holes are the requested ones that the source could not fill, or not completely.
+ * A patch holds the rows that one replica has within the holes of another: the ranges of tables and
+ * times that the other has lost to corruption. It is a folder with one segment per partition and a
+ * manifest, which lists the requested holes that the source could not fill completely.
  */
 import type { FileSystem } from '@tdnode/common';
 import { SegmentOutput } from '../flush/output.ts';
@@ -33,7 +34,8 @@ export function* writePatch(
   const { flushedVersion, droppedTids, holes = [] } = files.manifest;
   const tombstones = new Tombstones(files.manifest.tombstones);
   const dropped = new Set(droppedTids);
-  // The receiver orders the patch among its segments by this version. Where the first row wins, the patch must be the oldest.
+  // The receiver orders the patch among its segments by this version. With `update 0` the first
+  // write wins, so the patch must rank as the oldest.
   const maxVersion = duplicates === 'first' ? 0 : flushedVersion;
   const output = new SegmentOutput({ fs, dir, comp: 2, format, sizes });
   let isWritten = false;

@@ -1,4 +1,7 @@
-/** The background job that rewrites a corrupt segment without its bad blocks and index pages, and records them as holes. */
+/**
+ * The background job that rewrites a corrupt segment without its bad blocks and index pages. It
+ * records their ranges of tables and times in the manifest as holes, for another replica to fill.
+ */
 import type { CorruptionError } from '@tdnode/common';
 import type { IndexedFile, SegmentFile } from '../manifest/segment-file.ts';
 import type { Job } from '../store/background.ts';
@@ -7,7 +10,10 @@ import { holesOf, rangesOf, subtractRanges } from './holes.ts';
 import { storedColumns } from './stored-columns.ts';
 import { verifySegment, type Verdict } from './verify.ts';
 
-/** A file without a readable index leaves the manifest and becomes one hole. */
+/**
+ * Creates the job. A file without a readable index is removed from the manifest and becomes one
+ * hole.
+ */
 export function salvageJob(
   context: JobContext,
   file: SegmentFile,

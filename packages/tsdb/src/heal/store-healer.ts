@@ -1,12 +1,14 @@
 /**
  * Repairs a store's corruption while it is online (docs/recovery.md). A corrupt segment is
- * salvaged, which leaves holes in the manifest. Reads that touch a hole fail until a patch from
- * another replica fills it.
+ * salvaged: rewritten without its unreadable parts, whose ranges of tables and times the manifest
+ * records as holes. Reads that touch a hole fail until it is filled by a patch, which is another
+ * replica's rows within the holes.
  *
  * A patch holds the source's rows as of its last flush, which must include the lost writes and this
  * store's last delete. Later writes may be in both stores, and merging them twice gives the same
- * result. A delete does not commute in this way, so one that touches a hole cancels the request.
- * Segments of a partition with holes are not compacted, because a patch must fit between them.
+ * result. A later delete is not safe in this way, because the patch could bring its rows back, so
+ * one that touches a hole cancels the request. Segments of a partition with holes are not merged
+ * with one another, because a patch must fit between them in age order.
  *
  * A source that has the last delete but not all lost writes makes a partial patch: its rows are
  * merged, and the hole stays.
@@ -48,7 +50,10 @@ export interface HealerHost {
 export interface PatchRequest {
   readonly holes: readonly Hole[];
   readonly minVersion: number;
-  /** The version that a replica must have flushed to make a partial patch. */
+  /**
+   * The version of this store's last delete. A replica must have flushed it to make even a partial
+   * patch.
+   */
   readonly deleteVersion: number;
 }
 
@@ -57,7 +62,8 @@ const NO_HOLES: readonly Hole[] = [];
 /** Tracks the corrupt files and the holes of one store, and makes and applies patches. */
 export class StoreHealer {
   /**
-   * Whether corrupt segments are salvaged. A vgroup's only replica leaves them to `taosd --repair`.
+   * Whether corrupt segments are salvaged. False on a vgroup's only replica, where that is left to
+   * `taosd --repair`.
    */
   salvages = false;
   readonly #host: HealerHost;
@@ -122,7 +128,10 @@ export class StoreHealer {
     throw new CorruptionError(file, 0, 'rows of this corrupt segment have not been restored');
   }
 
-  /** Records that this version deleted, dropped or expired the rows of a region. */
+  /**
+   * Records that this version deleted, dropped or expired the rows of a region. Holes within the
+   * region no longer fail reads, and any overlap with a hole cancels the patch request.
+   */
   rowsRemoved(version: number, region: Region): void {
     if (!this.#holes.some((hole) => overlaps(hole, region))) return;
     for (const hole of this.#holes) if (contains(region, hole)) this.#deleted.set(hole, version);
@@ -135,7 +144,10 @@ export class StoreHealer {
     return this.#recorded.filter((hole) => (this.#deleted.get(hole) ?? Infinity) > version);
   }
 
-  /** Called after a new manifest is installed. */
+  /**
+   * Called after a new manifest is installed. Adopts its holes, and cancels the patch request if
+   * they changed. When the last hole is gone, removes the kept corrupt files.
+   */
   manifestReplaced(): void {
     const { fs, dir, context } = this.#host;
     const live = new Set(context.files.allFiles.map(({ path }) => path.slice(dir.length + 1)));
@@ -152,7 +164,10 @@ export class StoreHealer {
     for (const name of fs.list(dir)) if (name.endsWith(CORRUPT_SUFFIX)) fs.unlink(`${dir}/${name}`);
   }
 
-  /** Disposes of a salvaged segment: it is kept while rows are missing. */
+  /**
+   * Disposes of the original of a salvaged segment: renames it with `CORRUPT_SUFFIX` if the
+   * manifest has holes, and removes it otherwise.
+   */
   retire(path: string): void {
     const { fs } = this.#host;
     if (!fs.exists(path)) return;
@@ -172,7 +187,8 @@ export class StoreHealer {
   }
 
   /**
-   * The patch to request from other replicas. The same object is returned until it is cancelled.
+   * The patch to request from other replicas, or undefined if there are no holes. The same object
+   * is returned until the request is cancelled.
    */
   request(): PatchRequest | undefined {
     const holes = this.#holes;

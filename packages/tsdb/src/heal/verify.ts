@@ -15,7 +15,10 @@ export interface Verdict {
   /** The index pages that are intact; undefined: no row of the file can be read. */
   readonly index: PagedIndex | undefined;
   readonly lost: readonly Region[];
-  /** Those of `lost` that the intact pages still list. */
+  /**
+   * The regions of `lost` that come from bad blocks, which `index` still lists, rather than from
+   * bad pages.
+   */
   readonly badBlocks: readonly Region[];
 }
 

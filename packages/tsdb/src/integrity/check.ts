@@ -16,7 +16,8 @@ export interface StoreDamage {
   readonly offset: number;
   readonly what: string;
   /**
-   * Undefined if unknown: the damage is in the manifest, or in a file that it does not describe.
+   * Undefined if unknown: the damage is in the manifest, or in a file that no readable manifest
+   * describes.
    */
   readonly affected: AffectedRows | undefined;
 }
@@ -85,7 +86,10 @@ export function checkStore(
   return { files, flushedVersion: manifest.flushedVersion };
 }
 
-/** Describes a hole as damage to the segment that held its rows. */
+/**
+ * Describes a hole (a range of rows lost earlier, and not yet restored from another replica) as
+ * damage to the segment that held its rows.
+ */
 export function damageOfHole(dir: string, hole: Hole): StoreDamage {
   const { partition, seq, tidFirst, tidLast, from, to } = hole;
   return {

@@ -1,5 +1,7 @@
 /**
- * Rebuilds tombstones when the manifest is lost, and adjusts them when a repair renumbers files.
+ * Rebuilds tombstones when the manifest is lost, and adjusts them when a repair renumbers files. A
+ * tombstone hides a deleted range in the files whose sequence number (`seq`) is below its
+ * `beforeSeq`.
  *
  * A delete at version v hides rows in the files written before it. Its rebuilt `beforeSeq` is the
  * lowest `seq` among the files whose `maxVersion` is at least v. Sequence numbers grow over time,

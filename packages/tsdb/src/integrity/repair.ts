@@ -66,12 +66,13 @@ export interface RepairContext {
   readonly logFirstVersion: number | undefined;
   readonly deletes: () => readonly KnownDelete[];
   /**
-   * Whether the vgroup has other replicas. If so, lost rows are recorded as holes for them to fill.
+   * Whether the vgroup has other replicas. If so, the ranges of lost rows are recorded in the
+   * manifest as holes, for those replicas to fill.
    */
   readonly hasPeers?: boolean;
   /**
-   * False if no operator has seen the report, so holes must stay until they are filled. Default:
-   * true.
+   * Whether holes may be dropped if no replica can fill them. Pass false if no operator has seen
+   * the report of the loss. Default: true.
    */
   readonly acceptsLoss?: boolean;
 }
@@ -255,7 +256,7 @@ function rewrite(
     let writer: SegmentWriter | undefined;
     for (const { tid, block, begin, rows } of allRuns(withoutBadPages(reader, bad))) {
       if (skipped.has(block.offset) && block.size > 0) continue;
-      // Keep the file's format, because other dnodes may not read a newer one.
+      // Keep the file's format, because other dnodes may be unable to read a newer one.
       const options = { comp: 2, format: reader.format } as const;
       writer ??= new SegmentWriter(fs, `${dir}/${segmentName(partition, seq)}`, options);
       if (!block.isShared) writer.addCopy(block.raw());

@@ -27,7 +27,10 @@ export class FileSet {
   readonly files: readonly SegmentFile[];
   /** All files in the manifest, including those of expired partitions. */
   readonly allFiles: readonly SegmentFile[];
-  /** Lane k holds the k-th oldest file of each partition that has one, ascending by partition. */
+  /**
+   * The files as inputs (lanes) of a merge. Lane k holds the k-th oldest file of each partition
+   * that has one, ascending by partition, so its files do not overlap in time.
+   */
   readonly lanes: readonly (readonly SegmentFile[])[];
   #refCount = 1;
   #idleAt = -Infinity;
@@ -72,7 +75,7 @@ export class FileSet {
 
   /**
    * The lanes that may have rows of a table in the range. If tables were written one after another,
-   * most files have none.
+   * most files have no rows of a given table.
    */
   lanesOf(tid: number, { from, to }: TimeRange): (readonly SegmentFile[])[] {
     const found: (readonly SegmentFile[])[] = [];
@@ -97,8 +100,8 @@ export class FileSet {
   }
 
   /**
-   * Whether any file's index has a run of the table that overlaps the range. An unreadable index
-   * counts as a match.
+   * Whether, in any file, the time span of the table's rows in some block overlaps the range. An
+   * unreadable index counts as a match.
    */
   mayHave(tid: number, range: TimeRange): boolean {
     return this.allFiles.some((file) => mayHaveRun(file, tid, range));
@@ -135,7 +138,10 @@ export class FileSet {
   }
 }
 
-/** Whether a run of the table overlaps the range, or the index cannot be read. */
+/**
+ * Whether the time span of the table's rows in some block overlaps the range, or the index cannot
+ * be read.
+ */
 export function mayHaveRun(file: SegmentFile, tid: number, range: TimeRange): boolean {
   if (!file.mayHold(tid, range.from, range.to)) return false;
   try {

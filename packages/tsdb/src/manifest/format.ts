@@ -23,11 +23,14 @@ import type { Manifest, SegmentEntry, Tombstone } from './manifest.ts';
 /** "TDNM" read as little-endian u32. */
 const MAGIC = 0x4d4e4454;
 /**
- * Format 2 adds tombstones, and format 3 the retention clock. Older formats are read as having
- * none.
+ * The format written by default. Format 2 adds tombstones, and format 3 the retention clock's
+ * state; an older file is read as lacking them.
  */
 const FORMAT = 3;
-/** Adds the last delete's version and the holes. Written only if the manifest has either. */
+/**
+ * Adds the last delete's version and the holes (ranges of rows lost to corruption). Written only if
+ * the manifest has a `deleteVersion` or holes.
+ */
 const FORMAT_WITH_HOLES = 4;
 const HEADER_BYTES = 16;
 const SEGMENT_BYTES = 72;

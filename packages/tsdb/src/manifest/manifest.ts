@@ -2,9 +2,10 @@
  * The manifest lists the segment files that make up the store, and the version that they cover.
  * This module is pure: `format.ts` has the encoding, and `manifest-file.ts` the I/O.
  *
+ * Each segment has a sequence number, `seq`, which is never reused; `nextSeq` is above all of them.
  * Segments are sorted by partition, then by the age of their rows, oldest first. That order
  * resolves duplicate timestamps, so a compaction's output takes the position of its inputs,
- * whatever its `seq`. A `seq` is never reused, and `nextSeq` is above all of them.
+ * whatever its `seq`.
  */
 import type { RetentionClockState } from '../retention/retention-clock.ts';
 import type { SegmentInfo } from '../segment/segment-types.ts';
@@ -16,7 +17,7 @@ export interface SegmentEntry {
   readonly info: SegmentInfo;
 }
 
-/** A time range in ticks, inclusive. */
+/** A time range in ticks of the database's precision, inclusive. */
 export interface TimeRange {
   readonly from: number;
   readonly to: number;
@@ -55,7 +56,10 @@ export interface Manifest {
   readonly tombstones: readonly Tombstone[];
   /** The state of the vgroup's retention clock, or undefined if it was never recorded. */
   readonly time: RetentionClockState | undefined;
-  /** No rows were deleted after this version, up to `flushedVersion`. Omitted if unknown. */
+  /**
+   * No version above this one and up to `flushedVersion` deleted or expired rows. Omitted if
+   * unknown.
+   */
   readonly deleteVersion?: number;
   /** Omitted when there are none. */
   readonly holes?: readonly Hole[];
@@ -84,7 +88,10 @@ export interface ManifestEdit {
    */
   readonly removed: readonly number[];
   readonly added: readonly SegmentEntry[];
-  /** Each goes after the last segment of its partition whose `maxVersion` is not above its own. */
+  /**
+   * Segments received from another replica to fill holes. Each goes after the last segment of its
+   * partition whose `maxVersion` is not above its own.
+   */
   readonly inserted?: readonly SegmentEntry[];
   readonly deleteVersion?: number;
   readonly holes?: readonly Hole[];

@@ -29,7 +29,7 @@ export interface PinnedSegments {
 /** Exposes a file set that the caller has retained. `release` must drop that reference. */
 export function pinSegments(set: FileSet, release: () => void): PinnedSegments {
   const files = set.allFiles.map((file, i) => {
-    // Use the manifest's entry: it may have a checksum that the file's own, older entry lacks.
+    // Use the manifest's entry: it may have a checksum that was added after `file.entry` was read.
     const { partition, seq, info } = set.manifest.segments[i]!;
     return {
       name: segmentName(partition, seq),

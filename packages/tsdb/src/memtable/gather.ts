@@ -1,6 +1,7 @@
 /**
- * Gathers memtable rows into vectors, by concatenating the runs of a range from their native
- * arrays.
+ * Gathers memtable rows into vectors. The rows stay in the submit groups that they arrived in, as
+ * arrays of each column's native width. A run is consecutive rows of one group, and a range is a
+ * sequence of runs (`run-list.ts`).
  */
 import {
   ColumnForm,
@@ -30,8 +31,8 @@ import {
 } from './widen.ts';
 
 /**
- * A column to gather. `indexOf[layoutId]` is its index in that layout, or -1 if the layout lacks
- * it.
+ * A column to gather. `indexOf[layoutId]` is its index in that layout (a group's list of columns),
+ * or -1 if the layout lacks it.
  */
 export interface GatherColumn {
   readonly type: SqlType;

@@ -90,8 +90,10 @@ const FIRST_COLUMN = 3;
 const RECORD = 4;
 
 /**
- * Stores the submit groups of one memtable without an object per group. A group is a few integers:
- * its buffer (shared by many groups), its layout (shared by nearly all) and its column offsets.
+ * Stores the submit groups of one memtable without an object per group. A submit group is the part
+ * of a write whose rows have the same schema and columns (docs/format/submit.md). Here it is a few
+ * integers: its buffer (shared by many groups), its layout (shared by nearly all) and its column
+ * offsets.
  *
  * Groups are numbered from 0 in arrival order and never change. Column data is 8-byte aligned, so
  * one view per buffer and width serves all groups in that buffer.
@@ -110,8 +112,8 @@ export class GroupPool {
   #groups = 0;
   #columns = 0;
   /**
-   * Keyed by the column's index among all groups' columns, and the first row. It stays small; see
-   * `run-stats.ts`.
+   * Keyed by the column's index among all groups' columns, and the first row. The map stays small,
+   * because only long ranges that scans read repeatedly are cached (`run-stats.ts`).
    */
   readonly #cachedStats = new Map<number, CachedRangeStats>();
 

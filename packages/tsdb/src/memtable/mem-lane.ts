@@ -1,4 +1,8 @@
-/** Reads one table's rows in a memtable as a lane. */
+/**
+ * Reads one table's rows in a memtable as a lane: an input of a cursor's merge, which returns the
+ * rows in pieces of up to a block's worth. The rows are given as runs, each consecutive rows of one
+ * submit group.
+ */
 import type { Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { StringPredicate } from '../codec/string-filter.ts';
@@ -23,8 +27,8 @@ class MemPiece implements MemoryPiece {
   readonly range: RunRange;
   readonly #source: MemoryRows;
   /**
-   * Cached by column; null if the column has none. Undefined if statistics are disabled for this
-   * piece.
+   * Cached by column; null if the column has no statistics. Undefined if statistics are disabled
+   * for this piece.
    */
   readonly #stats: (ColumnStats | null)[] | undefined;
 

@@ -1,4 +1,7 @@
-/** Memtable pieces and lanes. A piece exposes the group rows that it consists of. */
+/**
+ * The memtable's forms of `Piece` and `Lane`, the inputs of a cursor's merge (`cursor/piece.ts`). A
+ * memtable piece also exposes which rows of which submit groups it consists of.
+ */
 import type { Lane, Piece } from '../cursor/piece.ts';
 import type { GatherColumn } from './gather.ts';
 import type { GroupPool } from './group-pool.ts';

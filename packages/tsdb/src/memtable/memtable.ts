@@ -37,9 +37,11 @@ interface CachedRuns {
 }
 
 /**
- * Holds submit groups in the buffers that they arrived in, and for each table a linked list (chain)
- * of segments. Here a segment is one table's row range in a group, not a file. An append costs
- * O(segments): it copies no rows and allocates no object per table or segment.
+ * Holds submit groups (the parts of writes, docs/format/submit.md) in the buffers that they arrived
+ * in, and for each table a linked list (chain) of segments. Here a segment is one table's row range
+ * in a group, not a file. An append costs O(segments): it copies no rows and allocates no object
+ * per table or segment. Readers get a table's rows as a run list: row ranges of groups, in time
+ * order.
  *
  * Segment 0 does not exist, so 0 ends a chain. A chain is in write order. A table is ordered as
  * long as each segment starts after all earlier rows. Deletes change the chains, never the groups.
@@ -69,8 +71,8 @@ export class MemTable {
   #tsMax = new Float64Array(64);
   #unordered = new Uint8Array(64);
   /**
-   * The first and the last written segment that contain the newest timestamp. It is always a
-   * segment's last row.
+   * The first and the last written segment that contain the table's newest timestamp, which is
+   * always a segment's last row.
    */
   #newestFirst = new Int32Array(64);
   #newestLast = new Int32Array(64);
@@ -85,7 +87,10 @@ export class MemTable {
     return this.#bytes;
   }
 
-  /** `bytes` and the overhead that the dnode's memory limit counts too: spare capacity, per-table arrays and buffer objects. */
+  /**
+   * `bytes` plus the overhead that the dnode's memory limit also counts: spare capacity, per-table
+   * arrays and buffer objects.
+   */
   get footprint(): number {
     if (this.#bytes === 0) return 0;
     const spare = (this.#group.length - this.#segments) * SEGMENT_BYTES;
@@ -94,7 +99,7 @@ export class MemTable {
     );
   }
 
-  /** Rows held, duplicates and rows of dropped tables included. */
+  /** Rows held, including duplicates and rows that were deleted or dropped. */
   get rows(): number {
     return this.#rowsTotal;
   }
@@ -236,8 +241,9 @@ export class MemTable {
   }
 
   /**
-   * Appends a table's rows in a time range to a list, in time order, and returns their number. It
-   * stops once there are `limit` rows, and also returns `limit` if rows have to be merged.
+   * Appends a table's rows in a time range to a list, in time order, and returns their number. A
+   * result of `limit` or more means that there are too many rows, or duplicates to merge; the list
+   * may then hold some of the rows, which the caller must discard.
    */
   appendRuns(
     list: RunList,

@@ -5,7 +5,10 @@ import { gatherColumn, gatherTs } from './gather.ts';
 import type { MemoryLane, MemoryPiece, MemoryRows } from './memory-piece.ts';
 import type { RunRange } from './run-list.ts';
 
-/** A range of rows that contains all duplicates of its timestamps, and merges them when read. */
+/**
+ * A range of memtable rows that contains all duplicates of its timestamps, and merges them when
+ * read.
+ */
 class MergingPiece implements MemoryPiece {
   readonly rows: number;
   readonly tsFirst: number;
@@ -64,8 +67,9 @@ class MergingPiece implements MemoryPiece {
 }
 
 /**
- * A lane over memtable rows whose duplicates must be merged (`update 2`). Each piece has up to a
- * block's worth of distinct timestamps, with all their rows.
+ * A lane (an input of a cursor's merge) over memtable rows whose duplicates must be merged
+ * (`update 2`). Each piece that it returns has up to a block's worth of distinct timestamps, with
+ * all their rows.
  */
 export class MergingLane implements MemoryLane {
   readonly #source: MemoryRows;

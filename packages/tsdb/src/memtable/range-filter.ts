@@ -25,8 +25,8 @@ type Tester = (
 const testers: Tester[] = [];
 
 /**
- * Sets bit `row & 31` of `bits[row >> 5]` for rows in the range and clears it for the others.
- * Returns false if the caller must gather the column instead.
+ * Sets bit `row & 31` of `bits[row >> 5]` for the rows of `range` whose value is within `values`,
+ * and clears it for the others. Returns false if the caller must gather the column instead.
  */
 export function testRuns(
   pool: GroupPool,

@@ -2,8 +2,9 @@ import type { GroupPool } from './group-pool.ts';
 import { grownInt32 } from './grow.ts';
 
 /**
- * One table's rows in time order, as runs: row ranges [from, to) of groups. An ordered table has
- * one run per segment, and an unordered one is sorted first (`sort-runs.ts`).
+ * One table's memtable rows in time order, as runs: row ranges [from, to) of submit groups. If the
+ * rows arrived in time order, there is one run per group; otherwise they are sorted first
+ * (`sort-runs.ts`).
  *
  * Timestamps ascend strictly over the whole list, except for duplicates that are to be merged
  * (`hasDuplicates`), which are oldest first. No run is empty. The list is append-only, so a reader

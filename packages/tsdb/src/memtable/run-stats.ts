@@ -1,7 +1,8 @@
 /**
- * Column statistics for memtable rows, like those of blocks in files. They are computed on first
- * use and cached in the memtable, but only for row ranges that scans will meet again. Short runs,
- * and ranges clipped by a query's time range, have none.
+ * Column statistics for memtable rows, like those of blocks in files. They are computed per run
+ * (consecutive rows of one table in one submit group) on first use and cached in the memtable, but
+ * only for row ranges that later scans will read again. Short runs, and ranges clipped by a query's
+ * time range, have none.
  */
 import { MAX_BATCH_ROWS, isFloatType, isStringType, type SqlType } from '@tdnode/common';
 import { ColumnScratch } from '../codec/column-scratch.ts';

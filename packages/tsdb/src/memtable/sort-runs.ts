@@ -1,5 +1,6 @@
 /**
- * Sorts the rows of a table whose segments overlap in time, and resolves duplicate timestamps.
+ * Sorts the rows of a table whose segments overlap in time, and resolves duplicate timestamps. Here
+ * a segment is the table's rows in one submit group, not a file.
  *
  * Each segment is sorted and often continues the previous one, so this is a natural merge sort. It
  * is stable, so duplicates stay in write order.

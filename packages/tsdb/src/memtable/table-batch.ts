@@ -1,15 +1,21 @@
-/** The short runs of many tables of a memtable, one after the other, so that their columns are gathered in one pass. */
+/**
+ * Concatenates the rows of many small tables of a memtable, so that their columns are gathered in
+ * one pass.
+ */
 import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { MemTable } from './memtable.ts';
 import { RunList, type RunRange } from './run-list.ts';
 
-/** A batch is full at this many rows, so that one more short run still fits in a vector. */
+/** A batch is full at this many rows, so that one more small table still fits in a vector. */
 const FULL_ROWS = 2048;
 
-/** Filled table by table, read, and cleared. */
+/** The caller adds tables one by one, reads the batch, and clears it for reuse. */
 export class TableBatch {
-  /** For each table: the number that it was added with, its first row, and its first and last time. */
+  /**
+   * For each table: the key passed to `add`, its first row in the batch, and its first and last
+   * time.
+   */
   readonly keys: number[] = [];
   readonly begins: number[] = [];
   readonly tsFirst: number[] = [];
@@ -22,7 +28,9 @@ export class TableBatch {
   /** Where the last table begins in the list. */
   #lastBegin = 0;
 
-  /** `shortRows`: a table with this many rows or more is not taken; at most `FULL_ROWS`. */
+  /**
+   * A table with `shortRows` rows or more is not added. `shortRows` must be at most `FULL_ROWS`.
+   */
   constructor(table: MemTable, duplicates: DuplicatePolicy, shortRows: number) {
     this.#table = table;
     this.#duplicates = duplicates;
@@ -33,7 +41,7 @@ export class TableBatch {
     return this.rows >= FULL_ROWS;
   }
 
-  /** All rows of the batch, which must have some. */
+  /** All rows of the batch, which must not be empty. */
   get range(): RunRange {
     const { group, from, to, count } = this.#list;
     const runLast = count - 1;
@@ -41,8 +49,8 @@ export class TableBatch {
   }
 
   /**
-   * Adds a table's rows in a time range. Returns 'unfit', and adds nothing, if there are too many
-   * or some must be merged.
+   * Adds a table's rows in a time range. Returns 'unfit', and adds nothing, if there are
+   * `shortRows` or more, or duplicates that must be merged.
    */
   add(tid: number, range: TimeRange, key: number): 'added' | 'empty' | 'unfit' {
     const list = this.#list;

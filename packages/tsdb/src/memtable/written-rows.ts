@@ -12,7 +12,10 @@ import type { RunRange } from './run-list.ts';
 
 const END = -1;
 
-/** Rows of one table that ascend in time. It and its vectors are valid until the cursor's next step. */
+/**
+ * Rows of one table that ascend in time. The block and its vectors are valid until the cursor's
+ * next step.
+ */
 export interface WrittenBlock {
   readonly rows: number;
   readonly tsFirst: number;
@@ -30,7 +33,10 @@ export interface WrittenCursor {
   close(): void;
 }
 
-/** The runs of each table form a linked list. */
+/**
+ * Indexes submit groups by table. A run is one table's rows in one group, and the runs of each
+ * table form a linked list.
+ */
 export class WrittenRows {
   /** The tables, in order of first appearance. */
   readonly uids: number[] = [];
@@ -44,7 +50,7 @@ export class WrittenRows {
   readonly #tables = new Map<number, number>();
   #runs = 0;
 
-  /** Appends a group, whose buffer it keeps. */
+  /** Appends a group. Its buffer is kept, not copied. */
   add(group: SubmitGroup): void {
     const id = this.pool.add(group);
     const { uids, rowFrom } = group;
@@ -100,7 +106,7 @@ class Cursor implements WrittenCursor, WrittenBlock, RunRange {
   readonly #vectors: (Vector | undefined)[];
   #times: Float64Array | undefined;
   #run = END;
-  /** The rows of that run that earlier blocks have returned. */
+  /** The number of rows of `#run` that earlier blocks have returned. */
   #taken = 0;
 
   constructor(source: WrittenRows, columns: readonly GatherColumn[]) {

@@ -1,9 +1,9 @@
 import type { SegmentEntry } from '../manifest/manifest.ts';
 
 /**
- * The expiry of a partition by one WAL record. It covers the files whose `seq` is below
- * `beforeSeq`: all that existed or were being written at the time. Later files hold rows that were
- * accepted after it.
+ * The expiry of a partition by one WAL record. It covers the files whose sequence number (`seq`) is
+ * below `beforeSeq`: all that existed or were being written at the time. Later files hold rows that
+ * were accepted after the expiry.
  */
 interface Removal {
   readonly partition: number;

@@ -9,7 +9,9 @@ const STALE_MS = DAY_MS / 2;
 export interface RetentionClockState {
   /** Milliseconds since 1970. */
   readonly timeMs: number;
-  /** How far the wall clock is ahead, if that is more than a day; otherwise 0. */
+  /**
+   * The lead: how far the wall clock is ahead of `timeMs`, if that is more than a day; otherwise 0.
+   */
   readonly leadMs: number;
   /** The uptime for which that lead has been steady. */
   readonly leadUptimeMs: number;
@@ -88,8 +90,8 @@ export class RetentionClock {
   }
 
   /**
-   * Whether the state should be persisted: a restart would lose half a day, or an hour of a lead's
-   * probation.
+   * Whether the state should be persisted: a restart would lose half a day of retention time, or
+   * the lead's uptime differs from the saved one by an hour.
    */
   isStale(monotonic: number): boolean {
     const { timeMs, leadUptimeMs } = this.#saved;

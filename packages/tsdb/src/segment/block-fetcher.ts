@@ -1,4 +1,7 @@
-/** Reads parts of blocks into a buffer of the cache, and verifies each part that is used. */
+/**
+ * Reads parts of blocks (usually columns) into a read buffer of the page cache, and verifies the
+ * checksum of each part that is used.
+ */
 import { crc32 } from 'node:zlib';
 import { CorruptionError } from '@tdnode/common';
 import { AlignedBytes } from '../codec/aligned-bytes.ts';
@@ -36,8 +39,9 @@ export class BlockFetcher {
   }
 
   /**
-   * Returns the verified bytes of a part of a block, valid until the next fetch of any reader. With
-   * `readsMost`, other parts will follow, so the whole block is read now.
+   * Returns the verified bytes of a part of a block, valid until the next fetch of any reader. The
+   * whole block is read at once if `readsMost` says that other parts will follow, or if the rest of
+   * it is small.
    */
   fetch(block: Omit<Extent, 'crc'>, part: Extent, readsMost: boolean): ColumnLocation {
     const { offset, size } = part;
@@ -81,7 +85,8 @@ export class BlockFetcher {
   }
 
   /**
-   * Returns undefined if a sector is unreadable, because that sector may belong to another block.
+   * Reads beyond the requested bytes. Returns undefined instead of throwing if a sector is
+   * unreadable, because that sector may belong to another block.
    */
   #readAhead(into: Uint8Array, offset: number): number | undefined {
     try {

@@ -21,11 +21,14 @@ const MAX_OFFSET = 2 ** 35;
 export interface BlockTables {
   readonly tid: number;
   readonly tidLast: number;
-  /** The row counts of the runs; undefined: one table has all rows. */
+  /** The row count of each table's run of rows. Undefined if the block has only one table. */
   readonly runs: Uint16Array | undefined;
 }
 
-/** The caller numbers blocks and adds their runs in `page`. After any error the file must be aborted. */
+/**
+ * Writes the blocks whose numbers the caller has reserved in `page`, where the caller also adds
+ * their runs (each table's rows in a block). After any error the file must be aborted.
+ */
 export class BlockWriter {
   page = new PageBuilder();
   readonly #format: SegmentFormat;
@@ -118,7 +121,10 @@ export class BlockWriter {
     this.#file.abort();
   }
 
-  /** Completes the entry of the block that begins at `start` of the buffer. */
+  /**
+   * Adds the index entry of the block that begins at `start` of the buffer, and writes out the
+   * buffer if it is full.
+   */
   #enter(number: number, start: number, block: Omit<BlockEntry, 'offset' | 'size' | 'crc'>): void {
     const { out } = this.#file;
     const offset = this.#file.positionOf(start);

@@ -18,7 +18,7 @@ export class FileAppender {
   readonly #file: FileHandle;
   #written = 0;
   #crc = 0;
-  /** Bytes that are on the disk, or on their way there. */
+  /** The bytes that a finished or started sync covers. */
   #synced = 0;
   #isSyncing = false;
   #syncFailure: Error | undefined;
@@ -36,7 +36,10 @@ export class FileAppender {
     return this.#written + at;
   }
 
-  /** Empties `out` into the file if it holds enough. */
+  /**
+   * Writes `out` to the file and empties it if it holds `WRITE_BYTES`, and syncs every
+   * `SYNC_BYTES`.
+   */
   writeIfFull(): void {
     if (this.out.size < WRITE_BYTES) return;
     this.#write();

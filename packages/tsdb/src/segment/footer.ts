@@ -8,7 +8,7 @@ import type { Compression, SegmentBytes, SegmentFormat, SegmentInfo } from './se
 export interface SegmentFooter {
   readonly format: SegmentFormat;
   readonly info: SegmentInfo;
-  /** Of the whole index in format 1, and of its root in format 2. */
+  /** The offset, size and checksum of the whole index in format 1, and of its root in format 2. */
   readonly indexOffset: number;
   readonly indexBytes: number;
   readonly indexCrc: number;
@@ -17,7 +17,10 @@ export interface SegmentFooter {
   readonly extent: number;
 }
 
-/** What must be intact: the `footer`, or for repairs only the `index`, as far as a damaged footer still leads to it. */
+/**
+ * What must be intact for a file to open. 'footer' requires a valid header and footer. 'index', for
+ * repairs, tolerates damage to them if the footer still locates an index with the right checksum.
+ */
 export type IndexTrust = 'footer' | 'index';
 
 /** The first bytes of a file. */

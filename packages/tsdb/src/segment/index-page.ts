@@ -16,7 +16,7 @@ export function decodedBytes({ size, blocks, runs }: PageEntry): number {
   return PAGE_BYTES + size + blocks * BLOCK_BYTES + runs * RUN_BYTES;
 }
 
-/** Enters the cache when it is made. */
+/** An index page. The constructor adds it to the page cache. */
 export class IndexPage implements BlockPage {
   readonly context: FileContext;
   readonly entry: PageEntry;
@@ -42,7 +42,10 @@ export class IndexPage implements BlockPage {
     context.cache.charge(this.cached, decodedBytes(entry) - entry.runs * RUN_BYTES);
   }
 
-  /** Decoded on first use: a scan that takes whole blocks does not need them. */
+  /**
+   * The run directory, which lists each table's rows in each block. It is decoded on first use,
+   * because a scan that takes whole blocks does not need it.
+   */
   get runs(): RunDirectory {
     if (this.#runs === undefined) {
       this.#runs = new RunDirectory(this.source, this.entry, this.parts);

@@ -1,4 +1,8 @@
-/** Collects one page of the index while its blocks are written. In format 1 the whole index is one page, without a run directory. */
+/**
+ * Collects one page of the index while its blocks are written. A page lists blocks and their runs;
+ * a run is the rows of one table in one block. In format 1 the whole index is one page, and does
+ * not list runs.
+ */
 import { AlignedBytes } from '../codec/aligned-bytes.ts';
 import type { ColumnEncoder } from '../codec/column-encoder.ts';
 import { appendRunDirectory, type RunColumns } from './run-directory.ts';
@@ -6,7 +10,9 @@ import { pageParts } from './segment-format.ts';
 import type { PageEntry } from './segment-index.ts';
 import type { SegmentFormat } from './segment-types.ts';
 
-/** What a page keeps of a block besides its records. */
+/**
+ * A page's entry for a block, apart from its column records (each column's offset and statistics).
+ */
 export interface BlockEntry {
   readonly tid: number;
   readonly tidLast: number;
@@ -18,7 +24,7 @@ export interface BlockEntry {
   /** Its offset and size in the file, in bytes. */
   readonly offset: number;
   readonly size: number;
-  /** Of the whole block in format 1, and of its times in format 2. */
+  /** The CRC-32 of the whole block in format 1, and of its timestamp column in format 2. */
   readonly crc: number;
   /** Where its first column record begins among the records. */
   readonly record: number;

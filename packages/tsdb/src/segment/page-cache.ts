@@ -1,22 +1,26 @@
 /**
- * The memory that the segment readers of one thread keep: index pages and decoded shared blocks, up to a limit, and a few read
- * buffers. Entries are evicted by second chance, so that a hit only sets a flag.
+ * The memory that the segment readers of one thread keep: index pages and decoded shared blocks
+ * (those that hold several tables), up to a limit, and a few read buffers. Entries are evicted by
+ * second chance (CLOCK), so that a hit only sets a flag.
  *
- * The operating system caches the files, and a scan that reads each page once gains nothing from a large cache. So the cache starts
- * small, and grows towards its limit only by what readers need again after it was evicted.
+ * The operating system caches the files, and a scan that reads each page once gains nothing from a
+ * large cache. So the cache's capacity starts small, and grows towards the limit only by the size
+ * of items that readers need again after they were evicted.
  */
 import { AlignedBytes } from '../codec/aligned-bytes.ts';
 
 const DEFAULT_LIMIT_BYTES = 64 << 20;
 const FIRST_CAPACITY_BYTES = 12 << 20;
-/** Read buffers: more files than a scan usually merges at a time. */
+/**
+ * The number of read buffers, which is more than the files that a scan usually merges at a time.
+ */
 const BUFFERS = 24;
 
 /** One cached item. Its owner sets `isUsed` at each hit. */
 export class CacheEntry {
   isUsed = true;
   bytes = 0;
-  /** Neighbours in the eviction queue; itself when it is not cached. */
+  /** Neighbours in the eviction queue. Both are the entry itself while it is not cached. */
   older: CacheEntry = this;
   newer: CacheEntry = this;
   /** Tells the owner to drop the item. */

@@ -34,7 +34,7 @@ export const Footer = {
   MAGIC: 88,
 } as const;
 
-/** The flag of a block whose runs have evenly spaced times. */
+/** The flag of a block in which each table's timestamps are evenly spaced. */
 export const BLOCK_REGULAR = 1;
 
 /** The arrays with one entry per block that begin an index page, and the bytes of an entry. */
@@ -92,9 +92,10 @@ export function recordBytes(type: SqlType): 8 | 32 | 48 {
 }
 
 /**
- * The type used to encode a block's timestamps, chosen from the first and last. Ticks use
- * TIMESTAMP. Stored nanosecond timestamps use DOUBLE, because their bits, not their numeric values,
- * are close together.
+ * The type used to encode a block's timestamps, chosen from the first and last. Plain tick counts
+ * use TIMESTAMP. Nanoseconds are stored in the bits of a double
+ * (docs/decisions/0003-nanoseconds.md) and use DOUBLE, because their bits, not their numeric
+ * values, are close together.
  */
 export function timesType(tsFirst: number, tsLast: number): SqlType {
   return isStoredNanoseconds(tsFirst) || isStoredNanoseconds(tsLast)

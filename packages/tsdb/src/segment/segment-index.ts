@@ -1,6 +1,7 @@
 /**
- * The root of a segment's index: the layouts, and where each page is. Format 1 has one undivided index, which is read once and cut
- * into pages here, so that everything above this file treats both formats alike.
+ * The root of a segment's index: the layouts (the column lists of its blocks), and where each index
+ * page is. Format 1 has one undivided index, which is read once and cut into pages here, so that
+ * callers treat both formats alike.
  */
 import { crc32 } from 'node:zlib';
 import { CorruptionError } from '@tdnode/common';
@@ -91,7 +92,10 @@ function readRange(file: SegmentBytes, { offset, size }: PageEntry): AlignedByte
   return memory;
 }
 
-/** In format 1 a page's `offset` is that of its records; its checksum is taken from the verified index. */
+/**
+ * Cuts a format 1 index into pages. A page's `offset` is that of its column records, and its
+ * checksum is computed from the verified index.
+ */
 function cutIntoPages(
   file: SegmentBytes,
   { info, indexOffset, extent }: SegmentFooter,

@@ -16,7 +16,9 @@ import { readSegmentIndex, type PageEntry, type SegmentIndex } from './segment-i
 import type { SegmentBytes, SegmentFormat, SegmentInfo } from './segment-types.ts';
 import type { FileContext } from './stored-block.ts';
 
-/** The cache of a reader that goes through its file once. */
+/**
+ * The cache size of a reader that is given no shared cache, because it goes through its file once.
+ */
 const OWN_CACHE_BYTES = 4 << 20;
 
 /** The pages of an index, ascending by table and time. */

@@ -3,7 +3,8 @@ import type { FileHandle, SqlType, Vector } from '@tdnode/common';
 import type { ColumnKind, Layout } from './layouts.ts';
 
 /**
- * The segment format version. Format 2 adds shared blocks, a paged index and a checksum per column.
+ * The segment format version. Format 2 adds blocks shared by several tables, a paged index and a
+ * checksum per column.
  */
 export type SegmentFormat = 1 | 2;
 
@@ -25,7 +26,7 @@ export interface BlockSource {
   readonly schemaVersion: number;
   /** 1 to `MAX_BLOCK_ROWS`. */
   readonly rows: number;
-  /** Times in ticks, integers within ±2⁵³, at least `rows` long. */
+  /** At least `rows` timestamps: integer ticks within ±2⁵³, or nanoseconds in their stored form. */
   readonly ts: Float64Array;
   /** All columns but the time, in any order; a colId at most once. */
   readonly columns: readonly ColumnSource[];
@@ -37,7 +38,7 @@ export interface RowSource {
   /** All columns but the time. Passing the same array again saves a lookup. */
   readonly columns: readonly ColumnKind[];
   readonly ts: Float64Array;
-  /** One per column; undefined: these rows do not have it. */
+  /** One vector per column, or undefined for a column that these rows lack. */
   readonly vectors: readonly (Vector | undefined)[];
 }
 

@@ -1,9 +1,10 @@
 /**
- * Writes one segment file (docs/format/segment.md), and decides which block and which index page rows go to. Long runs get blocks of
- * their own. In format 2, short runs of tables with the same columns share a block.
+ * Writes one segment file (docs/format/segment.md), and decides which block and which index page
+ * rows go to. A run is the rows of one table in one block. Long runs get blocks of their own. In
+ * format 2, short runs of tables with the same columns share a block.
  *
- * Rows must come ascending by table and time. Nothing is readable before `finish` has returned, and after any error the file must be
- * aborted.
+ * Rows must come ascending by table and time. Nothing is readable before `finish` has returned, and
+ * after any error the file must be aborted.
  */
 import { MAX_BATCH_ROWS, assert, type FileSystem } from '@tdnode/common';
 import { BlockWriter } from './block-writer.ts';
@@ -27,12 +28,12 @@ const SHARED_ROWS = 1024;
 /** A page ends at this many blocks. */
 const PAGE_BLOCKS = 64;
 /**
- * A page also ends at this many runs, plus as many for each unfinished block, because ending it
- * cuts those blocks short.
+ * A page also ends at `PAGE_RUNS` runs plus another `PAGE_RUNS` per unfinished shared block,
+ * because ending the page cuts those blocks short, and at `PAGE_RUNS_MAX` runs in any case.
  */
 const PAGE_RUNS = 512;
 const PAGE_RUNS_MAX = 16_384;
-/** The maximum bytes buffered in unfinished blocks. */
+/** A page also ends when unfinished blocks buffer this many bytes. */
 const BUFFER_BYTES = 8 << 20;
 
 /** The size of blocks. */
@@ -151,8 +152,9 @@ export class SegmentWriter {
   }
 
   /**
-   * Closes the last shared block and the page if they are full. A table has at most one run in a
-   * block.
+   * Prepares for a new run. Writes the last shared block if it is full, if the format is 1, or if
+   * it has this table already (a table has at most one run in a block). Then ends the page if it is
+   * full.
    */
   #beginRun(tid: number): void {
     const last = this.#lastShared;

@@ -1,4 +1,7 @@
-/** Collects short runs of tables that have the same columns, until there are enough rows for a block. */
+/**
+ * Collects the rows of small tables that have the same columns, one run of rows per table, until
+ * there are enough for a block.
+ */
 import { f64Vector, isNullString, isStringType, SqlType } from '@tdnode/common';
 import type { StrVector, Vector } from '@tdnode/common';
 import { nullBits } from '../cursor/vectors.ts';

@@ -1,4 +1,7 @@
-/** Reads one block of a segment. A block belongs to one table, or is shared: it then holds short runs of several, ascending by table. */
+/**
+ * Reads one block of a segment. A block belongs to one table, or is shared: it then holds a few
+ * rows (a run) of each of several tables, ascending by tid.
+ */
 import { CorruptionError, f64Vector } from '@tdnode/common';
 import type { SqlType, Vector } from '@tdnode/common';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
@@ -22,9 +25,12 @@ import type { RunDirectory } from './run-directory.ts';
 import { BLOCK_REGULAR, timesType, type PageParts } from './segment-format.ts';
 import type { BlockStats, RawBlock, SegmentFormat } from './segment-types.ts';
 
-/** The time column, where the others are numbered from 0. */
+/** The column number of the timestamp. The other columns are numbered from 0. */
 const TIMES = -1;
-/** A scan of at most one column in this many reads them one by one. */
+/**
+ * A scan of at most 1 / `SPARSE_SCAN_RATIO` of a block's columns reads them one by one, instead of
+ * the whole block.
+ */
 const FEW = 3;
 /** Heap bytes of a cached vector. */
 const VECTOR_BYTES = 250;
@@ -105,7 +111,10 @@ export class StoredBlock {
     return strideOf(this.tsFirst, this.tsLast, this.rows);
   }
 
-  /** Announces how many columns a scan reads besides the time, which decides whether they are read one by one. */
+  /**
+   * Announces how many columns a scan reads besides the time, which decides whether they are
+   * fetched one by one or with the whole block.
+   */
   expectColumns(count: number): void {
     this.#readsMost = count * FEW > this.layout.colIds.length;
   }
@@ -183,7 +192,10 @@ export class StoredBlock {
     return readStringNulls(place, { rows, nullCount }, scratch);
   }
 
-  /** Sets the bits of the rows whose value lies in a range. Returns false if that takes decoding. */
+  /**
+   * Sets the bits of the rows whose value lies in a range. Returns false if the caller must decode
+   * the column instead.
+   */
   testColumn(column: number, range: ValueRange, bits: Int32Array): boolean {
     const { source, at } = this.#locate(column);
     const shape = { type: this.#type(column), rows: this.rows, nullCount: this.#nullCount(column) };
@@ -202,7 +214,10 @@ export class StoredBlock {
     return markStrings(this.#locateInflated(column), shape, isWanted, mask);
   }
 
-  /** Sums ranges of an integer column. Returns false if that takes decoding. */
+  /**
+   * Sums row ranges of an integer column. Returns false if the caller must decode the column
+   * instead.
+   */
   sumColumn(column: number, ranges: RowRanges, sums: Float64Array): boolean {
     const stats = { nullCount: 0, sum: 0, min: 0, max: 0, first: 0, last: 0 };
     if (!this.stats(column, stats) || stats.nullCount > 0) return false;

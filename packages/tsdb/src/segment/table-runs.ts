@@ -15,7 +15,7 @@ export interface StoredRun {
   readonly tsLast: number;
 }
 
-/** Times, both ends included, and a direction. */
+/** An inclusive time range, and the direction in which to search. */
 export interface RunSearch {
   readonly from: number;
   readonly to: number;

@@ -16,15 +16,18 @@ export interface LostRows {
 export interface CorruptPart {
   readonly error: unknown;
   readonly page: number;
-  /** Undefined: the page itself. */
+  /** The block's number in the page, or undefined if the page itself is corrupt. */
   readonly block: number | undefined;
-  /** Encloses all its rows. */
+  /** One range that encloses all rows of the page or block. */
   readonly lost: LostRows;
   /** The same rows more precisely, excluding tables in between that are in other blocks. */
   readonly parts: readonly LostRows[];
 }
 
-/** Yields the bytes of each page and block that it has read. Errors for which `isDamage` is false are thrown. */
+/**
+ * Returns the corrupt pages and blocks, and yields the size of every page and block that it reads.
+ * Errors for which `isDamage` is false are thrown.
+ */
 export function* findCorruptParts(
   index: PagedIndex,
   isDamage: (error: unknown) => boolean,
@@ -69,7 +72,10 @@ function lostRows({ tidFirst, tidLast, tsFirst, tsLast, rows }: LostRows): LostR
   return { tidFirst, tidLast, tsFirst, tsLast, rows };
 }
 
-/** Joins neighbouring runs of the block, but not those of a table that has rows in another block too. */
+/**
+ * The ranges that a block's runs cover; a run is one table's rows in the block. Neighbouring runs
+ * are joined, unless one of their tables may have rows in another block too.
+ */
 function partsOf({ page, number }: StoredBlock): LostRows[] {
   const { byBlock, blockStart, tid, tsFirst, tsLast, rows, count } = page.runs;
   const isWhole = (run: number): boolean =>

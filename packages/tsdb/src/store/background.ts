@@ -39,9 +39,15 @@ export interface BackgroundHost {
   readonly logger: Logger;
   output(): OutputOptions;
   manifest(): Manifest;
-  /** The next job, if any. With `onlyFlush`, only a flush or a retention job. */
+  /**
+   * The next job, if any. With `onlyFlush`, only a flush or a retention job, which both have high
+   * priority.
+   */
   nextJob(onlyFlush: boolean): Job | undefined;
-  /** Whether a fully written flush may be installed. While false, all background work waits. */
+  /**
+   * Whether a fully written flush may replace the manifest. While one waits for this, no other job
+   * runs.
+   */
   mayInstallFlush(): boolean;
   /** Called when a job of this kind has made a new manifest durable. */
   install(manifest: Manifest, kind: JobKind): void;
@@ -87,13 +93,14 @@ export class Background {
     this.#installer = installer;
   }
 
+  /** Whether a low-priority job (any but a flush or retention) has started and not ended. */
   get isRewriting(): boolean {
     return this.#other !== undefined;
   }
 
   /**
-   * Runs at least one step, and continues until the deadline. Without `mayCompact`, no compaction
-   * starts.
+   * Runs at least one step, and continues until the deadline. Without `mayCompact`, no low-priority
+   * job starts, but a running one continues. Does nothing during the retry delay after an error.
    */
   run(deadline: number, mayCompact = true): 'idle' | 'more' {
     const { clock } = this.#host;
@@ -110,8 +117,8 @@ export class Background {
   }
 
   /**
-   * Runs one step. Returns false if there is nothing to do. On an I/O error, abandons the job and
-   * throws.
+   * Runs one step. Returns false if there is nothing to do, or a written flush may not be installed
+   * yet. On an I/O error, abandons the job and throws.
    */
   step(onlyFlush: boolean): boolean {
     if (this.#isStopped) return false;
@@ -152,8 +159,8 @@ export class Background {
   }
 
   /**
-   * Abandons a running compaction, for example because rows that it would omit may be restored by a
-   * rollback.
+   * Abandons the running low-priority job, such as a compaction, for example because rows that it
+   * would omit may be restored by a rollback.
    */
   abandonRewriting(): void {
     if (this.#other !== undefined) this.#abandon(this.#other);
@@ -178,7 +185,7 @@ export class Background {
       running.isWritten = true;
     } catch (error) {
       this.#abandon(running);
-      // The disk may be full, so free the other job's output too.
+      // The disk may be full, so free the low-priority job's output too.
       if (this.#other !== undefined) this.#abandon(this.#other);
       if (!(error instanceof CorruptionError)) throw error;
       running.job.onCorruption(error);

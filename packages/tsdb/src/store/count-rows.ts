@@ -8,8 +8,9 @@ import type { MemTable } from '../memtable/memtable.ts';
 import { TableRuns } from '../segment/table-runs.ts';
 
 /**
- * Counts a table's rows in a time range. Returns undefined if a scan is needed: a run crosses a
- * bound of the range, or there may be duplicates. `tables` is ordered oldest first.
+ * Counts a table's rows in a time range. Returns undefined if a scan is needed: the table's rows in
+ * a block or memtable cross a bound of the range, or there may be duplicates. `memtables` is
+ * ordered oldest first.
  */
 export function countRows(
   files: FileSet,

@@ -26,8 +26,8 @@ export class DroppedTables {
   }
 
   /**
-   * Called after a manifest is installed. Forgets the drops that it covers but does not list,
-   * because those tables have no rows left.
+   * Called after a manifest is installed. Forgets the drops up to its `flushedVersion` that it does
+   * not list, because those tables have no rows left.
    */
   retainListed(listed: readonly number[], flushedVersion: number): void {
     const kept = new Set(listed);

@@ -18,7 +18,8 @@ import {
 const FOOTERS_AT_ONCE = 64;
 
 /**
- * Compaction is behind when a plan has this many files, a few more than it takes to trigger one.
+ * Compaction is behind when a plan has this many files, a few more than the 16 that trigger one for
+ * files with long blocks.
  */
 const BEHIND_FILES = 18;
 
@@ -30,7 +31,10 @@ export interface PlannerHost {
   readonly removable: readonly number[];
   /** The frozen memtable, if it may be flushed now. */
   readonly flushable: FrozenTable | undefined;
-  /** Whether an unflushed drop may still be rolled back. If so, no compaction may omit its rows. */
+  /**
+   * Whether an unflushed drop may still be rolled back. If so, no compaction starts, because it
+   * would omit the table's rows.
+   */
   readonly hasUndoableDrop: boolean;
 }
 
@@ -40,7 +44,10 @@ export interface PlannerHost {
  */
 export class JobPlanner {
   readonly #host: PlannerHost;
-  /** Partitions with a corrupt file: not compacted until it is salvaged or the store is opened again. */
+  /**
+   * Partitions in which a compaction met a corrupt file. They are not compacted until a salvage (a
+   * rewrite of a corrupt file's readable rows) has finished or the store is reopened.
+   */
   readonly #uncompactable = new Set<number>();
   /** Files whose checksum job has been started. */
   readonly #checksummed = new Set<number>();
@@ -48,7 +55,10 @@ export class JobPlanner {
   #planned: { readonly files: FileSet; readonly plans: readonly SegmentEntry[][] } | undefined;
   /** Files with a lower `seq` are to be rewritten because of `compactAll`. */
   #requestedBelow = 0;
-  /** The files whose format has been read, and those of them to convert, by `seq`. */
+  /**
+   * By `seq`: the files whose format has been read, and those among them that are to be rewritten
+   * in format 2.
+   */
   readonly #seen = new Set<number>();
   readonly #oldFormat = new Set<number>();
   #knowsFormats = false;
@@ -57,7 +67,7 @@ export class JobPlanner {
     this.#host = host;
   }
 
-  /** A corrupt segment was salvaged: its partition can be compacted again. */
+  /** Called after a corrupt segment was salvaged. Allows all partitions to be compacted again. */
   salvaged(): void {
     this.#uncompactable.clear();
     this.#planned = undefined;
@@ -75,7 +85,7 @@ export class JobPlanner {
     this.#planned = undefined;
   }
 
-  /** Whether some of the requested files are left. */
+  /** Whether files remain that `compactAll` is to rewrite. */
   get isCompacting(): boolean {
     return this.#requestedBelow > 0 && this.#planRequested().length > 0;
   }
@@ -156,7 +166,10 @@ export class JobPlanner {
       : planFullCompaction(this.#mergeable(), this.#requestedBelow);
   }
 
-  /** The files of partitions that have neither corrupt files nor holes. */
+  /**
+   * The files of partitions that have neither corrupt files nor holes (ranges of rows lost to
+   * corruption).
+   */
   #mergeable(): SegmentEntry[] {
     const { files } = this.#host.context;
     const withHoles = new Set((files.manifest.holes ?? []).map(({ partition }) => partition));
@@ -165,7 +178,10 @@ export class JobPlanner {
       .filter(({ partition }) => !this.#uncompactable.has(partition) && !withHoles.has(partition));
   }
 
-  /** Finds the files of format 1 that shared blocks would make smaller, a few at each call. */
+  /**
+   * Finds the files of format 1 that format 2 would make smaller by putting several tables in a
+   * block. Reads a few footers at each call.
+   */
   #learnFormats(): void {
     const { files, sizes } = this.#host.context;
     const unknown = files.files.filter(

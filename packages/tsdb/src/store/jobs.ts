@@ -45,13 +45,19 @@ export interface JobContext {
   readonly allocateSeqs: (count: number) => number;
   /** The next segment number to be allocated. */
   readonly nextSeq: number;
-  /** No rows were deleted after this version. */
+  /** No rows were deleted or expired after this version. */
   readonly deleteVersion: number;
-  /** The holes that are left once all deletes up to a version are flushed. */
+  /**
+   * The holes (ranges of rows lost to corruption) that are left once all deletes up to a version
+   * are flushed.
+   */
   readonly holesAt: (version: number) => readonly Hole[];
 }
 
-/** The hooks by which a salvage differs from a compaction. */
+/**
+ * The hooks by which a salvage, which rewrites a corrupt file without its unreadable rows, differs
+ * from a compaction.
+ */
 export interface RewriteRules {
   readonly columnsOf: CompactionInput['columnsOf'];
   /** Returns the part of a table's visible time ranges to keep. */

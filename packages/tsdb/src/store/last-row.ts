@@ -28,7 +28,10 @@ import { TableRuns, type StoredRun } from '../segment/table-runs.ts';
 /** The heap bytes of a cached row, and of each of its values. */
 const ROW_BYTES = 300;
 const VALUE_BYTES = 300;
-/** One store's rows may use this share of the page cache's limit. Beyond it, all are evicted. */
+/**
+ * One store's rows may use this share of the page cache's limit. Beyond it, all of that store's
+ * rows are evicted.
+ */
 const CACHE_SHARE = 1 / 2;
 
 /** The newest row of a table in files. */

@@ -18,13 +18,13 @@ export interface StoreOptions {
   readonly segmentFormat?: () => SegmentFormat;
   /** Expired files are not kept in the trash when free space is below this. Default: 0. */
   readonly reserveBytes?: number;
-  /** Whether a missing segment counts as a corrupt one, instead of keeping the store from opening. */
+  /** If set, the store opens although a segment is missing, and treats the segment as corrupt. */
   readonly toleratesMissing?: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   /**
-   * Returns a table's current columns, timestamp first, or undefined if the table does not exist.
-   * Flush and compaction then omit its rows. The store does not cache the result.
+   * Returns a table's current columns, timestamp first. Returns undefined if the table does not
+   * exist, in which case flush and compaction omit its rows. The store does not cache the result.
    */
   readonly columnsOf: (tid: number) => readonly Column[] | undefined;
 }

@@ -69,7 +69,7 @@ export interface StoreView {
   close(): void;
 }
 
-/** What a cursor merges. */
+/** The files, tombstones and memtables that a cursor reads. */
 interface CursorSources {
   readonly files: FileSet;
   readonly tombstones: Tombstones;
@@ -118,7 +118,10 @@ export class Store {
   #frozen: FrozenTable | undefined;
   /** The highest version that the store has seen. */
   #version: number;
-  /** The monotonic time of the first write since the last flush began. */
+  /**
+   * The monotonic time of the first write since the last flush began. An expiry sets it to
+   * -Infinity, to make a flush due at once.
+   */
   #waitingSince: number | undefined;
 
   private constructor(options: StoreOptions, manifest: Manifest) {
@@ -222,9 +225,10 @@ export class Store {
   }
 
   /**
-   * Appends one group of a submit payload, in O(segments). `tids[i]` is the table of segment i, or
-   * 0 to skip that segment. The store keeps views into the group's buffer, which must not change
-   * afterwards. Versions up to `flushedVersion` are ignored, so replay may start early.
+   * Appends one group of a submit payload, in O(segments). Here a segment is one table's rows in
+   * the group, not a file. `tids[i]` is the table of segment i, or 0 to skip that segment. The
+   * store keeps views into the group's buffer, which must not change afterwards. Versions up to
+   * `flushedVersion` are ignored, so replay may start early.
    */
   append(version: number, group: SubmitGroup, tids: Uint32Array): void {
     if (version <= this.flushedVersion) return;
@@ -237,7 +241,7 @@ export class Store {
     if (version <= this.flushedVersion) return;
     this.#recordRemoval(version);
     this.#dropVersion = version;
-    if (this.#isUndoable) this.#background.abandonRewriting(); // it would omit their rows
+    if (this.#isUndoable) this.#background.abandonRewriting(); // a compaction would omit their rows
     for (const tid of tids) {
       this.#dropped.add(tid, version);
       this.#removeFromHoles(version, tid, ALL_TIMES);
@@ -282,7 +286,10 @@ export class Store {
     return timeArithmetic(this.#db.precision).toMs(newest);
   }
 
-  /** The partitions with files or holes that end before `oldest` (in milliseconds). */
+  /**
+   * The partitions that end before `oldest` (in milliseconds) and have files or holes (ranges of
+   * rows lost to corruption).
+   */
   partitionsBefore(oldest: number): number[] {
     const times = timeArithmetic(this.#db.precision);
     const entries = this.#files.files.map(({ entry }) => entry);
@@ -294,15 +301,15 @@ export class Store {
   }
 
   /**
-   * Expires partitions, hiding all their rows at once. When that can no longer be rolled back,
-   * their files move to `removed/` for a day.
+   * Expires partitions, hiding all their rows at once. Once this version can no longer be rolled
+   * back, their files move to `removed/` for a day.
    */
   removePartitions(version: number, partitions: readonly number[]): void {
     if (version <= this.flushedVersion) return;
     this.#recordRemoval(version);
     this.#deleteVersion = version;
     this.#waitingSince = -Infinity;
-    this.#background.abandonRewriting(); // it may be rewriting them
+    this.#background.abandonRewriting(); // a compaction may be rewriting these partitions
     this.#expired.add(version, partitions, this.#nextSeq);
     for (const partition of partitions) {
       const [from, to] = [this.#span.from(partition), this.#span.last(partition)];
@@ -327,7 +334,7 @@ export class Store {
     return this.#frozen?.table.footprint ?? 0;
   }
 
-  /** Whether a compaction, or another job that is not a flush, has begun. */
+  /** Whether a compaction, or any other job but a flush or retention, is in progress. */
   get isRewriting(): boolean {
     return this.#background.isRewriting;
   }
@@ -341,8 +348,8 @@ export class Store {
   }
 
   /**
-   * Whether a flush is due: the active memtable exceeds a third of `cache` × `blocks`, or its
-   * oldest write is too old.
+   * Whether a flush is due: none is in progress, and the active memtable exceeds a third of `cache`
+   * × `blocks`, its oldest write is too old, or a partition has expired.
    */
   wantsFlush(): boolean {
     if (this.#frozen !== undefined) return false;
@@ -395,8 +402,9 @@ export class Store {
   }
 
   /**
-   * Requests that every file that exists now is rewritten, each partition into one, without the rows and columns that flushed deletes
-   * and drops have removed. `runSlice` does the work. Partitions with corrupt files or holes are left alone.
+   * Requests a rewrite of all current files, merging those of each partition, without the rows and
+   * columns that flushed deletes and drops have removed. `runSlice` does the work. Partitions with
+   * corrupt files or holes are left alone.
    */
   compact(): void {
     this.#planner.compactAll();
@@ -407,7 +415,7 @@ export class Store {
     return this.isRewriting && this.#planner.isBehind;
   }
 
-  /** Whether files are left that `compact` is to rewrite. */
+  /** Whether files remain that `compact` is to rewrite. Automatic compactions do not count. */
   get isCompacting(): boolean {
     return this.#planner.isCompacting;
   }
@@ -428,8 +436,9 @@ export class Store {
   }
 
   /**
-   * Reads many tables, given by ascending tid, in batches and in no particular order. Returns
-   * undefined if their runs are long, because cursors are then as fast. Throws CorruptionError.
+   * Reads many tables, given by ascending tid, in batches and in no particular order. The iterator
+   * yields undefined where other work may run. Returns undefined if tables have many rows per file
+   * and memtable, because cursors are then as fast. Throws CorruptionError.
    */
   batches(tids: readonly number[], spec: CursorSpec): Iterable<RunBatch | undefined> | undefined {
     const isShort = hasShortRuns({ files: this.#files.files, tables: this.#tables() }, spec);
@@ -476,7 +485,9 @@ export class Store {
     };
   }
 
-  /** A cursor over the lanes of the files and the rows in memory. */
+  /**
+   * A cursor that merges the files' lanes (see `fileLanes`) with the table's rows in the memtables.
+   */
   #merge(
     { files, tables }: CursorSources,
     lanes: Lane[],
@@ -642,8 +653,8 @@ export class Store {
   }
 
   /**
-   * Records a delete, drop or expiry. It may be rolled back, so the current flush must wait until
-   * it is final.
+   * Records a delete, drop or expiry. It also changes the frozen memtable and may be rolled back,
+   * so the current flush must wait until this version is final.
    */
   #recordRemoval(version: number): void {
     this.#recordWrite(version);
@@ -701,8 +712,8 @@ export class Store {
 }
 
 /**
- * The lanes of a table's files, oldest first. If the table has tombstones, each visible time range
- * of each file is a lane.
+ * A table's files as the inputs (lanes) of a merge, oldest first. If the table has tombstones, each
+ * undeleted time range of each file is a lane.
  */
 function fileLanes({ files, tombstones }: CursorSources, tid: number, spec: CursorSpec): Lane[] {
   if (!tombstones.has(tid))

@@ -11,11 +11,11 @@ interface VersionedTombstone extends Tombstone {
  * Tracks deleted time ranges. A delete applies to memtables at once, but files are immutable, so a
  * tombstone hides their rows until a compaction omits them.
  *
- * A tombstone hides rows in the files whose `seq` is below `beforeSeq`: all that existed or were
- * being written when the delete arrived. Later files may hold new rows with the same timestamps. It
- * enters the manifest with the flush that covers its version. Until then it is only in the WAL and
- * may be rolled back, so a compaction keeps its rows and extends it to the output file
- * (`extendTo`).
+ * A tombstone hides rows in the files whose sequence number (`seq`) is below `beforeSeq`: all that
+ * existed or were being written when the delete arrived. Later files may hold new rows with the
+ * same timestamps. A tombstone enters the manifest with the flush that covers its version. Until
+ * then the delete is only in the WAL and may be rolled back, so a compaction keeps the deleted rows
+ * and extends the tombstone to its output file (`extendTo`).
  */
 export class Tombstones {
   readonly #byTid = new Map<number, VersionedTombstone[]>();
@@ -46,8 +46,9 @@ export class Tombstones {
   }
 
   /**
-   * Extends tombstones that a compaction did not apply, although they predate it, to its output
-   * file `seq`. Files that are newer than the tombstones must have higher numbers.
+   * Makes tombstones also hide rows in a compaction's output file `seq`. They are those that
+   * predate the compaction but were not applied by it. Files with rows written after these deletes
+   * must have numbers above `seq`.
    */
   extendTo(tombstones: readonly Tombstone[], seq: number): void {
     for (const { tid, from, to, beforeSeq } of tombstones) {
@@ -96,8 +97,8 @@ export class Tombstones {
   }
 
   /**
-   * Called after a manifest is installed. Replaces the tombstones that it covers with those that it
-   * lists.
+   * Called after a manifest is installed. Replaces the tombstones up to its `flushedVersion` with
+   * those that it lists.
    */
   retainListed(listed: readonly Tombstone[], flushedVersion: number): void {
     const pending = this.#all().filter((one) => one.version > flushedVersion);
