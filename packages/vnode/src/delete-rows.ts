@@ -4,8 +4,8 @@ import type { Store } from '@tdnode/tsdb';
 import type { Meta } from './meta/meta.ts';
 
 /**
- * Applies the deletes among the changes of one record. A table that this vnode does not have is
- * ignored.
+ * Applies the `deleteRows` changes of the WAL record `version` to the store, and skips its other
+ * changes. A table that this vnode does not have is ignored.
  */
 export function deleteRows(
   { meta, store }: { readonly meta: Meta; readonly store: Store },

@@ -8,8 +8,9 @@ import type { Store } from '@tdnode/tsdb';
 import type { Vnode } from './vnode.ts';
 
 /**
- * The flushed version at which a store was last asked to compact. A reopened store has lost the
- * request and gets it again.
+ * For each store, its flushed version when it was last asked to compact, so that polls do not
+ * repeat the request. A reopened store has lost the request; it is a new object, so it is asked
+ * again.
  */
 const compactedAt = new WeakMap<Store, number>();
 
@@ -31,7 +32,8 @@ export function advanceFlush(
     vnode.hasWork = true;
   }
   if (!store.isCompacting) return { kind: 'done' };
-  // With replicas, compaction pauses until the last drop is flushed.
+  // With replicas, compaction pauses until the last drop of tables is flushed, so request that
+  // flush.
   vnode.flushUpTo(vnode.lastDropVersion);
   const { compactionBacklog, lastError } = store.stats();
   if (lastError === undefined) return { kind: 'compacting', backlog: compactionBacklog };

@@ -9,7 +9,10 @@ import type { MetaStore } from './meta/meta-store.ts';
 /** How long `tick` does nothing after a disk error. */
 const RETRY_MS = 1000;
 
-/** The parts of a vnode that a flush uses. `store` and `metaStore` are replaced on a reopen. */
+/**
+ * The parts of a vnode that a flush uses. `store` and `metaStore` are replaced when the vnode
+ * reopens its files.
+ */
 export interface FlushHost {
   readonly clock: Clock;
   readonly config: VnodeConfig;
@@ -61,7 +64,10 @@ export class Flusher {
     this.#host = host;
   }
 
-  /** Derived from the store, since a delete or a drop moves `writing` to `waiting` there. */
+  /**
+   * Derived from the store's versions instead of being kept here, because the store itself returns
+   * a flush to `waiting` when a delete or a drop raises its `flushRequiredVersion`.
+   */
   get state(): FlushState {
     if (this.#version === 0) return 'idle';
     const { store } = this.#host;
@@ -73,7 +79,10 @@ export class Flusher {
     return this.#needsWalTrim;
   }
 
-  /** Whether `request` would start a flush: there are new records, and none is running or requested. */
+  /**
+   * Whether `request` would start a flush: there are new records, the replica has not failed, and
+   * no flush is running or requested.
+   */
   get canStart(): boolean {
     const { store, appliedVersion, replica } = this.#host;
     const isIdle = this.state === 'idle' && this.#requestedVersion <= store.flushedVersion;
@@ -94,8 +103,8 @@ export class Flusher {
 
   /**
    * Withdraws the store's permission to write versions above the flushed one, so that the next
-   * flush must wait for its own. A sole replica has no limit, which tells the store that nothing
-   * will be rolled back.
+   * flush must wait until its own records are final. A sole replica gets a limit of Infinity, which
+   * tells the store that nothing will be rolled back.
    */
   resetLimit(): void {
     const { store, replica } = this.#host;
@@ -108,7 +117,10 @@ export class Flusher {
     this.#requestedVersion = Math.max(this.#requestedVersion, reachable);
   }
 
-  /** Trims the WAL if that is due, and takes the next transition. Throws disk errors. */
+  /**
+   * Trims the WAL if that is due, and takes the state machine's next transition if it can. Throws
+   * disk errors.
+   */
   tick(now: number): void {
     if (now < this.#retryAt) return;
     const { log, store } = this.#host;
@@ -147,7 +159,10 @@ export class Flusher {
     return isForRepair || isRequested || store.wantsFlush() || metaStore.wantsSave;
   }
 
-  /** Whether the WAL of a sole replica has failed. Reads continue from memory until it is flushed. */
+  /**
+   * Whether the WAL of a sole replica has failed. Reads then continue from the memtable, which must
+   * be flushed before the vnode can be reopened.
+   */
   get #hasLostWal(): boolean {
     const { replica } = this.#host;
     return replica.isAlone && replica.logFailure !== undefined;
@@ -176,7 +191,10 @@ export class Flusher {
     this.#tryRelease();
   }
 
-  /** From `waiting` to `writing` if the records are final; otherwise requests what is missing. */
+  /**
+   * From `waiting` to `writing` if the records are final; otherwise requests the WAL sync that is
+   * still missing, from a majority or from a sole replica.
+   */
   #tryRelease(): void {
     const { store, metaStore, replica } = this.#host;
     const required = store.flushRequiredVersion;
@@ -219,7 +237,10 @@ export class Flusher {
     this.#needsWalTrim = false;
   }
 
-  /** If `write` throws, the delay stays set, so that a failing disk is not retried on every tick. */
+  /**
+   * Runs `write`. If it throws, `tick` does nothing for `RETRY_MS`, so that a failing disk is not
+   * retried on every tick.
+   */
   #delayTicksOnError(write: () => void): void {
     this.#retryAt = this.#host.clock.monotonic() + RETRY_MS;
     write();

@@ -1,7 +1,8 @@
 /**
- * Packs fragments for sending between threads. The part that all fragments of one shape share is
- * sent as one string, which the engine deserializes once and caches. Cloning it as an object tree
- * would cost more than many short queries do.
+ * Packs fragments for sending between threads. The fragments of one cached plan have the same
+ * `shape`, and differ only in tables, filter and time range. The part that they share is sent as
+ * one string, which the engine deserializes once and caches. Cloning it as an object tree would
+ * cost more than many short queries do.
  */
 import { BoundedCache } from '@tdnode/common';
 import { deserialize, serialize } from 'node:v8';

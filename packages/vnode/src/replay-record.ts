@@ -1,4 +1,7 @@
-/** Applies WAL records to a running vnode or to a seed. */
+/**
+ * Applies WAL records to a running vnode, or to one that is being built for a restore or a split
+ * (`Seed`).
+ */
 import { readSubmit, type SubmitGroup } from '@tdnode/common';
 import { decodeChanges } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
@@ -18,7 +21,10 @@ export interface ReplayTarget {
   append(version: number, group: SubmitGroup, tids: Uint32Array): void;
 }
 
-/** Applies a submit or a change; throws for any other type. */
+/**
+ * Applies a submit (rows) or a change (table metadata or a delete); throws for any other record
+ * type.
+ */
 export function replayWrite(
   target: ReplayTarget,
   { version, type, payload }: Omit<LogRecord, 'term'>,

@@ -1,11 +1,12 @@
 /**
- * The write path of a vnode: validates a batch of writes, appends it to the WAL with one write,
- * applies it and acknowledges it.
+ * The write path of a vnode: validates a batch of writes, appends it to the WAL, applies it and
+ * acknowledges it. A write is a submit (rows), a change (table metadata or a delete) or a digest
+ * (pins a view for `check database`).
  *
  * - A write is validated before it is logged, so every WAL record can be applied.
  * - Versions follow arrival order.
- * - A submit is validated against the changes before it, so consecutive submits and consecutive
- *   changes form separate batches.
+ * - Consecutive submits are appended with one WAL write. Each change is appended and applied on its
+ *   own, because later writes are validated against it.
  * - With `walLevel 2` and `fsync 0`, one sync for all writes precedes the first acknowledgement.
  *   Otherwise a sync follows within `fsync` ms.
  * - With other replicas, the acknowledgement may come later.
@@ -103,8 +104,8 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     if (droppedTids.length > 0) vnode.dropTables(write.version, droppedTids);
     deleteRows(vnode, write.version, changes);
     vnode.appliedVersion = write.version;
-    // These must be final before the response: the mnode forgets acknowledged changes, and only the
-    // vnode has tag values.
+    // The mnode's numbered changes and new tag values must be final before the response: the mnode
+    // forgets acknowledged changes, and only the vnode has tag values.
     if (changes.some(({ kind }) => kind === 'sequence' || kind === 'setTag')) {
       vnode.waiting.holdUntilFinal(write);
       vnode.replica.requestFinal(write.version);

@@ -1,6 +1,7 @@
 /**
- * Validates a submit before it is logged, in this order: its tables exist in this vnode, they have
- * its columns, and its timestamps are within the database's range.
+ * Validates a submit (a write of rows) before it is logged, in this order: its tables exist in this
+ * vnode, they have its columns, and its timestamps are within the database's range. A submit
+ * consists of groups, each with the rows of one schema.
  */
 import {
   ErrorCode,
@@ -51,7 +52,10 @@ function checkColumns(schema: MetaSchema, group: SubmitGroup): void {
   }
 }
 
-/** Returns the tid of each segment's table, or 0 if the table is unknown or has another schema. */
+/**
+ * Returns the tid for each of the group's `uids`, or 0 if the table is unknown or has another
+ * schema.
+ */
 export function tidsOfGroup(meta: Meta, group: SubmitGroup): Uint32Array {
   const { tables } = meta;
   const { uids } = group;
@@ -75,7 +79,7 @@ export interface TimeBounds {
 
 /**
  * Returns the writable range, given that the current time is between `earliestMs` and `latestMs`:
- * no older than `keep`, and no further ahead than `days` or `future`.
+ * no older than `keep`, and no further ahead than the larger of the options `days` and `future`.
  */
 export function timeBounds(options: DbOptions, earliestMs: number, latestMs: number): TimeBounds {
   const { keep, precision } = options;

@@ -53,7 +53,9 @@ function framesOf(
 
 /**
  * Runs a query over the tables that the vgroup had as of `lastSplit`, the last split that the query
- * knows.
+ * knows. A split moves tables to a new vgroup and is identified by that vgroup's id. A follower
+ * that has not applied that split redirects. Throws if a later split's tables are purged before the
+ * query ends.
  */
 function* readRows(
   vnode: Vnode,

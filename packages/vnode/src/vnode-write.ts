@@ -18,10 +18,14 @@ export interface VnodeWrite {
   version: number;
   error: unknown;
   /**
-   * Whether it is logged and waits for other replicas, or is not logged yet and waits for memory.
+   * Whether the write is logged and waits for other replicas, or is not logged yet and waits for
+   * memory.
    */
   isWaiting: boolean;
-  /** Whether the response to its batch has been sent. If so, its result needs a late response. */
+  /**
+   * Whether the response to its batch has been sent. If the write was still waiting then, its
+   * result is sent separately, as a `LateResponse`.
+   */
   isPosted: boolean;
   /** The batch that it came in. `index` is its position there. */
   batchId: number;

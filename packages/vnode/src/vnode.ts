@@ -51,9 +51,15 @@ export interface VnodeServices {
   readonly replication: ReplicationServices;
 }
 
-/** Background syncs are aligned to multiples of this, or of a shorter `fsync`, so that vnodes share a timer. */
+/**
+ * Background syncs are aligned to multiples of this, or of `fsync` if that is shorter, so that
+ * vnodes share a timer.
+ */
 const SYNC_STEP_MS = 1000;
-/** The delay of background syncs with `fsync` 0. Only `walLevel` 2 syncs before each acknowledgement. */
+/**
+ * The delay of background syncs if `fsync` is 0. That setting means a sync before each
+ * acknowledgement only with `walLevel` 2.
+ */
 const BACKGROUND_SYNC_MS = 1000;
 
 /** The subfolders of a vnode's folder. */
@@ -65,17 +71,24 @@ export const VNODE_FOLDERS = ['wal', 'meta', 'tsdb'] as const;
  * is in run-writes.ts, the read path in vnode-read.ts, and flushing in flusher.ts.
  *
  * Invariants (docs/durability.md describes what a restart finds):
- * - Between operations, the store's flushed version ≤ `meta.version` ≤ `replica.lastVersion`.
+ * - Between operations, the store's flushed version ≤ `metaStore.version` ≤ `replica.lastVersion`.
+ *   Only metadata received from another replica may be ahead of the WAL.
  * - The WAL has every record after the store's flushed version, up to `appliedVersion`.
  * - The WAL is trimmed only up to a version that both the store and the metadata have on disk.
  */
 export class Vnode {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** `metaStore` and `store` are replaced after a rollback and when a snapshot is installed. */
+  /**
+   * `metaStore` and `store` are replaced after a rollback, a repair of their files, and when a
+   * snapshot is installed.
+   */
   metaStore: MetaStore;
   store: Store;
-  /** Set if the files could not be opened. Both are then empty, and the vnode only keeps its WAL and votes. */
+  /**
+   * Set if the files could not be opened. `metaStore` and `store` are then empty placeholders, and
+   * the vnode only keeps its WAL and votes.
+   */
   openError: CorruptionError | undefined;
   readonly healer: VnodeHealer;
   readonly replica: Replica;
@@ -87,7 +100,7 @@ export class Vnode {
   readonly readViews: ReadViews;
   /** The pinned files that backups and splits read. */
   readonly pins: ImagePins;
-  /** The WAL as the change feed and the archive read it. */
+  /** The WAL as the change feed and the backup archive read it. */
   readonly log: RetainedLog;
   /** Caches the time ranges of WAL records that continuous queries have read recently. */
   readonly writtenTimes = new WrittenTimesCache();
@@ -141,9 +154,10 @@ export class Vnode {
   }
 
   #start(): void {
-    // Only a sole replica saves metadata before its WAL is synced, so only its metadata can be ahead.
+    // Only a sole replica saves metadata before its WAL is synced, so only its metadata can be
+    // ahead of the WAL after a power failure. Discard the changes that the WAL has lost.
     if (this.replica.isAlone) {
-      this.#services.fs.removeFolder(stagingFolder(this.#folder)); // no replica can finish the transfer
+      this.#services.fs.removeFolder(stagingFolder(this.#folder)); // no other replica can finish a snapshot transfer
       const { lastVersion } = this.replica;
       const tables = this.metaStore.rewind(lastVersion);
       if (tables === 'cut') this.reopenFiles(() => {});
@@ -192,7 +206,10 @@ export class Vnode {
     this.lastDropVersion = version;
   }
 
-  /** Adds a WAL record's rows to the memtable. `tids[i]` is the table of segment i, or 0 if it was dropped. */
+  /**
+   * Adds a WAL record's rows to the memtable. `tids[i]` is the tid of `group.uids[i]`, or 0 if that
+   * table was dropped.
+   */
   append(version: number, group: SubmitGroup, tids: Uint32Array): void {
     this.store.append(version, group, tids);
   }
@@ -203,7 +220,10 @@ export class Vnode {
     return this.store.memoryBytes > cache * blocks * 1024 * 1024;
   }
 
-  /** Whether writes are refused. While flushes fail, writes continue past `isFull` up to this limit. */
+  /**
+   * Whether the memtables exceed twice `cache` × `blocks`. While flushes fail, writes continue past
+   * `isFull` and are refused only here.
+   */
   get isOverfull(): boolean {
     const { cache, blocks } = this.options;
     return this.store.memoryBytes > 2 * cache * blocks * 1024 * 1024;
@@ -285,12 +305,15 @@ export class Vnode {
     return this.#services.clocksAgree?.() ?? true;
   }
 
-  /** No change above this level may be logged, since a replica might not read it. */
+  /**
+   * The cluster's feature level. No change that needs a higher level may be logged, since a replica
+   * on an older release might not be able to read it.
+   */
   get featureLevel(): number {
     return this.#services.featureLevel?.() ?? BUILD_LEVEL;
   }
 
-  /** See `VnodeServices.confirmations`. */
+  /** See `VnodeServices.optionConfirmations`. */
   get optionConfirmations(): number | undefined {
     return this.#services.optionConfirmations?.();
   }
@@ -318,7 +341,7 @@ export class Vnode {
     this.hasWork = true;
   }
 
-  /** Whether the vnode can be reopened after its replica has failed without losing records. */
+  /** Whether reopening the vnode, after its replica has failed, would lose no records. */
   get mayReopen(): boolean {
     return !this.#flusher.holdsOnlyCopy;
   }
@@ -330,7 +353,8 @@ export class Vnode {
       this.#syncDue = Infinity;
       this.replica.syncLater();
     }
-    // Other replicas have joined, so records can now be rolled back.
+    // Other replicas have joined, so records can now be rolled back and flushes must wait until
+    // they are final.
     if (!this.replica.isAlone && this.store.flushPermittedVersion === Infinity)
       this.#flusher.resetLimit();
     this.readViews.expire(now);
@@ -413,7 +437,7 @@ interface Opening {
 function openFiles({ services, folder, config }: Opening): VnodeFiles {
   const { fs, clock, logger, openFiles, cache, reserveBytes } = services;
   finishInstall(fs, folder);
-  for (const name of VNODE_FOLDERS) fs.makeFolder(`${folder}/${name}`); // synced with the replica's state
+  for (const name of VNODE_FOLDERS) fs.makeFolder(`${folder}/${name}`); // made durable when the replica's state file syncs `folder`
   const options = {
     fs,
     options: config.options,

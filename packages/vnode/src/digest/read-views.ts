@@ -1,6 +1,7 @@
 /**
- * Read views for `check database`. Applying a `digest` record only pins the vnode's state; the scan
- * runs later, when a coordinator requests it, while writes continue. A view that is never
+ * Read views for `check database`, which compares the replicas of a vgroup by a digest (hash) of
+ * their contents. Applying a `digest` WAL record only pins the vnode's state at that version; the
+ * scan runs later, when a coordinator requests it, while writes continue. A view that is never
  * requested, as after a WAL replay, expires.
  */
 import type { Clock, Schema } from '@tdnode/common';
@@ -22,7 +23,7 @@ export interface SchemaView {
 
 /** Schemas, tables and rows as of one version. Its owner must close `store`. */
 export interface ReadView {
-  /** Keyed by the schema numbers that `tables` uses. */
+  /** Keyed by the vnode's own schema numbers, which `tables.schema(tid)` returns. */
   readonly schemas: ReadonlyMap<number, SchemaView>;
   readonly tables: TableView;
   readonly store: StoreView;

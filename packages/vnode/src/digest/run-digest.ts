@@ -1,8 +1,10 @@
 /**
- * Computes the digest of a read view, as a stream that yields between small steps.
+ * Computes the digest of a read view: the hashes by which `check database` compares replicas. It
+ * runs as a stream that yields between small steps.
  *
- * It covers what queries can see: current schemas, live tables, their current tags, and their rows after duplicates and deletes
- * are resolved. Tids, dropped columns and the split between memtables and files do not count.
+ * The digest covers what queries can see: current schemas, live tables, their current tags, and
+ * their rows after duplicates and deletes are resolved. It does not depend on tids, dropped
+ * columns, or which rows have been flushed.
  */
 import { encode } from '@tdnode/codec';
 import { ErrorCode, TaosError, type Clock, type Column } from '@tdnode/common';
@@ -61,7 +63,7 @@ class DigestScan {
   readonly #schemaHash = new ValueHash();
   readonly #tableHash = new ValueHash();
   readonly #rowHash = new ValueHash();
-  /** Hash of the current schema or table. */
+  /** Hash of the current schema or table, before it is added to one of the three hashes above. */
   readonly #member = new ValueHash();
   /** One per column of the current table, so that block boundaries do not matter. */
   readonly #columns: ValueHash[] = [];

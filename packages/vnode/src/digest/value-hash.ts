@@ -14,7 +14,7 @@ import {
 
 const TWO_32 = 2 ** 32;
 const SIGN_BIT = -(2 ** 31);
-/** The high word of a NaN, which no number has. */
+/** Marks a NULL. As the high word of a double it denotes a NaN, so it collides with no number. */
 const NULL_WORD = -1;
 
 const double = new Float64Array(1);

@@ -10,7 +10,10 @@ export interface BackgroundWorker {
   readonly isRewriting: boolean;
 }
 
-/** Gives a vnode one time slice, in which it may start a rewrite only if `mayCompact` is set. */
+/**
+ * Gives a vnode one time slice, in which it may start a rewrite (see `isRewriting`) only if
+ * `mayCompact` is set.
+ */
 export type RunSlice<Vnode> = (vnode: Vnode, mayCompact: boolean) => void;
 
 /**
@@ -20,7 +23,7 @@ export type RunSlice<Vnode> = (vnode: Vnode, mayCompact: boolean) => void;
  */
 export class BackgroundScheduler<Vnode extends BackgroundWorker> {
   readonly #flushes = new Set<Vnode>();
-  /** Vnodes that wait for permission to start a rewrite. */
+  /** Vnodes that wait for permission to start a rewrite, in FIFO order. */
   readonly #rewrites = new Set<Vnode>();
 
   /**
@@ -55,7 +58,7 @@ export class BackgroundScheduler<Vnode extends BackgroundWorker> {
     for (const vnode of this.#rewrites) {
       if (rewrites >= MAX_REWRITES) return;
       this.#rewrites.delete(vnode);
-      // A flushing vnode is queued again after its flush.
+      // A flushing vnode loses its place; `run` queues it again if it still has work.
       if (vnode.isFlushing || !vnodes.includes(vnode)) continue;
       runSlice(vnode, true);
       rewrites += Number(vnode.isRewriting);
@@ -64,8 +67,8 @@ export class BackgroundScheduler<Vnode extends BackgroundWorker> {
 }
 
 /**
- * Counts running rewrites. One that is stalled behind a flush that waits for other replicas does
- * not count.
+ * Counts running rewrites. A vnode without work does not count: its rewrite is stalled behind a
+ * flush that waits for other replicas.
  */
 function countRewrites(vnodes: readonly BackgroundWorker[]): number {
   let count = 0;

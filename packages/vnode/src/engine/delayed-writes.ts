@@ -26,12 +26,13 @@ interface Delayed {
 }
 
 /**
- * Back-pressure for one engine. Rows for a vnode without free memory wait here, before the WAL,
- * until a flush has freed some. They are rejected after `MAX_DELAY_MS`, or at once if waiting
- * cannot help.
+ * Back-pressure for one engine. Submits (writes of rows) for a vnode without free memory wait here,
+ * before the WAL, until a flush has freed some. They are rejected after `MAX_DELAY_MS`, or at once
+ * if the vnode's flush has failed or too many bytes are already waiting.
  *
- * The rows of a vnode keep their order. Table changes never wait and may overtake them. A client
- * cannot tell that from a slow connection, because no waiting write has been acknowledged.
+ * The submits of a vnode keep their order. Other writes, such as table changes, never wait and may
+ * overtake them. A client cannot tell such reordering from a slow connection, because no waiting
+ * write has been acknowledged.
  */
 export class DelayedWrites {
   readonly #host: DelayedWritesHost;
@@ -71,8 +72,8 @@ export class DelayedWrites {
   }
 
   /**
-   * Runs the writes for which memory has become available and rejects overdue ones. Returns whether
-   * any write left its queue.
+   * Runs the writes for which memory has become available, and rejects those that are overdue or
+   * whose vnode's flush has failed. Returns whether any write left its queue.
    */
   resume(): boolean {
     const before = this.#bytes;
@@ -95,8 +96,9 @@ export class DelayedWrites {
   }
 
   /**
-   * Removes and returns the writes that were answered `LATER` and have a result. Those that still
-   * wait for a quorum are reported by their vnode instead.
+   * Removes and returns the writes that now have a result, but whose batch was already answered
+   * with `LATER` (result to follow) for them. Those that went on to wait for a quorum are reported
+   * by their vnode instead.
    */
   takeSettled(): readonly VnodeWrite[] {
     const settled = this.#settled;
@@ -105,8 +107,9 @@ export class DelayedWrites {
   }
 
   /**
-   * A vnode that does not accept writes rejects them itself, so they need not wait. While flushes
-   * fail, rows are accepted up to twice `cache` × `blocks`.
+   * Whether the vnode's submits may run without waiting. They may if it has free memory, or if it
+   * will reject them anyway. While its flushes fail, they also may up to twice `cache` × `blocks`,
+   * unless the dnode is over its memory limit.
    */
   #mayRun(vnode: Vnode): boolean {
     const { memory } = this.#host;
@@ -153,7 +156,11 @@ export class DelayedWrites {
     });
   }
 
-  /** Dequeues the first `count` writes and passes them to `settle` as if they had just arrived. */
+  /**
+   * Dequeues the first `count` writes and passes them to `settle` as if they had just arrived.
+   * `isPosted` (the write's batch has been answered) is cleared meanwhile, so that a write that
+   * settles at once is reported here and not also by its vnode.
+   */
   #release(vgId: VgId, count: number, settle: (writes: readonly VnodeWrite[]) => void): void {
     const queue = this.#queues.get(vgId) ?? [];
     const writes = queue.splice(0, count).map(({ write }) => write);

@@ -17,7 +17,7 @@ interface EngineConnection extends EngineChannel {
  * must go through the main thread.
  */
 export class DirectEngineClient {
-  /** Only for vnodes for which `reaches` is true. */
+  /** The vnode calls other than `write`. Use them only for vnodes for which `reaches` is true. */
   readonly vnodes = vnodeMethods((vgId) => this.#of(vgId));
   readonly #requester: number;
   readonly #scheduler: Scheduler;
@@ -26,8 +26,8 @@ export class DirectEngineClient {
   #isSendScheduled = false;
 
   /**
-   * `requester` is this thread's number, above 0 and below `MAX_REQUESTERS`. For `queueBytes`, see
-   * `Outbox`.
+   * `requester` is this thread's number, above 0 and below `MAX_REQUESTERS`. `queueBytes` limits
+   * the bytes of writes queued for each engine; beyond it, writes are rejected.
    */
   constructor(requester: number, scheduler: Scheduler = nodeScheduler, queueBytes?: number) {
     this.#queueBytes = queueBytes;
@@ -35,7 +35,10 @@ export class DirectEngineClient {
     this.#scheduler = scheduler;
   }
 
-  /** Sets the connection to one of `count` engines, after its start or restart. */
+  /**
+   * Sets the connection to the engine with index `engine`, after its start or restart. `count` is
+   * the number of engines.
+   */
   connect(engine: number, count: number, port: EnginePort): void {
     this.#engines.length = count;
     const outbox = new Outbox(port, this.#requester, this.#queueBytes);

@@ -1,6 +1,7 @@
 /**
- * The calls that an engine serves: those of vnodes and images, and a few that are local to a dnode.
- * Requests are cloned, not encoded.
+ * The calls that an engine serves: those of vnodes, those that copy a vgroup as an image (a
+ * snapshot plus the WAL after it), and a few that are local to a dnode. Requests are cloned, not
+ * encoded.
  */
 import type { VgId } from '@tdnode/common';
 import {
@@ -48,7 +49,9 @@ export type EngineHandlers<Methods extends EngineMethod = EngineMethod> = {
   ) => EngineResponse<K> | Promise<EngineResponse<K>>;
 };
 
-/** A query as an engine receives it. */
+/**
+ * A query as an engine receives it: its fragment may be in the form that `packFragment` returns.
+ */
 export interface PackedQuery extends Omit<QueryRequest, 'fragment'> {
   readonly fragment: QueryRequest['fragment'] | PackedFragment;
 }

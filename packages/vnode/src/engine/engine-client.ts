@@ -29,7 +29,7 @@ export interface EngineClientServices {
   readonly logger: Logger;
   /** Measures engine uptime and restarts. Default: the system clock. */
   readonly clock?: Clock;
-  /** See `Outbox`. */
+  /** Limits the bytes of writes queued for each engine; beyond it, writes are rejected. */
   readonly queueBytes?: number | undefined;
   /**
    * Called when an engine has exited and cannot be restarted. Its vnodes are unavailable until the
@@ -42,9 +42,9 @@ export interface EngineClientServices {
  * The main thread's client of its engines, and the `VnodeService` for this dnode's vnodes. A vnode
  * belongs to engine `vgId % engines`.
  *
- * Writes and inbound replication frames are batched until the end of the event loop iteration, or
- * for as long as the engine is busy, and sent as one message per engine. Any other message is sent
- * at once, after the pending batch.
+ * Writes and inbound replication frames (messages between replicas) are batched until the end of
+ * the event loop iteration, or for as long as the engine is busy, and sent as one message per
+ * engine. Any other message is sent at once, after the pending batch.
  */
 export class EngineClient {
   /** The vnodes of this dnode. */
@@ -56,7 +56,10 @@ export class EngineClient {
       return written;
     },
   };
-  /** The image calls for those vnodes. */
+  /**
+   * The calls that copy this dnode's vnodes as images (a snapshot plus the WAL after it), or build
+   * new vnodes from images.
+   */
   readonly images: ImageService = implement(
     imageCalls,
     (_, method) => (request) => this.#engine(request.vgId).call(method, request),
@@ -107,7 +110,7 @@ export class EngineClient {
 
   /**
    * Calls `opened` for each engine whose vnodes are open, now and after every restart. Only then
-   * may another thread be attached to it. Returns a function that unsubscribes.
+   * may another thread be attached to that engine. Returns a function that unsubscribes.
    */
   onOpen(opened: (engine: number) => void): () => void {
     this.#onOpen.add(opened);
@@ -140,7 +143,7 @@ export class EngineClient {
 
   /**
    * Changes a vgroup's membership or transfers its leadership. Throws RedirectError unless the
-   * leader is on this dnode. Resolves when the change is committed, or the transfer has started. A
+   * leader is on this dnode. Resolves when the change is final, or the transfer has started. A
    * change that is already in effect succeeds.
    */
   async changeMembers(vgId: VgId, change: MemberChange): Promise<void> {
@@ -261,7 +264,10 @@ export class EngineClient {
     if (++this.#enginesReady === this.#engines.length) this.#onReady?.();
   }
 
-  /** Sends frames first: other replicas are waiting for them, and the engine for their buffers. */
+  /**
+   * Handles the output of one engine iteration. Frames are sent first: other replicas are waiting
+   * for them, and the engine is waiting to reuse their buffers.
+   */
   #handleOutput(outbox: Outbox, output: Extract<FromEngine, { kind: 'output' }>): void {
     const { responses, sent = [], late = [], roles = [] } = output;
     for (const { peer, lane, run } of sent) {

@@ -12,8 +12,8 @@ import { installSeed, seedFolder, type VnodePlace } from './vnode-folder.ts';
 /** How often a waiting operation polls its vnode. */
 const POLL_MS = 2;
 /**
- * A seed that gets no call for this long is removed, since the mnode leader that started it must be
- * gone.
+ * A seed (a new vnode that is being built from a copy of another) is removed if it gets no call for
+ * this long, since the mnode leader that started it must be gone.
  */
 const SEED_IDLE_MS = 600_000;
 
@@ -28,7 +28,10 @@ export interface ImageHost {
   get(vgId: VgId): Vnode;
   /** Opens a vnode whose folder is in place; throws if that fails. */
   open(config: VnodeConfig): void;
-  /** Sends the frames and schedules the work that an operation has started on a vnode. */
+  /**
+   * Sends the replication frames that an operation has produced on a vnode, and schedules the
+   * background work that it has started.
+   */
   touch(vnode: Vnode): void;
 }
 
@@ -39,8 +42,9 @@ interface SeedEntry {
 }
 
 /**
- * An engine's part of `ImageService`: reads images of its vnodes, builds seeds (new vnodes made
- * from images), and reopens dropped vnodes.
+ * An engine's part of `ImageService`. An image is a copy of a vnode: a snapshot plus the WAL after
+ * it. This class reads images of the engine's vnodes, builds seeds from images, and reopens dropped
+ * vnodes.
  */
 export class EngineImages {
   readonly #host: ImageHost;

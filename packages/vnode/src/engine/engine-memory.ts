@@ -2,18 +2,25 @@ import type { Clock, EngineLimits, EngineUse, MemoryLedger } from '@tdnode/commo
 import type { PageCache } from '@tdnode/tsdb';
 
 /**
- * Flushes start when the active memtables reach this share of the limit. The rest absorbs writes
- * during the flush.
+ * Flushes start when the active memtables of all engines reach this share of the dnode's limit for
+ * memtables. The rest absorbs writes during the flush.
  */
 const FLUSH_SHARE = 2 / 3;
 /**
- * Share of the limit that vnodes may still fill, in equal parts, when the limit is exceeded, so
- * that a quiet database does not wait for a busy one.
+ * This share of the limit is divided equally among the dnode's vnodes. A vnode within its part
+ * accepts rows even while the limit is exceeded, so that a quiet database does not wait for a busy
+ * one.
  */
 const RESERVED_SHARE = 1 / 4;
-/** Followers cannot delay writes. At this multiple of the limit they stop accepting records. */
+/**
+ * Followers cannot delay writes. At this multiple of the limit they drop incoming records, which
+ * the leader resends later.
+ */
 const FOLLOWER_FACTOR = 5 / 4;
-/** How long flushes may wait for other replicas before another one is started. */
+/**
+ * If this engine's flushes are all stalled, as while they wait for other replicas, another may
+ * start this long after the last one.
+ */
 const STALLED_MS = 100;
 
 /** The part of a vnode that memory management looks at. */
@@ -41,7 +48,10 @@ export interface EngineMemoryHost<Vnode extends MemoryUser> {
   vnodes(): Iterable<Vnode>;
   /** Bytes of the delayed writes. */
   waitingBytes(): number;
-  /** Begins a flush, or at least makes `canFlush` false. */
+  /**
+   * Begins a flush. It must make `canFlush` false even if it fails, or `balance` would not
+   * terminate.
+   */
   flush(vnode: Vnode): void;
 }
 
@@ -85,7 +95,10 @@ export class EngineMemory<Vnode extends MemoryUser> {
     return this.#dnode.memtables > this.#limits.memtables;
   }
 
-  /** Whether writes to other engines may soon make a flush due in this one. */
+  /**
+   * Whether writes to other engines may soon make a flush due in this one: it has a memtable to
+   * flush, and the dnode is past half its limit.
+   */
   get isNearLimit(): boolean {
     return this.#largest !== undefined && this.#dnode.memtables > this.#limits.memtables / 2;
   }
@@ -100,7 +113,9 @@ export class EngineMemory<Vnode extends MemoryUser> {
     return isFarOver && this.#isLarge(vnode) && needsNoLeader;
   }
 
-  /** Whether the vnode's flush is falling behind the writes. */
+  /**
+   * Whether the vnode's flush is falling behind the writes, or writes are being delayed for memory.
+   */
   isUrgent(vnode: Vnode): boolean {
     if (!vnode.isFlushing) return false;
     return this.isOverLimit || vnode.isFull || vnode.activeBytes > vnode.frozenBytes / 4;
@@ -111,7 +126,7 @@ export class EngineMemory<Vnode extends MemoryUser> {
     return this.#dnode.writes < this.#limits.writes;
   }
 
-  /** Whether the vnode exceeds its part of the reserved share. */
+  /** Whether the vnode's memtables exceed its part of `RESERVED_SHARE`. */
   #isLarge({ activeBytes, frozenBytes }: Vnode): boolean {
     const reserved = (this.#limits.memtables * RESERVED_SHARE) / Math.max(1, this.#dnode.vnodes);
     return activeBytes + frozenBytes > reserved;
@@ -154,8 +169,9 @@ export class EngineMemory<Vnode extends MemoryUser> {
   }
 
   /**
-   * The dnode's largest memtable is flushed first. Once writes are delayed, every engine with a
-   * large memtable flushes in parallel.
+   * Whether to flush `vnode`, which has this engine's largest active memtable. Past `FLUSH_SHARE`,
+   * only the dnode's largest memtable is flushed. Past the limit, where writes are delayed, every
+   * engine with a large memtable and no running flush starts one.
    */
   #shouldFlush(vnode: Vnode): boolean {
     const { memtables, flushing, largest } = this.#dnode;

@@ -17,7 +17,7 @@ import { RestartBackoff } from './restart-backoff.ts';
 
 /**
  * An engine's messages other than responses to calls and queries. `ready` is passed on only for the
- * first start, after which the vnodes are known.
+ * first start; after a restart, the client already knows the vnodes.
  */
 export type EngineEvent = Exclude<FromEngine, { kind: 'rows' | 'reply' }>;
 
@@ -26,13 +26,14 @@ export interface EngineSupervisorServices {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
-  /** See `Outbox`. */
+  /** Limits the bytes of writes queued for the engine; beyond it, writes are rejected. */
   readonly queueBytes?: number | undefined;
   readonly receive: (message: EngineEvent, outbox: Outbox) => void;
   /** Called after every start of the engine, once its vnodes are open. */
   readonly onOpen?: (index: number) => void;
   /**
-   * Called if the engine exits before it has opened its vnodes. A restart would fail the same way.
+   * Called if the engine exits before it has opened its vnodes. It is then not restarted, since
+   * that would fail the same way.
    */
   readonly onLost: (error: Error) => void;
 }

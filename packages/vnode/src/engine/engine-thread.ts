@@ -30,10 +30,13 @@ import type { FromEngine, ToEngine } from './protocol.ts';
 import type { ThreadData } from './start-threads.ts';
 import { droppedVnodes } from './vnode-folder.ts';
 
-/** Maximum messages per drain. More would delay the response to the first. */
+/**
+ * Maximum number of queued messages that one `drain` passes to the engine. More would delay the
+ * response to the first of them.
+ */
 const DRAIN_MESSAGES_MAX = 256;
 
-/** How often expired vnodes are purged from vnode_bak/. */
+/** How often vnode_bak/, which keeps dropped vnodes, is checked for those that have expired. */
 const DROPPED_PURGE_INTERVAL_MS = 60_000;
 
 const port = parentPort;
@@ -56,7 +59,8 @@ const logger = threadLogger(`engine-${index}`, (entry) => post({ kind: 'log', ..
 threadWatch.listen((stall) => post({ kind: 'stall', stall }, []), offCpuTimer());
 
 /**
- * Runs a task under the thread's watchdog, which reports it as `work` if it blocks for too long.
+ * Runs a task under the thread's watchdog, which reports it under the label `work` if it blocks for
+ * too long.
  */
 function watched(work: string, task: () => void): void {
   threadWatch.begin(work, systemClock.monotonic());

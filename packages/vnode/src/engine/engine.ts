@@ -77,13 +77,18 @@ export interface EngineServices extends DiskServices {
   readonly hasArbitrator?: boolean;
   /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
-  /** The cluster's state, as described in `VnodeServices`. */
+  /**
+   * This and the next two functions report the cluster's state, as described in `VnodeServices`.
+   */
   readonly clocksAgree?: () => boolean;
   readonly optionConfirmations?: () => number;
   readonly featureLevel?: () => number;
   /** Bytes per WAL segment. Default: the WAL's own. */
   readonly segmentBytes?: number;
-  /** Bytes per second that the scrub of these vnodes may read; omitted or 0: no scrub. */
+  /**
+   * Bytes per second that the scrub (the background verification of checksums) may read, over this
+   * engine's vnodes; omitted or 0: no scrub.
+   */
   readonly scrubRate?: number;
   /**
    * Memory accounting shared by all engines. If omitted, only `cache` × `blocks` limits memtables.
@@ -99,13 +104,14 @@ export interface EngineServices extends DiskServices {
  * Runs the vnodes of one thread, alternating between draining its message queue and other work.
  *
  * A drain processes all queued messages. Consecutive `work` messages are merged: their writes are
- * executed with one WAL write per vnode, followed by their replication frames. Other messages keep
- * their position in that order. The resulting write responses and frames are sent as one message.
+ * executed with one WAL write per vnode, and then their replication frames (messages from other
+ * replicas) are delivered. Any other message is handled after the `work` messages before it. The
+ * resulting write responses and frames are sent as one message. Between drains, queries and
+ * background work (flush, compaction, retention) run in short time slices, which bounds the latency
+ * that they add to writes.
  *
- * Between drains, queries and background work (flush, compaction, retention) run in short time
- * slices, which bounds the latency that they add to writes.
- *
- * A vnode that cannot be opened is quarantined and does not affect the others (see `VnodeSlots`).
+ * A vnode that cannot be opened is quarantined: calls to it fail with the reason, and the other
+ * vnodes are not affected (see `VnodeSlots`).
  */
 export class Engine {
   readonly #services: EngineServices;
@@ -305,8 +311,8 @@ export class Engine {
   }
 
   /**
-   * Reopens a vnode whose replica has stopped after a disk failure or a bug. Two cases are
-   * quarantined instead:
+   * Reopens a vnode whose replica has stopped after a disk failure or a bug. Does nothing while
+   * memory holds the only copy of some records. Two cases are quarantined instead:
    * - A replica that a newer incarnation has replaced is moved to vnode_bak/ regardless of
    *   `vnodeBak`, since it may have the only copy of some rows.
    * - A replica with corrupt files stays in place.
@@ -430,7 +436,10 @@ export class Engine {
     }
   }
 
-  /** Starts a stream as soon as the replica is ready for it. */
+  /**
+   * Starts a streaming read (a query, a feed read or a digest) as soon as the replica is ready for
+   * it, or ends the stream with an error.
+   */
   #read(message: ReadMessage): void {
     const { stream, name, request } = message;
     const { vgId } = request;
@@ -489,7 +498,10 @@ export class Engine {
     }
   }
 
-  /** Returns the vnode if it is the leader; otherwise throws a redirect. */
+  /**
+   * Returns the vnode if it is the leader; otherwise throws a redirect. Also throws if the leader's
+   * files could not be opened.
+   */
   #leaderVnode(vgId: VgId): Vnode {
     const vnode = this.#slots.get(vgId);
     this.#replication.wake(vnode);
@@ -547,7 +559,7 @@ export class Engine {
       vnode.waiting.reject(new TaosError(ErrorCode.VND_IS_CLOSING));
       try {
         vnode.flush();
-        // Writes that are not final cannot be flushed and remain in the WAL.
+        // Writes that are not final cannot be flushed and remain in the WAL, so sync it.
         if (!vnode.replica.isAlone && vnode.replica.failure === undefined) vnode.sync();
       } catch (error) {
         failure ??= error;
@@ -610,6 +622,10 @@ export class Engine {
     this.#cancelTimer = scheduler.later(Math.max(0, due - clock.monotonic()), () => this.#tick());
   }
 
+  /**
+   * Removes the vnodes that were being built for a restore or a split and have been idle for too
+   * long at `now` (monotonic ms); all of them for Infinity.
+   */
   #removeUnfinishedVnodes(now: number): void {
     try {
       this.#images.expire(now);

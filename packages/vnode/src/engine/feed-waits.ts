@@ -4,7 +4,10 @@ import type { Vnode } from '../vnode.ts';
 import type { PendingRead } from './pending-read.ts';
 import type { Scheduler } from './port.ts';
 
-/** How long a majority may take to sync. */
+/**
+ * How long a read waits for a majority to sync the WAL before it fails. It does not apply to reads
+ * of rows, which have their own `waitMs`.
+ */
 const SYNC_WAIT_MS = 10_000;
 
 /** The parts of the engine that `FeedWaits` uses. */
@@ -20,7 +23,7 @@ interface Wait {
   readonly read: PendingRead;
   /** The read starts when this version is final. */
   readonly version: number;
-  /** Whether the read also starts at its deadline, and then may return nothing. */
+  /** Whether the read starts at its deadline instead of failing, and then may return no records. */
   readonly mayBeEmpty: boolean;
   readonly cancelTimer: () => void;
   hasRequested: boolean;
@@ -40,8 +43,9 @@ export class FeedWaits {
   }
 
   /**
-   * Queues a read on a leader. A read of rows waits for one record; other reads wait for all
-   * records that are in the WAL now.
+   * Queues a read on a leader. A read of rows waits until the record at its offset is final, or not
+   * at all if the offset is `OLDEST_OFFSET` or lies beyond the next record. Other reads wait until
+   * all records that are in the WAL now are final.
    */
   add(read: PendingRead, { selection, from, waitMs }: FeedRequest, vnode: Vnode): void {
     const { lastVersion } = vnode.replica;
@@ -68,7 +72,10 @@ export class FeedWaits {
     for (const wait of this.#waits) if (isGone(wait.read)) this.#remove(wait);
   }
 
-  /** Must be called after writes and before the WALs are persisted. */
+  /**
+   * Asks the replicas to sync the WAL for each waiting read whose record has been written, once per
+   * read. Must be called after writes and before the WALs are persisted.
+   */
   requestSyncs(): void {
     for (const wait of this.#waits) {
       const vnode = wait.hasRequested ? undefined : this.#host.find(wait.read.vgId);

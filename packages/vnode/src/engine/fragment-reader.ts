@@ -5,8 +5,9 @@ import { STREAM_CREDIT, fromWire, type FromEngine } from './protocol.ts';
 const END = { done: true, value: undefined } as const;
 
 /**
- * The receiving end of a fragment's stream. Buffers batches as they arrive and returns credit as
- * they are consumed. Supports a single consumer with one outstanding `next` call.
+ * The receiving end of a fragment's stream. Buffers batches as they arrive and, as they are
+ * consumed, returns credit: permission for the engine to send as many more. Supports a single
+ * consumer with one outstanding `next` call.
  */
 export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array> {
   readonly #id: number;
@@ -79,8 +80,8 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
   }
 
   /**
-   * Returns credit in halves of the window: that saves messages, and the engine never stalls while
-   * the reader keeps up.
+   * Returns credit after every `STREAM_CREDIT / 2` batches. That saves messages, and the engine
+   * never stalls while the reader keeps up.
    */
   #giveCredit(): void {
     if (this.#isEnded || ++this.#taken < STREAM_CREDIT / 2) return;

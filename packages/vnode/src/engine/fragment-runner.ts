@@ -13,17 +13,17 @@ interface Stream {
   readonly fragment: RunningFragment;
   /** The vnode it reads. */
   readonly vgId: number;
-  /** The statement that it belongs to. */
+  /** The statement that it belongs to, for the watchdog's reports of a blocked thread. */
   readonly name: string;
   credit: number;
   slices: number;
 }
 
 /**
- * Runs an engine's fragments round-robin, one time slice each, while their readers have granted
- * credit. Every other slice goes to fragments that have had few slices, so a small query finishes
- * quickly however many large ones run. A fragment that waits for credit keeps its cursors open and
- * costs nothing else.
+ * Runs an engine's fragments round-robin, one time slice each, while they have credit: the number
+ * of further batches that their reader has allowed. Every other slice goes to fragments that have
+ * had few slices, so a small query finishes quickly however many large ones run. A fragment that
+ * waits for credit keeps its cursors open and costs nothing else.
  */
 export class FragmentRunner {
   readonly #post: PostFromEngine;
@@ -84,7 +84,7 @@ export class FragmentRunner {
     return slices < LONG_RUNNING_SLICES ? this.#ready.short : this.#ready.long;
   }
 
-  /** Fails all fragments on a vnode that is being dropped or closed. */
+  /** Fails all fragments on a vnode that is being dropped, closed or reopened. */
   abort(vgId: number, error: WireError): void {
     for (const stream of this.#streams.values()) {
       if (stream.vgId !== vgId) continue;

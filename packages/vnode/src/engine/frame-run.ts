@@ -1,7 +1,7 @@
 /**
- * A run packs replication frames into one buffer, so that many frames pass between threads in one
- * transfer. Each frame is `u32` vgId, `u32` length, the bytes, and zero padding to a multiple of 8,
- * which keeps frames aligned.
+ * A run packs replication frames (messages between replicas) into one buffer, so that many frames
+ * pass between threads in one transfer. Each frame is `u32` vgId, `u32` length, the bytes, and zero
+ * padding to a multiple of 8, which keeps frames aligned.
  */
 import { assert, type VgId } from '@tdnode/common';
 

@@ -7,11 +7,15 @@ import {
   type ReplicaId,
 } from '@tdnode/sync';
 
-/** How long a shutdown waits for other replicas. A restarted host is back in sync by then. */
+/**
+ * How long a shutdown waits for other replicas. It is enough for a replica on a host that has just
+ * restarted to catch up.
+ */
 const HANDOVER_TIMEOUT_MS = 15_000;
 /**
- * After this long, a shutdown logs which replicas it is waiting for, and assumes that a silent
- * successor did not take over.
+ * After this long, a shutdown logs which replicas it is waiting for, and stops waiting for
+ * `toFlush` to become final. A former leader also waits this long at most to learn of its
+ * successor.
  */
 const GRACE_MS = 1000;
 
@@ -36,11 +40,14 @@ export type LeavingReplica = Pick<
 interface Leaving {
   readonly vgId: number;
   readonly replica: LeavingReplica;
-  /** The replicas' dnodes in placement order. If omitted, no successor is preferred. */
+  /**
+   * The replicas' dnodes in the order in which the mnode placed them. If omitted, no successor is
+   * preferred.
+   */
   readonly placed?: readonly number[];
   /**
-   * The commit index when the shutdown began. Once it is final, closing flushes it, and the next
-   * start has little to replay.
+   * The commit index when the shutdown began. Once it is final, closing the vnode flushes up to it,
+   * and the next start has little to replay.
    */
   readonly toFlush: number;
   /** When the replica was last seen as leader, monotonic ms. */
@@ -141,7 +148,7 @@ function awaitsFinal({ replica, toFlush }: Leaving): boolean {
   );
 }
 
-/** Returns whether a replica may stop now. On a leader, it starts the leadership transfer. */
+/** Returns whether a replica may stop now. On a leader, it also starts the leadership transfer. */
 function mayLeave(leaving: Leaving, now: number): boolean {
   const { replica } = leaving;
   if (replica.failure !== undefined) return true;

@@ -4,9 +4,10 @@ import type { InitialState } from '@tdnode/sync';
 
 /**
  * Returns the replica id and initial membership of a new vnode on dnode `self`. The initial members
- * of a vgroup have incarnation 0. A later incarnation joins an existing group: it is not a voter
- * until a configuration entry in the Raft log makes it one, and learns the other replicas' ids from
- * that entry.
+ * of a vgroup have incarnation 0, so their replica ids equal their dnode ids. A later incarnation
+ * joins an existing group: it is not a voter until a configuration entry in the Raft log makes it
+ * one. Until then it lists the other members by dnode id, and it learns their replica ids from that
+ * entry.
  */
 export function initialMembers(
   { replicas }: VnodeConfig,

@@ -32,8 +32,8 @@ function queueFullError(bytes: number): TaosError {
 }
 
 /**
- * Initial size of a staging buffer. Any vnode may reuse one, and an outbox keeps up to
- * `SPARE_BYTES` of them.
+ * Initial size of a staging buffer, which collects one vnode's unsent writes. An outbox keeps up to
+ * `SPARE_BYTES` of emptied ones, which any vnode may reuse.
  */
 const STAGING_BYTES = 4 * 1024;
 const SPARE_BYTES = 4 * 1024 * 1024;
@@ -43,7 +43,8 @@ const SPARE_BYTES = 4 * 1024 * 1024;
  */
 const MIN_TRANSFER_BYTES = 4 * 1024;
 /**
- * Frames up to this size carry no records that the memtable would retain, so they share a buffer.
+ * Replication frames up to this size carry no records that the memtable would retain, so they share
+ * a buffer.
  */
 const SMALL_FRAME_BYTES = 128;
 
@@ -82,8 +83,8 @@ class Staging {
 }
 
 /**
- * Batches the writes and inbound replication frames for one engine: one chunk of writes per vnode,
- * in one message.
+ * Batches the writes and inbound replication frames for one engine into one message. The writes of
+ * each vnode form a chunk: one buffer in the layout of the WAL.
  *
  * A batch is sent at the end of the event loop iteration or, if the engine is busy, when it
  * responds to the previous one. A busy engine thus gets few large messages; waking a thread costs
@@ -100,7 +101,10 @@ export class Outbox {
   #frames: Uint8Array<ArrayBuffer>[] = [];
   #spent: ArrayBuffer[] = [];
   readonly #inFlight = new InFlightMap<SentWrites>();
-  /** Writes that were answered `LATER`, by batch id and index in the batch. */
+  /**
+   * Writes that were answered `LATER` (they wait for a quorum or for memory, and their result
+   * follows), by batch id and index in the batch.
+   */
   readonly #late = new InFlightMap<Map<number, PendingWrite>>();
   #lastBatchId: number;
   /** Payload bytes of unsent writes, and of sent ones whose batch has no response yet. */
@@ -167,7 +171,10 @@ export class Outbox {
     this.#frames.push(singleRun(vgId, [bytes]));
   }
 
-  /** Queues the buffer of frames that were sent to a peer, for the engine to reuse. */
+  /**
+   * Takes a buffer whose outbound frames have been sent to a peer. The next batch returns it to the
+   * engine for reuse.
+   */
   recycle(buffer: ArrayBuffer): void {
     this.#spent.push(buffer);
   }

@@ -7,7 +7,10 @@ import type { SentRun } from './protocol.ts';
 const KEPT_BUFFERS = 8;
 /** Larger buffers are not kept. */
 const KEPT_BYTES = 1024 * 1024;
-/** A run is sealed when it reaches this size. */
+/**
+ * A run (a buffer of consecutive frames) is closed when it reaches this size, and the next frame
+ * starts a new one.
+ */
 const RUN_BYTES = 256 * 1024;
 
 interface OpenRun {
@@ -16,9 +19,11 @@ interface OpenRun {
 }
 
 /**
- * Collects the frames that an engine's replicas send during one iteration. Live frames share one
- * run per peer, and its buffer is returned and reused, because buffers that move between threads
- * trigger garbage collections. Each bulk frame gets its own run.
+ * Collects the frames that an engine's replicas send during one iteration. A frame's lane is `live`
+ * for ordinary Raft messages, `lazy` for those that may wait briefly, or `bulk` for file transfers.
+ * Live and lazy frames share one run per peer. The main thread returns that run's buffer for reuse,
+ * because allocating buffers that move between threads triggers garbage collections. Each bulk
+ * frame gets its own run.
  */
 export class OutgoingFrames {
   readonly #open = new Map<number, OpenRun>();

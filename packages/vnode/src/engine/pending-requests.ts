@@ -50,8 +50,9 @@ export class PendingRequests {
   }
 
   /**
-   * Registers a stream. Returns the message that opens it and its reader, which sends credit
-   * through `port`. The stream is named after the statement that this thread is executing.
+   * Registers a stream. Returns the message that opens it and its reader, which sends its flow
+   * control messages through `port`. The stream is named after the statement that this thread is
+   * executing.
    */
   read(
     port: EnginePort,

@@ -20,8 +20,8 @@ import type { Role, SendLane } from '@tdnode/sync';
 import type { EngineMethod, EngineRead, EngineRequest } from './engine-calls.ts';
 
 /**
- * A replication frame for another dnode. Its buffer is reused, so a receiver that keeps the bytes
- * must copy them.
+ * A replication frame (a message between replicas) for the dnode `peer`. Its buffer is reused, so a
+ * receiver that keeps the bytes must copy them.
  */
 export interface ReplicaFrame {
   readonly vgId: VgId;
@@ -30,7 +30,10 @@ export interface ReplicaFrame {
   readonly lane: SendLane;
 }
 
-/** Frames for one dnode, as `visitFrames` reads them. A run is lazy when all its frames are. */
+/**
+ * A run for one dnode: frames packed into one buffer, as `visitFrames` reads them. Its lane is
+ * `lazy` (it may wait briefly to be batched) only if that of all its frames is.
+ */
 export interface SentRun {
   readonly peer: number;
   readonly lane: SendLane;
@@ -80,7 +83,10 @@ export type ToEngine =
       readonly chunks: readonly ArrayBuffer[];
       /** Runs of frames from other dnodes. */
       readonly frames?: readonly Uint8Array<ArrayBuffer>[];
-      /** Buffers of this engine's transmitted runs, returned for reuse. */
+      /**
+       * Buffers of the runs that this engine produced and the main thread has sent, returned for
+       * reuse.
+       */
       readonly spent?: readonly ArrayBuffer[];
     }
   | ReadMessage
@@ -129,8 +135,9 @@ export type FromEngine =
 export const LATER = -1;
 
 /**
- * The versions of a batch's writes, in order of chunks and writes. A version is 0 if `errors` has
- * its index, and `LATER` if the write waits for a quorum or for memory.
+ * The versions of a batch's writes, in order of chunks and writes. A version is 0 if the write
+ * failed, and `errors` then has the write's index and error. It is `LATER` if the write waits for a
+ * quorum or for memory.
  */
 export interface BatchResponse {
   readonly batchId: number;
@@ -166,7 +173,8 @@ export interface WireError {
 }
 
 /**
- * Flow control window: the batches of one stream that an engine sends before it needs more credit.
+ * Flow control window: how many batches of one stream an engine sends before it needs a `credit`
+ * message, with which the reader allows more.
  */
 export const STREAM_CREDIT = 8;
 

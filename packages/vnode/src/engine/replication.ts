@@ -25,12 +25,15 @@ import {
   type RoleChange,
 } from './protocol.ts';
 
-/** How long a read waits for a lagging follower. */
+/** How long a read waits for a lagging follower to catch up before it is redirected. */
 const READ_WAIT_MS = 100;
 /** How long a membership change may take before its caller gets a redirect and has to retry. */
 const CHANGE_WAIT_MS = 10_000;
 
-/** Upper bound on the size of votes, heartbeats and acknowledgements. */
+/**
+ * Upper bound on the size of the frames (messages between replicas) with votes, heartbeats and
+ * acknowledgements. Even a follower that is short of memory accepts frames up to this size.
+ */
 const CONTROL_FRAME_BYTES = 1024;
 
 /** The parts of the engine that `EngineReplication` uses. */
@@ -131,8 +134,8 @@ export class EngineReplication {
   }
 
   /**
-   * Delivers runs of frames from other dnodes. Drops frames for vnodes that are not open here, and
-   * large frames for overloaded ones.
+   * Delivers frames from other dnodes; each run is a buffer of several frames. Drops frames for
+   * vnodes that are not open here, and large frames for overloaded ones.
    */
   receive(runs: readonly Uint8Array<ArrayBuffer>[]): void {
     for (const run of runs) {
@@ -175,8 +178,8 @@ export class EngineReplication {
   }
 
   /**
-   * Must be called before a vnode serves current state: after a pause of this process it may have
-   * lost leadership.
+   * Makes the replica catch up on missed ticks. Must be called before a vnode serves current state:
+   * after a pause of this process it may have lost leadership.
    */
   wake(vnode: Vnode): void {
     this.#guard(vnode, (replica) => replica.wake());
@@ -197,8 +200,9 @@ export class EngineReplication {
   }
 
   /**
-   * Changes the membership or transfers leadership. Resolves when the change is committed, or the
-   * transfer has started.
+   * Changes the membership or transfers leadership. Resolves when the change is final, or the
+   * transfer has started. Fails with a redirect if this replica is not the leader, or after
+   * `CHANGE_WAIT_MS`.
    */
   change(vnode: Vnode, change: MemberChange): Promise<void> {
     const { replica } = vnode;
@@ -223,8 +227,8 @@ export class EngineReplication {
   }
 
   /**
-   * Starts the handover of all replicas for a planned shutdown. Resolves when their vgroups can
-   * continue without them, or on timeout.
+   * Starts the handover of all replicas for a planned shutdown: leaders transfer their leadership.
+   * Resolves when the vgroups can continue without these replicas, or on timeout.
    */
   handOver(): Promise<void> {
     const leaving: { vgId: VgId; replica: Replica; placed: number[] }[] = [];
@@ -238,14 +242,17 @@ export class EngineReplication {
     return new Promise((resolve) => this.#handovers.begin(leaving, resolve));
   }
 
-  /** Marks a vnode that received writes or new options, so that `endIteration` persists it. */
+  /**
+   * Marks a vnode that received writes or new options, so that `endIteration` persists its WAL.
+   * Does nothing for a vgroup's only replica.
+   */
   touch(vnode: Vnode): void {
     if (!vnode.replica.isAlone) this.#touched.add(vnode);
   }
 
   /**
-   * Defers the work, so that vnodes whose WAL syncs complete at about the same time share an
-   * iteration.
+   * Called when a background WAL sync has completed. Defers `endIteration`, so that vnodes whose
+   * syncs complete at about the same time share an iteration.
    */
   #persistSoon(vgId: VgId): void {
     const vnode = this.#host.find(vgId);
@@ -385,7 +392,7 @@ function lateResponse({ batchId, index, version, error }: VnodeWrite): LateRespo
   return { batchId, index, version, error: error === undefined ? undefined : toWire(error) };
 }
 
-/** Whether the membership already reflects the change. */
+/** Whether the membership already reflects the change. Always true for a transfer. */
 function isInEffect(replica: Replica, { kind, replicaId }: MemberChange): boolean {
   const { config } = replica.config;
   const voters = votersAndStandby(config);

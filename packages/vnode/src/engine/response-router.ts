@@ -38,7 +38,9 @@ export class ResponseRouter {
     else this.#main(message, transfer);
   };
 
-  /** Drops the response if its thread has exited. */
+  /**
+   * Sends a response to the thread that `requestId` encodes, or drops it if that thread has exited.
+   */
   #route(requestId: number, message: FromEngine, transfer: readonly ArrayBuffer[]): void {
     const requester = requestId % MAX_REQUESTERS;
     if (requester === 0) this.#main(message, transfer);

@@ -8,7 +8,7 @@ import type { FromEngine } from './protocol.ts';
 /** Settings for `startEngineThreads`. */
 export interface EngineThreadsOptions {
   readonly dataDir: string;
-  /** See `DiskServices`. */
+  /** The data folders on other disks; see `DiskServices`. */
   readonly secondaryDirs?: readonly string[];
   /** Number of threads; one per core. */
   readonly engines: number;
@@ -20,11 +20,20 @@ export interface EngineThreadsOptions {
   readonly dropGraceMs?: number;
   /** See `VnodeServices.archiveBytes`. */
   readonly archiveBytes?: number;
-  /** Bytes per second that the scrub may read, over all engines; omitted or 0: no scrub. */
+  /**
+   * Bytes per second that the scrub (the background verification of checksums) may read, over all
+   * engines; omitted or 0: no scrub.
+   */
   readonly scrubRate?: number;
-  /** See `ClusterStateByte`. If omitted, the dnode counts as offline and has no mnode. */
+  /**
+   * The shared buffer that `ClusterStateByte` describes. If omitted, the dnode counts as offline
+   * and has no mnode.
+   */
   readonly clusterState?: SharedArrayBuffer;
-  /** See `sharedLevel`. Omitted if there is no cluster. */
+  /**
+   * The shared buffer from which `sharedLevel` reads the cluster's feature level. Omitted if there
+   * is no cluster.
+   */
   readonly featureLevel?: SharedArrayBuffer;
   readonly logger: Logger;
   /** If omitted, the id is set later by `EngineClient.identify`. */
@@ -33,13 +42,13 @@ export interface EngineThreadsOptions {
   readonly hasArbitrator?: boolean;
   /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
-  /** See `EngineClientServices`. */
+  /** Called when an engine has exited and cannot be restarted. */
   readonly onLost?: (error: Error) => void;
   /** The memory that queries share. If omitted, only each fragment's own budget applies. */
   readonly queryPool?: SharedPool;
   /**
-   * The engines' share of the memory limit, with a row for each. If omitted, only `cache` ×
-   * `blocks` limits memtables.
+   * The engines' share of the memory limit, and one row per engine for its usage. If omitted, only
+   * `cache` × `blocks` limits memtables.
    */
   readonly ledger?: MemoryLedger;
 }
@@ -53,7 +62,7 @@ export interface ThreadData {
   readonly reserveBytes: number;
   readonly dropGraceMs: number;
   readonly archiveBytes: number;
-  /** This engine's share. */
+  /** This engine's share of `EngineThreadsOptions.scrubRate`. */
   readonly scrubRate: number;
   readonly clusterState: SharedArrayBuffer | undefined;
   readonly featureLevel: SharedArrayBuffer | undefined;
@@ -109,9 +118,10 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
 }
 
 /**
- * Size of an engine's young generation; the objects of a drain die with it. V8's default of 48
- * costs 4 MiB more per idle engine and 20 to 30 MiB more under load, and saved no CPU in the
- * ingestion benchmarks.
+ * Size of the young generation of an engine's V8 heap. It can be small, because the objects
+ * allocated for a batch of messages are garbage after that batch. V8's default of 48 costs 4 MiB
+ * more per idle engine and 20 to 30 MiB more under load, and saved no CPU in the ingestion
+ * benchmarks.
  */
 const YOUNG_GENERATION_MIB = 4;
 

@@ -1,6 +1,7 @@
 /**
- * Finds vnodes on several disks. A vnode has two copies if its disk was absent while it was rebuilt on another, or if an operator
- * copied its folder. A rebuilt replica has a later replica id, which identifies the current copy.
+ * Finds vnodes on several disks. A vnode has two copies if its disk was absent while it was rebuilt
+ * on another, or if an operator copied its folder. A rebuilt replica has a later incarnation in its
+ * replica id, which identifies the current copy.
  */
 import {
   CorruptionError,
@@ -40,7 +41,10 @@ export function newestCopy(fs: FileSystem, folders: readonly string[]): string |
   );
 }
 
-/** Compares the replicas' incarnations. False if either replica id is missing or corrupt. */
+/**
+ * Whether the replica in `folder` has a later incarnation than the one in `other`. False if either
+ * replica id is missing or corrupt.
+ */
 export function isNewerCopy(fs: FileSystem, folder: string, other: string): boolean {
   const [id, otherId] = [replicaIdIn(fs, folder), replicaIdIn(fs, other)];
   return (

@@ -17,8 +17,8 @@ import {
 } from './vnode-folder.ts';
 
 /**
- * Longest wait for the placement lock. Its holder may have died, and continuing without it risks
- * only an uneven spread.
+ * Longest wait for `placementLock`. The engine that holds it may have died, and continuing without
+ * the lock risks only an uneven spread of vnodes over the disks.
  */
 const LOCK_MS = 1000;
 
@@ -36,8 +36,9 @@ export interface DiskServices {
 }
 
 /**
- * The disks of a dnode: finds, places, drops and reattaches vnode folders. A vnode stays on its
- * disk, also in vnode_bak/. The folders are the only record of where it is.
+ * The disks of a dnode: finds, places, drops and reattaches vnode folders. A vnode never changes
+ * disks; a dropped one is kept in the vnode_bak/ of its own disk. The folders are the only record
+ * of where a vnode is.
  */
 export class VnodeDisks {
   /** The primary disk comes first. */
@@ -102,12 +103,18 @@ export class VnodeDisks {
     return this.holders(vgId)[0] ?? this.#claim((disk) => vnodeFolder(disk, vgId));
   }
 
-  /** Picks the disk for a new seed. */
+  /**
+   * Picks the disk for a seed: a new vnode that is built from a copy of another, for a restore or a
+   * split.
+   */
   forSeed(vgId: VgId): VnodePlace {
     return this.#claim((disk) => seedFolder(disk, vgId));
   }
 
-  /** Creates a folder on the best-ranked disk that accepts it. */
+  /**
+   * Creates a folder on the best-ranked disk that accepts it, and returns that disk. With a single
+   * disk, it creates nothing.
+   */
   #claim(folderOn: (disk: VnodePlace) => string): VnodePlace {
     const { place, placementLock = new SharedArrayBuffer(4) } = this.#services;
     if (this.#all.length === 1) return place;
@@ -157,7 +164,11 @@ export class VnodeDisks {
     logger.error('VND', `dataDir ${dataDir} cannot take a new vnode: ${errorMessageOf(error)}`);
   }
 
-  /** Drops a vnode. vnode_bak/ keeps only its newest copy over all disks, because `attach` must not bring back an older one. */
+  /**
+   * Drops a vnode. Over all disks, vnode_bak/ keeps only the newest copy as the dropped vnode,
+   * because `attach` must not bring back an older one. If the copy is outdated or there are
+   * several, they are set aside for the operator instead.
+   */
   drop(vgId: VgId): void {
     const [disk, ...more] = this.holders(vgId);
     if (disk === undefined) return;

@@ -24,9 +24,12 @@ import { VNODE_FOLDERS } from '../vnode.ts';
 export const CONFIG = 'config.json';
 /** Suffix of a dropped vnode's folder while it is being removed. */
 const DROPPED = '.dropped';
-/** Marks a copy in vnode_bak/ that is never removed automatically. */
+/** Part of the name of a superseded copy in vnode_bak/, which is never removed automatically. */
 const SUPERSEDED = '.superseded-';
-/** Minimum uptime for which a dropped vnode stays in vnode_bak/, unless it is purged. */
+/**
+ * Minimum time for which a dropped vnode stays in vnode_bak/, unless it is purged or the disk is
+ * short of space. It is counted in uptime, summed over restarts.
+ */
 const KEEP_DROPPED_MS = 7 * 86_400_000;
 
 /** One disk with vnodes; `vnode-disks.ts` chooses among several. */
@@ -126,7 +129,7 @@ function hasLog(fs: FileSystem, folder: string): boolean {
   return fs.exists(`${folder}/wal`) && fs.list(`${folder}/wal`).length > 0;
 }
 
-/** Removes the leftovers of an interrupted drop or seed. */
+/** Removes the leftovers of an interrupted drop, and unfinished seeds (see `seedFolder`). */
 function clearDropped({ fs, dataDir }: VnodePlace, isMine: (vgId: number) => boolean): void {
   for (const name of fs.list(`${dataDir}/vnode`)) {
     const vgId = /^vnode(\d+)\.(?:dropped|seed)$/.exec(name)?.[1];
@@ -141,7 +144,7 @@ export function vnodeIds({ fs, dataDir }: Pick<VnodePlace, 'fs' | 'dataDir'>): V
   return names.map((name) => Number(name.slice(5)) as VgId).sort((a, b) => a - b);
 }
 
-/** Counts the vnodes and seeds on a disk. Throws if it has no vnode/. */
+/** Counts the vnodes and seeds (see `seedFolder`) on a disk. Throws if it has no vnode/. */
 export function vnodeCount({ fs, dataDir }: VnodePlace): number {
   return fs.list(`${dataDir}/vnode`).filter((name) => /^vnode\d+(?:\.seed)?$/.test(name)).length;
 }
@@ -196,8 +199,9 @@ export function droppedVnodes(
 }
 
 /**
- * Moves a superseded copy to vnode_bak/, regardless of `keepDropped` and free space. It may have
- * the only copy of some rows, so it stays until an operator removes it.
+ * Moves a superseded copy (one that a newer incarnation has replaced) to vnode_bak/, regardless of
+ * `keepDropped` and free space. It may have the only copy of some rows, so it stays until an
+ * operator removes it.
  */
 export function setVnodeAside({ fs, dataDir }: VnodePlace, vgId: VgId): void {
   const folder = vnodeFolder({ dataDir }, vgId);
@@ -274,7 +278,10 @@ export function purgeDropped(place: VnodePlace, vgId: VgId): void {
   fs.removeFolder(kept);
 }
 
-/** Returns the path at which a new vnode is built from an image. */
+/**
+ * Returns the path of a seed: a new vnode that is being built from a copy of another, for a restore
+ * or a split.
+ */
 export function seedFolder(place: VnodePlace, vgId: VgId): string {
   return `${vnodeFolder(place, vgId)}.seed`;
 }

@@ -30,8 +30,8 @@ interface Slot {
 }
 
 /**
- * The vnodes of one engine. A vnode that failed to open keeps its slot with the error, which every
- * call to it throws.
+ * The vnodes of one engine, each in a slot that holds either the open vnode or an error. A vnode
+ * that failed to open is quarantined: it keeps its slot, and every call to it throws the error.
  *
  * A corrupt vnode stays closed until it is repaired or the mnode rebuilds it. Other failures (no
  * file descriptors, no space, an I/O error) are retried, since the vnode may have the only copy of
@@ -83,7 +83,8 @@ export class VnodeSlots {
     if (restoreConfig(place.fs, folder, config)) {
       logger.warn('VND', `vgId:${config.vgId}, ${CONFIG} was rewritten from the mnode's metadata`);
     } else {
-      // An earlier attempt may have failed after the rename.
+      // The file is readable, so an earlier attempt may have failed after renaming the new file
+      // into place. Write it again, unless it belongs to another vgroup.
       if (readConfig(place.fs, folder, config.vgId) instanceof CorruptionError) return false;
       writeConfig(place, config);
     }

@@ -36,7 +36,10 @@ export class WriteBatch {
     this.#batches.push({ batchId: message.batchId, writes: all });
   }
 
-  /** Builds the response to each batch. A write that is still waiting gets `LATER`. */
+  /**
+   * Builds the response to each batch, and marks its writes as `isPosted`. A write that still waits
+   * for a quorum or for memory gets `LATER`, and its result is sent separately.
+   */
   responses(): BatchResponse[] {
     return this.#batches.map(({ batchId, writes }) => {
       const errors: [number, WireError][] = [];

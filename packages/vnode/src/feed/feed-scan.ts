@@ -10,7 +10,7 @@ import type { Meta, MetaSchema } from '../meta/meta.ts';
 class FeedTable implements ScanTable {
   readonly uid: number;
   readonly tid: number;
-  /** Its position among the written tables. */
+  /** The table's index in `WrittenRows.uids`. */
   readonly position: number;
   readonly #meta: Meta;
 
@@ -35,9 +35,10 @@ class FeedTable implements ScanTable {
 }
 
 /**
- * Scans the written rows of one schema for an unordered rows fragment. Blocks are returned in write
- * order. Dropped tables are skipped. Tables that a split has moved are not, because their rows
- * before the split are in no other feed.
+ * Scans the rows that some WAL records wrote to one supertable or normal table, for a fragment that
+ * returns rows in no particular order. Blocks are returned in write order. Dropped tables are
+ * skipped. Tables that a split has moved to another vgroup are not, because their rows before the
+ * split are in no other feed.
  */
 export class FeedScan implements Scan {
   readonly #meta: Meta;

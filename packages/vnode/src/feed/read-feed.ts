@@ -1,5 +1,6 @@
 /**
- * Serves one read of the change feed from the final records of the WAL. See docs/protocol/feed.md.
+ * Serves one read of the change feed from the final records of the WAL. An offset in the feed is a
+ * WAL version. See docs/protocol/feed.md.
  */
 import { encode } from '@tdnode/codec';
 import { ErrorCode, TaosError, readSubmit, type SubmitGroup } from '@tdnode/common';
@@ -21,7 +22,10 @@ import { FeedScan } from './feed-scan.ts';
 import { joinSpans } from './time-spans.ts';
 import type { ReadChunk } from './written-times.ts';
 
-/** Bytes of WAL that are read at a time, unless one record is longer. A response with rows covers one such read. */
+/**
+ * Size of a chunk: the bytes of WAL that are read at a time, unless one record is longer. A
+ * response with rows covers one chunk.
+ */
 const CHUNK_BYTES = 1024 * 1024;
 /** Maximum number of chunks that a `times` response covers. */
 const TIME_CHUNKS = 64;
@@ -49,14 +53,15 @@ export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFr
     const { groups, next } = readChunk(vnode, from);
     yield encode(feedFrame, { ...bounds, status: 'ok', next });
     yield* rowsOf(meta, groups, selection, runFragment);
-    // Tables that were purged during the read have been skipped. The retry reports that.
+    // If moved tables were purged during the read, their rows have been skipped. Fail, so that the
+    // client retries and gets the status `missing`.
     if (purgedEnd(meta, request) > from) throw new TaosError(ErrorCode.VND_NOT_SYNCED);
   }
 }
 
 /**
- * Returns the offset after the last rows of tables that a split has moved and this vnode has
- * purged.
+ * Returns the offset after the last split whose moved tables this vnode has purged, or 0. Earlier
+ * rows cannot be served, since they need those tables' names and tags.
  */
 function purgedEnd({ marks }: Meta, { splits }: FeedRequest): number {
   const purged = splits.filter(({ vgId }) => vgId <= marks.purgedSplit);

@@ -1,7 +1,7 @@
 /**
- * Retains flushed WAL for readers outside the vgroup: the backup archive, the change feed and
- * pinned snapshots. A reader that falls too far behind, or fills the disk, loses its records. See
- * docs/protocol/feed.md.
+ * Retains flushed WAL for readers outside the vgroup: the backup archive, the change feed, and the
+ * backups and splits that have pinned a snapshot. A reader that falls too far behind, or fills the
+ * disk, loses its records. See docs/protocol/feed.md.
  *
  * The readers' positions are not persisted. After a restart, each is assumed to need all that its
  * limits allow, until the mnode reports its position.
@@ -14,7 +14,10 @@ import { EarlierLog, type CopiedLog } from './earlier-log.ts';
 
 /** Maximum bytes of WAL retained for a pinned snapshot. */
 const PINNED_BYTES = 4 * 1024 ** 3;
-/** Minimum time for which a feed read retains its position, even in a database without topics. */
+/**
+ * The lease period: the minimum time for which the WAL is retained from the offset (version) of a
+ * feed read, even in a database without topics.
+ */
 const LEASE_MS = 30_000;
 /** Maximum bytes of WAL retained for such leases in a database without topics. */
 const LEASED_BYTES = 256 * 1024 ** 2;
@@ -90,7 +93,7 @@ export class RetainedLog {
     return this.#earlier.read(piece, piece.firstVersion, version - 1).bytes;
   }
 
-  /** Stores the result of `copyBefore(first)` on another replica. */
+  /** Stores the records that another replica returned for `copyBefore(this.first)`. */
   prepend(records: Uint8Array): void {
     this.#earlier.prepend(records, this.first);
   }
@@ -108,8 +111,9 @@ export class RetainedLog {
   }
 
   /**
-   * Whether it is time to drop records that are no longer needed. `now` is monotonic; versions up
-   * to `flushed` are in segment files.
+   * Whether it is time to drop records that are no longer needed. It is true at most once per
+   * `REVIEW_MS`, unless `hold` was called. `now` is monotonic; versions up to `flushed` are in
+   * segment files.
    */
   isTrimDue(now: number, flushed: number): boolean {
     if (now < this.#reviewAt) return false;
@@ -120,8 +124,9 @@ export class RetainedLog {
   }
 
   /**
-   * Returns the first version that the replica's WAL must keep. `isOpening` means that the WAL has
-   * not been read yet.
+   * Returns the first version that the replica's WAL must keep for the readers, or Infinity.
+   * `isOpening` means that the WAL has not been read yet, so the limits on its size and age cannot
+   * be applied.
    */
   heldFrom(isOpening = false): number {
     return (this.#held = this.#neededFrom(isOpening ? [] : this.#pieces()));
@@ -184,8 +189,9 @@ export class RetainedLog {
 }
 
 /**
- * Returns the first version of the newest pieces that together reach `maxBytes` and were written
- * since `since`, or 0 if all pieces are within both limits.
+ * Returns the first version to keep under a size and an age limit. Goes back from the newest piece
+ * (WAL file) until the pieces reach `maxBytes`, or the next one was last written before `since` (ms
+ * since 1970). Returns 0 if all pieces are within both limits.
  */
 export function firstWithin(pieces: readonly LogPiece[], maxBytes: number, since: number): number {
   let bytes = 0;

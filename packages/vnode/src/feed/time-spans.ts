@@ -1,4 +1,7 @@
-/** Summarizes the timestamps of written rows as a few spans that cover them. */
+/**
+ * Summarizes the timestamps of written rows as a few spans (time ranges) that cover them.
+ * Continuous queries recompute the windows that these spans touch.
+ */
 import { ticksPerSecond, timeArithmetic, type Precision, type SubmitGroup } from '@tdnode/common';
 import type { TimeSpan } from '@tdnode/contracts';
 

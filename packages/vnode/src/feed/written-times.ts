@@ -2,14 +2,17 @@ import type { Precision, SubmitGroup } from '@tdnode/common';
 import type { TimeSpan } from '@tdnode/contracts';
 import { joinSpans, spansOf } from './time-spans.ts';
 
-/** Maximum spans cached per vnode. Each entry counts as one more. */
+/**
+ * Maximum number of spans (time ranges) cached per vnode. Each cache entry counts as one span more
+ * than it holds.
+ */
 const CACHED_SPANS = 10_000;
 
 /** The time spans of the rows in a range of WAL records. */
 export interface WrittenTimes {
   /** Keyed by the uid of the supertable or normal table. */
   readonly spans: ReadonlyMap<number, readonly TimeSpan[]>;
-  /** The offset after those records. */
+  /** The feed offset (WAL version) after those records. */
   readonly next: number;
 }
 

@@ -1,6 +1,7 @@
 /**
- * A snapshot with holes may replace files and a WAL that have rows in those holes. Such rows could
- * not be merged into the leader's copy, so the old files are kept in `replaced-<snapshot version>/`
+ * A hole is a range of tables and times whose rows were lost with a corrupt segment. A snapshot
+ * with holes may replace files and a WAL that still have rows in those holes. Such rows could not
+ * be merged into the leader's copy, so the old files are kept in `replaced-<snapshot version>/`
  * until an operator removes them.
  */
 import { copyFile, type FileSystem } from '@tdnode/common';
@@ -9,7 +10,10 @@ import { contains, decodeManifest, type Hole } from '@tdnode/tsdb';
 
 const FOLDERS = ['meta', 'tsdb', 'wal'] as const;
 
-/** Whether the snapshot lacks rows outside `own`, the holes of the files that it replaces. */
+/**
+ * Whether the snapshot has a hole that is not within one of `own`, the holes of the files that it
+ * replaces.
+ */
 export function hasOtherHoles(
   fs: FileSystem,
   snapshot: readonly StagedFile[],
@@ -22,8 +26,8 @@ export function hasOtherHoles(
 }
 
 /**
- * Makes the durable copy and returns its folder. Segments are hard-linked if the file system
- * supports it.
+ * Durably copies the vnode's metadata, store and WAL before the snapshot of `version` replaces
+ * them, and returns the copy's folder. Segments are hard-linked if the file system supports it.
  */
 export function keepReplaced(fs: FileSystem, folder: string, version: number): string {
   const kept = `${folder}/replaced-${version}`;

@@ -54,8 +54,8 @@ export function openVnodeFiles(options: FileOptions, folder: string): VnodeFiles
     if (!(error instanceof CorruptionError)) throw error;
     files = openPlaceholders(options, folder, error);
   }
-  // A placeholder at version 0 cannot prove that nothing was flushed, so it must not vote with an
-  // empty WAL.
+  // Placeholders at version 0 do not prove that nothing was flushed. Assume that something was, so
+  // that a missing WAL is an error and the replica does not vote with an empty one.
   const flushed = Math.max(files.store.flushedVersion, files.openError === undefined ? 0 : 1);
   const noLog = lostLog(fs, folder, flushed);
   if (noLog === undefined) return files;
@@ -121,7 +121,7 @@ function openStore(options: StoreOptions, folder: string): Store {
 
 /**
  * Opens placeholders and leaves the real files untouched. Throws `openError` if there is no other
- * replica to fetch from.
+ * replica to fetch from, unless the error is only the marker of `taosd --repair`.
  */
 function openPlaceholders(
   options: FileOptions,
@@ -142,7 +142,10 @@ function openPlaceholders(
   return { metaStore, store, openError };
 }
 
-/** Returns undefined if the manifest is missing or corrupt. */
+/**
+ * Returns the flushed version that the manifest records, or undefined if the manifest is missing or
+ * corrupt.
+ */
 function flushedVersion(fs: FileSystem, folder: string): number | undefined {
   if (lostManifest(fs, folder) !== undefined) return undefined;
   try {

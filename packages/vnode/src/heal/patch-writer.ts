@@ -4,8 +4,10 @@ import type { SnapshotSource } from '@tdnode/sync';
 import { encodeManifest, segmentName, type Hole, type Manifest, type Store } from '@tdnode/tsdb';
 
 /**
- * Writes a patch for another replica to a temporary folder, in background steps. The folder is
- * removed after the patch has been served.
+ * Writes a patch for another replica to a temporary folder, in background steps. A patch is a set
+ * of segment files, with a manifest, that holds this replica's rows in the other's holes: the
+ * ranges of tables and times that it lost with corrupt segments. The folder is removed after the
+ * patch has been served.
  */
 export class PatchWriter {
   readonly #fs: FileSystem;
@@ -28,7 +30,10 @@ export class PatchWriter {
     return this.#manifest !== undefined;
   }
 
-  /** Throws CorruptionError or an I/O error, after which the caller must `cancel`. */
+  /**
+   * Writes the next part of the patch. Throws CorruptionError or an I/O error, after which the
+   * caller must `cancel`.
+   */
   step(): void {
     this.#manifest ??= this.#steps.next().value ?? undefined;
   }

@@ -8,7 +8,10 @@ import { visitIntactRecords } from '@tdnode/wal';
 import { tidsOfDelete } from '../delete-rows.ts';
 import { MetaLoader } from '../meta/meta-loader.ts';
 
-/** Returns the deletes that the meta log still has, one entry per table. */
+/**
+ * Returns the deletes of rows that the meta log (the table metadata's own log, in `meta/`) still
+ * has, one entry per delete and table.
+ */
 export function deletesIn({ meta, deletes }: MetaLoader): KnownDelete[] {
   return deletes.flatMap(({ version, change }) => {
     const { from, to } = change;
@@ -17,9 +20,10 @@ export function deletesIn({ meta, deletes }: MetaLoader): KnownDelete[] {
 }
 
 /**
- * Returns a function that rebuilds the manifest as of `logStart`, after which the WAL has every
- * version. Returns undefined if a segment may be missing, or if deleted rows could reappear because
- * a meta log checkpoint has dropped its deletes.
+ * Returns a function that rebuilds the manifest as of version `logStart`; the WAL must have every
+ * later version. Returns undefined if a segment may be missing, or if deleted rows could reappear
+ * because the meta log lacks some deletes: it has a checkpoint, which keeps none, or it ends before
+ * `logStart`.
  */
 export function planRebuild(
   fs: FileSystem,

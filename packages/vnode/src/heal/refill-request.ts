@@ -1,6 +1,12 @@
 /**
- * The request with which a damaged vnode fetches files from another replica. Encoding: `u8` kind,
- * `f64` minVersion, then the holes as in a manifest.
+ * The request with which a damaged vnode fetches files from another replica (a refill). Its kinds:
+ * - `patch`: segments with the rows in the given holes, the ranges of tables and times that were
+ *   lost with corrupt segments.
+ * - `partialPatch`: as many of those rows as a lagging replica has.
+ * - `meta`: the table metadata.
+ * - `allFiles`: the table metadata and the whole store.
+ *
+ * Encoding: `u8` kind, `f64` minVersion, then the holes as in a manifest.
  */
 import { ByteReader, ByteWriter } from '@tdnode/common';
 import { readHoles, writeHoles, type Hole } from '@tdnode/tsdb';
@@ -15,7 +21,7 @@ export interface RefillRequest {
   readonly holes: readonly Hole[];
 }
 
-/** Encodes the payload of a `need` frame. */
+/** Encodes the request as the payload of the replication protocol's `need` frame. */
 export function encodeRefillRequest({ kind, minVersion, holes }: RefillRequest): Uint8Array {
   const writer = new ByteWriter(256);
   writer.u8(KINDS.indexOf(kind));

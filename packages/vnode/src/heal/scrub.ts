@@ -8,7 +8,10 @@ const REST_MS = 30_000;
 /** Opening and reading a small file costs about as much as reading this many bytes. */
 const STEP_BYTES_MIN = 16 * 1024;
 
-/** Paces a verification that yields the bytes it has read. */
+/**
+ * Paces a verification. `begin` starts a pass over all files, as a generator that yields the number
+ * of bytes read in each step.
+ */
 export class Scrub {
   readonly #clock: Clock;
   readonly #begin: () => Generator<number, void>;

@@ -2,9 +2,14 @@
  * How a vnode repairs its own damaged files and helps other replicas repair theirs
  * (docs/recovery.md).
  *
+ * A hole is a range of tables and times whose rows were lost with a corrupt segment, and a patch is
+ * a set of segments with another replica's rows for some holes. Placeholders are an empty store and
+ * empty metadata, with which the replica keeps voting. A refill is any transfer of files that
+ * repairs such damage. The scrub verifies checksums in the background.
+ *
  * | damaged | remedy |
  * |---|---|
- * | a segment | the store salvages it, and another replica sends a patch for the holes |
+ * | a segment | the store keeps its readable blocks, and another replica sends a patch for the holes |
  * | the manifest or the table metadata, while open | rewritten from memory |
  * | the table metadata, when opened | placeholders stand in, and another replica sends its metadata |
  * | the manifest, when opened | placeholders stand in, and a replica without holes sends all its files; else it is rebuilt |
@@ -69,11 +74,11 @@ export class VnodeHealer implements RefillMachine {
   readonly #fs: FileSystem;
   readonly #folder: string;
   readonly #host: HealerHost;
-  /** The current request, and the damage that caused it. */
+  /** The current refill request, encoded, and the damage that caused it. */
   #request:
     | { readonly cause: PatchRequest | CorruptionError; readonly bytes: Uint8Array }
     | undefined;
-  /** The request that no replica could satisfy. */
+  /** The refill request that no other replica could satisfy. */
   #exhausted: Uint8Array | undefined;
   #hasLoggedUnopened = false;
   #isMetaCorrupt = false;
@@ -127,14 +132,20 @@ export class VnodeHealer implements RefillMachine {
     return { files: files.slice(0, REPORTED_FILES), count: files.length, isBeyondRepair };
   }
 
-  /** Records corruption that a read has thrown. Ignores other errors. */
+  /**
+   * Reports corruption that a read has thrown to the store, and schedules its repair. Ignores other
+   * errors.
+   */
   noteError(error: unknown): void {
     if (!(error instanceof CorruptionError)) return;
     this.#host.store.healer.reportCorruption(error);
     this.#host.hasWork = true;
   }
 
-  /** Records that a file of a snapshot did not match its checksum. */
+  /**
+   * Called when a file that this replica sent in a snapshot did not match its checksum. Verifies
+   * the table metadata, or reports the file to the store for repair.
+   */
   noteCorrupt(name: string): void {
     if (name.startsWith('meta/')) this.#verifyMeta();
     else this.noteError(new CorruptionError(`${this.#folder}/${name}`, 0, 'wrong file checksum'));
@@ -179,7 +190,7 @@ export class VnodeHealer implements RefillMachine {
     this.#isMetaCorrupt = false;
   }
 
-  /** Pins all files. Returns undefined while one of them is corrupt. */
+  /** Pins all files as a snapshot. Returns undefined while one of them is corrupt. */
   openSnapshot(): SnapshotSource | undefined {
     const { store, openError } = this.#host;
     if (openError !== undefined || store.healer.hasCorruptSegment) return undefined;
@@ -230,7 +241,8 @@ export class VnodeHealer implements RefillMachine {
   }
 
   /**
-   * Transfers leadership to the sender if this leader has no usable files and so can serve nothing.
+   * Called when replica `from` starts sending the requested files. Transfers leadership to it if
+   * this leader has no usable files and so can serve nothing.
    */
   offered(from: ReplicaId): void {
     const { openError, replica } = this.#host;
@@ -290,7 +302,8 @@ export class VnodeHealer implements RefillMachine {
       const { openError, store } = this.#host;
       if (openError !== undefined) return this.#respondUnopened(request, to);
       if (store.healer.hasCorruptSegment && writer === undefined) return 'waiting';
-      // Files with holes would replace segments that may have the missing rows.
+      // This replica's files have holes, and would replace the requester's segments, which may
+      // still have those rows.
       if (kind === 'allFiles' && store.healer.holes.length > 0) return 'declined';
       if (this.#host.appliedVersion < minVersion) return 'behind';
       if (this.#awaitsFlush(flushTo)) return 'waiting';
@@ -307,20 +320,22 @@ export class VnodeHealer implements RefillMachine {
   }
 
   /**
-   * Responds while this replica's own files are unusable. It can supply nothing, but reports
-   * `waiting` while it may still recover.
+   * Responds to a refill request while this replica's own files are unusable. It can supply
+   * nothing, but reports `waiting` while it may still recover.
    */
   #respondUnopened({ kind, holes }: RefillRequest, to: ReplicaId): 'waiting' | 'declined' {
     if (holes.length > 0)
       return this.#isExhausted && !holes.some((hole) => hole.isAccepted) ? 'declined' : 'waiting';
-    // Of several replicas with rebuilt files, only the one with the lowest id may end up keeping them.
+    // If the same part was rebuilt by `taosd --repair` on several replicas, only the one with the
+    // lowest id may keep its files. It makes the others wait instead of declining.
     const isRival = this.#isRebuilt && this.#kindFor(this.#host.openError!) === kind;
     return isRival && this.#host.replica.id < to ? 'waiting' : 'declined';
   }
 
   /**
-   * Requests a flush up to `version`. Returns false if it is done, or impossible, as on a follower
-   * that has lost its leader's log.
+   * Requests a flush up to `version`, and returns whether to wait for it. Returns false if it is
+   * done, or seems impossible because its records are still not final after `FINAL_WAIT_MS`, as on
+   * a follower that gets no more records from a leader.
    */
   #awaitsFlush(version: number): boolean {
     const { clock, store, replica, appliedVersion } = this.#host;
@@ -351,7 +366,10 @@ export class VnodeHealer implements RefillMachine {
     return file === rebuiltMark(this.#folder, 'meta') || file === rebuiltMark(this.#folder, 'tsdb');
   }
 
-  /** Returns whether the corrupt manifest, if that is the damage, could be rebuilt exactly. */
+  /**
+   * Rebuilds the manifest and reopens the files, if the manifest is what is corrupt and can be
+   * rebuilt exactly. Returns whether it did.
+   */
   #rebuildManifest(): boolean {
     const { openError, store } = this.#host;
     if (openError?.file !== `${this.#folder}/tsdb/manifest`) return false;
@@ -362,7 +380,10 @@ export class VnodeHealer implements RefillMachine {
     return true;
   }
 
-  /** Runs `prepare`, reopens the files, which then end at `version`, and replays the WAL. */
+  /**
+   * Closes the files, lets `prepare` modify them, reopens them, and replays the WAL after
+   * `version`, which must be their flushed version.
+   */
   #reload(version: number, prepare: () => void): void {
     this.#host.replica.reloadMachine(version, () => this.#host.reopenFiles(prepare));
   }

@@ -1,7 +1,10 @@
 import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 import type { SnapshotSource } from '@tdnode/sync';
 
-/** A pin that is not used for this long is released, since its reader may have crashed. */
+/**
+ * A pin (a snapshot that is kept readable) is released if it is not used for this long, since its
+ * reader may have crashed.
+ */
 const LEASE_MS = 60_000;
 
 interface Pin {
@@ -22,7 +25,10 @@ export class ImagePins {
     this.#clock = clock;
   }
 
-  /** Takes ownership of a snapshot. Returns its id, which no earlier process has used. */
+  /**
+   * Takes ownership of a snapshot and returns the id of its pin. Ids follow the wall clock, so that
+   * those from before a restart are not reused.
+   */
   add(snapshot: SnapshotSource): number {
     const clock = this.#clock;
     this.#lastId = Math.max(this.#lastId + 1, Math.floor(clock.now()));
@@ -57,7 +63,7 @@ export class ImagePins {
     this.expire(Infinity);
   }
 
-  /** The first WAL version that a pin has yet to copy, or Infinity. */
+  /** The first WAL version that the reader of any pin has yet to copy, or Infinity. */
   get logFrom(): number {
     return Math.min(...Array.from(this.#pins.values(), ({ logFrom }) => logFrom));
   }

@@ -1,4 +1,7 @@
-/** The source side of a copy: pins a replica's snapshot, and reads its files and WAL. */
+/**
+ * The source side of copying a vnode as an image, which is a snapshot plus the WAL after it: pins a
+ * replica's snapshot, so that its files stay readable, and reads its WAL.
+ */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { LogCopy, PinnedImage } from '@tdnode/contracts';
 import type { Vnode } from '../vnode.ts';
@@ -34,7 +37,10 @@ export async function pinImage(source: ImageSource, minVersion: number): Promise
   return { pinId: pins.add(snapshot), version: snapshot.version, files };
 }
 
-/** Returns final records starting at `from`. A leader first waits until its whole WAL is final. */
+/**
+ * Returns final records starting at `from`, up to about `LOG_COPY_BYTES`. A leader first waits
+ * until all records now in its WAL are final.
+ */
 export async function copyLog(source: ImageSource, from: number): Promise<LogCopy | undefined> {
   const { replica } = source.vnode();
   replica.wake();

@@ -32,9 +32,10 @@ export interface SeedServices extends Omit<FileOptions, 'options'> {
 }
 
 /**
- * A new vnode that is being built from an image, in three steps: copy the files of a snapshot,
- * replay WAL records, select its tables. It has no WAL of its own, and a crash discards it. The
- * same calls give every replica the same tables, tids and rows.
+ * A new vnode that is being built from an image (a snapshot plus the WAL after it), for a restore
+ * or a split. There are three steps: `write` copies the snapshot's files, `replay` applies WAL
+ * records, and `finish` selects the tables to keep. A seed has no WAL of its own, and a crash
+ * discards it. The same calls give every replica the same tables, tids and rows.
  *
  * The caller must await each call before the next.
  */
@@ -88,8 +89,8 @@ export class Seed {
   }
 
   /**
-   * Applies the records that the seed lacks. Versions must ascend; gaps are the caller's
-   * responsibility.
+   * Applies the WAL records that the seed lacks, then flushes if `flushes` is set or the memtable
+   * is full. Versions must ascend without gaps, which is not checked.
    */
   async replay(bytes: Uint8Array, flushes: boolean): Promise<void> {
     const files = await this.#open();
@@ -104,7 +105,10 @@ export class Seed {
     if (flushes || files.store.memoryBytes > MEMORY_BYTES) await this.#flush(files);
   }
 
-  /** Drops all tables that are not in `catalog`, then syncs and closes the files. */
+  /**
+   * Drops all tables that are not in `catalog`, the encoded changes that define the tables to keep.
+   * Then flushes, syncs and closes the files, and creates an empty WAL.
+   */
   async finish({ catalog, uidShift, isReleased, config }: SeedEnd): Promise<FinishedSeed> {
     const { fs } = this.#services;
     const files = await this.#open();

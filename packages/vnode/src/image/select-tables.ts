@@ -1,6 +1,6 @@
 /**
- * Builds the table metadata of a new vnode from the mnode's schemas, names and uids, and an image's
- * tids and tags.
+ * Builds the table metadata of a new vnode for a restore or a split. Schemas, names and uids come
+ * from the mnode; tids and tags come from the image, the copy of the source vnode.
  */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { Change } from '@tdnode/contracts';
@@ -11,14 +11,20 @@ const encoder = new TextEncoder();
 /** The result of `selectTables`. */
 export interface Selection {
   readonly meta: Meta;
-  /** All other tids that the image has assigned. */
+  /** The tids that the image has assigned and that are not selected. */
   readonly droppedTids: readonly number[];
-  /** Uids of the wanted child tables that the image lacks. Their tags are stored nowhere else. */
+  /**
+   * Uids of the wanted child tables that the image lacks. They are not created, since their tags
+   * are stored nowhere else.
+   */
   readonly missing: readonly number[];
 }
 
 interface Wanted {
-  /** `putSchema` and `createTables`. */
+  /**
+   * The `putSchema` and `createTables` changes that define the wanted tables. A table's uid here is
+   * its uid in the image plus `uidShift`.
+   */
   readonly changes: readonly Change[];
   readonly uidShift: number;
 }
@@ -30,8 +36,9 @@ interface KeptTable {
 }
 
 /**
- * Selects the wanted tables from an image. With `split`, throws unless the image has released each
- * of them to that vgroup, since the table might still accept writes.
+ * Selects the wanted tables from an image. For a split, `split` is the new vgroup's id, and this
+ * throws unless the image marks each wanted table as moved to that vgroup; otherwise the old vgroup
+ * might still accept writes to the table.
  */
 export function selectTables(
   image: Meta,

@@ -1,6 +1,7 @@
 /**
- * Checks all files of a vnode without opening it: configuration, WAL, meta log, manifest and
- * segments. docs/recovery.md explains each finding and what opening the vnode would do.
+ * Checks all files of a vnode without opening it: configuration, replica state, WAL, meta log (the
+ * table metadata in `meta/`), manifest and segments. docs/recovery.md explains each finding and
+ * what opening the vnode would do.
  */
 import {
   CorruptionError,
@@ -175,7 +176,10 @@ function configFinding(
   };
 }
 
-/** Returns the findings for the meta log's files, and reports if it is behind the store. */
+/**
+ * Returns the findings for the meta log's files, plus one if the meta log ends before `flushed`,
+ * the store's version.
+ */
 function metaFindings(
   fs: FileSystem,
   folder: string,

@@ -1,13 +1,15 @@
 /**
  * Detects missing files that would otherwise go unnoticed. A store without a manifest, or a WAL
- * without segments, looks like that of a new vnode unless it is compared with the other.
+ * without files, looks like that of a new vnode; only comparing the store with the WAL reveals the
+ * loss.
  */
 import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { firstLogVersion } from '@tdnode/wal';
 
 /**
- * Returns an error if the manifest is missing although the WAL starts after version 1, or is empty
- * while segment files exist. Those segments would be mistaken for leftovers of an unfinished flush.
+ * Returns an error if the manifest is missing although the store has flushed: the WAL starts after
+ * version 1, or the WAL is empty while segment files exist. Those segments would be mistaken for
+ * leftovers of an unfinished flush.
  */
 export function lostManifest(fs: FileSystem, folder: string): CorruptionError | undefined {
   const dir = `${folder}/tsdb`;
@@ -19,8 +21,8 @@ export function lostManifest(fs: FileSystem, folder: string): CorruptionError | 
 }
 
 /**
- * Returns an error if the WAL is missing. Once the store has flushed, there is always a WAL
- * segment, or a `.cut` file in its place.
+ * Returns an error if the WAL is missing. Once the store has flushed, there is always a WAL file,
+ * or in its place the `.cut` file in which recovery saved a torn tail.
  */
 export function lostLog(
   fs: FileSystem,

@@ -108,8 +108,8 @@ function repairConfig(
 }
 
 /**
- * If the metadata or the manifest has to be rebuilt, it may differ from the other replicas'. Marks
- * the vnode so that it fetches their files.
+ * If the metadata or the manifest has to be rebuilt, it may differ from the other replicas'. Leaves
+ * a marker file in its folder, which makes the vnode fetch their files when it opens.
  */
 function markIfRebuilt({ fs, folder, vgId }: VnodeToRepair, report: Report): void {
   const rebuilt = checkVnode(fs, folder, vgId).filter(

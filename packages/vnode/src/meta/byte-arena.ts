@@ -1,4 +1,6 @@
-/** From this length on, `set` copies faster than a loop. Most names and tags are shorter. */
+/**
+ * From this length on, `Uint8Array.set` copies faster than a loop. Most names and tags are shorter.
+ */
 const LONG = 64;
 
 /**

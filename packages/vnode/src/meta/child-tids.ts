@@ -8,8 +8,9 @@ import type { PositionTest, TagIndex } from './tag-index.ts';
 const NOTHING = new Uint8Array(0);
 
 /**
- * Yields `make(tid)` for the live child tables, by ascending tid. Indexed tables that fail a test
- * are skipped. Tables that are not indexed yet are added to the indexes and yielded untested, so
+ * Yields `make(tid)` for the live child tables, by ascending tid. Each of `tests` is a condition on
+ * one tag. Indexed tables that fail a test are skipped. Tables that are not indexed yet are added
+ * to the indexes and yielded untested, and a test whose index would not save time is ignored, so
  * the caller must still apply its filter. If a test lists the values that pass, only their tables
  * are visited.
  */
@@ -43,8 +44,8 @@ export function* childTids<T>(
 }
 
 /**
- * Returns the positions of the tables that match an equality test, choosing the tag with the most
- * distinct values. Undefined if there is no equality test.
+ * Returns the positions, in the supertable's tid list, of the tables that match an equality test,
+ * choosing the tag with the most distinct values. Undefined if there is no equality test.
  */
 function mostSelectivePositions(
   used: readonly { readonly test: TagTest; readonly index: TagIndex }[],

@@ -3,7 +3,10 @@ import { decodeChanges, schemaShape, type Change } from '@tdnode/contracts';
 import type { LogRecord } from '@tdnode/wal';
 import { Meta } from './meta.ts';
 
-/** Types of the records in `meta/`. */
+/**
+ * Types of the records in the meta log, `meta/`. A checkpoint of all tables is split into records
+ * called pieces.
+ */
 export const MetaRecord = { piece: 1, lastPiece: 2, changes: 3 } as const;
 
 /** A delete from the meta log, used to rebuild a lost manifest. */
@@ -73,7 +76,8 @@ export class MetaLoader {
         if (one.kind === 'deleteRows') this.deletes.push({ version: this.version, change: one });
       }
     }
-    // If the version went back, the later ones were lost in a power failure and will be reassigned.
+    // If the version went back, the later versions were lost in a power failure and will be
+    // reassigned, so forget their deletes.
     while ((this.deletes.at(-1)?.version ?? 0) > this.version) this.deletes.pop();
   }
 
@@ -119,8 +123,8 @@ export class MetaLoader {
 }
 
 /**
- * Whether `piece` starts a new checkpoint because that of `first` was interrupted. It does if it
- * has another version, or schemas, which only first pieces have.
+ * Whether `piece` starts a new checkpoint, because the checkpoint that began with `first` was
+ * interrupted. It does if it has another version, or contains schemas, which only first pieces do.
  */
 function isNewCheckpoint(first: LogRecord, piece: LogRecord): boolean {
   const reader = new ByteReader(piece.payload);

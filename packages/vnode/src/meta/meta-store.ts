@@ -10,7 +10,7 @@ import { Log, UNFINISHED, checkLog, type LogOptions, type NewRecord } from '@tdn
 import { MetaLoader, MetaRecord } from './meta-loader.ts';
 import type { Meta } from './meta.ts';
 
-/** Approximate size of one piece of a checkpoint. */
+/** Approximate size of one piece (log record) of a checkpoint. */
 const PIECE_BYTES = 1024 * 1024;
 /** Options of `MetaStore.open`. */
 export interface MetaStoreOptions extends Pick<LogOptions, 'clock' | 'logger'> {
@@ -41,7 +41,10 @@ export class MetaStore {
   readonly #folder: string;
   readonly #options: MetaStoreOptions;
   #log: Log;
-  /** Version of the last record of `#log` that is known to be synced. */
+  /**
+   * Number of the last record of the meta log that is known to be synced. The meta log numbers its
+   * own records; this is not a WAL version.
+   */
   #syncedVersion: number;
   readonly #logger: Logger;
   readonly #changesBytesMin: number;
@@ -82,8 +85,9 @@ export class MetaStore {
 
   /**
    * Recovers from a failed sync, after which the log's state on disk is unknown and it accepts no
-   * appends: copies what the OS returns of it into new files. May be retried after an I/O error.
-   * Throws CorruptionError if synced records are missing.
+   * appends. Reads the log's files, possibly from the page cache, writes them anew, and cuts off
+   * the records that were never synced. May be retried after an I/O error. Throws CorruptionError
+   * if synced records are missing.
    */
   #renewLog(): void {
     const [fs, folder] = [this.#fs, this.#folder];
@@ -122,7 +126,7 @@ export class MetaStore {
 
   /**
    * Applies a change payload from the WAL and returns the tids of dropped tables. The change is
-   * durable after `save`.
+   * durable after `save`. A version that is already saved is ignored.
    */
   apply(version: number, payload: Uint8Array, changes = decodeChanges(payload)): number[] {
     if (version <= this.#version) return [];
@@ -138,7 +142,7 @@ export class MetaStore {
 
   /** Persists the changes up to WAL version `version`, all of which must have been applied. */
   save(version: number): void {
-    if (version <= this.#version) return; // may be ahead after a crash or a snapshot
+    if (version <= this.#version) return; // the meta log may be ahead after a crash or a snapshot
     this.#writeChanges(version);
     this.#pending = this.#pending.filter((change) => change.version > version);
     this.#pendingBytes = this.#pending.reduce((sum, { payload }) => sum + payload.length, 0);
@@ -157,12 +161,12 @@ export class MetaStore {
   }
 
   /**
-   * Discards saved changes after `version`, where the WAL ends after a power failure. Their
-   * versions will be reassigned, and all replicas must have the same tables. Returns:
-   * - `sound`: nothing was ahead.
+   * Discards saved changes after `version`, where the WAL ends after a power failure. They must go
+   * because their versions will be reassigned, and all replicas must have the same tables. Returns:
+   * - `sound`: no change after `version` was saved.
    * - `cut`: the meta log was truncated and must be reopened. It may then be behind `version`, and
    *   catches up from the WAL.
-   * - `ahead`: a checkpoint is ahead, and cannot be truncated.
+   * - `ahead`: a checkpoint covers later versions, and cannot be truncated. Use `resumeFrom`.
    */
   rewind(version: number): 'sound' | 'cut' | 'ahead' {
     if (version >= this.#version) return 'sound';
@@ -264,8 +268,8 @@ export class MetaStore {
 }
 
 /**
- * Returns the version before the meta log's oldest segment. The meta log is self-contained and
- * needs no earlier records.
+ * Returns the record number before the meta log's oldest file, or 0. `Log` takes it as the flushed
+ * version, since the meta log is self-contained and needs no earlier records.
  */
 export function firstInFolder(fs: FileSystem, folder: string): number {
   const first = fs.list(folder).find((name) => name.endsWith('.log'));
@@ -273,8 +277,9 @@ export function firstInFolder(fs: FileSystem, folder: string): number {
 }
 
 /**
- * Encodes `meta` as pieces: version, end of tids, schemas (first piece only), tables, last change
- * (if any), marks (last piece only).
+ * Encodes `meta` as pieces, each with: the WAL version, `tables.end`, the schemas (first piece
+ * only), some tables, `lastChange` (if any), and the marks of hidden and moved tables (last piece
+ * only).
  */
 function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
   const { tables } = meta;

@@ -35,7 +35,8 @@ export interface MetaSchema {
 /**
  * A vnode's table metadata: versioned schemas, tables and tags. It is a state machine over changes
  * (docs/format/change.md): `check` rejects changes that must not be logged, and `applyAll` is
- * deterministic and accepts everything that any release has logged.
+ * deterministic and accepts everything that any release has logged. `marks` lists the tables that
+ * are hidden (dropped, but not purged yet) or moved (to another vgroup, by a split).
  *
  * Invariants:
  * - Tids are assigned in WAL order.
@@ -108,8 +109,9 @@ export class Meta {
   }
 
   /**
-   * Throws for changes that are out of sequence, or refer to a supertable, schema version or table
-   * that this vnode does not have.
+   * Throws for changes that are out of sequence, that refer to a supertable, schema version or
+   * table that this vnode does not have, or that set tags or delete rows of a hidden or moved
+   * table. Also throws for a delete from a supertable that was planned before the last split.
    */
   check(changes: readonly Change[]): void {
     const schemas = new Map<number, Schema>();
@@ -168,9 +170,10 @@ export class Meta {
   /**
    * Applies the changes of one payload and returns the tids of dropped tables.
    *
-   * Release 0.1.0 could log a table with more values than its supertable had tags, and then failed
-   * at that table. This stops at the same table, so that later tables get the tids under which
-   * their rows were flushed. The mnode's resync creates the missing ones.
+   * Release 0.1.0 could log a table with more tag values than its supertable had tags, and then
+   * failed at that table. This method stops at the same table, so that later tables get the tids
+   * under which their rows were flushed. The mnode creates the skipped tables when it next compares
+   * its tables with this vnode's.
    */
   applyAll(changes: readonly Change[]): number[] {
     const gone: number[][] = [];
@@ -240,7 +243,10 @@ export class Meta {
     this.#byNumber.push(made);
   }
 
-  /** Returns false if it stopped at a table with more values than tags. */
+  /**
+   * Creates the tables that do not exist yet. Returns false if it stopped at a table with more tag
+   * values than the schema has tags.
+   */
   #createTables({ schemaUid, layout, tables }: CreateTables): boolean {
     const schema = this.#schemas.get(schemaUid);
     if (schema === undefined) return true;
@@ -303,7 +309,10 @@ export class Meta {
 
 type CreateTables = Extract<Change, { kind: 'createTables' }>;
 
-/** Whether every value has a tag, under a schema version that this vnode has. */
+/**
+ * Whether this vnode has the schema version that the change was made for, and no table has more tag
+ * values than there are tags.
+ */
 function fits({ layout, tables }: CreateTables, schema: Schema): boolean {
   if (layout !== undefined && layout.schemaVersion > schema.version) return false;
   const count = (layout?.tagIds ?? schema.tags).length;

@@ -7,8 +7,8 @@ const TOMBSTONE = 0xffffffff;
 
 /**
  * A vnode's tables in typed arrays indexed by tid (uid, schema, name, tags), with a hash table from
- * uid to tid. There is no object per table, which costs about 50 bytes plus its name and tags.
- * Schema numbers are assigned by the owner and start at 1.
+ * uid to tid. There is no object per table, so a table costs only about 50 bytes plus its name and
+ * tags. Schema numbers are assigned by the owner (`Meta`) and start at 1.
  *
  * Invariants:
  * - Tids are dense from 1 and never reused.

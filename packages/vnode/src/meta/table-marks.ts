@@ -1,7 +1,7 @@
 /**
- * Tables that a vnode still stores but no longer serves in full. A hidden table was dropped and may
- * be restored. A moved table belongs to another vgroup after a split; it accepts no changes, and is
- * read only by queries that were planned before that split.
+ * Marks on tables that a vnode still stores but no longer serves in full. A hidden table was
+ * dropped and may be restored. A moved table belongs to another vgroup after a split; it accepts no
+ * writes, and is read only by queries that were planned before that split.
  */
 import { ErrorCode, TaosError, type ByteReader, type ByteWriter } from '@tdnode/common';
 import { uidList, type MarkChange } from '@tdnode/contracts';
@@ -17,7 +17,7 @@ export class TableMarks {
   readonly moved = new Map<number, number>();
   /** The last split that has started and was not aborted, or 0. */
   lastSplit = 0;
-  /** The tables of splits up to this one have been purged. */
+  /** The moved tables of the splits up to this one have been purged from this vnode. */
   purgedSplit = 0;
 
   /** Whether no table is marked. */

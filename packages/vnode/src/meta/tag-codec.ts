@@ -7,8 +7,8 @@ import { ByteReader, ByteWriter, SqlType, type Column, type TagValue } from '@td
 import { tagValue } from '@tdnode/contracts';
 
 /**
- * Type bytes of a double and a string (docs/format/change.md). All types but strings are followed
- * by eight bytes.
+ * The type bytes that precede a double and a string value (docs/format/change.md). For every type
+ * except string, the value has eight bytes.
  */
 const [NUMBER, TEXT] = [1, 3];
 const NUMBER_BYTES = 8;

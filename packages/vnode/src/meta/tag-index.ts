@@ -6,19 +6,22 @@ import { ValueDictionary } from './value-dictionary.ts';
 /** Tests a table, given its position in the supertable's tid list. */
 export type PositionTest = (position: number) => boolean;
 
-/** With fewer tables per distinct value, testing each table directly is just as fast. */
+/**
+ * With fewer tables per distinct value than this, testing each table directly is as fast as using
+ * the index.
+ */
 const MIN_TABLES_PER_VALUE = 4;
 
 /**
  * A dictionary-encoded index of one tag of a supertable's child tables. A filter is evaluated once
- * per distinct value, and the tables of each value are chained, so a lookup costs time proportional
- * to its result.
+ * per distinct value, and the tables of each value form a linked list, so a lookup costs time
+ * proportional to its result.
  *
  * The index is not persisted. It grows as scans reach tables that it does not cover, and is
  * discarded when a value of the tag changes. It costs eight bytes per table plus the values.
  *
- * Invariant: for `i < count`, `#numbers[i]` is the value id of the i-th tid in the supertable's
- * list.
+ * Invariant: for `i < count`, `#numbers[i]` is the dictionary's number for the value of the i-th
+ * tid in the supertable's list.
  */
 export class TagIndex {
   readonly #values = new ValueDictionary();

@@ -42,13 +42,13 @@ export interface ReplicationServices {
   /** Called before the in-memory state is rebuilt. All reads of it must stop. */
   readonly onRebuilt: (vgId: number) => void;
   /**
-   * Called when a background WAL sync that responses wait for has completed; the owner must then
-   * call `Replica.persist`. If omitted, such syncs block the thread.
+   * Called when a background WAL sync has completed that responses are waiting for; the caller of
+   * `openReplica` must then call `Replica.persist`. If omitted, such syncs block the thread.
    */
   readonly onSynced?: (vgId: number) => void;
   /** Overrides `REPLICA_TICK_MS`, for simulations. */
   readonly tickMs?: number;
-  /** Creates the replica's core, so that simulations can observe it. */
+  /** Creates the replica's Raft state machine, so that simulations can observe it. */
   readonly createCore?: NonNullable<ReplicaServices['createCore']>;
 }
 
@@ -65,7 +65,7 @@ export function unreachable(dnodeId: number): ReplicationServices {
 }
 
 /**
- * When a record counts as durable: once synced with `walLevel 2` and `fsync 0`, otherwise once
+ * When a record counts as persisted: once synced with `walLevel 2` and `fsync 0`, otherwise once
  * written to the operating system.
  */
 export function durabilityOf({ walLevel, fsync }: DbOptions): ReplicaOptions['durability'] {
@@ -110,7 +110,8 @@ export function openReplica(
       tickMs: replication.tickMs ?? REPLICA_TICK_MS,
       id: replication.dnodeId,
       folder,
-      // A folder without a state file belongs to a vnode that never had other replicas.
+      // Used only if the folder has no replica state file, which means that the vnode never had
+      // other replicas.
       config: { voters: [replication.dnodeId], learners: [], arbitrator: false },
       quorum: options.quorum,
       applyOn: 'persisted',

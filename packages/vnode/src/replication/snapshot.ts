@@ -1,8 +1,8 @@
 /**
  * Pins a vnode's current files for another replica to copy: the manifest, its segments and the meta
- * log. The meta log files are held open, so they stay readable if they are replaced. The segments,
- * of which there may be thousands, are reference-counted by the store. Later appends are not
- * included.
+ * log (the table metadata in `meta/`). The meta log files are held open, so they stay readable if
+ * they are replaced; later appends to them are not included. The segments, of which there may be
+ * thousands, are reference-counted by the store instead.
  */
 import { crc32 } from 'node:zlib';
 import type { FileHandle, FileSystem } from '@tdnode/common';
@@ -19,8 +19,8 @@ export interface SnapshotOf {
   /** The last version that the files cover. */
   readonly version: number;
   /**
-   * The store's live segment files, which the snapshot releases. If omitted, the snapshot has only
-   * the meta log.
+   * The store's live segment files, already pinned; releasing the snapshot releases them. If
+   * omitted, the snapshot has only the meta log.
    */
   readonly segments?: PinnedSegments;
 }
@@ -56,7 +56,7 @@ export function openSnapshot({ fs, folder, version, segments }: SnapshotOf): Sna
         crc: file.crc,
         read: (into: Uint8Array, position: number) => file.read(into, position),
       })),
-      // The manifest comes last, because there is none before the first flush.
+      // The manifest comes last, and is omitted before the first flush, when there is none.
       ...(version > 0 && segments !== undefined
         ? [inMemory('tsdb/manifest', segments.manifest)]
         : []),

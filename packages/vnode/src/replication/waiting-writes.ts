@@ -2,7 +2,8 @@ import { CorruptionError, ErrorCode, TaosError } from '@tdnode/common';
 import type { VnodeWrite } from '../vnode-write.ts';
 
 /**
- * A leader's writes that are in its WAL and wait for the database's quorum.
+ * A leader's writes that are in its WAL and wait for the database's `quorum`: the number of
+ * replicas that must have persisted a write before it is acknowledged.
  *
  * Invariants: versions ascend, and a waiting write has neither a response nor an error.
  */
@@ -10,7 +11,10 @@ export class WaitingWrites {
   #writes: VnodeWrite[] = [];
   /** Writes that also wait to become final, and whether each has reached its quorum. */
   readonly #unsynced = new Map<VnodeWrite, boolean>();
-  /** Writes that settled after their batch was answered with `LATER`. */
+  /**
+   * Writes that settled after their batch was answered (`isPosted`). That answer said `LATER` for
+   * them, so each needs a response of its own.
+   */
   #settled: VnodeWrite[] = [];
 
   /** Adds a write that was appended to the WAL. */
@@ -19,7 +23,7 @@ export class WaitingWrites {
     this.#writes.push(write);
   }
 
-  /** Makes a write that was just added also wait until it is final. */
+  /** Makes a table change that was just added also wait until it is final. */
   holdUntilFinal(write: VnodeWrite): void {
     this.#unsynced.set(write, false);
   }
@@ -47,7 +51,8 @@ export class WaitingWrites {
 
   /** Fails all waiting writes. Their outcome is unknown. */
   reject(why: unknown): void {
-    // Routers treat a corruption error as proof that the write was not logged, and would resend it.
+    // The caller that routes a write treats a corruption error as proof that the write was not
+    // logged, and would resend it. These writes were logged, so report another error.
     const error =
       why instanceof CorruptionError
         ? new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, { detail: why.message })

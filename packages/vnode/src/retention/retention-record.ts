@@ -1,5 +1,6 @@
 /**
- * The WAL record with which a vgroup's leader removes partitions and records the retention clock
+ * The WAL record with which a vgroup's leader removes expired partitions and records the retention
+ * clock: the vgroup's own time for expiry, which one wrong wall clock cannot move far
  * (docs/format/retention.md).
  */
 import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';

@@ -15,13 +15,16 @@ import { RecordType } from '../record-type.ts';
 import { timeBounds, type TimeBounds } from '../submit-check.ts';
 import { decodeRetention, encodeRetention, type RetentionRecord } from './retention-record.ts';
 
-/** How often the retention clock is compared with the wall clock. */
+/**
+ * How often the retention clock is compared with the wall clock. The retention clock is the
+ * vgroup's own time for expiry, which follows a large jump of the wall clock only after a delay.
+ */
 const CLOCK_CHECK_MS = 1000;
 /** How often expired partitions are looked for. */
 const EXPIRY_CHECK_MS = 60_000;
 /**
- * Rows of a supertable with its own `keep` are deleted once they exceed it by this fraction, which
- * makes deletes few and large.
+ * The expired rows of a supertable with its own `keep` are deleted at intervals of this fraction of
+ * that `keep`, which makes deletes few and large.
  */
 const SUPERTABLE_SLACK = 1 / 24;
 
@@ -37,7 +40,10 @@ export interface RetentionHost {
   appliedVersion: number;
   /** Whether the clocks of the online dnodes agree with this one's. */
   readonly clocksAgree: boolean;
-  /** See `VnodeServices.confirmations`. */
+  /**
+   * Counts, modulo 256, the mnode's confirmations that this dnode's vnodes have the current
+   * options. Undefined if there is no mnode.
+   */
   readonly optionConfirmations: number | undefined;
   /** Schedules a WAL sync within the database's `fsync` time. */
   syncSoon(): void;
@@ -57,7 +63,7 @@ export class Retention {
   readonly #time: RetentionClock;
   #clockCheckAt = -Infinity;
   #expiryCheckAt = -Infinity;
-  /** The confirmation count when the expiry check became due. */
+  /** The value of `optionConfirmations` when the expiry check became due. */
   #dueAtCount: number | undefined;
   /** The time in ms up to which each supertable's rows were last deleted, by uid. */
   readonly #deletedTo = new Map<number, number>();
@@ -128,7 +134,7 @@ export class Retention {
   /**
    * Whether the mnode has confirmed the options since the expiry check became due. `keep` may have
    * been raised while this dnode was stopped, paused or partitioned. Two confirmations are needed,
-   * because the first may respond to an earlier report.
+   * because the first may answer a status report that this dnode sent before the check became due.
    */
   #areOptionsConfirmed(): boolean {
     const { optionConfirmations: confirmations } = this.#host;
