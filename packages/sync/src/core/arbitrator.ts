@@ -37,9 +37,13 @@ const ELECTION_TICKS = 10;
  * records which replicas have every committed entry. See docs/protocol/sync.md for the safety
  * argument.
  *
+ * The set's `era` is the version of the config with which this pair of replicas began to use the
+ * arbitrator, so it tells the current set from that of an earlier pair. Its `epoch` counts the
+ * changes of the set.
+ *
  * Invariants:
- * - It grants at most one vote per term.
- * - It votes only for a member of the in-sync set of the candidate's era.
+ * - The arbitrator grants at most one vote per term.
+ * - It votes only for a member of the in-sync set, and only if the set has the candidate's era.
  * - Only the leader of its current term can change the set.
  * - The term and the set's epoch never decrease.
  */

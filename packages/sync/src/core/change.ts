@@ -2,12 +2,14 @@
  * Membership changes and leadership transfer.
  *
  * Voters change one at a time, and only once the previous config and an entry of the current term
- * are final, so any majority of the old config overlaps any majority of the new one. A change to a
- * pair of voters that uses the arbitrator waits until the in-sync set contains only the leader, so
- * the arbitrator cannot elect the other replica under the old config.
+ * are final, so any majority of the old config overlaps any majority of the new one. A sole voter
+ * needs no entry of its term. While two voters use the arbitrator, a change of the voters waits
+ * until the in-sync set contains only the leader, so the arbitrator cannot elect the other replica
+ * under the old config.
  *
  * A sole voter transfers leadership by writing a config that moves its vote to the standby, once
- * the standby has the whole log. It then leads only until the standby has that entry too.
+ * the standby has the whole log. The former voter then leads only until the standby has that config
+ * entry too.
  */
 import { applyChange, votersAndStandby, leavesArbitrator } from './config.ts';
 import { isResponsive } from './commit.ts';
@@ -47,9 +49,9 @@ function promotedBy(change: ConfigChange): ReplicaId | undefined {
 }
 
 /**
- * Whether a majority of `config`'s voters are responsive and streaming. Responsiveness alone is not
- * enough: after all hosts lose power, a follower's log may have entries that the leader lacks, and
- * its copy may be unusable.
+ * Whether a majority of `config`'s voters are responsive and streaming, which means that their logs
+ * are known to match the leader's. Responsiveness alone is not enough: after all hosts lose power,
+ * a follower may have entries that the leader lacks, and may then have to be replaced.
  */
 function canServe(state: CoreState, leading: LeaderState, config: Config): boolean {
   const following = config.voters.filter((id) => {
@@ -68,7 +70,7 @@ function isUpToDate(state: CoreState, leading: LeaderState, id: ReplicaId): bool
   return follower.matched >= state.commit || isClose;
 }
 
-/** Starts a membership change, or sets `draft.refused`. */
+/** Accepts a membership change, which `advanceChange` writes later, or sets `draft.refused`. */
 export function onChange(state: CoreState, leading: LeaderState, change: ConfigChange): void {
   const reason = changeRefusal(state, leading, change);
   if (reason !== undefined) {
@@ -105,7 +107,8 @@ function writeConfig(state: CoreState, leading: LeaderState, config: Config): vo
 }
 
 /**
- * In a group of two, starts a change that makes the config match this host's arbitrator setting.
+ * In a group of two, starts a change that enables or disables the arbitrator in the config,
+ * according to whether this host has one configured.
  */
 function reconcileArbitratorSetting(state: CoreState, leading: LeaderState): void {
   const { hasArbitrator } = state.settings;
@@ -116,8 +119,8 @@ function reconcileArbitratorSetting(state: CoreState, leading: LeaderState): voi
 }
 
 /**
- * Without an arbitrator, each of two voters would depend on the other, so the follower is demoted
- * to standby.
+ * Demotes the follower to standby if there are two voters and no arbitrator, because neither voter
+ * could continue without the other.
  */
 function demoteSecondVoter(state: CoreState, leading: LeaderState): void {
   const { voters, arbitrator } = currentConfig(state);
@@ -182,8 +185,8 @@ export function onTransfer(state: CoreState, leading: LeaderState, to: ReplicaId
   }
   leading.transferTo = to;
   leading.transferElapsed = 0;
-  // Moving the vote is irreversible, so the standby must first prove that its disk accepts a new
-  // entry.
+  // Moving the vote is irreversible, so write a no-op first: by catching up with it, the standby
+  // proves that its disk accepts new entries.
   if (currentConfig(state).standby === to && !leading.isWriting) {
     leading.isWriting = true;
     (state.draft.write ??= []).push({ kind: 'noop' });
@@ -204,8 +207,8 @@ export function advanceTransfer(state: CoreState, leading: LeaderState): void {
     if (!leading.isWriting && isCommitted) writeConfig(state, leading, next!);
     return;
   }
-  // Repeat on every `heartbeatTicks`-th tick. The target's higher term eventually makes this leader
-  // step down.
+  // Send `timeoutNow` only on every `heartbeatTicks`-th tick of the transfer. It is repeated until
+  // the target's higher term makes this leader step down.
   if (leading.transferElapsed % state.settings.heartbeatTicks !== 0) return;
   leading.hasSentTimeoutNow = true;
   state.draft.messages.push({ kind: 'timeoutNow', ...envelope(state, follower.id) });

@@ -1,26 +1,28 @@
 /**
- * Computes the leader's `commit`, `final` and `acknowledged` versions, and from them `appliable`,
- * the highest version that the state machine may apply.
+ * Computes the leader's marks, which are positions in its log: `commit`, `final`, `acknowledged`
+ * and `appliable`, the highest version that the state machine may apply.
  *
  * `commit` is the highest version persisted on a majority of the voters or, while the arbitrator is
  * in use, on every replica that the arbitrator has in its in-sync set or has been asked to add
  * (`required`). It advances only to an entry of the current term, because older entries are safe
- * only together with one (figure 8 of the Raft paper). A sole voter needs no such entry, since no
- * other replica can have been elected without its vote.
+ * only once such an entry is committed (figure 8 of the Raft paper). A sole voter needs no such
+ * entry, since no other replica can have been elected without its vote.
  *
- * `final` applies the same rule to synced entries. A power failure loses entries that were only
- * written, so Raft's safety proof holds for this mark alone, and only final entries may be flushed.
- * If every write is synced, the two marks are equal.
+ * `final` applies the same rule to synced entries. A power failure loses entries that were written
+ * but not synced, so Raft's safety proof holds for `final` alone, and only final entries may be
+ * flushed. If every write is synced, `final` equals `commit`.
  *
- * `acknowledged` is the highest version whose clients get a response:
- * - With quorum 1, local persistence suffices while all voters are streaming or, with an
- *   arbitrator, while all required replicas respond. Otherwise the entry must be committed, so that
- *   the next stop or crash cannot leave an acknowledged write on one replica only. The same applies
- *   after `timeoutNow` was sent, because the target may still be elected without the entry.
- * - With quorum ≥ 2, the entry must be persisted on that many replicas and also committed, so that
+ * `acknowledged` is the highest version whose clients get a response. It depends on the `quorum`
+ * setting:
+ * - With quorum 1, local persistence suffices while all voters respond and are streaming (their
+ *   logs are known to match) or, with an arbitrator, while all required replicas respond. Otherwise
+ *   the entry must be committed, so that the next stop or crash cannot leave an acknowledged write
+ *   on one replica only. It must also be committed once `timeoutNow` was sent, because the target
+ *   of that leadership transfer may still be elected without the entry.
+ * - With quorum ≥ 2, the entry must be persisted on `quorum` replicas and also committed, so that
  *   every later leader has it.
- * - With `majority` (metadata), the entry must be committed. A sole voter commits alone, but still
- *   waits for a standby that keeps up.
+ * - With `majority` (metadata), the entry must be committed. A sole voter commits alone, but its
+ *   response still waits for a standby that keeps up.
  */
 import { votersAndStandby, usesArbitrator } from './config.ts';
 import type { Follower } from './follower.ts';
@@ -29,8 +31,9 @@ import { currentConfig, type CoreState, type LeaderState } from './state.ts';
 import type { ReplicaId } from './types.ts';
 
 /**
- * The leader stops waiting for a follower that makes no progress for this many election timeouts,
- * as when its disk hangs.
+ * The leader stops waiting for a responsive follower after this many election timeouts: for a
+ * member of the in-sync set that makes no progress, as when its disk hangs, or for a standby that
+ * lags this far behind.
  */
 export const STUCK_TIMEOUTS = 4;
 
@@ -49,8 +52,9 @@ export function advanceCommit(state: CoreState, leading: LeaderState): void {
 }
 
 /**
- * The highest version that a quorum has according to `has`, or 0 if it precedes the leader's term
- * and there are several voters.
+ * The highest version that the leader and a majority of the voters (with the arbitrator, all
+ * `required` replicas) have according to `versionOn`. Returns 0 if that version precedes the
+ * leader's term and there are several voters.
  */
 function quorumMark(state: CoreState, leading: LeaderState, has: typeof persistedOn): number {
   const config = currentConfig(state);
@@ -87,8 +91,8 @@ function syncedOn(state: CoreState, leading: LeaderState, id: ReplicaId): number
 
 /**
  * The number of responsive replicas, including the leader, that a write needs. For `majority` with
- * an arbitrator this is 1, because the commit itself waits until the other replica is removed from
- * the in-sync set.
+ * an arbitrator this is 1: if the other replica is unresponsive, the write is accepted, and commits
+ * once that replica is removed from the in-sync set.
  */
 export function writeQuorum(state: CoreState): number {
   const config = currentConfig(state);

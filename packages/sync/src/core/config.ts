@@ -1,7 +1,7 @@
 /**
- * Pure functions on configs. A new replica joins as a learner, and voters change one at a time. A
- * sole voter may add several voters at once, because no replica can be elected under the old config
- * without its vote.
+ * Pure functions on configs, which are Raft's membership configurations. A new replica joins as a
+ * learner, and voters change one at a time. A sole voter may add several voters at once, because no
+ * replica can be elected under the old config without its vote.
  *
  * Invariants: ids are ascending and unique. An active config has at least one voter. A config with
  * a standby has exactly one voter and no arbitrator.
@@ -44,8 +44,8 @@ function isSameEra(a: Config, b: Config): boolean {
 
 /**
  * Returns the era: the version of the config from which the current two voters have used the
- * arbitrator without interruption, or -1 if it is not in use. The era distinguishes the current
- * in-sync set from a stale one.
+ * arbitrator without interruption, or -1 if the arbitrator is not in use. An in-sync set is stored
+ * with its era, which exposes a set that is left over from an earlier pair of voters.
  */
 export function arbitratorEra(configs: readonly ConfigAt[]): number {
   const last = configs.at(-1)!;
@@ -57,9 +57,9 @@ export function arbitratorEra(configs: readonly ConfigAt[]): number {
 }
 
 /**
- * Whether a change needs the arbitrator's consent: it is in use and the voters change, so the next
- * majority may exclude one of the two. Merely disabling it needs no consent, because every later
- * election and commit involves both replicas.
+ * Whether the voters change while the arbitrator is in use. The next majority may then exclude one
+ * of the two, so the in-sync set must first be reduced to the leader. Merely disabling the
+ * arbitrator needs no such step, because every later election and commit involves both replicas.
  */
 export function leavesArbitrator(from: Config, to: Config): boolean {
   return usesArbitrator(from) && from.voters.join() !== to.voters.join();

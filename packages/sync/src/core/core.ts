@@ -88,8 +88,8 @@ export class ReplicaCore {
   }
 
   /**
-   * Must be called once, before any `step`, and has the same contract. A single-replica group
-   * becomes leader immediately.
+   * Must be called once, before any `step`. Its output is executed like that of `step`. A
+   * single-replica group, or a replica that was ordered to take over, becomes leader immediately.
    */
   start(): Output {
     const state = this.#state;
@@ -198,8 +198,8 @@ export class ReplicaCore {
   }
 
   /**
-   * Records a `persisted` event. Returns false if it reports no progress or its entry has since
-   * been truncated.
+   * Advances `persisted` and `synced` from a `persisted` event. Returns false, and changes nothing,
+   * if the event reports no progress or its entry has since been truncated.
    */
   #takePersisted(input: Extract<Input, { kind: 'persisted' }>): boolean {
     const state = this.#state;
@@ -213,7 +213,10 @@ export class ReplicaCore {
     return true;
   }
 
-  /** Applies Raft's term rules to every message before dispatching it. */
+  /**
+   * Applies Raft's term rules to every message before dispatching it. A term from after a later
+   * forced takeover (see `epoch.ts`) makes this replica's data obsolete, unless its log is empty.
+   */
   #onMessage(message: Message): void {
     const state = this.#state;
     assert(message.to === state.settings.id, 'a message is delivered to its recipient');
@@ -317,7 +320,8 @@ export class ReplicaCore {
     // Skip the copy on the hot path: most steps produce only messages.
     if (hasActions(draft)) Object.assign(output, draft);
     const isSaved = term === savedTerm && votedFor === savedVote;
-    // A single-replica group can recover its term from the log, and no peer relies on its vote.
+    // A single-replica group skips saving the hard state: it can recover its term from the log, and
+    // no peer relies on its vote.
     if (isSaved || (isAlone(state) && output.messages.length === 0)) return output;
     state.savedTerm = term;
     state.savedVote = votedFor;
@@ -385,7 +389,8 @@ export class ReplicaCore {
 
   /**
    * Returns the config in effect at `version`, for snapshot metadata. While the arbitrator is in
-   * use, the returned version is the era, so that the era survives log compaction.
+   * use, the returned version is that of the config with which these two voters began to use it
+   * (the era, see `arbitratorEra`), so that the era survives log compaction.
    */
   configAt(version: number): ConfigAt {
     const { configs } = this.#state;
@@ -396,9 +401,9 @@ export class ReplicaCore {
   }
 
   /**
-   * Whether a snapshot that ends at `version` and `term` may replace the log. It may not if the log
-   * has that entry, because later entries may have been acknowledged. Call this immediately before
-   * discarding the log.
+   * Whether a snapshot that ends at `version` and `term` may replace the log. It may not on a
+   * leader, if `version` is already final here, or if the log has that entry, because the entries
+   * after it may have been acknowledged. Call this immediately before discarding the log.
    */
   needsSnapshot(version: number, term: number): boolean {
     const { final, log, leading } = this.#state;
@@ -412,8 +417,8 @@ export class ReplicaCore {
   }
 
   /**
-   * Whether reads up to `appliable` may be served: on the leader, or on a caught-up follower with a
-   * live leader.
+   * Whether reads up to `Output.appliable` may be served: on the leader, or on a caught-up voter or
+   * standby with a live leader.
    */
   get isReadable(): boolean {
     return this.role === 'master' || (this.role === 'slave' && hasLiveLeader(this.#state));

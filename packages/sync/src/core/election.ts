@@ -6,9 +6,9 @@
  * replica that has had a message from a leader within the election timeout neither adopts a
  * candidate's term nor votes, except during a leadership transfer.
  *
- * A sole voter could lead immediately, but first waits a few election timeouts for its standby,
- * which may have unsynced entries that the voter lost in a power failure. In that case the standby
- * leads until the voter has them again.
+ * A sole voter could lead immediately, but first waits a few election timeouts for its standby's
+ * response. The standby may have entries that the voter had not synced and lost in a power failure.
+ * In that case the standby leads until the voter has them again.
  */
 import { arbitratorEra, electorate } from './config.ts';
 import { countVotes } from './quorum.ts';
@@ -44,14 +44,15 @@ export function tickElection(
   state.electionElapsed += elapsedTicks;
   if (state.electionTimeout === 0)
     state.electionTimeout = state.electionBase + Math.floor(jitter * state.electionSpread) + 1;
-  // This replica was paused, so messages from the leader may still be waiting to be read.
+  // This replica was paused, and messages from the leader may still be waiting to be read, so
+  // postpone the timeout by two heartbeats.
   if (elapsedTicks >= PAUSE_TICKS) {
     const graceTimeout = state.electionElapsed + 2 * state.settings.heartbeatTicks;
     state.electionTimeout = Math.max(state.electionTimeout, graceTimeout);
   }
   if (state.role === 'preCandidate') state.preCandidateTicks += elapsedTicks;
-  // Votes queued during a long pause are stale: another leader may have been elected, and even
-  // deposed, since.
+  // Abandon a campaign after a long pause, because the votes queued meanwhile are stale: another
+  // leader may have been elected, and even deposed, since.
   const isCampaigning = state.role === 'candidate' || state.role === 'preCandidate';
   if (isCampaigning && elapsedTicks >= state.settings.electionTicks) {
     becomeUnsynced(state, state.term);
@@ -128,11 +129,11 @@ export function hasLiveLeader(state: CoreState): boolean {
 
 /**
  * Handles a vote request whose term has been checked. Learners vote too, because the candidate's
- * config may be newer than theirs.
+ * config may be newer than theirs and list them as voters.
  *
- * If this replica's log is ahead of the pre-candidate's, it starts its own pre-vote, even as a
- * learner. After all hosts lose power its extra entries may have been acknowledged, and the
- * candidate may be unable to win without its vote.
+ * If this replica has no live leader and its log is ahead of the pre-candidate's, it starts its own
+ * pre-vote, even as a learner. After all hosts lose power its extra entries may have been
+ * acknowledged, and the pre-candidate may be unable to win without its vote.
  */
 export function onVote(state: CoreState, message: Vote): void {
   if (message.isPreVote) {
@@ -210,9 +211,9 @@ export function onVoteAck(state: CoreState, message: VoteAck): void {
 }
 
 /**
- * Leaves the election to a replica with a more up-to-date log, and returns whether it did. It
- * defers at most once between two leaders, because the replica with the newer log may be unable to
- * reach a majority or may not be in the in-sync set.
+ * Makes a pre-candidate abandon its campaign in favour of a replica with a more up-to-date log, and
+ * returns whether it did. A replica defers at most once until it next follows a leader, because the
+ * replica with the newer log may be unable to reach a majority or may not be in the in-sync set.
  */
 function deferToNewerLog(state: CoreState): boolean {
   if (state.role !== 'preCandidate' || state.hasDeferred) return false;
@@ -223,7 +224,7 @@ function deferToNewerLog(state: CoreState): boolean {
 
 /**
  * Keeps the in-sync set that came with the arbitrator's vote. Only the leader of this term can
- * change it, so it stays valid.
+ * change the set, so the copy is still valid if this candidate wins.
  */
 function rememberInSync(state: CoreState, message: VoteAck): void {
   const isArbitrator = message.from === ARBITRATOR;

@@ -1,8 +1,8 @@
 /**
  * A new epoch begins with each forced takeover (`taosd --take-over`), in which an operator makes
  * one replica authoritative because the leader's host is permanently lost. The epoch is the high
- * part of the term, so every message, state file, log record and report carries it, and a later
- * epoch wins however many elections the earlier one had.
+ * part of the Raft term, so everything that carries a term carries the epoch too. Every term of a
+ * later epoch exceeds all terms of an earlier one, however many elections the earlier epoch had.
  */
 
 /** Enough for one election per second for two years. Terms are u32, which leaves 64 epochs. */

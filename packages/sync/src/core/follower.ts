@@ -18,11 +18,12 @@ export interface Window {
  *
  * | state | sends | next state |
  * |---|---|---|
- * | `probe` | one append at a time | `stream` once accepted |
+ * | `probe` | one append at a time, to find where the logs match | `stream` once accepted |
  * | `stream` | pipelined appends | `probe` after a rejection or loss |
  * | `files` | a snapshot | `probe` when the transfer completes or fails |
  *
- * Either of the first two changes to `files` if the log starts after `next`.
+ * `probe` and `stream` change to `files` if the leader's log starts after `next`. `files` changes
+ * directly to `stream` if the follower accepts a version from which that log can continue.
  *
  * Invariants: `matched` < `next`. Outside `stream`, at most one probe is in flight. In-flight
  * appends stay within the window, except that a single append may have any size.
@@ -46,11 +47,12 @@ export class Follower {
   stuckTicks = 0;
   /** A lower bound on its replication lag, in ticks. */
   lagTicks = 0;
-  /** Whether it has ever reached `#mark`, a recent end of the leader's log. */
+  /** Whether the follower has ever reached `#lagTarget`, a recent end of the leader's log. */
   hasCaughtUp = false;
   /**
-   * The leader's last version `#markTicks` ago. A fixed mark makes the lag measurable under
-   * continuous writes.
+   * The leader's last version as of `#lagTargetAgeTicks` ago. Under continuous writes a follower
+   * never reaches the current end of the log, so its lag is the time that it takes to reach this
+   * version.
    */
   #mark: number;
   #markTicks = 0;
@@ -107,8 +109,8 @@ export class Follower {
   }
 
   /**
-   * Records that the follower has persisted the log up to `version`. Switches to `stream` unless it
-   * still needs a snapshot to reach `firstVersion`.
+   * Records that the follower has persisted the log up to `version`. Switches to `stream` unless
+   * the follower still needs a snapshot to reach `firstVersion`, the start of the leader's log.
    */
   accepted(version: number, firstVersion: number): void {
     if (version > this.matched) {
@@ -125,7 +127,10 @@ export class Follower {
     this.next = this.matched + 1;
   }
 
-  /** Records that the follower has synced up to `version`. Must be called after `accepted`. */
+  /**
+   * Records that the follower has synced up to `version`. Must be called after `recordAccepted`,
+   * because the value is capped at `matched`.
+   */
   hasSynced(version: number): void {
     this.synced = Math.max(this.synced, Math.min(version, this.matched));
   }

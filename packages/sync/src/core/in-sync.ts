@@ -1,11 +1,14 @@
 /**
- * The leader's management of the in-sync set, with two voters and an arbitrator.
+ * The leader's management of the in-sync set, with two voters and an arbitrator. `registered` is
+ * the set that the arbitrator has stored, and `requested` the one that it has been asked to store.
+ * A set's `epoch` counts its changes, and its `era` is the version of the config with which this
+ * pair of voters began to use the arbitrator.
  *
  * A commit waits for all `required` replicas. Invariant: `required` contains every replica that is
  * in the arbitrator's set, or will be once the pending request arrives. Any replica that the
  * arbitrator would vote for therefore has every committed version. To add a replica, the leader
- * first requires it and then updates the arbitrator; to remove one, it does the reverse. One
- * request is pending at a time, and is resent with each heartbeat until confirmed.
+ * first requires it and then updates the arbitrator; to remove one, it first updates the
+ * arbitrator. One request is pending at a time, and is resent with each heartbeat until confirmed.
  */
 import { applyChange, arbitratorEra, leavesArbitrator, usesArbitrator } from './config.ts';
 import { STUCK_TIMEOUTS, isResponsive } from './commit.ts';
@@ -14,8 +17,8 @@ import { currentConfig, envelope, type CoreState, type LeaderState } from './sta
 import { ARBITRATOR, type InSyncSet, type ReplicaId } from './types.ts';
 
 /**
- * Records the set that the arbitrator reported in this term. It stays valid until this leader
- * changes it.
+ * Records the set that the arbitrator reported in this term, unless a newer one is known. The set
+ * stays valid until this leader changes it.
  */
 export function onInSyncReported(leading: LeaderState, reported: InSyncSet): void {
   leading.arbitratorSilentTicks = 0;
@@ -38,8 +41,9 @@ export function reconcileInSync(state: CoreState, leading: LeaderState): void {
     return;
   }
   const era = arbitratorEra(state.configs);
-  // A set is registered only after its era's config is final, so a matching era proves that even to
-  // a leader that has just restarted.
+  // A set may be registered only once the config that began its era is final. A leader that has
+  // just restarted may not know that the config is final, but a registered set of this era proves
+  // it.
   const isAgreed = era <= state.final || registered.era === era;
   if (leading.requested === undefined && isAgreed) {
     const wanted = wantedMembers(state, leading);
@@ -80,7 +84,8 @@ function isWanted(state: CoreState, leading: LeaderState, id: ReplicaId): boolea
   const { registered, termStart } = leading;
   const isIn = registered!.era === arbitratorEra(state.configs) && registered!.members.includes(id);
   if (isIn) return follower.stuckTicks < STUCK_TIMEOUTS * state.settings.electionTicks;
-  // Everything that an earlier leader may have committed precedes this term's first entry.
+  // A follower joins the set only with every committed entry. Those that an earlier leader may have
+  // committed all precede this term's first entry.
   if (follower.matched < Math.max(state.commit, termStart)) return false;
   // A member can be elected without this leader, so it must have synced every final entry.
   const needed = Math.max(state.final, termStart);
@@ -89,8 +94,8 @@ function isWanted(state: CoreState, leading: LeaderState, id: ReplicaId): boolea
 }
 
 /**
- * Whether a pending or half-written config change ends the era. The in-sync set must then contain
- * only the leader until the change is in the log.
+ * Whether a config change that is accepted or being written alters the voters. The in-sync set must
+ * then contain only the leader until the change is in the log.
  */
 function isLeaving(state: CoreState, { waitingChange, writingConfig }: LeaderState): boolean {
   const config = currentConfig(state);

@@ -26,12 +26,16 @@ export function sendAppends(state: CoreState, leading: LeaderState, follower: Fo
   }
   while (follower.next <= sendLimit(state, leading) && follower.mayStream(state.settings))
     sendOne(state, leading, follower);
-  // Appends carry the commit and final marks. If none is in flight, send new marks in a heartbeat.
+  // Appends carry `commit` and `final`. If no append is in flight, send their new values in a
+  // heartbeat.
   const hasNewMarks = follower.commitSent < state.commit || follower.finalSent < state.final;
   if (follower.inFlightCount === 0 && hasNewMarks) sendHeartbeat(state, follower);
 }
 
-/** Asks all replicas to sync up to `version` now. Heartbeats repeat the request. */
+/**
+ * Asks all replicas to sync up to `version` now, so that it becomes final. Heartbeats repeat the
+ * request.
+ */
 export function wantFinal(state: CoreState, leading: LeaderState, version: number): void {
   const wanted = Math.min(version, state.log.lastVersion);
   if (wanted <= state.wanted) return;
@@ -47,8 +51,9 @@ function requestSnapshot(state: CoreState, follower: Follower): void {
 }
 
 /**
- * The last version that may be sent. A config entry is sent only once it is durable locally, so the
- * leader cannot lose a config that others already use.
+ * The last version that may be sent. A config entry is sent only once it is persisted locally,
+ * which for configs always includes a sync, so the leader cannot lose a config that others already
+ * use.
  */
 function sendLimit({ log, persisted }: CoreState, { unsentConfig }: LeaderState): number {
   return unsentConfig > persisted ? unsentConfig - 1 : log.lastVersion;

@@ -1,5 +1,6 @@
 /**
- * Role transitions. Each function asserts its preconditions.
+ * Role transitions. Each function asserts its preconditions. "Unsynced" is a follower or learner
+ * that knows no leader, as `show vgroups` prints it; it has nothing to do with disk syncs.
  *
  * | from | event | to |
  * |---|---|---|
@@ -13,8 +14,9 @@
  * | pre-candidate | first learns of a newer log | unsynced |
  * | leader | no majority responds for an election timeout | unsynced |
  *
- * A leader may be a non-voter. It then accepts no writes, brings the voters up to date and
- * transfers leadership.
+ * A leader may be a non-voter: a sole voter that has moved its vote to the standby, or a learner or
+ * standby that was elected because its log is the newest. It then accepts no writes, brings the
+ * voters up to date and transfers leadership.
  */
 import { assert } from '@tdnode/common';
 import { firstTermOfNextEpoch } from './epoch.ts';
@@ -62,7 +64,7 @@ export function becomeFollower(state: CoreState, term: number, leader: ReplicaId
 /**
  * Whether this replica campaigns on an election timeout. Voters do. So does a former sole voter
  * while the config that moved its vote is not final, because the new voter may not have received
- * it.
+ * that config.
  */
 export function mayCampaign(state: CoreState): boolean {
   const { configs, settings, final } = state;
@@ -134,8 +136,8 @@ export function becomeLeader(state: CoreState): void {
 }
 
 /**
- * Performs a forced takeover: starts a new epoch as the only member, which commits the whole local
- * log.
+ * Performs a forced takeover: becomes the group's only member, which commits the whole local log,
+ * in a term above any that the old group can have reached (see `epoch.ts`).
  */
 export function takeOver(state: CoreState): void {
   const { log, settings } = state;

@@ -61,13 +61,16 @@ export interface LeaderState {
   arbitratorSilentTicks: number;
   acknowledged: number;
   /**
-   * Whether an entry requested through `Output.write` has not been appended yet, as when the disk
-   * is full.
+   * Whether an entry requested through `Output.write` has not been appended yet. This may last, as
+   * when the disk is full.
    */
   isWriting: boolean;
   /** The config being written, if any. Its preconditions must hold until it is appended. */
   writingConfig: Config | undefined;
-  /** The version of the latest config entry, which must not be sent before it is persisted. */
+  /**
+   * The version of the latest config entry that this leader has appended, or 0. That entry must not
+   * be sent before it is persisted locally.
+   */
   unsentConfig: number;
   transferTo: ReplicaId;
   transferElapsed: number;
@@ -107,11 +110,13 @@ export interface CoreState {
   leader: ReplicaId;
   configs: ConfigAt[];
   /**
-   * Persisted on a majority, possibly only in page caches, so a power failure on several hosts can
-   * undo it.
+   * Versions up to this one are persisted on a majority, possibly only in page caches, so a power
+   * failure on several hosts can still lose them.
    */
   commit: number;
-  /** Synced locally and on a majority, and therefore never truncated. */
+  /**
+   * Versions up to this one are synced locally and on a majority, and therefore never truncated.
+   */
   final: number;
   persisted: number;
   /** The local log is synced up to this version. */
@@ -128,13 +133,16 @@ export interface CoreState {
   knownCommit: number;
   /** On a follower: the highest final version received. */
   knownFinal: number;
-  /** On a follower: whether it has reached the leader's commit index at least once in this term. */
+  /**
+   * On a follower: whether it has reached the leader's commit index at least once since it began to
+   * follow that leader.
+   */
   isCaughtUp: boolean;
   /** Ticks since the last message from the leader, or since the campaign began. */
   electionElapsed: number;
   /**
-   * Ticks spent as pre-candidate since the last leader. Limits how long a sole voter waits for its
-   * standby.
+   * Ticks spent as pre-candidate since this replica last knew a leader. Limits how long a sole
+   * voter waits for its standby.
    */
   preCandidateTicks: number;
   /** The randomized election timeout in ticks, or 0 if the next tick must choose one. */
@@ -144,7 +152,10 @@ export interface CoreState {
   electionSpread: number;
   votes: Map<ReplicaId, boolean>;
   isTransferCampaign: boolean;
-  /** Whether it has deferred to a replica with a newer log since it last followed a leader. */
+  /**
+   * Whether this replica has abandoned a campaign in favour of one with a newer log since it last
+   * followed a leader.
+   */
   hasDeferred: boolean;
   /** The in-sync set that came with the arbitrator's vote. */
   voteInSync: InSyncSet | undefined;
@@ -158,8 +169,8 @@ export interface CoreState {
 
 const MIB = 1024 * 1024;
 /**
- * The designated first leader of a new group waits this many ticks, plus one, so that the other
- * replicas can be created.
+ * The designated first leader of a new group campaigns after this many ticks, plus one, which
+ * leaves time for the other replicas to be created.
  */
 const FIRST_LEADER_TICKS = 1;
 

@@ -36,20 +36,21 @@ export function onAppend(state: CoreState, message: Append): void {
     state.draft.append = { from, to: message.lastVersion };
     takeConfigs(state, message.configs, from);
   }
-  // Even final entries count as matched only as far as the leader has shown that it has them.
+  // `matched` advances only to the end of this append, even if later local entries are final,
+  // because the leader has not shown that it has those.
   state.matched = Math.max(state.matched, message.lastVersion);
   updateKnownMarks(state, message);
   if (from > message.lastVersion) acknowledge(state);
 }
 
 /**
- * Whether the leader's log conflicts with an entry that is final here. This happens only with files
- * of release 0.1.0, which flushed entries that the other replicas could still lose in a power
- * failure.
+ * Whether the leader's log conflicts with an entry that is final here. This happens only with data
+ * files written by release 0.1.0, which flushed entries that the other replicas could still lose in
+ * a power failure.
  *
  * By Log Matching, it suffices to compare the last final entry that the message covers. If the
- * local log starts after that entry, a higher term proves a conflict, because terms never decrease
- * along a log.
+ * local log starts after that entry, its local term is unknown. There is still a conflict if the
+ * leader's term for it exceeds the local term at `final`, because terms never decrease along a log.
  */
 function contradictsFinal({ log, final }: CoreState, message: Append): boolean {
   const { prevVersion, prevTerm, lastVersion, terms } = message;
@@ -130,8 +131,8 @@ function updateKnownMarks(state: CoreState, { commit, final }: Append | Heartbea
 }
 
 /**
- * Advances the follower's marks to the leader's, as far as the local log is matched and persisted
- * (`commit`) or synced (`final`).
+ * Advances the follower's `commit` and `final` to the leader's, as far as the local log is matched
+ * and persisted (`commit`) or matched and synced (`final`).
  */
 function followCommit(state: CoreState): void {
   const reach = Math.min(state.matched, state.persisted);
@@ -157,7 +158,10 @@ export function acknowledge(state: CoreState): void {
   });
 }
 
-/** Resets the election timer, adopts the leader's marks and reports progress. */
+/**
+ * Resets the election timer, adopts the leader's `commit`, `final` and sync request (`wanted`), and
+ * reports progress.
+ */
 export function onHeartbeat(state: CoreState, message: Heartbeat): void {
   becomeFollower(state, message.term, message.from);
   state.wanted = Math.max(state.wanted, message.wanted);
@@ -193,7 +197,10 @@ export function onAppendFailed(state: CoreState): void {
   dropConfigs(state, lastVersion);
 }
 
-/** Resets the marks and the config after a snapshot that ends at `version` has replaced the log. */
+/**
+ * Resets the log positions and the config after a snapshot that ends at `version` has replaced the
+ * log.
+ */
 export function onSnapshotInstalled(
   state: CoreState,
   { version, config }: { readonly version: number; readonly config: ConfigAt },
@@ -205,7 +212,7 @@ export function onSnapshotInstalled(
   state.synced = version;
   state.persisted = version;
   state.appliable = version;
-  state.matched = 0; // the snapshot may be from an earlier leader, so the current one must match it first
+  state.matched = 0; // the snapshot may be from an earlier leader, so match the log anew
   state.knownCommit = Math.max(state.knownCommit, version);
   state.knownFinal = Math.max(state.knownFinal, version);
   state.configs = [config];

@@ -30,12 +30,15 @@ export function beginLeadership(state: CoreState, leading: LeaderState): void {
     reconcile(state, leading);
   } else {
     leading.isWriting = true;
-    state.wanted = leading.termStart; // flushes and membership changes wait for it to be final
+    state.wanted = leading.termStart; // sync now: flushes and config changes need it final
     (state.draft.write ??= []).push({ kind: 'noop' });
   }
 }
 
-/** Updates the in-sync set, the marks and any pending change, and then sends appends. */
+/**
+ * Updates the in-sync set, the commit index with the versions that follow from it, and any pending
+ * membership change, and then sends appends.
+ */
 export function reconcile(state: CoreState, leading: LeaderState): void {
   reconcileInSync(state, leading);
   advanceCommit(state, leading);
@@ -56,8 +59,8 @@ export function onAppended(
 ): void {
   assert(entry.lastVersion === state.log.lastVersion, 'the log is as the driver says');
   const hasConfigs = entry.configs !== undefined && entry.configs.length > 0;
-  // Client entries can stand in for a pending no-op, but not for a config that is waiting for disk
-  // space.
+  // Any entry of this term serves the purpose of a pending no-op, so it ends that write. A pending
+  // config, which may be waiting for disk space, ends only when a config is appended.
   if (leading.writingConfig === undefined || hasConfigs) {
     leading.isWriting = false;
     leading.writingConfig = undefined;
@@ -130,8 +133,8 @@ export function onHeartbeatAck(
   } else if (follower.progress === 'stream') {
     follower.accepted(Math.min(message.persistedVersion, log.lastVersion), log.firstVersion);
     follower.hasSynced(message.syncedVersion);
-    // The follower has accepted less than was sent before the heartbeat: an append was lost, or it
-    // restarted and has not matched its log since.
+    // Probe again if the follower has accepted less than was sent before the heartbeat: an append
+    // was lost, or the follower restarted and its log has not been matched since.
     if (message.lastVersion < message.sentVersion) follower.becomeProbe();
   }
   wantFinal(state, leading, message.wanted);
@@ -145,8 +148,8 @@ export function onHeartbeatAck(
  * anything else.
  */
 export function tickLeader(state: CoreState, leading: LeaderState, elapsedTicks: number): void {
-  // A sole voter cannot be replaced while it is paused, so its pause does not count against its
-  // followers.
+  // A sole voter cannot be replaced while it is paused, so its pause counts as only one tick of its
+  // followers' silence.
   const silence = isOnlyVoter(state) ? 1 : elapsedTicks;
   leading.arbitratorSilentTicks += silence;
   for (const follower of leading.followers.values()) {

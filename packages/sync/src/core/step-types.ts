@@ -36,9 +36,10 @@ export type Input =
       readonly configs?: readonly ConfigAt[];
     }
   /**
-   * The log is as durable up to `version` as the database requires (`walLevel`, `fsync`). `term` is
-   * that entry's term, which identifies a report about a truncated entry. `synced` is how much of
-   * it is synced; by default, all.
+   * The log is persisted up to `version`, as the database's `walLevel` and `fsync` define that.
+   * `term` is that entry's term, which lets the core ignore a report about an entry that has since
+   * been replaced. `synced` is the version up to which the log is also synced; by default,
+   * `version`.
    */
   | {
       readonly kind: 'persisted';
@@ -47,7 +48,8 @@ export type Input =
       readonly synced?: number;
     }
   /**
-   * A local caller is waiting for `version` to become final. Raises `core.wanted` on all replicas.
+   * A local caller is waiting for `version` to become final. Raises `core.wanted` on all replicas,
+   * which makes them sync up to that version.
    */
   | { readonly kind: 'wantFinal'; readonly version: number }
   /** The last `Output.append` could not be written. `LogView` shows the actual log. */
@@ -75,8 +77,9 @@ export type Input =
   /** The database's `quorum` was altered, with immediate effect. */
   | { readonly kind: 'quorum'; readonly quorum: number }
   /**
-   * Requests a leadership transfer to `to`. Unless `Output.refused` is set, it completes or is
-   * abandoned after an election timeout.
+   * Requests a leadership transfer to `to`. Unless `Output.refused` is set, the transfer completes,
+   * or is abandoned after an election timeout. It is never abandoned once a sole voter has begun to
+   * move its vote to the standby.
    */
   | { readonly kind: 'transfer'; readonly to: ReplicaId };
 
@@ -117,8 +120,9 @@ export interface AppendRange {
  */
 export interface Output {
   /**
-   * Why this copy can no longer be part of the group: a later epoch has begun, or the leader's log
-   * conflicts with its flushed files. The copy must be set aside and replaced.
+   * Why this replica's data can no longer be part of the group: another replica has performed a
+   * forced takeover, or the leader's log conflicts with the flushed files here. The data must be
+   * set aside and replaced.
    */
   readonly superseded?: string;
   readonly hardState?: HardState;

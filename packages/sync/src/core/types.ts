@@ -19,14 +19,15 @@ export const ARBITRATOR: ReplicaId = 0;
 export const NO_REPLICA: ReplicaId = -1;
 
 /**
- * A replica's role within the core. A learner replicates the log but is not a voter; a standby is a
- * permanent learner.
+ * A replica's role within the core; `master` is the leader. A learner replicates the log but is not
+ * a voter; a standby is a permanent learner.
  */
 export type CoreRole = 'follower' | 'learner' | 'preCandidate' | 'candidate' | 'master';
 
 /**
- * A replica's role as `show vgroups` prints it. `offline` appears only in the view that others have
- * of an unresponsive replica.
+ * A replica's role as `show vgroups` prints it: `master` is the leader, `slave` a voter or standby
+ * that has caught up, `syncing` any other replica with a leader, and `unsynced` one that knows no
+ * leader. `offline` appears only in the view that others have of an unresponsive replica.
  */
 export type Role = 'master' | 'slave' | 'syncing' | 'unsynced' | 'offline';
 
@@ -52,8 +53,9 @@ export interface ConfigAt {
 }
 
 /**
- * A membership change. The leader starts all kinds but `addLearner` and `remove` automatically, as
- * soon as they are allowed.
+ * A membership change. Callers request `addLearner` and `remove`, and `moveVote` is part of a
+ * leadership transfer. The leader starts the other kinds automatically, as soon as they are
+ * allowed.
  */
 export type ConfigChange =
   | { readonly kind: 'addLearner'; readonly id: ReplicaId }
@@ -130,13 +132,13 @@ export interface CoreOptions {
    */
   readonly uncommittedBytesMax?: number;
   /**
-   * Whether this host has an arbitrator configured. As the leader of two replicas, it changes the
-   * config to match. If omitted, the config is left unchanged.
+   * Whether this host has an arbitrator configured. A leader of two replicas changes
+   * `Config.arbitrator` to match. If omitted, that flag is left unchanged.
    */
   readonly hasArbitrator?: boolean;
   /**
-   * Whether this replica should be the first leader of a new group. It then campaigns after two
-   * ticks.
+   * Whether this replica should be the first leader of a new group. If its term is 0 and its log is
+   * empty, it then campaigns after two ticks.
    */
   readonly leadsFirst?: boolean;
 }
@@ -145,12 +147,13 @@ export interface CoreOptions {
 export interface InSyncSet {
   readonly members: readonly ReplicaId[];
   /**
-   * Incremented by the leader for each change of the set. Unrelated to the epochs of `epoch.ts`.
+   * Incremented by the leader for each change of the set. Unrelated to the takeover epochs of
+   * `epoch.ts`.
    */
   readonly epoch: number;
   /**
-   * The version of the config with which this pair began to use the arbitrator. See
-   * `arbitratorEra`.
+   * The version of the config with which this pair began to use the arbitrator. It exposes a set
+   * that is left over from an earlier pair. See `arbitratorEra`.
    */
   readonly era: number;
 }
@@ -170,8 +173,8 @@ export interface CoreStart {
    */
   readonly configs: readonly ConfigAt[];
   /**
-   * A version known to be final: the flushed version. The log contains it or starts directly after
-   * it.
+   * A version known to be final: the flushed version. The log contains that version or starts
+   * directly after it.
    */
   readonly commit: number;
   /**
@@ -187,7 +190,8 @@ export type RefusalReason =
   | 'notMaster'
   /**
    * Fewer replicas are responsive than `quorum` requires. Writes are refused until one returns;
-   * reads continue.
+   * reads continue. A change is refused for this reason if too few of the resulting voters follow
+   * the leader.
    */
   | 'noQuorum'
   /** Too much is uncommitted. Retry shortly. */
@@ -200,8 +204,8 @@ export type RefusalReason =
    */
   | 'changePending'
   /**
-   * The change is invalid: it adds an existing member, names an unknown one, or removes the last
-   * voter or the leader.
+   * The change adds an existing member, names an unknown one, or removes the last voter or the
+   * leader; or the target of a transfer is not a responsive voter or standby.
    */
   | 'invalidChange';
 

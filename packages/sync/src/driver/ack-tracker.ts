@@ -5,7 +5,7 @@ import type { Log } from '@tdnode/wal';
  * versions that only the leader has.
  *
  * Invariant: no version above the end of the log counts as acknowledged; a truncation or snapshot
- * lowers the mark.
+ * lowers the tracked versions.
  */
 export class AckTracker {
   /** Clients that wait for versions up to this one may get their response. */
@@ -26,8 +26,9 @@ export class AckTracker {
   }
 
   /**
-   * The highest possibly acknowledged version if client entries up to it are above `commit`, or
-   * else 0.
+   * Returns the highest version that may have been acknowledged, provided that a client's entry
+   * lies above `commit` and at or below that version. Returns 0 otherwise; Raft's internal entries
+   * do not count.
    */
   acknowledgedAbove(commit: number, log: Pick<Log, 'internalVersions'>): number {
     const last = Math.max(this.acknowledged, this.#recoveredVersion);

@@ -37,8 +37,8 @@ export class Applier {
   }
 
   /**
-   * Rolls the machine back if it has applied entries above `version`, after which the log was
-   * truncated.
+   * Called when the log has been truncated to end at `version`. Rolls the state machine back if it
+   * has applied later entries.
    */
   truncateAfter(version: number): void {
     if (this.applied <= version) return;

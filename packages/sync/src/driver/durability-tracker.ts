@@ -2,8 +2,9 @@ import type { ReplicaLog } from './replica-log.ts';
 import type { StateMachine } from './state-machine.ts';
 
 /**
- * Reports up to which version the WAL is durable: immediately, or when a background sync completes.
- * The callback may append more records, which are handled in the same call.
+ * Reports up to which version the WAL is durable (persisted, as the database's settings define
+ * that): immediately, or when a background sync completes. The `onDurable` callback may append more
+ * records, which are handled in the same call.
  */
 export class DurabilityTracker {
   /** Whether the log has records that were not yet reported as durable. */
@@ -56,7 +57,8 @@ export class DurabilityTracker {
       if (!log.isSyncing) log.syncLater();
       if (log.failure !== undefined) throw log.failure;
       const { syncedVersion } = log;
-      // An installed snapshot may have moved the start of the log past the synced version.
+      // Skip the report if an installed snapshot has moved the start of the log past the synced
+      // version.
       if (syncedVersion >= this.#log.firstVersion) this.#onDurable(syncedVersion);
       this.hasUnreportedRecords = log.lastVersion > syncedVersion;
       if (log.isSyncing) return;

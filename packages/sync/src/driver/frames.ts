@@ -11,7 +11,10 @@ import type { Message } from '../messages/message.ts';
 import { checkRecords, type ReplicaLog } from './replica-log.ts';
 import type { SendLane } from '../transport/send-queue.ts';
 
-/** Frame kinds from this one on belong to snapshot transfers and refills. */
+/**
+ * Frame kinds from this one on belong to snapshot transfers and to refills, which restore damaged
+ * files from another replica.
+ */
 const FIRST_SNAPSHOT_KIND = 64;
 
 /** The offset of the kind byte in a frame. */
@@ -60,8 +63,9 @@ export function frameParts(
 }
 
 /**
- * Chooses the lazy lane for messages that no client waits for: heartbeats, their responses, and
- * `appendAck` at quorum 1.
+ * Chooses the transport's lazy lane, in which a frame waits briefly to be batched with others, for
+ * messages that no client waits for: heartbeats, their responses, and `appendAck` at quorum 1.
+ * Other messages use the live lane and are sent without delay.
  */
 export function laneOf({ kind }: Message, quorum: CoreOptions['quorum']): SendLane {
   if (kind === 'heartbeat' || kind === 'heartbeatAck') return 'lazy';

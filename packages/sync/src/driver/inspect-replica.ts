@@ -31,14 +31,18 @@ export function inspectReplica(fs: FileSystem, folder: string): ReplicaSummary |
     lastVersion = version;
     if (type === InternalRecordType.config) config = decodeConfig(new ByteReader(payload));
   });
-  // Opening a log removes flushed segments but leaves their snapshot metadata.
+  // Opening a log removes flushed segments but leaves their snapshot metadata in the state file, so
+  // use the oldest metadata from which the remaining segments continue.
   const first = fs.exists(`${folder}/wal`) ? firstLogVersion(fs, `${folder}/wal`) : undefined;
   const start =
     state.snapshotMetas.find(({ version }) => version >= (first ?? 0) - 1) ?? snapshotMeta;
   return { config, lastVersion, logStart: start.version };
 }
 
-/** The id of the replica in `folder`; undefined: its state is missing or corrupt, which opening it reports. */
+/**
+ * The id of the replica in `folder`, or undefined if its state file is missing or corrupt.
+ * Corruption is reported when the replica is opened.
+ */
 export function replicaIdIn(fs: FileSystem, folder: string): number | undefined {
   try {
     return loadState(fs, folder)?.owner;

@@ -52,8 +52,8 @@ export class InternalEntryWriter {
   }
 
   /**
-   * Retries the waiting entries if they were requested in `term`, and drops them otherwise. Pass
-   * undefined if the replica is not the leader.
+   * Retries the waiting entries if they were requested in `term`, and drops them otherwise. `term`
+   * must be undefined if the replica is not the leader.
    */
   retry(term: number | undefined): Extract<Input, { kind: 'appended' }> | undefined {
     const request = this.#waiting;

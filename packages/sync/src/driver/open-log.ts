@@ -25,7 +25,9 @@ export interface OpenLogOptions {
   /** The initial membership, used only if there is no state file. */
   readonly config: Config;
   readonly machine: Pick<StateMachine, 'filesVersion'>;
-  /** See `ReplicaServices.heldFrom`. */
+  /**
+   * The first version that readers outside the group still need. See `ReplicaServices.heldFrom`.
+   */
   readonly heldFrom?: (logBytes: number) => number;
 }
 
@@ -82,8 +84,9 @@ export function openLog(options: OpenLogOptions): OpenedLog {
 }
 
 /**
- * Opens the WAL. A replica with peers automatically repairs damage that loses no record, because it
- * could not vote otherwise.
+ * Opens the WAL, with its flushed segments if an outside reader needs them and they are intact. A
+ * replica with peers automatically repairs damage that loses no record, because it could not open,
+ * and so could not vote, otherwise.
  */
 function openWal(options: OpenLogOptions, hasPeers: boolean): Log {
   const { fs, folder, clock, logger, segmentBytes, machine } = options;
@@ -126,8 +129,9 @@ function isOnlyMember(config: Config, id: ReplicaId): boolean {
 }
 
 /**
- * Fills in and checks the state's owner. A state file of another dnode means that its folder was
- * copied, and two replicas with one identity and vote would break majority overlap.
+ * Checks the state's owner, the id of the replica that wrote it, and fills it in if an old file has
+ * none (0). A state file of another dnode means that its folder was copied, and two replicas with
+ * one identity and vote would break majority overlap.
  */
 function withCheckedOwner({ folder, id }: OpenLogOptions, state: ReplicaState): ReplicaState {
   const owner = state.owner === 0 ? dnodeOf(id) : state.owner;

@@ -39,8 +39,8 @@ export class SupersededError extends TaosError {
 }
 
 /**
- * Whether the log refused a write, which it reports as a TaosError. Any other error is a bug or a
- * failed disk.
+ * Whether the log refused a write, which it reports as a TaosError: the disk is full, the write
+ * failed, or an earlier sync failed. Callers rethrow any other error.
  */
 export function isRefusal(error: unknown): boolean {
   return error instanceof Error && error.name === 'TaosError';

@@ -33,8 +33,8 @@ export class ReplicaLog implements LogView {
   #keepsTail = true;
   #damage: DamagedRecordError | undefined;
   /**
-   * The last version of the segment with the damage. Undefined until a new segment has been
-   * started.
+   * The last version of the segment with the damage. Undefined until `#seal` has started a new
+   * segment after it.
    */
   #sealedTo: number | undefined;
   base: SnapshotMeta;
@@ -124,8 +124,8 @@ export class ReplicaLog implements LogView {
   }
 
   /**
-   * The first version to retain for followers that need the log from `from` on. A damaged segment
-   * cannot be sent, so it is not retained.
+   * The first version to retain for followers and readers that need the log from `from` on. A
+   * damaged segment cannot be sent, so neither it nor earlier segments are retained.
    */
   neededFrom(from: number): number {
     if (this.damage === undefined) return from;
@@ -180,8 +180,9 @@ export class ReplicaLog implements LogView {
   }
 
   /**
-   * Seals the damaged segment, so that it can be dropped after the next flush and an earlier
-   * restart does not mistake the damage for a torn tail.
+   * Syncs the damaged segment and starts a new one. The damaged segment can then be dropped after
+   * the next flush, and a restart before that flush does not mistake the damage for an incomplete
+   * last write.
    */
   #seal(): void {
     if (this.#sealedTo !== undefined) return;
@@ -189,7 +190,8 @@ export class ReplicaLog implements LogView {
       this.log.seal();
       this.#sealedTo = this.log.lastVersion;
     } catch (error) {
-      // The disk is full. Writes fail with the same error, and the next flush retries.
+      // Ignore a refusal, as from a full disk: writes fail with the same error, and `neededFrom`
+      // retries after the next flush.
       if (!isRefusal(error)) throw error;
     }
   }

@@ -49,9 +49,9 @@ export interface ReplicaServices {
   /** Limits the total snapshot rate of the replicas that share it. Default: unlimited. */
   readonly bandwidth?: Bandwidth;
   /**
-   * Returns the first version that readers outside the group still need, given the log's size in
-   * bytes, or Infinity if they need none. It is called with 0 on opening, to decide whether flushed
-   * segments are kept. Omitted if there are no such readers.
+   * Returns the first version that readers outside the group, such as a WAL archive, still need,
+   * given the log's size in bytes, or Infinity if they need none. It is called with 0 on opening,
+   * to decide whether flushed segments are kept. Omitted if there are no such readers.
    */
   readonly heldFrom?: (logBytes: number) => number;
   /** Creates the core. The simulation uses this to observe it. */

@@ -23,14 +23,18 @@ export interface SnapshotMeta {
 /** A replica's persistent state besides its log. */
 export interface ReplicaState {
   /**
-   * The replica's id. 0 in files that predate incarnations, meaning incarnation 0 of the local
-   * dnode.
+   * The id of the replica that the file belongs to. 0 in files that predate incarnations, meaning
+   * incarnation 0 of the local dnode.
    */
   readonly owner: ReplicaId;
   readonly hardState: HardState;
   /** Sorted by version and never empty. The first describes the start of the log. */
   readonly snapshotMetas: readonly SnapshotMeta[];
-  /** An upper bound on the write times in the last received snapshot. Omitted if there was none. */
+  /**
+   * An upper bound on the times at which the leader logged the writes in the last received
+   * snapshot, in ms since 1970. Later WAL records never get an earlier time. Omitted if no snapshot
+   * was received.
+   */
   readonly snapshotTime?: number;
 }
 
@@ -40,11 +44,14 @@ export const STATE_FILE = 'replica';
 const MAGIC = 0x52_44_4e_54;
 const FORMAT_VERSION = 2;
 /**
- * Format 2 with a trailing term that release 0.1.0 needed after a power failure. It is only read,
- * and that field is ignored.
+ * Format 2 followed by an extra term, which release 0.1.0 needed after a power failure. This format
+ * is read but never written, and the extra term is ignored.
  */
 const FLOOR_FORMAT_VERSION = 3;
-/** A single copy per file, whose checksum starts at `OLD_BODY_OFFSET`. It is only read. */
+/**
+ * The format with a single copy per file, whose checksum covers the bytes from `OLD_BODY_OFFSET`
+ * on. It is read but never written.
+ */
 const OLD_FORMAT_VERSION = 1;
 const OLD_BODY_OFFSET = 16;
 /** Each copy has its own page, so that no write touches both. */

@@ -54,7 +54,10 @@ export class Replica {
   readonly #ticks: TickClock;
   readonly #damage: WalDamageHandler;
   #configVersion = -1;
-  /** As `show vgroups` prints it: `unsynced` means that no leader is known, and `slave` caught up. */
+  /**
+   * The role as `show vgroups` prints it: `master` is the leader, `slave` a follower that has
+   * caught up, and `unsynced` a replica that knows no leader.
+   */
   #role: Role = 'unsynced';
   #term = 0;
   /** Pending inputs, each with the records of its message, if any. */
@@ -120,7 +123,10 @@ export class Replica {
     });
   }
 
-  /** Whether this copy can no longer be part of the group, and must be set aside and replaced. */
+  /**
+   * Whether this replica's data can no longer be part of the group, as after another replica's
+   * forced takeover, and must be set aside and replaced.
+   */
   get isSuperseded(): boolean {
     return this.#failure instanceof SupersededError;
   }
@@ -163,8 +169,8 @@ export class Replica {
   }
 
   /**
-   * Whether the log has an unreadable record and the state machine must flush now, so that the
-   * record can be dropped.
+   * Whether the log has an unreadable record and the state machine must flush now, so that the log
+   * segment with that record can be dropped.
    */
   get isDamaged(): boolean {
     return this.#damage.needsFlush && this.#log.damage !== undefined;
@@ -228,8 +234,8 @@ export class Replica {
   }
 
   /**
-   * Whether reads may be served. A former leader may not serve them while it has applied
-   * uncommitted entries.
+   * Whether reads may be served: on the leader, or on a caught-up follower with a live leader. A
+   * former leader may not serve them while it has applied uncommitted entries.
    */
   get isReadable(): boolean {
     return this.#core.isReadable && (this.#role === 'master' || this.applied <= this.commit);
@@ -277,15 +283,15 @@ export class Replica {
     const bytes = this.#log.writeBatch();
     if (bytes === 0) return;
     this.#durability.hasUnreportedRecords = true;
-    const { lastVersion } = this.#log; // the caller applies the batch immediately
+    const { lastVersion } = this.#log; // with applyOn 'persisted', the caller applies the batch
     if (this.#options.applyOn === 'persisted') this.#applier.applied = lastVersion;
     if (!this.isAlone) this.#guard(() => this.#step({ kind: 'appended', lastVersion, bytes }));
   }
 
   /**
    * Persists written records, which includes a sync only if `durability` requires one, and then
-   * applies and acknowledges them. Call it at the end of each event loop iteration. If the sync
-   * runs in the background, `ReplicaServices.onSynced` signals when to call it again.
+   * applies and acknowledges them. Call this method at the end of each event loop iteration. If the
+   * sync runs in the background, `ReplicaServices.onSynced` signals when to call it again.
    */
   persist(): void {
     this.wake();
@@ -343,11 +349,11 @@ export class Replica {
 
   /**
    * Starts a membership change, or returns why it is refused. The change is complete once `config`
-   * shows it and is committed.
+   * shows it and is committed. A stopped replica does nothing and returns undefined.
    */
   change(change: ConfigChange): Refusal | undefined {
-    // Other replicas will rely on the term and vote, so save them first. If that fails, the change
-    // does not start.
+    // A single-replica group does not save its term and vote, but other replicas will rely on them,
+    // so save them now. If that throws, the change does not start.
     if (this.isAlone) {
       this.#stateFile.saveHardState({ term: this.term, votedFor: this.#options.id });
       this.#guard(() => this.sync()); // the flushed files may be ahead of the synced WAL
@@ -391,8 +397,9 @@ export class Replica {
   }
 
   /**
-   * Calls `reload`, which replaces the machine's files with ones that end at `version`, and replays
-   * the log from there. The log must reach back to that version. An error stops the replica.
+   * Calls `reload`, which replaces the state machine's files with ones that end at `version`, and
+   * reapplies the log from there up to `applied`. The log must reach back to `version`. An error
+   * stops the replica.
    */
   reloadMachine(version: number, reload: () => void): void {
     this.#guard(() => {
@@ -600,15 +607,16 @@ export class Replica {
     else this.#durability.reportNow(() => this.#makeDurable());
     this.#syncWanted();
     const { syncedVersion } = this.#log.log;
-    // A single-replica group may have flushed and dropped more of its log than it has synced.
+    // Report a sync that the core does not know of yet, unless it ends before the log starts: a
+    // single-replica group may have flushed and dropped more of its log than it has synced.
     if (syncedVersion <= this.#core.synced || syncedVersion < this.#log.firstVersion - 1) return;
     this.#onDurable(syncedVersion);
-    if (this.#durability.hasUnreportedRecords) this.#persist(maySyncInBackground); // a membership change was waiting for this sync
+    if (this.#durability.hasUnreportedRecords) this.#persist(maySyncInBackground); // a waiting config was written
   }
 
   /**
-   * Syncs the WAL if required. A config entry is synced at any `durability`, because it determines
-   * the quorum.
+   * Syncs the WAL if `durability` requires it, and otherwise lets the state machine schedule a
+   * later sync. A config entry is synced at any `durability`, because it determines the quorum.
    */
   #makeDurable(): void {
     const hasConfigOnDisk = this.#core.config.version <= this.#log.log.syncedVersion;
@@ -618,8 +626,8 @@ export class Replica {
   }
 
   /**
-   * Starts the sync that some replica is waiting for. `ReplicaServices.onSynced` signals its
-   * completion.
+   * Starts a sync if some replica is waiting for an unsynced version to become final
+   * (`core.wanted`). `ReplicaServices.onSynced` signals its completion.
    */
   #syncWanted(): void {
     const { log } = this.#log;
@@ -650,7 +658,8 @@ export class Replica {
     }
     if (this.#core.config.version !== this.#configVersion) this.#onConfigChanged();
     if (role === this.#role && term === this.#term) return;
-    // A new leader serves reads immediately, even before its first entry is persisted.
+    // A new leader serves reads immediately, even before its first entry is persisted, so it
+    // applies its whole log now if `applyOn` allows that.
     if (role === 'master') this.#applyLocalEntries();
     this.#role = role;
     this.#term = term;
@@ -671,8 +680,9 @@ export class Replica {
   }
 
   /**
-   * Installs a complete snapshot, which replaces the machine's state and the log. See DESIGN.md for
-   * the order of the steps.
+   * Installs a complete snapshot, which replaces the machine's state and the log. The order of the
+   * steps lets `openLog` recover from a crash between any two; see DESIGN.md. `time` is an upper
+   * bound on the times at which the snapshot's writes were logged.
    */
   #install(files: readonly StagedFile[], snapshotMeta: SnapshotMeta, time: number): void {
     const { machine } = this.#services;

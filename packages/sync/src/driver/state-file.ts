@@ -10,12 +10,12 @@ import {
 
 /**
  * The open state file of a replica. State is synced before any message that depends on it is sent.
- * The file keeps snapshot metadata for at most three versions: the start of the log, the flushed
- * version and the version being flushed.
+ * The file keeps snapshot metadata (a version, its term and its config) for at most three versions:
+ * the start of the log, the flushed version and the version being flushed.
  *
- * No peer depends on the metadata of a single-replica group. If only its version differs from the
- * last saved one, it stays in memory until the next save, and `openLog` reconstructs it after a
- * crash. Such a replica therefore writes this file once per term.
+ * No peer depends on the metadata of a single-replica group. If new metadata differs from the last
+ * saved metadata only in its version, saving it is deferred until the next save, and `openLog`
+ * reconstructs it after a crash. Such a replica therefore writes this file once per term.
  */
 export class StateFile {
   readonly #fs: FileSystem;

@@ -18,13 +18,13 @@ export interface StateMachine {
    */
   apply(records: readonly LogRecord[], upTo: number): void;
   /**
-   * Undoes everything above `toVersion`, after which the log was truncated. Rebuilds memory from
-   * the files and `records`, which are all remaining records above `filesVersion`.
+   * Undoes everything above `toVersion`, where the truncated log ends. Rebuilds memory from the
+   * files and `records`, which are all remaining records above `filesVersion`.
    */
   rollback(toVersion: number, records: Iterable<LogRecord>): void;
   /**
    * Called when the log may have unsynced records, on the leader or a follower. The machine must
-   * schedule `Replica.syncLater`. Omit it if the log is always synced.
+   * schedule `Replica.syncLater`. Omit this method if the log is always synced.
    */
   unsynced?(): void;
   /** Called when the role, as `show vgroups` prints it, or the term changes. */
@@ -34,7 +34,10 @@ export interface StateMachine {
    * clients can get a response.
    */
   acknowledge(upTo: number): void;
-  /** Called on the leader with the final version. Omit it if the machine never waits for that. */
+  /**
+   * Called on the leader with the highest final version. Omit this method if the machine never
+   * waits for versions to become final.
+   */
   finalize?(upTo: number): void;
   /**
    * Called when leadership is lost. Unacknowledged proposals may or may not survive, and must fail
@@ -48,9 +51,14 @@ export interface StateMachine {
    * call is then repeated on every tick.
    */
   openSnapshot(): SnapshotSource | undefined;
-  /** Called when a file of a snapshot does not match its checksum. */
+  /**
+   * Called when a file of a snapshot that this machine opened for sending turns out to be corrupt.
+   */
   noteCorrupt?(name: string): void;
-  /** Omitted if the machine takes no part in refills. */
+  /**
+   * Omitted if the machine takes no part in refills, which restore damaged files from another
+   * replica.
+   */
   readonly refill?: RefillMachine;
   /**
    * A dedicated folder in which incoming files are staged until all have arrived. It is created if
@@ -58,8 +66,8 @@ export interface StateMachine {
    */
   readonly stagingFolder: string;
   /**
-   * The current immutable files. Offered files that are among them need not be transferred. If
-   * omitted, all are transferred.
+   * The machine's current immutable files. Files of an incoming snapshot that are among them need
+   * not be transferred. If omitted, all are transferred.
    */
   keptFiles?(): readonly KeptFile[];
   /**
@@ -104,7 +112,10 @@ export interface StagedFile {
   readonly path: string;
 }
 
-/** The response to a refill request, while it is being prepared. */
+/**
+ * The response to another replica's refill request (see `RefillMachine`), while it is being
+ * prepared.
+ */
 export interface Supply {
   /**
    * Returns the files, once; the caller then releases them. Otherwise returns a status:
@@ -114,11 +125,15 @@ export interface Supply {
    * - `declined`: its own copy is unusable too.
    */
   poll(): SnapshotSource | 'working' | 'waiting' | 'behind' | 'declined';
-  /** Called instead of taking the files. */
+  /** Abandons the response. Called instead of taking the files from `poll`. */
   cancel(): void;
 }
 
-/** Both ends of a refill, which restores damaged files from another replica while the log stays. Requests are opaque to the replica. These methods may call the `Replica`. */
+/**
+ * The state machine's part, as requester and as supplier, in a refill, which restores damaged files
+ * from another replica and keeps the local log. Requests are opaque to the replica. Unlike those of
+ * `StateMachine`, these methods may call the `Replica`.
+ */
 export interface RefillMachine {
   /** Where incoming files are gathered; not the folder that snapshots use. */
   readonly stagingFolder: string;
@@ -128,9 +143,9 @@ export interface RefillMachine {
    */
   request(): Uint8Array | undefined;
   /**
-   * A variant of the current request for a replica that is too far behind to satisfy it and is
-   * about to be overwritten by a snapshot. It asks for as much as that replica has. Omitted or
-   * undefined if a partial result is useless.
+   * A variant of the current request, for a peer that is too far behind to satisfy it and whose
+   * files are about to be replaced by this replica's snapshot. It asks for as much as that peer
+   * has. Omitted or undefined if a partial result is useless.
    */
   partialRequest?(): Uint8Array | undefined;
   /** Whether an operator has accepted the loss of data that no replica supplies. */
@@ -138,9 +153,10 @@ export interface RefillMachine {
   /** Called when a replica has the files and starts sending them. */
   offered(from: ReplicaId): void;
   /**
-   * Installs the files received for the current request. Returns `later` to be called again when
-   * more of the log is applied, `merged` if the next request, if any, is the remainder of this one,
-   * or `replaced` if it is a new one.
+   * Installs the files received for the current request. Returns:
+   * - `later`: nothing was installed; call again when more of the log is applied.
+   * - `merged`: the next request, if any, asks for what is still missing of this one.
+   * - `replaced`: the next request, if any, is a new one, so the refill starts afresh.
    */
   install(
     files: readonly StagedFile[],

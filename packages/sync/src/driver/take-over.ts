@@ -1,7 +1,7 @@
 /**
  * The marker file that orders a forced takeover. It is an empty file next to the state file, and is
- * removed once the new epoch (core/epoch.ts) is durable. A crash in between only starts another
- * epoch.
+ * removed once the takeover's new term (see core/epoch.ts) is durable. A crash before the removal
+ * only repeats the takeover.
  */
 import type { FileSystem } from '@tdnode/common';
 

@@ -56,7 +56,8 @@ export class WalDamageHandler {
     const { peers, role } = core;
     const best = bestFollower(core, version);
     this.#needsFlush = role !== 'master' || ++this.#ticks > TRANSFER_TIMEOUT_TICKS;
-    // Retry the transfer periodically, because the flush may be impossible too.
+    // After the timeout, still retry the transfer periodically, because the flush may be impossible
+    // too.
     if (!this.#needsFlush || this.#ticks % TRANSFER_TIMEOUT_TICKS === 0)
       return core.refusal()?.reason === 'transferring' || best === NO_REPLICA ? undefined : best;
     const isLost = best === NO_REPLICA && version > core.commit;
@@ -77,7 +78,10 @@ export class WalDamageHandler {
   }
 }
 
-/** The follower with the highest match index of at least `version`, or NO_REPLICA. */
+/**
+ * The caught-up follower (role `slave`) with the highest match index of at least `version`, or
+ * NO_REPLICA.
+ */
 function bestFollower({ peers }: Pick<Core, 'peers'>, version: number): ReplicaId {
   const followers = peers.filter(({ role, matched }) => role === 'slave' && matched >= version);
   return followers.toSorted((a, b) => b.matched - a.matched)[0]?.id ?? NO_REPLICA;

@@ -23,7 +23,7 @@ export interface Append extends Envelope {
    * entries.
    */
   readonly terms: readonly TermRun[];
-  /** The config entries among them. */
+  /** The config entries among the appended entries. */
   readonly configs: readonly ConfigAt[];
 }
 

@@ -19,7 +19,7 @@ export interface HeartbeatAck extends Envelope {
   readonly sentVersion: number;
   /** The follower waits for this version to become final. */
   readonly wanted: number;
-  /** Arbitrator only, else NO_IN_SYNC. */
+  /** The arbitrator's stored in-sync set. NO_IN_SYNC in a response from a replica. */
   readonly inSync: InSyncSet;
 }
 

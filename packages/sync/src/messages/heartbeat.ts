@@ -1,4 +1,7 @@
-/** `heartbeat`: maintains the leader's authority and carries its marks. */
+/**
+ * `heartbeat`: maintains the leader's authority, and carries its commit index, its final version
+ * and its request for a sync.
+ */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import type { Envelope } from './envelope.ts';
 
@@ -11,8 +14,8 @@ export interface Heartbeat extends Envelope {
   /** The follower must sync its log up to this version now. */
   readonly wanted: number;
   /**
-   * The last version sent to this follower before the heartbeat. It is echoed, so that the leader
-   * can detect a loss.
+   * The last version sent to this follower before the heartbeat. The follower echoes it, so that
+   * the leader can detect a lost append.
    */
   readonly sentVersion: number;
 }

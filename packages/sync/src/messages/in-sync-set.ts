@@ -1,7 +1,9 @@
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import type { InSyncSet } from '../core/types.ts';
 
-/** Writes an in-sync set: count u8, ids u32, epoch f64, era f64. */
+/**
+ * Writes an in-sync set: count u8, ids u32, epoch f64, era f64. See `InSyncSet` for their meaning.
+ */
 export function encodeInSyncSet(writer: ByteWriter, { members, epoch, era }: InSyncSet): void {
   writer.u8(members.length);
   for (const id of members) writer.u32(id);

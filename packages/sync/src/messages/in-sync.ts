@@ -6,7 +6,10 @@ import type { Envelope } from './envelope.ts';
 
 export interface InSync extends Envelope {
   readonly kind: 'inSync';
-  /** Stored only if its epoch exceeds the stored one; otherwise the message is a duplicate. */
+  /**
+   * Stored only if its `epoch`, which counts the set's changes, exceeds that of the stored set;
+   * otherwise the message is a duplicate.
+   */
   readonly inSync: InSyncSet;
 }
 

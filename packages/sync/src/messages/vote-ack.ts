@@ -10,7 +10,7 @@ export interface VoteAck extends Envelope {
   readonly isGranted: boolean;
   /** Whether the candidate's log is less up to date than the sender's. */
   readonly isCandidateBehind: boolean;
-  /** Arbitrator only, else NO_IN_SYNC. */
+  /** The arbitrator's stored in-sync set. NO_IN_SYNC in a response from a replica. */
   readonly inSync: InSyncSet;
 }
 

@@ -7,7 +7,11 @@ export interface Vote extends Envelope {
   /** The candidate's last entry, for the election restriction. */
   readonly lastVersion: number;
   readonly lastTerm: number;
-  /** The era of the candidate's config, which the arbitrator checks. */
+  /**
+   * The version of the config with which the candidate's pair of voters began to use the
+   * arbitrator, or -1 if it is not in use. The arbitrator votes only if its in-sync set has the
+   * same era.
+   */
   readonly era: number;
   /**
    * A pre-vote only asks whether the vote would be granted. `term` is then one above the sender's.

@@ -17,8 +17,8 @@ export class Bandwidth {
   }
 
   /**
-   * Spends `bytes` and returns true if there is any credit. The balance may go negative by one
-   * chunk.
+   * If there is any credit, spends `bytes` and returns true. The balance may therefore go negative
+   * by one call's `bytes`.
    */
   spend(bytes: number): boolean {
     const now = this.#clock.monotonic();

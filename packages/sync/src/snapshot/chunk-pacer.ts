@@ -16,9 +16,9 @@ const MIN_TIMEOUT_TICKS = 5;
 const MAX_TIMEOUT_TICKS = 50;
 
 /**
- * Adapts a receiver's chunk size and retry timeout to the link, so that it neither re-requests
- * chunks that a slow link is still delivering nor leaves a fast link idle. Times are in ticks since
- * the last chunk, so they include queueing delay.
+ * Adapts a snapshot receiver's chunk size and retry timeout to the network, so that it neither
+ * re-requests chunks that a slow connection is still delivering nor leaves a fast one idle. Times
+ * are in ticks since the last chunk, so they include queueing delay.
  */
 export class ChunkPacer {
   chunkBytes = MIN_CHUNK_BYTES;

@@ -1,7 +1,10 @@
 /**
- * Frames of snapshot transfers and refills: see "Snapshot files" and "Refills" in
- * docs/protocol/sync.md. Each starts with vgId u32, kind u8, reserved u8[3], from u32, to u32, term
- * f64 and offerId f64, followed by the fields of its kind.
+ * Frames of snapshot transfers and of refills, which restore damaged files from another replica:
+ * see "Snapshot files" and "Refills" in docs/protocol/sync.md. The sender lists its files in an
+ * `offer`; the receiver fetches each `chunk` with a `request`, and ends with `done`.
+ *
+ * Each frame starts with vgId u32, kind u8, reserved u8[3], from u32, to u32, term f64 and offerId
+ * f64, followed by the fields of its kind.
  */
 import { ByteReader, ByteWriter } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
@@ -30,7 +33,9 @@ export type SnapshotFrame = {
   | {
       readonly kind: 'offer';
       readonly snapshotMeta: SnapshotMeta;
-      /** An upper bound on the write times in the files. */
+      /**
+       * An upper bound on the times at which the writes in the files were logged, in ms since 1970.
+       */
       readonly time: number;
       readonly files: readonly SnapshotFile[];
     }
@@ -46,7 +51,7 @@ export type SnapshotFrame = {
       readonly offset: number;
       readonly bytes: Uint8Array;
     }
-  /** The receiver has everything up to `version`, or declines the offer. */
+  /** The receiver has everything up to `version`, or does not need the offered snapshot. */
   | { readonly kind: 'done'; readonly version: number }
   /** Requests a refill. The requester chooses `offerId`, and the responses repeat it. */
   | { readonly kind: 'need'; readonly request: Uint8Array }

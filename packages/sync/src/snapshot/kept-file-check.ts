@@ -5,8 +5,9 @@ import type { SnapshotFile } from '../driver/state-machine.ts';
 const READ_BYTES = 1024 * 1024;
 
 /**
- * Incrementally verifies a local file before a snapshot reuses it. If it has become corrupt, the
- * sender can still replace it. Closes the handle once it has a result.
+ * Incrementally verifies a local file before an incoming snapshot reuses it instead of transferring
+ * it. A file that has become corrupt can then still be fetched from the sender. Closes the handle
+ * once it has a result.
  */
 export class KeptFileCheck {
   readonly #handle: FileHandle;
@@ -20,8 +21,8 @@ export class KeptFileCheck {
   }
 
   /**
-   * Verifies up to `bytes` more; `read` is the number actually read. An unreadable file counts as
-   * corrupt.
+   * Verifies up to `bytes` more; `read` is the number actually read. The result is `more` until the
+   * file is found intact (`sound`) or corrupt (`rotten`). An unreadable file counts as corrupt.
    */
   run(bytes: number): { readonly result: 'more' | 'sound' | 'rotten'; readonly read: number } {
     const { size, crc } = this.#file;

@@ -10,7 +10,7 @@ const SILENT_TICKS = 30;
 export interface SupplierServices {
   readonly machine: RefillMachine;
   readonly send: SendFrame;
-  /** Offers the files. */
+  /** Offers the files to the requester, and returns the transfer that serves them. */
   readonly serve: (to: ReplicaId, offerId: number, files: SnapshotSource) => FileSource;
   readonly onCorrupt: (name: string) => void;
 }
@@ -22,8 +22,8 @@ interface Preparation {
 }
 
 /**
- * The sending side of refills. It prepares files for other replicas' requests, which are identified
- * by random ids, and serves them like a snapshot.
+ * The sending side of refills, which restore another replica's damaged files. It prepares files for
+ * each request, which a random id identifies, and serves them like a snapshot.
  */
 export class RefillSupplier {
   readonly #services: SupplierServices;
@@ -76,7 +76,10 @@ export class RefillSupplier {
     this.#preparing.clear();
   }
 
-  /** Responds if the outcome is known; otherwise returns the status to report, if any. */
+  /**
+   * Offers the files or declines the request if the outcome is known. Otherwise returns the status
+   * that the caller may report to the requester, if any.
+   */
   #poll(offerId: number, { to, supply }: Preparation): 'busy' | 'behind' | undefined {
     const outcome = supply.poll();
     if (outcome === 'waiting') return undefined;

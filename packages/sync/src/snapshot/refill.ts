@@ -22,7 +22,7 @@ export interface RefillServices {
   readonly random: Random;
   readonly machine: RefillMachine;
   readonly send: SendFrame;
-  /** The other voters. */
+  /** The other voters and the standby. */
   readonly peers: () => readonly ReplicaId[];
   /** Whether a peer cannot catch up until this replica sends it a snapshot. */
   readonly awaitsSnapshot: (peer: ReplicaId) => boolean;
@@ -31,7 +31,7 @@ export interface RefillServices {
 
 interface Attempt {
   readonly peer: ReplicaId;
-  /** Negative, unlike those of snapshots. */
+  /** Random and negative, which distinguishes a refill's frames from those of snapshots. */
   readonly offerId: number;
   readonly request: Uint8Array;
   silentTicks: number;
@@ -40,9 +40,10 @@ interface Attempt {
 }
 
 /**
- * The receiving side of a refill. It requests missing data from the other voters, one at a time and
- * in rounds, until nothing is missing. Roles do not matter, because files contain only final
- * entries. See "Refills" in docs/protocol/sync.md.
+ * The receiving side of a refill, which restores damaged files from another replica and keeps the
+ * local log. It requests the missing data from its peers, one at a time and in rounds, until
+ * nothing is missing. Any peer will do, leader or not, because files contain only final entries.
+ * See "Refills" in docs/protocol/sync.md.
  */
 export class Refill {
   readonly #services: RefillServices;
@@ -50,7 +51,10 @@ export class Refill {
   #attempt: Attempt | undefined;
   /** The peers that remain to be tried in this round. Undefined between rounds. */
   #round: ReplicaId[] | undefined;
-  /** Peers that were behind and have already supplied what they had. */
+  /**
+   * Peers that were too far behind for the full request, and have already supplied what they had in
+   * response to a partial one.
+   */
   readonly #drained = new Set<ReplicaId>();
   #haveAllResponded = true;
   #pauseTicks = 0;
@@ -63,7 +67,7 @@ export class Refill {
 
   /**
    * Whether data is missing that another replica may still supply. An offline replica is waited for
-   * indefinitely, unless an operator has accepted the loss.
+   * indefinitely or, if an operator has accepted the loss, for `STALLED_TICKS` without progress.
    */
   get mayStillRecover(): boolean {
     const { machine } = this.#services;
@@ -193,7 +197,10 @@ export class Refill {
     if (this.#services.machine.request() === undefined) this.#restart(undefined);
   }
 
-  /** A full disk ends the attempt, not the replica. */
+  /**
+   * Runs `work`. A full disk ends the attempt and pauses the refill, instead of stopping the
+   * replica.
+   */
   #onDisk({ peer }: Attempt, work: () => void): void {
     try {
       work();

@@ -30,14 +30,14 @@ const STAGED_TICKS = 6000;
 const FULL_TICKS = 100;
 
 /**
- * An offer that is postponed because of damaged files fails after this many ticks. The core then
- * requests it again.
+ * An offer that is postponed because of damaged local files fails after this many ticks. The Raft
+ * core then requests the snapshot again.
  */
 const POSTPONED_TICKS = 60;
 
 /**
- * An offer id includes the leader's term, so that the offers that a deposed leader keeps repeating
- * can be ignored.
+ * An offer id is the leader's term times this number, plus a counter, so that the offers that a
+ * deposed leader keeps repeating can be ignored.
  */
 const OFFERS_PER_TERM = 65_536;
 const termOf = (offerId: number): number => Math.floor(offerId / OFFERS_PER_TERM);
@@ -62,9 +62,9 @@ export interface SnapshotTransferServices {
     snapshotMeta: SnapshotMeta,
     time: number,
   ) => void;
-  /** The latest write time in the log. */
+  /** The latest time at which a record of the log was written, in ms since 1970. */
   readonly lastTime: () => number;
-  /** The other voters. */
+  /** The other voters and the standby. */
   readonly peers: () => readonly ReplicaId[];
   readonly isLeader: () => boolean;
   /**
@@ -77,16 +77,20 @@ export interface SnapshotTransferServices {
 /**
  * Sends and receives the snapshots of one replica. A follower that is too far behind copies the
  * leader's immutable files and then continues from the log. See "Snapshot files" in
- * docs/protocol/sync.md.
+ * docs/protocol/sync.md. This class also runs refills, which use the same frames to restore damaged
+ * files from another replica.
  *
- * Any frame may be lost, duplicated or delayed. Requests are repeated until they get a response, an
- * offer is identified by its sender and id, and a replica that does not need an offered snapshot
- * responds with `done` immediately.
+ * The sender lists its files in an *offer*, and the receiver requests them in chunks. Any frame may
+ * be lost, duplicated or delayed. Requests are repeated until they get a response, an offer is
+ * identified by its sender and id, and a replica that does not need an offered snapshot responds
+ * with `done` immediately.
  */
 export class SnapshotTransfer {
   readonly #services: SnapshotTransferServices;
   readonly #sources = new Map<ReplicaId, FileSource>();
-  /** Followers whose offer is waiting for a repair, with the ticks waited so far. */
+  /**
+   * Followers whose offer is waiting for a repair of the local files, with the ticks waited so far.
+   */
   readonly #postponed = new Map<ReplicaId, number>();
   readonly #refill: Refill | undefined;
   readonly #supplier: RefillSupplier | undefined;
@@ -94,7 +98,7 @@ export class SnapshotTransfer {
   #offers = 0;
   /** Ticks since the last incoming transfer. */
   #idleTicks = 0;
-  /** The remaining ticks for which offers are ignored. */
+  /** The remaining ticks for which offers are ignored after a full disk. */
   #fullTicks = 0;
 
   constructor(services: SnapshotTransferServices) {
@@ -112,7 +116,8 @@ export class SnapshotTransfer {
     this.#supplier = new RefillSupplier({
       machine: machine.refill,
       send,
-      // The receiver keeps its own log, so it uses only the version in the metadata.
+      // The receiver of a refill keeps its own log, so it reads only the metadata's version; the
+      // term and config need not match it.
       serve: (to, offerId, files) =>
         this.#serve(to, offerId, files, {
           ...snapshotMetaAt(machine.filesVersion),
@@ -122,7 +127,7 @@ export class SnapshotTransfer {
     });
   }
 
-  /** Starts sending a snapshot to `to`, as soon as the files are fit to be sent. */
+  /** Starts sending a snapshot to `to`, or postpones that while the local files await repair. */
   offer(to: ReplicaId): void {
     this.#sources.get(to)?.close();
     this.#sources.delete(to);
@@ -130,8 +135,9 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Corrupt files are never offered. Files with holes are, but only once no other replica can fill
-   * them: see `Refill.mayStillRecover`.
+   * Offers the current files, and returns false if it cannot yet. Corrupt files are never offered.
+   * Files with holes (rows lost to damage) are, but only once no other replica can supply those
+   * rows: see `Refill.mayStillRecover`.
    */
   #tryOffer(to: ReplicaId): boolean {
     const { machine, snapshotMetaAt } = this.#services;
@@ -164,9 +170,9 @@ export class SnapshotTransfer {
   }
 
   /**
-   * The first log version that followers will need after their snapshots, or Infinity. Once the
-   * log's size, `logBytes`, exceeds both the snapshot and `KEPT_LOG_BYTES`, it is not retained,
-   * because a new snapshot is cheaper.
+   * The first log version that followers will need after their snapshots, or Infinity. The log is
+   * not retained for a transfer once its size, `logBytes`, exceeds both that snapshot's size and
+   * `KEPT_LOG_BYTES`, because a new snapshot is then cheaper.
    */
   keepLogFrom(logBytes: number): number {
     let from = Infinity;
@@ -184,7 +190,10 @@ export class SnapshotTransfer {
     else this.#receiveForSnapshot(frame);
   }
 
-  /** A refill begins only between replicas of one term, which rules out a copy from before a forced takeover. */
+  /**
+   * A refill begins only between replicas in the same term, which rules out a replica that has
+   * missed a forced takeover.
+   */
   #receiveForRefill(frame: SnapshotFrame): void {
     const isOpening = frame.kind === 'need' || frame.kind === 'offer';
     if (isOpening && frame.term !== this.#services.term()) return;
@@ -333,7 +342,8 @@ export class SnapshotTransfer {
     // The log may have caught up meanwhile. The staged files then stay for a while, in case they
     // are needed after all.
     if (this.#services.wants(target.snapshotMeta)) {
-      // Files that are being sent are pinned by name, and the snapshot has other files of these names.
+      // Stop outgoing transfers first: they refer to their files by name, and the installed
+      // snapshot may have different files with the same names.
       this.#stopSending();
       this.#services.install(staging.staged(), target.snapshotMeta, target.time);
       staging.remove();

@@ -23,13 +23,13 @@ const CHECKED_BYTES = 8 * 1024 * 1024;
 type Request = Extract<SnapshotFrame, { kind: 'request' }>;
 
 /**
- * The sending side of one transfer. It offers the files, serves requests as bandwidth allows, and
- * releases the files when the receiver is done or unresponsive. The receiver drives the transfer,
- * so only it tracks progress.
+ * The sending side of one file transfer. It offers the files by sending their list, serves requests
+ * for chunks as bandwidth allows, and releases the files when the receiver is done or unresponsive.
+ * The receiver drives the transfer, so only the receiver tracks progress.
  *
  * A receiver that requests a completely sent file from the start has found a checksum mismatch, and
  * could retry forever. The sender then verifies the file and, if it is corrupt, ends the transfer
- * and sets `corrupt`.
+ * and sets `corruptFile`.
  */
 export class FileSource {
   readonly to: ReplicaId;
@@ -139,8 +139,8 @@ export class FileSource {
   }
 
   /**
-   * Runs `read`. An I/O error or a file that was replaced meanwhile ends the transfer, not the
-   * replica.
+   * Runs `read`, and returns undefined if it fails. An I/O error, or a file that is corrupt or was
+   * replaced meanwhile, ends the transfer instead of stopping the replica.
    */
   #reading<T>(file: number, read: () => T): T | undefined {
     try {

@@ -14,13 +14,15 @@ export function isSafeName(name: string): boolean {
 }
 
 /**
- * The folder in which incoming files are assembled. A file's key is its checksum, size and name, so
- * a new offer from any sender resumes where the last one stopped.
+ * The folder in which the files of an incoming snapshot are assembled. A file's key, its name in
+ * this folder, is made of its checksum, size and original name, so a new transfer from any sender
+ * resumes where the last one stopped.
  *
  * Invariants:
  * - `<key>.part` is append-only. Bytes that survive a crash are trusted only once the whole file's
  *   checksum matches.
- * - `<key>.kept` is a hard link to a local file that is not verified yet.
+ * - `<key>.kept` is a hard link to an identical file that the state machine already has, and is not
+ *   verified yet.
  * - `<key>` is complete, verified and synced.
  */
 export class Staging {
@@ -36,8 +38,8 @@ export class Staging {
   #offset = 0;
 
   /**
-   * Resumes `files` from what is already staged or `kept` locally, and removes all other staged
-   * files.
+   * Prepares to receive `files`. Reuses those that are already staged or among `kept`, the state
+   * machine's current files, and removes all other staged files.
    */
   constructor(
     fs: FileSystem,
@@ -63,8 +65,8 @@ export class Staging {
   }
 
   /**
-   * The next missing range. Undefined if nothing is missing so far; files may still fail
-   * verification while `isChecking`.
+   * The next missing range. Undefined if nothing is known to be missing; while `isChecking`, a
+   * reused file may still fail verification and become missing.
    */
   get next():
     | { readonly file: number; readonly offset: number; readonly left: number }

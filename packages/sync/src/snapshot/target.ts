@@ -20,7 +20,7 @@ export class FileTarget {
   readonly from: ReplicaId;
   readonly offerId: number;
   readonly snapshotMeta: SnapshotMeta;
-  /** An upper bound on the write times in the files. */
+  /** An upper bound on the times at which the writes in the files were logged, in ms since 1970. */
   readonly time: number;
   readonly #staging: Staging;
   readonly #request: (file: number, offset: number, length: number) => void;
@@ -37,7 +37,10 @@ export class FileTarget {
       readonly fs: FileSystem;
       readonly folder: string;
       readonly kept?: readonly KeptFile[];
-      /** Called for each kept file that fails verification. */
+      /**
+       * Called for each file of `kept`, the local files that may be reused, that fails
+       * verification.
+       */
       readonly onCorrupt?: (name: string) => void;
     },
     offer: Extract<SnapshotFrame, { kind: 'offer' }>,

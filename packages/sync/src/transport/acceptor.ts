@@ -41,11 +41,17 @@ export interface AcceptorOptions {
   readonly selfId: number;
   readonly clusterId: string;
   readonly tls: TlsOptions | undefined;
-  /** The maximum number of open connections. The default is derived from `MAX_SOCKETS`. */
+  /**
+   * The maximum number of open connections. Default: `MAX_SOCKETS`, or fewer if the process's
+   * open-file limit is low.
+   */
   readonly maxSockets?: number | undefined;
   /** Returns why an authenticated dnode is refused, or undefined to accept it. */
   readonly refusalOf: (caller: SyncCaller) => string | undefined;
-  /** See `TransportOptions`. */
+  /**
+   * Returns the error message for a caller that fails authentication, based on its claimed
+   * identity. Undefined selects the default message.
+   */
   readonly refusalOfUnproved:
     | ((claimed: Pick<SyncCaller, 'endPoint' | 'clusterId'>) => string | undefined)
     | undefined;
@@ -64,7 +70,10 @@ export class Acceptor {
   #server: Server | undefined;
   #upgrader: WebSocketServer | undefined;
   readonly #sockets = new Set<Socket>();
-  /** The connections of authenticated dnodes, which are never evicted to make way for others. */
+  /**
+   * The connections of authenticated dnodes, by `nameOf`. They are never evicted to make way for
+   * others.
+   */
   readonly #proved = new Set<string>();
 
   constructor(options: AcceptorOptions) {

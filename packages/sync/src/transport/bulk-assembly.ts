@@ -1,7 +1,10 @@
 import { MAX_FRAME_BYTES } from './limits.ts';
 import { WireError, type BulkChunk } from './wire-message.ts';
 
-/** Reassembles bulk frames from their chunks, one frame at a time and in the order sent. */
+/**
+ * Reassembles bulk frames (snapshot data, which is sent in chunks at low priority), one frame at a
+ * time and in the order sent.
+ */
 export class BulkAssembly {
   #vgId = 0;
   #frame: Uint8Array | undefined;

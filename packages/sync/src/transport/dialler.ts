@@ -27,7 +27,8 @@ export interface DialOutcome {
 
 /**
  * Opens a WebSocket to a peer's transport, resolving its host name each time. The caller passes in
- * `ws`, so that users of the core alone do not load it.
+ * the `ws` module, so that code that imports this package without starting a transport does not
+ * load it.
  */
 export function dial(
   { WebSocket: Dialled }: typeof Ws,

@@ -1,14 +1,13 @@
 /**
- * Decides which of two connections between the same pair of dnodes is kept. Normally only the lower
- * id dials. Both dial if the lower id cannot get through, or if one side has abandoned a connection
- * that the other still considers up. Both sides apply the same rule, so they keep the same
- * connection:
- *
+ * Decides which of two connections between the same pair of dnodes is kept. Normally only the dnode
+ * with the lower id dials. Both dial if that dnode cannot get through, or if one side has abandoned
+ * a connection that the other still considers up. Both sides apply the same rule, so they keep the
+ * same connection:
  * - If the peer has restarted, the new one: the old one leads to a dead process.
  * - If the same side dialled both, the new one: that side has abandoned the old one.
  * - If the lower id dialled the new one, the new one.
- * - If the higher id dialled it, the new one only if that side had the old one up and so has
- *   abandoned it. Otherwise the two dials crossed, and the old one is kept.
+ * - If the higher id dialled the new one, it is kept only if that side had the old one up and so
+ *   has abandoned it. Otherwise the two dials crossed, and the old one is kept.
  */
 
 /** The properties of a connection that `replaces` compares. */

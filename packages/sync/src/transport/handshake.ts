@@ -34,9 +34,15 @@ export interface HandshakeStep {
   readonly proved?: {
     readonly connectionId: string;
     readonly peerInstance: string;
-    /** The connection id from READY. Empty on the dialler's side. */
+    /**
+     * The id of the last connection that the dialler had up, from READY. Empty on the dialler's
+     * side.
+     */
     readonly seen: string;
-    /** The transcript, which is unique to this connection. */
+    /**
+     * The transcript (both nonces and the other fields that the HMACs cover), which is unique to
+     * this connection.
+     */
     readonly session: string;
   };
 }
@@ -46,7 +52,10 @@ export interface Handshake {
   /** The message that this side sends first, if any. */
   readonly opening: Uint8Array | undefined;
   receive(message: Uint8Array): HandshakeStep;
-  /** Builds READY, which the dialler sends once it has decided to keep the connection. */
+  /**
+   * Builds READY, which the dialler sends once it has decided to keep the connection. `seen` is the
+   * id of the last connection that it had up.
+   */
   ready(seen: string): Uint8Array;
 }
 

@@ -1,4 +1,9 @@
-/** The transport's limits and timeouts, also listed in docs/protocol/transport.md. */
+/**
+ * The transport's limits and timeouts, also listed in docs/protocol/transport.md.
+ *
+ * A frame is one vgroup's unit of data. *Live* frames carry Raft messages and have priority. *Lazy*
+ * frames are live ones that may wait briefly to be batched. *Bulk* frames carry files.
+ */
 import { scaledTimeoutMs } from '@tdnode/common';
 
 const KIB = 1024;
@@ -28,8 +33,8 @@ export const SMALL_RESERVE_BYTES = 1 * MIB;
  */
 export const LAZY_MS = 3;
 /**
- * The live bytes that may be buffered in the socket. The rest stays in the queue, where link
- * heartbeats can overtake it.
+ * The live bytes that may be buffered in the socket. The rest stays in the send queue, so the
+ * connection's own heartbeats can overtake it.
  */
 export const LIVE_AHEAD_BYTES = 1 * MIB;
 /** The bulk bytes that may be queued for one peer. Each vgroup may always queue one frame. */
@@ -52,19 +57,25 @@ export const SHARE_OF_FILES = 1 / 8;
 
 /** The transport's intervals and timeouts. Tests may shorten them together. */
 export interface TransportTiming {
-  /** The interval of link heartbeats, in each direction. */
+  /**
+   * The interval of a connection's own heartbeats, in each direction. These are not Raft's
+   * heartbeats.
+   */
   readonly heartbeatMs: number;
   /**
    * A connection is broken once either direction is silent for this long. Detection takes up to one
    * more heartbeat: 1.5 s by default.
    */
   readonly silenceMs: number;
-  /** The time allowed from the first byte to READY. */
+  /** The time allowed for a connection's upgrade request, and again for its handshake. */
   readonly handshakeMs: number;
   /** The initial and maximum backoff between dials. Half of each pause is jitter. */
   readonly dialPauseMs: number;
   readonly dialPauseMaxMs: number;
-  /** The dnode with the higher id dials only after this long without a connection. */
+  /**
+   * The dnode with the higher id dials only after at least this long without a connection; normally
+   * the lower id dials.
+   */
   readonly standbyMs: number;
 }
 
@@ -77,7 +88,10 @@ export const STANDARD_TIMING: TransportTiming = {
   standbyMs: 1500,
 };
 
-/** The timing for an election timeout. A broken connection starts an election at once, so silence must not break it earlier. */
+/**
+ * The timing for the given election timeout. A broken connection starts an election at once, so
+ * `silenceMs` grows with that timeout, to keep silence from causing an election early.
+ */
 export function transportTiming(electionTimeoutMs: number): TransportTiming {
   return {
     ...STANDARD_TIMING,

@@ -50,9 +50,9 @@ export interface LinkOptions {
 
 /**
  * One connection between two transports, from handshake to close. It dispatches incoming messages,
- * drains the send queue (live before bulk) as fast as the socket accepts it, and detects a dead
- * direction. Without TLS, each message carries an authentication tag, so a modified, dropped or
- * replayed message closes the link.
+ * drains the send queue as fast as the socket accepts it, and detects a direction that carries no
+ * data. Live frames (Raft messages) are sent before bulk frames (files). Without TLS, each message
+ * carries an authentication tag, so a modified, dropped or replayed message closes the link.
  *
  * Invariants: no frame is sent or delivered before the handshake completes. `onEnd` is called once,
  * and no callback follows it.
@@ -100,8 +100,8 @@ export class Link {
   }
 
   /**
-   * Puts the link into use. The dialler sends READY with `seen`, the last connection that it had
-   * up.
+   * Puts the authenticated link into use. The dialler sends READY, the handshake's last message,
+   * with `seen`: the id of the last connection that it had up.
    */
   begin(seen: string): void {
     const { clock, timing, raw } = this.#options;

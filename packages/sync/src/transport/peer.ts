@@ -55,12 +55,15 @@ export class Peer {
     this.#options = options;
   }
 
-  /** The current connection, if one is up. */
+  /** The current connection (a `Link`), if one is up. */
   get link(): Link | undefined {
     return this.#link;
   }
 
-  /** Sets the peer's address. If it has changed, a dial in progress is aborted. */
+  /**
+   * Sets the peer's address. If it has changed, a dial in progress is aborted and, unless a
+   * connection is up, a new one is scheduled.
+   */
   setAddress(address: PeerAddress): void {
     const old = this.#address;
     this.#address = address;

@@ -10,7 +10,10 @@ import {
 } from './limits.ts';
 import { addLive, beginLive, sizeOf, type BulkChunk } from './wire-message.ts';
 
-/** Live frames have priority; bulk frames carry snapshots and refills. */
+/**
+ * Live frames carry Raft messages and have priority; bulk frames carry files, for snapshots and
+ * repairs.
+ */
 export type Lane = 'live' | 'bulk';
 
 /**
@@ -116,7 +119,7 @@ export class SendQueue {
    * taken.
    */
   sent(message: ByteWriter, length: number = message.length): void {
-    this.#liveBytes -= length - 8; // the header was never counted
+    this.#liveBytes -= length - 8; // the 8-byte message header was never counted
     if (length <= KEPT_BYTES && this.#spare.length < KEPT_MESSAGES) this.#spare.push(message);
   }
 

@@ -20,7 +20,9 @@ export interface TransportOptions {
   readonly listen: { readonly host?: string; readonly port: number };
   /** The cluster's `transport` keys (see `deriveClusterKeys`). */
   readonly keys: SigningKeys;
-  /** Empty to accept dnodes of any cluster, as the arbitrator does. */
+  /**
+   * The id of this dnode's cluster. Empty to accept dnodes of any cluster, as the arbitrator does.
+   */
   readonly clusterId: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -57,8 +59,9 @@ export type PeerEvent =
 export type FrameListener = (from: number, vgId: number, bytes: Uint8Array, lane: Lane) => void;
 
 /**
- * The replication transport: one connection per pair of dnodes, which carries the frames of all
- * vgroups as opaque bytes. See docs/protocol/transport.md.
+ * The replication transport: one connection (`Link`) per pair of dnodes, which carries the frames
+ * of all vgroups as opaque bytes. See docs/protocol/transport.md. Each frame is sent in a lane:
+ * `live` for urgent Raft messages, `lazy` for other Raft messages, or `bulk` for files.
  *
  * Guarantees:
  * - Frames of one lane to one peer arrive in order, complete and at most once.
@@ -66,7 +69,8 @@ export type FrameListener = (from: number, vgId: number, bytes: Uint8Array, lane
  *   event follows.
  * - An accepted frame is lost only with its connection. A `down` event reports that, after which
  *   nothing is in flight.
- * - A peer with a dead direction is reported down within 1.5 s, at the default timing.
+ * - A peer is reported down within 1.5 s, at the default timing, if either direction carries no
+ *   data.
  * - Lazy frames are ordered with live ones, but may wait LAZY_MS to be batched.
  * - Live frames do not queue behind bulk frames, whose rate and in-flight bytes are bounded.
  */
@@ -248,7 +252,7 @@ export class Transport {
     const { self } = this.#options;
     const context = {
       ...this.#context(dnodeId, self.dnodeId, key),
-      clusterId, // the caller's, because an arbitrator has no cluster id
+      clusterId, // the caller's id, because an arbitrator has no cluster id
     };
     const end = { socket, raw, key, isDialled: false };
     this.#link(this.#peer(dnodeId), end, acceptorHandshake(context), () => {});
