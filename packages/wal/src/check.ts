@@ -12,8 +12,8 @@ export interface LogDamage {
   readonly offset: number;
   readonly what: string;
   /**
-   * Whether it is a torn tail, above every version known to be synced. Opening the log saves and
-   * truncates it.
+   * Whether the damage is a torn tail: an incomplete write above every version known to be synced.
+   * Opening the log saves such a tail to a separate file and truncates it.
    */
   readonly isTorn: boolean;
   /**
@@ -47,7 +47,7 @@ export interface LogCheck {
 /**
  * Reports what opening the log would do, without modifying it. It applies the rules of
  * `recover.ts`, but records the damage instead of truncating or throwing. Segments that end at or
- * before `flushedVersion` are not read.
+ * before `flushedVersion` are not read, except the last segment.
  */
 export function checkLog(fs: FileSystem, folder: string, flushedVersion: number): LogCheck {
   const segments = listSegments(fs, folder);
@@ -127,8 +127,8 @@ function firstNeeded(segments: readonly SegmentInfo[], flushedVersion: number): 
 }
 
 /**
- * Scans the intact records after the damage for their highest version and highest known-synced
- * version.
+ * Scans the intact records after the damage for their highest version. Also returns the highest
+ * version that the later segments record as synced.
  */
 function scanAfterDamage(
   fs: FileSystem,

@@ -2,7 +2,9 @@
 import type { FileFinding } from '@tdnode/common';
 import type { LogCheck, LogDamage } from './check.ts';
 
-/** Returns one finding per segment file. `part` names the log. */
+/**
+ * Returns one finding per segment file. `part` is the name under which the findings list this log.
+ */
 export function logFindings(check: LogCheck, part: string): FileFinding[] {
   return check.files.map(({ file, bytes }): FileFinding => {
     const { damage } = check;

@@ -12,12 +12,15 @@ const SEGMENT_MAGIC = new Uint8Array([0x54, 0x44, 0x4e, 0x44, 0x57, 0x41, 0x4c, 
 /** The format that is written. Format 1, which has no write times, is still read. */
 export const FORMAT_VERSION = 2;
 
-/** Flag of a record that has a write time. Without it, bytes 24 to 31 are the known-synced version as a double. */
+/**
+ * Flag of a record that has a write time. With it, `knownSynced` is stored as a u32 distance below
+ * the record's version. Without it, bytes 24 to 31 are `knownSynced` itself, as a double.
+ */
 const TIMED = 1;
 
 /**
- * Stored when the distance to the known-synced version overflows its field. It reads back as
- * version 0.
+ * Stored when the distance from a record's version down to its `knownSynced` overflows its field.
+ * `knownSynced` then reads back as 0.
  */
 const UNKNOWN_DISTANCE = 0xffff_ffff;
 
@@ -50,9 +53,12 @@ export interface RecordHeader {
   readonly type: number;
   readonly term: number;
   readonly version: number;
-  /** The highest version known to be synced when this record was written. */
+  /**
+   * The highest version known to be synced when this record was written. Recovery uses it to tell
+   * corruption from an incomplete last write.
+   */
   readonly knownSynced: number;
-  /** When the leader logged the record, in ms since 1970, or 0 if unknown. */
+  /** The write time: when the leader logged the record, in ms since 1970, or 0 if unknown. */
   readonly time: number;
 }
 

@@ -33,16 +33,24 @@ export interface LogOptions {
   readonly segmentBytes?: number;
   /** Versions up to this one are flushed, so the log need not contain them. Default: 0. */
   readonly flushedVersion?: number;
-  /** Whether opening keeps flushed segments, for an archive that may still need them. */
+  /**
+   * Whether opening keeps the segments that end at or before `flushedVersion`, for readers such as
+   * an archive that may still need them.
+   */
   readonly keepsFlushed?: boolean;
 }
 
-/** A segment: consecutive records that are retained or dropped together. */
+/**
+ * Describes one segment file of the log: consecutive records that are retained or dropped together.
+ */
 export interface LogPiece {
   readonly firstVersion: number;
   readonly lastVersion: number;
   readonly bytes: number;
-  /** An upper bound on their write times, in ms since 1970. */
+  /**
+   * An upper bound on the write times of its records (when the leader logged them), in ms since
+   * 1970.
+   */
   readonly lastTime: number;
 }
 
@@ -160,8 +168,8 @@ export class Log {
   }
 
   /**
-   * Ensures that new records get a write time of at least `time`, which comes from records that
-   * this log never had.
+   * Ensures that new records get a write time of at least `time`, which is that of writes that
+   * reached this replica in a snapshot instead of through this log.
    */
   raiseTime(time: number): void {
     this.#lastTime = Math.max(this.#lastTime, time);
@@ -379,9 +387,9 @@ export class Log {
   }
 
   /**
-   * Atomically replaces all records with `records`, which summarize the old ones, and returns the
-   * log's new size. After a crash or an I/O error, the log has either the old records or the new
-   * ones.
+   * Atomically replaces all records with `records`, a checkpoint of the state that the old ones
+   * built, and returns the log's new size. The new records continue after `lastVersion`. After a
+   * crash or an I/O error, the log has either the old records or the new ones.
    */
   replaceBy(records: Iterable<NewRecord>): number {
     const firstVersion = this.#lastVersion + 1;
@@ -399,7 +407,10 @@ export class Log {
     return this.#size;
   }
 
-  /** Removes the segments that lie entirely below `version`. The caller must have flushed them. */
+  /**
+   * Removes the segments that lie entirely below `version`; if that includes the active segment, a
+   * new one is started. The caller must have flushed their records.
+   */
   dropBefore(version: number): void {
     if (this.#lastVersion < version && this.#size > SEGMENT_HEADER_BYTES) {
       const old = this.#handle;
@@ -454,8 +465,9 @@ export class Log {
   }
 
   /**
-   * Syncs, and starts a segment whose header records that, so that recovery cannot mistake earlier
-   * damage for a torn tail. Throws TaosError if the disk refuses it.
+   * Syncs, and starts a segment whose header records the synced version, so that recovery cannot
+   * mistake earlier damage for a torn tail (an incomplete last write). Throws TaosError if the disk
+   * refuses it.
    */
   seal(): void {
     this.beginBatch();
@@ -467,7 +479,10 @@ export class Log {
     }
   }
 
-  /** Starts a new segment and syncs the old one in the background. */
+  /**
+   * Starts a new segment and syncs the old one in the background. Does nothing if the active
+   * segment is empty.
+   */
   roll(): void {
     if (this.#size === SEGMENT_HEADER_BYTES) return;
     const old = this.#handle;
@@ -521,7 +536,10 @@ export class Log {
     }
   }
 
-  /** Removes the first `count` segments, and the `.cut` files of removed segments. */
+  /**
+   * Removes the first `count` segments, and the `.cut` files (torn tails saved by recovery) that
+   * belong to removed segments.
+   */
   #unlinkSegments(count: number): void {
     if (count === 0) return;
     // One at a time and oldest first, so that a power failure leaves no gap.

@@ -1,4 +1,4 @@
-/** Reads and verifies runs of records from a segment file. */
+/** Reads and verifies runs of consecutive records from a segment file. */
 import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { readRecordHeader, recordBytes } from './format.ts';
 

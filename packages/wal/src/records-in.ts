@@ -1,4 +1,7 @@
-/** Reads records that were copied out of a log, headers included, as archives and splits carry them. */
+/**
+ * Reads records that were copied out of a log with their headers, as for a WAL archive or a vgroup
+ * split.
+ */
 import { CorruptionError } from '@tdnode/common';
 import {
   RECORD_HEADER_BYTES,

@@ -35,10 +35,12 @@ export interface Recovered {
 /**
  * Determines which part of a log is valid when it is opened. See "Recovery" in docs/format/wal.md.
  *
- * If any intact record or header shows that a bad record's version was synced, that is corruption:
- * it is never skipped, and CorruptionError is thrown. Otherwise it is a tail torn by a power
- * failure, which is saved next to the segment (`.cut`) and truncated. Segments that end at or
- * before `flushedVersion` are removed unread, unless `keepsFlushed` is set.
+ * Every record and segment header stores the highest version known to be synced when it was written
+ * (`knownSynced`). If any intact one shows that a bad record's version was synced, that is
+ * corruption: it is never skipped, and CorruptionError is thrown. Otherwise the bad record begins a
+ * tail torn by a power failure, which is saved next to the segment (`.cut`) and truncated. Segments
+ * that end at or before `flushedVersion` are removed unread, except the last segment or if
+ * `keepsFlushed` is set.
  */
 export function recoverLog(
   fs: FileSystem,
@@ -79,8 +81,8 @@ export function recoverLog(
 }
 
 /**
- * Syncs the recovered segments. A killed process may have left them only in the page cache, and new
- * records will state that they are synced.
+ * Syncs the recovered segments that are not known to be synced. A killed process may have left them
+ * only in the page cache, and new records will state that they are synced.
  */
 export function syncRecovered(fs: FileSystem, folder: string, found: Recovered): void {
   const { segments, knownSynced, lastVersion } = found;

@@ -23,8 +23,8 @@ export interface LogRepair {
 }
 
 /**
- * Repairs corruption, and leaves a torn tail to the next `Log.open`. Returns undefined if there is
- * nothing to repair.
+ * Repairs corruption, and leaves a torn tail (an incomplete write that was never known to be
+ * synced) to the next `Log.open`. Returns undefined if there is nothing to repair.
  */
 export function repairLog(
   fs: FileSystem,
@@ -82,8 +82,8 @@ function cut(fs: FileSystem, folder: string, damage: LogDamage): LogRepair {
 }
 
 /**
- * Copies the intact unflushed records into a new segment and sets the old ones aside. Segments
- * before the damage stay if they are still needed.
+ * Copies the intact unflushed records into a new segment and sets the old segments aside. Segments
+ * before the damage stay if the damage is above the flushed version.
  */
 function rewrite(
   fs: FileSystem,
@@ -104,7 +104,8 @@ function rewrite(
   fs.syncFolder(folder);
   for (const old of gone) if (old.path !== path) aside.push(setAside(fs, old.path));
   fs.syncFolder(folder);
-  // A segment that only repeats earlier versions is no evidence that the expected version existed.
+  // The first damaged version counts as lost only if it must have existed. A misplaced segment that
+  // starts before that version, and so repeats earlier ones, is no evidence that it did.
   const isExpected = isNeeded && segments[bad]!.firstVersion >= damage.firstVersion;
   const lastVersion = Math.max(damage.lastVersion, isExpected ? damage.firstVersion : 0);
   return { aside, lost: next > lastVersion ? undefined : { firstVersion: next, lastVersion } };

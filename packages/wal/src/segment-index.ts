@@ -13,11 +13,11 @@ export interface TermRun {
 }
 
 /**
- * The in-memory index of one segment: the offsets and terms of its records, so that any run can be
- * located, measured and read without a scan. See docs/format/wal.md.
+ * The in-memory index of one segment: the offsets and terms of its records, so that any range of
+ * records can be located, measured and read without a scan. See docs/format/wal.md.
  *
  * Records end at multiples of 8, so each end offset is stored as four bytes in units of 8. Terms
- * are stored as runs, in ascending order.
+ * are run-length encoded, in ascending order.
  */
 export class SegmentIndex {
   readonly firstVersion: number;

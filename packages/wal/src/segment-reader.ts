@@ -1,6 +1,6 @@
 /**
- * Scans one segment file for its intact records, its first damage and its highest known-synced
- * version.
+ * Scans one segment file for its intact records, its first damage and the highest version that its
+ * headers record as synced (the known-synced version).
  */
 import type { FileSystem } from '@tdnode/common';
 import {
@@ -89,8 +89,9 @@ export interface FoundRecord {
 }
 
 /**
- * Searches for intact records after damage. There may be some even in a torn tail, because pages
- * reach the disk in any order.
+ * Searches from offset `from` for intact records with a version of at least `expected`, skipping
+ * damage. There may be some even after a write that a power failure tore, because pages reach the
+ * disk in any order.
  */
 export function* findRecords(
   bytes: Uint8Array,

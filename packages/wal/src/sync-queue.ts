@@ -11,7 +11,7 @@ interface PendingSync {
 /**
  * Tracks the synced version while syncs run in the background. Syncs are queued in version order
  * but may complete in any order, so the synced version advances only over the completed prefix of
- * the queue. A failed sync is permanent.
+ * the queue. After one sync has failed, `failure` stays set and `syncNow` always throws.
  */
 export class SyncQueue {
   /** Called when a background sync completes, fails or is abandoned. */
@@ -106,8 +106,9 @@ export class SyncQueue {
   }
 
   /**
-   * Marks a sync as done. A handle is closed only after all its syncs have ended, because a closed
-   * handle never calls back.
+   * Marks a sync as done, and closes its handle if `closeAfter` was requested. A handle is closed
+   * only after all its syncs have ended, because a closed handle never reports the end of a pending
+   * sync.
    */
   #end(pending: PendingSync): void {
     pending.isDone = true;
