@@ -7,7 +7,7 @@ import { ErrorCode, TaosError, vectorValue } from '@tdnode/common';
 import type { AdminResult, MnodeService, Session } from '@tdnode/contracts';
 import type { StopSignal } from './stop-signal.ts';
 
-/** Between these bounds, the pause between polls is a tenth of the time waited so far. */
+/** The pause between polls is a tenth of the time waited so far, clamped to these bounds. */
 const MIN_POLL_MS = 10;
 const MAX_POLL_MS = 500;
 
@@ -28,7 +28,7 @@ export async function awaitJob(
   },
 ): Promise<AdminResult> {
   const id = cell(started, 'job_id');
-  if (id === undefined) return started; // nothing was left to do
+  if (id === undefined) return started; // the statement had nothing to do, so it started no job
   for (let waitedMs = 0; ;) {
     const pauseMs = Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, waitedMs / 10));
     await sleep(pauseMs);

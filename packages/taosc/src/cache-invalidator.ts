@@ -2,7 +2,9 @@
 import { yieldToEventLoop } from '@tdnode/common';
 import type { CatalogChange, MnodeService } from '@tdnode/contracts';
 
-/** Attempts of one lookup, so that a steady flow of DDL cannot starve writes. */
+/**
+ * The maximum number of attempts of one lookup, so that a steady flow of DDL cannot starve writes.
+ */
 const MAX_ATTEMPTS = 3;
 
 /** Passes the mnode's changes to a cache, and is the only way to fill that cache from an asynchronous lookup. */
@@ -24,8 +26,9 @@ export class CacheInvalidator {
 
   /**
    * Runs a lookup in database `db`, then stores and returns its result. If a change arrives
-   * meanwhile, the result may be stale, so the lookup is repeated. If that also happens to the last
-   * attempt, its result is returned anyway and then invalidated.
+   * meanwhile, the result may be stale, so the lookup is repeated. If a change also arrives during
+   * the last attempt, that result is stored and returned anyway, and the change is passed to the
+   * cache again in the next event loop iteration.
    */
   async fill<T>(db: string, lookUp: () => Promise<T>, store: (result: T) => void): Promise<T> {
     for (let attempt = 1; ; attempt++) {

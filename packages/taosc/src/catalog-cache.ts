@@ -6,7 +6,7 @@ import { CacheInvalidator } from './cache-invalidator.ts';
 /** The maximum number of cached tables, and the bytes that each takes with a typical name. */
 const MAX_TABLES = 2_000_000;
 const TABLE_BYTES = 90;
-/** The maximum number of schema slots, including invalidated ones. */
+/** The maximum number of schema slots (entries of `#schemas`), including invalidated ones. */
 const MAX_SCHEMAS = 65_536;
 
 interface Database {
@@ -19,12 +19,13 @@ const encoder = new TextEncoder();
 /**
  * Caches databases and tables so that an insert can resolve a table from the bytes of its name.
  * Each database has a hash map from names to ordinals, which index typed arrays, so there is no
- * object per table.
+ * object per table. A supertable and its child tables share one schema slot, an entry of
+ * `#schemas`.
  *
  * The mnode's change notifications evict a table or a whole database. Evicting a supertable
  * invalidates its schema slot, so its child tables are looked up again. A full cache is cleared
- * completely. Any entry may be stale: a vnode then rejects the write, and it is retried (see
- * insert.ts).
+ * completely. Any entry may be stale: a vnode then rejects the write, and the write is retried (see
+ * write/run-write.ts).
  */
 export class CatalogCache implements InsertCatalog {
   readonly invalidator: CacheInvalidator;
@@ -72,7 +73,10 @@ export class CatalogCache implements InsertCatalog {
     return find(this.#databaseNames, name);
   }
 
-  /** Like `findDatabase`, for a name in its stored spelling. */
+  /**
+   * Like `findDatabase`, for a name exactly as it is stored, without case folding. Returns -1 if
+   * the database is not cached.
+   */
   databaseOrdinal(name: string): number {
     const bytes = encoder.encode(name);
     return this.#databaseNames.find(bytes, 0, bytes.length);
@@ -91,7 +95,10 @@ export class CatalogCache implements InsertCatalog {
     return this.#peek(database, name);
   }
 
-  /** Loads a table synchronously if the mnode is in this process, which saves a second parse. */
+  /**
+   * Loads a table into the cache synchronously if the mnode is in this process, so that the INSERT
+   * need not be parsed again after a lookup. Returns the table's ordinal, or -1.
+   */
   #peek(database: number, name: InsertName): number {
     const meta = this.#mnode.peekTable?.(this.databaseName(database), decodeName(name));
     return meta === undefined ? -1 : this.addTable(meta);
@@ -158,7 +165,10 @@ export class CatalogCache implements InsertCatalog {
     return table;
   }
 
-  /** Clears the cache if it is full. Call it only between statements. */
+  /**
+   * Clears the cache if it is full. That invalidates all ordinals, so call it only between
+   * statements.
+   */
   shrink(): void {
     if (this.#tables < this.#maxTables && this.#schemas.length < MAX_SCHEMAS) return;
     this.#generation++;
@@ -218,7 +228,10 @@ export class CatalogCache implements InsertCatalog {
     supertables?.delete(change.table);
   }
 
-  /** A schema holds its database's ordinal, so those of normal tables must go too. */
+  /**
+   * Invalidates all schemas of an evicted database, including those of its normal tables, because
+   * each holds the database's old ordinal.
+   */
   #invalidateSchemas(db: string, database: number): void {
     for (const schema of this.#schemas)
       if (schema?.database === database) this.#invalidateSchema(schema.schemaUid);

@@ -12,13 +12,16 @@ export class Catalog {
     this.#user = user;
   }
 
-  /** Returns undefined if there is no such database. Throws 771 if the user has no right to it. */
+  /**
+   * Returns undefined if there is no such database. Throws MND_NO_RIGHTS if the user has no right
+   * to it.
+   */
   async database(name: string): Promise<DbMeta | undefined> {
     await this.#requireAccess(name);
     return isName(name) ? this.#mnode.database(name) : undefined;
   }
 
-  /** As `database`, but throws 896 if there is none. */
+  /** Like `database`, but throws MND_DB_NOT_SELECTED if there is no such database. */
   async requireDatabase(name: string): Promise<DbMeta> {
     const meta = await this.database(name);
     if (meta !== undefined) return meta;
@@ -27,7 +30,10 @@ export class Catalog {
     });
   }
 
-  /** The tables and supertables of these names that exist. Throws 771 without a right to the database. */
+  /**
+   * Returns those of the named tables and supertables that exist. Throws MND_NO_RIGHTS if the user
+   * has no right to the database.
+   */
   async tables(db: string, names: readonly string[]): Promise<TableMeta[]> {
     await this.#requireAccess(db);
     const valid = names.filter(isName);
@@ -41,7 +47,10 @@ export class Catalog {
   }
 }
 
-/** A longer name does not exist, and could not be sent to an mnode on another dnode. */
+/**
+ * Whether the name is short enough to exist. A longer one could not even be sent to an mnode on
+ * another dnode.
+ */
 function isName(name: string): boolean {
   return Buffer.byteLength(name) <= TABLE_NAME_MAX;
 }

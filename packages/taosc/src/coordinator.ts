@@ -116,8 +116,8 @@ export interface CoordinatorOptions {
 }
 
 /**
- * The maximum number of large statements that run at once. A parsed statement takes 20 times the
- * memory of its text.
+ * The maximum number of statements of at least `LONG_STATEMENT_BYTES` that run at once, not
+ * counting `insert … values`. A parsed statement takes 20 times the memory of its text.
  */
 const MAX_LARGE_STATEMENTS = 4;
 
@@ -135,8 +135,8 @@ const DEFAULT_POINTS: PointSettings = {
 /**
  * The only route from clients to data. It checks rights, runs writes and queries against the
  * vnodes, and forwards other statements to the mnode. One instance serves all clients of a thread.
- * It has no persistent state, only caches such as the catalog, the known series and the databases
- * selected with `use`.
+ * It has no persistent state, only caches such as the catalog, the series of schemaless writes and
+ * the databases selected with `use`.
  */
 export class Coordinator implements DataService {
   readonly #options: CoordinatorOptions;
@@ -334,8 +334,9 @@ export class Coordinator implements DataService {
   }
 
   /**
-   * Handles a path database with capital letters. It is used as written if it exists (schemaless
-   * writes and backquotes can create one), and is otherwise lower-cased, as in TDengine 2.1.2.
+   * Runs a statement whose URL (`/rest/sql/{db}`) names a database with capital letters. The name
+   * is used as written if that database exists (schemaless writes and backquotes can create one),
+   * and is otherwise lower-cased, as in TDengine 2.1.2.
    */
   async #executeIn(db: string, sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
     return this.#execute(sql, { ...context, pathDb: await this.#databaseNamed(db) });
@@ -354,8 +355,8 @@ export class Coordinator implements DataService {
   }
 
   /**
-   * Calls the observer directly, because the extra promise of `observed` would cost short inserts a
-   * fifth of their throughput.
+   * Runs an INSERT. It calls the observer directly, because the extra promise of `observed` would
+   * cost short inserts a fifth of their throughput.
    */
   async #insert(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
     const { clock, observer } = this.#options;

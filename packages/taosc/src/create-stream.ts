@@ -29,8 +29,9 @@ export async function createStream(
   const { mnode } = environment;
   const complete = await completeStream(statement, text, session, environment);
   if (statement.options?.fillsHistory !== false) return mnode.execute(complete, session);
-  // Without history, only rows written from now on update earlier windows. Record the feed's end
-  // now, before the first run.
+  // A query that does not fill in history recomputes earlier windows only for rows written from now
+  // on. Store the current end of the source's change feed as its starting point, instead of leaving
+  // that to its first run.
   const { db = session.db!, name } = tablesOf(statement.select)[0]!;
   const [source] = await mnode.tables(db, [name]);
   const offsets = source && (await endOffsets(source, environment));
@@ -97,7 +98,10 @@ function definitionOf({
   };
 }
 
-/** Checks that a column definition written by the client has the type of its result column. */
+/**
+ * Returns the definition if it has the type of its result column, and throws otherwise. Only one
+ * that the client wrote can differ.
+ */
 function checked(
   definition: Definition,
   result: Pick<PlanColumn, 'name' | 'type' | 'bytes'> | undefined,

@@ -100,7 +100,7 @@ export class CurrentDatabases {
   }
 }
 
-/** Names and passwords may hold any character but NUL. */
+/** Joins with NUL, the only character that neither a name nor a password can hold. */
 function keyOf(user: string, password: string): string {
   return `${user}\0${password}`;
 }

@@ -46,6 +46,9 @@ export interface DataService extends SqlService {
   dialectOf(context: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect>;
   /** The databases and tables that a user may see. */
   catalog(user: string): Catalog;
-  /** A budget within `queryBufferSize` for results that the caller holds itself, and must release. */
+  /**
+   * Returns a memory budget within `queryBufferSize`, for results that the caller buffers itself.
+   * The caller must release it.
+   */
   resultMemory(): QueryMemory;
 }

@@ -9,7 +9,11 @@ export interface DeleteCondition {
   readonly tables: Expression | undefined;
 }
 
-/** Throws 512 for a part that reads an ordinary column, or both the timestamp and tags. Unknown names are left to the planner. */
+/**
+ * Throws TSC_INVALID_OPERATION for an operand of `and` that reads an ordinary column, mixes the
+ * timestamp with tags, or tests tags when `table` is not a supertable. Unknown names are otherwise
+ * left to the planner.
+ */
 export function splitDeleteCondition(where: Expression, table: PlanTable): DeleteCondition {
   const { columns, tags } = table.schema;
   const isTag = (name: string): boolean =>
@@ -41,7 +45,10 @@ export function conjunctsOf(condition: Expression): Expression[] {
     : [condition];
 }
 
-/** A balanced tree, as the parser builds it, so that recursion over it stays shallow. */
+/**
+ * Joins the parts with `and`. The tree is balanced, as the parser builds it, so that recursion over
+ * it stays shallow.
+ */
 function allOf(parts: readonly Expression[]): Expression | undefined {
   if (parts.length <= 1) return parts[0];
   const half = parts.length >> 1;

@@ -1,7 +1,8 @@
 /**
- * `delete from t where …`: changes that each vgroup logs and applies like any write. Conditions on tags are resolved to table uids
- * first, so every replica and every WAL replay deletes from the same tables, whatever their tags are by then. The count is taken
- * just before and may miss rows that are written at the same moment.
+ * `delete from t where …` becomes `deleteRows` changes, which each vgroup logs and applies like any
+ * write. Conditions on tags are resolved to table uids first, so every replica and every WAL replay
+ * deletes from the same tables, whatever their tags are by then. The reported row count comes from
+ * a query just before the delete, and may miss rows that are written at the same moment.
  */
 import { retryAfterSplit } from '@tdnode/client';
 import { vectorValue, type Batch, type TimeZone, type VgId } from '@tdnode/common';
@@ -40,7 +41,7 @@ interface Deletion {
   readonly environment: SelectEnvironment;
   readonly signal: StopSignal;
   readonly vnodes: PlacedVnodes;
-  /** The largest count of any attempt. */
+  /** The largest row count of any attempt, shared by all attempts. */
   readonly counted: { rows: number };
 }
 
@@ -61,7 +62,8 @@ export async function executeDelete(
   const nowMs = shared.clock.now();
   const clock = { now: () => nowMs, monotonic: () => shared.clock.monotonic() };
   const environment = { ...shared, clock };
-  // Vgroups that a split does not block have already deleted their rows, so a retry counts fewer.
+  // A split in progress can fail the delete in one vgroup after the others have deleted their rows.
+  // The retry then counts fewer rows, so keep the largest count.
   const counted = { rows: 0 };
   return retryAfterSplit(() => deleteOnce({ statement, session, environment, signal, counted }));
 }
@@ -164,8 +166,8 @@ async function deleteFromTables(
 }
 
 /**
- * Queries the statement's table, for which the write right is enough. A condition with subqueries
- * needs the usual read rights.
+ * Runs a select on the statement's table. The write right that the delete needed is enough for it,
+ * unless the condition has subqueries, which need the usual read rights.
  */
 async function* query(
   items: string,

@@ -33,8 +33,9 @@ export class Inserter {
   }
 
   /**
-   * Runs the statement in `sql` and returns the number of affected rows. Throws TaosError. For
-   * `mayWrite`, see `InsertContext`.
+   * Runs the statement in `sql` and returns the number of affected rows. Throws TaosError. The
+   * parser calls `mayWrite` for each database that is written to, and it throws to refuse the
+   * statement.
    */
   execute(
     sql: Uint8Array,

@@ -46,7 +46,8 @@ export async function executeLongStatement(
           ? await vgroupsById(statement.vgIds, mnode, session)
           : await vgroupsOfDatabase(statement.name, mnode);
       const compacts = statement.kind !== 'flushDatabase';
-      // Released versions run `compact vnodes` while a follower is down.
+      // For compatibility with released versions, `compact vnodes` succeeds while a follower is
+      // down.
       const skipsOffline = statement.kind === 'compactVnodes';
       await flushReplicas(vgroups, { vnodes, clock, signal, compacts, skipsOffline });
       return { kind: 'affected', rows: 0 };

@@ -1,12 +1,16 @@
-/** Tells vnodes which splits a statement knows of, so that it reads and deletes every table in exactly one vgroup. */
+/**
+ * Tells vnodes which vgroup splits a statement was planned after. A split moves tables to another
+ * vgroup, and the statement must read or delete from every table in exactly one of them.
+ */
 import { encodeChanges, joinChanges, type DbMeta, type VnodeService } from '@tdnode/contracts';
 
 /** The vnode calls that a planned query or delete uses. */
 export type PlacedVnodes = Pick<VnodeService, 'query' | 'write'>;
 
 /**
- * Wraps `vnodes` for a statement that was planned with these databases. Its writes must be changes.
- * For `floors`, see `SelectEnvironment`.
+ * Wraps `vnodes` so that every query and write carries its vgroup's last split, as listed in
+ * `databases`. Writes must be of kind `change`, not `submit`. `floors` has, by vgroup, the minimum
+ * version that a replica must have applied to serve a query.
  */
 export function placedVnodes(
   vnodes: VnodeService,

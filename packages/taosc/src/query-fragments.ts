@@ -35,7 +35,7 @@ export class QueryFragments {
     const begun = this.#streams.get(target);
     if (begun !== undefined) return begun;
     this.#signal.throwIfAborted();
-    this.#work.markActive(); // labels the fragment with this statement
+    this.#work.markActive(); // so that the watchdog attributes the fragment to this statement
     const stream = this.#vnodes.query({ vgId: target.vgId as VgId, fragment: target.fragment });
     this.#streams.set(target, stream);
     return stream;

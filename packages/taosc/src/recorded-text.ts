@@ -43,8 +43,8 @@ const HARMLESS_OBJECTS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Matches a second statement after the first. It is refused, but may contain a password that is
- * then sent again on its own.
+ * Matches a second statement after the first, so that it can be cut off. Such a request is refused,
+ * but its second statement may hold a password that the client then sets in a request of its own.
  */
 const SECOND_STATEMENT = /;\s*\S.*$/u;
 

@@ -1,8 +1,9 @@
 /**
  * Authorization for the statements and writes that the coordinator executes itself. The mnode
- * checks the statements that it executes by the same rule (`accessesOf` and `mayAccess`). Every
- * protocol reaches data through one of the two. The token restriction in `requirePassword` is
- * enforced only here, because the mnode's session does not say how the user logged in.
+ * checks the statements that it executes by the same rule (`accessesOf` and `mayAccess`), and every
+ * protocol reaches data through the coordinator or the mnode. The restriction on login tokens in
+ * `requirePassword` is enforced only here, because the mnode's session does not say how the user
+ * logged in.
  */
 import {
   ALL_DATABASES,
@@ -24,10 +25,10 @@ import { isSystemDatabase } from './system/system-databases.ts';
 const READ_ALL: Access = { db: ALL_DATABASES, right: 'read' };
 
 /**
- * Throws 771 unless the session's user has every database right that `accessesOf` lists for the
- * statement. If it lists none, nothing is checked, not even that the user exists. System databases
- * are exempt. This does not cover INSERT (see `writeCheckOf`) or the privileges that the mnode
- * checks for administrative statements.
+ * Throws MND_NO_RIGHTS unless the session's user has every database right that `accessesOf` lists
+ * for the statement. If it lists none, nothing is checked, not even that the user exists. System
+ * databases are exempt. This does not cover INSERT (see `writeCheckOf`) or the privileges that the
+ * mnode checks for administrative statements.
  */
 export async function requireRights(
   statement: Statement,
@@ -75,11 +76,11 @@ function admitsHost(statement: Statement): boolean {
 }
 
 /**
- * Throws 771 if `password` is a token and the statement is one of `CREDENTIAL_STATEMENTS`, is
- * `restore cluster` (which restores users, grants and tokens), or admits a host. Otherwise a leaked
- * token could create a login that outlives its revocation. This applies to root's tokens too. It
- * checks only the form of `password`, which must already be authenticated, and does not replace the
- * rights check.
+ * Throws MND_NO_RIGHTS if `password` is a token and the statement is one of
+ * `CREDENTIAL_STATEMENTS`, is `restore cluster` (which restores users, grants and tokens), or
+ * admits a host. Otherwise a leaked token could create a login that outlives its revocation. This
+ * applies to root's tokens too. It checks only the form of `password`, which must already be
+ * authenticated, and does not replace the rights check.
  */
 export function requirePassword(statement: Statement, password: string): void {
   const restoresUsers = statement.kind === 'restore' && statement.object === undefined;
@@ -93,9 +94,9 @@ export function requirePassword(statement: Statement, password: string): void {
 }
 
 /**
- * Throws 771 unless a continuous query's creator currently has the write right to the result's
- * database and the read right to every database that the select reads. If no user of that name
- * exists, nothing is checked and the query keeps running: it belongs to the cluster, and the
+ * Throws MND_NO_RIGHTS unless a continuous query's creator currently has the write right to the
+ * result's database and the read right to every database that the select reads. If no user of that
+ * name exists, nothing is checked and the query keeps running: it belongs to the cluster, and the
  * dropped user cannot read its results.
  */
 export async function requireStreamRights(
@@ -112,8 +113,8 @@ export async function requireStreamRights(
 }
 
 /**
- * Throws 771 unless the session's user may write to every one of these databases. Used for writes
- * without SQL: schemaless points and typed rows.
+ * Throws MND_NO_RIGHTS unless the session's user may write to every one of these databases. Used
+ * for writes without SQL: schemaless points and typed rows.
  */
 export async function requireWriteTo(
   databases: Iterable<string>,
@@ -129,8 +130,8 @@ const WRITE_ALL: Access = { db: ALL_DATABASES, right: 'write' };
 
 /**
  * Returns the check that the INSERT parser must call for each database that it writes to; the check
- * throws 771. Returns undefined if the user may write to all databases. Throws 771 at once for a
- * read-only user without explicit grants.
+ * throws MND_NO_RIGHTS. Returns undefined if the user may write to all databases. Throws
+ * MND_NO_RIGHTS at once for a read-only user without explicit grants.
  */
 export function writeCheckOf(user: UserRights): InsertContext['mayWrite'] {
   if (mayAccess(user, WRITE_ALL)) return undefined;

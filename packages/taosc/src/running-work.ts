@@ -5,7 +5,10 @@ import { StopController, type StopSignal } from './stop-signal.ts';
 /** The client that runs a query. */
 export interface Client {
   readonly user: string;
-  /** The `ip:port` of a connection. Requests without a connection are grouped by user and `ip`. */
+  /**
+   * The client's `ip:port`, or only its `ip` over HTTP. Requests without a `token` are listed as
+   * one connection per user and address.
+   */
   readonly address: string;
   /** Identifies a connection. It is not a login token. */
   readonly token?: string;
@@ -25,7 +28,10 @@ interface KnownConnection extends ListedConnection {
 }
 
 const MAX_CONNECTIONS = 1000;
-/** Connection numbers wrap around after this, because cluster-wide ids have no more digits. */
+/**
+ * Connection numbers wrap around after this, because the cluster-wide connection id has only six
+ * digits for them.
+ */
 const LAST_NUMBER = 999_999;
 /**
  * Connections idle for this long are dropped, because REST clients do not disconnect explicitly.
@@ -69,7 +75,7 @@ class RunningQuery {
 
 /**
  * The registry of this coordinator's connections and running queries, for `show connections`,
- * `show queries` and `kill`. INSERT statements are too short to be listed.
+ * `show queries` and `kill`. `insert … values` statements end too quickly to be listed.
  *
  * A query is listed from `begin` to `end`. Beyond `MAX_CONNECTIONS`, the least recently active
  * connections are evicted, but never one with running queries.

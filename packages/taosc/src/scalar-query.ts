@@ -52,8 +52,8 @@ export function scalarSelect(
 }
 
 /**
- * The timestamp in the first column of the first row, in stored form. Undefined if there is no row
- * or it is NULL.
+ * The timestamp in the first column of the first row, converted by `storedTime`. Undefined if there
+ * is no row or it is NULL.
  */
 export async function readScalarTime(batches: ResultBatches): Promise<number | undefined> {
   for await (const { rows, columns } of batches) if (rows > 0) return storedTime(columns[0]!, 0);
@@ -61,8 +61,8 @@ export async function readScalarTime(batches: ResultBatches): Promise<number | u
 }
 
 /**
- * Converts a result's timestamp to stored form, which differs for nanoseconds. Returns undefined
- * for NULL.
+ * Converts a result's timestamp to the double that vnodes store. The two differ only for
+ * nanoseconds (docs/decisions/0003-nanoseconds.md). Returns undefined for NULL.
  */
 export function storedTime(vector: Vector, row: number): number | undefined {
   const value = vectorValue(vector, row);

@@ -111,8 +111,8 @@ export async function executeExplain(
 }
 
 /**
- * Planning yields to the event loop before a select list this wide, and after every this many
- * columns.
+ * Planning yields to the event loop before it starts on a select list with at least this many
+ * items, and again each time that it has planned this many columns.
  */
 const WIDE_ITEMS = 500;
 
@@ -143,7 +143,10 @@ async function makePlan(
   }
 }
 
-/** Fetches the metadata that a SELECT needs. A plan made with it must use its `vnodes`. */
+/**
+ * Fetches the metadata that a SELECT needs. A plan made from the result must run on the returned
+ * `vnodes`, which tell each vnode the vgroup splits that this metadata reflects.
+ */
 export async function planEnvironmentOf(
   statement: SelectStatement,
   session: Session & { readonly zone: TimeZone },
@@ -187,7 +190,8 @@ async function namedVgroups(
   const tables = await mnode.tables(db.name, names);
   const vgIds = new Set<number>();
   for (const table of tables) if (table !== undefined && table.vgId !== 0) vgIds.add(table.vgId);
-  // A vgroup that is newer than `db` may come from a split that the query must not see.
+  // A vgroup that `db` does not list may come from a split after `db` was read. The query must see
+  // the vgroups as they were before that split, so it goes to all of those.
   const isKnown = [...vgIds].every((id) => db.vgroups.some(({ vgId }) => vgId === id));
   return vgIds.size === 0 || !isKnown ? undefined : [...vgIds].toSorted((a, b) => a - b);
 }
@@ -247,7 +251,7 @@ interface Metadata {
   /** By `tableKey`. */
   readonly tables: ReadonlyMap<string, PlanTable>;
   readonly precision: Precision;
-  /** System tables, by `tableKey`. */
+  /** The rows of the system tables that the statement reads, by `tableKey`. */
   readonly listings: ReadonlyMap<string, Listing>;
 }
 
@@ -290,8 +294,8 @@ async function readMetadata(
 }
 
 /**
- * Returns the databases' common precision. Throws if they differ, because ticks of different units
- * would be compared and printed wrongly.
+ * Returns the databases' common precision. Throws if they differ, because timestamps in different
+ * units would be compared and printed wrongly.
  */
 function precisionOf(databases: ReadonlyMap<string, DbMeta>): Precision {
   const [first, ...others] = databases.values();

@@ -29,12 +29,13 @@ export interface RequestContext {
   /** For `show connections` and the log. */
   readonly clientAddress: string;
   /**
-   * A client with a connection tracks its own current database. Without one, the coordinator tracks
-   * it by user and password.
+   * Set for a client of a connection-based protocol, which tracks its own current database. For
+   * other clients, the coordinator tracks it by user and password.
    */
   readonly connection?: SqlConnection;
   /**
-   * Any object that identifies the request's socket. A `use` on the same socket takes precedence.
+   * Any object that identifies the request's socket. A `use` on the same socket takes precedence
+   * over one that the same login ran on another.
    */
   readonly socket?: object;
 }
@@ -91,7 +92,10 @@ export interface SqlService {
    * Runs the statement in `sql`, which must stay valid until the promise settles. Throws TaosError.
    */
   execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult>;
-  /** Verifies a client's password. Throws TaosError 3, or 9 if too many checks are pending. */
+  /**
+   * Verifies a client's password. Throws RPC_AUTH_FAILURE if it is wrong, or RPC_TOO_SLOW if too
+   * many checks are pending.
+   */
   authenticate(user: string, password: string, client: LoginClient): Promise<UserMeta>;
   /** Whether the password is already known to be valid. If false, call `authenticate`. */
   readonly isKnown?: (user: string, password: string) => boolean;

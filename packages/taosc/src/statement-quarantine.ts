@@ -29,7 +29,10 @@ export class StatementQuarantine {
     this.#clock = clock;
   }
 
-  /** Records a statement that failed after `ranMs`, if the error indicates an engine crash. */
+  /**
+   * Records a statement that failed after `ranMs`, if the error is VND_MSG_NOT_PROCESSED, which
+   * indicates an engine crash.
+   */
   recordFailure(text: string, error: unknown, ranMs: number): void {
     if (!(error instanceof TaosError) || error.code !== ErrorCode.VND_MSG_NOT_PROCESSED) return;
     const fingerprint = fingerprintOf(text);
@@ -44,7 +47,7 @@ export class StatementQuarantine {
     return crash?.isRefused === true ? crash.at + REFUSED_MS - this.#clock.monotonic() : 0;
   }
 
-  /** Throws 1281 if the statement is refused. */
+  /** Throws VND_MSG_NOT_PROCESSED if the statement is refused. */
   check(text: string): void {
     const leftMs = this.refusedMs(text);
     if (leftMs === 0) return;

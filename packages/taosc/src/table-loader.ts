@@ -25,7 +25,7 @@ export class TableLoader {
     this.#session = session;
   }
 
-  /** Throws 896 when there is no such database. */
+  /** Throws MND_DB_NOT_SELECTED if there is no such database. */
   async #loadDatabase(name: string): Promise<void> {
     const meta = await this.#cache.invalidator.fill(
       name,
@@ -42,8 +42,8 @@ export class TableLoader {
   }
 
   /**
-   * Loads or creates what the parser needs. A missing table is an error only if there was no other
-   * progress, because an earlier clause may create it.
+   * Loads or creates what the parser needs. A missing table is an error only if this call loaded or
+   * created nothing else, because an earlier clause of the same INSERT may create that table.
    */
   async load(needs: InsertNeeds): Promise<void> {
     for (const name of needs.databases) await this.#loadDatabase(name);

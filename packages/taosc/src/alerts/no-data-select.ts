@@ -15,8 +15,9 @@ import {
 import { requireRights } from '../rights.ts';
 
 /**
- * A select of `tbname`, all tags and `last_seen`, with a row for each table whose newest row is too old or missing. `text` is the
- * statement that `source` was parsed from. Throws TaosError.
+ * Returns a select of `tbname`, all tags and `last_seen`, with a row for each table that is empty
+ * or whose newest row is older than `silence` (the `for` duration). `text` is the statement that
+ * the `no data` clause was parsed from. Checks the user's read right. Throws TaosError.
  */
 export async function noDataSelect(
   { table, where, silence }: NoDataSource,

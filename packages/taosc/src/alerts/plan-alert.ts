@@ -37,7 +37,8 @@ export interface AlertRows {
 
 /**
  * Checks the user's read rights and plans the query. `text` is the statement that `source` is part
- * of. Throws TaosError.
+ * of. Result columns that identify a row, such as tags, become the alert's labels, and the others
+ * its values. Throws TaosError.
  */
 export async function planAlert(
   source: AlertSource,

@@ -1,4 +1,8 @@
-/** Collects the digests of all replicas of one vgroup at one version, and compares them. */
+/**
+ * Compares the replicas of one vgroup. A `digest` write makes each replica keep a read view, its
+ * data as of that write's version. Each replica then hashes its view, and the hashes (digests) are
+ * compared.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decode } from '@tdnode/codec';
 import { ErrorCode, TaosError, errorMessageOf, type Clock, type VgId } from '@tdnode/common';
@@ -13,11 +17,13 @@ import {
 import type { StopSignal } from '../stop-signal.ts';
 
 /**
- * A replica that restarts, rolls back or installs a snapshot during a round may lack its view, or have rebuilt it from files that
- * are ahead of the version. Such a round is repeated, so only a difference that persists is reported.
+ * A round is one `digest` write and comparison. A replica that restarts, rolls back or installs a
+ * snapshot during a round may lack its read view, or have rebuilt it from files that are ahead of
+ * the version. A round that finds a difference or a missing view is therefore repeated, and only
+ * the last one is reported.
  */
 const MAX_ROUNDS = 3;
-/** How long a follower may take to apply the version. */
+/** How long a follower may take to apply the `digest` write. */
 const CATCH_UP_MS = 10_000;
 const POLL_MS = 100;
 /** A scan reports progress every second; after this much silence its replica counts as unavailable. */
@@ -35,7 +41,7 @@ export interface ReplicaCheck {
   readonly vgId: VgId;
   readonly dnodeId: number;
   readonly status: 'ok' | 'differs' | 'damaged' | 'unavailable';
-  /** Undefined if the vgroup accepted no write. */
+  /** The version at which the replicas were compared. Undefined if the `digest` write failed. */
   readonly version: number | undefined;
   readonly digest: ReplicaDigest | undefined;
   /** Empty if the status is `ok`. */
@@ -115,7 +121,10 @@ async function readDigest(
 
 type Verdict = Pick<ReplicaCheck, 'status' | 'digest' | 'detail'>;
 
-/** A digest is `ok` if more than half of those that were obtained equal it; without such a majority all differ. */
+/**
+ * Judges one replica. It is `ok` if more than half of the digests that were obtained equal its own.
+ * Without such a majority, every replica with a digest `differs`.
+ */
 function judge(result: DigestResult, all: readonly DigestResult[]): Verdict {
   if (result instanceof TaosError) return failed(result);
   const digests = all.filter((one): one is ReplicaDigest => !(one instanceof TaosError));

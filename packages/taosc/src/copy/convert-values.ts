@@ -27,12 +27,14 @@ export interface Source {
   readonly precision: Precision;
 }
 
-/** Characters of a value that an error quotes. */
+/** The maximum number of characters of a value that an error message quotes. */
 const QUOTED_CHARACTERS = 64;
 
 /**
- * Whether the typed write converts every value as SQL does. It stores numbers exactly or refuses
- * them, whereas SQL rounds fractions and large integers, and accepts any number as a BOOL.
+ * Whether the typed write (`writeRows`) gives the same result as SQL for every value of this
+ * source, so that the values can be passed to it unconverted. The typed write stores numbers
+ * exactly or refuses them, whereas SQL rounds fractions and large integers, and accepts any number
+ * as a BOOL.
  */
 export function needsNoConversion({ type }: Source, { type: target }: Column): boolean {
   if (type === target) return true;
@@ -45,8 +47,8 @@ export function needsNoConversion({ type }: Source, { type: target }: Column): b
 }
 
 /**
- * Converts one value to the type of a column or tag, copying a string. Throws 512 if it does not
- * fit.
+ * Converts one value to the type of a column or tag, copying a string. Throws TSC_INVALID_OPERATION
+ * if the value does not fit.
  */
 export function convertValue(
   value: TagValue,

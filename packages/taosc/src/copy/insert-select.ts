@@ -1,6 +1,8 @@
 /**
- * `insert into t select …`: the result is streamed into the typed write, about a megabyte at a time. A vnode reads each table as it
- * is when the scan reaches it, so a query that may read the written tables is run to its end first, within the query's memory.
+ * `insert into t select …`: the result is streamed into the typed write (`writeRows`), about a
+ * megabyte at a time. A vnode reads each table as it is when the scan reaches it, so a query that
+ * reads the written tables could see the statement's own rows. Such a query's whole result is
+ * buffered first, within the query's memory limit.
  */
 import {
   BATCH_BYTES,
@@ -32,7 +34,7 @@ const COLUMN_OVERHEAD_BYTES = 128;
 export interface CopyEnvironment {
   readonly select: SelectEnvironment;
   readonly writer: Pick<RowWriter, 'write'>;
-  /** Must be aborted after a failure, which ends the query. */
+  /** The caller must abort it if the statement fails, to stop the query's fragments. */
   readonly signal: StopSignal;
 }
 
@@ -69,7 +71,7 @@ export async function executeInsertSelect(
   }
 }
 
-/** The row sets that wait for the next write. */
+/** The row sets (batches with their table names and tags) that wait for the next write. */
 class PendingWrites {
   storedRows = 0;
   readonly #table: TableMeta;
@@ -122,7 +124,9 @@ class PendingWrites {
   }
 }
 
-/** A batch that stays valid, and its size in memory. */
+/**
+ * A copy of a result batch, which stays valid after the next batch is read, and its size in memory.
+ */
 interface Copy {
   readonly batch: Batch;
   readonly bytes: number;
@@ -142,7 +146,7 @@ async function* copiesOf(
   }
 }
 
-/** Buffers the whole result. Throws 1803 if it exceeds the query's memory. */
+/** Buffers the whole result. Throws QRY_NOT_ENOUGH_BUFFER if it exceeds the query's memory. */
 async function bufferAll(
   copies: AsyncIterable<Copy>,
   memory: QueryMemory,
@@ -181,7 +185,10 @@ async function findTarget(
   return { table, precision: meta.options.precision };
 }
 
-/** Whether the query reads the target, its supertable, or one of its child tables. */
+/**
+ * Whether the query reads the target itself, the supertable of a target child table, or a child
+ * table of a target supertable.
+ */
 async function readsTarget(
   { select }: InsertSelect,
   target: TableMeta,

@@ -14,7 +14,7 @@ import { isValidQuotedName, type ValueContext } from '@tdnode/sql';
 import { pickRows } from '../pick-rows.ts';
 import { convertValue, convertVector, needsNoConversion, type Source } from './convert-values.ts';
 
-/** A column of the result, and the column or tag that gets its values. */
+/** Pairs the result column at position `at` with the column or tag that gets its values. */
 interface Link {
   readonly at: number;
   readonly source: Source;
@@ -31,10 +31,14 @@ export class ResultMapping {
   readonly #tags: Link[];
   /** The result column that names the child table, or -1 if the target is not a supertable. */
   readonly #nameAt: number;
-  /** The precision of the timestamps passed to the typed write. */
+  /** The precision of the timestamps passed to the typed write (`writeRows`). */
   readonly #precision: Precision;
 
-  /** `context` has the target's precision. Throws 512 if the names or the result do not fit the table. */
+  /**
+   * `listed` is the statement's column list, if it has one. `context` has the precision of the
+   * target's database. Throws TSC_INVALID_OPERATION if the names or the result do not fit the
+   * table.
+   */
   constructor(
     table: TableMeta,
     listed: readonly string[] | undefined,
@@ -50,7 +54,8 @@ export class ResultMapping {
         return target === undefined ? [] : [{ at, source: sources[at]!, target }];
       });
     const links = linksTo(columns);
-    // The typed write rescales timestamps without a value-by-value conversion, but takes only one precision.
+    // The typed write rescales timestamps faster than `convertVector`, but takes one precision for
+    // all columns. Unless all are timestamps of the same precision, they are converted here.
     const times = links.filter(({ target }) => target.type === SqlType.TIMESTAMP);
     const sent = times[0]!.source.precision;
     const isUniform = times.every(
@@ -134,7 +139,10 @@ function checkNames(
     throw invalidOperation('table name invalid', 'the value of tbname must be a string');
 }
 
-/** The positions of each table's rows. A name is decoded only where it differs from the one before. */
+/**
+ * Groups the row positions by table name. A name is decoded only where it differs from the previous
+ * row's.
+ */
 function rowsByTable(names: Vector, count: number): Map<string, number[]> {
   const byTable = new Map<string, number[]>();
   let previous: Uint8Array | undefined;

@@ -19,7 +19,10 @@ import { GroupTopic, invalidOffset, type GroupMember } from './group-topic.ts';
 import { Polling, requireRead } from './polling.ts';
 
 const HEARTBEAT_MS = 500;
-/** How often to commit positions that have advanced without any rows. */
+/**
+ * How often to commit idle positions: those that have advanced only over records with no rows for
+ * the topic.
+ */
 const IDLE_COMMIT_MS = 10_000;
 const NAME_BYTES_MAX = 192;
 const TOPICS_MAX = 100;
@@ -75,13 +78,13 @@ class GroupConsumer implements Consumer, GroupMember {
   readonly #subscribedAt: number;
   #polledAt = 0;
   #isMember = false;
-  /** Monotonic ms; Infinity during a poll. */
+  /** When the last poll ended, in monotonic ms; Infinity during a poll. */
   #idleSince: number;
   #autoCommitAt = 0;
   #idleCommitAt = 0;
   /**
-   * Serializes the calls to the mnode, so that an older offset never replaces a newer one. Never
-   * rejects.
+   * The last queued call to the mnode. Calls run one after another, so that an older offset never
+   * replaces a newer one. Never rejects.
    */
   #last: Promise<unknown> = Promise.resolve();
 
@@ -142,7 +145,8 @@ class GroupConsumer implements Consumer, GroupMember {
     await this.#requireRights();
     await topic.requireOffset(vgId, offset);
     const reader = topic.requireReader(vgId);
-    // Committing idle positions must not overwrite this offset.
+    // The offset is behind the reader. Raise `takenEnd`, so that the periodic commit of idle
+    // positions does not overwrite it with the reader's position.
     if (offset < reader.position) reader.takenEnd = Math.max(reader.takenEnd, reader.position);
     const refused = await this.#inOrder(() => topic.commit([[vgId, offset]]));
     if (refused.length > 0)
@@ -189,7 +193,11 @@ class GroupConsumer implements Consumer, GroupMember {
       });
   }
 
-  /** Runs in the background. */
+  /**
+   * The periodic background work: commits the offsets that are due, rechecks rights and schemas,
+   * and sends a heartbeat. Releases the vgroups instead if the client has not polled for
+   * `maxPollMs`.
+   */
   async #maintain(): Promise<void> {
     const now = this.environment.clock.monotonic();
     if (this.#polling.isClosed) return;

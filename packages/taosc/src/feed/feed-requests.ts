@@ -65,15 +65,18 @@ export async function fetchFeedHeader(
   }
 }
 
-/** The vgroups that were split from `parent`. */
+/**
+ * The vgroups that were split from `parent`, each with the last offset of `parent` whose rows it
+ * inherited.
+ */
 export function splitsOf({ vgroups }: FeedLayout, parent: number): FeedSplit[] {
   const children = vgroups.filter((vgroup) => vgroup.parent === parent);
   return children.map(({ vgId, parentOffset }) => ({ vgId, offset: parentOffset }));
 }
 
 /**
- * The offsets that a vgroup retains, once everything in its WAL is committed. The vgroup then keeps
- * its records from `start` on for a while.
+ * Returns the range of offsets that a vgroup retains, once all records in its WAL are final. The
+ * request also makes the vgroup keep its records from `start` on for a while.
  */
 export function boundsOf(
   vnodes: Vnodes,
@@ -86,8 +89,8 @@ export function boundsOf(
 }
 
 /**
- * The starting offsets of a new reader. A vgroup that `undrop` restores later is read from its
- * first record.
+ * The starting offsets of a new reader. A vgroup in `layout.closed` holds only dropped tables; if
+ * `undrop` restores it, it is read from its oldest record.
  */
 export async function startOffsets(
   vnodes: Vnodes,

@@ -1,6 +1,6 @@
 /**
- * Plans a topic or subscription against the current schema, and decodes its feed responses into
- * rows.
+ * Plans a source (the select, supertable or database that a topic or subscription reads) against
+ * the current schema, and decodes its feed responses into rows.
  */
 import { decode } from '@tdnode/codec';
 import {
@@ -47,14 +47,17 @@ export interface SourceText {
   readonly session: Session;
   /** The value of `now`, ms since 1970. */
   readonly now: number;
-  /** The table or supertable that it was created for. Default: whichever has the name now. */
+  /**
+   * The uid of the table or supertable that the source was created for. Default: whichever table
+   * has that name now.
+   */
   readonly uid?: number;
 }
 
 /** One plan of a source. */
 export interface FeedSource {
   readonly db: string;
-  /** Undefined for a database. */
+  /** The table or supertable that is read. Undefined if the source is a whole database. */
   readonly table: TableMeta | undefined;
   readonly selection: FeedSelection;
   readonly head: Subscription['head'];
@@ -144,7 +147,7 @@ async function tableOf(
   throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, { detail });
 }
 
-/** All columns, without tags, and then the table's name. */
+/** Builds the select for a supertable's topic: all columns, without tags, and then `tbname`. */
 function supertableSelect(
   { where }: Extract<TopicSource, { what: 'stable' }>,
   table: TableMeta,

@@ -2,11 +2,14 @@
 import type { Batch, Precision, StrVector } from '@tdnode/common';
 import type { SqlResultColumn } from '../sql-service.ts';
 
-/** Rows of one schema from one vgroup. Those of each table are in the order in which they were written. */
+/**
+ * Rows of one schema from one vgroup. Each table's rows are in the order in which they were
+ * written.
+ */
 export interface FeedRows {
   readonly columns: readonly SqlResultColumn[];
   readonly precision: Precision;
-  /** Never empty. Times are ticks, as in query results. */
+  /** Never empty. Timestamps are integers in units of `precision`, as in query results. */
   readonly batch: Batch;
   /** The supertable or table that was read. */
   readonly source: string;
@@ -34,15 +37,20 @@ export type FeedStart = 'earliest' | 'latest';
  */
 export interface FeedReader {
   /**
-   * The next message; undefined if none came within `waitMs`, or if the reader was closed. A vgroup that is unavailable is retried
-   * silently. Throws TaosError: 771 without the right to read, 914 if the topic is gone, 4098 if rows were removed before they were read.
+   * Returns the next message, or undefined if none came within `waitMs` or the reader was closed. A
+   * vgroup that is unavailable is retried silently. Throws TaosError: MND_NO_RIGHTS without the
+   * right to read, MND_INVALID_TOPIC if the topic is gone, WAL_SIZE_LIMIT if rows were removed
+   * before they were read.
    */
   poll(waitMs: number): Promise<FeedMessage | undefined>;
 }
 
 /** A reader of all vgroups that keeps its offsets itself. */
 export interface Subscription extends FeedReader {
-  /** The current columns of its messages. Undefined for a database topic. */
+  /**
+   * The current columns of its messages, and whether they carry `tables`. Undefined for a database
+   * topic.
+   */
   readonly head:
     | (Pick<FeedRows, 'columns' | 'precision'> & { readonly hasTables: boolean })
     | undefined;
@@ -64,9 +72,14 @@ export interface ConsumerOptions {
   readonly topics: readonly string[];
   /** Where a group that is new to a topic starts. With `none`, joining such a topic fails. */
   readonly start: FeedStart | 'none';
-  /** How often `poll` commits the messages of earlier polls; undefined: never. */
+  /**
+   * How often the messages returned before the latest `poll` are committed in the background.
+   * Undefined disables automatic commits.
+   */
   readonly autoCommitMs: number | undefined;
-  /** How long its vgroups stay assigned after its dnode has gone silent. */
+  /**
+   * How long the consumer's vgroups stay assigned to it after the mnode last heard from its dnode.
+   */
   readonly sessionMs: number;
   /** After this long without a poll, the consumer releases its vgroups until the next poll. */
   readonly maxPollMs: number;
@@ -75,7 +88,7 @@ export interface ConsumerOptions {
 /** A vgroup that a consumer reads. The offsets in `[begin, end)` are retained. */
 export interface VgroupAssignment {
   readonly vgId: number;
-  /** The next offset that it will read. */
+  /** The next offset that the consumer will read. */
   readonly offset: number;
   readonly begin: number;
   readonly end: number;

@@ -22,7 +22,10 @@ export class GroupTopic {
   readonly uid: number;
   readonly #member: GroupMember;
   #committed = new Map<number, number>();
-  /** The positions at the client's last poll. All earlier messages count as processed. */
+  /**
+   * Each reader's position at the start of the client's last poll. All earlier messages count as
+   * processed.
+   */
   #processed = new Map<VgroupReader, number>();
 
   /** Plans the topic, and creates the group's offsets if the group is new to the topic. */
@@ -68,7 +71,8 @@ export class GroupTopic {
     const lost = [...this.#processed].filter(
       ([one]) => !vgIds.includes(one.vgId) && this.reader.readers.get(one.vgId) === one,
     );
-    // This consumer's own commits may be newer than the response.
+    // The offsets that this consumer has committed itself may be newer than those in the mnode's
+    // response, so they take precedence.
     const own = [...this.#committed].filter(([vgId]) => this.reader.readers.has(vgId));
     this.#committed = new Map([...committed, ...own]);
     this.reader.assign(layout, vgIds, committed);
@@ -76,8 +80,8 @@ export class GroupTopic {
   }
 
   /**
-   * The offsets after all polled messages. With `isProcessed`, the offsets at the last poll
-   * instead, unless they are behind the committed ones.
+   * The offsets after all messages that polls have returned. With `onlyProcessed`, the offsets as
+   * of the start of the last poll instead, omitting any that is behind its committed offset.
    */
   positions(isProcessed: boolean): FeedOffsets {
     return [...this.reader.readers.values()].flatMap((one) => {
@@ -88,8 +92,8 @@ export class GroupTopic {
   }
 
   /**
-   * Positions that have advanced only over records with no rows for this topic. Committing them
-   * keeps an idle group within the retained WAL.
+   * The positions that have advanced from their committed offsets only over records with no rows
+   * for this topic. Committing them keeps an idle group within the retained WAL.
    */
   idlePositions(): FeedOffsets {
     return [...this.reader.readers.values()].flatMap(({ vgId, position, takenEnd }) => {
@@ -140,7 +144,7 @@ export class GroupTopic {
   }
 }
 
-/** Creates error 915, for an invalid offset or vgroup. */
+/** Creates the MND_INVALID_TOPIC_OPTION error for an invalid offset or vgroup. */
 export function invalidOffset(detail: string): TaosError {
   return new TaosError(ErrorCode.MND_INVALID_TOPIC_OPTION, 'Invalid offset or vgroup', { detail });
 }

@@ -12,7 +12,10 @@ import { Waker } from './waker.ts';
 /** A waiting poll checks the user's rights at least this often, ms. */
 const RIGHTS_MS = 1000;
 
-/** Throws 771 unless the user may read the database now. */
+/**
+ * Throws MND_NO_RIGHTS unless the user may read the database now, or RPC_AUTH_FAILURE if the user
+ * has been dropped.
+ */
 export async function requireRead(
   { mnode }: SelectEnvironment,
   name: string,
@@ -38,7 +41,7 @@ export class Polling {
   readonly #user: string;
   readonly #polls = new Waker();
   readonly #background = new Waker();
-  /** The persistent error of the background work, if any. */
+  /** The last non-transient error of the background work. Polls throw it until a run succeeds. */
   #problem: unknown;
   #isClosed = false;
 
@@ -69,7 +72,10 @@ export class Polling {
     }
   }
 
-  /** Runs `work` until `close`, with a pause before each run. Polls throw its error for as long as it fails, unless that is transient. */
+  /**
+   * Runs `work` repeatedly until `close`, with a pause before each run. After it fails with a
+   * non-transient error, polls throw that error until a run succeeds.
+   */
   repeat(pauseMs: () => number, work: () => Promise<void>): void {
     void (async () => {
       for (

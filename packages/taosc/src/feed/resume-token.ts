@@ -9,14 +9,18 @@ export interface ResumePoint {
   readonly offsets: FeedOffsets;
 }
 
-/** The token is `<created>_<vgroup>-<offset>_…_<count>`, in base 36. The count reveals a token that was cut short. */
+/**
+ * The token is `<created>_<vgroup>-<offset>_…_n<count>n`, with the count of pairs in decimal and
+ * the other numbers in base 36. The count reveals a token that was cut short.
+ */
 export function encodeToken({ created, offsets }: ResumePoint): string {
   const pairs = offsets.map((pair) => pair.map((number) => number.toString(36)).join('-'));
   return [Math.floor(created).toString(36), ...pairs, `n${pairs.length}n`].join('_');
 }
 
 /**
- * Decodes a token. Throws 512 unless it is valid and belongs to the database created at `created`.
+ * Decodes a token. Throws TSC_INVALID_OPERATION unless it is well-formed and belongs to the
+ * database created at `created`.
  */
 export function decodeToken(token: string, created: number): FeedOffsets {
   const [head = '', ...rest] = token.split('_');

@@ -5,8 +5,8 @@
 import type { MnodeService } from '@tdnode/contracts';
 
 /**
- * How long a response is shared, counted from its request. A new reader's first periodic lookup
- * must wait longer than this.
+ * How long a response is shared, counted from its request. A new reader must wait longer than this
+ * before its first periodic lookup, or it could get a response from before it was opened.
  */
 export const SHARED_MS = 400;
 

@@ -53,7 +53,8 @@ export async function openSubscription(
   });
   polling.topics.push(reader);
   reader.assign(layout, vgIdsOf(layout), offsets);
-  // All subscriptions of a thread wake together, which is cheaper than separate wake-ups.
+  // Each pause ends just after a multiple of `REFRESH_MS`, so all subscriptions of a thread wake
+  // together, which is cheaper. It always exceeds `SHARED_MS`, as `sharedLookup` requires.
   const pauseMs = (): number =>
     SHARED_MS + 1 + REFRESH_MS - ((performance.now() + SHARED_MS) % REFRESH_MS);
   polling.repeat(pauseMs, async () => {
@@ -77,7 +78,10 @@ function vgIdsOf({ vgroups }: FeedLayout): number[] {
   return vgroups.map(({ vgId }) => vgId);
 }
 
-/** Throws if the topic or the database was dropped, even if its name has been reused. */
+/**
+ * Returns the database's current vgroups. Throws if the topic or the database was dropped, even if
+ * its name has been reused.
+ */
 async function currentLayout(
   { mnode }: SelectEnvironment,
   { db, created }: { readonly db: string; readonly created: number },

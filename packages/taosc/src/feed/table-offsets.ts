@@ -3,12 +3,18 @@ import type { FeedLayout, FeedOffsets, TableMeta } from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select.ts';
 import { startOffsets } from './feed-requests.ts';
 
-/** The offset of a vgroup that cannot have rows of the table, and need not keep its WAL. */
+/**
+ * Stands in for the offset of a vgroup that cannot have rows of the table. That vgroup need not
+ * keep its WAL for the reader.
+ */
 export const NOT_READ = Infinity;
 
 type Environment = Pick<SelectEnvironment, 'mnode' | 'vnodes'>;
 
-/** The offsets at the end of the feeds of a table's or supertable's vgroups. */
+/**
+ * The end offsets of the feeds of a table's or supertable's vgroups, and `NOT_READ` for the
+ * database's other vgroups.
+ */
 export async function endOffsets(
   source: TableMeta,
   environment: Environment,
@@ -32,7 +38,9 @@ export async function vgroupsOf(
   const parents = new Map(layout.vgroups.map((vgroup) => [vgroup.vgId, vgroup.parent]));
   if (kind === 'stable') return { layout, wanted: new Set(parents.keys()) };
   const [table] = await mnode.tables(db, [name]);
-  // If a split happened between the two calls, the new vgroup is read from its beginning next time.
+  // If a split between the two mnode calls moved the table to a vgroup that `layout` lacks, fall
+  // back to the vgroup that the caller knows. The next call finds the new vgroup, which is then
+  // read from its beginning.
   const own: number = table !== undefined && parents.has(table.vgId) ? table.vgId : vgId;
   const wanted = new Set<number>();
   for (let id = own; parents.has(id); id = parents.get(id)!) wanted.add(id);

@@ -37,7 +37,7 @@ export class TopicReader implements VgroupHost {
   readonly #text: SourceText;
   /** Least recently served first. */
   readonly #readers = new Map<number, VgroupReader>();
-  /** The last known offsets of the vgroups that it does not read. */
+  /** The last known offsets of the vgroups that are not assigned to this reader. */
   readonly #others = new Map<number, number>();
   /** Vgroups whose position the client has set with `seek`. */
   readonly #sought = new Set<number>();
@@ -66,7 +66,7 @@ export class TopicReader implements VgroupHost {
 
   /**
    * Sets the vgroups to read. A newly assigned one starts at its offset in `stored`, or else at its
-   * first record.
+   * last known offset, or else at its first record.
    */
   assign(layout: FeedLayout, vgIds: readonly number[], stored: FeedOffsets): void {
     this.#layout = layout;
@@ -126,7 +126,10 @@ export class TopicReader implements VgroupHost {
     return splitsOf(this.#layout, vgId);
   }
 
-  /** Throws TaosError if the source's table is gone, or no longer has a selected column. */
+  /**
+   * Plans the source again; concurrent calls share one attempt. Throws TaosError if the source's
+   * table is gone, or lacks a selected column.
+   */
   replan(): Promise<void> {
     this.#replanning ??= planSource(this.#text, this.environment)
       .then((source) => void (this.source = source))
@@ -135,8 +138,8 @@ export class TopicReader implements VgroupHost {
   }
 
   /**
-   * Plans again if the source's table has changed. A vnode detects that only while it has the
-   * table.
+   * Plans again if the source's table was altered or dropped. A vnode reports an outdated plan too,
+   * but only while it has the table.
    */
   async checkSource(): Promise<void> {
     const { table } = this.source;
@@ -152,7 +155,9 @@ export class TopicReader implements VgroupHost {
   }
 
   /**
-   * Whether the vgroup that this one was split from still has earlier rows of its tables to return.
+   * Whether this vgroup must wait because its parent, the vgroup that it was split from, still has
+   * earlier rows of the moved tables to return. Only a parent that this reader also reads is waited
+   * for. Throws if the parent was dropped with such rows unread.
    */
   #waitsForParent(vgId: number): boolean {
     const { parent, parentOffset } = this.#vgroups.get(vgId)!;

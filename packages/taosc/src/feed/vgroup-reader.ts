@@ -14,8 +14,8 @@ import type { FeedRows } from './feed-types.ts';
 import { Waker } from './waker.ts';
 
 /**
- * The maximum number of queued batches. The vnode sends a few more, as far as its stream's credit
- * allows.
+ * The maximum number of queued batches. The vnode sends a few more, as far as the stream's flow
+ * control allows.
  */
 const QUEUED_MAX = 2;
 /** How long a vnode holds a read that has no rows yet, ms. */
@@ -42,9 +42,12 @@ export interface OffsetRows {
 }
 
 interface Queued extends OffsetRows {
-  /** The offset after their response. */
+  /** The offset after the response that these rows came in. */
   readonly next: number;
-  /** The position once they are taken: `offset` for all but the last rows of a response. */
+  /**
+   * The reader's position once these rows are taken. It stays at `offset` until the last rows of a
+   * response, because a read cannot resume within one.
+   */
   after: number;
 }
 
@@ -53,9 +56,12 @@ export class VgroupReader {
   readonly vgId: number;
   /** All rows before this offset have been taken. */
   position: number;
-  /** No row that was taken has this offset or a later one. */
+  /**
+   * An exclusive upper bound of the offsets of the rows that have been taken. A committed offset
+   * below it may have unprocessed rows after it, so it is never advanced automatically as idle.
+   */
   takenEnd = 0;
-  /** The error that blocks it, if any. It keeps retrying. */
+  /** The non-transient error of the last read, if any. The reader keeps retrying. */
   error: unknown;
   readonly #host: VgroupHost;
   readonly #queue: Queued[] = [];
@@ -139,8 +145,8 @@ export class VgroupReader {
   }
 
   /**
-   * The last batch is known only when the response ends, so each batch is queued when the next
-   * arrives.
+   * Queues a response's batches. Only the last one advances the position, and it is known only when
+   * the response ends, so each batch is queued when the next arrives.
    */
   async #queueRows(all: AsyncIterable<FeedRows>, { begin, next }: FeedHead): Promise<void> {
     const offset = this.#next === OLDEST_OFFSET ? begin : this.#next;
@@ -165,7 +171,11 @@ export class VgroupReader {
     while (this.#queue.length >= QUEUED_MAX && !this.#isClosed) await this.#waker.wait(Infinity);
   }
 
-  /** A leader that started from a snapshot may fetch the missing records from another replica. */
+  /**
+   * Handles an offset that the vgroup's leader lacks. If the leader started from a snapshot,
+   * another replica may still have the records, so the mnode is asked to copy them. Throws
+   * `rowsLost` if they cannot be recovered.
+   */
   async #recover({ begin, end, first }: FeedHead): Promise<void> {
     const { vgId } = this;
     const offset = this.#next;

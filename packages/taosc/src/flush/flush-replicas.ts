@@ -15,10 +15,13 @@ import type { CompareEnvironment } from '../check/compare-replicas.ts';
 
 /** Vgroups that are flushed at the same time. */
 const CONCURRENT_VGROUPS = 4;
-/** Between these bounds, the pause between polls is a tenth of the time waited so far. */
+/** The pause between polls is a tenth of the time waited so far, clamped to these bounds. */
 const MIN_POLL_MS = 25;
 const MAX_POLL_MS = 500;
-/** How long a follower may take to apply the version, and to respond to one request. */
+/**
+ * How long a replica may go without reporting its progress, because it is silent or has not yet
+ * applied the version to flush.
+ */
 const CATCH_UP_MS = 10_000;
 /**
  * How long a replica may make no progress. A vnode retries a failing flush indefinitely, for
@@ -26,8 +29,8 @@ const CATCH_UP_MS = 10_000;
  */
 const STALL_MS = 600_000;
 /**
- * The backlog shrinks by whole partitions, so a large one also gets the time that it would take at
- * this rate.
+ * A compaction's backlog (the bytes still to rewrite) shrinks only by whole partitions, so
+ * `STALL_MS` is extended by the time that the backlog would take at this rate.
  */
 const SLOWEST_BYTES_PER_MS = 1000;
 
@@ -44,7 +47,10 @@ export interface FlushEnvironment extends CompareEnvironment {
 /** The error for a replica that has not responded for `CATCH_UP_MS`. */
 class UnresponsiveReplica extends TaosError {}
 
-/** Resolves when all replicas are done. Otherwise it finishes those that it can, and throws an error that names the others. */
+/**
+ * Resolves when all replicas are done. If some fail, the others are still finished, and the error
+ * names the first failure and counts the rest.
+ */
 export async function flushReplicas(
   vgroups: readonly VgroupMeta[],
   environment: FlushEnvironment,
@@ -65,7 +71,10 @@ export async function flushReplicas(
   throw new TaosError(first.code, first.message, { detail: `${first.detail}${more}` });
 }
 
-/** An empty change gets a version above that of every acknowledged write; each replica then flushes up to it. */
+/**
+ * Flushes all replicas of a vgroup and returns their errors. It first writes an empty change, whose
+ * version is above that of every acknowledged write; each replica then flushes up to that version.
+ */
 async function flushVgroup(
   { vgId, replicas }: VgroupMeta,
   environment: FlushEnvironment,
@@ -101,7 +110,7 @@ async function flushReplica(request: FlushRequest, environment: CompareEnvironme
   const startedAt = clock.monotonic();
   let respondedAt = startedAt;
   let progressedAt = startedAt;
-  /** Undefined while the replica flushes. */
+  /** The bytes still to compact. Undefined while the replica flushes. */
   let backlog: number | undefined;
   for (;;) {
     signal.throwIfAborted();

@@ -7,8 +7,8 @@ export interface QueueListener {
 }
 
 /**
- * Queues batches from another thread for one reader, and returns credit to the sender as they are
- * consumed.
+ * Queues batches from another thread for one reader. As they are consumed, it returns credit
+ * (permission to send that many more batches) to the sender.
  */
 export class BatchQueue implements AsyncIterable<Uint8Array> {
   readonly #listener: QueueListener;

@@ -8,8 +8,8 @@ interface Waiter {
 
 /**
  * A counting semaphore that is fair between users. A freed permit goes to the earliest waiter whose
- * user holds the fewest. However many queries one user submits, another waits for only one of them
- * to end.
+ * user holds the fewest permits. However many queries one user submits, a user without a permit
+ * waits for only one of those queries to end.
  */
 export class FairSemaphore {
   #free: number;

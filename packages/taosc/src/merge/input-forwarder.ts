@@ -21,7 +21,7 @@ export class InputForwarder {
     this.#inputs = inputs;
   }
 
-  /** Handles a message from the thread about one of its inputs. */
+  /** Handles a message from the merge thread about one of its inputs. */
   receive(message: Exclude<FromMerge, { kind: 'answer' }>): void {
     if (message.kind === 'open') {
       void this.#forward(message.target);

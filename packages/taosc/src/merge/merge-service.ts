@@ -71,8 +71,8 @@ export class MergeService {
   }
 
   /**
-   * Opens an input. It sends no messages after its run ends, because the next plan reuses the input
-   * numbers.
+   * Opens the input from one fragment. The input sends no messages after its plan has ended,
+   * because the next plan reuses the input numbers.
    */
   #open(target: number, run: { readonly isOver: boolean }): BatchQueue {
     const post = (message: FromMerge): void => {

@@ -7,8 +7,8 @@ import type { ToMerge } from './protocol.ts';
 import { QueryResources, type QueryResourcesShare } from './query-resources.ts';
 
 /**
- * Runs below the latency-sensitive threads. It is set only on Linux, where priority is per thread
- * instead of per process.
+ * Gives the merge thread a lower priority than the latency-sensitive threads. It is set only on
+ * Linux, where priority is per thread instead of per process.
  */
 const NICENESS = 5;
 

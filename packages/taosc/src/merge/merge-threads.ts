@@ -20,8 +20,8 @@ import type { QueryResources } from './query-resources.ts';
 /** The maximum number of threads in use. Each takes about 15 MiB. */
 const MAX_THREADS = 32;
 /**
- * The maximum number of threads that have not yet produced a batch. With eight, untracked memory
- * (copies during array growth, V8's own) reached 300 MiB.
+ * The number of compute permits: the maximum number of threads that have not yet produced a result
+ * batch. With eight, untracked memory (copies during array growth, V8's own) reached 300 MiB.
  */
 const MAX_COMPUTING = 4;
 /** How long an idle thread is kept. */
@@ -46,7 +46,7 @@ interface Thread {
  * A pool of threads for large merges, one query per thread. The main thread stays responsive,
  * terminating a thread frees all its memory, and a full heap fails only that query.
  *
- * Only a few threads compute at once, and other queries wait. A thread gives up its compute slot
+ * Only a few threads compute at once, and other queries wait. A thread releases its compute permit
  * with its first result batch, because it then runs at its client's pace. Slow clients therefore do
  * not block the computation of other queries.
  */

@@ -2,7 +2,9 @@ import type { PlanTarget } from '@tdnode/query';
 
 /** The maximum input bytes to merge on the calling thread: a few milliseconds of work. */
 const MAX_LOCAL_BYTES = 1024 * 1024;
-/** The maximum number of rows that an operator may generate there. */
+/**
+ * The maximum number of rows that an operator, such as a join, may generate on the calling thread.
+ */
 const MAX_LOCAL_ROWS = 32_768;
 
 /** Aborts a merge on the calling thread so that it can restart on a merge thread. */
@@ -22,7 +24,10 @@ export class PlanInputs {
   #bytes = 0;
   #state: 'open' | 'settled' | 'moved' = 'open';
 
-  /** `arrived` is called for each buffered batch. */
+  /**
+   * `open` starts the fragment of a target (one fragment in one vgroup). `arrived` is called for
+   * each buffered batch.
+   */
   constructor(open: (target: PlanTarget) => AsyncIterable<Uint8Array>, arrived: () => void) {
     this.#open = open;
     this.#arrived = arrived;
@@ -69,7 +74,8 @@ export class PlanInputs {
   }
 
   /**
-   * Announces rows that are about to be generated. Throws TooLargeHere if they exceed the limit.
+   * Announces rows that an operator is about to generate. Throws TooLargeHere if they exceed the
+   * limit and the merge can still move.
    */
   expect(rows: number): void {
     if (rows > MAX_LOCAL_ROWS) this.#move();

@@ -1,7 +1,8 @@
 /**
  * The messages between the main thread and a merge thread. A thread runs one plan at a time, and
- * batches are transferred instead of copied. An input is identified by its index in
- * `targetsOfPlan`.
+ * batches are transferred instead of copied. An input is the result of one target (one fragment in
+ * one vgroup), identified by its index in `targetsOfPlan`. A sender may send one batch per unit of
+ * credit, which the receiver returns as it consumes them.
  */
 import type { failureOf } from '@tdnode/contracts';
 import type { QueryPlan } from '@tdnode/query';
@@ -27,9 +28,9 @@ export type ToMerge =
 export type FromMerge =
   /** Requests the target's batches. */
   | { readonly kind: 'open'; readonly target: number }
-  /** Returns credit for this many of its batches. */
+  /** Returns credit for this many of the target's batches. */
   | { readonly kind: 'taken'; readonly target: number; readonly count: number }
-  /** No more of its batches are needed. */
+  /** No more of the target's batches are needed. */
   | { readonly kind: 'closed'; readonly target: number }
   | {
       readonly kind: 'answer';

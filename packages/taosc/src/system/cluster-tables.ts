@@ -18,7 +18,10 @@ import {
 
 const END_POINT_BYTES = 134;
 const USER_BYTES = 24;
-/** Three replicas, and one that a move is adding. */
+/**
+ * The replica numbers that have columns: up to three replicas, plus the extra one that exists while
+ * a vnode is moved.
+ */
 const REPLICAS = [1, 2, 3, 4];
 
 const endpoint = text('endpoint', END_POINT_BYTES, 'end_point');

@@ -24,15 +24,19 @@ export class Narrowing {
     }
   }
 
-  /** False if no row with this value can pass. */
+  /** Whether a row with this value in `column` could satisfy the condition. */
   allows(column: string, value: unknown): boolean {
     return this.#values.get(column)?.has(String(value)) ?? true;
   }
 
-  /** A `like` clause for `show tables` and `show stables` that keeps at least the wanted tables; empty if there is none. */
+  /**
+   * A `like` clause for `show tables` and `show stables` that matches at least the wanted tables.
+   * Empty if the condition gives no usable pattern.
+   */
   get tablesLike(): string {
     const [name, other] = this.#values.get('table_name') ?? [];
-    // In a condition `_` may be one byte, in `show` one character.
+    // In a condition `_` may match one byte, but in `show` it matches one character, so widen it to
+    // `%`.
     const pattern = other === undefined ? (name ?? this.#tablePattern?.replaceAll('_', '%')) : '';
     if (pattern === undefined || pattern === '' || pattern.includes('\\')) return '';
     return ` like ${printLiteral({ form: 'string', text: pattern })}`;

@@ -33,7 +33,10 @@ export function isSystemDatabase(name: string): boolean {
   return DATABASES.has(name);
 }
 
-/** The rows of a system table that a statement may need; undefined if there is no such table. Throws 1803 if they exceed its memory. */
+/**
+ * Returns the rows of a system table that a statement may need, or undefined if there is no such
+ * table. Throws QRY_NOT_ENOUGH_BUFFER if they exceed the query's memory.
+ */
 export async function readListing(
   { db, name }: { readonly db: string; readonly name: string },
   statement: SelectStatement,

@@ -13,20 +13,26 @@ export type Progress = Pick<Submission, 'storedTables' | 'storedRows'>;
 /** The rows of one write. */
 export interface WriteSource<Result> {
   /**
-   * Returns one payload per vgroup, without the rows of `storedTables`. The payloads may be shared memory: they are sent before
-   * anything else runs. If tables must first be looked up, created or altered, it returns that work and is called again afterwards.
+   * Returns one payload per vgroup, without the rows of `storedTables`. The payloads may be in
+   * buffers that other writes reuse, so they are sent before anything else runs. If tables must
+   * first be looked up, created or altered, it returns a promise of that work and is called again
+   * afterwards.
    */
   next(progress: Progress): readonly VgroupSubmit[] | Promise<void>;
   /**
    * Invalidates cached state that may have caused an error, and returns whether a retry can
-   * succeed. Called once, or repeatedly during a split.
+   * succeed. Called at most once per write, and also after each pause for a vgroup split.
    */
   recover(error: TaosError): boolean;
   /** The outcome, once the payloads returned last are stored. */
   result(): Result;
 }
 
-/** Enough for a new database, supertable and child tables, twice, with some concurrent schema changes. */
+/**
+ * The maximum number of calls of `next`, counted anew after a pause for a split. It is enough to
+ * prepare a new database, supertable and child tables for both attempts, with some concurrent
+ * schema changes.
+ */
 const MAX_ROUNDS = 16;
 
 /** Stores the rows of a source; throws TaosError. */

@@ -86,8 +86,9 @@ export class Submission {
   }
 
   /**
-   * Combines the vgroups' errors. The result allows a retry only if all of them do, because any
-   * other failed write may have been stored.
+   * Combines the vgroups' errors into one. Its code allows a retry only if every error proves that
+   * nothing was stored; after any other error the rows may have been stored, and must not be sent
+   * again.
    */
   #combine(failures: readonly Failure[]): TaosError {
     const { error } =

@@ -39,7 +39,10 @@ const PERMANENT: ReadonlySet<number> = new Set([
   ErrorCode.HTTP_PARSE_CHUNK_FAILED,
 ]);
 
-/** Whether the request itself is at fault, so that it will fail again. An unknown error is not its fault. */
+/**
+ * Whether the request itself is at fault, so that it will fail again. Errors that are not listed
+ * count as temporary.
+ */
 export function isPermanent({ code }: TaosError): boolean {
   return PERMANENT.has(code);
 }

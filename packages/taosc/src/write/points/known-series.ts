@@ -1,6 +1,7 @@
 /**
- * Caches one database's series and measurements. Concurrent requests share it, so that a series has
- * the same number in all of them.
+ * Caches one database's measurements (the names that points are sent under, each stored as a
+ * supertable) and series (a measurement with one set of tag values, stored as a child table).
+ * Concurrent requests share it, so that a series has the same number in all of them.
  */
 import { SeriesCache } from './series-cache.ts';
 import type { Supertable } from './supertable.ts';
@@ -28,7 +29,10 @@ export class KnownSeries {
     return number;
   }
 
-  /** Records a measurement's supertable. If it replaces another one, the series lose their tables. */
+  /**
+   * Records a measurement's supertable. If it has another uid than before, the cached child tables
+   * of the measurement's series are invalidated.
+   */
   setSupertable(measurement: string, supertable: Supertable): void {
     const number = this.numberOf(measurement);
     const before = this.#uids[number];

@@ -7,7 +7,7 @@ import type { SeriesCache } from './series-cache.ts';
 import type { SeriesKey } from './series-key.ts';
 import type { Supertable } from './supertable.ts';
 
-/** The rows of one measurement. */
+/** The rows of one measurement (the name that points are sent under, stored as a supertable). */
 export type PointRows = MeasurementRows<Supertable>;
 
 /** A line or object that was refused, and why. */
@@ -17,7 +17,10 @@ export interface Refusal {
   readonly reason: string;
 }
 
-/** Parses the key in `[from, to)`. Returns an error message if it is invalid. */
+/**
+ * Parses the series key (a measurement and its tags) in `[from, to)`. Returns an error message if
+ * it is invalid.
+ */
 export type ReadKey = (bytes: Uint8Array, from: number, to: number) => SeriesKey | string;
 
 /** The maximum length of a series key, in bytes. */
@@ -55,7 +58,10 @@ export class PointBatch {
     this.memory.release();
   }
 
-  /** Whether the rows were read against the supertables that are known now. */
+  /**
+   * Whether the rows were parsed with the schemas that are cached now. If not, the request must be
+   * parsed again.
+   */
   get isCurrent(): boolean {
     const { known } = this;
     return this.used.every(
@@ -65,8 +71,9 @@ export class PointBatch {
   }
 
   /**
-   * Returns the series of the key in `[from, to)`, or an error message. Each protocol has its own
-   * key syntax, and no two may use the same bytes for different series.
+   * Returns the series number of the key in `[from, to)`, or an error message. Each protocol has
+   * its own key syntax and all share one cache, so no two protocols may use the same bytes for
+   * different series.
    */
   seriesOf(bytes: Uint8Array, from: number, to: number, readKey: ReadKey): number | string {
     if (to - from > SERIES_KEY_MAX) return `a series key is limited to ${SERIES_KEY_MAX} bytes`;

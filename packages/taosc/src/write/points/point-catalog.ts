@@ -37,7 +37,7 @@ const TABLES_PER_CALL = 5000;
 export class PointCatalog {
   /** Statements that the mnode refused, with the reason. Another request may have made the same change first. */
   readonly failed = new Map<string, string>();
-  /** Series that the series limit has refused. */
+  /** The number of series that the series limit has refused. */
   beyondLimit = 0;
   /** Why a series cannot have a table, by measurement and table name. */
   readonly #refusedTables = new Map<string, string>();
@@ -98,7 +98,10 @@ export class PointCatalog {
     }
   }
 
-  /** Runs DDL. Permanent refusals are recorded in `failed`, and other errors are thrown. */
+  /**
+   * Runs DDL. A statement that the mnode refuses permanently is recorded in `failedStatements`;
+   * other errors are thrown.
+   */
   async change(statements: readonly string[]): Promise<void> {
     for (const statement of statements) {
       try {
@@ -114,7 +117,10 @@ export class PointCatalog {
     }
   }
 
-  /** Finds or creates the child tables of series, and records them in `known`. */
+  /**
+   * Finds or creates the child tables of series, and records them in `known`. For a series that
+   * cannot have a table, `refusalOf` then returns the reason.
+   */
   async createTables(
     name: string,
     supertable: Supertable,

@@ -4,9 +4,15 @@ import type { DbMeta } from '@tdnode/contracts';
 import { KnownSeries } from './known-series.ts';
 import { PointBatch } from './point-batch.ts';
 
-/** Batches kept for later requests: about as many as wait for new tables at a time. */
+/**
+ * The maximum number of free batches kept for later requests. It is about the number of requests
+ * that wait for new tables at one time, each holding a batch.
+ */
 const MAX_FREE = 16;
-/** Bytes that the first kept batch may hold, and each further one; divided among the databases. */
+/**
+ * The bytes that the first free batch may hold, and that each further one may hold. Both limits are
+ * divided by the number of databases.
+ */
 const FIRST_FREE_BYTES = 32 * 1024 * 1024;
 const FREE_BYTES = 2 * 1024 * 1024;
 
@@ -31,7 +37,9 @@ export class PointDatabase {
     return this.#free.pop() ?? new PointBatch(this.known, this.#pool);
   }
 
-  /** Returns a batch to the free list. */
+  /**
+   * Clears a batch, and keeps it for reuse unless it is outdated or too large, or enough are kept.
+   */
   release(batch: PointBatch): void {
     batch.clear();
     const free = this.#free;

@@ -1,7 +1,7 @@
 /**
- * Prepares the points of one request for the vgroups. Fields are parsed as the kinds of their
- * columns, so the request is parsed again after a supertable has been looked up or changed. Rows
- * that only wait for new child tables are kept.
+ * Prepares the points of one request for the vgroups. A field's value is parsed according to the
+ * type of its column, so the request is parsed again after a supertable has been looked up or
+ * changed. The parsed rows are kept if only their child tables were missing.
  */
 import { ErrorCode, type TaosError } from '@tdnode/common';
 import type { DbMeta } from '@tdnode/contracts';
@@ -26,7 +26,10 @@ export interface PointsWritten {
   readonly refusals: readonly Refusal[];
 }
 
-/** Supertables that one request changes at once. The mnode commits concurrent changes together. */
+/**
+ * The maximum number of supertables that one request alters, creates or adds child tables to at
+ * once. The mnode commits concurrent changes together.
+ */
 const CONCURRENT_CHANGES = 1000;
 
 /** One write of points; `end` must be called when it is over. */
@@ -134,7 +137,11 @@ export class PointSource implements WriteSource<PointsWritten> {
     checkNumbers(rows, 'field');
   }
 
-  /** A statement that has failed and is still needed cannot succeed, so the rows that need a change are refused. */
+  /**
+   * Plans the DDL and child tables that the rows need. If the plan contains a statement that has
+   * already failed, that statement would fail again, so the rows that need a schema change are
+   * refused instead.
+   */
   #plan(rows: PointRows, { series, newSeries }: PointBatch, meta: DbMeta): Growth {
     const { failed } = this.#catalog;
     const context: GrowthContext = {

@@ -34,7 +34,10 @@ export interface PointCounts {
   readonly refusedSeries: number;
 }
 
-/** How often the log warns of points in one `update 0` database. */
+/**
+ * How often the log warns that points are written to a database with `update 0`, which ignores a
+ * second point of a series with the same timestamp.
+ */
 const WARNING_INTERVAL_MS = 3_600_000;
 
 /** Writes points, and keeps each database's series cache up to date with the mnode. */

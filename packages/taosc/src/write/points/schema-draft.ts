@@ -17,7 +17,7 @@ import { columnLimitMessage } from '../rows/measurement-rows.ts';
 import { PLACEHOLDER_TAG, qualifiedName, sentName, type Role } from './stored-names.ts';
 import type { Supertable } from './supertable.ts';
 
-/** A field or tag that one point needs, under the name that it was sent with. */
+/** A field or tag that one point needs added or widened, under the name that it was sent with. */
 export interface Need extends Pick<Column, 'name' | 'type' | 'bytes'> {
   readonly role: Role;
 }
@@ -27,10 +27,13 @@ interface Change extends Pick<Column, 'name' | 'type' | 'bytes'> {
   readonly isNew: boolean;
 }
 
-/** The maximum string length: in bytes for a field, and in characters for a tag. */
+/** The maximum length of a string, in its type's unit: characters for NCHAR, otherwise bytes. */
 const LONGEST = { field: 16_000, tag: 4000 } as const;
 
-/** Admits points one at a time, then generates the DDL that all of them need. */
+/**
+ * Collects the schema changes of points one at a time (`admit`), then generates the DDL that all of
+ * them need.
+ */
 export class SchemaDraft {
   readonly #measurement: string;
   readonly #stored: Supertable;
@@ -147,7 +150,10 @@ export class SchemaDraft {
   }
 }
 
-/** Short strings double. Long ones grow in small steps, because a column can never shrink. */
+/**
+ * Rounds a length up to a power of two (at least 16), or beyond 256 to a multiple of 64. Long
+ * strings grow in small steps because a column can never shrink.
+ */
 function paddedLength(length: number): number {
   if (length > 256) return Math.ceil(length / 64) * 64;
   let padded = 16;

@@ -15,9 +15,9 @@ export interface NewSeries {
 
 /** What must happen before the rows that are not refused can be sent. */
 export interface Growth {
-  /** DDL, after which the request is read again. */
+  /** The DDL to run, after which the request is parsed again. */
   readonly statements: readonly string[];
-  /** Empty while there are statements. */
+  /** The series that need child tables. Empty while there are statements to run first. */
   readonly series: readonly NewSeries[];
 }
 
@@ -44,7 +44,11 @@ function mayNeedGrowth({ filled, column, maxTextBytes }: FieldColumn): boolean {
   return filled > 0 && (column === undefined || maxTextBytes > column.bytes);
 }
 
-/** Admits the rows in their order, so that a row that exceeds a limit is refused and the later ones still get their columns. */
+/**
+ * Plans the schema changes and child tables that the rows need. Rows are taken in request order:
+ * one whose changes would exceed a limit is marked as refused, and later rows still get their
+ * columns.
+ */
 export function planGrowth(rows: PointRows, { table, keyOf, frozen }: GrowthContext): Growth {
   const stored = rows.stored!;
   const draft = new SchemaDraft(rows.name, stored);

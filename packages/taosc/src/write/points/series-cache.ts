@@ -1,14 +1,14 @@
 import { NameMap } from '@tdnode/common';
 import { grown } from '../rows/field-column.ts';
 
-/** The maximum number of cached series. Beyond it, the cache is discarded. */
+/** The cache is full at this many series or this many bytes of keys. Its owner then discards it. */
 const MAX_SERIES = 1_000_000;
 const MAX_KEY_BYTES = 512 * 1024 * 1024;
 
 /**
- * Maps the key bytes of one database's series to dense ordinals, and ordinals to child tables. It
- * takes about 54 bytes per series plus the key, with no object per series, and predicts the next
- * series from the sender's previous order.
+ * Maps the key bytes (measurement and tags) of one database's series to dense ordinals, and
+ * ordinals to child tables. It takes about 54 bytes per series plus the key, with no object per
+ * series, and predicts the next series from the sender's previous order.
  */
 export class SeriesCache {
   #keys = new NameMap();
@@ -40,9 +40,9 @@ export class SeriesCache {
   }
 
   /**
-   * Checks whether a predicted key starts at `from`: that of the last series' successor, or of the
-   * last series again. If so, sets `last` and returns the offset after the key; otherwise returns
-   * -1. The match may be only a prefix of the actual key.
+   * Checks whether a predicted key starts at `from`. It tries the series that followed `last` the
+   * previous time, and then `last` itself. On a match, sets `last` and returns the offset after the
+   * key; otherwise returns -1. The match may be only a prefix of the actual key.
    */
   matchPredicted(bytes: Uint8Array, from: number): number {
     const last = this.#last;

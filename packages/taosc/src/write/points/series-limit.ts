@@ -10,7 +10,7 @@ import type { MnodeService, Session } from '@tdnode/contracts';
 
 interface Count {
   readonly tables: number;
-  /** An upper bound of the tables that this coordinator has created since it fetched the count. */
+  /** An upper bound of the tables that this coordinator has created since it fetched `tables`. */
   since: number;
 }
 

@@ -1,7 +1,7 @@
 /**
  * The names under which fields and tags are stored. Protocols allow a tag and a field with the same
- * name, and names that SQL reserves. One whose name is unavailable is stored as `name::tag` or
- * `name::field`, as InfluxQL would select it.
+ * name, and names that SQL reserves. A field or tag whose name is unavailable is stored as
+ * `name::tag` or `name::field`, as InfluxQL would select it.
  */
 
 /** Whether a name in a point is a field or a tag. */

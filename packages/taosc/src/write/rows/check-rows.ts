@@ -28,11 +28,14 @@ export const EXPIRED = 'points beyond retention policy';
 
 /**
  * A vnode checks timestamps slightly later and by its own clock. If it rejects the write, the retry
- * also refuses the rows within this many seconds of the limits.
+ * also refuses the rows within this many seconds of the oldest and newest allowed times.
  */
 export const RETRY_MARGIN_SECONDS = 60;
 
-/** Refuses rows that are older than `keep` or too far ahead. `marginOf` narrows the range for a row. */
+/**
+ * Refuses rows that are older than `keep`, too far in the future, or outside the precision's range.
+ * `marginOf` returns the seconds by which both ends of the allowed range are narrowed for a row.
+ */
 export function checkTimes(
   rows: MeasurementRows,
   options: DbOptions,

@@ -1,6 +1,7 @@
 /**
- * One field of a measurement while a request is read: one value per row, in arrays that grow, with NULL where a row lacks the field.
- * Numbers are doubles, and integers beyond ±2⁵³ are also kept exactly.
+ * One field (a named value of a point, stored as a column) while a request is parsed: one value per
+ * row, in arrays that grow, with NULL where a row lacks the field. Numbers are doubles, and
+ * integers beyond ±2⁵³ are also kept exactly.
  */
 import { SqlType, type Column } from '@tdnode/common';
 import { kindOf, newColumnTypes, type FieldKind } from './field-kind.ts';
@@ -14,7 +15,7 @@ export interface SentName {
   readonly lastMask: number;
 }
 
-/** The bytes of a cell, counted once here and once in the payload. */
+/** The memory charged per cell: 8 bytes here and 8 in the submit payload. */
 const CELL_BYTES = 16;
 
 /** The values of one field. It is reused for the next request after `truncate(0)`. */
@@ -59,8 +60,8 @@ export class FieldColumn {
   }
 
   /**
-   * Whether a typed protocol may store a value of this kind here. A TIMESTAMP accepts ticks of any
-   * numeric kind.
+   * Whether a protocol whose values carry a type may store a value of this kind here. A TIMESTAMP
+   * column accepts any numeric kind.
    */
   accepts(kind: FieldKind): boolean {
     if (kind === this.kind) return true;
@@ -106,7 +107,7 @@ export class FieldColumn {
     this.filled = row + 1;
   }
 
-  /** Sets a NULL that the sender wrote, such as a staleness marker. */
+  /** Sets a NULL that the sender wrote explicitly, such as a Prometheus staleness marker. */
   setNull(row: number): void {
     this.#reach(row);
     this.filled = row;

@@ -11,7 +11,7 @@ import type { WriteMemory } from './write-memory.ts';
 
 /**
  * The maximum number of fields without a column in one request. It exceeds the column limit, so
- * that one refused line cannot use them all up.
+ * that one line that is refused for too many fields leaves room for the new fields of other lines.
  */
 const MAX_NEW_FIELDS = 2 * COLUMNS_MAX;
 /** Bytes of a row without its fields, and of a field without its rows. */
@@ -24,7 +24,9 @@ const decoder = new TextDecoder();
 export class MeasurementRows<Stored extends StoredFields = StoredFields> {
   readonly name: string;
   rows = 0;
-  /** The series of each row. */
+  /**
+   * The series of each row: a number that identifies the row's table to the producer of the rows.
+   */
   series = new Uint32Array(16);
   seconds = new Float64Array(16);
   nanoseconds = new Uint32Array(16);
@@ -85,8 +87,8 @@ export class MeasurementRows<Stored extends StoredFields = StoredFields> {
   }
 
   /**
-   * Like `named`, for the name in `[from, to)`. `guess` is its position if this line is like the
-   * previous one.
+   * Like `named`, for the name in `[from, to)`. `guess` is the index in `fields` to try first,
+   * which is right if lines repeat their order of fields.
    */
   field(
     guess: number,

@@ -32,7 +32,10 @@ export class Payloads {
     for (const writer of this.#writers.values()) writer.clear(KEPT_BYTES / this.#writers.size);
   }
 
-  /** Appends the rows that are neither refused nor of `skippedTables`. Their schema must be known, and every series must have its table. */
+  /**
+   * Appends the rows that are neither refused nor belong to `skippedTables` (uids). Their schema
+   * must be known, and every series must have its table.
+   */
   add(
     rows: MeasurementRows,
     series: SeriesTables,
@@ -90,7 +93,10 @@ function writeGroup(
   }
 }
 
-/** A field that only refused rows have may be without a column. */
+/**
+ * Whether the field goes into the payload. A field that occurs only in refused rows may have no
+ * column.
+ */
 function isSent(field: FieldColumn): boolean {
   return field.filled > 0 && field.column !== undefined;
 }

@@ -8,7 +8,7 @@ import {
 import { grown } from './field-column.ts';
 import type { MeasurementRows } from './measurement-rows.ts';
 
-/** The table and vgroup of each series. */
+/** The table uid and vgroup of each series, indexed by the numbers in `MeasurementRows.series`. */
 export interface SeriesTables {
   readonly uids: ArrayLike<number>;
   readonly vgIds: ArrayLike<number>;
@@ -20,7 +20,7 @@ export type TimeOptions = Pick<DbOptions, 'precision' | 'update'>;
 /** The table number of an excluded row. */
 const NO_TABLE = 0xffffffff;
 
-/** The tables of one vgroup, as a range of output positions. */
+/** The tables of one vgroup, as a range of output positions (indexes into `uids` and `rowFrom`). */
 interface Part {
   vgId: number;
   tableFrom: number;
@@ -33,7 +33,7 @@ interface Part {
  * reuses the arrays because most measurements have few rows.
  */
 export class RowOrder {
-  /** The vgroups. Only the first `parts` entries are valid. */
+  /** One entry per vgroup. Only the first `partCount` entries are valid. */
   readonly list: Part[] = [];
   parts = 0;
   /** The measurement's row numbers, in output order. */
@@ -46,7 +46,10 @@ export class RowOrder {
   rowFrom = new Uint32Array(17);
   /** The stored timestamps, by row number. */
   times = new Float64Array(64);
-  /** Defined where rows of one series and time are to be merged. */
+  /**
+   * For each row, the previous row of the same table and timestamp, or -1. Undefined unless such
+   * rows must be merged.
+   */
   earlier: EarlierRows | undefined;
   /** By table, in order of first appearance: uid, vgroup, row count and output position. */
   #tables = 0;

@@ -2,13 +2,22 @@
 import { ErrorCode, TaosError, type SharedPool } from '@tdnode/common';
 
 const MIB = 1024 * 1024;
-/** Enough for the largest body in which every row has every field. Only what exceeds it is taken from the dnode's pool. */
+/**
+ * The memory that a write may use without drawing on the dnode's pool. It is enough for the largest
+ * request body if every row has every field.
+ */
 const ALLOWANCE_BYTES = 64 * MIB;
 const MAX_BYTES = 256 * MIB;
 
-/** Counts bytes before they are allocated. Sparse rows take far more than their text: a row has a cell for every field of its request. */
+/**
+ * Counts bytes before they are allocated. Sparse rows take far more memory than their text, because
+ * a row has a cell for every field of its request.
+ */
 export class WriteMemory {
-  /** All bytes ever taken, which bounds what its owner's reused buffers hold. */
+  /**
+   * The total of all bytes ever taken; `release` does not reset it. It is an upper bound of the
+   * buffers that the owner keeps for reuse.
+   */
   allocatedBytes = 0;
   readonly #pool: SharedPool | undefined;
   #bytes = 0;

@@ -1,4 +1,7 @@
-/** Matches the columns and tags of a row set with a table's, by name. Pure. */
+/**
+ * Matches the columns and tags of a row set (the typed rows passed to `writeRows`) with a table's,
+ * by name. Unnamed columns are matched by position. Pure.
+ */
 import {
   invalidOperation,
   isStringType,
@@ -16,7 +19,10 @@ import { convertTag } from '../rows/conversion.ts';
 /** A tag's value, or a constant of a prepared statement, which converts as in SQL. */
 export type TagInput = TagValue | Literal;
 
-/** The table's column for each column of the set; throws 512 if one is missing or of another kind. */
+/**
+ * Returns the table's column for each column of the set. Throws TSC_INVALID_OPERATION if a column
+ * is unknown, repeated or of an incompatible type, or if the timestamp is missing.
+ */
 export function bindColumns(
   { columns }: RowSet<TagInput>,
   schema: Schema,
@@ -47,7 +53,10 @@ function classOf(type: SqlType): 'string' | 'timestamp' | 'number' {
   return sqlTypes[type].family === 'timestamp' ? 'timestamp' : 'number';
 }
 
-/** The value of each tag of the supertable for a new table; throws 512 if one does not fit. */
+/**
+ * Returns the value of each tag of the supertable for a new table, NULL for those not given. Throws
+ * TSC_INVALID_OPERATION if a name or value does not fit.
+ */
 export function bindTags(
   { tagNames, supertable }: RowSet<TagInput>,
   table: RowSetTable<TagInput>,

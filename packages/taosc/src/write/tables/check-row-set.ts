@@ -2,7 +2,7 @@
 import { invalidOperation, isSqlType, isStringType, type Vector } from '@tdnode/common';
 import type { RowSet, RowSetColumn } from '@tdnode/contracts';
 
-/** Throws 512 unless counts, types and string offsets agree. */
+/** Throws TSC_INVALID_OPERATION unless counts, types and string offsets agree. */
 export function checkRowSet({ columns, tables, batch }: RowSet<unknown>): void {
   const rows = tables.reduce((sum, table) => sum + table.rows, 0);
   if (rows !== batch.rows) throw malformed(`its tables have ${rows} rows, its batch ${batch.rows}`);

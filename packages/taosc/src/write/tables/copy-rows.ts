@@ -68,7 +68,8 @@ function copyTimes(
         ? (vector as F64Vector).data[from + i]!
         : halves[(from + i) * 2 + 1]! * TWO_32;
     const low = halves === undefined ? 0 : halves[(from + i) * 2]! >>> 0;
-    // Ticks have more bits than a double, so the seconds are subtracted in two parts that are exact.
+    // A 64-bit timestamp has more bits than a double holds, so its whole seconds are subtracted in
+    // two steps, each of which is exact.
     const coarse = Math.floor(high / perSecond / 65_536) * 65_536;
     const rest = high - coarse * perSecond + low;
     const fine = Math.floor(rest / perSecond);

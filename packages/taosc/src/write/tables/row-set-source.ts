@@ -41,7 +41,9 @@ export interface RowSetEnvironment {
   readonly signal: StopSignal | undefined;
 }
 
-/** The tables of a write, in order. They serve as the series of its rows. */
+/**
+ * The tables of a write, in order. A row's `series` number is its table's index in these arrays.
+ */
 interface Targets {
   readonly names: string[];
   readonly uids: number[];
@@ -137,7 +139,10 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     targets.schemas.push(cache.schema(table));
   }
 
-  /** Collects the rows by schema, since a payload has one group for each. */
+  /**
+   * Copies the rows into one `MeasurementRows` per schema, because a submit payload groups its rows
+   * by schema.
+   */
   #copy({ schemas }: Targets, memory: WriteMemory): Map<TableSchema, MeasurementRows> {
     const groups = new Map<TableSchema, MeasurementRows>();
     let series = 0;
