@@ -101,7 +101,7 @@ test('a secret configured in taos.cfg is never sent', async () => {
   const joiner = await node('', { seedNodes: [leader.endPoint] });
   for (const brought of [
     leader.admission.sendSecretToDnode(joiner.endPoint),
-    leader.admission.entrustArbitrator(joiner.endPoint),
+    leader.admission.sendSecretToArbitrator(joiner.endPoint),
   ])
     await expect(brought).rejects.toMatchObject({
       detail: expect.stringContaining(`set clusterSecret on ${joiner.endPoint} too`),

@@ -74,8 +74,8 @@ export class Admission {
    */
   greet(): GreetResponse {
     const { endPoint, clusterId, dnodeId, version, secret } = this.#options;
-    const wants = secret.isMissing || secret.isDefault;
-    const letterBox = wants ? this.#recipient().publicKey : '';
+    const needsSecret = secret.isMissing || secret.isDefault;
+    const letterBox = needsSecret ? this.#recipient().publicKey : '';
     return { endPoint, clusterId: clusterId(), dnodeId: dnodeId(), version, letterBox };
   }
 
@@ -134,14 +134,14 @@ export class Admission {
   async renew(members: readonly string[]): Promise<void> {
     const { secret, logger } = this.#options;
     if (secret.isPreset) return;
-    const wasPublic = secret.isDefault;
+    const wasDefault = secret.isDefault;
     const text = secret.replacement();
     for (const stage of SECRET_STAGES) {
       if (stage !== 'only') secret.store(text, stage);
       for (const to of members) await this.#renewAt(to, text, stage);
     }
     secret.store(text, 'only');
-    if (wasPublic)
+    if (wasDefault)
       logger.info('DND', `cluster ${this.#options.clusterId()} now has its own secret`);
   }
 
@@ -180,7 +180,7 @@ export class Admission {
    * Sends the secret to the configured arbitrator if it is waiting for one. Unlike a dnode, the
    * arbitrator need not report `to` as its own endpoint.
    */
-  async entrustArbitrator(to: string): Promise<void> {
+  async sendSecretToArbitrator(to: string): Promise<void> {
     const peer = await this.#greetPeer(to);
     if (peer.letterBox !== '') await this.#sendSecret(to, peer);
   }

@@ -31,12 +31,12 @@ test('reads go to the leader until its version is known, then round-robin', asyn
 test('reads require every acknowledged write, including one acknowledged while the version was being fetched', async () => {
   const { reads, settled } = readsOf([7]);
   reads.next(VG, REPLICAS);
-  reads.acknowledged(VG, 9);
+  reads.recordWrite(VG, 9);
   await settled();
   expect(reads.next(VG, REPLICAS)?.atLeast).toBe(9);
-  reads.acknowledged(VG, 8);
+  reads.recordWrite(VG, 8);
   expect(reads.next(VG, REPLICAS)?.atLeast).toBe(9);
-  reads.acknowledged(VG, 10);
+  reads.recordWrite(VG, 10);
   expect(reads.next(VG, REPLICAS)?.atLeast).toBe(10);
 });
 
@@ -66,7 +66,7 @@ test('lagging and unreachable replicas are skipped temporarily', async () => {
   const { reads, settled } = readsOf([7], { silent: 3, clock });
   reads.next(VG, REPLICAS);
   await settled();
-  reads.behind(VG, 2);
+  reads.skipReplica(VG, 2);
   const asked = (): Set<number | undefined> =>
     new Set([0, 1, 2, 3].map(() => reads.next(VG, REPLICAS)?.dnodeId));
   expect(asked()).toEqual(new Set([1]));

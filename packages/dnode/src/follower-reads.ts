@@ -64,7 +64,7 @@ export class FollowerReads {
   }
 
   /** Records the version of an acknowledged write through this dnode. */
-  acknowledged(vgId: number, version: number): void {
+  recordWrite(vgId: number, version: number): void {
     const minVersion = this.#minVersions.get(vgId);
     if (minVersion !== undefined) minVersion.version = Math.max(minVersion.version, version);
   }
@@ -73,7 +73,7 @@ export class FollowerReads {
    * Skips a replica for `BEHIND_MS`. Called after it refused a read because it lags, is not a
    * follower, or has damaged files.
    */
-  behind(vgId: number, dnodeId: number): void {
+  skipReplica(vgId: number, dnodeId: number): void {
     const now = this.#options.clock.monotonic();
     for (const [key, until] of this.#behindUntil) if (until < now) this.#behindUntil.delete(key);
     this.#behindUntil.set(`${vgId}:${dnodeId}`, now + BEHIND_MS);

@@ -10,7 +10,7 @@ import type { IdentityFiles } from './identity.ts';
 export class KnownArbitrator {
   readonly #files: Pick<IdentityFiles, 'readArbitrator' | 'writeArbitrator'>;
   readonly #log: RateLimitedLog;
-  #written = '';
+  #verifiedAddress = '';
 
   constructor(
     files: Pick<IdentityFiles, 'readArbitrator' | 'writeArbitrator'>,
@@ -25,9 +25,9 @@ export class KnownArbitrator {
    * Records that the arbitrator at `host:port` is connected, which proves that it has the secret.
    */
   markVerified(address: string): void {
-    if (this.#written === address) return;
+    if (this.#verifiedAddress === address) return;
     if (this.#files.readArbitrator() !== address) this.#files.writeArbitrator(address);
-    this.#written = address;
+    this.#verifiedAddress = address;
   }
 
   /** Whether the secret may be sent to `host:port`. Logs a warning if not. */

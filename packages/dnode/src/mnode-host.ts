@@ -35,7 +35,7 @@ export interface MnodeHostOptions {
   /** The ids of the dnodes that are known to run an mnode. */
   readonly mnodes: () => readonly number[];
   /** Supplies the remaining options for opening the mnode. */
-  readonly open: (
+  readonly mnodeOptions: (
     dnodeId: number,
   ) => Omit<MnodeOptions, 'fs' | 'dir' | 'logger' | 'openJobs' | 'replication'>;
   readonly send: MnodeReplication['send'];
@@ -92,7 +92,7 @@ export class MnodeHost {
    */
   async open(dnodeId: number, replicaId?: number): Promise<Mnode> {
     const { fs, dir, logger, mnodes, send, onLeader, onChange } = this.#options;
-    const options = this.#options.open(dnodeId);
+    const options = this.#options.mnodeOptions(dnodeId);
     const mnode = await openMnode({
       ...options,
       fs,
@@ -123,7 +123,7 @@ export class MnodeHost {
       return await this.open(dnodeId);
     } catch (error) {
       if (!this.#isReplaceable(error)) throw error;
-      this.#noteDamage(error);
+      this.#markDamaged(error);
       return undefined;
     }
   }
@@ -235,7 +235,7 @@ export class MnodeHost {
     return error instanceof CorruptionError && mnodes().some((id) => id !== dnodeId());
   }
 
-  #noteDamage(error: unknown): void {
+  #markDamaged(error: unknown): void {
     this.#isDamaged = true;
     this.#reportBeforeFailure = undefined;
     this.#options.logger.error(
@@ -258,7 +258,7 @@ export class MnodeHost {
           this.#reportBeforeFailure = undefined;
           return;
         } catch (error) {
-          if (this.#isReplaceable(error)) return this.#noteDamage(error);
+          if (this.#isReplaceable(error)) return this.#markDamaged(error);
           logger.error('MND', `the mnode cannot be opened: ${String(error)}`);
           await new Promise((resolve) => setTimeout(resolve, REOPEN_MS));
         }

@@ -15,7 +15,7 @@ import {
   type UserMeta,
 } from '@tdnode/contracts';
 import type { Mnode } from '@tdnode/mnode';
-import type { VgroupPlaces } from './vnode-router.ts';
+import type { VgroupPlacements } from './vnode-router.ts';
 
 /** Dependencies of `MnodeRouter`. */
 export interface MnodeRouterOptions {
@@ -47,7 +47,7 @@ interface Placement {
  *
  * Until the dnode has joined a cluster, every call fails with `MND_NOT_READY` and the reason.
  */
-export class MnodeRouter implements MnodeService, VgroupPlaces {
+export class MnodeRouter implements MnodeService, VgroupPlacements {
   readonly #options: MnodeRouterOptions;
   readonly #listeners = new Set<(change: CatalogChange) => void>();
   /** Vgroup placements from database metadata; used only while the leader is remote. */

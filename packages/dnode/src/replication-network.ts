@@ -43,7 +43,7 @@ export interface ReplicationNetworkOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Called when a connected dnode has become unreachable. */
-  readonly onLost: (dnodeId: number) => void;
+  readonly onDnodeLost: (dnodeId: number) => void;
   /** This dnode's identity; the id is 0 before it has joined. */
   readonly identity: () => { readonly dnodeId: number; readonly clusterId: string };
 }
@@ -170,7 +170,7 @@ export class ReplicationNetwork {
     }
     if (!this.#arbitrator.maySendSecret(address)) return;
     try {
-      await rpc.admission.entrustArbitrator(address);
+      await rpc.admission.sendSecretToArbitrator(address);
     } catch (error) {
       logger.debug(
         'SYN',
@@ -207,7 +207,7 @@ export class ReplicationNetwork {
       mnode.peerLost(dnodeId);
       engines.peerLost(dnodeId);
       setImmediate(() => {
-        if (!transport.isUp(dnodeId)) this.#options.onLost(dnodeId); // not just a reconnect
+        if (!transport.isUp(dnodeId)) this.#options.onDnodeLost(dnodeId); // not just a reconnect
       });
     });
     await transport.start();

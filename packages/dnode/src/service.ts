@@ -175,7 +175,7 @@ export class Dnode {
       early,
       features,
     });
-    if (hasMnode(options, identity, map) && !(await dnode.#clusterExists()))
+    if (needsMnode(options, identity, map) && !(await dnode.#clusterExists()))
       await dnode.#openMnode();
     early.take(); // discard the checkpoint if unused: it would become stale
     return dnode;
@@ -214,7 +214,7 @@ export class Dnode {
       self: () => this.#membership.dnodeId,
       local: engines.vnodes,
       hasLocal: (vgId) => this.#executor.has(vgId),
-      places: this.#mnodes,
+      placements: this.#mnodes,
       mayAnswer: (dnodeId) => this.#replication.mayAnswer(dnodeId),
       writesTo: (dnodeId) => this.#replication.writesTo(dnodeId),
       map,
@@ -235,8 +235,8 @@ export class Dnode {
       files,
       clock,
       logger,
-      onLost: (dnodeId) => {
-        this.#noteLost(files, dnodeId);
+      onDnodeLost: (dnodeId) => {
+        this.#saveLostAt(files, dnodeId);
         this.#host.mnode?.dnodeLost(dnodeId);
         const lost = map.dnodes.find((one) => one.dnodeId === dnodeId);
         if (lost !== undefined) client.drop(lost.endPoint); // pending calls fail now
@@ -362,7 +362,7 @@ export class Dnode {
    * Saves the time at which a dnode became unreachable. It only helps an operator to decide on a
    * takeover, so a failure to save it is just logged.
    */
-  #noteLost(files: IdentityFiles, dnodeId: number): void {
+  #saveLostAt(files: IdentityFiles, dnodeId: number): void {
     const { clock, logger } = this.#options;
     try {
       files.writeLostAt(dnodeId, clock.now());
@@ -516,7 +516,7 @@ export class Dnode {
       logger,
       dnodeId: () => this.#membership.dnodeId,
       mnodes: () => this.#map.mnodes.map(({ dnodeId }) => dnodeId),
-      open: (dnodeId) => ({
+      mnodeOptions: (dnodeId) => ({
         clock,
         early,
         verified: this.#verified,
@@ -560,9 +560,9 @@ export class Dnode {
   #commands(): DnodeCommands {
     const own = this.#executor.commands;
     return {
-      createVnode: (request) => this.#reported(own.createVnode(request)),
-      alterVnode: (config) => this.#reported(own.alterVnode(config)),
-      dropVnode: (request) => this.#reported(own.dropVnode(request)),
+      createVnode: (request) => this.#reportAfter(own.createVnode(request)),
+      alterVnode: (config) => this.#reportAfter(own.alterVnode(config)),
+      dropVnode: (request) => this.#reportAfter(own.dropVnode(request)),
       changeMembers: (request) =>
         Number(request.vgId) === MNODE_VGID
           ? this.#host.changeMembers(request.change)
@@ -581,17 +581,17 @@ export class Dnode {
     const own = this.#executor.images;
     return {
       ...own,
-      finishSeed: (request) => this.#reported(own.finishSeed(request)),
+      finishSeed: (request) => this.#reportAfter(own.finishSeed(request)),
       attach: async (request) => {
         // The response to an earlier report may still order this vnode dropped. Complete a report
         // first, so that such an order does not arrive after the vnode is reopened.
         await this.#reportNow();
-        return this.#reported(own.attach(request));
+        return this.#reportAfter(own.attach(request));
       },
     };
   }
 
-  async #reported<T>(work: Promise<T>): Promise<T> {
+  async #reportAfter<T>(work: Promise<T>): Promise<T> {
     const result = await work;
     await this.#reportNow();
     return result;
@@ -607,7 +607,7 @@ export class Dnode {
  * Whether this dnode must open an mnode: it has one on disk, or it has no identity and is its own
  * firstEp, so that it may create a cluster. Throws if its mnode was the only copy and is missing.
  */
-function hasMnode(
+function needsMnode(
   { config, fs }: DnodeOptions,
   identity: DnodeIdentity | undefined,
   map: ClusterMap,

@@ -75,13 +75,13 @@ export class VnodeExecutor {
       attach: (request) =>
         this.#serialize(request.vgId, async () => {
           const isAttached = await images.attach(request);
-          if (isAttached) this.#noteOpened(request.config, 'vnode_bak');
+          if (isAttached) this.#registerOpened(request.config, 'vnode_bak');
           return isAttached;
         }),
       finishSeed: (request) =>
         this.#serialize(request.vgId, async () => {
           const finished = await images.finishSeed(request);
-          this.#noteOpened(request.config, 'a snapshot');
+          this.#registerOpened(request.config, 'a snapshot');
           return finished;
         }),
       purge: (request) => this.#serialize(request.vgId, () => images.purge(request)),
@@ -138,7 +138,7 @@ export class VnodeExecutor {
     });
   }
 
-  #noteOpened(config: VnodeConfig, origin: string): void {
+  #registerOpened(config: VnodeConfig, origin: string): void {
     if (this.#vnodes.has(config.vgId)) return;
     this.#vnodes.set(config.vgId, summaryOf(config));
     this.#logger.info('VND', `vgId:${config.vgId} is created here from ${origin}`);

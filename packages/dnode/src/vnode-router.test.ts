@@ -46,7 +46,7 @@ function routerOf(
     self: () => 1,
     local: { write: () => answer(1), stats: () => answer(1) } as unknown as VnodeService,
     hasLocal: () => local,
-    places: {
+    placements: {
       replicasOf: () => places[0],
       keepsFirst: () => keepsFirst,
       refresh: async () => {
@@ -165,7 +165,7 @@ function readers(): { readonly router: VnodeRouter; readonly asked: string[] } {
       stats: () => stats(1),
     } as unknown as VnodeService,
     hasLocal: () => true,
-    places: { replicasOf: () => [1, 2, 3], keepsFirst: () => false, refresh: async () => {} },
+    placements: { replicasOf: () => [1, 2, 3], keepsFirst: () => false, refresh: async () => {} },
     mayAnswer: () => true,
     map,
     client: {

@@ -37,7 +37,7 @@ import { RoutedStream } from './routed-stream.ts';
 import { FollowerReads, type FollowerRead } from './follower-reads.ts';
 
 /** The placement of vgroups (which dnodes hold their replicas), from the cached metadata. */
-export interface VgroupPlaces {
+export interface VgroupPlacements {
   /** The replicas' dnode ids, the likely leader first; undefined for an unknown vgroup. */
   replicasOf(vgId: number): readonly number[] | undefined;
   /**
@@ -54,7 +54,7 @@ export interface VnodeRouterOptions {
   readonly self: () => number;
   readonly local: VnodeService;
   readonly hasLocal: (vgId: number) => boolean;
-  readonly places: VgroupPlaces;
+  readonly placements: VgroupPlacements;
   /** False for a dnode that is known to be unreachable; it is tried last. */
   readonly mayAnswer: (dnodeId: number) => boolean;
   /**
@@ -170,7 +170,7 @@ export class VnodeRouter {
     const { vgId, atLeast = 0 } = request;
     if (map.isAlone && hasLocal(vgId)) return open(local, request);
     const search = this.#newSearch(vgId, true);
-    const replicas = this.#options.places.replicasOf(vgId) ?? [];
+    const replicas = this.#options.placements.replicasOf(vgId) ?? [];
     let follower = isSpread ? this.#followerReads.next(vgId, replicas) : undefined;
     return new RoutedStream({
       ...(replicas.length > 1 ? { isResumable: isDamage } : {}),
@@ -182,10 +182,10 @@ export class VnodeRouter {
       },
       retry: async (error) => {
         if (follower !== undefined && (error instanceof RedirectError || isDamage(error)))
-          this.#followerReads.behind(vgId, follower.dnodeId);
+          this.#followerReads.skipReplica(vgId, follower.dnodeId);
         follower = undefined;
         await this.#prepareRetry(search, error);
-        if (search.damage !== undefined) follower = await this.#anyReplica(search);
+        if (search.damage !== undefined) follower = await this.#replicaAfterDamage(search);
       },
     });
   }
@@ -195,7 +195,7 @@ export class VnodeRouter {
    * follower may answer in its place, even with `slaveQuery 0`, once that follower has applied
    * everything in the leader's WAL. Returns undefined while there is no leader.
    */
-  async #anyReplica(search: Search): Promise<FollowerRead | undefined> {
+  async #replicaAfterDamage(search: Search): Promise<FollowerRead | undefined> {
     // If this call fails, so does the read that follows, and that failure is handled.
     const atLeast = await this.#leaderVersion(search.vgId).catch(() => undefined);
     return atLeast === undefined ? undefined : { dnodeId: this.#choose(search), atLeast };
@@ -222,12 +222,12 @@ export class VnodeRouter {
   /** Picks the dnode for the next attempt: the known leader, this dnode, then the replicas in order. */
   #choose(search: Search): number {
     const { vgId, failed } = search;
-    const { self, hasLocal, places } = this.#options;
+    const { self, hasLocal, placements } = this.#options;
     const own = self();
     const likely = [
       this.#leaders.get(vgId),
       hasLocal(vgId) ? own : undefined,
-      ...(places.replicasOf(vgId) ?? []),
+      ...(placements.replicasOf(vgId) ?? []),
     ].filter((id) => id !== undefined);
     const untried = likely.filter((id) => !failed.has(id));
     const reachable = untried.find((id) => this.#mayAnswer(id));
@@ -238,8 +238,8 @@ export class VnodeRouter {
   /** Resolves when the call should be retried; otherwise rejects with the error for the caller. */
   async #prepareRetry(search: Search, error: unknown): Promise<void> {
     const { vgId, dnodeId, failed } = search;
-    const { clock, places } = this.#options;
-    if (search.damage === undefined && isDamagedCopy(error, places.replicasOf(vgId))) {
+    const { clock, placements } = this.#options;
+    if (search.damage === undefined && isDamagedCopy(error, placements.replicasOf(vgId))) {
       search.damage = error;
       search.deadline = clock.monotonic() + SEARCH_MS; // a long query may reach the damage late
     }
@@ -247,10 +247,10 @@ export class VnodeRouter {
     let decision = decideRetry(attempt);
     if (decision === 'fail') throw error;
     if (decision === 'timeout') throw search.damage ?? this.#timeoutError(vgId, error);
-    this.#noteLeader(vgId, attempt.redirectTo);
+    this.#setLeader(vgId, attempt.redirectTo);
     if (decision === 'refresh') {
       const placement = await this.#refresh(vgId);
-      decision = decideRetry({ ...attempt, placement, replicas: places.replicasOf(vgId) });
+      decision = decideRetry({ ...attempt, placement, replicas: placements.replicasOf(vgId) });
     }
     switch (decision) {
       case 'redirect':
@@ -269,17 +269,17 @@ export class VnodeRouter {
 
   #describeFailure(search: Search, error: unknown): FailedAttempt {
     const { vgId, dnodeId, failed } = search;
-    const { clock, map, places } = this.#options;
+    const { clock, map, placements } = this.#options;
     const leader = error instanceof RedirectError ? this.#idOf(error.where) : undefined;
     return {
       error,
       dnodeId,
       redirectTo: leader === dnodeId ? undefined : leader,
-      isIdempotent: search.isIdempotent || places.keepsFirst(vgId),
+      isIdempotent: search.isIdempotent || placements.keepsFirst(vgId),
       isClosed: this.#isClosed,
       isOnlyDnode: map.isAlone && this.#isOnlyHere(vgId),
       isExpired: clock.monotonic() + backoffMs(BACKOFF, search.round) > search.deadline,
-      replicas: places.replicasOf(vgId),
+      replicas: placements.replicasOf(vgId),
       placement: 'cached',
       failed,
       mayAnswer: (id) => this.#mayAnswer(id),
@@ -291,14 +291,14 @@ export class VnodeRouter {
    * leader may have acknowledged writes that this dnode has not seen, so the minimum version for
    * follower reads is fetched again.
    */
-  #noteLeader(vgId: VgId, leader: number | undefined): void {
+  #setLeader(vgId: VgId, leader: number | undefined): void {
     if (leader === undefined) return void this.#leaders.delete(vgId);
     if (this.#leaders.get(vgId) !== leader) this.#followerReads.forget(vgId);
     this.#leaders.set(vgId, leader);
   }
 
   #refresh(vgId: VgId): Promise<FailedAttempt['placement']> {
-    return this.#options.places.refresh(vgId).then(
+    return this.#options.placements.refresh(vgId).then(
       () => 'refreshed',
       () => 'unavailable',
     );
@@ -309,8 +309,8 @@ export class VnodeRouter {
     if (error instanceof RedirectError) return noLeader(vgId, this.#searchMs);
     if (isMissingVnode(error)) return this.#lostError(vgId) ?? error;
     if (!(error instanceof NetworkError)) return error;
-    const { places, map } = this.#options;
-    const hosts = places.replicasOf(vgId)?.map((id) => map.endPointOf(id)) ?? [];
+    const { placements, map } = this.#options;
+    const hosts = placements.replicasOf(vgId)?.map((id) => map.endPointOf(id)) ?? [];
     const where = hosts.length === 0 ? '' : ` on ${hosts.join(', ')}`;
     const detail = `vgroup ${vgId}${where} cannot be reached: ${errorMessageOf(error)}`;
     return new NetworkError(error.code, error.wasSent, detail, error);
@@ -321,14 +321,14 @@ export class VnodeRouter {
    * only this dnode, because the map may lag behind the metadata.
    */
   #isOnlyHere(vgId: VgId): boolean {
-    const { places, self } = this.#options;
-    return places.replicasOf(vgId)?.every((id) => id === self()) !== false;
+    const { placements, self } = this.#options;
+    return placements.replicasOf(vgId)?.every((id) => id === self()) !== false;
   }
 
   /** The error for a vgroup that the metadata lists but no dnode has; undefined if it is not listed. */
   #lostError(vgId: VgId): TaosError | undefined {
-    const { places, map } = this.#options;
-    const hosts = places.replicasOf(vgId)?.map((id) => map.endPointOf(id));
+    const { placements, map } = this.#options;
+    const hosts = placements.replicasOf(vgId)?.map((id) => map.endPointOf(id));
     return hosts === undefined ? undefined : lostVgroup(vgId, hosts);
   }
 
@@ -339,7 +339,7 @@ export class VnodeRouter {
     const result = await this.#call(vgId, isIdempotent, (vnode) =>
       vnode.write(vgId, kind, payload),
     );
-    this.#followerReads.acknowledged(vgId, result.version);
+    this.#followerReads.recordWrite(vgId, result.version);
     return result;
   }
 

@@ -166,7 +166,7 @@ class LeaderJobs implements JobService {
 
   /** Placement needs to know which dnodes are online. */
   #requireReady(): void {
-    if (this.#context.cluster.isGathering)
+    if (this.#context.cluster.isAwaitingReports)
       throw notReady('the new mnode master has not received status from all dnodes yet');
   }
 }

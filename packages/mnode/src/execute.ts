@@ -120,9 +120,9 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   dropTable,
   alterTable,
   undrop: (context, statement, session, { leadership }) =>
-    leadership.afterDropWork(() => undropObject(context, statement, session)),
+    leadership.serializeDropWork(() => undropObject(context, statement, session)),
   purge: (context, statement, session, { leadership }) =>
-    leadership.afterDropWork(() => purgeObjects(context, statement, session)),
+    leadership.serializeDropWork(() => purgeObjects(context, statement, session)),
 
   describe,
   show: (context, statement, session, { leadership }) =>

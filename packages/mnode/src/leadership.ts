@@ -19,7 +19,7 @@ export class Leadership {
   readonly #stop = new AbortController();
   readonly #cleanup: Cleanup;
   /** Wall time minus monotonic time at the start of this term. */
-  readonly #epoch: number;
+  readonly #wallClockOffsetMs: number;
   /** The last undrop or purge. Never rejects. */
   #lastDropWork: Promise<unknown> = Promise.resolve();
   /** The kinds of background work that are running; `#problems` has the last error of each kind. */
@@ -30,7 +30,7 @@ export class Leadership {
     const { clock } = context;
     this.#context = context;
     this.#cleanup = new Cleanup(context);
-    this.#epoch = clock.now() - clock.monotonic();
+    this.#wallClockOffsetMs = clock.now() - clock.monotonic();
     this.alerts = new AlertStore(context, this.#stop.signal);
     this.feeds = new Feeds(context);
     this.jobs = openJobs(context, this.#stop.signal);
@@ -42,13 +42,14 @@ export class Leadership {
     const { clock, config, cluster } = context;
     this.feeds.expireSessions();
     this.#inBackground('giving up a split', () => this.jobs.abandonSplits());
-    if (cluster.isGathering) return;
+    if (cluster.isAwaitingReports) return;
     // A wall clock that jumps ahead must not purge anything early, so the time is capped by what
     // the monotonic clock has measured in this term.
-    const cutoff = Math.min(clock.now(), this.#epoch + clock.monotonic()) - config.dropGraceMs;
-    this.#inBackground('purging', () => this.afterDropWork(() => purgeDue(context, cutoff)));
+    const cutoff =
+      Math.min(clock.now(), this.#wallClockOffsetMs + clock.monotonic()) - config.dropGraceMs;
+    this.#inBackground('purging', () => this.serializeDropWork(() => purgeDue(context, cutoff)));
     this.#inBackground('freeing space', () => this.#cleanup.step());
-    this.#inBackground('keeping the WAL for subscribers', () => this.feeds.hold());
+    this.#inBackground('keeping the WAL for subscribers', () => this.feeds.updateHolds());
     this.#inBackground('copying retained WAL', () => this.feeds.fillAll());
     this.jobs.tick();
   }
@@ -59,7 +60,7 @@ export class Leadership {
   }
 
   /** Runs an undrop or purge after all earlier ones have ended. */
-  afterDropWork<T>(work: () => Promise<T>): Promise<T> {
+  serializeDropWork<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#lastDropWork.then(work);
     this.#lastDropWork = Promise.allSettled([result]);
     return result;

@@ -75,7 +75,7 @@ const TOO_FEW: ReadonlySet<number> = new Set([
   ErrorCode.MND_INVALID_DB_OPTION,
 ]);
 
-const GATHERING = 'the new mnode master has not received status from all dnodes yet';
+const AWAITING_REPORTS = 'the new mnode master has not received status from all dnodes yet';
 
 /** How often delivery is retried for vgroups that lack changes. */
 const RETRY_MS = 1000;
@@ -156,8 +156,8 @@ class LocalMnode implements Mnode {
       isOnline,
       configOf: ({ db, vgroup }) => vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas),
       unavailability: (place) =>
-        cluster.isGathering ? undefined : unavailabilityOf(cluster, place),
-      noteBegun: (vgId) => cluster.noteBegun(vgId),
+        cluster.isAwaitingReports ? undefined : unavailabilityOf(cluster, place),
+      commitHasBegun: (vgId) => cluster.commitHasBegun(vgId),
     });
     this.#context = {
       sdb,
@@ -308,7 +308,7 @@ class LocalMnode implements Mnode {
     } catch (error) {
       outcome.isCommitted = false;
       isUnknown = error instanceof UndecidedError;
-      throw this.#hasTooFew(error) ? notReady(GATHERING) : error;
+      throw this.#mayBeDueToMissingReports(error) ? notReady(AWAITING_REPORTS) : error;
     } finally {
       // No response, not even an error, may reflect state that could be rolled back. A committed
       // change is reported as done even if leadership was lost, because a retry at the new leader
@@ -385,7 +385,7 @@ class LocalMnode implements Mnode {
     const { sender } = this.#context;
     const meta = tableMeta(state, name);
     const isConcerned = (vgId: number): boolean => meta?.kind === 'stable' || meta?.vgId === vgId;
-    return state.vgroups.some((one) => isConcerned(one.vgId) && sender.isBehind(one))
+    return state.vgroups.some((one) => isConcerned(one.vgId) && sender.mayLackChanges(one))
       ? undefined
       : meta;
   }
@@ -400,7 +400,7 @@ class LocalMnode implements Mnode {
     try {
       return await this.#childTables.ensure({ db, supertable, tables, session, rowsFollow });
     } catch (error) {
-      throw this.#hasTooFew(error) ? notReady(GATHERING) : error;
+      throw this.#mayBeDueToMissingReports(error) ? notReady(AWAITING_REPORTS) : error;
     }
   }
 
@@ -425,9 +425,9 @@ class LocalMnode implements Mnode {
   }
 
   /** Returns whether the error may only mean that dnodes have not reported to this leader yet. */
-  #hasTooFew(error: unknown): boolean {
+  #mayBeDueToMissingReports(error: unknown): boolean {
     const isRefusal = error instanceof TaosError && TOO_FEW.has(error.code);
-    return isRefusal && this.#context.cluster.isGathering;
+    return isRefusal && this.#context.cluster.isAwaitingReports;
   }
 
   async onStatus(report: StatusReport): Promise<StatusResponse> {

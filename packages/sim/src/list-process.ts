@@ -90,7 +90,7 @@ export class ListProcess implements SimProcess {
   tick(): void {
     const { replica } = this;
     replica.tick();
-    if (replica.isDamaged) this.flush();
+    if (replica.needsFlushForDamage) this.flush();
     const now = this.#services.clock.monotonic();
     if (now - this.#syncedAt < SYNC_BEHIND_MS - TICK_MS) return;
     this.#syncedAt = now;

@@ -129,7 +129,7 @@ export class MnodeProcess implements SimProcess {
       isDamaged: () => this.#sdb.report().damaged !== undefined,
       scrub: () => {
         this.#sdb.verifyCheckpoint();
-        this.replica.verifyState();
+        this.replica.repairStateFile();
       },
       helpOthers: () => this.#sdb.requestCheckpoint(),
     };

@@ -14,7 +14,7 @@ export const LENIENT_TIMING: TransportTiming = {
   handshakeMs: 20_000,
   dialPauseMs: 5,
   dialPauseMaxMs: 50,
-  standbyMs: 200,
+  fallbackDialMs: 200,
 };
 
 /** For tests of silence detection: a quarter of the standard times. */

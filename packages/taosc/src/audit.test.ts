@@ -58,10 +58,10 @@ test('refused logins are all counted, and logged once per address every ten seco
   const logger = { ...silentLogger, warn: (_: string, text: string) => void lines.push(text) };
   const clock = new ManualClock();
   const audit = new Audit(logger, clock);
-  for (let i = 0; i < 100; i++) audit.refused(`u${i}\n`, `10.0.0.66:${i}`);
-  audit.refused('root', '10.0.0.7:1');
+  for (let i = 0; i < 100; i++) audit.recordRefusedLogin(`u${i}\n`, `10.0.0.66:${i}`);
+  audit.recordRefusedLogin('root', '10.0.0.7:1');
   clock.advance(10_000);
-  audit.refused('root', '10.0.0.66:1');
+  audit.recordRefusedLogin('root', '10.0.0.66:1');
   expect(audit.refusedLogins).toBe(102);
   expect(lines).toEqual([
     String.raw`a login from 10.0.0.66 was refused: user "u0\n"`,

@@ -28,7 +28,7 @@ export class Audit {
   }
 
   /** Records a refused login. `address` is `ip:port`. */
-  refused(user: string, address: string): void {
+  recordRefusedLogin(user: string, address: string): void {
     this.#refusedLogins++;
     const host = address.slice(0, Math.max(0, address.lastIndexOf(':')));
     this.#rateLimitedLog.warn(host, `a login from ${host} was refused: user ${quotedUser(user)}`);

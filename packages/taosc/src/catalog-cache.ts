@@ -169,7 +169,7 @@ export class CatalogCache implements InsertCatalog {
    * Clears the cache if it is full. That invalidates all ordinals, so call it only between
    * statements.
    */
-  shrink(): void {
+  clearIfFull(): void {
     if (this.#tables < this.#maxTables && this.#schemas.length < MAX_SCHEMAS) return;
     this.#generation++;
     this.#databases = [];

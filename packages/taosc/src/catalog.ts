@@ -18,7 +18,7 @@ export class Catalog {
    */
   async database(name: string): Promise<DbMeta | undefined> {
     await this.#requireAccess(name);
-    return isName(name) ? this.#mnode.database(name) : undefined;
+    return isWithinNameLimit(name) ? this.#mnode.database(name) : undefined;
   }
 
   /** Like `database`, but throws MND_DB_NOT_SELECTED if there is no such database. */
@@ -36,7 +36,7 @@ export class Catalog {
    */
   async tables(db: string, names: readonly string[]): Promise<TableMeta[]> {
     await this.#requireAccess(db);
-    const valid = names.filter(isName);
+    const valid = names.filter(isWithinNameLimit);
     const tables = valid.length === 0 ? [] : await this.#mnode.tables(db, valid);
     return tables.filter((table) => table !== undefined);
   }
@@ -51,6 +51,6 @@ export class Catalog {
  * Whether the name is short enough to exist. A longer one could not even be sent to an mnode on
  * another dnode.
  */
-function isName(name: string): boolean {
+function isWithinNameLimit(name: string): boolean {
   return Buffer.byteLength(name) <= TABLE_NAME_MAX;
 }

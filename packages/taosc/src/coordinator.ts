@@ -145,7 +145,7 @@ export class Coordinator implements DataService {
   readonly #rows: RowWriter;
   readonly #currentDatabases: CurrentDatabases;
   readonly #zone: TimeZone;
-  readonly #select: SelectEnvironment;
+  readonly #selectEnvironment: SelectEnvironment;
   readonly #work: RunningWork;
   readonly #quarantine: StatementQuarantine;
   readonly #parseCache = new ParseCache();
@@ -170,7 +170,7 @@ export class Coordinator implements DataService {
     this.#work = options.work ?? new RunningWork(clock);
     this.#quarantine = new StatementQuarantine(clock);
     this.#zone = timeZone(options.timezone);
-    this.#select = {
+    this.#selectEnvironment = {
       mnode: options.mnode,
       vnodes: options.vnodes,
       featureLevel: options.featureLevel,
@@ -193,19 +193,19 @@ export class Coordinator implements DataService {
       return await this.#options.mnode.authenticate(user, password, client);
     } catch (error) {
       if (codeOf(error) === ErrorCode.RPC_AUTH_FAILURE)
-        this.#options.audit?.refused(user, client.address);
+        this.#options.audit?.recordRefusedLogin(user, client.address);
       throw error;
     }
   }
 
   greet(caller: SqlCaller): SqlWelcome {
     const { version, timezone, endPoints = () => [] } = this.#options;
-    this.#work.seen(clientOf(caller));
+    this.#work.recordActivity(clientOf(caller));
     return { version, timezone, endPoints: endPoints() };
   }
 
   leave(caller: SqlCaller): void {
-    this.#work.left(clientOf(caller));
+    this.#work.removeConnection(clientOf(caller));
   }
 
   /** The points written and refused since startup. */
@@ -281,18 +281,23 @@ export class Coordinator implements DataService {
   ): Promise<Subscription> {
     const pathDb = context.pathDb && (await this.#databaseNamed(context.pathDb));
     const session = this.#session({ ...context, pathDb }, await this.dialectOf(context));
-    if ('topic' in source) return openSubscription(source, start, session, this.#select);
+    if ('topic' in source) return openSubscription(source, start, session, this.#selectEnvironment);
     this.#checkLength(Buffer.from(source.sql));
     const select = parseStatement(source.sql, { dialect: session.dialect });
     if (select.kind !== 'select') throw syntaxError('a subscription needs a select', select.start);
-    return openSubscription({ select }, start, session, this.#select);
+    return openSubscription({ select }, start, session, this.#selectEnvironment);
   }
 
   consume(
     options: ConsumerOptions,
     client: Pick<RequestContext, 'user' | 'clientAddress'>,
   ): Promise<Consumer> {
-    return joinGroup(options, client, this.#select, this.#options.logger ?? silentLogger);
+    return joinGroup(
+      options,
+      client,
+      this.#selectEnvironment,
+      this.#options.logger ?? silentLogger,
+    );
   }
 
   /**
@@ -306,7 +311,12 @@ export class Coordinator implements DataService {
   ): Promise<AlertRows> {
     const { user, dialect, timezone } = creator;
     const session = { ...creator, zone: timeZone(timezone) };
-    const { select, columnNames, columns } = await planAlert(source, text, session, this.#select);
+    const { select, columnNames, columns } = await planAlert(
+      source,
+      text,
+      session,
+      this.#selectEnvironment,
+    );
     signal.throwIfAborted();
     const context = { user, password: '', pathDb: undefined, dialect, signal, clientAddress: '' };
     const result = await this.#executeQuery(select, text, session, context);
@@ -329,8 +339,10 @@ export class Coordinator implements DataService {
 
   execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
     const { pathDb } = context;
-    const isFolded = pathDb === undefined || pathDb === pathDb.toLowerCase();
-    return isFolded ? this.#execute(sql, context) : this.#executeIn(pathDb, sql, context);
+    const isLowerCase = pathDb === undefined || pathDb === pathDb.toLowerCase();
+    return isLowerCase
+      ? this.#execute(sql, context)
+      : this.#executeWithPathDb(pathDb, sql, context);
   }
 
   /**
@@ -338,7 +350,11 @@ export class Coordinator implements DataService {
    * is used as written if that database exists (schemaless writes and backquotes can create one),
    * and is otherwise lower-cased, as in TDengine 2.1.2.
    */
-  async #executeIn(db: string, sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
+  async #executeWithPathDb(
+    db: string,
+    sql: Uint8Array,
+    context: RequestContext,
+  ): Promise<SqlResult> {
     return this.#execute(sql, { ...context, pathDb: await this.#databaseNamed(db) });
   }
 
@@ -350,8 +366,8 @@ export class Coordinator implements DataService {
     if (isInsert(sql) && !isInsertSelect(sql)) return this.#insert(sql, context);
     const { observer, clock } = this.#options;
     if (observer === undefined) return this.#run(sql, context);
-    const begun = { kind: statementKind(sql), user: context.user, sql };
-    return observed(begun, () => this.#run(sql, context), { clock, observer });
+    const started = { kind: statementKind(sql), user: context.user, sql };
+    return observed(started, () => this.#run(sql, context), { clock, observer });
   }
 
   /**
@@ -366,7 +382,7 @@ export class Coordinator implements DataService {
     let rows = 0;
     try {
       this.#checkLength(sql);
-      if (context.connection !== undefined) this.#work.seen(clientOf(context));
+      if (context.connection !== undefined) this.#work.recordActivity(clientOf(context));
       const { mnode } = this.#options;
       const user = mnode.peekUser?.(context.user) ?? (await mnode.user(context.user));
       const session = this.#session(context, context.dialect ?? this.#dialectOfUser(user));
@@ -457,16 +473,18 @@ export class Coordinator implements DataService {
         return this.#runListed(statement, text, session, context);
       case 'createStream':
         await requireRights(statement, session, this.#options.mnode);
-        return this.#adminResult(await createStream(statement, text, session, this.#select));
+        return this.#adminResult(
+          await createStream(statement, text, session, this.#selectEnvironment),
+        );
       case 'createTopic':
         await requireRights(statement, session, this.#options.mnode);
         await planSource(
           { source: statement.source, session, now: this.#options.clock.now() },
-          this.#select,
+          this.#selectEnvironment,
         );
         return this.#executeOnMnode(statement, text, session, context);
       case 'createAlert':
-        await planAlert(statement.source, text, session, this.#select);
+        await planAlert(statement.source, text, session, this.#selectEnvironment);
         return this.#executeOnMnode(statement, text, session, context);
       case 'use': {
         const result = await this.#useDatabase(statement.name, text, session);
@@ -536,13 +554,13 @@ export class Coordinator implements DataService {
   ): Promise<SqlResult> {
     const { mnode } = this.#options;
     requirePassword(statement, context.password);
-    this.#work.seen(clientOf(context));
+    this.#work.recordActivity(clientOf(context));
     const result = await mnode.execute(text, session, statement);
-    const splits = statement.kind === 'alterDatabase' && statement.vgroups !== undefined;
-    const waits = 'isAsync' in statement ? !statement.isAsync : splits;
-    if (!waits) return this.#adminResult(result);
+    const splitsVgroups = statement.kind === 'alterDatabase' && statement.vgroups !== undefined;
+    const waitsForJob = 'isAsync' in statement ? !statement.isAsync : splitsVgroups;
+    if (!waitsForJob) return this.#adminResult(result);
     const finished = await awaitJob(result, { mnode, session, signal: context.signal });
-    return splits ? { kind: 'affected', rows: 0 } : this.#adminResult(finished);
+    return splitsVgroups ? { kind: 'affected', rows: 0 } : this.#adminResult(finished);
   }
 
   /** Runs `use`. It also accepts a system database, which the mnode does not have. */
@@ -578,10 +596,10 @@ export class Coordinator implements DataService {
     try {
       const result =
         statement.kind === 'select'
-          ? await executeSelect(statement, session, this.#select, signal)
+          ? await executeSelect(statement, session, this.#selectEnvironment, signal)
           : statement.kind === 'explain'
-            ? await executeExplain(statement, session, this.#select, signal)
-            : await executeSubscribe(statement, session, this.#select, signal);
+            ? await executeExplain(statement, session, this.#selectEnvironment, signal)
+            : await executeSubscribe(statement, session, this.#selectEnvironment, signal);
       const { batches } = result;
       if (!(Symbol.asyncIterator in batches)) {
         onEnd();
@@ -610,7 +628,11 @@ export class Coordinator implements DataService {
     const onDisconnect = (): void => query.kill('the client disconnected');
     context.signal?.addEventListener('abort', onDisconnect);
     try {
-      const environment = { select: this.#select, writer: this.#rows, signal: query.signal };
+      const environment = {
+        select: this.#selectEnvironment,
+        writer: this.#rows,
+        signal: query.signal,
+      };
       return await executeLongStatement(statement, session, environment);
     } finally {
       context.signal?.removeEventListener('abort', onDisconnect);

@@ -67,7 +67,7 @@ export async function* explainAnalyze(
     isDue: () => isTimeSliceOver(clock.monotonic()),
     ...(merges === undefined ? {} : { pool: merges.pool }),
   };
-  const begun = clock.monotonic();
+  const startedAt = clock.monotonic();
   let rows = 0;
   try {
     for await (const batch of runMerge(plan, host, { merges, user, signal, work: undefined }))
@@ -75,7 +75,7 @@ export async function* explainAnalyze(
   } finally {
     for (const stream of streams) stream.cancel();
   }
-  const elapsed = (clock.monotonic() - begun).toFixed(2);
+  const elapsed = (clock.monotonic() - startedAt).toFixed(2);
   const lines = explainPlan(plan, (target) => measured.get(target) ?? 'ended early');
   yield linesBatch([...lines, `${rows} rows in ${elapsed} ms`]);
 }
@@ -89,7 +89,7 @@ async function* withoutCounts(
   clock: Clock,
   report: (text: string) => void,
 ): AsyncGenerator<Uint8Array> {
-  const begun = clock.monotonic();
+  const startedAt = clock.monotonic();
   let previous: Uint8Array | undefined;
   let bytes = 0;
   for await (const batch of stream) {
@@ -101,7 +101,7 @@ async function* withoutCounts(
   }
   if (previous === undefined) return;
   const { tables, newestRows, blocks, pruned, rows } = decodeCounts(previous);
-  const elapsed = (clock.monotonic() - begun).toFixed(2);
+  const elapsed = (clock.monotonic() - startedAt).toFixed(2);
   report(
     `read ${tables} tables, ${newestRows} newest rows; ${blocks} blocks, ${pruned} of them pruned; ` +
       `${rows} rows decoded; ${bytes} bytes sent; ${elapsed} ms`,

@@ -43,7 +43,7 @@ export class Inserter {
     mayWrite?: InsertContext['mayWrite'],
   ): Promise<number> {
     const environment = this.#environment;
-    environment.cache.shrink();
+    environment.cache.clearIfFull();
     const source = new InsertSource(environment, this.#parser, sql, session, mayWrite);
     return runWrite(source, environment.vnodes);
   }

@@ -18,24 +18,24 @@ import type { StopSignal } from './stop-signal.ts';
 export class QueryFragments {
   readonly #vnodes: Pick<VnodeService, 'query'>;
   readonly #signal: StopSignal;
-  readonly #work: QueryActivity;
+  readonly #activity: QueryActivity;
   readonly #streams = new Map<PlanTarget, ResponseStream>();
   readonly #cancel = (): void => this.#streams.forEach((stream) => stream.cancel());
 
   /** Aborting `signal` cancels the fragments. */
-  constructor(vnodes: Pick<VnodeService, 'query'>, signal: StopSignal, work: QueryActivity) {
+  constructor(vnodes: Pick<VnodeService, 'query'>, signal: StopSignal, activity: QueryActivity) {
     this.#vnodes = vnodes;
     this.#signal = signal;
-    this.#work = work;
+    this.#activity = activity;
     signal.addEventListener('abort', this.#cancel);
   }
 
   /** Returns a target's stream, starting its fragment on first use. */
   stream(target: PlanTarget): ResponseStream {
-    const begun = this.#streams.get(target);
-    if (begun !== undefined) return begun;
+    const existing = this.#streams.get(target);
+    if (existing !== undefined) return existing;
     this.#signal.throwIfAborted();
-    this.#work.markActive(); // so that the watchdog attributes the fragment to this statement
+    this.#activity.markActive(); // so that the watchdog attributes the fragment to this statement
     const stream = this.#vnodes.query({ vgId: target.vgId as VgId, fragment: target.fragment });
     this.#streams.set(target, stream);
     return stream;
@@ -58,7 +58,7 @@ export class QueryFragments {
       if (part === undefined) return undefined;
       parts.push(part);
     }
-    this.#work.markActive();
+    this.#activity.markActive();
     return mergeSynchronously(plan, parts, pool);
   }
 

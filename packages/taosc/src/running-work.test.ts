@@ -52,18 +52,18 @@ test('idle connections are evicted, but busy ones are not', () => {
   const clock = new ManualClock(0);
   const work = new RunningWork(clock);
   work.begin(client, 'long');
-  work.seen({ user: 'u', address: '10.0.0.1' });
+  work.recordActivity({ user: 'u', address: '10.0.0.1' });
   clock.advance(61_000);
-  work.seen({ user: 'v', address: '10.0.0.2' });
+  work.recordActivity({ user: 'v', address: '10.0.0.2' });
   expect(work.list().connections.map((one) => one.user)).toEqual(['root', 'v']);
 });
 
 test('a connection is identified by its token across sockets, until it closes', () => {
   const work = new RunningWork(new ManualClock(0));
   const shell = { user: 'root', token: 'a', program: 'taos', pid: 7 };
-  work.seen({ ...shell, address: '10.0.0.1:4001' });
+  work.recordActivity({ ...shell, address: '10.0.0.1:4001' });
   const query = work.begin({ ...shell, address: '10.0.0.1:4002' }, 'select 1 from t');
-  work.seen({ ...shell, user: 'other', address: '10.0.0.2:1' });
+  work.recordActivity({ ...shell, user: 'other', address: '10.0.0.2:1' });
   expect(
     work
       .list()
@@ -74,16 +74,16 @@ test('a connection is identified by its token across sockets, until it closes', 
       [1, 'root', 'taos', 7, '10.0.0.1:4001'],
     ].toReversed(),
   );
-  work.left({ ...shell, address: '' });
+  work.removeConnection({ ...shell, address: '' });
   expect(work.list().connections).toHaveLength(2);
   query.end();
-  work.left({ ...shell, address: '' });
+  work.removeConnection({ ...shell, address: '' });
   expect(work.list().connections.map(({ user }) => user)).toEqual(['other']);
 });
 
 test('connections are bounded', () => {
   const work = new RunningWork(new ManualClock(0));
-  for (let i = 0; i < 1500; i++) work.seen({ user: 'u', address: String(i) });
+  for (let i = 0; i < 1500; i++) work.recordActivity({ user: 'u', address: String(i) });
   expect(work.list().connections).toHaveLength(1000);
 });
 
@@ -134,7 +134,8 @@ test('leaving early ends the source', async () => {
 
 test('two threads of a dnode assign different connection numbers', () => {
   const works = [1, 2].map((first) => new RunningWork(new ManualClock(0), { first, step: 2 }));
-  for (const work of works) for (const user of ['a', 'b']) work.seen({ user, address: '10.0.0.1' });
+  for (const work of works)
+    for (const user of ['a', 'b']) work.recordActivity({ user, address: '10.0.0.1' });
   const numbers = works.map((work) => work.list().connections.map(({ id }) => id));
   expect(numbers).toEqual([
     [1, 3],

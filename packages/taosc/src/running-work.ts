@@ -105,12 +105,12 @@ export class RunningWork {
   }
 
   /** Records activity of a client. */
-  seen(client: Client): void {
+  recordActivity(client: Client): void {
     this.#touch(client);
   }
 
   /** Removes a closed connection, unless it still has running queries. */
-  left(client: Client): void {
+  removeConnection(client: Client): void {
     const key = keyOf(client);
     if (this.#connections.get(key)?.queries.size === 0) this.#connections.delete(key);
   }

@@ -70,10 +70,10 @@ export async function executeSelect(
   signal: StopSignal,
 ): Promise<SelectResult> {
   const work = new QueryActivity(environment.clock);
-  const known = await planEnvironmentOf(statement, session, environment);
-  const plan = await makePlan(statement, known, environment, work);
+  const planEnvironment = await planEnvironmentOf(statement, session, environment);
+  const plan = await makePlan(statement, planEnvironment, environment, work);
   const { columns, precision } = plan;
-  const fragments = new QueryFragments(known.vnodes, signal, work);
+  const fragments = new QueryFragments(planEnvironment.vnodes, signal, work);
   try {
     const batches = await fragments.smallResult(plan, environment.merges?.pool);
     if (batches !== undefined) {
@@ -102,10 +102,14 @@ export async function executeExplain(
   signal: StopSignal,
 ): Promise<SelectResult> {
   const work = new QueryActivity(environment.clock);
-  const known = await planEnvironmentOf(select, session, environment);
-  const plan = await makePlan(select, known, environment, work);
+  const planEnvironment = await planEnvironmentOf(select, session, environment);
+  const plan = await makePlan(select, planEnvironment, environment, work);
   const batches = analyze
-    ? explainAnalyze(plan, { ...environment, vnodes: known.vnodes }, { user: session.user, signal })
+    ? explainAnalyze(
+        plan,
+        { ...environment, vnodes: planEnvironment.vnodes },
+        { user: session.user, signal },
+      )
     : explain(plan);
   return { kind: 'rows', columns: EXPLAIN_COLUMNS, precision: plan.precision, batches };
 }
@@ -119,20 +123,20 @@ const WIDE_ITEMS = 500;
 /** Returns the cached plan, or plans the SELECT in time slices. */
 async function makePlan(
   statement: SelectStatement,
-  known: PlanEnvironment,
+  planEnvironment: PlanEnvironment,
   environment: SelectEnvironment,
   work: QueryActivity,
 ): Promise<QueryPlan> {
-  const plan = environment.plans?.find(statement, known);
+  const plan = environment.plans?.find(statement, planEnvironment);
   if (plan !== undefined) return plan;
   if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
     await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
   work.markActive();
-  const steps = planInSteps(statement, known);
+  const steps = planInSteps(statement, planEnvironment);
   for (let columns = 0; ;) {
     const { done, value } = steps.next();
     if (done === true) {
-      environment.plans?.add(statement, known, value);
+      environment.plans?.add(statement, planEnvironment, value);
       return value;
     }
     columns += value;

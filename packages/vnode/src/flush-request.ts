@@ -31,7 +31,7 @@ export function advanceFlush(
     store.compact();
     vnode.hasWork = true;
   }
-  if (!store.isCompacting) return { kind: 'done' };
+  if (!store.hasRequestedCompaction) return { kind: 'done' };
   // With replicas, compaction pauses until the last drop of tables is flushed, so request that
   // flush.
   vnode.flushUpTo(vnode.lastDropVersion);

@@ -154,7 +154,7 @@ export class Flusher {
 
   get #isDue(): boolean {
     const { store, metaStore, replica, healer } = this.#host;
-    const isForRepair = this.holdsOnlyCopy || replica.isDamaged || healer.needsFlush;
+    const isForRepair = this.holdsOnlyCopy || replica.needsFlushForDamage || healer.needsFlush;
     const isRequested = store.flushedVersion < this.#requestedVersion;
     return isForRepair || isRequested || store.wantsFlush() || metaStore.wantsSave;
   }

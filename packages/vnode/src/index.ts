@@ -6,7 +6,7 @@ export { DirectEngineClient } from './engine/direct-engine-client.ts';
 export { toEnginePort } from './engine/message-port.ts';
 export { nodeScheduler } from './engine/port.ts';
 export { Vnode } from './vnode.ts';
-export { unreachable } from './replication/open-replica.ts';
+export { replicationWithoutTransport } from './replication/open-replica.ts';
 export { VnodeScan } from './vnode-read.ts';
 export { runWrites } from './run-writes.ts';
 export type { VnodeWrite } from './vnode-write.ts';

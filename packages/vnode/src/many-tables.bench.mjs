@@ -10,7 +10,7 @@ import {
   metersSchema,
   submitMeters,
 } from '../dist/fixtures/meters.js';
-import { unreachable, runWrites, Vnode, VnodeScan } from '@tdnode/vnode';
+import { replicationWithoutTransport, runWrites, Vnode, VnodeScan } from '@tdnode/vnode';
 import { queryRunner, measure } from './query-runner.bench.mjs';
 
 const [tablesText = '100000', only = 'all', roundsText = '7'] = process.argv.slice(2);
@@ -21,7 +21,12 @@ const T0 = 1_700_000_000_000;
 
 const fs = new MemoryFileSystem();
 fs.makeFolder('/v');
-const services = { fs, clock: systemClock, logger: silentLogger, replication: unreachable(1) };
+const services = {
+  fs,
+  clock: systemClock,
+  logger: silentLogger,
+  replication: replicationWithoutTransport(1),
+};
 const vnode = Vnode.open(
   services,
   '/v',

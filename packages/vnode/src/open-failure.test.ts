@@ -13,7 +13,7 @@ import {
 import { expect, test } from 'vitest';
 import { asWrite, createMeters, metersConfig, submitMeters } from './fixtures/meters.ts';
 import { rowsOf } from './fixtures/read-rows.ts';
-import { unreachable } from './replication/open-replica.ts';
+import { replicationWithoutTransport } from './replication/open-replica.ts';
 import { runWrites } from './run-writes.ts';
 import { Vnode } from './vnode.ts';
 
@@ -26,7 +26,7 @@ const OPERATIONS_MAX = 30;
 
 function open(fs: FileSystem): Vnode {
   const clock = new ManualClock(NOW);
-  const replication = unreachable(1);
+  const replication = replicationWithoutTransport(1);
   const services = { fs, clock, logger: silentLogger, segmentBytes: 600, replication };
   return Vnode.open(services, '/v', metersConfig({ walLevel: 1 }));
 }

@@ -19,7 +19,7 @@ import {
 import { expect, test } from 'vitest';
 import { asWrite, createMeters, metersConfig, submitMeters } from './fixtures/meters.ts';
 import { rowsOf } from './fixtures/read-rows.ts';
-import { unreachable } from './replication/open-replica.ts';
+import { replicationWithoutTransport } from './replication/open-replica.ts';
 import { runWrites } from './run-writes.ts';
 import { Vnode } from './vnode.ts';
 
@@ -32,7 +32,7 @@ function open(fs: FileSystem, options: Partial<DbOptions> = { walLevel: 2, fsync
     clock: new ManualClock(NOW),
     logger: silentLogger,
     segmentBytes: 600,
-    replication: unreachable(1),
+    replication: replicationWithoutTransport(1),
   };
   return Vnode.open(services, '/v', metersConfig({ ...options, days: 1 }));
 }

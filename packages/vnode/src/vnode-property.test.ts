@@ -13,7 +13,7 @@ import {
   type MeterRows,
 } from './fixtures/meters.ts';
 import { rowsOf } from './fixtures/read-rows.ts';
-import { unreachable } from './replication/open-replica.ts';
+import { replicationWithoutTransport } from './replication/open-replica.ts';
 import { runWrites } from './run-writes.ts';
 import { Vnode } from './vnode.ts';
 
@@ -56,7 +56,7 @@ test.each([0, 1])('returns the same rows as a sorted array, update %i', (update)
       clock: new ManualClock(NOW),
       logger: silentLogger,
       segmentBytes: 4000,
-      replication: unreachable(1),
+      replication: replicationWithoutTransport(1),
     };
     const open = (): Vnode => Vnode.open(services, '/v', metersConfig({ update, days: 1 }));
     const model: Model = new Map();

@@ -23,7 +23,7 @@ import {
   type MeterRows,
 } from './fixtures/meters.ts';
 import { rowsOf } from './fixtures/read-rows.ts';
-import { unreachable } from './replication/open-replica.ts';
+import { replicationWithoutTransport } from './replication/open-replica.ts';
 import { runWrites } from './run-writes.ts';
 import { VnodeScan } from './vnode-read.ts';
 import { Vnode } from './vnode.ts';
@@ -40,7 +40,7 @@ function newDisk(): MemoryFileSystem {
 }
 
 function open(fs: FileSystem, options: Partial<DbOptions> = {}): Vnode {
-  const services = { fs, clock, logger: silentLogger, replication: unreachable(1) };
+  const services = { fs, clock, logger: silentLogger, replication: replicationWithoutTransport(1) };
   return Vnode.open(services, '/v', metersConfig(options));
 }
 

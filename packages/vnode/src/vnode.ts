@@ -159,9 +159,9 @@ export class Vnode {
     if (this.replica.isAlone) {
       this.#services.fs.removeFolder(stagingFolder(this.#folder)); // no other replica can finish a snapshot transfer
       const { lastVersion } = this.replica;
-      const tables = this.metaStore.rewind(lastVersion);
-      if (tables === 'cut') this.reopenFiles(() => {});
-      if (tables === 'ahead') this.metaStore.resumeFrom(lastVersion);
+      const rewindResult = this.metaStore.rewind(lastVersion);
+      if (rewindResult === 'cut') this.reopenFiles(() => {});
+      if (rewindResult === 'ahead') this.metaStore.resumeFrom(lastVersion);
     }
     this.#flusher.resetLimit();
     this.replica.start();

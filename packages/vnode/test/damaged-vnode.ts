@@ -8,7 +8,7 @@ import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { createVnodeFolder } from '../src/engine/vnode-folder.ts';
 import { asWrite, createMeters, metersConfig, submitMeters } from '../src/fixtures/meters.ts';
 import { rowsOf } from '../src/fixtures/read-rows.ts';
-import { unreachable } from '../src/replication/open-replica.ts';
+import { replicationWithoutTransport } from '../src/replication/open-replica.ts';
 import { runWrites } from '../src/run-writes.ts';
 import { Vnode } from '../src/vnode.ts';
 
@@ -35,7 +35,7 @@ export interface Example {
 
 export function openExample(fs: FileSystem): Vnode {
   const services = { fs, clock: new ManualClock(NOW), logger: silentLogger };
-  return Vnode.open({ ...services, replication: unreachable(1) }, FOLDER, CONFIG);
+  return Vnode.open({ ...services, replication: replicationWithoutTransport(1) }, FOLDER, CONFIG);
 }
 
 /** Reads all rows of the vnode. Read errors propagate. */

@@ -1,5 +1,5 @@
 export { Log } from './log.ts';
-export { UNFINISHED, type NewRecord } from './whole-segment.ts';
+export { UNFINISHED_SUFFIX, type NewRecord } from './whole-segment.ts';
 export type { LogOptions, LogPiece } from './log.ts';
 export { RECORD_HEADER_BYTES, RecordField, readRecordHeader, recordBytes } from './format.ts';
 export type { LogRecord, RecordHeader } from './format.ts';

@@ -118,7 +118,7 @@ export class Log {
     if (last === undefined || found.lastVersion < flushed) {
       this.#lastVersion = Math.max(found.lastVersion, flushed);
       this.#handle = this.#createSegment();
-      this.#unlinkAllBefore();
+      this.#unlinkAllButLast();
     } else {
       this.#handle = fs.open(last.path, 'write');
     }
@@ -527,7 +527,7 @@ export class Log {
    * Removes all but the last segment during `open`. On failure it closes the handle, since the
    * caller never gets the log.
    */
-  #unlinkAllBefore(): void {
+  #unlinkAllButLast(): void {
     try {
       this.#unlinkSegments(this.#segments.length - 1);
     } catch (error) {

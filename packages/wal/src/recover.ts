@@ -58,26 +58,26 @@ export function recoverLog(
   let knownSynced = 0;
   let lastTime = 0;
   let lastBytes = 0;
-  const sound: IndexedSegment[] = [];
+  const valid: IndexedSegment[] = [];
   for (let i = 0; i < segments.length; i++) {
     const scan = scanOne(fs, segments[i]!, lastVersion);
     knownSynced = Math.max(knownSynced, scan.knownSynced);
     lastVersion = scan.lastVersion;
     lastTime = Math.max(lastTime, scan.lastTime);
     lastBytes = scan.goodBytes;
-    sound.push({ ...segments[i]!, index: scan.index, lastTime });
+    valid.push({ ...segments[i]!, index: scan.index, lastTime });
     if (scan.bad === undefined) continue;
     throwIfCorrupt(fs, segments.slice(i), { scan, knownSynced });
-    const kept = truncateTornTail(fs, folder, segments.slice(i), scan);
+    const isSegmentKept = truncateTornTail(fs, folder, segments.slice(i), scan);
     logger.warn(
       'WAL',
       `${segments[i]!.path}: ${scan.bad} at byte ${scan.goodBytes}, truncated after version ${lastVersion}`,
     );
-    if (!kept) sound.pop();
-    if (!kept && i > 0) lastBytes = fileBytes(fs, segments[i - 1]!.path);
+    if (!isSegmentKept) valid.pop();
+    if (!isSegmentKept && i > 0) lastBytes = fileBytes(fs, segments[i - 1]!.path);
     break;
   }
-  return { segments: sound, lastVersion, knownSynced, lastTime, lastBytes };
+  return { segments: valid, lastVersion, knownSynced, lastTime, lastBytes };
 }
 
 /**
@@ -88,7 +88,7 @@ export function syncRecovered(fs: FileSystem, folder: string, found: Recovered):
   const { segments, knownSynced, lastVersion } = found;
   for (const [i, { path }] of segments.entries()) {
     const next = segments[i + 1]?.firstVersion ?? lastVersion + 1;
-    if (next - 1 > knownSynced) changeFile(fs.open(path, 'write'), () => {});
+    if (next - 1 > knownSynced) changeAndSync(fs.open(path, 'write'), () => {});
   }
   fs.syncFolder(folder);
 }
@@ -156,14 +156,14 @@ function truncateTornTail(
     return false;
   }
   const tail = readSegment(fs, path).subarray(scan.goodBytes);
-  changeFile(fs.open(`${path}.cut`, 'create'), (saved) => saved.write(tail, 0));
+  changeAndSync(fs.open(`${path}.cut`, 'create'), (saved) => saved.write(tail, 0));
   fs.syncFolder(folder);
-  changeFile(fs.open(path, 'write'), (segment) => segment.truncate(scan.goodBytes));
+  changeAndSync(fs.open(path, 'write'), (segment) => segment.truncate(scan.goodBytes));
   return true;
 }
 
 /** Calls `change`, and then syncs and closes the file. */
-function changeFile(handle: FileHandle, change: (handle: FileHandle) => void): void {
+function changeAndSync(handle: FileHandle, change: (handle: FileHandle) => void): void {
   try {
     change(handle);
     handle.sync();

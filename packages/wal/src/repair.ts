@@ -33,8 +33,8 @@ export function repairLog(
 ): LogRepair | undefined {
   const { damage } = checkLog(fs, folder, flushedVersion);
   if (damage === undefined || damage.isTorn) return undefined;
-  const isNeeded = damage.firstVersion > flushedVersion;
-  return isNeeded && damage.offset > 0
+  const isDamageUnflushed = damage.firstVersion > flushedVersion;
+  return isDamageUnflushed && damage.offset > 0
     ? cut(fs, folder, damage)
     : rewrite(fs, folder, { damage, flushedVersion });
 }
@@ -92,22 +92,22 @@ function rewrite(
 ): LogRepair {
   const segments = listSegments(fs, folder);
   const bad = segments.findIndex(({ path }) => path === damage.file);
-  const isNeeded = damage.firstVersion > flushedVersion;
-  const firstVersion = isNeeded ? damage.firstVersion : flushedVersion + 1;
-  const gone = segments.slice(isNeeded ? bad : 0);
-  const { parts, next, time } = intactRecords(fs, gone, firstVersion);
+  const isDamageUnflushed = damage.firstVersion > flushedVersion;
+  const firstVersion = isDamageUnflushed ? damage.firstVersion : flushedVersion + 1;
+  const replaced = segments.slice(isDamageUnflushed ? bad : 0);
+  const { parts, next, time } = intactRecords(fs, replaced, firstVersion);
   const path = `${folder}/${segmentName(firstVersion)}`;
   writeNew(fs, `${path}.new`, [writeSegmentHeader(firstVersion, firstVersion - 1, time), ...parts]);
-  const aside = gone.filter((old) => old.path === path).map((old) => copyAside(fs, old.path));
+  const aside = replaced.filter((old) => old.path === path).map((old) => copyAside(fs, old.path));
   fs.syncFolder(folder);
   fs.rename(`${path}.new`, path);
   fs.syncFolder(folder);
-  for (const old of gone) if (old.path !== path) aside.push(setAside(fs, old.path));
+  for (const old of replaced) if (old.path !== path) aside.push(setAside(fs, old.path));
   fs.syncFolder(folder);
   // The first damaged version counts as lost only if it must have existed. A misplaced segment that
   // starts before that version, and so repeats earlier ones, is no evidence that it did.
-  const isExpected = isNeeded && segments[bad]!.firstVersion >= damage.firstVersion;
-  const lastVersion = Math.max(damage.lastVersion, isExpected ? damage.firstVersion : 0);
+  const mustHaveExisted = isDamageUnflushed && segments[bad]!.firstVersion >= damage.firstVersion;
+  const lastVersion = Math.max(damage.lastVersion, mustHaveExisted ? damage.firstVersion : 0);
   return { aside, lost: next > lastVersion ? undefined : { firstVersion: next, lastVersion } };
 }
 

@@ -16,7 +16,7 @@ import { SegmentIndex } from './segment-index.ts';
 /**
  * The file name suffix of a segment that is being written. Such files may be removed after a crash.
  */
-export const UNFINISHED = '.new';
+export const UNFINISHED_SUFFIX = '.new';
 
 /** A record to be written. */
 export interface NewRecord {
@@ -39,7 +39,7 @@ export function writeWholeSegment(
   records: Iterable<NewRecord>,
 ): WholeSegment {
   const path = `${folder}/${segmentName(firstVersion)}`;
-  const unfinished = `${path}${UNFINISHED}`;
+  const unfinished = `${path}${UNFINISHED_SUFFIX}`;
   const index = new SegmentIndex(firstVersion);
   const handle = fs.open(unfinished, 'create');
   try {

@@ -63,7 +63,7 @@ export class MnodeClient implements MnodeService {
   }
 
   async authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta> {
-    const known = this.#users.verified(user, password);
+    const known = this.#users.verifiedUser(user, password);
     if (known !== undefined) return known;
     // The user is not cached, as after a leader change, but this password was verified before.
     // Fetching the user and comparing its `passwordId`, which changes with the password, is much
@@ -80,7 +80,9 @@ export class MnodeClient implements MnodeService {
   }
 
   peekUser(name: string, password?: string): UserMeta | undefined {
-    return password === undefined ? this.#users.user(name) : this.#users.verified(name, password);
+    return password === undefined
+      ? this.#users.user(name)
+      : this.#users.verifiedUser(name, password);
   }
 
   async user(name: string): Promise<UserMeta> {

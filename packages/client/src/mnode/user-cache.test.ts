@@ -16,9 +16,9 @@ function cacheAt(clock: ManualClock): UserCache {
 
 test('only a verified password is accepted', () => {
   const cache = cacheAt(new ManualClock(0));
-  expect(cache.verified('root', 'taosdata')).toEqual(root);
-  expect(cache.verified('root', 'p')).toBeUndefined();
-  expect(cache.verified('nobody', 'taosdata')).toBeUndefined();
+  expect(cache.verifiedUser('root', 'taosdata')).toEqual(root);
+  expect(cache.verifiedUser('root', 'p')).toBeUndefined();
+  expect(cache.verifiedUser('nobody', 'taosdata')).toBeUndefined();
   expect(cache.user('r')).toEqual(reader);
 });
 
@@ -27,14 +27,14 @@ test('caching a user without a password does not verify one', () => {
   cache.markFresh();
   cache.remember(cache.generation, root);
   expect(cache.user('root')).toEqual(root);
-  expect(cache.verified('root', '')).toBeUndefined();
+  expect(cache.verifiedUser('root', '')).toBeUndefined();
 });
 
 test('an invalidation evicts one user, or all if none is named', () => {
   const cache = cacheAt(new ManualClock(0));
   cache.forget('root');
-  expect(cache.verified('root', 'taosdata')).toBeUndefined();
-  expect(cache.verified('r', 'p')).toEqual(reader);
+  expect(cache.verifiedUser('root', 'taosdata')).toBeUndefined();
+  expect(cache.verifiedUser('r', 'p')).toEqual(reader);
   cache.forget(undefined);
   expect(cache.user('r')).toBeUndefined();
 });
@@ -42,12 +42,12 @@ test('an invalidation evicts one user, or all if none is named', () => {
 test('a verified password survives the eviction of its user, but not a password change', () => {
   const cache = cacheAt(new ManualClock(0));
   cache.forget(undefined); // as after a leader change
-  expect(cache.verified('root', 'taosdata')).toBeUndefined();
+  expect(cache.verifiedUser('root', 'taosdata')).toBeUndefined();
   expect(cache.wasVerified('root', 'taosdata')).toBe(true);
   cache.remember(cache.generation, root);
-  expect(cache.verified('root', 'taosdata')).toEqual(root);
+  expect(cache.verifiedUser('root', 'taosdata')).toEqual(root);
   cache.remember(cache.generation, { ...root, passwordId: '3' });
-  expect(cache.verified('root', 'taosdata')).toBeUndefined();
+  expect(cache.verifiedUser('root', 'taosdata')).toBeUndefined();
 });
 
 test('a response requested before an invalidation is not cached', () => {
@@ -55,18 +55,18 @@ test('a response requested before an invalidation is not cached', () => {
   const { generation } = cache;
   cache.forget('root');
   cache.remember(generation, root, 'taosdata');
-  expect(cache.verified('root', 'taosdata')).toBeUndefined();
+  expect(cache.verifiedUser('root', 'taosdata')).toBeUndefined();
 });
 
 test('the cache is not trusted after 15 s without a poll, or without a listener', () => {
   const clock = new ManualClock(0);
   const cache = cacheAt(clock);
   clock.advance(14_999);
-  expect(cache.verified('root', 'taosdata')).toEqual(root);
+  expect(cache.verifiedUser('root', 'taosdata')).toEqual(root);
   clock.advance(1);
-  expect(cache.verified('root', 'taosdata')).toBeUndefined();
+  expect(cache.verifiedUser('root', 'taosdata')).toBeUndefined();
   cache.markFresh();
-  expect(cache.verified('root', 'taosdata')).toEqual(root);
+  expect(cache.verifiedUser('root', 'taosdata')).toEqual(root);
   cache.markStale();
   expect(cache.user('root')).toBeUndefined();
 });

@@ -50,7 +50,7 @@ export class UserCache {
   }
 
   /** Returns the cached user, if the password has been verified for it. */
-  verified(name: string, password: string): UserMeta | undefined {
+  verifiedUser(name: string, password: string): UserMeta | undefined {
     const user = this.user(name);
     return user !== undefined && this.isVerified(user, password) ? user : undefined;
   }

@@ -92,14 +92,17 @@ export function parseConfig(
       dataDirs.push({ file: fileName, line: index + 1, folder: value, isPrimary });
     }
   }
-  return { config: completed(values, host), problems, set, dataDirs };
+  return { config: withDerivedDefaults(values, host), problems, set, dataDirs };
 }
 
 /** The configuration of an empty file with some values replaced: for tests and tools. */
 export function defaultConfig(overrides: Partial<Config> = {}, host?: HostDefaults): Config {
   const values = tableDefaults();
   Object.assign(values, overrides);
-  return completed(values, host ?? { fqdn: 'localhost', timezone: 'UTC', locale: 'C.UTF-8' });
+  return withDerivedDefaults(
+    values,
+    host ?? { fqdn: 'localhost', timezone: 'UTC', locale: 'C.UTF-8' },
+  );
 }
 
 /** Formats a problem for the log, which shows the level separately. */
@@ -236,14 +239,14 @@ function tableDefaults(): Values {
  * Fills in the defaults that depend on the host or on other parameters, and adds the port to
  * `firstEp` and `secondEp` if they have none.
  */
-function completed(values: Values, host: HostDefaults): Config {
+function withDerivedDefaults(values: Values, host: HostDefaults): Config {
   values.fqdn ||= host.fqdn;
   values.timezone ||= host.timezone;
   values.locale ||= host.locale;
   values.charset ||= charsetOf(String(values.locale));
-  const own = `${values.fqdn}:${values.serverPort}`;
-  values.firstEp = endPoint(String(values.firstEp), values.serverPort) || own;
-  values.secondEp = endPoint(String(values.secondEp), values.serverPort) || own;
+  const ownEndPoint = `${values.fqdn}:${values.serverPort}`;
+  values.firstEp = endPoint(String(values.firstEp), values.serverPort) || ownEndPoint;
+  values.secondEp = endPoint(String(values.secondEp), values.serverPort) || ownEndPoint;
   return values as Config; // each value was validated against its parameter
 }
 

@@ -13,13 +13,15 @@ export interface DiskSpace {
  * is skipped; rejects only if all fail.
  */
 export async function readDiskSpace(folders: readonly string[]): Promise<DiskSpace> {
-  const asked = folders.map(async (folder) => {
+  const readings = folders.map(async (folder) => {
     const [{ dev }, space] = await Promise.all([stat(folder), statfs(folder)]);
     return [dev, space] as const;
   });
-  const answers = (await Promise.allSettled(asked)).filter((one) => one.status === 'fulfilled');
-  if (answers.length === 0) await Promise.all(asked);
-  const disks = [...new Map(answers.map(({ value }) => value)).values()];
+  const succeeded = (await Promise.allSettled(readings)).filter(
+    (one) => one.status === 'fulfilled',
+  );
+  if (succeeded.length === 0) await Promise.all(readings);
+  const disks = [...new Map(succeeded.map(({ value }) => value)).values()];
   const free = disks.map(({ bavail, bsize }) => bavail * bsize);
   return {
     totalBytes: disks.reduce((sum, { blocks, bsize }) => sum + blocks * bsize, 0),

@@ -88,23 +88,23 @@ class NodeFileHandle implements FileHandle {
    * must see too.
    */
   syncLater(done: (error: Error | undefined) => void): void {
-    const answer = (error: Error | undefined): void => {
+    const notify = (error: Error | undefined): void => {
       if (!this.#isClosed) done(error);
     };
-    const own = this.#fd;
+    const handleFd = this.#fd;
     let fd: number;
     try {
       fd = fs.openSync(this.#path, 'r');
     } catch {
       // The open failed, probably for lack of descriptors. That says nothing about the data, so
       // sync on this thread instead.
-      const error = failureOf(() => fs.fdatasyncSync(own));
-      setImmediate(() => answer(error));
+      const error = failureOf(() => fs.fdatasyncSync(handleFd));
+      setImmediate(() => notify(error));
       return;
     }
     fs.fdatasync(fd, (error) => {
       fs.closeSync(fd);
-      answer(error ?? undefined);
+      notify(error ?? undefined);
     });
   }
 

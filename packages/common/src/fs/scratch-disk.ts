@@ -97,11 +97,11 @@ function reserveSpace(disk: ScratchDiskOptions, size: number, more: number): voi
     Math.floor(size / SPACE_CHECK_BYTES) < Math.floor((size + more) / SPACE_CHECK_BYTES);
   const free = isCheckDue ? (fs.freeBytes?.(folder) ?? Infinity) : Infinity;
   if (free < reserveBytes + SPACE_CHECK_BYTES)
-    throw refusal(
+    throw spillError(
       `the disk of ${folder} has ${free} bytes free, of which ${reserveBytes} stay free (minimalTmpDirGB)`,
     );
   if (!pool.tryResize(size, size + more))
-    throw refusal(
+    throw spillError(
       `the queries of this dnode use ${pool.takenBytes} of ${pool.sizeBytes} bytes there (maxTmpDirGB)`,
     );
 }
@@ -110,11 +110,11 @@ function withDiskErrors<T>(folder: string, action: () => T): T {
   try {
     return action();
   } catch (cause) {
-    throw refusal(`writing to ${folder} failed: ${(cause as Error).message}`, cause);
+    throw spillError(`writing to ${folder} failed: ${(cause as Error).message}`, cause);
   }
 }
 
-function refusal(why: string, cause?: unknown): TaosError {
+function spillError(why: string, cause?: unknown): TaosError {
   const detail = `rows that do not fit in memory spill to disk, but ${why}; narrow the time range, or add a limit`;
   return new TaosError(ErrorCode.QRY_NO_DISKSPACE, undefined, { detail, cause });
 }

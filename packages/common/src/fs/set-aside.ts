@@ -8,7 +8,7 @@ const COPY_BYTES = 1 << 20;
 
 /** Renames a file out of the way; returns its new name. The caller syncs the folder. */
 export function setAside(fs: FileSystem, path: string): string {
-  const aside = freeName(fs, path);
+  const aside = unusedAsideName(fs, path);
   fs.rename(path, aside);
   return aside;
 }
@@ -18,7 +18,7 @@ export function setAside(fs: FileSystem, path: string): string {
  * syncs the folder.
  */
 export function copyAside(fs: FileSystem, path: string, from = 0): string {
-  const aside = freeName(fs, path);
+  const aside = unusedAsideName(fs, path);
   copyFile(fs, path, aside, from);
   return aside;
 }
@@ -48,7 +48,7 @@ export function copyFile(fs: FileSystem, path: string, to: string, from = 0): vo
   }
 }
 
-function freeName(fs: FileSystem, path: string): string {
+function unusedAsideName(fs: FileSystem, path: string): string {
   for (let n = 1; ; n++) {
     const name = `${path}.damaged-${n}`;
     if (!fs.exists(name)) return name;

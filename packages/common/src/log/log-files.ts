@@ -162,11 +162,11 @@ export class LogFiles {
   #tryWrite(text: string): boolean {
     try {
       if (!this.#checkSpace()) return false;
-      const gap =
+      const droppedNotice =
         this.#lost === 0
           ? ''
           : this.#options.notice(`${this.#lost} lines could not be written here`);
-      fs.writeSync(this.#fd, gap + text);
+      fs.writeSync(this.#fd, droppedNotice + text);
       return true;
     } catch {
       this.#hasSpace = false; // retried at the next space check

@@ -28,7 +28,7 @@ export interface LogFormat {
   notice(record: LogRecord): string;
 }
 
-const marks: Readonly<Record<LogLevel, string>> = {
+const levelPrefixes: Readonly<Record<LogLevel, string>> = {
   error: 'ERROR ',
   warn: 'WARN ',
   info: '',
@@ -46,7 +46,7 @@ export function textFormat(zone: TimeZone): LogFormat {
     time: (micros) => local(micros).slice('YYYY-'.length).replace('-', '/'),
     line: ({ time, pid, module, level, message }) => {
       const text = oneLine(message);
-      return `${time} ${String(pid).padStart(8, '0')} ${module} ${marks[level]}${text}\n`;
+      return `${time} ${String(pid).padStart(8, '0')} ${module} ${levelPrefixes[level]}${text}\n`;
     },
     notice: ({ message }) => `${message}\n`,
   };

@@ -184,10 +184,10 @@ export class NameMap {
     const slots = this.#slots;
     const mask = slots.length - 1;
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
-      const mark = slots[slot]!;
-      if (mark === EMPTY) return -1;
-      if (mark === TOMBSTONE) continue;
-      const entry = mark - 1;
+      const slotValue = slots[slot]!;
+      if (slotValue === EMPTY) return -1;
+      if (slotValue === TOMBSTONE) continue;
+      const entry = slotValue - 1;
       if (this.#hashes[entry] === hash && this.#equals(entry, bytes, from, to, byteMap))
         return slot;
     }

@@ -41,7 +41,7 @@ const CACHE_BYTES = 256 * 1024 ** 2;
 const UNIT = 1024;
 const MAX_CELL = 2 ** 32 - 1;
 
-const Head = {
+const Header = {
   memtables: 0,
   caches: 1,
   writes: 2,
@@ -78,21 +78,21 @@ export class MemoryLedger {
   constructor(buffer: SharedArrayBuffer) {
     this.buffer = buffer;
     this.#cells = new Uint32Array(buffer);
-    this.engines = (this.#cells.length - Head.length) / Row.length;
+    this.engines = (this.#cells.length - Header.length) / Row.length;
   }
 
   get limits(): EngineLimits {
     return {
-      memtables: this.#bytes(Head.memtables),
-      caches: this.#bytes(Head.caches),
-      writes: this.#bytes(Head.writes),
+      memtables: this.#bytes(Header.memtables),
+      caches: this.#bytes(Header.caches),
+      writes: this.#bytes(Header.writes),
     };
   }
 
   set limits({ memtables, caches, writes }: EngineLimits) {
-    this.#setBytes(Head.memtables, memtables);
-    this.#setBytes(Head.caches, caches);
-    this.#setBytes(Head.writes, writes);
+    this.#setBytes(Header.memtables, memtables);
+    this.#setBytes(Header.caches, caches);
+    this.#setBytes(Header.writes, writes);
   }
 
   /**
@@ -100,11 +100,11 @@ export class MemoryLedger {
    * threads should collect their garbage early.
    */
   get isTight(): boolean {
-    return Atomics.load(this.#cells, Head.isTight) === 1;
+    return Atomics.load(this.#cells, Header.isTight) === 1;
   }
 
   set isTight(isTight: boolean) {
-    Atomics.store(this.#cells, Head.isTight, Number(isTight));
+    Atomics.store(this.#cells, Header.isTight, Number(isTight));
   }
 
   /** Replaces the recorded memory use of one engine. */
@@ -123,7 +123,7 @@ export class MemoryLedger {
    */
   sum(): EngineUse {
     const sum = { memtables: 0, flushing: 0, largest: 0, caches: 0, writes: 0, vnodes: 0 };
-    for (let at = Head.length; at < this.#cells.length; at += Row.length) {
+    for (let at = Header.length; at < this.#cells.length; at += Row.length) {
       sum.memtables += this.#bytes(at + Row.memtables);
       sum.flushing += this.#bytes(at + Row.flushing);
       sum.largest = Math.max(sum.largest, this.#bytes(at + Row.largest));
@@ -135,12 +135,12 @@ export class MemoryLedger {
   }
 
   /** Counts one event. Any thread may call this. */
-  note(event: MemoryEvent): void {
-    Atomics.add(this.#cells, Head[event], 1);
+  recordEvent(event: MemoryEvent): void {
+    Atomics.add(this.#cells, Header[event], 1);
   }
 
   count(event: MemoryEvent): number {
-    return Atomics.load(this.#cells, Head[event]);
+    return Atomics.load(this.#cells, Header[event]);
   }
 
   #bytes(cell: number): number {
@@ -153,5 +153,5 @@ export class MemoryLedger {
 }
 
 function rowAt(engine: number): number {
-  return Head.length + engine * Row.length;
+  return Header.length + engine * Row.length;
 }

@@ -1,9 +1,7 @@
-/**
- * Resolves after `ms`, or earlier if `signal` is aborted during the wait. A signal that is already
- * aborted does not shorten the wait. Never rejects.
- */
+/** Resolves after `ms`, or as soon as `signal` is aborted. Never rejects. */
 export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
+    if (signal?.aborted === true) return resolve();
     const done = (): void => {
       clearTimeout(timer);
       signal?.removeEventListener('abort', done);

@@ -69,7 +69,7 @@ export class TextStreamDecoder {
    */
   encoding: string;
   hasBom = false;
-  readonly #isNamed: boolean;
+  readonly #hasExplicitEncoding: boolean;
   readonly #marksInvalid: boolean;
   #isStarted = false;
   /** Undefined for UTF-8, which is decoded one chunk at a time so that invalid bytes can be located. */
@@ -79,7 +79,7 @@ export class TextStreamDecoder {
 
   constructor({ encoding, marksInvalid = false }: DecodeOptions = {}) {
     this.encoding = encodingName(encoding ?? 'utf-8');
-    this.#isNamed = encoding !== undefined;
+    this.#hasExplicitEncoding = encoding !== undefined;
     this.#marksInvalid = marksInvalid;
   }
 
@@ -98,7 +98,7 @@ export class TextStreamDecoder {
       this.#pending = Uint8Array.from(input);
       return '';
     }
-    const bytes = this.#isStarted ? input : input.subarray(this.#start(input));
+    const bytes = this.#isStarted ? input : input.subarray(this.#detectEncoding(input));
     const end = isLast || this.#decoder !== undefined ? bytes.length : endOfCompleteUtf8(bytes);
     this.#pending = Uint8Array.from(bytes.subarray(end));
     const text =
@@ -112,7 +112,7 @@ export class TextStreamDecoder {
   /**
    * Chooses the encoding from the first four bytes, and returns the length of the byte order mark.
    */
-  #start([a, b, c, d]: Uint8Array): number {
+  #detectEncoding([a, b, c, d]: Uint8Array): number {
     this.#isStarted = true;
     if ((a === 0xff && b === 0xfe && c === 0 && d === 0) || (a === 0 && b === 0 && c === 0xfe))
       throw new TextEncodingError('the encoding UTF-32 is not supported');
@@ -120,8 +120,10 @@ export class TextStreamDecoder {
     if (a === 0xef && b === 0xbb && c === 0xbf) [this.encoding, bomBytes] = ['utf-8', 3];
     else if (a === 0xff && b === 0xfe) [this.encoding, bomBytes] = ['utf-16le', 2];
     else if (a === 0xfe && b === 0xff) [this.encoding, bomBytes] = ['utf-16be', 2];
-    else if (!this.#isNamed && a !== 0 && b === 0 && d === 0) this.encoding = 'utf-16le';
-    else if (!this.#isNamed && a === 0 && b !== 0 && c === 0) this.encoding = 'utf-16be';
+    else if (!this.#hasExplicitEncoding && a !== 0 && b === 0 && d === 0)
+      this.encoding = 'utf-16le';
+    else if (!this.#hasExplicitEncoding && a === 0 && b !== 0 && c === 0)
+      this.encoding = 'utf-16be';
     this.hasBom = bomBytes > 0;
     if (this.encoding !== 'utf-8')
       this.#decoder = new TextDecoder(this.encoding, { fatal: true, ignoreBOM: true });

@@ -25,7 +25,7 @@ export class IdleDetector {
    * busy one. `utilization` is the fraction of the time since the last sample that the thread was
    * busy.
    */
-  isDue(utilization: number): boolean {
+  shouldCollect(utilization: number): boolean {
     if (utilization > BUSY_UTILIZATION) this.#hasWorked = true;
     if (!this.#hasWorked || utilization > IDLE_UTILIZATION) return false;
     this.#hasWorked = false;
@@ -46,7 +46,7 @@ export function collectWhenIdle(): void {
     const now = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(now, before);
     before = now;
-    if (detector.isDue(utilization)) collect();
+    if (detector.shouldCollect(utilization)) collect();
   };
   setInterval(poll, SAMPLE_MS).unref();
 }
@@ -80,18 +80,18 @@ function heldBytes(): number {
 export function collectWhenTight(memory: { readonly isTight: boolean }): void {
   const { gc: collect } = globalThis;
   if (collect === undefined) return;
-  let dueAt = 0;
-  let least = Infinity;
+  let earliestActiveMs = 0;
+  let lowestHeldBytes = Infinity;
   const poll = (): void => {
     const { isTight } = memory;
     const held = isTight ? heldBytes() : Infinity;
-    least = Math.min(least, held);
+    lowestHeldBytes = Math.min(lowestHeldBytes, held);
     const { active } = performance.eventLoopUtilization();
-    if (isTight && held - least > GROWTH_BYTES && active >= dueAt) {
+    if (isTight && held - lowestHeldBytes > GROWTH_BYTES && active >= earliestActiveMs) {
       const began = performance.now();
       collect();
-      dueAt = active + (performance.now() - began) * (1 + WORK_PER_COLLECTION);
-      least = heldBytes();
+      earliestActiveMs = active + (performance.now() - began) * (1 + WORK_PER_COLLECTION);
+      lowestHeldBytes = heldBytes();
     }
     setTimeout(poll, isTight ? TIGHT_POLL_MS.yes : TIGHT_POLL_MS.no).unref();
   };

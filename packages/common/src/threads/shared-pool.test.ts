@@ -13,7 +13,7 @@ test('threads share one budget, and a released slot is reused', () => {
   expect(other.tryResize(0, 2 * MIB)).toBe(false);
   expect(other.tryResize(0, MIB)).toBe(true);
   expect(pool.takenBytes).toBe(pool.sizeBytes);
-  pool.forget(slot);
+  pool.releaseSlot(slot);
   expect(pool.takenBytes).toBe(3 * MIB);
   expect(pool.newSlot()).toEqual(slot);
 });
@@ -24,7 +24,7 @@ test('releasing a slot also releases those of its child threads', () => {
   const merge = new SharedPool(worker).newSlot();
   const neighbour = pool.newSlot();
   for (const slot of [worker, merge, neighbour]) new SharedPool(slot).tryResize(0, MIB);
-  pool.forget(worker);
+  pool.releaseSlot(worker);
   expect(pool.takenBytes).toBe(MIB);
 });
 

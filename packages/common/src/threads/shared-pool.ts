@@ -90,11 +90,11 @@ export class SharedPool {
   }
 
   /** Frees the slot and reservations of a thread that has exited, and those of its descendants. */
-  forget({ slot }: Pick<PoolSlot, 'slot'>): void {
+  releaseSlot({ slot }: Pick<PoolSlot, 'slot'>): void {
     const pages = Atomics.exchange(this.#cells, slot, FREE);
     if (pages > 0) Atomics.sub(this.#cells, TAKEN, pages);
     for (let other = FIRST_SLOT; other < FIRST_SLOT + MAX_SLOTS; other++)
       if (this.#cells[other + MAX_SLOTS] === slot && this.#cells[other] !== FREE)
-        this.forget({ slot: other });
+        this.releaseSlot({ slot: other });
   }
 }

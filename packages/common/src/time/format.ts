@@ -51,7 +51,7 @@ export class TimestampFormatter {
    * throughout that day.
    */
   #day = Number.NaN;
-  #isSteady = false;
+  #isOffsetConstant = false;
   /** The range of epoch seconds for which the cache is valid; initially empty. */
   #from = 0;
   #to = 0;
@@ -103,17 +103,19 @@ export class TimestampFormatter {
     const day = Math.floor(seconds / DAY_SECONDS) * DAY_SECONDS;
     if (day !== this.#day) {
       const first = this.#zone.offsetMs(day * 1000);
-      this.#isSteady = first === this.#zone.offsetMs((day + DAY_SECONDS - 1) * 1000);
+      this.#isOffsetConstant = first === this.#zone.offsetMs((day + DAY_SECONDS - 1) * 1000);
       this.#day = day;
       this.#offset = Math.trunc(first / 1000);
     }
-    const isSteady = this.#isSteady;
-    if (!isSteady) this.#offset = Math.trunc(this.#zone.offsetMs(seconds * 1000) / 1000);
+    const isOffsetConstant = this.#isOffsetConstant;
+    if (!isOffsetConstant) this.#offset = Math.trunc(this.#zone.offsetMs(seconds * 1000) / 1000);
     const offset = this.#offset;
     const hour = Math.floor((seconds + offset) / HOUR_SECONDS);
     this.#start = hour * HOUR_SECONDS - offset;
-    this.#from = isSteady ? Math.max(this.#start, day) : seconds;
-    this.#to = isSteady ? Math.min(this.#start + HOUR_SECONDS, day + DAY_SECONDS) : seconds + 1;
+    this.#from = isOffsetConstant ? Math.max(this.#start, day) : seconds;
+    this.#to = isOffsetConstant
+      ? Math.min(this.#start + HOUR_SECONDS, day + DAY_SECONDS)
+      : seconds + 1;
     const localDay = Math.floor(hour / 24);
     if (localDay !== this.#localDay) this.#rememberDate(localDay);
     putPair(this.#text, this.#textBytes - 3, hour - localDay * 24);

@@ -119,10 +119,10 @@ function readCivil(c: Cursor): number {
   const midnight = daysFromCivil(year, month, day) * MS_PER_DAY;
   isIso = take(c, UPPER_T);
   if (!isIso) {
-    const behindDate = c.at;
+    const dateEnd = c.at;
     while (peek(c) === SPACE) c.at++;
     if (c.at === c.end) return year < 1000 ? NaN : midnight;
-    if (c.at === behindDate) return NaN;
+    if (c.at === dateEnd) return NaN;
   }
   const hour = readField(c, 2);
   if (!take(c, COLON)) return NaN;

@@ -92,7 +92,7 @@ class FixedZone implements TimeZone {
 interface Slot {
   readonly start: number;
   /** The first instant with the offset `after`, or the slot's end if there is no transition. */
-  readonly change: number;
+  readonly transitionAt: number;
   readonly before: number;
   readonly after: number;
 }
@@ -101,7 +101,7 @@ class IntlZone implements TimeZone {
   readonly name: string;
   readonly #format: Intl.DateTimeFormat;
   readonly #slots = new BoundedCache<number, Slot>(MAX_SLOTS);
-  #last: Slot = { start: NaN, change: NaN, before: 0, after: 0 };
+  #last: Slot = { start: NaN, transitionAt: NaN, before: 0, after: 0 };
 
   constructor(name: string, format: Intl.DateTimeFormat) {
     this.name = name;
@@ -114,7 +114,7 @@ class IntlZone implements TimeZone {
       slot = this.#slotOf(Math.floor(epochMs / SLOT_MS));
       this.#last = slot;
     }
-    return epochMs < slot.change ? slot.before : slot.after;
+    return epochMs < slot.transitionAt ? slot.before : slot.after;
   }
 
   #slotOf(index: number): Slot {
@@ -131,7 +131,7 @@ class IntlZone implements TimeZone {
       if (this.#intlOffsetMs(middle) === before) low = middle;
       else high = middle;
     }
-    const slot: Slot = { start, change: high, before, after };
+    const slot: Slot = { start, transitionAt: high, before, after };
     this.#slots.set(index, slot);
     return slot;
   }

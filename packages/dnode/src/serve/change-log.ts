@@ -34,10 +34,10 @@ export class ChangeLog {
    * Returns the changes after a position. If the position is from another epoch or too old, returns
    * `isReset` instead, which tells the client to discard its caches.
    */
-  since(place: ChangePosition): CatalogUpdate {
-    const missing = this.#sequence - place.sequence;
+  since(position: ChangePosition): CatalogUpdate {
+    const missing = this.#sequence - position.sequence;
     const here = { epoch: this.#epoch, sequence: this.#sequence };
-    const isKnown = place.epoch === this.#epoch && missing >= 0;
+    const isKnown = position.epoch === this.#epoch && missing >= 0;
     if (!isKnown || missing > Math.min(MAX_CHANGES_KEPT, this.#changes.length))
       return { ...here, changes: [], isReset: true };
     const changes = missing === 0 ? [] : this.#changes.slice(-missing);
@@ -48,8 +48,8 @@ export class ChangeLog {
    * Like `since`, but first waits for a change, for at most `CHANGE_WAIT_MS` or until `signal`
    * aborts.
    */
-  async wait(place: ChangePosition, signal: AbortSignal): Promise<CatalogUpdate> {
-    if (place.epoch === this.#epoch && place.sequence === this.#sequence && !signal.aborted) {
+  async wait(position: ChangePosition, signal: AbortSignal): Promise<CatalogUpdate> {
+    if (position.epoch === this.#epoch && position.sequence === this.#sequence && !signal.aborted) {
       await new Promise<void>((resolve) => {
         const wake = (): void => {
           clearTimeout(timer);
@@ -62,7 +62,7 @@ export class ChangeLog {
         signal.addEventListener('abort', wake);
       });
     }
-    return this.since(place);
+    return this.since(position);
   }
 
   /** Wakes all pollers. */

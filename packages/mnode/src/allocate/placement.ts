@@ -64,11 +64,11 @@ export function planPlacement(
 ): Placement {
   const tables = [...state.tables];
   const before = tables.length;
-  let areAllAway: boolean | undefined;
+  let areAllUnreachable: boolean | undefined;
   const isUnreachable = (vgroup: number): boolean => {
     if (vgroup >= before || state.isUnreachable?.(vgroup) !== true) return false;
-    areAllAway ??= state.tables.every((_, one) => state.isUnreachable!(one));
-    return !areAllAway;
+    areAllUnreachable ??= state.tables.every((_, one) => state.isUnreachable!(one));
+    return !areAllUnreachable;
   };
   let { room, current } = state;
   const runs: { vgroup: number; count: number }[] = [];

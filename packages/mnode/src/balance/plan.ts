@@ -183,7 +183,7 @@ class Draft {
   /** Returns the dnode for the vgroup's next replica, or undefined if none is available. */
   leastLoaded({ replicas }: BalanceVgroup): number | undefined {
     return this.usable().find(
-      (id) => !replicas.includes(id) && this.#isFree(id) && this.hasDiskSpace(id),
+      (id) => !replicas.includes(id) && this.#canTakeAnotherMove(id) && this.hasDiskSpace(id),
     );
   }
 
@@ -210,7 +210,7 @@ class Draft {
    * lead.
    */
   movable(source: number, target: number): BalanceVgroup | undefined {
-    if (!this.#isFree(source) || !this.#isFree(target)) return undefined;
+    if (!this.#canTakeAnotherMove(source) || !this.#canTakeAnotherMove(target)) return undefined;
     const fitting = this.idle().filter(
       ({ replicas, isPinned }) =>
         isPinned !== true && replicas.includes(source) && !replicas.includes(target),
@@ -220,7 +220,7 @@ class Draft {
 
   begin({ vgId, replicas }: BalanceVgroup, move: MoveGoal): void {
     if (this.#moving.size >= MOVES_PER_CLUSTER || this.#moving.has(vgId)) return;
-    if (move.source !== 0 && !this.#isFree(move.source)) return;
+    if (move.source !== 0 && !this.#canTakeAnotherMove(move.source)) return;
     this.moves.push({ vgId, ...move });
     this.#count(vgId, replicas, move);
   }
@@ -232,7 +232,7 @@ class Draft {
     for (const id of [target, source]) if (id !== 0) add(this.#busy, id, 1);
   }
 
-  #isFree(id: number): boolean {
+  #canTakeAnotherMove(id: number): boolean {
     return (this.#busy.get(id) ?? 0) < MOVES_PER_DNODE;
   }
 }

@@ -289,7 +289,7 @@ export class BalanceRunner {
     if (place === undefined) return;
     const { replicas, move } = place.vgroup;
     const target = move?.target ?? 0;
-    const ask = async (id: number): Promise<void> => {
+    const pollDnode = async (id: number): Promise<void> => {
       if (!liveness.isOnline(id)) return;
       liveness.putVnode(
         id,
@@ -298,8 +298,8 @@ export class BalanceRunner {
       );
     };
     const others = replicas.filter((id) => id !== target);
-    const asked = await Promise.allSettled(others.map(ask));
-    if (target !== 0) await ask(target);
+    const asked = await Promise.allSettled(others.map(pollDnode));
+    if (target !== 0) await pollDnode(target);
     for (const answer of asked)
       if (answer.status === 'rejected' && others.length === 1) throw answer.reason;
   }
@@ -330,8 +330,10 @@ export class BalanceRunner {
     const { state } = this.#view;
     for (const { id, isDropping, endPoint } of state.dnodes.values()) {
       if (!isDropping || state.mnodes.has(id)) continue;
-      const isLeft = [...state.vgroups.moving].some(({ vgroup }) => vgroup.move?.source === id);
-      if (isLeft || vnodeCount(state, id) > 0) {
+      const isMoveSource = [...state.vgroups.moving].some(
+        ({ vgroup }) => vgroup.move?.source === id,
+      );
+      if (isMoveSource || vnodeCount(state, id) > 0) {
         this.#logObstacle(id, endPoint);
         continue;
       }

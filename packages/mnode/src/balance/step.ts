@@ -68,12 +68,12 @@ function addTarget(vgroup: MovingVgroup): Step {
   // ends.
   if (!isCreated) return life === 0 ? done : { kind: 'createVnode', dnodeId: target, life };
   if (member === undefined) return change('addLearner', id);
-  const source = vgroup.vnode(leader);
-  const hasCaughtUp = source !== undefined && targetReport.version >= source.version;
+  const leaderReport = vgroup.vnode(leader);
+  const hasCaughtUp = leaderReport !== undefined && targetReport.version >= leaderReport.version;
   if (hasCaughtUp && targetReport.role === 'slave') return change('promote', id);
   return {
     kind: 'wait',
-    why: `dnode ${target} is at version ${targetReport.version} of ${source?.version ?? '?'}`,
+    why: `dnode ${target} is at version ${targetReport.version} of ${leaderReport?.version ?? '?'}`,
   };
 }
 

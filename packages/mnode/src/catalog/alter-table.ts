@@ -350,8 +350,9 @@ async function setTag(
   const payload = encodeChanges(changes);
   const { cluster, vnodes } = context;
   const vgroup = vgroupOf(db, table.vgId);
-  const [reason = cluster.isGathering ? undefined : unavailabilityOf(cluster, { db, vgroup })] =
-    await awaitDelivery(context, db, [table.name]);
+  const [
+    reason = cluster.isAwaitingReports ? undefined : unavailabilityOf(cluster, { db, vgroup }),
+  ] = await awaitDelivery(context, db, [table.name]);
   if (reason !== undefined) throw reason;
   await vnodes.write(table.vgId, 'change', payload);
   return done;

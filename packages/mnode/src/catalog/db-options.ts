@@ -108,7 +108,7 @@ function changed(before: DbOptions, changes: Changes): DbOptions {
  */
 function readOptions(written: readonly Option[], alter: boolean): Changes {
   const changes: Changes = {};
-  let refused: TaosError | undefined;
+  let serverError: TaosError | undefined;
   for (const option of written) {
     if (option.name === 'keep') {
       changes.keep = readKeep(option);
@@ -122,13 +122,13 @@ function readOptions(written: readonly Option[], alter: boolean): Changes {
       const outside = value < rule.min || value > rule.max;
       if (outside && rule.clientName !== undefined) throw clientRefusal(rule, value);
       if (outside)
-        refused ??= invalidOption(
+        serverError ??= invalidOption(
           `${option.name} ${value}, valid range: [${rule.min}, ${rule.max}]`,
         );
       if (rule.field !== 'commitTime') changes[rule.field] = value;
     }
   }
-  if (refused !== undefined) throw refused;
+  if (serverError !== undefined) throw serverError;
   return changes;
 }
 

@@ -30,7 +30,7 @@ export async function createDnode(
   for (const dnode of dnodes.values()) {
     if (dnode.endPoint !== endPoint) continue;
     const now = context.clock.now();
-    if (!dnode.isDropping && !context.cluster.admission.renew(dnode))
+    if (!dnode.isDropping && !context.cluster.admission.renewInvitation(dnode))
       throw refused(ErrorCode.MND_DNODE_ALREADY_EXIST, `${endPoint} is dnode ${dnode.id}`);
     const invited = dnode.hasJoined ? {} : { created: now };
     await commit(context, [

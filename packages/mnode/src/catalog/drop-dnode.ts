@@ -30,7 +30,7 @@ export async function dropDnode(
     await commit(context, [{ kind: 'dropDnode', id: dnode.id }]);
     return done;
   }
-  if (cluster.isGathering)
+  if (cluster.isAwaitingReports)
     throw notReady('the new mnode master has not received status from all dnodes yet');
   const obstacle = obstacleTo(cluster, dnode.id);
   if (obstacle !== undefined)

@@ -25,7 +25,7 @@ export async function dropVgroup(
   const place = findVgroup(stateOf(context), vgId);
   if (place === undefined)
     throw new TaosError(ErrorCode.MND_VGROUP_NOT_EXIST, undefined, { detail: `no vgroup ${vgId}` });
-  if (cluster.isGathering)
+  if (cluster.isAwaitingReports)
     throw notReady('the new mnode master has not received status from all dnodes yet');
   const { db, vgroup } = place;
   for (const dnodeId of holdersOf(vgroup)) {

@@ -45,7 +45,8 @@ export function placeTables(context: Context, db: DbState, count: number): Table
  */
 function isUnreachable({ cluster }: Context, db: DbState, at: number): boolean {
   return (
-    !cluster.isGathering && unavailabilityOf(cluster, { db, vgroup: db.vgroups[at]! }) !== undefined
+    !cluster.isAwaitingReports &&
+    unavailabilityOf(cluster, { db, vgroup: db.vgroups[at]! }) !== undefined
   );
 }
 
@@ -81,7 +82,7 @@ function planWithReplicas(
   if (onConnected !== undefined) return { plan, places: onConnected };
   // A new mnode leader does not overfill vgroups, because dnodes may only seem offline: the client
   // retries until they have reported.
-  if (!cluster.isGathering && vgroups.some((_, at) => !before.isUnreachable(at))) {
+  if (!cluster.isAwaitingReports && vgroups.some((_, at) => !before.isUnreachable(at))) {
     const overfilled = planPlacement(before, count, config.placement, vgroups.length);
     // The old capacity (`room`) is kept, so that the new vgroup is created as soon as there are
     // enough dnodes.

@@ -199,7 +199,7 @@ export async function awaitDelivery(
   db: DbState,
   names: readonly string[],
 ): Promise<readonly unknown[]> {
-  if (!db.vgroups.some((vgroup) => sender.isBehind(vgroup))) return [];
+  if (!db.vgroups.some((vgroup) => sender.mayLackChanges(vgroup))) return [];
   const vgIds = new Set(names.map((name) => tableMeta(db, name)?.vgId));
   const isAnywhere = vgIds.has(SUPERTABLE_VGID);
   const concerned = db.vgroups.filter(({ vgId }) => isAnywhere || vgIds.has(vgId as VgId));

@@ -49,12 +49,12 @@ export class AdmissionController {
   readonly #invitations = new Invitations();
   readonly #log: RateLimitedLog;
   /** Dnodes with a delivery in progress. */
-  readonly #dialled = new Set<number>();
+  readonly #sendingTo = new Set<number>();
   /** The error of the last failed delivery to each dnode. */
   readonly #failures = new Map<number, string>();
-  #renewing: Promise<void> | undefined;
+  #secretRenewal: Promise<void> | undefined;
   /** Whether this leader has seen `SecretCourier.renew` complete on all dnodes that have joined. */
-  #isRenewed = false;
+  #isSecretRenewed = false;
 
   constructor(options: AdmissionOptions) {
     this.#options = options;
@@ -66,7 +66,7 @@ export class AdmissionController {
     const { sdb, clock, liveness } = this.#options;
     const { clusterId } = sdb.state;
     if (!END_POINT.test(endPoint)) return { clusterId, detail: 'invalid dnode end point' };
-    const { dnode, ...refused } = this.#invitations.decide(sdb.state, endPoint, {
+    const { dnode, ...refused } = this.#invitations.checkJoinRequest(sdb.state, endPoint, {
       now: clock.now(),
       isOnline: (id) => liveness.isOnline(id),
     });
@@ -75,7 +75,7 @@ export class AdmissionController {
       this.#log.warn('refused', `${endPoint} is not admitted: ${refusal}`);
       return { clusterId, detail: refusal };
     }
-    void this.#dial(dnode);
+    void this.#sendSecret(dnode);
     const failure = this.#failures.get(dnode.id);
     if (failure !== undefined) return { clusterId, detail: failure };
     return { clusterId, detail: `it is dnode ${dnode.id} and is being contacted` };
@@ -85,7 +85,7 @@ export class AdmissionController {
    * Handles `create dnode` for an existing dnode. Returns whether it needed a new invitation, which
    * is the permission to receive the secret.
    */
-  renew(dnode: DnodeState): boolean {
+  renewInvitation(dnode: DnodeState): boolean {
     return this.#invitations.renew(dnode, this.#options.clock.now());
   }
 
@@ -107,13 +107,13 @@ export class AdmissionController {
    * secret, because the previous leader may have stopped halfway.
    */
   begin(): void {
-    this.#isRenewed = false;
+    this.#isSecretRenewed = false;
   }
 
   /** Replaces the public default secret as soon as all dnodes that have joined are online. */
   tick(): void {
     const { courier, sdb, liveness } = this.#options;
-    if (courier === undefined || this.#isRenewed || this.#renewing !== undefined) return;
+    if (courier === undefined || this.#isSecretRenewed || this.#secretRenewal !== undefined) return;
     const members = [...sdb.state.dnodes.values()].filter(({ hasJoined }) => hasJoined);
     const missing = members.find(({ id }) => !liveness.isOnline(id));
     if (missing !== undefined) {
@@ -122,22 +122,22 @@ export class AdmissionController {
         this.#log.warn('public', `${PUBLIC}; it is replaced when ${name} is online too`);
       return;
     }
-    this.#renewing = courier
+    this.#secretRenewal = courier
       .renew(members.map(({ endPoint }) => endPoint))
-      .then(() => void (this.#isRenewed = true))
+      .then(() => void (this.#isSecretRenewed = true))
       .catch((error: unknown) =>
         this.#log.warn(
           'renew',
           `it is not known yet whether all dnodes have the cluster's newest secret: ${errorMessageOf(error)}`,
         ),
       )
-      .finally(() => (this.#renewing = undefined));
+      .finally(() => (this.#secretRenewal = undefined));
   }
 
-  async #dial({ id, endPoint }: DnodeState): Promise<void> {
+  async #sendSecret({ id, endPoint }: DnodeState): Promise<void> {
     const { courier } = this.#options;
-    if (courier === undefined || this.#dialled.has(id)) return;
-    this.#dialled.add(id);
+    if (courier === undefined || this.#sendingTo.has(id)) return;
+    this.#sendingTo.add(id);
     try {
       await courier.sendSecretToDnode(endPoint);
       this.#failures.delete(id);
@@ -146,7 +146,7 @@ export class AdmissionController {
       this.#failures.set(id, failure);
       this.#log.warn(endPoint, failure);
     } finally {
-      this.#dialled.delete(id);
+      this.#sendingTo.delete(id);
     }
   }
 }

@@ -25,7 +25,7 @@ export class ClusterWork {
   async connections(): Promise<ListedConnection[]> {
     const lists = await this.#collect();
     return lists.flatMap(({ dnodeId, work }) =>
-      work.connections.map((one) => ({ ...one, id: clusterId(dnodeId, one.id) })),
+      work.connections.map((one) => ({ ...one, id: clusterWideId(dnodeId, one.id) })),
     );
   }
 
@@ -33,7 +33,10 @@ export class ClusterWork {
   async queries(): Promise<ListedQuery[]> {
     const lists = await this.#collect();
     return lists.flatMap(({ dnodeId, work }) =>
-      work.queries.map((one) => ({ ...one, connectionId: clusterId(dnodeId, one.connectionId) })),
+      work.queries.map((one) => ({
+        ...one,
+        connectionId: clusterWideId(dnodeId, one.connectionId),
+      })),
     );
   }
 
@@ -58,7 +61,7 @@ export class ClusterWork {
   }
 }
 
-function clusterId(dnodeId: number, id: number): number {
+function clusterWideId(dnodeId: number, id: number): number {
   return (dnodeId - 1) * IDS_PER_DNODE + id;
 }
 

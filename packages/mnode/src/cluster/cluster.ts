@@ -97,9 +97,9 @@ export class Cluster implements ClusterView {
    * Whether a new leader is still waiting for first reports, and so cannot tell yet which dnodes
    * are offline.
    */
-  get isGathering(): boolean {
+  get isAwaitingReports(): boolean {
     const { clock, config } = this.#context;
-    const limitMs = GATHERING_INTERVALS * config.cluster.statusInterval * 1000;
+    const limitMs = FIRST_REPORT_INTERVALS * config.cluster.statusInterval * 1000;
     if (clock.monotonic() - this.#leaderSince > limitMs) return false;
     return [...this.state.dnodes.values()].some(
       ({ id, hasJoined }) => id !== this.self && hasJoined && !this.liveness.of(id).hasReported,
@@ -134,7 +134,7 @@ export class Cluster implements ClusterView {
     if (this.joiningMnodes.has(dnode.id) && report.vnodes.some(({ vgId }) => vgId === MNODE_VGID))
       this.#runner.wake();
     await this.#persistReport(dnode, report);
-    await this.#renewMnode(dnode.id, report);
+    await this.#replaceLostMnode(dnode.id, report);
     const featureLevel = await this.#levelGate.committedLevel();
     const commands = repairCommands(this, dnode.id, report, ({ db, vgroup }) =>
       vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas),
@@ -179,10 +179,10 @@ export class Cluster implements ClusterView {
    * new leader assumes that dnodes are online until their reports are due.
    */
   streamRunners(): readonly number[] {
-    const { isGathering } = this;
+    const { isAwaitingReports } = this;
     const isRunning = (id: number): boolean => {
       const { isOnline, hasReported } = this.liveness.of(id);
-      return isOnline || (isGathering && !hasReported);
+      return isOnline || (isAwaitingReports && !hasReported);
     };
     return [...this.state.dnodes.values()]
       .filter(
@@ -206,7 +206,7 @@ export class Cluster implements ClusterView {
    * never recreated empty. Resolves when that record is committed; the vgroup's tables must not be
    * reported as writable earlier.
    */
-  async noteBegun(vgId: number): Promise<void> {
+  async commitHasBegun(vgId: number): Promise<void> {
     const place = findVgroup(this.state, vgId);
     if (place === undefined || place.vgroup.hasBegun) return;
     this.liveness.expectVgroup(vgId);
@@ -256,7 +256,7 @@ export class Cluster implements ClusterView {
       this.#probeSilent(now);
       await this.#dropExpired(now);
       // A dnode that has not reported yet looks offline, so a move to it would be abandoned.
-      if (!this.isGathering) await this.#runner.tick();
+      if (!this.isAwaitingReports) await this.#runner.tick();
     } catch (error) {
       logger.error('MND', `cluster maintenance failed, will retry: ${String(error)}`);
     }
@@ -279,7 +279,7 @@ export class Cluster implements ClusterView {
         const endPoint = dnodes.get(id)?.endPoint;
         if (endPoint === undefined || this.liveness.isOnline(id)) return;
         if (isRunning === true) this.liveness.markSeen(id, this.#context.clock.monotonic());
-        this.liveness.explain(id, mismatch?.reason);
+        this.liveness.recordProbedReason(id, mismatch?.reason);
         this.#logOnce(endPoint, message);
       });
     }
@@ -342,7 +342,7 @@ export class Cluster implements ClusterView {
    * dnode's report. Such a replica is lost, and it may have voted, so it must not be recreated
    * under the same id.
    */
-  async #renewMnode(dnodeId: number, report: StatusReport): Promise<void> {
+  async #replaceLostMnode(dnodeId: number, report: StatusReport): Promise<void> {
     const mnode = this.state.mnodes.get(dnodeId);
     if (mnode === undefined || dnodeId === this.self) return;
     const id = mnodeReplicaId(mnode);
@@ -379,7 +379,7 @@ export class Cluster implements ClusterView {
 const CUT_OFF_MS = 5_000;
 
 /** Status intervals for which a new leader waits for first reports. */
-const GATHERING_INTERVALS = 2;
+const FIRST_REPORT_INTERVALS = 2;
 
 /** Unknown dnodes can also send reports, so the map of logged messages must be bounded. */
 const LOGGED_MAX = 1024;

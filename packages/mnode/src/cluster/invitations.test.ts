@@ -24,16 +24,16 @@ const at = (now: number, isOnline = false): { now: number; isOnline: () => boole
 test('a created dnode is admitted for a day, and an unknown one is refused', () => {
   const invitations = new Invitations();
   const state = stateWith({});
-  expect(invitations.decide(state, 'H2:6030', at(2000)).dnode?.id).toBe(2);
-  expect(invitations.decide(state, 'h3:6030', at(2000))).toMatchObject({
+  expect(invitations.checkJoinRequest(state, 'H2:6030', at(2000)).dnode?.id).toBe(2);
+  expect(invitations.checkJoinRequest(state, 'h3:6030', at(2000))).toMatchObject({
     refusal: expect.stringContaining("unknown dnode 'h3:6030'"),
   });
-  expect(invitations.decide(stateWith({ isDropping: true }), 'h2:6030', at(2000)).dnode).toBe(
-    undefined,
-  );
+  expect(
+    invitations.checkJoinRequest(stateWith({ isDropping: true }), 'h2:6030', at(2000)).dnode,
+  ).toBe(undefined);
   expect(invitations.renew(dnode, 2000)).toBe(false);
   const late = 1000 + INVITATION_MS;
-  expect(invitations.decide(state, 'h2:6030', at(late))).toMatchObject({
+  expect(invitations.checkJoinRequest(state, 'h2:6030', at(late))).toMatchObject({
     refusal: "it was created more than a day ago: run create dnode 'h2:6030' again",
   });
   expect(invitations.renew(dnode, late)).toBe(true);
@@ -44,17 +44,17 @@ test('a member that lost its disk is admitted once, after it is created again', 
   const state = stateWith({ hasJoined: true });
   const member = state.dnodes.get(2)!;
   expect(invitations.renew(member, 5000)).toBe(false); // It has sent no join request, so it needs no invitation.
-  expect(invitations.decide(state, 'h2:6030', at(5000, true))).toMatchObject({
+  expect(invitations.checkJoinRequest(state, 'h2:6030', at(5000, true))).toMatchObject({
     refusal: 'dnode 2 of that name is online',
   });
   expect(invitations.renew(member, 5000)).toBe(false);
-  expect(invitations.decide(state, 'h2:6030', at(5000))).toMatchObject({
+  expect(invitations.checkJoinRequest(state, 'h2:6030', at(5000))).toMatchObject({
     refusal: expect.stringContaining("run create dnode 'h2:6030' again"),
   });
   expect(invitations.renew(member, 6000)).toBe(true);
-  expect(invitations.decide(state, 'h2:6030', at(7000)).dnode?.id).toBe(2);
+  expect(invitations.checkJoinRequest(state, 'h2:6030', at(7000)).dnode?.id).toBe(2);
   invitations.joined(2);
-  expect(invitations.decide(state, 'h2:6030', at(8000)).dnode).toBeUndefined();
+  expect(invitations.checkJoinRequest(state, 'h2:6030', at(8000)).dnode).toBeUndefined();
   invitations.invite(2, 9000); // as `alter dnode … endpoint` does
-  expect(invitations.decide(state, 'h2:6030', at(9500)).dnode?.id).toBe(2);
+  expect(invitations.checkJoinRequest(state, 'h2:6030', at(9500)).dnode?.id).toBe(2);
 });

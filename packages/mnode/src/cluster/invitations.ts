@@ -27,7 +27,7 @@ export class Invitations {
    * `now` is in epoch ms, like `DnodeState.created`. A request in the name of an online member must
    * come from another host and is refused.
    */
-  decide(
+  checkJoinRequest(
     state: SdbState,
     endPoint: string,
     { now, isOnline }: { readonly now: number; readonly isOnline: (dnodeId: number) => boolean },

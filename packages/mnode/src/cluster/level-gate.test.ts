@@ -20,7 +20,7 @@ test('a record that is applied but never committed is not announced, and is prop
   const liveness = new Liveness({ parameters: defaultParameters, version: '2.1.2.0' });
   const gate = new LevelGate(
     { sdb: sdb as unknown as Sdb, logger: silentLogger },
-    { liveness, isGathering: false },
+    { liveness, isAwaitingReports: false },
   );
   const lost = [gate.committedLevel(), gate.committedLevel()];
   proposals[0]!.reject(new Error('leadership lost'));

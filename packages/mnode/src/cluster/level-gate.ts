@@ -12,7 +12,7 @@ import type { Liveness } from './liveness.ts';
 export interface DnodeReports {
   readonly liveness: Pick<Liveness, 'of'>;
   /** Whether reports are missing only because the mnode leader is new. */
-  readonly isGathering: boolean;
+  readonly isAwaitingReports: boolean;
 }
 
 /**
@@ -56,7 +56,7 @@ export class LevelGate {
       const { isOnline, hasReported, featureLevel } = this.#reports.liveness.of(id);
       const level = isOnline && hasReported ? featureLevel : Level.base;
       if ((!hasJoined && !hasReported) || level >= supported) continue;
-      const isLate = isOnline ? !hasReported : this.#reports.isGathering;
+      const isLate = isOnline ? !hasReported : this.#reports.isAwaitingReports;
       const why = isOnline ? `reports level ${level}` : 'is offline';
       if (!isLate && supported === BUILD_LEVEL)
         this.#log(

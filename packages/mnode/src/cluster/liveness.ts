@@ -130,7 +130,8 @@ export class Liveness {
   onStatus(state: SdbState, report: StatusReport, now: number): Verdict {
     const dnode = identify(state, report);
     if (dnode.kind !== 'known') {
-      if (dnode.kind === 'dropped') this.#mark(state, report.endPoint, 'dnodeId not match', now);
+      if (dnode.kind === 'dropped')
+        this.#setOfflineReason(state, report.endPoint, 'dnodeId not match', now);
       return dnode;
     }
     const { id } = dnode.dnode;
@@ -241,7 +242,8 @@ export class Liveness {
         if (status.isOnline) lost.push(id);
       }
     }
-    for (const id of state.dnodes.keys()) if (!this.#dnodes.has(id)) this.#expect(state, id, now);
+    for (const id of state.dnodes.keys())
+      if (!this.#dnodes.has(id)) this.#awaitFirstReport(state, id, now);
     return lost;
   }
 
@@ -282,7 +284,7 @@ export class Liveness {
    * Records the offline reason that a probe found; undefined if it found none that `show dnodes`
    * can print.
    */
-  explain(id: number, reason: OfflineReason | undefined): void {
+  recordProbedReason(id: number, reason: OfflineReason | undefined): void {
     const status = this.#dnodes.get(id);
     if (status === undefined || status.isOnline) return;
     const wasClock = status.reason === 'clock not match';
@@ -318,14 +320,14 @@ export class Liveness {
     return this.#dnodes.get(id)?.isOnline === true;
   }
 
-  #expect(state: SdbState, id: number, now: number): void {
+  #awaitFirstReport(state: SdbState, id: number, now: number): void {
     const hasJoined = state.dnodes.get(id)?.hasJoined === true;
     const reason = hasJoined ? 'status reset by mnode' : 'status not received';
     this.#dnodes.set(id, { ...this.of(id, now), reason });
   }
 
   /** Sets the offline reason of the dnode with this endpoint, unless it is online. */
-  #mark(state: SdbState, endPoint: string, reason: OfflineReason, now: number): void {
+  #setOfflineReason(state: SdbState, endPoint: string, reason: OfflineReason, now: number): void {
     for (const { id, ...dnode } of state.dnodes.values()) {
       if (!sameEndPoint(dnode.endPoint, endPoint) || this.isOnline(id)) continue;
       this.#dnodes.set(id, { ...this.of(id, now), reason, lastSeenAt: now });

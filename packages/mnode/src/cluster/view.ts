@@ -225,7 +225,7 @@ export function coresOnline({ state, liveness }: ClusterView): number {
  */
 export function balanceVgroups(
   view: ClusterView,
-  isLost: (vgId: number, dnodeId: number) => boolean,
+  isReplicaLost: (vgId: number, dnodeId: number) => boolean,
 ): BalanceVgroup[] {
   return Array.from(allVgroups(view.state), ({ db, vgroup }) => {
     const { vgId, replicas, move } = vgroup;
@@ -237,7 +237,7 @@ export function balanceVgroups(
       move,
       isPinned: vgroup.marks.pinnedAt === view.state.nextDnodeId,
       leader: leader?.dnodeId,
-      lost: replicas.filter((id) => isLost(vgId, id)),
+      lost: replicas.filter((id) => isReplicaLost(vgId, id)),
       damaged: replicas.filter((id) => view.liveness.of(id).vnodes.get(vgId)?.damaged),
       strays: move === undefined ? (leader?.members.learners ?? []).map(dnodeOf) : [],
     };

@@ -41,7 +41,7 @@ export interface SenderServices extends CommandRoutes {
    * Called when a vgroup has accepted a change. Resolves once `hasBegun`, which records that fact,
    * is committed; after that a missing replica is never created empty again.
    */
-  noteBegun(vgId: number): Promise<void>;
+  commitHasBegun(vgId: number): Promise<void>;
 }
 
 interface Waiter {
@@ -55,7 +55,7 @@ interface Waiter {
 }
 
 /** This leader's delivery state for one vgroup. */
-interface Link {
+interface DeliveryState {
   /**
    * The vnode has confirmed that a majority has synced the changes up to this number; -1 after a
    * renumbering.
@@ -91,17 +91,17 @@ interface Link {
  */
 export class ChangeSender {
   readonly #services: SenderServices;
-  #links = new Map<number, Link>();
+  #deliveries = new Map<number, DeliveryState>();
 
   constructor(services: SenderServices) {
     this.#services = services;
   }
 
   /** Returns whether the vgroup may lack some metadata change. */
-  isBehind(vgroup: VgroupState): boolean {
-    const link = this.#links.get(vgroup.vgId);
+  mayLackChanges(vgroup: VgroupState): boolean {
+    const delivery = this.#deliveries.get(vgroup.vgId);
     const { isNumbered, trimmed } = vgroup.changes;
-    return !isNumbered || (link?.confirmed ?? trimmed) < lastChangeOf(vgroup);
+    return !isNumbered || (delivery?.confirmed ?? trimmed) < lastChangeOf(vgroup);
   }
 
   /**
@@ -121,14 +121,17 @@ export class ChangeSender {
     const before = new Map(vgroupsNow().map((vgroup) => [vgroup, lastChangeOf(vgroup)]));
     const decided = sdb.proposeAndAwaitOutcome(records);
     const changed = vgroupsNow().filter((vgroup) => before.get(vgroup) !== lastChangeOf(vgroup));
-    for (const vgroup of changed) if (!before.has(vgroup)) this.#linkOf(vgroup).isNew = true;
-    const marks = marksOf(changed);
+    for (const vgroup of changed) if (!before.has(vgroup)) this.#deliveryOf(vgroup).isNew = true;
+    const positions = positionsOf(changed);
     await decided;
     if (!sdb.isLeader) return []; // The next leader sends the commands and changes.
     const sent = commands.map((command) =>
       sendCommand(this.#services, command).then(nothing, (error: unknown) => error),
     );
-    return failuresOf([...sent, ...marks.map((mark) => this.#deliver(mark, resolvesOnSend))]);
+    return failuresOf([
+      ...sent,
+      ...positions.map((position) => this.#deliver(position, resolvesOnSend)),
+    ]);
   }
 
   /**
@@ -136,10 +139,10 @@ export class ChangeSender {
    * get them yet.
    */
   async catchUp(vgroups: readonly VgroupState[]): Promise<readonly unknown[]> {
-    const marks = marksOf(vgroups.filter((vgroup) => this.isBehind(vgroup)));
-    if (marks.length === 0) return [];
+    const positions = positionsOf(vgroups.filter((vgroup) => this.mayLackChanges(vgroup)));
+    if (positions.length === 0) return [];
     await this.#services.sdb.settled();
-    return failuresOf(marks.map((mark) => this.#deliver(mark, false)));
+    return failuresOf(positions.map((position) => this.#deliver(position, false)));
   }
 
   /**
@@ -148,16 +151,19 @@ export class ChangeSender {
    */
   async retry(): Promise<void> {
     const { sdb } = this.#services;
-    for (const vgId of this.#links.keys())
-      if (sdb.state.vgroups.find(vgId) === undefined) this.#links.delete(vgId);
+    for (const vgId of this.#deliveries.keys())
+      if (sdb.state.vgroups.find(vgId) === undefined) this.#deliveries.delete(vgId);
     const due = this.#vgroups().filter((vgroup) => {
-      const link = this.#links.get(vgroup.vgId);
-      return link?.isRunning !== true && (this.isBehind(vgroup) || link?.isInDoubt === true);
+      const delivery = this.#deliveries.get(vgroup.vgId);
+      return (
+        delivery?.isRunning !== true &&
+        (this.mayLackChanges(vgroup) || delivery?.isInDoubt === true)
+      );
     });
     if (due.length === 0) return;
-    const marks = marksOf(due);
+    const positions = positionsOf(due);
     await sdb.settled();
-    await Promise.all(marks.map((mark) => this.#deliver(mark, false)));
+    await Promise.all(positions.map((position) => this.#deliver(position, false)));
   }
 
   /**
@@ -166,9 +172,9 @@ export class ChangeSender {
    */
   noteReport(vgId: number, lastChange: number): void {
     const vgroup = this.#services.sdb.state.vgroups.find(vgId)?.vgroup;
-    if (vgroup === undefined || this.isBehind(vgroup) || lastChange === lastChangeOf(vgroup))
+    if (vgroup === undefined || this.mayLackChanges(vgroup) || lastChange === lastChangeOf(vgroup))
       return;
-    this.#linkOf(vgroup).isInDoubt = true;
+    this.#deliveryOf(vgroup).isInDoubt = true;
   }
 
   /**
@@ -178,7 +184,7 @@ export class ChangeSender {
   trims(): SdbRecord[] | undefined {
     const { state } = this.#services.sdb;
     if (this.#vgroups().some(({ changes }) => !changes.isNumbered)) return undefined;
-    return [...this.#links].flatMap(([vgId, { confirmed }]): SdbRecord[] => {
+    return [...this.#deliveries].flatMap(([vgId, { confirmed }]): SdbRecord[] => {
       const place = state.vgroups.find(vgId);
       if (place === undefined || confirmed <= place.vgroup.changes.trimmed) return [];
       return [{ kind: 'trimChanges', db: place.db.name, vgId, trimmed: confirmed }];
@@ -190,118 +196,124 @@ export class ChangeSender {
    * next leader sends the committed changes.
    */
   abandon(): void {
-    for (const link of this.#links.values()) settle(link, () => true, undefined);
-    this.#links = new Map();
+    for (const delivery of this.#deliveries.values()) settle(delivery, () => true, undefined);
+    this.#deliveries = new Map();
   }
 
   #vgroups(): VgroupState[] {
     return [...this.#services.sdb.state.dbs.values()].flatMap(({ vgroups }) => vgroups);
   }
 
-  #linkOf({ vgId, changes }: VgroupState): Link {
-    let link = this.#links.get(vgId);
-    if (link === undefined) {
+  #deliveryOf({ vgId, changes }: VgroupState): DeliveryState {
+    let delivery = this.#deliveries.get(vgId);
+    if (delivery === undefined) {
       const flags = { isInDoubt: true, isDiverged: false, isNew: false, isRunning: false };
-      link = { ...flags, confirmed: changes.trimmed, target: 0, waiters: [], failure: undefined };
-      this.#links.set(vgId, link);
+      delivery = {
+        ...flags,
+        confirmed: changes.trimmed,
+        target: 0,
+        waiters: [],
+        failure: undefined,
+      };
+      this.#deliveries.set(vgId, delivery);
     }
-    return link;
+    return delivery;
   }
 
   /**
    * Resolves with undefined once the vgroup has the changes up to `number`, or with the error if it
    * cannot get them yet.
    */
-  #deliver({ vgId, number }: Mark, resolvesOnSend: boolean): Promise<unknown> {
+  #deliver({ vgId, number }: QueuePosition, resolvesOnSend: boolean): Promise<unknown> {
     const vgroup = this.#services.sdb.state.vgroups.find(vgId)?.vgroup;
     if (vgroup === undefined) return Promise.resolve();
-    const link = this.#linkOf(vgroup);
-    link.target = Math.max(link.target, number);
+    const delivery = this.#deliveryOf(vgroup);
+    delivery.target = Math.max(delivery.target, number);
     return new Promise((resolve) => {
-      link.waiters.push({
+      delivery.waiters.push({
         number,
         resolvesOnSend: resolvesOnSend && vgroup.hasBegun,
         settle: resolve,
       });
-      if (link.isRunning) return;
-      link.isRunning = true;
+      if (delivery.isRunning) return;
+      delivery.isRunning = true;
       // Statements whose records were synced together share a message.
-      queueMicrotask(() => void this.#run(vgId, link));
+      queueMicrotask(() => void this.#run(vgId, delivery));
     });
   }
 
-  async #run(vgId: number, link: Link): Promise<void> {
+  async #run(vgId: number, delivery: DeliveryState): Promise<void> {
     let refusals = 0;
-    while (link.waiters.length > 0) {
+    while (delivery.waiters.length > 0) {
       try {
-        await this.#step(vgId, link);
+        await this.#step(vgId, delivery);
         refusals = 0;
-        link.failure = undefined;
-        settle(link, ({ number }) => number <= link.confirmed, undefined);
+        delivery.failure = undefined;
+        settle(delivery, ({ number }) => number <= delivery.confirmed, undefined);
       } catch (error) {
-        link.isInDoubt = true;
+        delivery.isInDoubt = true;
         const code = error instanceof TaosError ? error.code : undefined;
-        link.isDiverged ||= code === ErrorCode.TDB_INVALID_TABLE_ID;
+        delivery.isDiverged ||= code === ErrorCode.TDB_INVALID_TABLE_ID;
         const isRefused =
           code === ErrorCode.TDB_INVALID_ACTION || code === ErrorCode.TDB_INVALID_TABLE_ID;
-        if (!isRefused || ++refusals === MAX_REFUSALS) this.#fail(vgId, link, error);
+        if (!isRefused || ++refusals === MAX_REFUSALS) this.#fail(vgId, delivery, error);
       }
     }
-    link.isRunning = false;
+    delivery.isRunning = false;
   }
 
-  #fail(vgId: number, link: Link, error: unknown): void {
+  #fail(vgId: number, delivery: DeliveryState, error: unknown): void {
     const { sdb, logger } = this.#services;
     // A vgroup that was dropped meanwhile needs nothing.
-    if (sdb.state.vgroups.find(vgId) === undefined) return settle(link, () => true, undefined);
+    if (sdb.state.vgroups.find(vgId) === undefined) return settle(delivery, () => true, undefined);
     const reason = errorMessageOf(error);
-    if (reason !== link.failure && this.#links.get(vgId) === link)
+    if (reason !== delivery.failure && this.#deliveries.get(vgId) === delivery)
       logger.warn('MND', `vgId:${vgId} will get its schema changes later: ${reason}`);
-    link.failure = reason;
-    settle(link, () => true, error);
+    delivery.failure = reason;
+    settle(delivery, () => true, error);
   }
 
   /**
    * Returns the vgroup's current metadata. Throws if it was dropped or this mnode's leadership has
    * ended.
    */
-  #placeOf(vgId: number, link: Link): VgroupPlace {
+  #placeOf(vgId: number, delivery: DeliveryState): VgroupPlace {
     const place = this.#services.sdb.state.vgroups.find(vgId);
-    if (place !== undefined && this.#links.get(vgId) === link) return place;
+    if (place !== undefined && this.#deliveries.get(vgId) === delivery) return place;
     throw new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
   }
 
   /** Sends at most one batch of changes. */
-  async #step(vgId: number, link: Link): Promise<void> {
+  async #step(vgId: number, delivery: DeliveryState): Promise<void> {
     const services = this.#services;
-    const place = this.#placeOf(vgId, link);
-    if (!place.vgroup.changes.isNumbered) return this.#renumber(vgId, link, 0);
+    const place = this.#placeOf(vgId, delivery);
+    if (!place.vgroup.changes.isNumbered) return this.#renumber(vgId, delivery, 0);
     // A vgroup that has accepted a change is never created again: an empty vnode in place of a lost
     // one would return empty results.
-    if (!place.vgroup.hasBegun && (link.isNew || place.vgroup.replicas.length === 1))
+    if (!place.vgroup.hasBegun && (delivery.isNew || place.vgroup.replicas.length === 1))
       await sendCommand(services, { kind: 'create', config: services.configOf(place) });
-    link.isNew = false;
-    if (!link.isInDoubt && link.target <= link.confirmed) return;
+    delivery.isNew = false;
+    if (!delivery.isInDoubt && delivery.target <= delivery.confirmed) return;
     const unavailability = services.unavailability(place);
     if (unavailability !== undefined) throw unavailability;
-    const after = link.isInDoubt
+    const after = delivery.isInDoubt
       ? (await services.vnodes.catalog({ vgId: vgId as VgId, withTables: false })).lastChange
-      : link.confirmed;
-    const { vgroup } = this.#placeOf(vgId, link);
-    if (after > lastChangeOf(vgroup)) return this.#renumber(vgId, link, after);
-    link.confirmed = Math.min(link.confirmed, after);
-    if (after < vgroup.changes.trimmed || link.isDiverged) return this.#resync(vgId, link);
-    link.isInDoubt = false;
+      : delivery.confirmed;
+    const { vgroup } = this.#placeOf(vgId, delivery);
+    if (after > lastChangeOf(vgroup)) return this.#renumber(vgId, delivery, after);
+    delivery.confirmed = Math.min(delivery.confirmed, after);
+    if (after < vgroup.changes.trimmed || delivery.isDiverged) return this.#resync(vgId, delivery);
+    delivery.isInDoubt = false;
     // If the vnode is beyond `confirmed`, its last changes may not be synced yet. A message is then
     // sent even if it is empty, because the response confirms that they are.
-    if (after === link.confirmed && after >= link.target && vgroup.hasBegun) return;
-    const payloads = nextMessage(vgroup, after, link.target);
-    await this.#send(vgId, link, { after, last: after + payloads.length }, payloads);
+    if (after === delivery.confirmed && after >= delivery.target && vgroup.hasBegun) return;
+    const payloads = nextMessage(vgroup, after, delivery.target);
+    await this.#send(vgId, delivery, { after, last: after + payloads.length }, payloads);
   }
 
   async #send(
     vgId: number,
-    link: Link,
+    delivery: DeliveryState,
     { after, last }: { readonly after: number; readonly last: number },
     payloads: readonly Uint8Array[],
   ): Promise<void> {
@@ -311,17 +323,17 @@ export class ChangeSender {
       'change',
       joinChanges([head, ...payloads]),
     );
-    settle(link, ({ number, resolvesOnSend }) => resolvesOnSend && number <= last, undefined);
+    settle(delivery, ({ number, resolvesOnSend }) => resolvesOnSend && number <= last, undefined);
     await written;
-    await this.#services.noteBegun(vgId);
-    link.confirmed = last;
-    link.isInDoubt = false;
+    await this.#services.commitHasBegun(vgId);
+    delivery.confirmed = last;
+    delivery.isInDoubt = false;
   }
 
   /** Renumbers the queue above any number that a vnode has, which forces a resync of the vgroup. */
-  async #renumber(vgId: number, link: Link, above: number): Promise<void> {
+  async #renumber(vgId: number, delivery: DeliveryState, above: number): Promise<void> {
     const { sdb } = this.#services;
-    const { db, vgroup } = this.#placeOf(vgId, link);
+    const { db, vgroup } = this.#placeOf(vgId, delivery);
     const trimmed = Math.max(above, lastChangeOf(vgroup), sdb.epoch * NUMBERS_PER_EPOCH) + 1;
     // The empty change keeps the queue ahead of the vnode until the resync is done, so that later
     // leaders also see that one is needed.
@@ -331,20 +343,20 @@ export class ChangeSender {
       encodeChanges([]),
     ];
     await sdb.propose([{ kind: 'setChanges', db: db.name, vgId, trimmed, payloads }]);
-    link.confirmed = -1;
-    link.isInDoubt = true;
-    link.target = Math.max(link.target, trimmed + payloads.length);
+    delivery.confirmed = -1;
+    delivery.isInDoubt = true;
+    delivery.target = Math.max(delivery.target, trimmed + payloads.length);
   }
 
-  async #resync(vgId: number, link: Link): Promise<void> {
+  async #resync(vgId: number, delivery: DeliveryState): Promise<void> {
     const { sdb, vnodes, logger } = this.#services;
     const found = await vnodes.catalog({ vgId: vgId as VgId, withTables: true });
-    const place = this.#placeOf(vgId, link);
+    const place = this.#placeOf(vgId, delivery);
     const { changes, dropped, untagged } = planResync(sdb.state, place, found);
     const last = lastChangeOf(place.vgroup);
     await sdb.settled();
-    await this.#send(vgId, link, { after: found.lastChange, last }, [encodeChanges(changes)]);
-    link.isDiverged = false;
+    await this.#send(vgId, delivery, { after: found.lastChange, last }, [encodeChanges(changes)]);
+    delivery.isDiverged = false;
     logger.info(
       'MND',
       `vgId:${vgId} had its catalog resynchronized; tables removed that had been dropped: ${dropped}`,
@@ -358,12 +370,12 @@ export class ChangeSender {
 }
 
 /** The number of a vgroup's last change at some moment. */
-interface Mark {
+interface QueuePosition {
   readonly vgId: number;
   readonly number: number;
 }
 
-function marksOf(vgroups: readonly VgroupState[]): Mark[] {
+function positionsOf(vgroups: readonly VgroupState[]): QueuePosition[] {
   return vgroups.map((vgroup) => ({ vgId: vgroup.vgId, number: lastChangeOf(vgroup) }));
 }
 
@@ -376,9 +388,13 @@ function nextMessage({ changes }: VgroupState, after: number, target: number): U
   return payloads;
 }
 
-function settle(link: Link, isDone: (waiter: Waiter) => boolean, failure: unknown): void {
-  const done = link.waiters.filter(isDone);
-  link.waiters = link.waiters.filter((waiter) => !isDone(waiter));
+function settle(
+  delivery: DeliveryState,
+  isDone: (waiter: Waiter) => boolean,
+  failure: unknown,
+): void {
+  const done = delivery.waiters.filter(isDone);
+  delivery.waiters = delivery.waiters.filter((waiter) => !isDone(waiter));
   for (const waiter of done) waiter.settle(failure);
 }
 

@@ -53,7 +53,7 @@ export async function undropObject(
   await context.sdb.settled();
   const { db, entries } = findDropped(context, object, session);
   const entry = entries.at(-1)!;
-  check(context, db, entry, name);
+  requireRestorable(context, db, entry, name);
   const closed = closedPart(db, entry, name);
   for (const { vgId } of closed.vgroups) cluster.building.add(vgId);
   try {
@@ -69,7 +69,7 @@ export async function undropObject(
       stillClosed > closed.vgroups.length
     )
       throw invalidOperation('undrop failed', `${object.name} has changed meanwhile; try again`);
-    check(context, db, entry, name);
+    requireRestorable(context, db, entry, name);
     await commit(context, [{ kind: 'undrop', db: db?.name ?? '', id: entry.id, name }]);
   } finally {
     for (const { vgId } of closed.vgroups) cluster.building.delete(vgId);
@@ -92,7 +92,12 @@ export function closedPart(db: DbState | undefined, entry: Dropped, name: string
 }
 
 /** Throws if the object cannot be restored under `name`. */
-function check(context: Context, db: DbState | undefined, entry: Dropped, name: string): void {
+function requireRestorable(
+  context: Context,
+  db: DbState | undefined,
+  entry: Dropped,
+  name: string,
+): void {
   if (db === undefined) return requireFreeDbName(context, name);
   checkTableName(name);
   if (nameTaken(db, name)) throw taken(`${name} exists; choose another name with: as <name>`);

@@ -80,7 +80,7 @@ export class Feeds {
    * Removes the offsets of dropped continuous queries, and sends replicas their WAL holds: the
    * first version that the remaining readers need.
    */
-  async hold(): Promise<void> {
+  async updateHolds(): Promise<void> {
     const context = this.#context;
     for (const db of stateOf(context).dbs.values()) {
       for (const uid of db.feed.streams.keys()) {

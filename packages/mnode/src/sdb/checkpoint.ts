@@ -104,10 +104,10 @@ export function checkpointImage(state: SdbState, version: number): CheckpointIma
       for (const { head, list, uidBySchema } of dbs) {
         yield head;
         const writer = new ByteWriter(PIECE_TABLES * 64);
-        for (let place = 0; place < list.length; place += PIECE_TABLES) {
+        for (let position = 0; position < list.length; position += PIECE_TABLES) {
           writer.reset();
-          const end = Math.min(list.length, place + PIECE_TABLES);
-          writeTables(writer, list, { from: place, to: end, uidBySchema });
+          const end = Math.min(list.length, position + PIECE_TABLES);
+          writeTables(writer, list, { from: position, to: end, uidBySchema });
           yield writer.view();
         }
       }
@@ -213,8 +213,8 @@ function tablesOf(db: DbState): DbTables {
   const list = db.tables.list();
   const uidBySchema = Float64Array.from(db.schemas, (schema) => schema?.uid ?? 0);
   let bytes = db.tables.size * ROW_BYTES;
-  for (let place = 0; place < list.length; place++) {
-    const length = list.nameLength(place);
+  for (let position = 0; position < list.length; position++) {
+    const length = list.nameLength(position);
     if (length >= 0) bytes += length + (length < 128 ? 1 : 2);
   }
   return { head: head.view(), list, uidBySchema, bytes };
@@ -225,10 +225,10 @@ function writeTables(
   list: TableList,
   part: { readonly from: number; readonly to: number; readonly uidBySchema: Float64Array },
 ): void {
-  for (let place = part.from; place < part.to; place++) {
-    const name = list.name(place);
+  for (let position = part.from; position < part.to; position++) {
+    const name = list.name(position);
     if (name === undefined) continue;
-    const { uid, vgId, schema, created } = list.row(place);
+    const { uid, vgId, schema, created } = list.row(position);
     writer.varint(name.length);
     writer.bytes(name);
     writer.f64(uid);

@@ -178,7 +178,7 @@ export class SdbMachine implements StateMachine {
   writeDue(done: (error?: unknown) => void): void {
     const image = this.#due!;
     this.#due = undefined;
-    const settled = (work: () => void): void => {
+    const runOrFail = (work: () => void): void => {
       try {
         work();
       } catch (error) {
@@ -189,9 +189,9 @@ export class SdbMachine implements StateMachine {
     };
     const writeNext = (file: CheckpointFile): void => {
       if (this.#writing !== file) return;
-      settled(() => {
+      runOrFail(() => {
         if (file.writeSome()) this.#soon(() => writeNext(file));
-        else file.syncLater((error) => settled(() => install(file, error)));
+        else file.syncLater((error) => runOrFail(() => install(file, error)));
       });
     };
     const install = (file: CheckpointFile, error: Error | undefined): void => {
@@ -200,7 +200,7 @@ export class SdbMachine implements StateMachine {
       this.#written(file);
       done();
     };
-    settled(() => {
+    runOrFail(() => {
       const file = new CheckpointFile(this.#fs, this.#dir, image);
       this.#writing = file;
       if (image.byteLength > SYNC_WRITE_BYTES) return writeNext(file);

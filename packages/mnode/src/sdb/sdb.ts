@@ -273,7 +273,9 @@ export class Sdb {
   }
 
   get #needsNewCheckpoint(): boolean {
-    return this.#replica.isDamaged || this.#machine.isCorrupt || this.#isCheckpointRequested;
+    return (
+      this.#replica.needsFlushForDamage || this.#machine.isCorrupt || this.#isCheckpointRequested
+    );
   }
 
   /**
@@ -297,9 +299,9 @@ export class Sdb {
   /**
    * Rewrites the replica's state file if it is corrupt. A failure is retried at the next interval.
    */
-  #verifyState(): void {
+  #repairStateFile(): void {
     try {
-      this.#replica.verifyState();
+      this.#replica.repairStateFile();
     } catch (error) {
       this.#logger.error('SDB', `the replica's state could not be verified: ${String(error)}`);
     }
@@ -315,7 +317,7 @@ export class Sdb {
   tick(): void {
     this.#guarded(() => this.#replica.tick());
     this.#guarded(() => this.#machine.verify('if due'));
-    if (++this.#ticks % VERIFY_TICKS === 0) this.#verifyState();
+    if (++this.#ticks % VERIFY_TICKS === 0) this.#repairStateFile();
     if (this.isPlaceholder && this.#ticks % RESIGN_TICKS === 0)
       this.#guarded(() => this.#replica.resign());
     this.#changes.tick();

@@ -87,7 +87,7 @@ const REPLICATION_OFFSET = 10;
 
 /** Returns what a dropping dnode waits for, or how much is left on it. */
 function dropReason({ cluster }: Context, { id }: DnodeState): string {
-  const obstacle = cluster.isGathering ? undefined : obstacleTo(cluster, id);
+  const obstacle = cluster.isAwaitingReports ? undefined : obstacleTo(cluster, id);
   return obstacle === undefined ? leftOn(cluster, id) : shortReason(obstacle);
 }
 

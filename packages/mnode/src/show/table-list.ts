@@ -83,13 +83,13 @@ async function listTables(
         },
   );
   const pages: TablePage[] = [];
-  for (let place = 0; place < list.length; place++) {
-    if (place > 0 && place % MAX_BATCH_ROWS === 0) await yieldToEventLoop();
-    const name = list.name(place);
+  for (let position = 0; position < list.length; position++) {
+    if (position > 0 && position % MAX_BATCH_ROWS === 0) await yieldToEventLoop();
+    const name = list.name(position);
     if (name === undefined || accepts?.(exactText(name)) === false) continue;
     let page = pages.at(-1);
     if (page === undefined || page.names.length === MAX_BATCH_ROWS) pages.push((page = newPage()));
-    const { uid, vgId, schema, created } = list.row(place);
+    const { uid, vgId, schema, created } = list.row(position);
     const { supertable, width } = schemas[schema]!;
     const row = page.names.push(name) - 1;
     page.supertables.push(supertable);

@@ -82,7 +82,7 @@ export class RpcClient implements CallClient {
    * The last known boot id (`Authenticator.bootId`) of the process at each endpoint. Requests must
    * name it, so that they cannot be replayed after that process restarts.
    */
-  readonly #incarnations = new Map<string, string>();
+  readonly #bootIds = new Map<string, string>();
   /** The errors created by `drop`. Calls that fail with one are not retried. */
   readonly #dropErrors = new WeakSet<Error>();
 
@@ -249,7 +249,7 @@ export class RpcClient implements CallClient {
     // in the middle could forge the refusal and have a request executed twice.
     const isProved = response.headers['x-td-proof'] !== undefined;
     if (!isProved || refusal.code !== ErrorCode.RPC_INVALID_SESSION_ID) throw refusal;
-    this.#incarnations.set(endPoint, start);
+    this.#bootIds.set(endPoint, start);
     return this.#sendOnce(endPoint, call, message, signal);
   }
 
@@ -263,7 +263,7 @@ export class RpcClient implements CallClient {
       method: 'POST',
       path,
       to: endPoint,
-      receiverBootId: this.#incarnations.get(endPoint),
+      receiverBootId: this.#bootIds.get(endPoint),
     };
     const signature =
       cluster === 'unsigned' ? undefined : this.#auth.sign({ ...request, bodyHash: hashOf(body) });

@@ -238,7 +238,7 @@ export class RpcServer implements CallServer {
         await readBody(request, entry.call.maxBytes); // unread, the body may cause a TCP reset that hides `x-td-start`
         response.setHeader('x-td-start', auth.bootId);
         throw new TaosError(ErrorCode.RPC_INVALID_SESSION_ID, undefined, {
-          detail: 'the request is for an earlier incarnation of this dnode',
+          detail: 'the request does not name the current process of this dnode',
         });
       }
       auth.admit(caller, entry.call.cluster === 'any' ? 'any' : 'same');

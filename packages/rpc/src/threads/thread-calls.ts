@@ -96,10 +96,13 @@ export class ThreadCalls implements CallClient, CallServer {
   readonly #waiting = new InFlightMap<PendingCall>();
   readonly #streams = new InFlightMap<ThreadStream>();
   readonly #handlers = new Map<string, { readonly call: Call<unknown, unknown>; run: Handler }>();
-  readonly #sources = new Map<string, { readonly call: StreamCall<unknown>; run: StreamHandler }>();
+  readonly #streamHandlers = new Map<
+    string,
+    { readonly call: StreamCall<unknown>; run: StreamHandler }
+  >();
   readonly #incoming = new InFlightMap<IncomingCall>();
   /** The error for all calls once the other thread has exited. */
-  #ended: NetworkError | undefined;
+  #exitError: NetworkError | undefined;
 
   constructor(port: ThreadPort) {
     this.#port = port;
@@ -111,7 +114,7 @@ export class ThreadCalls implements CallClient, CallServer {
     request: Q,
     { signal }: CallLimits = {},
   ): Promise<R> {
-    if (this.#ended !== undefined) return Promise.reject(this.#ended);
+    if (this.#exitError !== undefined) return Promise.reject(this.#exitError);
     const id = ++this.#lastId;
     this.#enqueue({
       kind: 'call',
@@ -149,7 +152,7 @@ export class ThreadCalls implements CallClient, CallServer {
         if (this.#streams.take(id) !== undefined) this.#enqueue({ kind: 'cancel', id });
       },
     });
-    if (this.#ended === undefined) {
+    if (this.#exitError === undefined) {
       this.#streams.set(id, stream);
       this.#enqueue({
         kind: 'open',
@@ -158,7 +161,7 @@ export class ThreadCalls implements CallClient, CallServer {
         bytes: encode(call.request, request, BUILD_LEVEL),
       });
     } else {
-      stream.end(this.#ended);
+      stream.end(this.#exitError);
     }
     return stream;
   }
@@ -177,7 +180,7 @@ export class ThreadCalls implements CallClient, CallServer {
     call: StreamCall<Q>,
     handler: (request: Q, context: HandlerContext) => ResponseStream,
   ): void {
-    this.#sources.set(call.name, {
+    this.#streamHandlers.set(call.name, {
       call: call as StreamCall<unknown>,
       run: handler as StreamHandler,
     });
@@ -194,7 +197,7 @@ export class ThreadCalls implements CallClient, CallServer {
    */
   end(why: string): void {
     const error = new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, true, why);
-    this.#ended = error;
+    this.#exitError = error;
     for (const { reject } of this.#waiting.values()) reject(error);
     this.#waiting.clear();
     for (const stream of this.#streams.values()) stream.end(error);
@@ -268,7 +271,7 @@ export class ThreadCalls implements CallClient, CallServer {
     const incoming = new IncomingCall();
     this.#incoming.set(id, incoming);
     try {
-      const source = this.#sources.get(name);
+      const source = this.#streamHandlers.get(name);
       if (source === undefined) throw unknownCall(name);
       const items = source.run(decode(source.call.request, bytes, BUILD_LEVEL), incoming);
       await sendItems(items, incoming, (item) => this.#enqueue({ kind: 'item', id, bytes: item }));
@@ -281,7 +284,7 @@ export class ThreadCalls implements CallClient, CallServer {
   }
 
   #enqueue(message: ThreadMessage): void {
-    if (this.#ended !== undefined) return;
+    if (this.#exitError !== undefined) return;
     if (this.#outbox.push(message) === 1) this.#port.soon(() => this.#postQueued());
   }
 

@@ -21,7 +21,13 @@ import {
 } from '@tdnode/query';
 import { parseStatement } from '@tdnode/sql';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
-import { Vnode, VnodeScan, runWrites, unreachable, type VnodeWrite } from '@tdnode/vnode';
+import {
+  Vnode,
+  VnodeScan,
+  runWrites,
+  replicationWithoutTransport,
+  type VnodeWrite,
+} from '@tdnode/vnode';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 import { NAMES, packRows, schema } from './columns.ts';
 import {
@@ -139,7 +145,7 @@ function openVnode(sample: Sample, vgId: number, random: Random): Vnode {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/v');
   const clock = new ManualClock(BEGIN_MS + 70 * 86_400_000);
-  const services = { fs, clock, logger: silentLogger, replication: unreachable(1) };
+  const services = { fs, clock, logger: silentLogger, replication: replicationWithoutTransport(1) };
   const options = optionsOf(sample, below(random, 3));
   const config = { vgId: vgId as VgId, db: 'd', options, replicas: [] };
   const vnode = Vnode.open(services, '/v', config);

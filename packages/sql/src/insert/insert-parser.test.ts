@@ -435,7 +435,7 @@ test('names in backquotes keep their case, and all others are lower-cased', () =
     },
   });
   expect(rowsOf('insert into `New 1` using `st` (`g`) tags (5) values (1)')).toMatchObject({
-    needs: { children: [{ db: 'd', stable: 'st', name: 'New 1', tags: [5] }] },
+    needs: { children: [{ db: 'd', supertable: 'st', name: 'New 1', tags: [5] }] },
   });
   for (const name of ['``', '`a', '`a\n`', '`\u0085`', `\`${'a'.repeat(193)}\``])
     expect(() => rowsOf(`insert into ${name} values (1)`), name).toThrow('table name invalid');

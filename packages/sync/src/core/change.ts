@@ -11,7 +11,7 @@
  * the standby has the whole log. The former voter then leads only until the standby has that config
  * entry too.
  */
-import { applyChange, votersAndStandby, leavesArbitrator } from './config.ts';
+import { applyChange, votersAndStandby, changesArbitratedVoters } from './config.ts';
 import { isResponsive } from './commit.ts';
 import { isSoleInSync } from './in-sync.ts';
 import { majority } from './quorum.ts';
@@ -32,9 +32,9 @@ function changeRefusal(
 ): RefusalReason | undefined {
   if (leading.transferTo !== NO_REPLICA) return 'transferring';
   const last = state.configs.at(-1)!;
-  const hasCommitted = state.final >= leading.termStart || last.config.voters.length === 1;
+  const isTermStartFinal = state.final >= leading.termStart || last.config.voters.length === 1;
   if (leading.isWriting || leading.waitingChange !== undefined) return 'changePending';
-  if (last.version > state.final || !hasCommitted) return 'changePending';
+  if (last.version > state.final || !isTermStartFinal) return 'changePending';
   const next = applyChange(last.config, change);
   if (next === undefined || !next.voters.includes(state.settings.id)) return 'invalidChange';
   const newVoter = change.kind === 'setArbitrator' ? last.config.standby : promotedBy(change);
@@ -94,7 +94,7 @@ export function advanceChange(state: CoreState, leading: LeaderState): void {
   const next = applyChange(config, change);
   if (next === undefined) {
     leading.waitingChange = undefined;
-  } else if (!leavesArbitrator(config, next) || isSoleInSync(state, leading)) {
+  } else if (!changesArbitratedVoters(config, next) || isSoleInSync(state, leading)) {
     leading.waitingChange = undefined;
     writeConfig(state, leading, next);
   }
@@ -202,9 +202,9 @@ export function advanceTransfer(state: CoreState, leading: LeaderState): void {
   if (follower === undefined || follower.matched < state.log.lastVersion) return;
   const config = currentConfig(state);
   if (config.standby === follower.id) {
-    const isCommitted = state.configs.at(-1)!.version <= state.final;
+    const isConfigFinal = state.configs.at(-1)!.version <= state.final;
     const next = applyChange(config, { kind: 'moveVote', id: follower.id });
-    if (!leading.isWriting && isCommitted) writeConfig(state, leading, next!);
+    if (!leading.isWriting && isConfigFinal) writeConfig(state, leading, next!);
     return;
   }
   // Send `timeoutNow` only on every `heartbeatTicks`-th tick of the transfer. It is repeated until

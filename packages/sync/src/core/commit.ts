@@ -56,10 +56,10 @@ export function advanceCommit(state: CoreState, leading: LeaderState): void {
  * `required` replicas) have according to `versionOn`. Returns 0 if that version precedes the
  * leader's term and there are several voters.
  */
-function quorumMark(state: CoreState, leading: LeaderState, has: typeof persistedOn): number {
+function quorumMark(state: CoreState, leading: LeaderState, versionOn: typeof persistedOn): number {
   const config = currentConfig(state);
   const { voters } = config;
-  const hasUpTo = (id: ReplicaId): number => has(state, leading, id);
+  const hasUpTo = (id: ReplicaId): number => versionOn(state, leading, id);
   const replicated = usesArbitrator(config)
     ? Math.min(...leading.required.map(hasUpTo))
     : quorumVersion(voters.map(hasUpTo), majority(voters.length));

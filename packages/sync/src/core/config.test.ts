@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { applyChange, arbitratorEra, electorate, leavesArbitrator } from './config.ts';
+import { applyChange, arbitratorEra, electorate, changesArbitratedVoters } from './config.ts';
 import { ARBITRATOR, type Config, type ConfigChange } from './types.ts';
 
 const config = (voters: number[], learners: number[] = [], arbitrator = false): Config => ({
@@ -96,8 +96,8 @@ test('an era is a run of configs with the same two voters, and any other config 
     { version: 12, config: config([1, 2], [4], true) },
   ];
   expect(configs.map((_, i) => arbitratorEra(configs.slice(0, i + 1)))).toEqual([0, 0, -1, 9, 9]);
-  expect(leavesArbitrator(configs[0]!.config, configs[1]!.config)).toBe(false);
-  expect(leavesArbitrator(configs[1]!.config, configs[2]!.config)).toBe(true);
-  expect(leavesArbitrator(configs[2]!.config, configs[3]!.config)).toBe(false);
-  expect(leavesArbitrator(config([1, 2], [], true), config([1, 2]))).toBe(false);
+  expect(changesArbitratedVoters(configs[0]!.config, configs[1]!.config)).toBe(false);
+  expect(changesArbitratedVoters(configs[1]!.config, configs[2]!.config)).toBe(true);
+  expect(changesArbitratedVoters(configs[2]!.config, configs[3]!.config)).toBe(false);
+  expect(changesArbitratedVoters(config([1, 2], [], true), config([1, 2]))).toBe(false);
 });

@@ -61,7 +61,7 @@ export function arbitratorEra(configs: readonly ConfigAt[]): number {
  * of the two, so the in-sync set must first be reduced to the leader. Merely disabling the
  * arbitrator needs no such step, because every later election and commit involves both replicas.
  */
-export function leavesArbitrator(from: Config, to: Config): boolean {
+export function changesArbitratedVoters(from: Config, to: Config): boolean {
   return usesArbitrator(from) && from.voters.join() !== to.voters.join();
 }
 

@@ -113,11 +113,11 @@ export class ReplicaCore {
   step(input: Input): Output {
     const state = this.#state;
     state.draft = { messages: [] };
-    const before = state.leading;
+    const leadingBefore = state.leading;
     if (input.kind === 'message') this.#onMessage(input.message);
-    else if (before === undefined) this.#stepFollowing(input);
+    else if (leadingBefore === undefined) this.#stepFollowing(input);
     else this.#stepLeading(input);
-    return this.#finish(before);
+    return this.#finish(leadingBefore);
   }
 
   #stepLeading(input: Exclude<Input, { kind: 'message' }>): void {
@@ -131,7 +131,7 @@ export class ReplicaCore {
         onAppended(state, leading, input);
         break;
       case 'persisted':
-        if (this.#takePersisted(input)) onLeaderPersisted(state, leading);
+        if (this.#recordPersisted(input)) onLeaderPersisted(state, leading);
         break;
       case 'wantFinal':
         wantFinal(state, leading, input.version);
@@ -171,7 +171,7 @@ export class ReplicaCore {
         assert(state.role === 'master', 'only a leader appends internal entries');
         break;
       case 'persisted':
-        if (this.#takePersisted(input)) onFollowerPersisted(state);
+        if (this.#recordPersisted(input)) onFollowerPersisted(state);
         break;
       case 'wantFinal':
         state.wanted = Math.max(state.wanted, input.version); // reported to the leader in the next heartbeatAck
@@ -201,7 +201,7 @@ export class ReplicaCore {
    * Advances `persisted` and `synced` from a `persisted` event. Returns false, and changes nothing,
    * if the event reports no progress or its entry has since been truncated.
    */
-  #takePersisted(input: Extract<Input, { kind: 'persisted' }>): boolean {
+  #recordPersisted(input: Extract<Input, { kind: 'persisted' }>): boolean {
     const state = this.#state;
     const { log } = state;
     const { version, term } = input;
@@ -304,10 +304,10 @@ export class ReplicaCore {
     }
   }
 
-  #finish(before: CoreState['leading']): Output {
+  #finish(leadingBefore: CoreState['leading']): Output {
     const state = this.#state;
     const { leading } = state;
-    if (leading !== undefined && leading !== before) beginLeadership(state, leading);
+    if (leading !== undefined && leading !== leadingBefore) beginLeadership(state, leading);
     const { draft, savedTerm, savedVote, term, votedFor } = state;
     const output: Output = {
       messages: draft.messages,

@@ -7,9 +7,9 @@ const WINDOW = { bytesMax: 100, messagesMax: 3 };
 test('probe sends one append and switches to stream once it is accepted', () => {
   const follower = new Follower(2, 8);
   expect(follower.mayStream(WINDOW)).toBe(false);
-  follower.sent(7, 0);
+  follower.recordSent(7, 0);
   expect([follower.isProbeSent, follower.next]).toEqual([true, 8]);
-  follower.accepted(7, 1);
+  follower.recordAccepted(7, 1);
   expect([follower.progress, follower.next, follower.matched]).toEqual(['stream', 8, 7]);
 });
 
@@ -17,16 +17,16 @@ test('the snapshot state ends when the follower reaches the start of the log', (
   const follower = new Follower(2, 1);
   follower.becomeSnapshot();
   expect(follower.mayStream(WINDOW)).toBe(false);
-  follower.accepted(5, 10);
+  follower.recordAccepted(5, 10);
   expect(follower.progress).toBe('files');
-  follower.accepted(9, 10);
+  follower.recordAccepted(9, 10);
   expect([follower.progress, follower.next]).toEqual(['stream', 10]);
 });
 
 test('returning to probe forgets the appends in flight', () => {
   const follower = new Follower(2, 1);
-  follower.accepted(0, 1);
-  follower.sent(4, 60);
+  follower.recordAccepted(0, 1);
+  follower.recordSent(4, 60);
   follower.becomeProbe();
   expect([follower.next, follower.inFlightBytes, follower.inFlightCount]).toEqual([1, 0, 0]);
 });
@@ -39,14 +39,14 @@ test('in-flight appends stay within the window, but one can always be sent', () 
   fc.assert(
     fc.property(fc.array(event), (events) => {
       const follower = new Follower(2, 1);
-      follower.accepted(0, 1);
+      follower.recordAccepted(0, 1);
       for (const e of events) {
         if (e.kind === 'ack') {
-          follower.accepted(Math.min(follower.next - 1, follower.matched + e.ahead), 1);
+          follower.recordAccepted(Math.min(follower.next - 1, follower.matched + e.ahead), 1);
         } else if (follower.mayStream(WINDOW)) {
           const isFirst = follower.inFlightCount === 0;
           const bytes = isFirst ? e.bytes : Math.min(e.bytes, follower.availableBytes(WINDOW));
-          follower.sent(follower.next, bytes);
+          follower.recordSent(follower.next, bytes);
           expect(isFirst || follower.inFlightBytes <= WINDOW.bytesMax).toBe(true);
         } else {
           expect(follower.inFlightCount).toBeGreaterThan(0);
@@ -54,7 +54,7 @@ test('in-flight appends stay within the window, but one can always be sent', () 
         expect(follower.inFlightCount).toBeLessThanOrEqual(WINDOW.messagesMax);
         expect(follower.matched).toBeLessThan(follower.next);
       }
-      follower.accepted(follower.next - 1, 1);
+      follower.recordAccepted(follower.next - 1, 1);
       expect([follower.inFlightBytes, follower.inFlightCount]).toEqual([0, 0]);
     }),
   );

@@ -54,8 +54,8 @@ export class Follower {
    * never reaches the current end of the log, so its lag is the time that it takes to reach this
    * version.
    */
-  #mark: number;
-  #markTicks = 0;
+  #lagTarget: number;
+  #lagTargetAgeTicks = 0;
   /** Whether its connection broke and it has not responded since. */
   isLost = false;
   /** The commit index last sent to it. */
@@ -67,21 +67,21 @@ export class Follower {
   constructor(id: ReplicaId, next: number) {
     this.id = id;
     this.next = next;
-    this.#mark = next - 1;
+    this.#lagTarget = next - 1;
   }
 
   /** Updates `stuckTicks` and `lagTicks`. Called once per tick. */
   measureLag(lastVersion: number): void {
     this.stuckTicks = this.matched < lastVersion ? this.stuckTicks + 1 : 0;
-    this.#markTicks++;
-    if (this.matched < this.#mark) {
-      this.lagTicks = Math.max(this.lagTicks, this.#markTicks);
+    this.#lagTargetAgeTicks++;
+    if (this.matched < this.#lagTarget) {
+      this.lagTicks = Math.max(this.lagTicks, this.#lagTargetAgeTicks);
       return;
     }
     this.hasCaughtUp = true;
-    this.lagTicks = this.#markTicks;
-    this.#mark = lastVersion;
-    this.#markTicks = 0;
+    this.lagTicks = this.#lagTargetAgeTicks;
+    this.#lagTarget = lastVersion;
+    this.#lagTargetAgeTicks = 0;
   }
 
   /** Records a response from the follower. */
@@ -112,7 +112,7 @@ export class Follower {
    * Records that the follower has persisted the log up to `version`. Switches to `stream` unless
    * the follower still needs a snapshot to reach `firstVersion`, the start of the leader's log.
    */
-  accepted(version: number, firstVersion: number): void {
+  recordAccepted(version: number, firstVersion: number): void {
     if (version > this.matched) {
       this.matched = version;
       this.stuckTicks = 0;
@@ -131,7 +131,7 @@ export class Follower {
    * Records that the follower has synced up to `version`. Must be called after `recordAccepted`,
    * because the value is capped at `matched`.
    */
-  hasSynced(version: number): void {
+  recordSynced(version: number): void {
     this.synced = Math.max(this.synced, Math.min(version, this.matched));
   }
 
@@ -150,7 +150,7 @@ export class Follower {
   }
 
   /** Records an append that ends at version `to`. */
-  sent(to: number, bytes: number): void {
+  recordSent(to: number, bytes: number): void {
     if (this.progress === 'stream') {
       this.#inFlight.push({ to, bytes });
       this.#inFlightBytes += bytes;

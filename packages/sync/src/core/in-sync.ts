@@ -10,7 +10,7 @@
  * first requires it and then updates the arbitrator; to remove one, it first updates the
  * arbitrator. One request is pending at a time, and is resent with each heartbeat until confirmed.
  */
-import { applyChange, arbitratorEra, leavesArbitrator, usesArbitrator } from './config.ts';
+import { applyChange, arbitratorEra, changesArbitratedVoters, usesArbitrator } from './config.ts';
 import { STUCK_TIMEOUTS, isResponsive } from './commit.ts';
 import { wantFinal } from './replicate.ts';
 import { currentConfig, envelope, type CoreState, type LeaderState } from './state.ts';
@@ -44,11 +44,11 @@ export function reconcileInSync(state: CoreState, leading: LeaderState): void {
   // A set may be registered only once the config that began its era is final. A leader that has
   // just restarted may not know that the config is final, but a registered set of this era proves
   // it.
-  const isAgreed = era <= state.final || registered.era === era;
-  if (leading.requested === undefined && isAgreed) {
-    const wanted = wantedMembers(state, leading);
-    if (registered.era !== era || wanted.join() !== registered.members.join()) {
-      leading.requested = { members: wanted, epoch: registered.epoch + 1, era };
+  const isEraFinal = era <= state.final || registered.era === era;
+  if (leading.requested === undefined && isEraFinal) {
+    const desired = desiredMembers(state, leading);
+    if (registered.era !== era || desired.join() !== registered.members.join()) {
+      leading.requested = { members: desired, epoch: registered.epoch + 1, era };
       sendInSyncRequest(state, leading);
     }
   }
@@ -71,14 +71,14 @@ export function sendInSyncRequest(state: CoreState, { requested }: LeaderState):
   state.draft.messages.push({ kind: 'inSync', ...envelope(state, ARBITRATOR), inSync: requested });
 }
 
-function wantedMembers(state: CoreState, leading: LeaderState): readonly ReplicaId[] {
+function desiredMembers(state: CoreState, leading: LeaderState): readonly ReplicaId[] {
   return currentConfig(state).voters.filter(
-    (id) => id === state.settings.id || isWanted(state, leading, id),
+    (id) => id === state.settings.id || belongsInSync(state, leading, id),
   );
 }
 
-function isWanted(state: CoreState, leading: LeaderState, id: ReplicaId): boolean {
-  if (isLeaving(state, leading)) return false;
+function belongsInSync(state: CoreState, leading: LeaderState, id: ReplicaId): boolean {
+  if (isChangingVoters(state, leading)) return false;
   const follower = leading.followers.get(id);
   if (follower === undefined || !isResponsive(state, follower)) return false;
   const { registered, termStart } = leading;
@@ -97,11 +97,14 @@ function isWanted(state: CoreState, leading: LeaderState, id: ReplicaId): boolea
  * Whether a config change that is accepted or being written alters the voters. The in-sync set must
  * then contain only the leader until the change is in the log.
  */
-function isLeaving(state: CoreState, { waitingChange, writingConfig }: LeaderState): boolean {
+function isChangingVoters(
+  state: CoreState,
+  { waitingChange, writingConfig }: LeaderState,
+): boolean {
   const config = currentConfig(state);
   const next =
     writingConfig ?? (waitingChange === undefined ? undefined : applyChange(config, waitingChange));
-  return next !== undefined && leavesArbitrator(config, next);
+  return next !== undefined && changesArbitratedVoters(config, next);
 }
 
 /** Whether the registered set of this era contains only the leader, and no request is pending. */

@@ -55,8 +55,8 @@ function requestSnapshot(state: CoreState, follower: Follower): void {
  * which for configs always includes a sync, so the leader cannot lose a config that others already
  * use.
  */
-function sendLimit({ log, persisted }: CoreState, { unsentConfig }: LeaderState): number {
-  return unsentConfig > persisted ? unsentConfig - 1 : log.lastVersion;
+function sendLimit({ log, persisted }: CoreState, { lastConfigVersion }: LeaderState): number {
+  return lastConfigVersion > persisted ? lastConfigVersion - 1 : log.lastVersion;
 }
 
 function sendOne(state: CoreState, leading: LeaderState, follower: Follower): void {
@@ -83,7 +83,7 @@ function sendOne(state: CoreState, leading: LeaderState, follower: Follower): vo
   });
   follower.commitSent = commit;
   follower.finalSent = final;
-  follower.sent(to, bytes);
+  follower.recordSent(to, bytes);
 }
 
 /**

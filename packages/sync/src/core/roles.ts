@@ -115,7 +115,7 @@ export function becomeLeader(state: CoreState): void {
     acknowledged: state.commit,
     isWriting: false,
     writingConfig: undefined,
-    unsentConfig: 0,
+    lastConfigVersion: 0,
     transferTo: voters.includes(state.settings.id) ? NO_REPLICA : voters[0]!,
     transferElapsed: 0,
     hasSentTimeoutNow: false,

@@ -71,7 +71,7 @@ export interface LeaderState {
    * The version of the latest config entry that this leader has appended, or 0. That entry must not
    * be sent before it is persisted locally.
    */
-  unsentConfig: number;
+  lastConfigVersion: number;
   transferTo: ReplicaId;
   transferElapsed: number;
   /**

@@ -34,12 +34,12 @@ export function onAppend(state: CoreState, message: Append): void {
   if (from <= message.lastVersion) {
     if (from <= log.lastVersion) truncate(state, from - 1);
     state.draft.append = { from, to: message.lastVersion };
-    takeConfigs(state, message.configs, from);
+    addConfigs(state, message.configs, from);
   }
   // `matched` advances only to the end of this append, even if later local entries are final,
   // because the leader has not shown that it has those.
   state.matched = Math.max(state.matched, message.lastVersion);
-  updateKnownMarks(state, message);
+  learnCommitAndFinal(state, message);
   if (from > message.lastVersion) acknowledge(state);
 }
 
@@ -109,7 +109,7 @@ function truncate(state: CoreState, version: number): void {
   dropConfigs(state, version);
 }
 
-function takeConfigs(state: CoreState, configs: readonly ConfigAt[], from: number): void {
+function addConfigs(state: CoreState, configs: readonly ConfigAt[], from: number): void {
   const fresh = configs.filter(({ version }) => version >= from);
   if (fresh.length === 0) return;
   state.configs.push(...fresh);
@@ -124,7 +124,7 @@ function dropConfigs(state: CoreState, version: number): void {
   adoptConfig(state);
 }
 
-function updateKnownMarks(state: CoreState, { commit, final }: Append | Heartbeat): void {
+function learnCommitAndFinal(state: CoreState, { commit, final }: Append | Heartbeat): void {
   state.knownCommit = Math.max(state.knownCommit, commit);
   state.knownFinal = Math.max(state.knownFinal, final);
   followCommit(state);
@@ -165,7 +165,7 @@ export function acknowledge(state: CoreState): void {
 export function onHeartbeat(state: CoreState, message: Heartbeat): void {
   becomeFollower(state, message.term, message.from);
   state.wanted = Math.max(state.wanted, message.wanted);
-  updateKnownMarks(state, message);
+  learnCommitAndFinal(state, message);
   state.draft.messages.push({
     kind: 'heartbeatAck',
     ...envelope(state, message.from),

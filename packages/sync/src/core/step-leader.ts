@@ -69,7 +69,7 @@ export function onAppended(
   leading.uncommittedBytes += entry.bytes;
   if (hasConfigs) {
     state.configs.push(...entry.configs);
-    leading.unsentConfig = entry.configs.at(-1)!.version;
+    leading.lastConfigVersion = entry.configs.at(-1)!.version;
     adoptConfig(state);
   }
   reconcile(state, leading);
@@ -92,8 +92,12 @@ export function onAppendAck(state: CoreState, leading: LeaderState, message: App
   if (follower === undefined) return;
   follower.onResponse();
   if (message.isRefused) onRejection(state, follower, message);
-  else follower.accepted(Math.min(message.version, state.log.lastVersion), state.log.firstVersion);
-  follower.hasSynced(message.syncedVersion);
+  else
+    follower.recordAccepted(
+      Math.min(message.version, state.log.lastVersion),
+      state.log.firstVersion,
+    );
+  follower.recordSynced(message.syncedVersion);
   reconcile(state, leading);
   if (leading.transferTo === follower.id) advanceTransfer(state, leading);
 }
@@ -131,8 +135,8 @@ export function onHeartbeatAck(
   if (follower.progress === 'probe') {
     follower.isProbeSent = false;
   } else if (follower.progress === 'stream') {
-    follower.accepted(Math.min(message.persistedVersion, log.lastVersion), log.firstVersion);
-    follower.hasSynced(message.syncedVersion);
+    follower.recordAccepted(Math.min(message.persistedVersion, log.lastVersion), log.firstVersion);
+    follower.recordSynced(message.syncedVersion);
     // Probe again if the follower has accepted less than was sent before the heartbeat: an append
     // was lost, or the follower restarted and its log has not been matched since.
     if (message.lastVersion < message.sentVersion) follower.becomeProbe();

@@ -3,7 +3,7 @@ import type { ReplicaLog } from './replica-log.ts';
 import type { StateMachine } from './state-machine.ts';
 
 /** The maximum number of records per `StateMachine.apply` call. */
-const RUN_RECORDS = 1024;
+const BATCH_RECORDS = 1024;
 
 /**
  * Applies log records to the state machine and tracks the applied version. Raft's internal records
@@ -24,15 +24,15 @@ export class Applier {
   /** Applies all unapplied records up to `version`. */
   apply(version: number): void {
     if (version <= this.applied) return;
-    let run: LogRecord[] = [];
+    let batch: LogRecord[] = [];
     for (const record of this.#log.read(this.applied + 1, version)) {
-      if (record.type < FIRST_INTERNAL_TYPE) run.push(record);
-      if (run.length < RUN_RECORDS) continue;
-      this.#machine.apply(run, record.version);
+      if (record.type < FIRST_INTERNAL_TYPE) batch.push(record);
+      if (batch.length < BATCH_RECORDS) continue;
+      this.#machine.apply(batch, record.version);
       this.applied = record.version;
-      run = [];
+      batch = [];
     }
-    this.#machine.apply(run, version);
+    this.#machine.apply(batch, version);
     this.applied = version;
   }
 

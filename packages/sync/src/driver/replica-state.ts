@@ -47,7 +47,7 @@ const FORMAT_VERSION = 2;
  * Format 2 followed by an extra term, which release 0.1.0 needed after a power failure. This format
  * is read but never written, and the extra term is ignored.
  */
-const FLOOR_FORMAT_VERSION = 3;
+const EXTRA_TERM_FORMAT_VERSION = 3;
 /**
  * The format with a single copy per file, whose checksum covers the bytes from `OLD_BODY_OFFSET`
  * on. It is read but never written.
@@ -158,11 +158,11 @@ function readCopy(path: string, bytes: Uint8Array, at: number): Copy | Corruptio
   const owner = reader.u32();
   if (reader.error !== undefined || magic !== MAGIC)
     return new CorruptionError(path, at, 'not the state of a replica');
-  if (format < OLD_FORMAT_VERSION || format > FLOOR_FORMAT_VERSION)
+  if (format < OLD_FORMAT_VERSION || format > EXTRA_TERM_FORMAT_VERSION)
     return new CorruptionError(
       path,
       at + 4,
-      `format ${format}, this build supports ${FLOOR_FORMAT_VERSION}`,
+      `format ${format}, this build supports ${EXTRA_TERM_FORMAT_VERSION}`,
     );
   const isOld = format === OLD_FORMAT_VERSION;
   if (crc !== crc32(bytes.subarray(isOld ? OLD_BODY_OFFSET : CHECKED_OFFSET)))

@@ -172,7 +172,7 @@ export class Replica {
    * Whether the log has an unreadable record and the state machine must flush now, so that the log
    * segment with that record can be dropped.
    */
-  get isDamaged(): boolean {
+  get needsFlushForDamage(): boolean {
     return this.#damage.needsFlush && this.#log.damage !== undefined;
   }
 
@@ -377,7 +377,7 @@ export class Replica {
   }
 
   /** Rewrites the state file from memory if one of its copies is corrupt. Throws on I/O errors. */
-  verifyState(): void {
+  repairStateFile(): void {
     if (!this.#stateFile.repair()) return;
     const { vgId, folder } = this.#options;
     const what = `corrupt ${folder}/${STATE_FILE} was rewritten`;

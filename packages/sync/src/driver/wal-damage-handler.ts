@@ -26,7 +26,7 @@ export interface WalDamageOptions {
  */
 export class WalDamageHandler {
   readonly #options: WalDamageOptions;
-  #seen: DamagedRecordError | undefined;
+  #knownDamage: DamagedRecordError | undefined;
   #ticks = 0;
   #needsFlush = false;
 
@@ -50,7 +50,7 @@ export class WalDamageHandler {
     core: Pick<Core, 'role' | 'peers' | 'commit' | 'refusal'>,
     lastVersion: number,
   ): ReplicaId | undefined {
-    if (damage !== this.#seen) this.#note(damage);
+    if (damage !== this.#knownDamage) this.#onDamageChanged(damage);
     if (damage === undefined) return undefined;
     const { version, file, offset, what } = damage;
     const { peers, role } = core;
@@ -67,8 +67,8 @@ export class WalDamageHandler {
     throw new CorruptionError(file, offset, lost);
   }
 
-  #note(damage: DamagedRecordError | undefined): void {
-    this.#seen = damage;
+  #onDamageChanged(damage: DamagedRecordError | undefined): void {
+    this.#knownDamage = damage;
     this.#ticks = 0;
     this.#needsFlush = false;
     if (damage === undefined) return;

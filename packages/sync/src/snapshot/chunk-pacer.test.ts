@@ -29,7 +29,7 @@ for (const bytesPerSecond of [20_000, 100_000, 1_000_000]) {
       },
     );
     let ticks = 0;
-    for (; target.complete === undefined; ticks++) {
+    for (; target.completedStaging === undefined; ticks++) {
       for (let budget = (bytesPerSecond * TICK_MS) / 1000; budget > 0 && wire.length > 0;) {
         const piece = wire[0]!;
         const step = Math.min(budget, piece.left);

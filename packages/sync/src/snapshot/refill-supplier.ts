@@ -57,7 +57,7 @@ export class RefillSupplier {
       if (source.tick()) continue;
       source.close();
       this.#sources.delete(offerId);
-      if (source.corrupt !== undefined) this.#services.onCorrupt(source.corrupt);
+      if (source.corruptFile !== undefined) this.#services.onCorrupt(source.corruptFile);
     }
     for (const [offerId, preparation] of this.#preparing) {
       if (++preparation.silentTicks < SILENT_TICKS) {

@@ -55,7 +55,7 @@ export class Refill {
    * Peers that were too far behind for the full request, and have already supplied what they had in
    * response to a partial one.
    */
-  readonly #drained = new Set<ReplicaId>();
+  readonly #partialSuppliers = new Set<ReplicaId>();
   #haveAllResponded = true;
   #pauseTicks = 0;
   #idleTicks = 0;
@@ -93,7 +93,7 @@ export class Refill {
     }
     this.#idleTicks = 0;
     if (frame.kind === 'busy') return;
-    this.#onDisk(attempt, () => {
+    this.#catchDiskFull(attempt, () => {
       if (frame.kind === 'chunk') attempt.target?.chunk(frame);
       else if (attempt.target === undefined) this.#accept(attempt, frame);
     });
@@ -106,7 +106,7 @@ export class Refill {
     this.#idleTicks++;
     if (this.#attempt === undefined) this.#beginAttempt(request);
     const attempt = this.#attempt;
-    if (attempt !== undefined) this.#onDisk(attempt, () => this.#advance(attempt));
+    if (attempt !== undefined) this.#catchDiskFull(attempt, () => this.#advance(attempt));
   }
 
   close(): void {
@@ -120,14 +120,14 @@ export class Refill {
     if (request === undefined) fs.removeFolder(machine.stagingFolder);
     this.#request = request;
     this.#round = undefined;
-    this.#drained.clear();
+    this.#partialSuppliers.clear();
     this.#pauseTicks = 0;
     this.#idleTicks = 0;
     this.#isExhausted = false;
   }
 
   #partialRequest(peer: ReplicaId): Uint8Array | undefined {
-    return this.#drained.has(peer) ? undefined : this.#services.machine.partialRequest?.();
+    return this.#partialSuppliers.has(peer) ? undefined : this.#services.machine.partialRequest?.();
   }
 
   #requestFrom(peer: ReplicaId, request: Uint8Array): void {
@@ -163,7 +163,7 @@ export class Refill {
       if (++attempt.silentTicks > SILENT_TICKS) this.#endAttempt(false);
       return;
     }
-    const staging = target.complete;
+    const staging = target.completedStaging;
     if (staging === undefined) {
       if (!target.tick()) this.#endAttempt(false);
       return;
@@ -171,7 +171,7 @@ export class Refill {
     const { version } = target.snapshotMeta;
     const outcome = machine.install(staging.staged(), version, peer);
     if (outcome === 'later') return;
-    if (request !== this.#request) this.#drained.add(peer);
+    if (request !== this.#request) this.#partialSuppliers.add(peer);
     send(peer, { kind: 'done', offerId, version });
     staging.remove();
     this.#endAttempt(true);
@@ -201,7 +201,7 @@ export class Refill {
    * Runs `work`. A full disk ends the attempt and pauses the refill, instead of stopping the
    * replica.
    */
-  #onDisk({ peer }: Attempt, work: () => void): void {
+  #catchDiskFull({ peer }: Attempt, work: () => void): void {
     try {
       work();
     } catch (error) {

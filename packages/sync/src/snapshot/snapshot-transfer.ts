@@ -27,7 +27,7 @@ const KEPT_LOG_BYTES = 1024 * 1024 * 1024;
 const STAGED_TICKS = 6000;
 
 /** After a full disk, offers are ignored for this many ticks: ten seconds for vnodes. */
-const FULL_TICKS = 100;
+const DISK_FULL_TICKS = 100;
 
 /**
  * An offer that is postponed because of damaged local files fails after this many ticks. The Raft
@@ -40,7 +40,7 @@ const POSTPONED_TICKS = 60;
  * deposed leader keeps repeating can be ignored.
  */
 const OFFERS_PER_TERM = 65_536;
-const termOf = (offerId: number): number => Math.floor(offerId / OFFERS_PER_TERM);
+const termOfOffer = (offerId: number): number => Math.floor(offerId / OFFERS_PER_TERM);
 
 /** The dependencies of a `SnapshotTransfer`. */
 export interface SnapshotTransferServices {
@@ -99,7 +99,7 @@ export class SnapshotTransfer {
   /** Ticks since the last incoming transfer. */
   #idleTicks = 0;
   /** The remaining ticks for which offers are ignored after a full disk. */
-  #fullTicks = 0;
+  #diskFullTicks = 0;
 
   constructor(services: SnapshotTransferServices) {
     this.#services = services;
@@ -211,7 +211,7 @@ export class SnapshotTransfer {
       case 'behind':
         return;
       case 'offer':
-        if (termOf(frame.offerId) >= term()) this.#onOffer(frame);
+        if (termOfOffer(frame.offerId) >= term()) this.#onOffer(frame);
         return;
       case 'request': {
         const source = this.#sources.get(frame.from);
@@ -233,13 +233,14 @@ export class SnapshotTransfer {
   tick(): void {
     for (const [to, source] of this.#sources) {
       if (source.tick()) continue;
-      if (source.corrupt !== undefined) this.#services.machine.noteCorrupt?.(source.corrupt);
+      if (source.corruptFile !== undefined)
+        this.#services.machine.noteCorrupt?.(source.corruptFile);
       this.#finish(to, undefined);
     }
     this.#refill?.tick();
     this.#supplier?.tick();
     this.#tickPostponed();
-    this.#fullTicks = Math.max(0, this.#fullTicks - 1);
+    this.#diskFullTicks = Math.max(0, this.#diskFullTicks - 1);
     if (this.#target === undefined) this.#expireStaged();
     else this.#tickTarget();
   }
@@ -296,7 +297,7 @@ export class SnapshotTransfer {
       this.#send(from, { kind: 'done', offerId, version: snapshotMeta.version });
       return;
     }
-    if (this.#fullTicks > 0) return;
+    if (this.#diskFullTicks > 0) return;
     if (this.#target?.from === from && this.#target.offerId === offerId) return;
     const unsafe = files.find(({ name }) => !isSafeName(name));
     if (unsafe !== undefined) {
@@ -329,14 +330,14 @@ export class SnapshotTransfer {
     } catch (error) {
       if (!(error instanceof Error) || !('code' in error) || error.code !== 'ENOSPC') throw error;
       this.#logDiskFull(from, error);
-      this.#fullTicks = FULL_TICKS;
+      this.#diskFullTicks = DISK_FULL_TICKS;
       this.#stopReceiving();
     }
   }
 
   #installIfComplete(): void {
     const target = this.#target;
-    const staging = target?.complete;
+    const staging = target?.completedStaging;
     if (target === undefined || staging === undefined) return;
     this.#target = undefined;
     // The log may have caught up meanwhile. The staged files then stay for a while, in case they

@@ -42,12 +42,12 @@ export class FileSource {
   #waiting: Request[] = [];
   #silentTicks = 0;
   /** Whether reading the files has failed. */
-  #isLost = false;
+  #hasReadFailed = false;
   /** The files that were sent up to their last byte. */
   readonly #fullySent = new Set<number>();
   #check: SourceCheck | undefined;
   /** The name of the corrupt file that ended the transfer. */
-  corrupt: string | undefined;
+  corruptFile: string | undefined;
 
   constructor(options: {
     readonly to: ReplicaId;
@@ -94,7 +94,7 @@ export class FileSource {
   tick(): boolean {
     this.#pump();
     this.#verifySuspectFile();
-    if (this.#isLost || this.corrupt !== undefined) return false;
+    if (this.#hasReadFailed || this.corruptFile !== undefined) return false;
     if (this.#waiting.length > 0) return true;
     this.#silentTicks++;
     if (this.#silentTicks % OFFER_TICKS === 0) this.#offer();
@@ -112,7 +112,7 @@ export class FileSource {
     if (crc === undefined) return;
     const file = this.#snapshot.files[check!.file]!;
     this.#check = undefined;
-    if (crc !== file.crc) this.corrupt = file.name;
+    if (crc !== file.crc) this.corruptFile = file.name;
   }
 
   #offer(): void {
@@ -132,7 +132,7 @@ export class FileSource {
       const bytes = this.#reading(file, () => this.#snapshot.read(file, offset, length));
       if (bytes === undefined) return;
       const { name, size } = this.#snapshot.files[file]!;
-      if (bytes.length < Math.min(length, size - offset)) this.corrupt = name;
+      if (bytes.length < Math.min(length, size - offset)) this.corruptFile = name;
       if (offset + bytes.length === size) this.#fullySent.add(file);
       this.#send({ kind: 'chunk', file, offset, bytes });
     }
@@ -146,9 +146,9 @@ export class FileSource {
     try {
       return read();
     } catch (error) {
-      if (error instanceof CorruptionError) this.corrupt = this.#snapshot.files[file]!.name;
+      if (error instanceof CorruptionError) this.corruptFile = this.#snapshot.files[file]!.name;
       else if (!(error instanceof Error) || !('code' in error)) throw error;
-      this.#isLost = true;
+      this.#hasReadFailed = true;
       this.#waiting = [];
       return undefined;
     }

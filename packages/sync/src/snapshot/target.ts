@@ -57,7 +57,7 @@ export class FileTarget {
   }
 
   /** The staged files, once all are complete and verified. */
-  get complete(): Staging | undefined {
+  get completedStaging(): Staging | undefined {
     const { next, isChecking } = this.#staging;
     return next === undefined && !isChecking ? this.#staging : undefined;
   }

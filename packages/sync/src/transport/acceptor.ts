@@ -74,7 +74,7 @@ export class Acceptor {
    * The connections of authenticated dnodes, by `nameOf`. They are never evicted to make way for
    * others.
    */
-  readonly #proved = new Set<string>();
+  readonly #authenticated = new Set<string>();
 
   constructor(options: AcceptorOptions) {
     this.#options = options;
@@ -107,7 +107,7 @@ export class Acceptor {
       const name = nameOf(socket);
       socket.once('close', () => {
         this.#sockets.delete(socket);
-        this.#proved.delete(name);
+        this.#authenticated.delete(name);
       });
       limiter.enter(socket);
     });
@@ -129,7 +129,7 @@ export class Acceptor {
     const { maxSockets = socketsWithin(MAX_SOCKETS, SHARE_OF_FILES), onRefused } = this.#options;
     return new ConnectionLimiter({
       max: maxSockets,
-      isWorking: (socket) => this.#proved.has(nameOf(socket)),
+      isWorking: (socket) => this.#authenticated.has(nameOf(socket)),
       onFull: (address) =>
         onRefused(address, `it holds the largest share of the ${maxSockets} connections`),
     });
@@ -148,7 +148,7 @@ export class Acceptor {
     socket.on('error', () => socket.destroy());
     let caller: SyncCaller;
     try {
-      caller = this.#check(request);
+      caller = this.#authenticate(request);
     } catch (error) {
       const reason = error instanceof TaosError ? (error.detail ?? error.message) : String(error);
       this.#options.onRefused(hostOf(request.socket), reason);
@@ -157,7 +157,7 @@ export class Acceptor {
       );
       return;
     }
-    this.#proved.add(nameOf(request.socket));
+    this.#authenticated.add(nameOf(request.socket));
     this.#upgrader!.handleUpgrade(request, socket, head, (upgraded) =>
       this.#options.onConnection(caller, upgraded, request.socket),
     );
@@ -180,7 +180,7 @@ export class Acceptor {
   }
 
   /** Authenticates the caller. Throws a TaosError whose detail is logged on both sides. */
-  #check(request: IncomingMessage): SyncCaller {
+  #authenticate(request: IncomingMessage): SyncCaller {
     const { auth, selfId, clusterId, refusalOf } = this.#options;
     const path = request.url ?? '';
     const caller = this.#verify(request, path);

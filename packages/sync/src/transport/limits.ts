@@ -76,7 +76,7 @@ export interface TransportTiming {
    * The dnode with the higher id dials only after at least this long without a connection; normally
    * the lower id dials.
    */
-  readonly standbyMs: number;
+  readonly fallbackDialMs: number;
 }
 
 export const STANDARD_TIMING: TransportTiming = {
@@ -85,7 +85,7 @@ export const STANDARD_TIMING: TransportTiming = {
   handshakeMs: 2000,
   dialPauseMs: 50,
   dialPauseMaxMs: 1000,
-  standbyMs: 1500,
+  fallbackDialMs: 1500,
 };
 
 /**

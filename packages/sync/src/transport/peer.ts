@@ -47,7 +47,7 @@ export class Peer {
   #timer: NodeJS.Timeout | undefined;
   #failures = 0;
   /** The id of the last connection that was up. */
-  #seen = '';
+  #lastConnectionId = '';
   #isClosed = false;
 
   constructor(dnodeId: number, options: PeerOptions) {
@@ -78,7 +78,7 @@ export class Peer {
    * Called when a link is authenticated. It becomes the current connection, or is closed as a
    * duplicate.
    */
-  proved(link: Link, { seen }: NonNullable<HandshakeStep['proved']>): void {
+  onAuthenticated(link: Link, { seen }: NonNullable<HandshakeStep['proved']>): void {
     if (link.isDialled) this.#dialling = undefined;
     const current = this.#link;
     const isWanted =
@@ -96,8 +96,8 @@ export class Peer {
     this.#clearTimer();
     this.#failures = 0;
     this.#link = link;
-    link.begin(this.#seen);
-    this.#seen = link.facts!.id;
+    link.begin(this.#lastConnectionId);
+    this.#lastConnectionId = link.facts!.id;
     this.#options.onUp();
   }
 
@@ -138,7 +138,7 @@ export class Peer {
     const backoff = { firstMs: timing.dialPauseMs, maxMs: timing.dialPauseMaxMs };
     const pause = backoffMs(backoff, this.#failures + 1);
     if (isFirst) return this.#failures === 0 ? 0 : pause * jitter;
-    return Math.max(pause, timing.standbyMs) * (0.5 + jitter);
+    return Math.max(pause, timing.fallbackDialMs) * (0.5 + jitter);
   }
 
   #dial(): void {

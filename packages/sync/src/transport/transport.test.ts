@@ -170,7 +170,7 @@ test('reconnects to a peer that restarted on another port', async () => {
 
 test('when both dial at once, both keep the same connection', async () => {
   for (let round = 0; round < 8; round++) {
-    const timing = { ...LENIENT_TIMING, standbyMs: 0, dialPauseMs: 0 };
+    const timing = { ...LENIENT_TIMING, fallbackDialMs: 0, dialPauseMs: 0 };
     const [a, b] = [await node(1, { timing }), await node(2, { timing })];
     a.transport.setPeers([at(2, b.port)]);
     b.transport.setPeers([at(1, a.port)]);

@@ -317,7 +317,7 @@ export class Transport {
       clock: this.#options.clock,
       timing: this.#timing,
       bulkRate: this.#bulkRate,
-      onProved: (proved, facts) => peer.proved(proved, facts),
+      onProved: (proved, facts) => peer.onAuthenticated(proved, facts),
       onFrame: (_link, vgId, bytes, lane) => {
         for (const listener of this.#frameListeners) listener(peer.dnodeId, vgId, bytes, lane);
       },

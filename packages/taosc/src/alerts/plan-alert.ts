@@ -51,9 +51,9 @@ export async function planAlert(
   const select =
     source.what === 'select' ? source.select : await noDataSelect(source, text, session, mnode);
   await requireRights(select, session, mnode);
-  const known = await planEnvironmentOf(select, session, environment);
-  const columnNames = planSelect(select, known).columns.map(({ name }) => name);
-  return { select, columnNames, columns: namedColumns(planIdentity(select, known)) };
+  const planEnvironment = await planEnvironmentOf(select, session, environment);
+  const columnNames = planSelect(select, planEnvironment).columns.map(({ name }) => name);
+  return { select, columnNames, columns: namedColumns(planIdentity(select, planEnvironment)) };
 }
 
 function namedColumns(identities: readonly ColumnIdentity[]): AlertColumn[] {

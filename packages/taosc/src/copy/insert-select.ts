@@ -46,7 +46,7 @@ export async function executeInsertSelect(
 ): Promise<number> {
   const { select, signal } = environment;
   const { table, precision } = await findTarget(statement, session, select.mnode);
-  const mustWait = await readsTarget(statement, table, session, select.mnode);
+  const mustBuffer = await readsTarget(statement, table, session, select.mnode);
   const result = await executeSelect(statement.select, session, select, signal);
   const sources = result.columns.map(({ type, precision: own }) => ({
     type,
@@ -58,7 +58,7 @@ export async function executeInsertSelect(
   const memory = new QueryMemory(select.memoryBudgetBytes, select.merges?.pool);
   try {
     const copies = copiesOf(result.batches, signal);
-    for await (const copy of mustWait ? await bufferAll(copies, memory, table) : copies) {
+    for await (const copy of mustBuffer ? await bufferAll(copies, memory, table) : copies) {
       writes.add(mapping.rowSetOf(copy.batch), copy.bytes);
       if (writes.isFull) await writes.send();
     }

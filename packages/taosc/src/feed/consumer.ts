@@ -86,7 +86,7 @@ class GroupConsumer implements Consumer, GroupMember {
    * The last queued call to the mnode. Calls run one after another, so that an older offset never
    * replaces a newer one. Never rejects.
    */
-  #last: Promise<unknown> = Promise.resolve();
+  #lastCall: Promise<unknown> = Promise.resolve();
 
   constructor(
     options: ConsumerOptions,
@@ -273,8 +273,8 @@ class GroupConsumer implements Consumer, GroupMember {
   }
 
   #inOrder<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(work);
-    this.#last = Promise.allSettled([result]);
+    const result = this.#lastCall.then(work);
+    this.#lastCall = Promise.allSettled([result]);
     return result;
   }
 }

@@ -101,8 +101,8 @@ export async function planSource(
     source.what === 'select' ? source.select : supertableSelect(source, table, session);
   const clock = { now: () => now, monotonic: () => environment.clock.monotonic() };
   const zoned = { ...session, zone: timeZone(session.timezone) };
-  const known = await planEnvironmentOf(select, zoned, { ...environment, clock });
-  const { plan, fragment } = planSubscription(select, { ...known, table: () => table });
+  const planEnvironment = await planEnvironmentOf(select, zoned, { ...environment, clock });
+  const { plan, fragment } = planSubscription(select, { ...planEnvironment, table: () => table });
   const { uid, schemaUid, schema, db, name } = table;
   const hasTables = source.what === 'stable';
   const columns = hasTables ? plan.columns.slice(0, -1) : plan.columns;

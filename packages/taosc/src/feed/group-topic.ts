@@ -83,10 +83,10 @@ export class GroupTopic {
    * The offsets after all messages that polls have returned. With `onlyProcessed`, the offsets as
    * of the start of the last poll instead, omitting any that is behind its committed offset.
    */
-  positions(isProcessed: boolean): FeedOffsets {
+  positions(onlyProcessed: boolean): FeedOffsets {
     return [...this.reader.readers.values()].flatMap((one) => {
-      const offset = isProcessed ? this.#processed.get(one) : one.position;
-      const isOlder = isProcessed && (offset ?? 0) < (this.#committed.get(one.vgId) ?? 0);
+      const offset = onlyProcessed ? this.#processed.get(one) : one.position;
+      const isOlder = onlyProcessed && (offset ?? 0) < (this.#committed.get(one.vgId) ?? 0);
       return offset === undefined || isOlder ? [] : [[one.vgId, offset] as const];
     });
   }

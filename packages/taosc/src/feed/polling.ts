@@ -42,7 +42,7 @@ export class Polling {
   readonly #polls = new Waker();
   readonly #background = new Waker();
   /** The last non-transient error of the background work. Polls throw it until a run succeeds. */
-  #problem: unknown;
+  #backgroundError: unknown;
   #isClosed = false;
 
   constructor(environment: SelectEnvironment, user: string) {
@@ -64,7 +64,7 @@ export class Polling {
     for (;;) {
       const mayRead = await this.#mayRead();
       if (this.#isClosed) return undefined;
-      if (this.#problem !== undefined) throw this.#problem;
+      if (this.#backgroundError !== undefined) throw this.#backgroundError;
       const message = mayRead ? this.#take() : undefined;
       const leftMs = deadline - clock.monotonic();
       if (message !== undefined || leftMs <= 0) return message;
@@ -85,9 +85,9 @@ export class Polling {
       ) {
         try {
           await work();
-          this.#problem = undefined;
+          this.#backgroundError = undefined;
         } catch (error) {
-          if (!isTransient(error)) this.#problem = error;
+          if (!isTransient(error)) this.#backgroundError = error;
           this.wake();
         }
       }

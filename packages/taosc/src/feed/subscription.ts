@@ -88,9 +88,9 @@ async function currentLayout(
   topic: TopicDefinition | undefined,
 ): Promise<FeedLayout> {
   const name = topic?.name ?? '';
-  const now =
+  const currentTopic =
     topic && (await sharedLookup(mnode, ['topic', name], () => mnode.feed.topic({ name })));
-  if (topic !== undefined && now?.uid !== topic.uid)
+  if (topic !== undefined && currentTopic?.uid !== topic.uid)
     throw new TaosError(ErrorCode.MND_INVALID_TOPIC, undefined, {
       detail: `topic ${name} was created again or restored; subscribe anew`,
     });

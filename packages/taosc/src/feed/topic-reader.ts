@@ -38,7 +38,7 @@ export class TopicReader implements VgroupHost {
   /** Least recently served first. */
   readonly #readers = new Map<number, VgroupReader>();
   /** The last known offsets of the vgroups that are not assigned to this reader. */
-  readonly #others = new Map<number, number>();
+  readonly #unassignedOffsets = new Map<number, number>();
   /** Vgroups whose position the client has set with `seek`. */
   readonly #sought = new Set<number>();
   #layout: FeedLayout = { created: 0, vgroups: [], closed: [] };
@@ -61,7 +61,7 @@ export class TopicReader implements VgroupHost {
   /** The offsets after all returned rows, plus the last known offsets of the other vgroups. */
   get offsets(): FeedOffsets {
     const own = Array.from(this.#readers, ([vgId, { position }]) => [vgId, position] as const);
-    return [...new Map([...this.#others, ...own])].toSorted(([a], [b]) => a - b);
+    return [...new Map([...this.#unassignedOffsets, ...own])].toSorted(([a], [b]) => a - b);
   }
 
   /**
@@ -77,11 +77,11 @@ export class TopicReader implements VgroupHost {
       if (wanted.has(vgId)) continue;
       reader.close();
       this.#readers.delete(vgId);
-      this.#others.set(vgId, reader.position);
+      this.#unassignedOffsets.set(vgId, reader.position);
     }
-    for (const [vgId, offset] of stored) this.#others.set(vgId, offset);
+    for (const [vgId, offset] of stored) this.#unassignedOffsets.set(vgId, offset);
     for (const vgId of vgIds.filter((id) => !this.#readers.has(id))) {
-      const offset = this.#others.get(vgId) ?? this.#vgroups.get(vgId)!.origin;
+      const offset = this.#unassignedOffsets.get(vgId) ?? this.#vgroups.get(vgId)!.origin;
       this.#readers.set(vgId, new VgroupReader(this, vgId, offset));
     }
     if (!isSame) this.onChange();
@@ -146,8 +146,11 @@ export class TopicReader implements VgroupHost {
     if (table === undefined) return;
     const { mnode } = this.environment;
     const { db, name } = table;
-    const [now] = await sharedLookup(mnode, ['table', db, name], () => mnode.tables(db, [name]));
-    if (now?.uid !== table.uid || now.schema.version !== table.schema.version) await this.replan();
+    const [current] = await sharedLookup(mnode, ['table', db, name], () =>
+      mnode.tables(db, [name]),
+    );
+    if (current?.uid !== table.uid || current.schema.version !== table.schema.version)
+      await this.replan();
   }
 
   close(): void {
@@ -165,7 +168,7 @@ export class TopicReader implements VgroupHost {
     const reader = this.#readers.get(parent);
     if (reader !== undefined)
       return reader.position <= parentOffset || this.#waitsForParent(parent);
-    const offset = this.#others.get(parent) ?? OLDEST_OFFSET;
+    const offset = this.#unassignedOffsets.get(parent) ?? OLDEST_OFFSET;
     const isUnread = offset !== OLDEST_OFFSET && offset <= parentOffset;
     const hasBegun =
       this.#sought.has(vgId) || this.#readers.get(vgId)!.position > this.#vgroups.get(vgId)!.origin;

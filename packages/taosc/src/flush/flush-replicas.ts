@@ -81,7 +81,7 @@ async function flushVgroup(
 ): Promise<TaosError[]> {
   const { vnodes, compacts } = environment;
   const failures: TaosError[] = [];
-  const note = (what: string, error: unknown): void => {
+  const recordFailure = (what: string, error: unknown): void => {
     if (!(error instanceof TaosError)) throw error;
     const detail = `${what} was not ${compacts ? 'compacted' : 'flushed'}: ${errorMessageOf(error)}`;
     failures.push(new TaosError(error.code, error.message, { detail }));
@@ -92,7 +92,7 @@ async function flushVgroup(
     await Promise.all(
       replicas.map((dnodeId) =>
         flushReplica({ vgId, dnodeId, version, compacts }, environment).catch((error: unknown) => {
-          note(`vgroup ${vgId} on dnode ${dnodeId}`, error);
+          recordFailure(`vgroup ${vgId} on dnode ${dnodeId}`, error);
           if (isOffline(error)) offline.push(failures.at(-1)!);
         }),
       ),
@@ -100,7 +100,7 @@ async function flushVgroup(
     if (environment.skipsOffline === true && offline.length < replicas.length)
       return failures.filter((failure) => !offline.includes(failure));
   } catch (error) {
-    note(`vgroup ${vgId}`, error);
+    recordFailure(`vgroup ${vgId}`, error);
   }
   return failures;
 }

@@ -56,8 +56,8 @@ export class MergeThreads {
   readonly #logger: Logger;
   readonly #start: () => MergePort;
   readonly #idle: Thread[] = [];
-  readonly #threads = new FairSemaphore(MAX_THREADS);
-  readonly #computing = new FairSemaphore(MAX_COMPUTING);
+  readonly #threadPermits = new FairSemaphore(MAX_THREADS);
+  readonly #computePermits = new FairSemaphore(MAX_COMPUTING);
 
   constructor(logger: Logger, pool: SharedPool, start: () => MergePort) {
     this.#logger = logger;
@@ -79,19 +79,19 @@ export class MergeThreads {
     inputs: PlanInputs,
     { user, signal }: QueryOwner,
   ): AsyncGenerator<Batch> {
-    const end = await this.#threads.acquire(user, signal);
+    const releaseThreadPermit = await this.#threadPermits.acquire(user, signal);
     try {
-      const endWork = await this.#computing.acquire(user, signal);
+      const releaseComputePermit = await this.#computePermits.acquire(user, signal);
       try {
         for await (const bytes of this.#runOnThread(plan, inputs, signal)) {
-          endWork();
+          releaseComputePermit();
           yield decodeOwnBatch(bytes);
         }
       } finally {
-        endWork();
+        releaseComputePermit();
       }
     } finally {
-      end();
+      releaseThreadPermit();
     }
   }
 
@@ -109,7 +109,7 @@ export class MergeThreads {
     inputs: PlanInputs,
     signal: StopSignal,
   ): AsyncGenerator<Uint8Array> {
-    const thread = this.#idle.pop() ?? this.#begin();
+    const thread = this.#idle.pop() ?? this.#startThread();
     clearTimeout(thread.idleTimer);
     const { port } = thread;
     const taken = (count: number): void => port.post({ kind: 'credit', count }, []);
@@ -137,7 +137,7 @@ export class MergeThreads {
     }
   }
 
-  #begin(): Thread {
+  #startThread(): Thread {
     const port = this.#start();
     const nothing = (): void => undefined;
     const thread: Thread = { port, receive: nothing, onExit: nothing };

@@ -70,7 +70,7 @@ export class PlanInputs {
   count(bytes: number): void {
     this.#arrived();
     this.#bytes += bytes;
-    if (this.#bytes > MAX_LOCAL_BYTES) this.#move();
+    if (this.#bytes > MAX_LOCAL_BYTES) this.#abortLocalMerge();
   }
 
   /**
@@ -78,10 +78,10 @@ export class PlanInputs {
    * limit and the merge can still move.
    */
   expect(rows: number): void {
-    if (rows > MAX_LOCAL_ROWS) this.#move();
+    if (rows > MAX_LOCAL_ROWS) this.#abortLocalMerge();
   }
 
-  #move(): void {
+  #abortLocalMerge(): void {
     if (this.#state !== 'open') return;
     this.#state = 'moved';
     throw new TooLargeHere();

@@ -57,7 +57,7 @@ export class QueryResources {
 
   /** Frees everything that a share holds. Called after its thread has exited. */
   releaseShare({ memory, disk }: QueryResourcesShare): void {
-    this.memory.forget(memory);
-    this.#disk.forget(disk);
+    this.memory.releaseSlot(memory);
+    this.#disk.releaseSlot(disk);
   }
 }

@@ -67,7 +67,7 @@ export class Submission {
     const failures: Failure[] = [];
     outcomes.forEach((outcome, i) => {
       const summary = summaries[i]!;
-      if (outcome.status === 'fulfilled') this.#noteStored(summary);
+      if (outcome.status === 'fulfilled') this.#recordStored(summary);
       else if (outcome.reason instanceof TaosError)
         failures.push({ vgId: parts[i]!.vgId, rows: summary.rows, error: outcome.reason });
       else throw outcome.reason;
@@ -79,7 +79,7 @@ export class Submission {
     return this.#vnodes.write(vgId as VgId, 'submit', payload);
   }
 
-  #noteStored({ rows, uids }: SubmitSummary): void {
+  #recordStored({ rows, uids }: SubmitSummary): void {
     this.#storedRows += rows;
     this.#storedTables ??= new Set();
     for (const uid of uids) this.#storedTables.add(uid);

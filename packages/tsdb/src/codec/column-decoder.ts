@@ -11,7 +11,7 @@ import type { ColumnScratch } from './column-scratch.ts';
 import { unscaleDoubles, unscaler } from './decimals.ts';
 import { bitmapBytes, restoreNulls } from './nulls.ts';
 import { readPackedValues } from './packed-values.ts';
-import { readPlain, readPlainWide } from './plain.ts';
+import { readPlain, readPlainInt64 } from './plain.ts';
 import { RUN_VALUE_TYPE, readRunDeltas } from './run-deltas.ts';
 import { readDictionary, readStrings } from './strings.ts';
 import { readWide } from './wide-integers.ts';
@@ -222,7 +222,7 @@ function decodeInt64(
   const data = scratch.i64(shape.rows);
   const encoding = source.bytes[at]!;
   if (encoding === Encoding.PLAIN) {
-    readPlainWide(source, at + COLUMN_HEADER, data, shape.rows);
+    readPlainInt64(source, at + COLUMN_HEADER, data, shape.rows);
   } else if (encoding === Encoding.XOR) {
     decodeLanes(source, at + COLUMN_HEADER, data, { rows: shape.rows, scratch });
   } else {

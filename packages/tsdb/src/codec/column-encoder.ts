@@ -21,7 +21,7 @@ import { measure, newMeasure } from './measure.ts';
 import type { Measure } from './measure.ts';
 import { appendNulls, appendStringNulls, fillNulls, nullCountOf } from './nulls.ts';
 import { appendPacked } from './packed-integers.ts';
-import { appendPlain, appendPlainWide, plainBytes } from './plain.ts';
+import { appendPlain, appendPlainInt64, plainBytes } from './plain.ts';
 import { RUN_VALUE_TYPE, appendRunDeltas } from './run-deltas.ts';
 import { appendDictionary, appendStrings, buildDictionary } from './strings.ts';
 import { MAX_SPREAD, appendWide } from './wide-integers.ts';
@@ -80,7 +80,7 @@ export class ColumnEncoder {
     out.doubles[start >> 3] = 0;
     out.size += COLUMN_HEADER;
     if (vector.kind === 'f64') this.#encodeDoubles(out, vector.data, job, start);
-    else if (vector.kind === 'i64') this.#encodeWide(out, vector.data, job, start);
+    else if (vector.kind === 'i64') this.#encodeInt64(out, vector.data, job, start);
     else this.#encodeStrings(out, vector, job, start);
     if (job.comp === 2) deflateIfSmaller(out, start);
   }
@@ -107,10 +107,10 @@ export class ColumnEncoder {
     }
     const bodyAt = out.size;
     if (comp > 0) {
-      const done = isFloat
+      const isEncoded = isFloat
         ? this.#scaleOrXor(out, values, job, start)
         : this.#packIntegers(out, values, job, start);
-      if (done && out.size - bodyAt < plainBytes(type, rows)) return;
+      if (isEncoded && out.size - bodyAt < plainBytes(type, rows)) return;
     }
     out.size = bodyAt;
     if (stats.nullCount > 0 && isFloat) {
@@ -126,9 +126,9 @@ export class ColumnEncoder {
   /** Returns false if the range of the values is too wide to pack. */
   #packIntegers(out: AlignedBytes, values: Float64Array, job: ColumnJob, start: number): boolean {
     const { min, max } = this.measured;
-    const done = this.#appendIntegers(out, values, job, { min, max });
-    if (done === undefined) return false;
-    setEncoding(out, start, done);
+    const encoding = this.#appendIntegers(out, values, job, { min, max });
+    if (encoding === undefined) return false;
+    setEncoding(out, start, encoding);
     return true;
   }
 
@@ -187,8 +187,8 @@ export class ColumnEncoder {
     if (places < 0) return false;
     const exceptions = s.exceptions.subarray(0, s.exceptionCount);
     const exceptionValues = Float64Array.from(exceptions, (row) => values[row]!);
-    const done = this.#appendIntegers(out, s.scaled, job, s);
-    if (done === undefined) return false;
+    const encoding = this.#appendIntegers(out, s.scaled, job, s);
+    if (encoding === undefined) return false;
     out.reserve(10 * exceptions.length + 16);
     new Uint16Array(out.bytes.buffer, out.size, exceptions.length).set(exceptions);
     out.size += 2 * exceptions.length;
@@ -197,7 +197,7 @@ export class ColumnEncoder {
     out.size += 8 * exceptions.length;
     out.bytes[start + 2] = places;
     out.words[(start >> 2) + 1] = exceptions.length;
-    setEncoding(out, start, SCALED_AS[done]);
+    setEncoding(out, start, SCALED_AS[encoding]);
     return true;
   }
 
@@ -218,7 +218,7 @@ export class ColumnEncoder {
   }
 
   /** Encodes 64-bit integers bit for bit. NULL is stored as its reserved value. */
-  #encodeWide(out: AlignedBytes, data: BigInt64Array, job: ColumnJob, start: number): void {
+  #encodeInt64(out: AlignedBytes, data: BigInt64Array, job: ColumnJob, start: number): void {
     const { rows, type, comp } = job;
     this.measured.nullCount = nullCountOf(data, rows, type);
     out.bytes[start + 1]! |= FLAG_INT64;
@@ -229,7 +229,7 @@ export class ColumnEncoder {
       if (out.size - bodyAt < WORTH_XOR * 8 * rows) return;
       out.size = bodyAt;
     }
-    appendPlainWide(out, data, rows);
+    appendPlainInt64(out, data, rows);
     setEncoding(out, start, Encoding.PLAIN);
   }
 

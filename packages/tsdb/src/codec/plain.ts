@@ -82,7 +82,7 @@ export function appendPlain(
 }
 
 /** Appends 64-bit integers unchanged. */
-export function appendPlainWide(out: AlignedBytes, values: BigInt64Array, rows: number): void {
+export function appendPlainInt64(out: AlignedBytes, values: BigInt64Array, rows: number): void {
   out.reserve(8 * rows);
   new BigInt64Array(out.bytes.buffer, out.size, rows).set(values.subarray(0, rows));
   out.size += 8 * rows;
@@ -107,7 +107,7 @@ export function readPlain(
 }
 
 /** Reads 64-bit integers unchanged. */
-export function readPlainWide(
+export function readPlainInt64(
   source: AlignedBytes,
   at: number,
   out: BigInt64Array,

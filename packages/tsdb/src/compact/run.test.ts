@@ -130,10 +130,10 @@ test('a requested compaction frees the space of dropped tables and reports its b
   settle(model);
   const { fileBytes } = model.store.stats();
   model.store.compact();
-  expect(model.store.isCompacting).toBe(true);
+  expect(model.store.hasRequestedCompaction).toBe(true);
   expect(model.store.stats()).toMatchObject({ fileRows: 900, compactionBacklog: fileBytes });
   settle(model);
-  expect(model.store.isCompacting).toBe(false);
+  expect(model.store.hasRequestedCompaction).toBe(false);
   expect(model.store.stats()).toMatchObject({ fileRows: 3, compactionBacklog: 0 });
   expect(rowsOf(model, 300)).toHaveLength(3);
 });

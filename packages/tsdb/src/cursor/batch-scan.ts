@@ -50,7 +50,7 @@ export interface BatchSources {
   /** In the manifest's order. */
   readonly files: readonly SegmentFile[];
   /** Oldest first. */
-  readonly tables: readonly MemTable[];
+  readonly memtables: readonly MemTable[];
   readonly span: PartitionSpan;
   readonly duplicates: DuplicatePolicy;
   readonly scratches: ScratchPool;
@@ -65,7 +65,7 @@ export interface BatchSources {
  * per table.
  */
 export function hasShortRuns(
-  { files, tables }: Pick<BatchSources, 'files' | 'tables'>,
+  { files, memtables }: Pick<BatchSources, 'files' | 'memtables'>,
   { from, to }: TimeRange,
 ): boolean {
   let rows = 0;
@@ -75,9 +75,9 @@ export function hasShortRuns(
     rows += entry.info.rows;
     runs += Math.min(entry.info.rows, entry.info.tidLast - entry.info.tidFirst + 1);
   }
-  for (const table of tables) {
-    rows += table.rows;
-    runs += Math.min(table.rows, table.tidEnd);
+  for (const memtable of memtables) {
+    rows += memtable.rows;
+    runs += Math.min(memtable.rows, memtable.tidEnd);
   }
   return rows < runs * LONG_ROWS;
 }
@@ -116,11 +116,11 @@ export class BatchScan {
   *run(): Generator<RunBatch | undefined, void> {
     const { span } = this.#sources;
     const { from, to } = this.#spec;
-    for (const [partition, { files, tables }] of this.#partitions()) {
+    for (const [partition, { files, memtables }] of this.#partitions()) {
       const first = Math.max(from, span.from(partition));
       this.#range = { from: first, to: Math.min(to, span.last(partition)) };
-      if (files.length > 1 || tables.length > 0) yield* this.#findOverlaps(files);
-      if (tables.length > 0) yield* this.#readMemtables(tables);
+      if (files.length > 1 || memtables.length > 0) yield* this.#findOverlaps(files);
+      if (memtables.length > 0) yield* this.#readMemtables(memtables);
       for (const file of files) for (const page of this.#pagesOf(file)) yield* this.#readPage(page);
       for (const table of this.#byCursor.splice(0).toSorted((a, b) => a - b)) {
         this.#readMode[table] = IN_BATCHES;
@@ -132,20 +132,20 @@ export class BatchScan {
   }
 
   /** The sources of each partition in the time range, ascending. */
-  #partitions(): [number, { files: SegmentFile[]; tables: MemTable[] }][] {
-    const { files, tables, span } = this.#sources;
+  #partitions(): [number, { files: SegmentFile[]; memtables: MemTable[] }][] {
+    const { files, memtables, span } = this.#sources;
     const { from, to } = this.#spec;
-    const found = new Map<number, { files: SegmentFile[]; tables: MemTable[] }>();
-    const of = (partition: number): { files: SegmentFile[]; tables: MemTable[] } =>
-      found.get(partition) ?? found.set(partition, { files: [], tables: [] }).get(partition)!;
+    const found = new Map<number, { files: SegmentFile[]; memtables: MemTable[] }>();
+    const of = (partition: number): { files: SegmentFile[]; memtables: MemTable[] } =>
+      found.get(partition) ?? found.set(partition, { files: [], memtables: [] }).get(partition)!;
     for (const file of files) {
       const { partition, info } = file.entry;
       if (info.tsFirst <= to && info.tsLast >= from) of(partition).files.push(file);
     }
-    for (const table of tables)
-      for (const partition of table.partitions())
+    for (const memtable of memtables)
+      for (const partition of memtable.partitions())
         if (span.from(partition) <= to && span.last(partition) >= from)
-          of(partition).tables.push(table);
+          of(partition).memtables.push(memtable);
     return [...found].toSorted(([a], [b]) => a - b);
   }
 
@@ -252,19 +252,19 @@ export class BatchScan {
       const block = page.block(number);
       if (block.tsFirst > to || block.tsLast < from) continue;
       const first = this.#positionOf(block.tidFirst);
-      const tables = this.#positionOf(block.tidLast + 1) - first;
-      if (tables === 0) continue;
+      const tableCount = this.#positionOf(block.tidLast + 1) - first;
+      if (tableCount === 0) continue;
       const isWhole =
-        tables === block.tidLast - block.tidFirst + 1 &&
+        tableCount === block.tidLast - block.tidFirst + 1 &&
         block.tsFirst >= from &&
         block.tsLast <= to &&
-        this.#areInBatches(first, first + tables);
+        this.#areInBatches(first, first + tableCount);
       if (isWhole) {
         const piece = new BlockPiece(block, this.#spec);
-        yield* this.#emit(piece, true, () => this.#wantedRuns(block, first, first + tables));
+        yield* this.#emit(piece, true, () => this.#wantedRuns(block, first, first + tableCount));
         continue;
       }
-      const runs = this.#wantedRuns(block, first, first + tables);
+      const runs = this.#wantedRuns(block, first, first + tableCount);
       if (runs.count === 0) continue;
       // The block's other tables are likely to be queried next, for example by the other panels of
       // a dashboard.

@@ -82,8 +82,8 @@ export class BlockPiece implements Piece {
       last: NaN,
     };
     if (index < 0) return stats;
-    const isWhole = this.#block.stats(index, stats);
-    return isWhole || this.#spec.nullsOnly?.[i] === true ? stats : undefined;
+    const hasStats = this.#block.stats(index, stats);
+    return hasStats || this.#spec.nullsOnly?.[i] === true ? stats : undefined;
   }
 
   #indexOf(i: number): number {

@@ -22,7 +22,7 @@ import type { FlushStep } from './plan.ts';
 
 /** The input and settings of a flush. */
 export interface FlushInput {
-  readonly table: MemTable;
+  readonly memtable: MemTable;
   /** The last version whose rows are in the memtable. */
   readonly upTo: number;
   readonly steps: readonly FlushStep[];
@@ -58,14 +58,14 @@ class PartitionFlush {
     this.#input = input;
     this.#step = step;
     this.#output = output;
-    this.#batch = new TableBatch(input.table, input.duplicates, output.sizes.shortRows);
+    this.#batch = new TableBatch(input.memtable, input.duplicates, output.sizes.shortRows);
   }
 
   /** The batch is empty at every yield, because drops and deletes may then change the memtable. */
   *run(): Generator<void, void> {
-    const { table, columnsOf } = this.#input;
-    for (let tid = 1; tid < table.tidEnd; tid++) {
-      const columns = table.mayHave(tid, this.#step) ? columnsOf(tid) : undefined;
+    const { memtable, columnsOf } = this.#input;
+    for (let tid = 1; tid < memtable.tidEnd; tid++) {
+      const columns = memtable.mayHave(tid, this.#step) ? columnsOf(tid) : undefined;
       if (columns !== undefined) {
         if (columns !== this.#columns) this.#writeBatch();
         this.#columns = columns;
@@ -82,7 +82,7 @@ class PartitionFlush {
   #writeBatch(): void {
     const batch = this.#batch;
     if (batch.rows === 0) return;
-    const source = this.#sourceOf(batchPiece(this.#input.table.pool, batch, this.#spec()));
+    const source = this.#sourceOf(batchPiece(this.#input.memtable.pool, batch, this.#spec()));
     for (let i = 0; i < batch.keys.length; i++)
       this.#output.addRows(batch.keys[i]!, source, batch.begins[i]!, batch.end(i));
     this.#writtenRows += batch.rows;
@@ -90,10 +90,10 @@ class PartitionFlush {
   }
 
   *#writeTable(tid: number): Generator<void, void> {
-    const { table, duplicates } = this.#input;
+    const { memtable, duplicates } = this.#input;
     this.#writeBatch();
     const size = { rows: this.#output.sizes.blockRows, keepsRuns: false };
-    const lane = memLane(table.pool, table.runs(tid, duplicates), this.#spec(), size);
+    const lane = memLane(memtable.pool, memtable.runs(tid, duplicates), this.#spec(), size);
     for (let piece = lane.next(); piece !== undefined; piece = lane.next()) {
       this.#output.addRows(tid, this.#sourceOf(piece), 0, piece.rows);
       yield;
@@ -110,8 +110,8 @@ class PartitionFlush {
    * with.
    */
   #sourceOf(piece: MemoryPiece): RowSource {
-    const { table, scratch } = this.#input;
-    const { pool } = table;
+    const { memtable, scratch } = this.#input;
+    const { pool } = memtable;
     const { kinds } = valueColumns(this.#columns);
     const layouts = layoutsOf(pool, piece);
     const vectorOf = ({ colId }: ColumnKind, i: number): Vector | undefined => {

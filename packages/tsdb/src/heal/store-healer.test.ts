@@ -24,7 +24,7 @@ class Replica {
   }
 
   work(): void {
-    this.model.store.healer.salvages = true;
+    this.model.store.healer.isSalvageEnabled = true;
     while (this.model.store.runSlice(Infinity) === 'more');
   }
 
@@ -68,7 +68,7 @@ class Replica {
     const all = model.spec(values, -Infinity, Infinity, false);
     for (const tid of TIDS) {
       const read = (): unknown => readAll(model.store.cursor(tid, all), values).flat();
-      if (model.store.healer.lacks(tid, all)) expect(read, where).toThrow(CorruptionError);
+      if (model.store.healer.hasHole(tid, all)) expect(read, where).toThrow(CorruptionError);
       else expect(read(), where).toEqual(model.expected(tid, values, -Infinity, Infinity));
     }
   }

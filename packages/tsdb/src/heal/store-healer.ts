@@ -65,7 +65,7 @@ export class StoreHealer {
    * Whether corrupt segments are salvaged. False on a vgroup's only replica, where that is left to
    * `taosd --repair`.
    */
-  salvages = false;
+  isSalvageEnabled = false;
   readonly #host: HealerHost;
   /** Names of segments that failed a check. */
   readonly #corrupt = new Set<string>();
@@ -116,7 +116,7 @@ export class StoreHealer {
   }
 
   /** Whether rows of the table are missing in this range. */
-  lacks(tid: number, range: TimeRange): boolean {
+  hasHole(tid: number, range: TimeRange): boolean {
     return this.#holes.length > 0 && this.#holes.some((hole) => touches(hole, tid, range));
   }
 
@@ -168,7 +168,7 @@ export class StoreHealer {
    * Disposes of the original of a salvaged segment: renames it with `CORRUPT_SUFFIX` if the
    * manifest has holes, and removes it otherwise.
    */
-  retire(path: string): void {
+  disposeSalvaged(path: string): void {
     const { fs } = this.#host;
     if (!fs.exists(path)) return;
     if (this.#recorded.length > 0) fs.rename(path, `${path}${CORRUPT_SUFFIX}`);
@@ -179,7 +179,7 @@ export class StoreHealer {
   nextJob(): Job | undefined {
     const { context, dir } = this.#host;
     if (this.#isManifestCorrupt) return this.#manifestJob(this.#recorded);
-    if (!this.salvages || this.#corrupt.size === 0) return undefined;
+    if (!this.isSalvageEnabled || this.#corrupt.size === 0) return undefined;
     const file = context.files.files.find(({ path }) =>
       this.#corrupt.has(path.slice(dir.length + 1)),
     );

@@ -16,7 +16,7 @@
  */
 import { CorruptionError, copyAside, setAside, type FileSystem } from '@tdnode/common';
 import { holesOf, regionOf, regionsOf, type Region } from '../heal/holes.ts';
-import { statedSegments } from '../manifest/format.ts';
+import { statedSegmentCount } from '../manifest/format.ts';
 import { prepareManifest, readManifest, replaceManifest } from '../manifest/manifest-file.ts';
 import {
   EMPTY_MANIFEST,
@@ -122,7 +122,7 @@ export function isManifestRebuildable(fs: FileSystem, dir: string): boolean {
   if (!fs.exists(`${dir}/manifest`)) return false;
   const names = fs.list(dir).filter((name) => name.endsWith('.seg'));
   return (
-    statedSegments(fs.readFile(`${dir}/manifest`)) === names.length &&
+    statedSegmentCount(fs.readFile(`${dir}/manifest`)) === names.length &&
     names.every((name) => infoOf(fs, `${dir}/${name}`) !== undefined)
   );
 }

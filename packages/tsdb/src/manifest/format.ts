@@ -85,7 +85,7 @@ export function encodeManifest(manifest: Manifest): Uint8Array<ArrayBuffer> {
  * Reads the segment count without verifying the checksum. Returns undefined if the bytes are too
  * short.
  */
-export function statedSegments(bytes: Uint8Array): number | undefined {
+export function statedSegmentCount(bytes: Uint8Array): number | undefined {
   const reader = new ByteReader(bytes);
   reader.skip(HEADER_BYTES + 16);
   const count = reader.u32();

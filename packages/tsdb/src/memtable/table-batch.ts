@@ -21,7 +21,7 @@ export class TableBatch {
   readonly tsFirst: number[] = [];
   readonly tsLast: number[] = [];
   rows = 0;
-  readonly #table: MemTable;
+  readonly #memtable: MemTable;
   readonly #duplicates: DuplicatePolicy;
   readonly #shortRows: number;
   readonly #list = new RunList(64);
@@ -31,8 +31,8 @@ export class TableBatch {
   /**
    * A table with `shortRows` rows or more is not added. `shortRows` must be at most `FULL_ROWS`.
    */
-  constructor(table: MemTable, duplicates: DuplicatePolicy, shortRows: number) {
-    this.#table = table;
+  constructor(memtable: MemTable, duplicates: DuplicatePolicy, shortRows: number) {
+    this.#memtable = memtable;
     this.#duplicates = duplicates;
     this.#shortRows = shortRows;
   }
@@ -55,13 +55,13 @@ export class TableBatch {
   add(tid: number, range: TimeRange, key: number): 'added' | 'empty' | 'unfit' {
     const list = this.#list;
     const first = list.count;
-    const rows = this.#table.appendRuns(list, tid, range, this.#duplicates, this.#shortRows);
+    const rows = this.#memtable.appendRuns(list, tid, range, this.#duplicates, this.#shortRows);
     if (rows === 0) return 'empty';
     if (rows >= this.#shortRows) {
       list.count = first;
       return 'unfit';
     }
-    const { pool } = this.#table;
+    const { pool } = this.#memtable;
     const last = list.count - 1;
     this.keys.push(key);
     this.begins.push(this.rows);

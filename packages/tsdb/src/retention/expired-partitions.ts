@@ -31,7 +31,7 @@ export class ExpiredPartitions {
   }
 
   /** The `seq` of each file that a record up to version `upTo` expired. */
-  among(segments: readonly SegmentEntry[], upTo: number): number[] {
+  expiredSeqs(segments: readonly SegmentEntry[], upTo: number): number[] {
     if (this.#removals.length === 0) return [];
     return segments.filter((entry) => this.has(entry, upTo)).map(({ seq }) => seq);
   }

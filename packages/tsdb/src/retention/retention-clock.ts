@@ -95,7 +95,7 @@ export class RetentionClock {
    */
   isStale(monotonic: number): boolean {
     const { timeMs, leadUptimeMs } = this.#saved;
-    const isOnProbation = Math.abs(this.#leadUptimeMs - leadUptimeMs) >= HOUR_MS;
-    return isOnProbation || this.now(monotonic) - timeMs >= STALE_MS;
+    const isLeadUptimeStale = Math.abs(this.#leadUptimeMs - leadUptimeMs) >= HOUR_MS;
+    return isLeadUptimeStale || this.now(monotonic) - timeMs >= STALE_MS;
   }
 }

@@ -67,7 +67,16 @@ export class BlockWriter {
       appendRecord(this.page.records, { type, rows, offset, hasStats, measured });
     }
     const layout = this.#layouts.numberOf(block.schemaVersion, columns);
-    this.#enter(number, start, { tid, tidLast, tsFirst, tsLast, rows, layout, flags, record });
+    this.#addIndexEntry(number, start, {
+      tid,
+      tidLast,
+      tsFirst,
+      tsLast,
+      rows,
+      layout,
+      flags,
+      record,
+    });
   }
 
   /** Writes a block of another file as block `number` of the page. */
@@ -78,7 +87,16 @@ export class BlockWriter {
     appendBytes(this.page.records, block.records);
     const layout = this.#layouts.numberOf(block.layout.schemaVersion, columnKinds(block.layout));
     const flags = block.isRegular ? BLOCK_REGULAR : 0;
-    this.#enter(number, start, { tid, tidLast: tid, tsFirst, tsLast, rows, layout, flags, record });
+    this.#addIndexEntry(number, start, {
+      tid,
+      tidLast: tid,
+      tsFirst,
+      tsLast,
+      rows,
+      layout,
+      flags,
+      record,
+    });
   }
 
   /** Writes the page and begins the next. Format 2 only. */
@@ -125,7 +143,11 @@ export class BlockWriter {
    * Adds the index entry of the block that begins at `start` of the buffer, and writes out the
    * buffer if it is full.
    */
-  #enter(number: number, start: number, block: Omit<BlockEntry, 'offset' | 'size' | 'crc'>): void {
+  #addIndexEntry(
+    number: number,
+    start: number,
+    block: Omit<BlockEntry, 'offset' | 'size' | 'crc'>,
+  ): void {
     const { out } = this.#file;
     const offset = this.#file.positionOf(start);
     assert(offset < MAX_OFFSET, 'a segment is smaller than 32 GiB');

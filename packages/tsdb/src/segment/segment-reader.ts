@@ -38,7 +38,7 @@ export class SegmentReader implements PagedIndex {
   readonly #loaded: (IndexPage | undefined)[];
   #lastLoaded = -1;
   /** Undefined if the reader does not own the file. */
-  #own: FileHandle | undefined;
+  #ownedHandle: FileHandle | undefined;
 
   private constructor(file: SegmentBytes, cache: PageCache, trust: IndexTrust) {
     const footer = readFooter(file, trust);
@@ -55,18 +55,18 @@ export class SegmentReader implements PagedIndex {
 
   /** Opens a file, with a cache of its own. Throws CorruptionError. */
   static open(fs: FileSystem, path: string, trust: IndexTrust = 'footer'): SegmentReader {
-    const own = fs.open(path, 'read');
+    const handle = fs.open(path, 'read');
     const file: SegmentBytes = {
       path,
-      read: (into, position) => own.read(into, position),
-      size: () => own.size(),
+      read: (into, position) => handle.read(into, position),
+      size: () => handle.size(),
     };
     try {
       const reader = new SegmentReader(file, new PageCache(OWN_CACHE_BYTES), trust);
-      reader.#own = own;
+      reader.#ownedHandle = handle;
       return reader;
     } catch (error) {
-      own.close();
+      handle.close();
       throw error;
     }
   }
@@ -105,7 +105,7 @@ export class SegmentReader implements PagedIndex {
   close(): void {
     this.release();
     for (const page of this.#loaded) if (page !== undefined) this.#context.cache.evict(page.cached);
-    this.#own?.close();
+    this.#ownedHandle?.close();
   }
 }
 

@@ -69,7 +69,7 @@ export class SegmentWriter {
   readonly #byColumns = new Map<string, SharedBlock>();
   #byArray = new WeakMap<readonly ColumnKind[], SharedBlock>();
   /** Shared blocks that have rows. */
-  readonly #open = new Set<SharedBlock>();
+  readonly #unfinished = new Set<SharedBlock>();
   #bufferedBytes = 0;
   /** The table and last timestamp of the latest rows, and their block if it is shared. */
   #tid = 0;
@@ -108,7 +108,7 @@ export class SegmentWriter {
     this.#advance(tid, ts[from]!, ts[to - 1]!);
     if (block.rows === 0) {
       block.number = this.#writer.page.reserveBlock();
-      this.#open.add(block);
+      this.#unfinished.add(block);
     }
     this.#bufferedBytes -= block.bytes;
     block.append(tid, source, from, to);
@@ -133,7 +133,7 @@ export class SegmentWriter {
 
   /** Writes the index and the footer, and syncs and closes the file. At least one row must have been added. */
   finish(meta: { readonly maxVersion: number }): SegmentInfo {
-    for (const block of this.#open) this.#close(block);
+    for (const block of this.#unfinished) this.#writeShared(block);
     return this.#writer.finish(meta.maxVersion);
   }
 
@@ -160,17 +160,17 @@ export class SegmentWriter {
     const last = this.#lastShared;
     if (last !== undefined && last.rows > 0) {
       const isFull = last.rows >= this.#sharedRows;
-      if (isFull || tid === this.#tid || this.#format === 1) this.#close(last);
+      if (isFull || tid === this.#tid || this.#format === 1) this.#writeShared(last);
     }
     const { blocks, runs } = this.#writer.page;
-    const maxRuns = Math.min(PAGE_RUNS_MAX, PAGE_RUNS * (1 + this.#open.size));
+    const maxRuns = Math.min(PAGE_RUNS_MAX, PAGE_RUNS * (1 + this.#unfinished.size));
     const isPageFull =
       blocks >= PAGE_BLOCKS || runs >= maxRuns || this.#bufferedBytes >= BUFFER_BYTES;
     if (isPageFull && this.#format === 2) {
-      for (const block of this.#open) this.#close(block);
+      for (const block of this.#unfinished) this.#writeShared(block);
       this.#writer.endPage();
     }
-    if (this.#byColumns.size > PAGE_BLOCKS && this.#open.size === 0) {
+    if (this.#byColumns.size > PAGE_BLOCKS && this.#unfinished.size === 0) {
       this.#byColumns.clear();
       this.#byArray = new WeakMap();
     }
@@ -193,10 +193,10 @@ export class SegmentWriter {
     return block;
   }
 
-  #close(block: SharedBlock): void {
+  #writeShared(block: SharedBlock): void {
     const [tid, tidLast] = [block.tids[0]!, block.tids.at(-1)!];
     const runs = tid === tidLast ? undefined : Uint16Array.from(block.lengths);
-    this.#open.delete(block);
+    this.#unfinished.delete(block);
     this.#bufferedBytes -= block.bytes;
     this.#writer.write(block.number, block.take(), { tid, tidLast, runs });
   }

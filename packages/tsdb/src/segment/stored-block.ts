@@ -31,7 +31,7 @@ const TIMES = -1;
  * A scan of at most 1 / `SPARSE_SCAN_RATIO` of a block's columns reads them one by one, instead of
  * the whole block.
  */
-const FEW = 3;
+const SPARSE_SCAN_RATIO = 3;
 /** Heap bytes of a cached vector. */
 const VECTOR_BYTES = 250;
 
@@ -116,7 +116,7 @@ export class StoredBlock {
    * fetched one by one or with the whole block.
    */
   expectColumns(count: number): void {
-    this.#readsMost = count * FEW > this.layout.colIds.length;
+    this.#readsMost = count * SPARSE_SCAN_RATIO > this.layout.colIds.length;
   }
 
   /** The number of the column with this colId, or -1. */

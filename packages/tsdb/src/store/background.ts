@@ -72,9 +72,9 @@ interface RunningJob {
 export class Background {
   readonly #host: BackgroundHost;
   readonly #installer: ManifestInstaller;
-  #flush: RunningJob | undefined;
+  #highPriority: RunningJob | undefined;
   /** A compaction or another low-priority job. It is paused while a flush runs. */
-  #other: RunningJob | undefined;
+  #lowPriority: RunningJob | undefined;
   #installing: JobKind | undefined;
   /** In `clock.monotonic()` time. */
   #retryAt = -Infinity;
@@ -95,7 +95,7 @@ export class Background {
 
   /** Whether a low-priority job (any but a flush or retention) has started and not ended. */
   get isRewriting(): boolean {
-    return this.#other !== undefined;
+    return this.#lowPriority !== undefined;
   }
 
   /**
@@ -126,16 +126,16 @@ export class Background {
       this.#finishInstall();
       return true;
     }
-    this.#flush ??= this.#startFlush();
-    if (this.#flush !== undefined) {
-      if (this.#flush.isWritten && !this.#host.mayInstallFlush()) return false;
-      if (this.#advance(this.#flush)) this.#flush = undefined;
+    this.#highPriority ??= this.#startHighPriority();
+    if (this.#highPriority !== undefined) {
+      if (this.#highPriority.isWritten && !this.#host.mayInstallFlush()) return false;
+      if (this.#advance(this.#highPriority)) this.#highPriority = undefined;
       return true;
     }
     if (onlyFlush) return false;
-    this.#other ??= this.#start(this.#host.nextJob(false));
-    if (this.#other === undefined) return false;
-    if (this.#advance(this.#other)) this.#other = undefined;
+    this.#lowPriority ??= this.#start(this.#host.nextJob(false));
+    if (this.#lowPriority === undefined) return false;
+    if (this.#advance(this.#lowPriority)) this.#lowPriority = undefined;
     return true;
   }
 
@@ -146,7 +146,7 @@ export class Background {
   stop(): boolean {
     if (this.#isStopped) return false;
     this.#isStopped = true;
-    for (const running of [this.#flush, this.#other])
+    for (const running of [this.#highPriority, this.#lowPriority])
       if (running !== undefined) this.#abandon(running);
     return true;
   }
@@ -163,10 +163,10 @@ export class Background {
    * would omit may be restored by a rollback.
    */
   abandonRewriting(): void {
-    if (this.#other !== undefined) this.#abandon(this.#other);
+    if (this.#lowPriority !== undefined) this.#abandon(this.#lowPriority);
   }
 
-  #startFlush(): RunningJob | undefined {
+  #startHighPriority(): RunningJob | undefined {
     const running = this.#start(this.#host.nextJob(true));
     if (running !== undefined) this.#flushStartedAt = this.#host.clock.monotonic();
     return running;
@@ -186,7 +186,7 @@ export class Background {
     } catch (error) {
       this.#abandon(running);
       // The disk may be full, so free the low-priority job's output too.
-      if (this.#other !== undefined) this.#abandon(this.#other);
+      if (this.#lowPriority !== undefined) this.#abandon(this.#lowPriority);
       if (!(error instanceof CorruptionError)) throw error;
       running.job.onCorruption(error);
       this.#recordError(error);
@@ -215,8 +215,8 @@ export class Background {
   }
 
   #forget(running: RunningJob): void {
-    if (this.#flush === running) this.#flush = undefined;
-    if (this.#other === running) this.#other = undefined;
+    if (this.#highPriority === running) this.#highPriority = undefined;
+    if (this.#lowPriority === running) this.#lowPriority = undefined;
   }
 
   #finishInstall(): void {

@@ -14,7 +14,7 @@ import { TableRuns } from '../segment/table-runs.ts';
  */
 export function countRows(
   files: FileSet,
-  tables: readonly MemTable[],
+  memtables: readonly MemTable[],
   tid: number,
   range: TimeRange,
 ): number | undefined {
@@ -33,12 +33,12 @@ export function countRows(
       }
     }
   }
-  for (const table of tables) {
-    if (!table.mayHave(tid, range)) continue;
-    const span = table.orderedSpan(tid);
+  for (const memtable of memtables) {
+    if (!memtable.mayHave(tid, range)) continue;
+    const span = memtable.orderedSpan(tid);
     if (span === undefined || span.from < range.from || span.to > range.to) return undefined;
     if (span.from <= last) return undefined;
-    rows += table.rowsOf(tid);
+    rows += memtable.rowsOf(tid);
     last = span.to;
   }
   return rows;

@@ -10,7 +10,7 @@ import {
   flushJob,
   compactionJob,
   retentionJob,
-  type FrozenTable,
+  type FrozenMemtable,
   type JobContext,
 } from './jobs.ts';
 
@@ -30,7 +30,7 @@ export interface PlannerHost {
   /** The `seq` of each file whose partition's expiry can no longer be rolled back. */
   readonly removable: readonly number[];
   /** The frozen memtable, if it may be flushed now. */
-  readonly flushable: FrozenTable | undefined;
+  readonly flushable: FrozenMemtable | undefined;
   /**
    * Whether an unflushed drop may still be rolled back. If so, no compaction starts, because it
    * would omit the table's rows.
@@ -59,7 +59,7 @@ export class JobPlanner {
    * By `seq`: the files whose format has been read, and those among them that are to be rewritten
    * in format 2.
    */
-  readonly #seen = new Set<number>();
+  readonly #formatChecked = new Set<number>();
   readonly #oldFormat = new Set<number>();
   #knowsFormats = false;
 
@@ -68,14 +68,14 @@ export class JobPlanner {
   }
 
   /** Called after a corrupt segment was salvaged. Allows all partitions to be compacted again. */
-  salvaged(): void {
+  onSalvaged(): void {
     this.#uncompactable.clear();
     this.#planned = undefined;
   }
 
   /** Called when the set of files has changed. Invalidates the cached plans. */
   filesChanged(): void {
-    if (!this.isCompacting) this.#requestedBelow = 0;
+    if (!this.hasRequestedCompaction) this.#requestedBelow = 0;
     this.#planned = undefined;
   }
 
@@ -86,7 +86,7 @@ export class JobPlanner {
   }
 
   /** Whether files remain that `compactAll` is to rewrite. */
-  get isCompacting(): boolean {
+  get hasRequestedCompaction(): boolean {
     return this.#requestedBelow > 0 && this.#planRequested().length > 0;
   }
 
@@ -97,7 +97,7 @@ export class JobPlanner {
   }
 
   /** Whether files pile up faster than they are merged. */
-  get isBehind(): boolean {
+  get isCompactionBehind(): boolean {
     return this.#plans.some((plan) => plan.length >= BEHIND_FILES);
   }
 
@@ -124,7 +124,7 @@ export class JobPlanner {
 
   #nextCompaction(): Job | undefined {
     const { context, hasUndoableDrop } = this.#host;
-    if (!this.#knowsFormats && context.format === 2) this.#learnFormats();
+    if (!this.#knowsFormats && context.format === 2) this.#findOldFormatFiles();
     // A dropped table may come back in a rollback, so wait until the drop is flushed.
     if (hasUndoableDrop) return undefined;
     const [plan] = this.#plans;
@@ -154,7 +154,7 @@ export class JobPlanner {
     const mergeable = this.#mergeable();
     return [
       ...this.#planRequested(),
-      ...tombstones.touched(entries, flushedVersion).map((one) => [one]),
+      ...tombstones.affectedFiles(entries, flushedVersion).map((one) => [one]),
       ...planCompactions(mergeable, sizes),
       ...mergeable.filter(({ seq }) => this.#oldFormat.has(seq)).map((one) => [one]),
     ];
@@ -182,14 +182,14 @@ export class JobPlanner {
    * Finds the files of format 1 that format 2 would make smaller by putting several tables in a
    * block. Reads a few footers at each call.
    */
-  #learnFormats(): void {
+  #findOldFormatFiles(): void {
     const { files, sizes } = this.#host.context;
     const unknown = files.files.filter(
-      ({ entry }) => !this.#seen.has(entry.seq) && hasShortBlocks(entry, sizes),
+      ({ entry }) => !this.#formatChecked.has(entry.seq) && hasShortBlocks(entry, sizes),
     );
     this.#knowsFormats = unknown.length <= FOOTERS_AT_ONCE;
     for (const file of unknown.slice(0, FOOTERS_AT_ONCE)) {
-      this.#seen.add(file.entry.seq);
+      this.#formatChecked.add(file.entry.seq);
       try {
         if (readFooter(file).format !== 1) continue;
         this.#oldFormat.add(file.entry.seq);

@@ -19,8 +19,8 @@ import type { DroppedTables } from './dropped-tables.ts';
 import type { Tombstones } from './tombstones.ts';
 
 /** A memtable that accepts no more writes. */
-export interface FrozenTable {
-  readonly table: MemTable;
+export interface FrozenMemtable {
+  readonly memtable: MemTable;
   /** The last version whose rows are in it. */
   readonly upTo: number;
 }
@@ -65,14 +65,14 @@ export interface RewriteRules {
 }
 
 /** Writes a frozen memtable to segment files. */
-export function flushJob(context: JobContext, { table, upTo }: FrozenTable): Job {
-  const partitions = table.partitions();
+export function flushJob(context: JobContext, { memtable, upTo }: FrozenMemtable): Job {
+  const partitions = memtable.partitions();
   const steps = planFlush(partitions, context.allocateSeqs(partitions.length), context.span);
   const { columnsOf, duplicates } = context;
   const scratch = new BlockScratch();
   return {
     kind: 'flush',
-    run: (output) => runFlush({ table, upTo, steps, columnsOf, duplicates, scratch }, output),
+    run: (output) => runFlush({ memtable, upTo, steps, columnsOf, duplicates, scratch }, output),
     edit: (added) => ({
       flushedVersion: upTo,
       droppedTids: context.dropped.upTo(upTo),

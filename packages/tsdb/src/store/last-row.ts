@@ -190,7 +190,7 @@ function ownedRow(vector: Vector, row: number): Vector {
 export interface LastRowSources {
   readonly files: FileSet;
   /** The memtables, oldest first. */
-  readonly tables: readonly MemTable[];
+  readonly memtables: readonly MemTable[];
   readonly cache: LastRowCache;
   readonly duplicates: DuplicatePolicy;
   readonly scratch: BlockScratch;
@@ -210,21 +210,21 @@ export function findLastRow(
   const { files, cache, duplicates, scratch } = sources;
   const { types, numbers } = cache.columns(colIds, columns);
   const inFiles = cache.find(files, tid, duplicates);
-  let best: { readonly table: MemTable; readonly location: RowLocation } | undefined;
+  let best: { readonly memtable: MemTable; readonly location: RowLocation } | undefined;
   let ts = inFiles?.ts ?? -Infinity;
   let isDuplicate = inFiles?.isDuplicate === true;
-  for (const table of sources.tables) {
-    const location = table.newest(tid, duplicates);
+  for (const memtable of sources.memtables) {
+    const location = memtable.newest(tid, duplicates);
     if (location === undefined || location.ts < ts) continue;
     isDuplicate = location.isDuplicate || location.ts === ts;
     if (duplicates === 'first' && location.ts === ts) continue;
-    best = { table, location };
+    best = { memtable, location };
     ts = location.ts;
   }
   if (isDuplicate && duplicates === 'merged') return undefined;
   if (best !== undefined) {
     const { location } = best;
-    const { pool } = best.table;
+    const { pool } = best.memtable;
     const found = colIds.map((colId, i): Vector => {
       const column = { type: types[i]!, indexOf: pool.locate(colId) };
       const number = numberAt(pool, location, column);

@@ -21,10 +21,10 @@ export function openManifest(options: StoreOptions): Manifest {
   if (options.toleratesMissing !== true) checkSegmentsExist(fs, dir, names);
   const partitions = new Set(manifest.segments.map(({ partition }) => partition));
   const trash = removedFiles(options);
-  const isReturning = fs.exists(restoreFolder(dir));
+  const isRestoring = fs.exists(restoreFolder(dir));
   const dispose = (path: string): void => {
     const name = path.slice(dir.length + 1);
-    if (isReturning) fs.rename(path, `${restoreFolder(dir)}/${name}`);
+    if (isRestoring) fs.rename(path, `${restoreFolder(dir)}/${name}`);
     // The process was killed after a manifest dropped this partition, but before its files moved to
     // the trash.
     else if (!partitions.has(Number.parseInt(name, 10))) trash.put(path);

@@ -43,7 +43,7 @@ import { countRows } from './count-rows.ts';
 import { DroppedTables } from './dropped-tables.ts';
 import { Tombstones } from './tombstones.ts';
 import { JobPlanner, type PlannerHost } from './job-planner.ts';
-import type { FrozenTable, JobContext } from './jobs.ts';
+import type { FrozenMemtable, JobContext } from './jobs.ts';
 import { LastRowCache, findLastRow } from './last-row.ts';
 import { openManifest } from './open-manifest.ts';
 import type { StoreOptions, StoreStats } from './options.ts';
@@ -73,7 +73,7 @@ export interface StoreView {
 interface CursorSources {
   readonly files: FileSet;
   readonly tombstones: Tombstones;
-  readonly tables: readonly MemTableView[];
+  readonly memtables: readonly MemTableView[];
 }
 
 /**
@@ -115,14 +115,14 @@ export class Store {
   /** The next segment number. The numbers of abandoned jobs are not reused. */
   #nextSeq: number;
   #active: MemTable;
-  #frozen: FrozenTable | undefined;
+  #frozen: FrozenMemtable | undefined;
   /** The highest version that the store has seen. */
   #version: number;
   /**
    * The monotonic time of the first write since the last flush began. An expiry sets it to
    * -Infinity, to make a flush due at once.
    */
-  #waitingSince: number | undefined;
+  #unflushedSince: number | undefined;
 
   private constructor(options: StoreOptions, manifest: Manifest) {
     this.#options = options;
@@ -246,7 +246,7 @@ export class Store {
       this.#dropped.add(tid, version);
       this.#removeFromHoles(version, tid, ALL_TIMES);
       this.#active.drop(tid);
-      this.#frozen?.table.drop(tid);
+      this.#frozen?.memtable.drop(tid);
     }
   }
 
@@ -263,7 +263,7 @@ export class Store {
         this.#tombstones.add({ tid, from, to, beforeSeq: this.#nextSeq }, version);
       this.#removeFromHoles(version, tid, { from, to });
       this.#active.deleteRange(tid, from, to);
-      this.#frozen?.table.deleteRange(tid, from, to);
+      this.#frozen?.memtable.deleteRange(tid, from, to);
     }
   }
 
@@ -274,8 +274,8 @@ export class Store {
 
   /** Whether a table may have rows in a time range. */
   mayHave(tid: number, range: TimeRange): boolean {
-    if (this.healer.lacks(tid, range)) return true;
-    return [...this.#tables(), this.#files].some((part) => part.mayHave(tid, range));
+    if (this.healer.hasHole(tid, range)) return true;
+    return [...this.#memtables(), this.#files].some((part) => part.mayHave(tid, range));
   }
 
   /** The newest timestamp in the files, in milliseconds, or undefined if there are no files. */
@@ -308,20 +308,20 @@ export class Store {
     if (version <= this.flushedVersion) return;
     this.#recordRemoval(version);
     this.#deleteVersion = version;
-    this.#waitingSince = -Infinity;
+    this.#unflushedSince = -Infinity;
     this.#background.abandonRewriting(); // a compaction may be rewriting these partitions
     this.#expired.add(version, partitions, this.#nextSeq);
     for (const partition of partitions) {
       const [from, to] = [this.#span.from(partition), this.#span.last(partition)];
       this.healer.rowsRemoved(version, { tidFirst: 0, tidLast: Infinity, from, to });
-      for (const table of this.#tables()) table.deletePartition(partition, from, to);
+      for (const memtable of this.#memtables()) memtable.deletePartition(partition, from, to);
     }
     this.#publishFiles(this.#files.manifest);
   }
 
   /** The bytes held by the active and the frozen memtable. */
   get memoryBytes(): number {
-    return this.#active.bytes + (this.#frozen?.table.bytes ?? 0);
+    return this.#active.bytes + (this.#frozen?.memtable.bytes ?? 0);
   }
 
   /** The memory of the active memtable, overhead included. */
@@ -331,7 +331,7 @@ export class Store {
 
   /** The memory of the frozen memtable, overhead included. */
   get frozenBytes(): number {
-    return this.#frozen?.table.footprint ?? 0;
+    return this.#frozen?.memtable.footprint ?? 0;
   }
 
   /** Whether a compaction, or any other job but a flush or retention, is in progress. */
@@ -355,7 +355,7 @@ export class Store {
     if (this.#frozen !== undefined) return false;
     const limit = this.#db.cache * this.#db.blocks * 1024 * 1024 * MEMORY_SHARE;
     if (this.#active.bytes > limit) return true;
-    const since = this.#waitingSince;
+    const since = this.#unflushedSince;
     return since !== undefined && this.#options.clock.monotonic() - since > FLUSH_INTERVAL_MS;
   }
 
@@ -368,10 +368,10 @@ export class Store {
     if (this.#frozen !== undefined || Math.max(upTo, this.#version) <= this.flushedVersion)
       return false;
     this.#version = Math.max(upTo, this.#version);
-    this.#frozen = { table: this.#active, upTo: this.#version };
+    this.#frozen = { memtable: this.#active, upTo: this.#version };
     this.#flushRequiredVersion = this.#version;
     this.#active = new MemTable(this.#span);
-    this.#waitingSince = undefined;
+    this.#unflushedSince = undefined;
     return true;
   }
 
@@ -412,12 +412,12 @@ export class Store {
 
   /** Whether a compaction is running and files are piling up. */
   get isCompactionBehind(): boolean {
-    return this.isRewriting && this.#planner.isBehind;
+    return this.isRewriting && this.#planner.isCompactionBehind;
   }
 
   /** Whether files remain that `compact` is to rewrite. Automatic compactions do not count. */
-  get isCompacting(): boolean {
-    return this.#planner.isCompacting;
+  get hasRequestedCompaction(): boolean {
+    return this.#planner.hasRequestedCompaction;
   }
 
   /**
@@ -426,7 +426,11 @@ export class Store {
    */
   cursor(tid: number, spec: CursorSpec): BlockCursor {
     this.healer.requireComplete(tid, spec);
-    const sources = { files: this.#files, tombstones: this.#tombstones, tables: this.#tables() };
+    const sources = {
+      files: this.#files,
+      tombstones: this.#tombstones,
+      memtables: this.#memtables(),
+    };
     return this.#merge(
       sources,
       this.#dropped.has(tid) ? [] : fileLanes(sources, tid, spec),
@@ -441,7 +445,7 @@ export class Store {
    * and memtable, because cursors are then as fast. Throws CorruptionError.
    */
   batches(tids: readonly number[], spec: CursorSpec): Iterable<RunBatch | undefined> | undefined {
-    const isShort = hasShortRuns({ files: this.#files.files, tables: this.#tables() }, spec);
+    const isShort = hasShortRuns({ files: this.#files.files, memtables: this.#memtables() }, spec);
     return isShort ? this.#batches(tids, spec) : undefined;
   }
 
@@ -449,7 +453,7 @@ export class Store {
     const files = this.#files;
     const sources = {
       files: files.files,
-      tables: this.#tables(),
+      memtables: this.#memtables(),
       span: this.#span,
       duplicates: this.#duplicates,
       scratches,
@@ -466,14 +470,14 @@ export class Store {
 
   /** Whether the table is dropped, has tombstones, or has a hole in the range. */
   #needsCursor(tid: number, range: TimeRange): boolean {
-    return this.#dropped.has(tid) || this.#tombstones.has(tid) || this.healer.lacks(tid, range);
+    return this.#dropped.has(tid) || this.#tombstones.has(tid) || this.healer.hasHole(tid, range);
   }
 
   /** A snapshot of all tables, which stays readable during writes, flushes and compactions. */
   view(): StoreView {
     const files = this.#files;
-    const tables = this.#tables().map((table) => table.view());
-    const sources = { files, tombstones: this.#tombstones.copy(), tables };
+    const memtables = this.#memtables().map((memtable) => memtable.view());
+    const sources = { files, tombstones: this.#tombstones.copy(), memtables };
     const { holes } = this.healer;
     files.retain();
     return {
@@ -489,15 +493,15 @@ export class Store {
    * A cursor that merges the files' lanes (see `fileLanes`) with the table's rows in the memtables.
    */
   #merge(
-    { files, tables }: CursorSources,
+    { files, memtables }: CursorSources,
     lanes: Lane[],
     tid: number,
     spec: CursorSpec,
   ): BlockCursor {
     const size = { rows: blockSizes(this.#db).blockRows, keepsRuns: true };
-    for (const table of tables) {
-      if (!table.mayHave(tid, spec)) continue;
-      lanes.push(memLane(table.pool, table.runs(tid, this.#duplicates), spec, size));
+    for (const memtable of memtables) {
+      if (!memtable.mayHave(tid, spec)) continue;
+      lanes.push(memLane(memtable.pool, memtable.runs(tid, this.#duplicates), spec, size));
     }
     files.retain();
     const onClose = (): void => this.#releaseFiles(files);
@@ -521,10 +525,10 @@ export class Store {
    */
   lastRow(tid: number, colIds: readonly number[]): LastRow | null | undefined {
     if (this.#dropped.has(tid)) return null;
-    if (this.#tombstones.has(tid) || this.healer.lacks(tid, ALL_TIMES)) return undefined;
+    if (this.#tombstones.has(tid) || this.healer.hasHole(tid, ALL_TIMES)) return undefined;
     const sources = {
       files: this.#files,
-      tables: this.#tables(),
+      memtables: this.#memtables(),
       cache: this.#lastRows,
       duplicates: this.#duplicates,
       scratch: lastRowScratch,
@@ -535,12 +539,12 @@ export class Store {
   /** Counts a table's rows in a time range. Returns undefined if that needs a scan. */
   countRows(tid: number, range: TimeRange): number | undefined {
     if (this.#needsCursor(tid, range)) return undefined;
-    return countRows(this.#files, this.#tables(), tid, range);
+    return countRows(this.#files, this.#memtables(), tid, range);
   }
 
   /** An upper bound of a table's row count, in which duplicates count separately. */
   rowCount(tid: number): number {
-    const rows = this.#tables().reduce((sum, table) => sum + table.rowsOf(tid), 0);
+    const rows = this.#memtables().reduce((sum, memtable) => sum + memtable.rowsOf(tid), 0);
     return this.#dropped.has(tid) ? rows : rows + this.#files.rowsOf(tid);
   }
 
@@ -548,7 +552,7 @@ export class Store {
     const { manifest } = this.#files;
     return {
       memoryBytes: this.memoryBytes,
-      memoryRows: this.#tables().reduce((sum, table) => sum + table.rows, 0),
+      memoryRows: this.#memtables().reduce((sum, memtable) => sum + memtable.rows, 0),
       files: manifest.segments.length,
       fileBytes: manifest.segments.reduce((sum, { info }) => sum + info.sizeBytes, 0),
       fileRows: manifest.segments.reduce((sum, { info }) => sum + info.rows, 0),
@@ -582,8 +586,8 @@ export class Store {
   }
 
   /** The memtables, oldest first. */
-  #tables(): MemTable[] {
-    return this.#frozen === undefined ? [this.#active] : [this.#frozen.table, this.#active];
+  #memtables(): MemTable[] {
+    return this.#frozen === undefined ? [this.#active] : [this.#frozen.memtable, this.#active];
   }
 
   #jobContext(): JobContext {
@@ -629,7 +633,7 @@ export class Store {
       healer: this.healer,
       get removable() {
         const { segments } = store.#files.manifest;
-        return store.#expired.among(segments, store.flushPermittedVersion);
+        return store.#expired.expiredSeqs(segments, store.flushPermittedVersion);
       },
       get flushable() {
         return store.#flushRequiredVersion <= store.flushPermittedVersion
@@ -644,7 +648,7 @@ export class Store {
 
   #recordWrite(version: number): void {
     this.#version = Math.max(version, this.#version);
-    this.#waitingSince ??= this.#options.clock.monotonic();
+    this.#unflushedSince ??= this.#options.clock.monotonic();
   }
 
   /** Whether the owner may roll back applied versions. */
@@ -669,7 +673,7 @@ export class Store {
       const isExpired = kind === 'retention';
       file.markObsolete((path) => {
         if (isExpired) this.#trash.put(path);
-        else if (kind === 'salvage') this.healer.retire(path);
+        else if (kind === 'salvage') this.healer.disposeSalvaged(path);
         else fs.unlink(path);
       });
       if (isExpired) logger.info('TDB', `${file.path} is older than keep: moved to removed/`);
@@ -679,7 +683,7 @@ export class Store {
     this.#dropped.retainListed(manifest.droppedTids, manifest.flushedVersion);
     this.#tombstones.retainListed(manifest.tombstones, manifest.flushedVersion);
     this.#planner.filesChanged();
-    if (kind === 'salvage') this.#planner.salvaged();
+    if (kind === 'salvage') this.#planner.onSalvaged();
     if (kind === 'flush') {
       this.#frozen = undefined;
       this.#flushRequiredVersion = 0;

@@ -61,7 +61,7 @@ export class Tombstones {
   }
 
   /** The files whose rows may be hidden by tombstones up to a version. */
-  touched(files: readonly SegmentEntry[], upTo: number): SegmentEntry[] {
+  affectedFiles(files: readonly SegmentEntry[], upTo: number): SegmentEntry[] {
     const all = this.#all().filter((one) => one.version <= upTo);
     const first = all.reduce((time, { from }) => Math.min(time, from), Infinity);
     const last = all.reduce((time, { to }) => Math.max(time, to), -Infinity);

@@ -22,9 +22,9 @@ export type RunSlice<Vnode> = (vnode: Vnode, mayCompact: boolean) => void;
  * once and the others wait in FIFO order.
  */
 export class BackgroundScheduler<Vnode extends BackgroundWorker> {
-  readonly #flushes = new Set<Vnode>();
+  readonly #flushQueue = new Set<Vnode>();
   /** Vnodes that wait for permission to start a rewrite, in FIFO order. */
-  readonly #rewrites = new Set<Vnode>();
+  readonly #rewriteQueue = new Set<Vnode>();
 
   /**
    * Gives a time slice to each of the open `vnodes` that has work and is not queued behind other
@@ -35,19 +35,20 @@ export class BackgroundScheduler<Vnode extends BackgroundWorker> {
     let rewrites = countRewrites(vnodes);
     for (const vnode of vnodes) {
       if (!vnode.hasWork || (vnode.isFlushing && !flushing.includes(vnode))) continue;
-      const mayCompact = !vnode.isRewriting && rewrites < MAX_REWRITES && this.#rewrites.size === 0;
+      const mayCompact =
+        !vnode.isRewriting && rewrites < MAX_REWRITES && this.#rewriteQueue.size === 0;
       runSlice(vnode, mayCompact);
       if (mayCompact) rewrites += Number(vnode.isRewriting);
-      else if (!vnode.isRewriting) this.#rewrites.add(vnode);
+      else if (!vnode.isRewriting) this.#rewriteQueue.add(vnode);
     }
-    if (this.#rewrites.size > 0) this.#startRewrites(vnodes, runSlice);
+    if (this.#rewriteQueue.size > 0) this.#startRewrites(vnodes, runSlice);
   }
 
   #firstFlushes(vnodes: readonly Vnode[]): Vnode[] {
-    for (const vnode of vnodes) if (vnode.isFlushing) this.#flushes.add(vnode);
+    for (const vnode of vnodes) if (vnode.isFlushing) this.#flushQueue.add(vnode);
     const first: Vnode[] = [];
-    for (const vnode of this.#flushes) {
-      if (!vnode.isFlushing || !vnodes.includes(vnode)) this.#flushes.delete(vnode);
+    for (const vnode of this.#flushQueue) {
+      if (!vnode.isFlushing || !vnodes.includes(vnode)) this.#flushQueue.delete(vnode);
       else if (first.push(vnode) === MAX_FLUSHES) break;
     }
     return first;
@@ -55,9 +56,9 @@ export class BackgroundScheduler<Vnode extends BackgroundWorker> {
 
   #startRewrites(vnodes: readonly Vnode[], runSlice: RunSlice<Vnode>): void {
     let rewrites = countRewrites(vnodes);
-    for (const vnode of this.#rewrites) {
+    for (const vnode of this.#rewriteQueue) {
       if (rewrites >= MAX_REWRITES) return;
-      this.#rewrites.delete(vnode);
+      this.#rewriteQueue.delete(vnode);
       // A flushing vnode loses its place; `run` queues it again if it still has work.
       if (vnode.isFlushing || !vnodes.includes(vnode)) continue;
       runSlice(vnode, true);

@@ -62,12 +62,12 @@ export class DelayedWrites {
     const others = writes.filter(({ kind }) => kind !== 'submit');
     if (others.length > 0) host.run(vgId, others);
     const deadline = host.clock.monotonic() + MAX_DELAY_MS;
-    const refusal = this.#flushFailure(vnode) ?? this.#queueFull(vnode);
+    const refusal = this.#flushFailure(vnode) ?? this.#queueFullError(vnode);
     for (const write of writes) {
       if (write.kind !== 'submit') continue;
       if (refusal === undefined) this.#enqueue(vgId, { write, deadline });
       else write.error = refusal;
-      host.ledger.note(refusal === undefined ? 'delayedWrites' : 'refusedWrites');
+      host.ledger.recordEvent(refusal === undefined ? 'delayedWrites' : 'refusedWrites');
     }
   }
 
@@ -123,11 +123,13 @@ export class DelayedWrites {
     return new TaosError(ErrorCode.VND_IS_FULL, undefined, { detail });
   }
 
-  #queueFull(vnode: Vnode): TaosError | undefined {
-    return this.#host.memory.mayQueue ? undefined : this.#tooFast(vnode, 'too many writes wait');
+  #queueFullError(vnode: Vnode): TaosError | undefined {
+    return this.#host.memory.mayQueue
+      ? undefined
+      : this.#flowControlError(vnode, 'too many writes wait');
   }
 
-  #tooFast(vnode: Vnode, what: string): TaosError {
+  #flowControlError(vnode: Vnode, what: string): TaosError {
     const detail = `${this.#host.memory.shortage(vnode)}, and ${what} for a flush: reduce the write rate or retry`;
     return new TaosError(ErrorCode.VND_IS_FLOWCTRL, undefined, { detail });
   }
@@ -145,8 +147,9 @@ export class DelayedWrites {
     const failure = this.#flushFailure(vnode);
     if (failure === undefined && queue[0]!.deadline > now) return;
     const count = queue.filter(({ deadline }) => failure !== undefined || deadline <= now).length;
-    const error = failure ?? this.#tooFast(vnode, `the write waited ${MAX_DELAY_MS / 1000} s`);
-    for (let i = 0; i < count; i++) this.#host.ledger.note('refusedWrites');
+    const error =
+      failure ?? this.#flowControlError(vnode, `the write waited ${MAX_DELAY_MS / 1000} s`);
+    for (let i = 0; i < count; i++) this.#host.ledger.recordEvent('refusedWrites');
     this.#refuse(vnode.config.vgId, count, error);
   }
 

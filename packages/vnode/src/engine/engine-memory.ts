@@ -63,16 +63,16 @@ export interface EngineMemoryHost<Vnode extends MemoryUser> {
 export class EngineMemory<Vnode extends MemoryUser> {
   readonly #host: EngineMemoryHost<Vnode>;
   #limits: EngineLimits;
-  #dnode: EngineUse;
+  #dnodeUse: EngineUse;
   #largest: Vnode | undefined;
-  #frozen = 0;
-  #flushing = 0;
-  #startedAt = -Infinity;
+  #frozenVnodeCount = 0;
+  #flushingVnodeCount = 0;
+  #lastFlushStartedAt = -Infinity;
 
   constructor(host: EngineMemoryHost<Vnode>) {
     this.#host = host;
     this.#limits = host.ledger.limits;
-    this.#dnode = host.ledger.sum();
+    this.#dnodeUse = host.ledger.sum();
   }
 
   /** Publishes the current figures and starts the flushes that are due; returns whether there were any. */
@@ -84,15 +84,15 @@ export class EngineMemory<Vnode extends MemoryUser> {
       const largest = this.#largest;
       if (largest === undefined || !this.#shouldFlush(largest)) return hasStarted;
       this.#host.flush(largest);
-      this.#startedAt = clock.monotonic();
-      ledger.note('earlyFlushes');
+      this.#lastFlushStartedAt = clock.monotonic();
+      ledger.recordEvent('earlyFlushes');
       hasStarted = true;
     }
   }
 
   /** Whether the dnode's memtables exceed their limit. */
   get isOverLimit(): boolean {
-    return this.#dnode.memtables > this.#limits.memtables;
+    return this.#dnodeUse.memtables > this.#limits.memtables;
   }
 
   /**
@@ -100,7 +100,7 @@ export class EngineMemory<Vnode extends MemoryUser> {
    * flush, and the dnode is past half its limit.
    */
   get isNearLimit(): boolean {
-    return this.#largest !== undefined && this.#dnode.memtables > this.#limits.memtables / 2;
+    return this.#largest !== undefined && this.#dnodeUse.memtables > this.#limits.memtables / 2;
   }
 
   /**
@@ -108,7 +108,7 @@ export class EngineMemory<Vnode extends MemoryUser> {
    * because it may need more records to finish.
    */
   isOverloaded(vnode: Vnode): boolean {
-    const isFarOver = this.#dnode.memtables > this.#limits.memtables * FOLLOWER_FACTOR;
+    const isFarOver = this.#dnodeUse.memtables > this.#limits.memtables * FOLLOWER_FACTOR;
     const needsNoLeader = vnode.isFlushing || vnode.canFlush || vnode.flushError !== undefined;
     return isFarOver && this.#isLarge(vnode) && needsNoLeader;
   }
@@ -123,12 +123,12 @@ export class EngineMemory<Vnode extends MemoryUser> {
 
   /** Whether the dnode's budget allows another delayed write. */
   get mayQueue(): boolean {
-    return this.#dnode.writes < this.#limits.writes;
+    return this.#dnodeUse.writes < this.#limits.writes;
   }
 
   /** Whether the vnode's memtables exceed its part of `RESERVED_SHARE`. */
   #isLarge({ activeBytes, frozenBytes }: Vnode): boolean {
-    const reserved = (this.#limits.memtables * RESERVED_SHARE) / Math.max(1, this.#dnode.vnodes);
+    const reserved = (this.#limits.memtables * RESERVED_SHARE) / Math.max(1, this.#dnodeUse.vnodes);
     return activeBytes + frozenBytes > reserved;
   }
 
@@ -141,21 +141,21 @@ export class EngineMemory<Vnode extends MemoryUser> {
   shortage(vnode: Vnode): string {
     return vnode.isFull
       ? `the vnode's memtables hold ${vnode.activeBytes + vnode.frozenBytes} bytes (cache × blocks)`
-      : `the dnode's memtables hold ${this.#dnode.memtables} of ${this.#limits.memtables} bytes (memoryLimit)`;
+      : `the dnode's memtables hold ${this.#dnodeUse.memtables} of ${this.#limits.memtables} bytes (memoryLimit)`;
   }
 
   #publish(): void {
     const { ledger, index, cache } = this.#host;
     const own = { memtables: 0, flushing: 0, largest: 0, caches: 0, writes: 0, vnodes: 0 };
     this.#largest = undefined;
-    this.#frozen = this.#flushing = 0;
+    this.#frozenVnodeCount = this.#flushingVnodeCount = 0;
     for (const vnode of this.#host.vnodes()) {
       const { activeBytes, frozenBytes } = vnode;
       own.vnodes++;
       own.memtables += activeBytes + frozenBytes;
       own.flushing += frozenBytes;
-      if (frozenBytes > 0) this.#frozen++;
-      if (frozenBytes > 0 && vnode.isFlushing) this.#flushing++;
+      if (frozenBytes > 0) this.#frozenVnodeCount++;
+      if (frozenBytes > 0 && vnode.isFlushing) this.#flushingVnodeCount++;
       if (activeBytes <= own.largest || !vnode.canFlush) continue;
       own.largest = activeBytes;
       this.#largest = vnode;
@@ -165,7 +165,7 @@ export class EngineMemory<Vnode extends MemoryUser> {
     cache.limitBytes = Math.floor(this.#limits.caches / ledger.engines);
     own.caches = cache.usedBytes;
     ledger.publish(index, own);
-    this.#dnode = ledger.sum();
+    this.#dnodeUse = ledger.sum();
   }
 
   /**
@@ -174,10 +174,13 @@ export class EngineMemory<Vnode extends MemoryUser> {
    * engine with a large memtable and no running flush starts one.
    */
   #shouldFlush(vnode: Vnode): boolean {
-    const { memtables, flushing, largest } = this.#dnode;
+    const { memtables, flushing, largest } = this.#dnodeUse;
     const isDue = memtables - flushing > this.#limits.memtables * FLUSH_SHARE;
     if (isDue && vnode.activeBytes >= largest) return true;
-    if (!this.isOverLimit || !this.#isLarge(vnode) || this.#flushing > 0) return false;
-    return this.#frozen === 0 || this.#host.clock.monotonic() - this.#startedAt > STALLED_MS;
+    if (!this.isOverLimit || !this.#isLarge(vnode) || this.#flushingVnodeCount > 0) return false;
+    return (
+      this.#frozenVnodeCount === 0 ||
+      this.#host.clock.monotonic() - this.#lastFlushStartedAt > STALLED_MS
+    );
   }
 }

@@ -127,7 +127,7 @@ export class Engine {
   readonly #images: EngineImages;
   readonly #handlers: EngineHandlers;
   /** Executed batches whose responses have not been sent. */
-  #done: WriteBatch[] = [];
+  #unansweredBatches: WriteBatch[] = [];
   #isScheduled = false;
   #isClosed = false;
   #cancelTimer: (() => void) | undefined;
@@ -274,7 +274,7 @@ export class Engine {
   drain(messages: readonly ToEngine[]): void {
     let batch = new WriteBatch();
     let frames: Uint8Array<ArrayBuffer>[] = [];
-    let hasOthers = false;
+    let hasNonWorkMessages = false;
     for (const message of messages) {
       if (message.kind === 'work') {
         batch.add(message);
@@ -282,7 +282,7 @@ export class Engine {
         if (message.spent !== undefined) this.#replication.recycle(message.spent);
         continue;
       }
-      hasOthers = true;
+      hasNonWorkMessages = true;
       this.#runBatch(batch);
       this.#replication.receive(frames);
       batch = new WriteBatch();
@@ -293,7 +293,7 @@ export class Engine {
     this.#replication.receive(frames);
     this.#replication.endIteration();
     this.#manageMemory();
-    if (hasOthers) this.#runner.pump(this.#services.clock.monotonic() + SLICE_MS);
+    if (hasNonWorkMessages) this.#runner.pump(this.#services.clock.monotonic() + SLICE_MS);
     this.#schedule();
   }
 
@@ -348,13 +348,13 @@ export class Engine {
   #runBatch(batch: WriteBatch): void {
     if (batch.isEmpty) return;
     for (const [vgId, writes] of batch.byVnode) this.#delayed.submit(vgId, writes);
-    this.#done.push(batch);
+    this.#unansweredBatches.push(batch);
   }
 
   #takeResponses(): BatchResponse[] {
-    if (this.#done.length === 0) return [];
-    const done = this.#done;
-    this.#done = [];
+    if (this.#unansweredBatches.length === 0) return [];
+    const done = this.#unansweredBatches;
+    this.#unansweredBatches = [];
     return done.flatMap((batch) => batch.responses());
   }
 
@@ -396,10 +396,10 @@ export class Engine {
   /** Starts the flushes that the memory limit requires, and resumes delayed writes. */
   #manageMemory(): void {
     if (this.#isClosed) return;
-    const hasFlushed = this.#memory.balance();
+    const hasStartedFlush = this.#memory.balance();
     const hasResumed = this.#delayed.resume();
     if (hasResumed) this.#memory.balance();
-    if (hasFlushed || hasResumed) {
+    if (hasStartedFlush || hasResumed) {
       this.#replication.endIteration();
       this.#schedule();
     }

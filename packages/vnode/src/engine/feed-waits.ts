@@ -26,7 +26,7 @@ interface Wait {
   /** Whether the read starts at its deadline instead of failing, and then may return no records. */
   readonly mayBeEmpty: boolean;
   readonly cancelTimer: () => void;
-  hasRequested: boolean;
+  hasRequestedSync: boolean;
   isOverdue: boolean;
 }
 
@@ -50,8 +50,8 @@ export class FeedWaits {
   add(read: PendingRead, { selection, from, waitMs }: FeedRequest, vnode: Vnode): void {
     const { lastVersion } = vnode.replica;
     const mayBeEmpty = selection.kind === 'rows' || selection.kind === 'database';
-    const isKnown = from !== OLDEST_OFFSET && from <= lastVersion + 1;
-    const version = mayBeEmpty ? (isKnown ? from : 0) : lastVersion;
+    const isValidOffset = from !== OLDEST_OFFSET && from <= lastVersion + 1;
+    const version = mayBeEmpty ? (isValidOffset ? from : 0) : lastVersion;
     const cancelTimer = this.#host.scheduler.later(mayBeEmpty ? waitMs : SYNC_WAIT_MS, () => {
       wait.isOverdue = true;
       this.#host.endIteration();
@@ -61,7 +61,7 @@ export class FeedWaits {
       version,
       mayBeEmpty,
       cancelTimer,
-      hasRequested: false,
+      hasRequestedSync: false,
       isOverdue: false,
     };
     this.#waits.add(wait);
@@ -78,9 +78,9 @@ export class FeedWaits {
    */
   requestSyncs(): void {
     for (const wait of this.#waits) {
-      const vnode = wait.hasRequested ? undefined : this.#host.find(wait.read.vgId);
+      const vnode = wait.hasRequestedSync ? undefined : this.#host.find(wait.read.vgId);
       if (vnode?.replica.role !== 'master' || vnode.replica.lastVersion < wait.version) continue;
-      wait.hasRequested = true;
+      wait.hasRequestedSync = true;
       this.#host.requestFinal(vnode, vnode.replica.lastVersion);
     }
   }

@@ -107,7 +107,7 @@ export class Handovers {
     const ended = this.#shutdowns.filter(({ leaving, beganAt }) => {
       // Every replica is advanced on each call, so the handovers run concurrently.
       const staying = leaving.filter(
-        (one) => !mayLeave(one, now) || (now - beganAt < GRACE_MS && awaitsFinal(one)),
+        (one) => !tryToLeave(one, now) || (now - beganAt < GRACE_MS && awaitsFinal(one)),
       );
       if (staying.length === 0) return true;
       if (now - beganAt >= GRACE_MS) for (const one of staying) this.#report(one);
@@ -149,7 +149,7 @@ function awaitsFinal({ replica, toFlush }: Leaving): boolean {
 }
 
 /** Returns whether a replica may stop now. On a leader, it also starts the leadership transfer. */
-function mayLeave(leaving: Leaving, now: number): boolean {
+function tryToLeave(leaving: Leaving, now: number): boolean {
   const { replica } = leaving;
   if (replica.failure !== undefined) return true;
   const hasUncommittedAcks = replica.uncommittedAckedVersion > 0;

@@ -97,7 +97,7 @@ export class Outbox {
   readonly #spare: Staging[] = [];
   #spareBytes = 0;
   readonly #queueBytes: number;
-  #small: FrameRun | undefined;
+  #smallFrames: FrameRun | undefined;
   #frames: Uint8Array<ArrayBuffer>[] = [];
   #spent: ArrayBuffer[] = [];
   readonly #inFlight = new InFlightMap<SentWrites>();
@@ -125,7 +125,9 @@ export class Outbox {
 
   /** Whether there is nothing to send. */
   get isEmpty(): boolean {
-    return this.#stagings.size === 0 && this.#small === undefined && this.#frames.length === 0;
+    return (
+      this.#stagings.size === 0 && this.#smallFrames === undefined && this.#frames.length === 0
+    );
   }
 
   /** Copies one write into the next batch. */
@@ -163,11 +165,11 @@ export class Outbox {
   addFrame(vgId: VgId, bytes: Uint8Array): void {
     if (this.#failure !== undefined) return; // replication tolerates lost frames
     if (bytes.length <= SMALL_FRAME_BYTES) {
-      this.#small ??= new FrameRun();
-      this.#small.add(vgId, [bytes]);
+      this.#smallFrames ??= new FrameRun();
+      this.#smallFrames.add(vgId, [bytes]);
       return;
     }
-    this.#sealSmall();
+    this.#sealSmallFrames();
     this.#frames.push(singleRun(vgId, [bytes]));
   }
 
@@ -203,7 +205,7 @@ export class Outbox {
     this.#inFlight.set(batchId, { waiting: all, bytes });
     this.#sentBytes += bytes;
     this.#stagedBytes = 0;
-    this.#sealSmall();
+    this.#sealSmallFrames();
     const frames = this.#frames;
     const spent = this.#spent;
     this.#frames = [];
@@ -217,10 +219,10 @@ export class Outbox {
     this.#port.post({ kind: 'work', batchId, vgIds, chunks, frames, spent }, transfer);
   }
 
-  #sealSmall(): void {
-    if (this.#small === undefined) return;
-    this.#frames.push(this.#small.take());
-    this.#small = undefined;
+  #sealSmallFrames(): void {
+    if (this.#smallFrames === undefined) return;
+    this.#frames.push(this.#smallFrames.take());
+    this.#smallFrames = undefined;
   }
 
   /** Settles the writes of one batch. The next batch is sent first, to keep the engine busy. */
@@ -272,7 +274,7 @@ export class Outbox {
     this.#failure = unavailableError;
     this.#failSent(inFlightError);
     this.#stagedBytes = 0;
-    this.#small = undefined;
+    this.#smallFrames = undefined;
     this.#frames = [];
     for (const vgId of this.#stagings.keys()) {
       for (const one of this.#take(vgId).waiting) one.reject(unavailableError);

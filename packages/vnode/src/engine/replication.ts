@@ -375,13 +375,13 @@ export class EngineReplication {
     const host = this.#host;
     this.#changes = this.#changes.filter(({ resolve, reject, vgId, change, deadline }) => {
       const replica = host.find(vgId)?.replica;
-      const isCommitted = replica !== undefined && replica.config.version <= replica.finalVersion;
-      if (isCommitted && isInEffect(replica, change)) {
+      const isFinal = replica !== undefined && replica.config.version <= replica.finalVersion;
+      if (isFinal && isInEffect(replica, change)) {
         resolve();
         return false;
       }
-      const isHere = replica?.role === 'master' || change.kind === 'transfer';
-      if (isHere && host.clock.monotonic() < deadline) return true;
+      const mayStillSucceed = replica?.role === 'master' || change.kind === 'transfer';
+      if (mayStillSucceed && host.clock.monotonic() < deadline) return true;
       reject(host.find(vgId)?.redirect() ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID));
       return false;
     });

@@ -51,8 +51,8 @@ export class ResponseRouter {
    * Splits an `output` message: frames and role changes go to the main thread, and write responses to
    * the thread that sent the writes.
    */
-  #split(turn: Output, transfer: readonly ArrayBuffer[]): void {
-    const { late = [], sent = [], roles = [] } = turn;
+  #split(output: Output, transfer: readonly ArrayBuffer[]): void {
+    const { late = [], sent = [], roles = [] } = output;
     const parts = new Map<number, { responses: BatchResponse[]; late: LateResponse[] }>();
     const partOf = (batchId: number): { responses: BatchResponse[]; late: LateResponse[] } => {
       const requester = batchId % MAX_REQUESTERS;
@@ -60,7 +60,7 @@ export class ResponseRouter {
       if (part === undefined) parts.set(requester, (part = { responses: [], late: [] }));
       return part;
     };
-    for (const response of turn.responses) partOf(response.batchId).responses.push(response);
+    for (const response of output.responses) partOf(response.batchId).responses.push(response);
     for (const response of late) partOf(response.batchId).late.push(response);
     const own = parts.get(0);
     if (own !== undefined || sent.length + roles.length > 0) {

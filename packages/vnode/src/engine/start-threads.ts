@@ -106,7 +106,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         memory,
         ledger: options.ledger?.buffer,
       };
-      return threadPort(data, () => memory && queryPool?.forget(memory));
+      return threadPort(data, () => memory && queryPool?.releaseSlot(memory));
     };
   });
   return EngineClient.start(starts, {

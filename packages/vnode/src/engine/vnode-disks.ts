@@ -127,7 +127,7 @@ export class VnodeDisks {
           disk.fs.makeFolder(folderOn(disk));
           return disk;
         } catch (error) {
-          this.#skip(disk, error);
+          this.#logUnusableDisk(disk, error);
         }
       }
       return place; // the caller fails there, with the disk's own error
@@ -151,7 +151,7 @@ export class VnodeDisks {
         const free = fs.freeBytes?.(dataDir) ?? Infinity;
         return [{ disk, free, rank: free < reserveBytes ? Number.MAX_SAFE_INTEGER : count }];
       } catch (error) {
-        this.#skip(disk, error);
+        this.#logUnusableDisk(disk, error);
         return [];
       }
     });
@@ -159,7 +159,7 @@ export class VnodeDisks {
     return usable.map(({ disk }) => disk);
   }
 
-  #skip({ dataDir }: VnodePlace, error: unknown): void {
+  #logUnusableDisk({ dataDir }: VnodePlace, error: unknown): void {
     const { logger } = this.#services;
     logger.error('VND', `dataDir ${dataDir} cannot take a new vnode: ${errorMessageOf(error)}`);
   }

@@ -5,7 +5,7 @@ import { silentLogger, type VgId } from '@tdnode/common';
 import { CrashError, FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { metersConfig } from '../fixtures/meters.ts';
-import { unreachable } from '../replication/open-replica.ts';
+import { replicationWithoutTransport } from '../replication/open-replica.ts';
 import { Vnode } from '../vnode.ts';
 import {
   createVnodeFolder,
@@ -29,7 +29,11 @@ function openedOn(fs: MemoryFileSystem): number[] {
   return listVnodes(placeOn(fs), () => true).map(({ vgId }) => {
     const folder = vnodeFolder(placeOn(fs), vgId);
     const services = { fs, clock: new ManualClock(), logger: silentLogger };
-    Vnode.open({ ...services, replication: unreachable(1) }, folder, config).close();
+    Vnode.open(
+      { ...services, replication: replicationWithoutTransport(1) },
+      folder,
+      config,
+    ).close();
     return vgId;
   });
 }

@@ -41,12 +41,16 @@ export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFr
   const begin = Math.max(log.first, selection.kind === 'times' ? 0 : purgedEnd(meta, request));
   const bounds = { kind: 'head', first: log.first, begin, end: Math.max(begin, end) } as const;
   const from = request.from === OLDEST_OFFSET ? begin : request.from;
-  const isThere = from >= begin && from <= vnode.replica.lastVersion + 1;
-  log.lease(isThere ? from : end);
+  const isOffsetAvailable = from >= begin && from <= vnode.replica.lastVersion + 1;
+  log.lease(isOffsetAvailable ? from : end);
   if (selection.kind === 'bounds') {
     yield encode(feedFrame, { ...bounds, status: 'ok', next: bounds.end });
-  } else if (!isThere || isOutdated(meta, selection)) {
-    yield encode(feedFrame, { ...bounds, status: isThere ? 'outdated' : 'missing', next: from });
+  } else if (!isOffsetAvailable || isOutdated(meta, selection)) {
+    yield encode(feedFrame, {
+      ...bounds,
+      status: isOffsetAvailable ? 'outdated' : 'missing',
+      next: from,
+    });
   } else if (selection.kind === 'times') {
     yield* readTimes(vnode, bounds, from, selection.schemaUid);
   } else {

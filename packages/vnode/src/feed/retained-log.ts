@@ -53,7 +53,7 @@ export class RetainedLog {
   #leaseEnd = 0;
   #reviewAt = 0;
   /** The last result of `heldFrom`. */
-  #held = Infinity;
+  #lastHeldFrom = Infinity;
   /** Records below this version were removed on purpose and must not be copied here again. */
   #floor = 0;
 
@@ -120,7 +120,7 @@ export class RetainedLog {
     this.#reviewAt = now + REVIEW_MS;
     this.#rotateLeases(now);
     if (!this.#earlier.isEmpty) return true;
-    return this.#held <= flushed && this.#neededFrom(this.#pieces()) > this.#held;
+    return this.#lastHeldFrom <= flushed && this.#neededFrom(this.#pieces()) > this.#lastHeldFrom;
   }
 
   /**
@@ -129,7 +129,7 @@ export class RetainedLog {
    * be applied.
    */
   heldFrom(isOpening = false): number {
-    return (this.#held = this.#neededFrom(isOpening ? [] : this.#pieces()));
+    return (this.#lastHeldFrom = this.#neededFrom(isOpening ? [] : this.#pieces()));
   }
 
   /**
@@ -162,8 +162,9 @@ export class RetainedLog {
             firstWithin(pieces, feedKeep.bytes, clock.now() - feedKeep.ms),
           ),
     );
-    const isShort = from < Infinity && (fs.freeBytes?.(this.#folder) ?? Infinity) < reserveBytes;
-    return isShort ? Infinity : from;
+    const isDiskShort =
+      from < Infinity && (fs.freeBytes?.(this.#folder) ?? Infinity) < reserveBytes;
+    return isDiskShort ? Infinity : from;
   }
 
   #rotateLeases(now: number): void {

@@ -6,7 +6,7 @@
 import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { votersAndStandby, inspectReplica } from '@tdnode/sync';
 import { Store, storeSummary, type StoreOptions } from '@tdnode/tsdb';
-import { lostLog, lostManifest } from '../integrity/lost-files.ts';
+import { lostLogError, lostManifestError } from '../integrity/lost-files.ts';
 import { MetaStore } from '../meta/meta-store.ts';
 
 /** The two folders that hold a vnode's flushed state. */
@@ -57,10 +57,10 @@ export function openVnodeFiles(options: FileOptions, folder: string): VnodeFiles
   // Placeholders at version 0 do not prove that nothing was flushed. Assume that something was, so
   // that a missing WAL is an error and the replica does not vote with an empty one.
   const flushed = Math.max(files.store.flushedVersion, files.openError === undefined ? 0 : 1);
-  const noLog = lostLog(fs, folder, flushed);
-  if (noLog === undefined) return files;
+  const logError = lostLogError(fs, folder, flushed);
+  if (logError === undefined) return files;
   closeVnodeFiles(files);
-  throw noLog;
+  throw logError;
 }
 
 /** Closes both, even if the first throws. */
@@ -88,8 +88,8 @@ function openReal(options: FileOptions, folder: string): VnodeFiles {
   try {
     const columnsOf: StoreOptions['columnsOf'] = (tid) => metaStore.meta.columnsOf(tid);
     refuseRebuilt(fs, folder, 'tsdb');
-    const noManifest = lostManifest(fs, folder);
-    if (noManifest !== undefined) throw noManifest;
+    const manifestError = lostManifestError(fs, folder);
+    if (manifestError !== undefined) throw manifestError;
     store = openStore({ ...options, dir: `${folder}/tsdb`, columnsOf }, folder);
     if (metaStore.version >= store.flushedVersion)
       return { metaStore, store, openError: undefined };
@@ -147,7 +147,7 @@ function openPlaceholders(
  * corrupt.
  */
 function flushedVersion(fs: FileSystem, folder: string): number | undefined {
-  if (lostManifest(fs, folder) !== undefined) return undefined;
+  if (lostManifestError(fs, folder) !== undefined) return undefined;
   try {
     return storeSummary(fs, `${folder}/tsdb`).flushedVersion;
   } catch (error) {

@@ -79,8 +79,8 @@ export class VnodeHealer implements RefillMachine {
     | { readonly cause: PatchRequest | CorruptionError; readonly bytes: Uint8Array }
     | undefined;
   /** The refill request that no other replica could satisfy. */
-  #exhausted: Uint8Array | undefined;
-  #hasLoggedUnopened = false;
+  #unsatisfiedRequest: Uint8Array | undefined;
+  #hasLoggedOpenError = false;
   #isMetaCorrupt = false;
   #metaScrubAt = -Infinity;
   #retryAt = -Infinity;
@@ -89,7 +89,7 @@ export class VnodeHealer implements RefillMachine {
   #wantedSince = 0;
   #resignAt = -Infinity;
   readonly #writers = new Set<PatchWriter>();
-  #patches = 0;
+  #lastPatchNumber = 0;
   #repairs = 0;
 
   constructor(fs: FileSystem, folder: string, host: HealerHost) {
@@ -99,7 +99,7 @@ export class VnodeHealer implements RefillMachine {
     this.scrub = new Scrub(host.clock, () => this.#verifyAll());
     for (const name of fs.list(folder))
       if (name === 'refill' || name.startsWith('patch-')) fs.removeFolder(`${folder}/${name}`);
-    this.#logUnopened();
+    this.#logOpenError();
   }
 
   get stagingFolder(): string {
@@ -128,7 +128,7 @@ export class VnodeHealer implements RefillMachine {
     ];
     if (files.length === 0) return undefined;
     const isBeyondRepair =
-      replica.isAlone || (this.#isExhausted && !store.healer.hasCorruptSegment);
+      replica.isAlone || (this.#isRequestUnsatisfiable && !store.healer.hasCorruptSegment);
     return { files: files.slice(0, REPORTED_FILES), count: files.length, isBeyondRepair };
   }
 
@@ -154,17 +154,22 @@ export class VnodeHealer implements RefillMachine {
   /** Performs due repairs. Throws on I/O errors. */
   tick(): void {
     const { clock, store, replica, metaStore, openError } = this.#host;
-    this.#logUnopened();
-    store.healer.salvages = !replica.isAlone;
-    if (openError !== undefined && this.#isExhausted && clock.monotonic() >= this.#resignAt) {
+    this.#logOpenError();
+    store.healer.isSalvageEnabled = !replica.isAlone;
+    if (
+      openError !== undefined &&
+      this.#isRequestUnsatisfiable &&
+      clock.monotonic() >= this.#resignAt
+    ) {
       this.#resignAt = clock.monotonic() + RESIGN_MS;
       replica.resign();
     }
-    const isUnaided = replica.isAlone && (openError !== undefined || store.healer.holes.length > 0);
-    if (!(isUnaided || this.#isMetaCorrupt) || clock.monotonic() < this.#retryAt) return;
+    const isDamagedAndAlone =
+      replica.isAlone && (openError !== undefined || store.healer.holes.length > 0);
+    if (!(isDamagedAndAlone || this.#isMetaCorrupt) || clock.monotonic() < this.#retryAt) return;
     const retryAt = clock.monotonic() + RETRY_MS;
     try {
-      if (isUnaided) this.exhausted();
+      if (isDamagedAndAlone) this.exhausted();
       if (!this.#isMetaCorrupt || !metaStore.rewrite()) return;
       this.#isMetaCorrupt = false;
       this.#log('info', 'the table metadata was rewritten from memory');
@@ -256,15 +261,15 @@ export class VnodeHealer implements RefillMachine {
   ): ReturnType<RefillMachine['install']> {
     const { replica, store, appliedVersion } = this.#host;
     const { cause } = this.#request!;
-    const isUnopened = cause instanceof CorruptionError;
+    const hasPlaceholders = cause instanceof CorruptionError;
     // Table metadata may be ahead of the WAL, since it skips changes that it already has.
-    const isMeta = isUnopened && this.#kindFor(cause) === 'meta';
+    const isMeta = hasPlaceholders && this.#kindFor(cause) === 'meta';
     if (!isMeta && version > Math.min(appliedVersion, replica.flushableVersion)) return 'later';
     const before = this.report()!.files.join(', ');
     if (isMeta) {
       const install = (): void => installFiles(this.#fs, this.#folder, files, ['meta']);
       this.#reload(store.flushedVersion, install);
-    } else if (isUnopened) {
+    } else if (hasPlaceholders) {
       this.#reload(version, () => installFiles(this.#fs, this.#folder, files));
     } else {
       const paths = new Map(files.map(({ name, path }) => [name, path]));
@@ -274,7 +279,7 @@ export class VnodeHealer implements RefillMachine {
     this.#host.hasWork = true;
     const outcome = this.request() === undefined ? 'restored' : 'partly restored';
     this.#log('info', `${before}: ${outcome} from replica ${from}`);
-    return isUnopened ? 'replaced' : 'merged';
+    return hasPlaceholders ? 'replaced' : 'merged';
   }
 
   exhausted(): void {
@@ -286,8 +291,8 @@ export class VnodeHealer implements RefillMachine {
       this.#reload(store.flushedVersion, () => removeRebuiltMark(this.#fs, this.#folder, part));
     } else if (store.healer.acceptLoss()) {
       this.#log('warn', `${files}: no other replica has the rows that --repair reported as lost`);
-    } else if (!this.#isExhausted && !this.#rebuildManifest()) {
-      this.#exhausted = this.request();
+    } else if (!this.#isRequestUnsatisfiable && !this.#rebuildManifest()) {
+      this.#unsatisfiedRequest = this.request();
       this.#log('error', `${files}: no other replica can restore this; run taosd --repair`);
     }
   }
@@ -300,13 +305,13 @@ export class VnodeHealer implements RefillMachine {
     let writer: PatchWriter | undefined;
     const poll = (): ReturnType<Supply['poll']> => {
       const { openError, store } = this.#host;
-      if (openError !== undefined) return this.#respondUnopened(request, to);
+      if (openError !== undefined) return this.#respondWithoutFiles(request, to);
       if (store.healer.hasCorruptSegment && writer === undefined) return 'waiting';
       // This replica's files have holes, and would replace the requester's segments, which may
       // still have those rows.
       if (kind === 'allFiles' && store.healer.holes.length > 0) return 'declined';
       if (this.#host.appliedVersion < minVersion) return 'behind';
-      if (this.#awaitsFlush(flushTo)) return 'waiting';
+      if (this.#requestFlush(flushTo)) return 'waiting';
       if (store.flushedVersion < minVersion) return 'behind';
       if (kind === 'meta') return this.#openMeta() ?? 'waiting';
       if (kind === 'allFiles') return this.openSnapshot() ?? 'waiting';
@@ -323,13 +328,15 @@ export class VnodeHealer implements RefillMachine {
    * Responds to a refill request while this replica's own files are unusable. It can supply
    * nothing, but reports `waiting` while it may still recover.
    */
-  #respondUnopened({ kind, holes }: RefillRequest, to: ReplicaId): 'waiting' | 'declined' {
+  #respondWithoutFiles({ kind, holes }: RefillRequest, to: ReplicaId): 'waiting' | 'declined' {
     if (holes.length > 0)
-      return this.#isExhausted && !holes.some((hole) => hole.isAccepted) ? 'declined' : 'waiting';
+      return this.#isRequestUnsatisfiable && !holes.some((hole) => hole.isAccepted)
+        ? 'declined'
+        : 'waiting';
     // If the same part was rebuilt by `taosd --repair` on several replicas, only the one with the
     // lowest id may keep its files. It makes the others wait instead of declining.
-    const isRival = this.#isRebuilt && this.#kindFor(this.#host.openError!) === kind;
-    return isRival && this.#host.replica.id < to ? 'waiting' : 'declined';
+    const hasRebuiltSamePart = this.#isRebuilt && this.#kindFor(this.#host.openError!) === kind;
+    return hasRebuiltSamePart && this.#host.replica.id < to ? 'waiting' : 'declined';
   }
 
   /**
@@ -337,7 +344,7 @@ export class VnodeHealer implements RefillMachine {
    * done, or seems impossible because its records are still not final after `FINAL_WAIT_MS`, as on
    * a follower that gets no more records from a leader.
    */
-  #awaitsFlush(version: number): boolean {
+  #requestFlush(version: number): boolean {
     const { clock, store, replica, appliedVersion } = this.#host;
     if (store.flushedVersion >= version) return false;
     if (this.#wantedVersion <= store.flushedVersion) this.#wantedSince = clock.monotonic();
@@ -357,8 +364,8 @@ export class VnodeHealer implements RefillMachine {
     return partOf(this.#folder, openError) === 'meta' ? 'meta' : 'allFiles';
   }
 
-  get #isExhausted(): boolean {
-    return this.#exhausted !== undefined && this.#exhausted === this.request();
+  get #isRequestUnsatisfiable(): boolean {
+    return this.#unsatisfiedRequest !== undefined && this.#unsatisfiedRequest === this.request();
   }
 
   get #isRebuilt(): boolean {
@@ -389,7 +396,7 @@ export class VnodeHealer implements RefillMachine {
   }
 
   #beginPatch({ holes }: RefillRequest): PatchWriter {
-    const dir = `${this.#folder}/patch-${++this.#patches}`;
+    const dir = `${this.#folder}/patch-${++this.#lastPatchNumber}`;
     const writer = new PatchWriter(this.#fs, dir, this.#host.store, holes);
     this.#writers.add(writer);
     this.#host.hasWork = true;
@@ -421,7 +428,7 @@ export class VnodeHealer implements RefillMachine {
 
   *#verifyAll(): Generator<number, void> {
     const { clock, store, metaStore, replica, openError } = this.#host;
-    replica.verifyState();
+    replica.repairStateFile();
     if (openError !== undefined) return;
     if (clock.monotonic() >= this.#metaScrubAt) {
       this.#metaScrubAt = clock.monotonic() + metaStore.sizeBytes / META_SCRUB_RATE;
@@ -438,10 +445,10 @@ export class VnodeHealer implements RefillMachine {
     this.#log('error', `corrupt table metadata ${error.message}; rewriting it from memory`);
   }
 
-  #logUnopened(): void {
+  #logOpenError(): void {
     const { openError } = this.#host;
-    const isNew = openError !== undefined && !this.#hasLoggedUnopened;
-    this.#hasLoggedUnopened = openError !== undefined;
+    const isNew = openError !== undefined && !this.#hasLoggedOpenError;
+    this.#hasLoggedOpenError = openError !== undefined;
     if (isNew) this.#log('error', `${openError.message}; restoring it from another replica`);
   }
 

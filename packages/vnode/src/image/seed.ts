@@ -79,7 +79,7 @@ export class Seed {
   }
 
   #syncAndClose(handle: FileHandle): void {
-    const sync = synced(handle)
+    const sync = syncFile(handle)
       .catch((error: unknown) => (this.#syncError ??= error as Error))
       .finally(() => {
         this.#syncs.delete(sync);
@@ -154,7 +154,7 @@ export class Seed {
   }
 }
 
-async function synced(handle: FileHandle): Promise<void> {
+async function syncFile(handle: FileHandle): Promise<void> {
   if (handle.syncLater === undefined) return handle.sync();
   const error = await new Promise<Error | undefined>((resolve) => handle.syncLater!(resolve));
   if (error !== undefined) throw error;

@@ -18,10 +18,10 @@ import { checkStore, type AffectedRows, type StoreDamage, type StoreFileCheck } 
 import { checkLog, firstLogVersion, logFindings, visitIntactRecords } from '@tdnode/wal';
 import { readConfig } from '../engine/vnode-folder.ts';
 import { MetaLoader } from '../meta/meta-loader.ts';
-import { firstInFolder } from '../meta/meta-store.ts';
+import { versionBeforeMetaLog } from '../meta/meta-store.ts';
 import type { Meta } from '../meta/meta.ts';
 import { RecordType } from '../record-type.ts';
-import { lostLog, lostManifest } from './lost-files.ts';
+import { lostLogError, lostManifestError } from './lost-files.ts';
 import { replayLog } from './replay-log.ts';
 
 /**
@@ -40,20 +40,24 @@ export function checkVnode(
   ];
   const state = stateFileCorruption(fs, folder);
   if (state !== undefined) findings.push(findingOf('replica', state, 'the replica membership'));
-  const missing = lostManifest(fs, folder);
+  const manifestError = lostManifestError(fs, folder);
   const store = fs.exists(`${folder}/tsdb`)
     ? checkStore(fs, `${folder}/tsdb`, onFile)
     : { files: [], flushedVersion: 0 };
   const logFirst = fs.exists(`${folder}/wal`) ? firstLogVersion(fs, `${folder}/wal`) : undefined;
   const flushed =
-    missing === undefined ? (store.flushedVersion ?? (logFirst ?? 1) - 1) : (logFirst ?? 1) - 1;
-  const gone = lostLog(fs, folder, flushed);
-  if (gone !== undefined) findings.push(findingOf('log', gone, `every version after ${flushed}`));
+    manifestError === undefined
+      ? (store.flushedVersion ?? (logFirst ?? 1) - 1)
+      : (logFirst ?? 1) - 1;
+  const logError = lostLogError(fs, folder, flushed);
+  if (logError !== undefined)
+    findings.push(findingOf('log', logError, `every version after ${flushed}`));
   else if (logFirst !== undefined)
     findings.push(...logFindings(checkLog(fs, `${folder}/wal`, flushed), 'log'));
   const meta = readMeta(fs, folder);
   findings.push(...metaFindings(fs, folder, meta, flushed));
-  if (missing !== undefined) findings.push(findingOf('manifest', missing, 'all rows in files'));
+  if (manifestError !== undefined)
+    findings.push(findingOf('manifest', manifestError, 'all rows in files'));
   const names = new RowRangeFormatter(
     meta.loader.meta,
     config instanceof CorruptionError ? 'ms' : config.options.precision,
@@ -188,7 +192,7 @@ function metaFindings(
 ): FileFinding[] {
   const path = `${folder}/meta`;
   if (!fs.exists(path)) return [];
-  const findings = logFindings(checkLog(fs, path, firstInFolder(fs, path)), 'meta').map(
+  const findings = logFindings(checkLog(fs, path, versionBeforeMetaLog(fs, path)), 'meta').map(
     (finding) => {
       const affected =
         finding.state === 'damaged'

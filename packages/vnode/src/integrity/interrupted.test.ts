@@ -17,7 +17,7 @@ import {
 import { asWrite, createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
 import { rowsOf } from '../fixtures/read-rows.ts';
 import { createVnodeFolder } from '../engine/vnode-folder.ts';
-import { unreachable } from '../replication/open-replica.ts';
+import { replicationWithoutTransport } from '../replication/open-replica.ts';
 import { runWrites } from '../run-writes.ts';
 import { Vnode } from '../vnode.ts';
 import { repairVnode } from './repair.ts';
@@ -72,7 +72,12 @@ test.each([0, 1])(
     const config = metersConfig({ update });
     createVnodeFolder({ fs, dataDir: '/data', keepDropped: false }, config, ALONE);
     const clock = new ManualClock(1_600_000_000_000);
-    const services = { fs, clock, logger: silentLogger, replication: unreachable(1) };
+    const services = {
+      fs,
+      clock,
+      logger: silentLogger,
+      replication: replicationWithoutTransport(1),
+    };
     const open = (): Vnode => Vnode.open(services, FOLDER, config);
     let vnode = open();
     const write = (kind: 'change' | 'submit', payload: Uint8Array): void =>

@@ -11,7 +11,7 @@ import { firstLogVersion } from '@tdnode/wal';
  * version 1, or the WAL is empty while segment files exist. Those segments would be mistaken for
  * leftovers of an unfinished flush.
  */
-export function lostManifest(fs: FileSystem, folder: string): CorruptionError | undefined {
+export function lostManifestError(fs: FileSystem, folder: string): CorruptionError | undefined {
   const dir = `${folder}/tsdb`;
   if (!fs.exists(dir) || fs.exists(`${dir}/manifest`)) return undefined;
   const first = fs.exists(`${folder}/wal`) ? firstLogVersion(fs, `${folder}/wal`) : undefined;
@@ -24,7 +24,7 @@ export function lostManifest(fs: FileSystem, folder: string): CorruptionError | 
  * Returns an error if the WAL is missing. Once the store has flushed, there is always a WAL file,
  * or in its place the `.cut` file in which recovery saved a torn tail.
  */
-export function lostLog(
+export function lostLogError(
   fs: FileSystem,
   folder: string,
   flushedVersion: number,

@@ -21,12 +21,12 @@ import {
 import { CONFIG, readConfig, writeConfigFile } from '../engine/vnode-folder.ts';
 import { PARTS, rebuiltMark, removeRebuiltMark } from '../heal/open-files.ts';
 import { deletesIn } from '../heal/rebuild-manifest.ts';
-import { MetaStore, firstInFolder } from '../meta/meta-store.ts';
+import { MetaStore, versionBeforeMetaLog } from '../meta/meta-store.ts';
 import { RecordType } from '../record-type.ts';
-import { unreachable } from '../replication/open-replica.ts';
+import { replicationWithoutTransport } from '../replication/open-replica.ts';
 import { VNODE_FOLDERS, Vnode } from '../vnode.ts';
 import { RowRangeFormatter, checkVnode, readMeta, storeLossText } from './check.ts';
-import { lostLog } from './lost-files.ts';
+import { lostLogError } from './lost-files.ts';
 import { replayLog } from './replay-log.ts';
 
 /** The input of `repairVnode`. */
@@ -80,7 +80,7 @@ export function repairVnode(vnode: VnodeToRepair): RepairReport {
     // A replica with peers is opened only by its dnode.
     if (unapplied !== undefined || replicas(members).length > 1) return report;
     Vnode.open(
-      { fs, ...quiet, replication: unreachable(dnodeOf(members.voters[0]!)) },
+      { fs, ...quiet, replication: replicationWithoutTransport(dnodeOf(members.voters[0]!)) },
       folder,
       config,
     ).close();
@@ -152,7 +152,7 @@ function repairMeta(
   report: Report,
 ): void {
   const path = `${folder}/meta`;
-  const repaired = repairLog(fs, path, firstInFolder(fs, path));
+  const repaired = repairLog(fs, path, versionBeforeMetaLog(fs, path));
   if (repaired !== undefined) {
     report.aside.push(...repaired.aside);
     report.done.push(`${path}: kept the complete records before the damage`);
@@ -205,7 +205,7 @@ function replayChanges(fs: FileSystem, folder: string, metaStore: MetaStore, upT
 
 function repairWal({ fs, folder }: VnodeToRepair, flushedVersion: number, report: Report): void {
   const path = `${folder}/wal`;
-  if (lostLog(fs, folder, flushedVersion) !== undefined) {
+  if (lostLogError(fs, folder, flushedVersion) !== undefined) {
     createEmptyLog(fs, path, flushedVersion);
     report.lost.push(`${path}: every version after ${flushedVersion}, if there were any`);
     return;

@@ -25,16 +25,16 @@ export function* childTids<T>(
   const used = candidates.filter(({ test, index }) => index.isUsefulFor(test));
   const tids = schema.tids.all();
   /** Number of tables that all these indexes cover. */
-  const known = Math.min(tids.length, ...used.map(({ index }) => index.count));
+  const indexedCount = Math.min(tids.length, ...used.map(({ index }) => index.count));
   const found = mostSelectivePositions(used);
   const passes = allOf(used.map(({ test, index }) => index.test(test)));
-  const end = found?.length ?? known;
+  const end = found?.length ?? indexedCount;
   for (let i = 0; i < end; i++) {
     const position = found === undefined ? i : found[i]!;
-    if (position < known && passes(position) && meta.tables.has(tids[position]!))
+    if (position < indexedCount && passes(position) && meta.tables.has(tids[position]!))
       yield make(tids[position]!);
   }
-  for (let position = known; position < tids.length; position++) {
+  for (let position = indexedCount; position < tids.length; position++) {
     const tid = tids[position]!;
     const isLive = meta.tables.has(tid);
     for (const { test, index } of used)

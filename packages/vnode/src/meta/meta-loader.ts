@@ -29,7 +29,7 @@ export class MetaLoader {
   readonly deletes: LoadedDelete[] = [];
   readonly #folder: string;
   #pieces: LogRecord[] = [];
-  #isBegun = false;
+  #hasSeenRecord = false;
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -37,8 +37,8 @@ export class MetaLoader {
 
   /** Applies the next record. Throws CorruptionError. */
   add(record: LogRecord): void {
-    const isFirst = !this.#isBegun;
-    this.#isBegun = true;
+    const isFirst = !this.#hasSeenRecord;
+    this.#hasSeenRecord = true;
     if (record.type === MetaRecord.changes) {
       if (isFirst && record.version > 1)
         throw new CorruptionError(this.#folder, 0, 'the checkpoint is missing');

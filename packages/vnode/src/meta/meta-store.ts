@@ -6,7 +6,7 @@ import {
   type Logger,
 } from '@tdnode/common';
 import { decodeChanges, schemaShape } from '@tdnode/contracts';
-import { Log, UNFINISHED, checkLog, type LogOptions, type NewRecord } from '@tdnode/wal';
+import { Log, UNFINISHED_SUFFIX, checkLog, type LogOptions, type NewRecord } from '@tdnode/wal';
 import { MetaLoader, MetaRecord } from './meta-loader.ts';
 import type { Meta } from './meta.ts';
 
@@ -67,7 +67,7 @@ export class MetaStore {
     this.#options = options;
     this.#logger = options.logger;
     for (const name of fs.list(folder))
-      if (name.endsWith(UNFINISHED)) fs.unlink(`${folder}/${name}`);
+      if (name.endsWith(UNFINISHED_SUFFIX)) fs.unlink(`${folder}/${name}`);
     this.#log = this.#openLog();
     this.#syncedVersion = this.#log.lastVersion;
     const loader = this.#load(folder);
@@ -79,7 +79,7 @@ export class MetaStore {
 
   #openLog(): Log {
     const { clock, logger } = this.#options;
-    const flushedVersion = firstInFolder(this.#fs, this.#folder);
+    const flushedVersion = versionBeforeMetaLog(this.#fs, this.#folder);
     return Log.open(this.#fs, this.#folder, { clock, logger, flushedVersion });
   }
 
@@ -271,7 +271,7 @@ export class MetaStore {
  * Returns the record number before the meta log's oldest file, or 0. `Log` takes it as the flushed
  * version, since the meta log is self-contained and needs no earlier records.
  */
-export function firstInFolder(fs: FileSystem, folder: string): number {
+export function versionBeforeMetaLog(fs: FileSystem, folder: string): number {
   const first = fs.list(folder).find((name) => name.endsWith('.log'));
   return first === undefined ? 0 : Number(first.slice(0, -4)) - 1;
 }

@@ -212,11 +212,11 @@ export class Meta {
         return [];
       }
       default:
-        return this.#mark(change);
+        return this.#applyMarkChange(change);
     }
   }
 
-  #mark(change: MarkChange): number[] {
+  #applyMarkChange(change: MarkChange): number[] {
     const tid = change.kind === 'reveal' ? this.tables.find(change.uid) : 0;
     if (change.kind === 'reveal' && tid !== 0) {
       this.tables.setName(tid, encoder.encode(change.name));

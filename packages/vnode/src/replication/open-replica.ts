@@ -53,7 +53,7 @@ export interface ReplicationServices {
 }
 
 /** Returns services without a transport, for a vnode outside an engine in tools and tests. */
-export function unreachable(dnodeId: number): ReplicationServices {
+export function replicationWithoutTransport(dnodeId: number): ReplicationServices {
   return {
     dnodeId,
     random: systemRandom,

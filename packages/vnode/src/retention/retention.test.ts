@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { TestCluster } from '../../test/test-cluster.ts';
 import { METERS, asWrite, createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
 import { rowsOf } from '../fixtures/read-rows.ts';
-import { unreachable } from '../replication/open-replica.ts';
+import { replicationWithoutTransport } from '../replication/open-replica.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
 import { runWrites } from '../run-writes.ts';
 import { Vnode } from '../vnode.ts';
@@ -37,7 +37,12 @@ class Host {
   #open(): Vnode {
     const logger: Logger = { ...silentLogger, info: (_, text) => void this.logLines.push(text) };
     const config = metersConfig({ keep: [30, 30, 30], days: 1 });
-    const services = { fs: this.fs, clock: this.clock, logger, replication: unreachable(1) };
+    const services = {
+      fs: this.fs,
+      clock: this.clock,
+      logger,
+      replication: replicationWithoutTransport(1),
+    };
     return Vnode.open(
       { ...services, optionConfirmations: () => this.#confirmations },
       '/v',

@@ -75,8 +75,8 @@ export class Retention {
     this.#host = host;
     // If the retention clock was never recorded, cap it at the newest flushed row, since the wall
     // clock may be wrong at the first start.
-    const unknown = Math.min(clock.now(), store.newestMs ?? Infinity);
-    this.#time = new RetentionClock(store.time?.timeMs ?? unknown, now);
+    const fallbackTimeMs = Math.min(clock.now(), store.newestMs ?? Infinity);
+    this.#time = new RetentionClock(store.time?.timeMs ?? fallbackTimeMs, now);
     if (store.time !== undefined) this.#time.restore(store.time, now);
   }
 
@@ -162,7 +162,7 @@ export class Retention {
     };
     const tids = tidsOfDelete(meta, { uid, isStable: true });
     if (tids.some((tid) => store.mayHave(tid, range)))
-      this.#log(
+      this.#appendAndApply(
         encodeChanges([{ kind: 'deleteRows', uid, isStable: true, ...range }]),
         RecordType.change,
       );
@@ -170,11 +170,11 @@ export class Retention {
   }
 
   #write(record: RetentionRecord): void {
-    this.#log(encodeRetention(record), RecordType.retention);
+    this.#appendAndApply(encodeRetention(record), RecordType.retention);
   }
 
   /** Appends a record that originates in this vnode, and applies it. */
-  #log(payload: Uint8Array, type: number): void {
+  #appendAndApply(payload: Uint8Array, type: number): void {
     const { replica } = this.#host;
     const bytes = new Uint8Array(recordBytes(payload.length));
     bytes.set(payload, RECORD_HEADER_BYTES);

@@ -36,7 +36,7 @@ export class KnownSeries {
   setSupertable(measurement: string, supertable: Supertable): void {
     const number = this.numberOf(measurement);
     const before = this.#uids[number];
-    if (before !== 0 && before !== supertable.schemaUid) this.series.forget(number);
+    if (before !== 0 && before !== supertable.schemaUid) this.series.invalidateTables(number);
     this.#uids[number] = supertable.schemaUid;
     this.supertables[number] = supertable;
   }

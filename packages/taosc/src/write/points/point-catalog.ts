@@ -36,9 +36,9 @@ const TABLES_PER_CALL = 5000;
 /** Does the catalog work of one request, with its user's rights, and remembers what failed. */
 export class PointCatalog {
   /** Statements that the mnode refused, with the reason. Another request may have made the same change first. */
-  readonly failed = new Map<string, string>();
+  readonly failedStatements = new Map<string, string>();
   /** The number of series that the series limit has refused. */
-  beyondLimit = 0;
+  seriesOverLimit = 0;
   /** Why a series cannot have a table, by measurement and table name. */
   readonly #refusedTables = new Map<string, string>();
   readonly #environment: PointEnvironment;
@@ -102,14 +102,14 @@ export class PointCatalog {
    * Runs DDL. A statement that the mnode refuses permanently is recorded in `failedStatements`;
    * other errors are thrown.
    */
-  async change(statements: readonly string[]): Promise<void> {
+  async runDdl(statements: readonly string[]): Promise<void> {
     for (const statement of statements) {
       try {
         await this.#environment.mnode.execute(statement, this.#session);
       } catch (error) {
         if (!(error instanceof TaosError) || !isPermanent(error)) throw error;
         const hasDetail = error.detail !== undefined && error.detail !== error.message;
-        this.failed.set(
+        this.failedStatements.set(
           statement,
           `${statement}: ${hasDetail ? `${error.message}: ` : ''}${errorMessageOf(error)}`,
         );
@@ -168,7 +168,7 @@ export class PointCatalog {
     return wanted.filter(({ name, key }, i) => {
       if (existing[i] !== undefined || room-- > 0) return true;
       this.#refusedTables.set(tableKeyOf(key.measurement, name), reason);
-      this.beyondLimit++;
+      this.seriesOverLimit++;
       return false;
     });
   }

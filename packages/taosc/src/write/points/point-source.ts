@@ -41,7 +41,7 @@ export class PointSource implements WriteSource<PointsWritten> {
   readonly #nowMs: number;
   #batch: PointBatch | undefined;
   #hasMargin = false;
-  #hasLookedUp = false;
+  #hasLookedUpAll = false;
   #result: PointsWritten = { rows: 0, refusals: [] };
 
   constructor(
@@ -67,7 +67,7 @@ export class PointSource implements WriteSource<PointsWritten> {
     // A schema change made through another dnode arrives here with a delay. A refused point reaches
     // no vnode that could detect the stale schema, and its sender will not retry, so look the
     // schema up once more.
-    if (batch.refusals.length > 0 && batch.used.length > 0 && !this.#hasLookedUp)
+    if (batch.refusals.length > 0 && batch.used.length > 0 && !this.#hasLookedUpAll)
       return this.#lookUp(batch.used, batch);
     let growing: Map<PointRows, Growth> | undefined;
     for (const rows of batch.used) {
@@ -106,7 +106,7 @@ export class PointSource implements WriteSource<PointsWritten> {
 
   #lookUp(measurements: readonly PointRows[], { known, used }: PointBatch): Promise<void> {
     const names = measurements.map(({ name }) => name);
-    this.#hasLookedUp ||= names.length === used.length;
+    this.#hasLookedUpAll ||= names.length === used.length;
     this.end();
     return this.#catalog.lookUp(names, known);
   }
@@ -143,7 +143,7 @@ export class PointSource implements WriteSource<PointsWritten> {
    * refused instead.
    */
   #plan(rows: PointRows, { series, newSeries }: PointBatch, meta: DbMeta): Growth {
-    const { failed } = this.#catalog;
+    const { failedStatements } = this.#catalog;
     const context: GrowthContext = {
       table: printTableName({ db: meta.name, name: rows.name }),
       keyOf: (one) => {
@@ -152,10 +152,10 @@ export class PointSource implements WriteSource<PointsWritten> {
       },
     };
     const growth = planGrowth(rows, context);
-    const refused = growth.statements.find((statement) => failed.has(statement));
+    const refused = growth.statements.find((statement) => failedStatements.has(statement));
     return refused === undefined
       ? growth
-      : planGrowth(rows, { ...context, frozen: failed.get(refused)! });
+      : planGrowth(rows, { ...context, frozenReason: failedStatements.get(refused)! });
   }
 
   async #grow(
@@ -168,7 +168,7 @@ export class PointSource implements WriteSource<PointsWritten> {
         .slice(from, from + CONCURRENT_CHANGES)
         .map(([{ name, stored }, growth]) =>
           growth.statements.length > 0
-            ? catalog.change(growth.statements)
+            ? catalog.runDdl(growth.statements)
             : catalog.createTables(name, stored!, growth.series, known),
         );
       await Promise.all(work);

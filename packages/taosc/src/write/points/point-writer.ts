@@ -77,7 +77,7 @@ export class PointWriter {
       const written = await runWrite(source, vnodes);
       this.#counts.points += written.rows;
       this.#counts.refusedPoints += written.refusals.length;
-      this.#counts.refusedSeries += catalog.beyondLimit;
+      this.#counts.refusedSeries += catalog.seriesOverLimit;
       if (written.rows > 0 && database.meta?.options.update === 0)
         this.#warn(database, database.meta);
       return written;

@@ -31,7 +31,7 @@ export interface GrowthContext {
    */
   readonly keyOf: (series: number) => SeriesKey | string | undefined;
   /** Set when the schema cannot be changed: the reason for refusing the rows that need a change. */
-  readonly frozen?: string;
+  readonly frozenReason?: string;
 }
 
 /** Whether every field has a column that is wide enough, as in nearly every request. */
@@ -49,7 +49,7 @@ function mayNeedGrowth({ filled, column, maxTextBytes }: FieldColumn): boolean {
  * one whose changes would exceed a limit is marked as refused, and later rows still get their
  * columns.
  */
-export function planGrowth(rows: PointRows, { table, keyOf, frozen }: GrowthContext): Growth {
+export function planGrowth(rows: PointRows, { table, keyOf, frozenReason }: GrowthContext): Growth {
   const stored = rows.stored!;
   const draft = new SchemaDraft(rows.name, stored);
   const growing = rows.fields.filter(mayNeedGrowth);
@@ -65,7 +65,7 @@ export function planGrowth(rows: PointRows, { table, keyOf, frozen }: GrowthCont
     }
     const needs = fieldNeeds(growing, row, draft);
     if (typeof key === 'object' && tags === undefined) addTagNeeds(needs, key, draft);
-    const problem = needs.length === 0 ? undefined : (frozen ?? draft.admit(needs));
+    const problem = needs.length === 0 ? undefined : (frozenReason ?? draft.admit(needs));
     if (problem !== undefined) rows.refuse(row, problem);
     else if (typeof key === 'object') admitted.set(series, tags && { series, key, tags });
   }

@@ -81,7 +81,7 @@ export class SeriesCache {
   }
 
   /** Invalidates the child tables of a measurement. */
-  forget(measurement: number): void {
+  invalidateTables(measurement: number): void {
     for (let series = 0; series < this.#size; series++)
       if (this.measurements[series] === measurement) this.uids[series] = 0;
   }

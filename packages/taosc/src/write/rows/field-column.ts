@@ -70,7 +70,7 @@ export class FieldColumn {
 
   /** Sets a number, or 1 or 0 for a boolean. */
   setNumber(row: number, value: number): void {
-    if (row !== this.filled || row >= this.numbers.length) this.#reach(row);
+    if (row !== this.filled || row >= this.numbers.length) this.#prepareRow(row);
     this.numbers[row] = value;
     this.filled = row + 1;
   }
@@ -93,7 +93,7 @@ export class FieldColumn {
 
   /** Sets a string from the bytes `[from, to)`. */
   setText(row: number, bytes: Uint8Array, from: number, to: number): void {
-    if (row !== this.filled || row + 1 >= this.offsets.length) this.#reach(row);
+    if (row !== this.filled || row + 1 >= this.offsets.length) this.#prepareRow(row);
     const start = this.offsets[row]!;
     const length = to - from;
     const end = start + length;
@@ -109,7 +109,7 @@ export class FieldColumn {
 
   /** Sets a NULL that the sender wrote explicitly, such as a Prometheus staleness marker. */
   setNull(row: number): void {
-    this.#reach(row);
+    this.#prepareRow(row);
     this.filled = row;
     this.#fillNulls(row + 1);
     this.hasSentNull = true;
@@ -154,7 +154,7 @@ export class FieldColumn {
    * Prepares for a value that is not in the next row, or needs more capacity. If a row has a field
    * twice, the last value wins.
    */
-  #reach(row: number): void {
+  #prepareRow(row: number): void {
     if (row >= this.#capacity) this.#grow(Math.max(16, row * 2));
     this.#fillNulls(row);
     if (this.exact.size > 0) this.exact.delete(row);

@@ -44,8 +44,8 @@ export class Payloads {
   ): void {
     const order = this.#order;
     order.arrange(rows, series, options, skippedTables);
-    for (let part = 0; part < order.parts; part++) {
-      const { vgId, tableFrom, tableTo } = order.list[part]!;
+    for (let part = 0; part < order.partCount; part++) {
+      const { vgId, tableFrom, tableTo } = order.partList[part]!;
       let writer = this.#writers.get(vgId);
       if (writer === undefined) this.#writers.set(vgId, (writer = new SubmitWriter()));
       writeGroup(writer, rows, order, tableFrom, tableTo);

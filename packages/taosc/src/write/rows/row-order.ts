@@ -34,8 +34,8 @@ interface Part {
  */
 export class RowOrder {
   /** One entry per vgroup. Only the first `partCount` entries are valid. */
-  readonly list: Part[] = [];
-  parts = 0;
+  readonly partList: Part[] = [];
+  partCount = 0;
   /** The measurement's row numbers, in output order. */
   order = new Uint32Array(64);
   /**
@@ -143,13 +143,13 @@ export class RowOrder {
   /** Assigns output positions, so that the tables of a vgroup are consecutive. */
   #placeTables(): void {
     const tables = this.#tables;
-    this.parts = 0;
+    this.partCount = 0;
     let place = 0;
     let from = 0;
     for (let first = 0; place < tables; first++) {
       const vgId = this.#vgIdOf[first]!;
       if (vgId < 0) continue; // already placed
-      const part = (this.list[this.parts++] ??= { vgId, tableFrom: 0, tableTo: 0 });
+      const part = (this.partList[this.partCount++] ??= { vgId, tableFrom: 0, tableTo: 0 });
       part.vgId = vgId;
       part.tableFrom = place;
       for (let table = first; table < tables; table++) {

@@ -108,13 +108,14 @@ export class RowSetSource implements WriteSource<RowsWritten> {
           this.#addTarget(targets, found, db, table.name);
           continue;
         }
-        const model = supertable === undefined ? -1 : cache.findTable(database, nameOf(supertable));
+        const supertableOrdinal =
+          supertable === undefined ? -1 : cache.findTable(database, nameOf(supertable));
         const name = supertable ?? table.name;
-        if (model < 0) tables.set(tableKey(db, name), { db, name });
-        else if (!cache.isSupertable(model))
+        if (supertableOrdinal < 0) tables.set(tableKey(db, name), { db, name });
+        else if (!cache.isSupertable(supertableOrdinal))
           throw invalidOperation('invalid table name', `${db}.${name} is not a supertable`);
         else {
-          const supertableSchema = cache.schema(model);
+          const supertableSchema = cache.schema(supertableOrdinal);
           children.push({
             db,
             supertable: name,

@@ -34,7 +34,7 @@ export class RowWriter {
     const { mnode, vnodes, cache, clock, payloads, pool } = this.#options;
     await requireWriteTo(new Set(write.sets.map(({ db }) => db)), session, mnode);
     for (const set of write.sets) checkRowSet(set);
-    cache.shrink();
+    cache.clearIfFull();
     const loader = new TableLoader(mnode, cache, session);
     const source = new RowSetSource(write, {
       cache,
