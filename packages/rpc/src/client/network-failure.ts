@@ -4,10 +4,7 @@
 import { ErrorCode } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 
-/**
- * Error codes that are taken to mean that connecting failed, so that no byte of the request was
- * sent.
- */
+/** Error codes of a failed connection attempt, after which no byte of the request was sent. */
 const NEVER_SENT = new Set([
   'ECONNREFUSED',
   'EHOSTUNREACH',
@@ -32,10 +29,16 @@ export function networkFailure(endPoint: string, cause: unknown): NetworkError {
   const code = codeOf(cause);
   return new NetworkError(
     isNameError(code) ? ErrorCode.RPC_FQDN_ERROR : ErrorCode.RPC_NETWORK_UNAVAIL,
-    !NEVER_SENT.has(code),
+    !NEVER_SENT.has(code) || isFromOpenSocket(cause),
     describeFailure(endPoint, code || String(cause)),
     cause,
   );
+}
+
+/** An established connection also reports ETIMEDOUT or EHOSTUNREACH, when its link is cut. */
+function isFromOpenSocket(cause: unknown): boolean {
+  const syscall = (cause as { syscall?: unknown } | undefined)?.syscall;
+  return syscall === 'read' || syscall === 'write';
 }
 
 function isNameError(code: string): boolean {
