@@ -201,14 +201,15 @@ export class RpcClient implements CallClient {
     message: Message,
     controller: AbortController,
   ): Promise<OpenedStream> {
+    // Streams of the change feed have a limit of their own.
+    const target = call.lane === 'feed' ? `the change feed of ${endPoint}` : endPoint;
+    this.#enter(target);
     let isLate = false;
     const timer = setTimeout(() => {
       isLate = true;
       controller.abort();
     }, call.deadlineMs);
-    const counted = call.lane === 'feed' ? `the change feed of ${endPoint}` : endPoint;
     try {
-      this.#enter(counted);
       const response = await this.#send(endPoint, call, message, controller.signal);
       const { statusCode, signature } = response;
       if (statusCode === 200 && signature !== undefined) {
@@ -225,7 +226,7 @@ export class RpcClient implements CallClient {
       throw error instanceof TaosError ? error : networkFailure(endPoint, error);
     } finally {
       clearTimeout(timer);
-      this.#leave(counted);
+      this.#leave(target);
     }
   }
 
@@ -330,22 +331,20 @@ export class RpcClient implements CallClient {
     return error.code === ErrorCode.RPC_NETWORK_UNAVAIL && error.wasSent;
   }
 
-  #enter(endPoint: string): void {
-    const running = this.#inFlight.get(endPoint) ?? 0;
-    this.#inFlight.set(endPoint, running + 1);
-    if (running < MAX_CALLS_IN_FLIGHT) return;
-    this.#leave(endPoint);
-    throw new NetworkError(
-      ErrorCode.RPC_MAX_SESSIONS,
-      false,
-      `${MAX_CALLS_IN_FLIGHT} calls to ${endPoint} are already pending`,
-    );
+  /** Counts a pending call to `target`. At the limit it throws, and `#leave` must not follow. */
+  #enter(target: string): void {
+    const running = this.#inFlight.get(target) ?? 0;
+    if (running >= MAX_CALLS_IN_FLIGHT) {
+      const detail = `${MAX_CALLS_IN_FLIGHT} calls to ${target} are already pending`;
+      throw new NetworkError(ErrorCode.RPC_MAX_SESSIONS, false, detail);
+    }
+    this.#inFlight.set(target, running + 1);
   }
 
-  #leave(endPoint: string): void {
-    const running = this.#inFlight.get(endPoint)! - 1;
-    if (running === 0) this.#inFlight.delete(endPoint);
-    else this.#inFlight.set(endPoint, running);
+  #leave(target: string): void {
+    const running = this.#inFlight.get(target)! - 1;
+    if (running === 0) this.#inFlight.delete(target);
+    else this.#inFlight.set(target, running);
   }
 }
 

@@ -10,7 +10,7 @@ import { ManualClock } from '@tdnode/testkit';
 import { afterEach, expect, test, vi } from 'vitest';
 import { TEST_KEY, listeningServer, newClient, type NodeSettings } from '../../test/nodes.ts';
 import { hashOf } from '../auth/authenticator.ts';
-import { MAX_CLOCK_SKEW_MS } from '../limits/limits.ts';
+import { MAX_CALLS_IN_FLIGHT, MAX_CLOCK_SKEW_MS } from '../limits/limits.ts';
 import { PROTOCOL_VERSION } from '../wire/version.ts';
 import type { RpcServer } from './rpc-server.ts';
 
@@ -19,15 +19,15 @@ afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
 });
 
-/** The incarnation of each test server, which raw requests must name. */
-const incarnations = new Map<string, string>();
+/** The boot id of each test server, which raw requests must name. */
+const bootIds = new Map<string, string>();
 
 async function serve(
   register: (server: RpcServer) => void,
   settings?: NodeSettings,
 ): Promise<string> {
   const { server, endPoint, start } = await listeningServer(register, settings);
-  incarnations.set(endPoint, start);
+  bootIds.set(endPoint, start);
   closing.push(() => server.close());
   return endPoint;
 }
@@ -68,6 +68,20 @@ test('concurrent calls each get their response', async () => {
   const { client: rpcClient } = client();
   const words = Array.from({ length: 300 }, (_, i) => ({ word: `w${i}` }));
   expect(await Promise.all(words.map((w) => rpcClient.call(endPoint, echo, w)))).toEqual(words);
+});
+
+test('a stream that is refused at the limit of pending calls does not block later calls', async () => {
+  const endPoint = await serve((server) => server.handle(echo, async (request) => request));
+  const { client: rpcClient } = client();
+  const limits = { signal: AbortSignal.abort() };
+  const pending = Array.from({ length: MAX_CALLS_IN_FLIGHT }, () =>
+    refusalOf(rpcClient.call(endPoint, echo, { word: 'cancelled' }, limits)),
+  );
+  const refused = rpcClient.stream(endPoint, rows, { word: 'over the limit' });
+  const error = await refusalOf(refused[Symbol.asyncIterator]().next());
+  expect(error.detail).toContain('already pending');
+  await Promise.all(pending);
+  expect(await rpcClient.call(endPoint, echo, { word: 'later' })).toEqual({ word: 'later' });
 });
 
 test('errors and redirect targets arrive unchanged', async () => {
@@ -175,7 +189,7 @@ function sendTampered(
     method: 'POST',
     path: '/rpc/test.echo',
     to: endPoint,
-    receiverBootId: incarnations.get(endPoint),
+    receiverBootId: bootIds.get(endPoint),
     bodyHash: hashOf(body),
   });
   const lines = [
@@ -232,7 +246,7 @@ test('a request cannot be replayed or modified', async () => {
     method: 'POST',
     path: '/rpc/test.echo',
     to: endPoint,
-    receiverBootId: incarnations.get(endPoint),
+    receiverBootId: bootIds.get(endPoint),
     bodyHash: hashOf(encode(word, { word: 'a' })),
   });
   const signedForA = (lines: string[]): void => {
@@ -245,7 +259,7 @@ test('a request cannot be replayed or modified', async () => {
 test('a request recorded before a restart is rejected after it, and clients recover transparently', async () => {
   const handler = vi.fn(async (request: { word: string }) => request);
   const before = await listeningServer((server) => server.handle(echo, handler));
-  incarnations.set(before.endPoint, before.start);
+  bootIds.set(before.endPoint, before.start);
   const { client: rpcClient } = client();
   await rpcClient.call(before.endPoint, echo, { word: 'a' });
   let recorded: string[] = [];
@@ -278,7 +292,7 @@ test('a man in the middle cannot have a request executed twice by faking a rejec
       response.writeHead(answer.status, {
         'content-type': 'application/octet-stream',
         'x-td-proof': answer.headers.get('x-td-proof')!,
-        'x-td-start': incarnations.get(real)!,
+        'x-td-start': bootIds.get(real)!,
       });
       response.end(new Uint8Array(await answer.arrayBuffer()));
     })();
