@@ -13,7 +13,7 @@ function readsOf(
   const reads = new FollowerReads({
     isOn,
     clock,
-    mayAnswer: (id) => id !== silent,
+    mayBeReachable: (id) => id !== silent,
     askVersion: async () => versions.shift(),
   });
   return { reads, settled: () => new Promise((resolve) => setImmediate(resolve)) };

@@ -1,10 +1,10 @@
 import { BoundedCache, type Clock } from '@tdnode/common';
 
-/** How long a lagging replica is skipped. */
-const BEHIND_MS = 3_000;
+/** How long a replica is skipped after it refused a read. */
+const SKIP_MS = 3_000;
 /**
- * The capacity of `#minVersions`, more vgroups than a cluster has. Entries of dropped vgroups are
- * not removed, so beyond this size the oldest entry is evicted.
+ * The capacity of `#minVersions`; it exceeds the number of vgroups in any expected cluster. Entries
+ * of dropped vgroups are not removed, so beyond this size the oldest entry is evicted.
  */
 const MAX_VGROUPS = 10_000;
 
@@ -13,7 +13,7 @@ export interface FollowerReadsOptions {
   readonly isOn: boolean;
   readonly clock: Clock;
   /** Returns false for a dnode that is known to be unreachable. */
-  readonly mayAnswer: (dnodeId: number) => boolean;
+  readonly mayBeReachable: (dnodeId: number) => boolean;
   /** Fetches the last version in the WAL of a vgroup's leader; undefined if no leader responds. */
   readonly askVersion: (vgId: number) => Promise<number | undefined>;
 }
@@ -32,9 +32,10 @@ interface MinVersion {
 
 /**
  * Chooses the replica for a read when followers may serve reads (`slaveQuery`). Replicas are used
- * round-robin and must have applied the vgroup's minimum version: the highest version that this
- * dnode has seen acknowledged. A client that stays with one dnode therefore reads its own writes,
- * while writes through other dnodes may briefly be missing.
+ * round-robin and must have applied the vgroup's minimum version: the leader's last WAL version
+ * when it was fetched, or the version of the latest write acknowledged through this dnode,
+ * whichever is higher. A client that stays with one dnode therefore reads its own writes, while
+ * writes through other dnodes may briefly be missing.
  *
  * The minimum version is fetched from the vgroup's leader once and then advanced by each write
  * through this dnode. While it is unknown, at first and after `forget`, reads go to the leader.
@@ -42,8 +43,8 @@ interface MinVersion {
 export class FollowerReads {
   readonly #options: FollowerReadsOptions;
   readonly #minVersions = new BoundedCache<number, MinVersion>(MAX_VGROUPS);
-  /** Until when a lagging replica is skipped, by `vgId:dnodeId`. */
-  readonly #behindUntil = new Map<string, number>();
+  /** Until when a replica is skipped, by `vgId:dnodeId`. */
+  readonly #skippedUntil = new Map<string, number>();
   #rotation = 0;
 
   constructor(options: FollowerReadsOptions) {
@@ -70,13 +71,13 @@ export class FollowerReads {
   }
 
   /**
-   * Skips a replica for `BEHIND_MS`. Called after it refused a read because it lags, is not a
+   * Skips a replica for `SKIP_MS`. Called after it refused a read because it lags, is not a
    * follower, or has damaged files.
    */
   skipReplica(vgId: number, dnodeId: number): void {
     const now = this.#options.clock.monotonic();
-    for (const [key, until] of this.#behindUntil) if (until < now) this.#behindUntil.delete(key);
-    this.#behindUntil.set(`${vgId}:${dnodeId}`, now + BEHIND_MS);
+    for (const [key, until] of this.#skippedUntil) if (until < now) this.#skippedUntil.delete(key);
+    this.#skippedUntil.set(`${vgId}:${dnodeId}`, now + SKIP_MS);
   }
 
   /**
@@ -89,8 +90,8 @@ export class FollowerReads {
   }
 
   #mayRead(vgId: number, dnodeId: number): boolean {
-    const until = this.#behindUntil.get(`${vgId}:${dnodeId}`) ?? 0;
-    return until <= this.#options.clock.monotonic() && this.#options.mayAnswer(dnodeId);
+    const until = this.#skippedUntil.get(`${vgId}:${dnodeId}`) ?? 0;
+    return until <= this.#options.clock.monotonic() && this.#options.mayBeReachable(dnodeId);
   }
 
   /**

@@ -52,7 +52,7 @@ export interface MembershipOptions {
   /** Whether reports can be signed. Without a secret this dnode can only send join requests. */
   readonly hasSecret: () => boolean;
   /** Returns false for a dnode that is known to be unreachable, which is then tried last. */
-  readonly mayAnswer: (dnodeId: number) => boolean;
+  readonly mayBeReachable: (dnodeId: number) => boolean;
   /**
    * The dnodes to contact for joining: firstEp and secondEp from taos.cfg, excluding this dnode.
    */
@@ -149,10 +149,10 @@ export class Membership {
 
   /** Returns the endpoints at which to look for the mnode leader, best first. */
   candidates(): readonly string[] {
-    const { map, seedNodes, self, mayAnswer } = this.#options;
+    const { map, seedNodes, self, mayBeReachable } = this.#options;
     if (this.#identity === undefined) return seedNodes;
     const known = [...map.mnodes, ...map.dnodes];
-    const reachable = known.filter(({ dnodeId }) => mayAnswer(dnodeId));
+    const reachable = known.filter(({ dnodeId }) => mayBeReachable(dnodeId));
     // Seed nodes come last, in case all known endpoints have changed.
     return [...[...reachable, ...known].map(({ endPoint }) => endPoint), ...seedNodes].filter(
       (endPoint) => endPoint.toLowerCase() !== self.endPoint.toLowerCase(),

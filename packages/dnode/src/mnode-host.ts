@@ -20,7 +20,7 @@ import { notHere } from './not-here.ts';
  * The mnode leader's periodic cluster maintenance (`Mnode.tick`) runs once per this many Raft ticks
  * of `MNODE_TICK_MS`.
  */
-const WORK_TICKS = 2;
+const TICKS_PER_MAINTENANCE = 2;
 /** Delay between attempts to reopen a failed mnode. */
 const REOPEN_MS = 1_000;
 
@@ -54,10 +54,10 @@ export interface MnodeHostOptions {
  * ticks and replication frames, reopens it after a disk failure, and creates or removes it as
  * status responses direct.
  *
- * Invariants: an mnode created at the cluster's request joins the existing mnodes; only a dnode
- * without a cluster starts a new one. If the mnode is damaged and other mnodes exist, its files are
- * left untouched until their leader notices that the replica is missing from status reports and
- * assigns this dnode a new replica.
+ * Invariants: an mnode created at the cluster's request joins the existing mnodes; a new cluster is
+ * started only if `open` finds no mnode on disk and is given no `replicaId`. If the mnode is
+ * damaged and other mnodes exist, its files are left untouched until their leader notices that the
+ * replica is missing from status reports and assigns this dnode a new replica.
  */
 export class MnodeHost {
   readonly #options: MnodeHostOptions;
@@ -130,15 +130,16 @@ export class MnodeHost {
 
   /**
    * Makes the local mnode the replica that the leader has assigned (`replicaId` encodes dnode id
-   * and incarnation), deleting any other replica first. 0 only removes the mnode. Calls are ignored
-   * while the mnode is being opened or closed.
+   * and incarnation). An existing local replica is first deleted or, if damage prevented it from
+   * opening, moved to `mnode_bak`. 0 only removes the mnode. Calls are ignored while the mnode is
+   * being opened or closed.
    */
   applyAssignment(replicaId: number): void {
     const present = this.#mnode?.report().replicaId ?? 0;
     if (present === replicaId || this.#isInTransition || this.#isClosed) return;
     this.#runTransition(replicaId === 0 ? 'ends' : 'begins', async () => {
       if (present !== 0) await this.#remove();
-      if (this.#isDamaged) this.#moveAside();
+      if (this.#isDamaged) this.#moveFilesToBackup();
       if (replicaId !== 0) await this.open(this.#options.dnodeId(), replicaId);
       this.#options.onChange();
     });
@@ -200,28 +201,29 @@ export class MnodeHost {
     const mnode = this.#mnode;
     if (mnode === undefined) return;
     mnode.tickReplica();
-    if (++this.#ticks % WORK_TICKS === 0) void mnode.tick();
+    if (++this.#ticks % TICKS_PER_MAINTENANCE === 0) void mnode.tick();
     if (mnode.failure === undefined || this.#isInTransition) return;
-    if (mnode.isSuperseded) this.#setAside(mnode);
+    if (mnode.isSuperseded) this.#retireSuperseded(mnode);
     else this.#reopen(mnode);
   }
 
   /**
-   * Closes a failed mnode that the other mnodes have continued without, and moves its files to
-   * `mnode_bak`. A later status response may assign this dnode a new replica.
+   * Closes an mnode that failed because its data is obsolete (it missed a forced takeover, or a
+   * final entry conflicts with the leader's log), and moves its files to `mnode_bak`. A later
+   * status response may assign this dnode a new replica.
    */
-  #setAside(mnode: Mnode): void {
+  #retireSuperseded(mnode: Mnode): void {
     const { dir, logger, onLeader } = this.#options;
     logger.error('MND', `${String(mnode.failure)}: its copy is kept in ${dir}_bak`);
     this.#runTransition('is set aside', async () => {
       this.#mnode = undefined;
       onLeader(undefined);
       await mnode.close().catch(() => undefined); // it has already failed
-      this.#moveAside();
+      this.#moveFilesToBackup();
     });
   }
 
-  #moveAside(): void {
+  #moveFilesToBackup(): void {
     const { fs, dir } = this.#options;
     this.#isDamaged = false;
     fs.removeFolder(`${dir}_bak`);
@@ -266,12 +268,17 @@ export class MnodeHost {
     });
   }
 
-  #runTransition(what: string, work: () => Promise<void>): void {
+  /**
+   * Runs `work`, which opens or closes the mnode, and logs its success or failure. `logPhrase`
+   * names the operation in both log lines: "begins" is the creation of a replica, "ends" its
+   * removal, and "is set aside" its move to `mnode_bak`.
+   */
+  #runTransition(logPhrase: string, work: () => Promise<void>): void {
     const { logger } = this.#options;
     this.#isInTransition = true;
     this.#transition = work()
-      .then(() => logger.info('MND', `the mnode of this dnode ${what}`))
-      .catch((error: unknown) => logger.error('MND', `the mnode ${what}: ${String(error)}`))
+      .then(() => logger.info('MND', `the mnode of this dnode ${logPhrase}`))
+      .catch((error: unknown) => logger.error('MND', `the mnode ${logPhrase}: ${String(error)}`))
       .finally(() => (this.#isInTransition = false));
   }
 }

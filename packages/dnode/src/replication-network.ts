@@ -93,7 +93,7 @@ export class ReplicationNetwork {
   }
 
   /** Returns false only if the dnode is known to be unreachable at this moment. */
-  mayAnswer(dnodeId: number): boolean {
+  mayBeReachable(dnodeId: number): boolean {
     return this.#transport?.isUp(dnodeId) ?? true;
   }
 

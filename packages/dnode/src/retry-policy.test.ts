@@ -22,7 +22,7 @@ const write: FailedAttempt = {
   replicas: [1, 2, 3],
   placement: 'cached',
   failed: new Set(),
-  mayAnswer: () => true,
+  mayBeReachable: () => true,
 };
 
 // prettier-ignore
@@ -41,7 +41,7 @@ test.each<[string, RetryDecision, Partial<FailedAttempt>]>([
   ['the deadline', 'timeout', { isExpired: true }],
   ['a write that was sent, at the deadline', 'fail', { error: sent, isExpired: true }],
   ['the last untried replica', 'backoff', { failed: new Set([2, 3]) }],
-  ['only unreachable replicas left', 'backoff', { failed: new Set([2]), mayAnswer: (id) => id !== 3 }],
+  ['only unreachable replicas left', 'backoff', { failed: new Set([2]), mayBeReachable: (id) => id !== 3 }],
   ['an unknown placement', 'backoff', { replicas: undefined }],
   ['a redirect', 'redirect', { error: redirect, redirectTo: 2 }],
   ['a redirect at the deadline', 'timeout', { error: redirect, redirectTo: 2, isExpired: true }],

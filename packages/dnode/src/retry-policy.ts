@@ -26,7 +26,7 @@ export interface FailedAttempt {
   /** The dnodes that have failed since the last backoff. */
   readonly failed: ReadonlySet<number>;
   /** False for a dnode that is known to be unreachable. */
-  readonly mayAnswer: (dnodeId: number) => boolean;
+  readonly mayBeReachable: (dnodeId: number) => boolean;
 }
 
 /**
@@ -85,7 +85,7 @@ export function decideRetry(attempt: FailedAttempt): RetryDecision {
   // Unreachable replicas are skipped: a replica that did respond may become the leader sooner than
   // a call to an unreachable one would time out.
   const isUntried = (id: number): boolean => id !== dnodeId && !failed.has(id);
-  return replicas?.some((id) => isUntried(id) && attempt.mayAnswer(id)) ? 'next' : 'backoff';
+  return replicas?.some((id) => isUntried(id) && attempt.mayBeReachable(id)) ? 'next' : 'backoff';
 }
 
 function isRetryable({ error, isIdempotent, replicas }: FailedAttempt): boolean {

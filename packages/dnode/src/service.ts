@@ -215,7 +215,7 @@ export class Dnode {
       local: engines.vnodes,
       hasLocal: (vgId) => this.#executor.has(vgId),
       placements: this.#mnodes,
-      mayAnswer: (dnodeId) => this.#replication.mayAnswer(dnodeId),
+      mayBeReachable: (dnodeId) => this.#replication.mayBeReachable(dnodeId),
       writesTo: (dnodeId) => this.#replication.writesTo(dnodeId),
       map,
       client: this.#rpc.calls,
@@ -456,7 +456,7 @@ export class Dnode {
         load: new LoadMeter([config.dataDir, ...secondaryDirs], config.minimalDataDirGB * GIB),
         finder: new LeaderFinder({ ...this.#leaderFinderOptions(), searchMs: SEARCH_MS }),
         hasSecret: () => !this.#rpc.secret.isMissing,
-        mayAnswer: (dnodeId) => this.#replication.mayAnswer(dnodeId),
+        mayBeReachable: (dnodeId) => this.#replication.mayBeReachable(dnodeId),
         localMnode: () => this.#mnodes.local,
         seedNodes: seedNodesOf(config),
         clock,
@@ -499,7 +499,7 @@ export class Dnode {
       mnodes: () => this.#membership.candidates(),
       mayAnswer: (endPoint) => {
         const dnodeId = this.#map.idOf(endPoint);
-        return dnodeId === undefined || this.#replication.mayAnswer(dnodeId);
+        return dnodeId === undefined || this.#replication.mayBeReachable(dnodeId);
       },
       clock: this.#options.clock,
       random: systemRandom,
@@ -525,7 +525,7 @@ export class Dnode {
         dnode: { id: dnodeId, endPoint: endPointOf(config), cores },
         variables,
         arbitratorSince: () => this.#replication.arbitratorSince,
-        isConnected: (asked) => this.#replication.mayAnswer(asked),
+        isConnected: (asked) => this.#replication.mayBeReachable(asked),
         ping: (asked) => this.#rpc.admission.identify(asked),
         courier: this.#rpc.admission,
         commands: this.#byDnode(commandCalls, dnodeId, this.#commands()),

@@ -17,7 +17,7 @@ import {
 } from '@tdnode/contracts';
 import type { EngineClient } from '@tdnode/vnode';
 
-/** The cached configuration of a local vnode. */
+/** The database name and options hash of a local vnode. */
 interface VnodeSummary {
   /** Both fields are undefined if the configuration cannot be read. */
   readonly db: string | undefined;
@@ -45,8 +45,9 @@ export interface VnodeState {
 }
 
 /**
- * Executes the mnode leader's vnode commands on this dnode, one at a time per vnode. Commands are
- * idempotent, because each may arrive twice: by RPC and in a status response.
+ * Executes the mnode leader's vnode commands on this dnode. Create, alter and drop run one at a
+ * time per vnode. They are idempotent, because each may arrive twice: by RPC and in a status
+ * response.
  */
 export class VnodeExecutor {
   readonly commands: DnodeCommands = {
@@ -68,8 +69,10 @@ export class VnodeExecutor {
     this.#logger = logger;
     for (const one of engines.opened) this.#vnodes.set(one.vgId, one);
     const { images } = engines;
-    // Image calls copy vgroups for backups, restores and splits. Those that open or remove a vnode
-    // are queued behind its other commands.
+    // An image is a copy of a vgroup (a snapshot plus the WAL after it), used for backups, restores
+    // and splits. Three image calls are queued behind the vnode's other commands: `attach` reopens
+    // a dropped vnode from `vnode_bak`, `purge` deletes that copy, and `finishSeed` opens a seed,
+    // which is a new vnode built from an image.
     this.images = {
       ...images,
       attach: (request) =>
@@ -109,8 +112,10 @@ export class VnodeExecutor {
   }
 
   /**
-   * Whether the local vnode must be replaced, because it is damaged or from an earlier incarnation
-   * than the one requested. Incarnation 0, a vgroup's initial replica, never replaces a vnode.
+   * Whether the local vnode must be replaced, because it is quarantined or from an earlier
+   * incarnation than the one requested. A report's `damage` is the reason for a quarantine, whereas
+   * `damaged` describes the corrupt files of a running vnode. Incarnation 0, a vgroup's initial
+   * replica, never replaces a vnode.
    */
   async #isObsolete(vgId: VgId, incarnation: number): Promise<boolean> {
     const report = await this.#report(vgId);
@@ -145,18 +150,18 @@ export class VnodeExecutor {
   }
 
   async #report(vgId: VgId): Promise<VnodeReport | undefined> {
-    const known = this.#vnodes.get(vgId);
-    if (known === undefined) return undefined;
-    const hash = known.optionsHash === undefined ? {} : { optionsHash: known.optionsHash };
+    const summary = this.#vnodes.get(vgId);
+    if (summary === undefined) return undefined;
+    const hash = summary.optionsHash === undefined ? {} : { optionsHash: summary.optionsHash };
     try {
       return { ...describe(vgId, await this.#engines.vnodes.stats({ vgId })), ...hash };
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
       if (!this.#vnodes.has(vgId)) return undefined; // dropped meanwhile
-      const nothing = { term: 0, version: 0, tables: 0, rows: 0, points: 0, storage: 0 };
+      const zeroCounters = { term: 0, version: 0, tables: 0, rows: 0, points: 0, storage: 0 };
       const isDamaged = error.code === ErrorCode.TDB_FILE_CORRUPTED;
       const damage = isDamaged ? { damage: error.detail ?? error.message } : {};
-      return { vgId, replicaId: 0, role: 'unsynced', ...nothing, ...hash, ...damage };
+      return { vgId, replicaId: 0, role: 'unsynced', ...zeroCounters, ...hash, ...damage };
     }
   }
 
@@ -169,15 +174,20 @@ export class VnodeExecutor {
 
   /** Returns the state of the local vnodes that are open or quarantined. */
   async stats(): Promise<VnodeState[]> {
-    const asked = Array.from(this.#vnodes, async ([vgId, { db = '' }]): Promise<VnodeState[]> => {
-      try {
-        return [{ vgId, db, stats: await this.#engines.vnodes.stats({ vgId: vgId as VgId }) }];
-      } catch (error) {
-        if (!(error instanceof TaosError)) throw error;
-        return error.code === ErrorCode.TDB_FILE_CORRUPTED ? [{ vgId, db, stats: undefined }] : [];
-      }
-    });
-    return (await Promise.all(asked)).flat();
+    const pendingStates = Array.from(
+      this.#vnodes,
+      async ([vgId, { db = '' }]): Promise<VnodeState[]> => {
+        try {
+          return [{ vgId, db, stats: await this.#engines.vnodes.stats({ vgId: vgId as VgId }) }];
+        } catch (error) {
+          if (!(error instanceof TaosError)) throw error;
+          return error.code === ErrorCode.TDB_FILE_CORRUPTED
+            ? [{ vgId, db, stats: undefined }]
+            : [];
+        }
+      },
+    );
+    return (await Promise.all(pendingStates)).flat();
   }
 
   /** Executes one command of a status response. */
@@ -211,7 +221,7 @@ export class VnodeExecutor {
 function describe(vgId: number, stats: VnodeStats): VnodeReport {
   const { tables, rows, fileBytes, lastChange, replication, damaged } = stats;
   // A vnode that could not open its table metadata does not know its last change.
-  const known = damaged !== undefined && lastChange === 0 ? {} : { lastChange };
+  const lastChangeField = damaged !== undefined && lastChange === 0 ? {} : { lastChange };
   const { role, replicaId, term, lastVersion, members } = replication;
   const report = { vgId, replicaId, tables, rows, points: rows, storage: fileBytes };
   return {
@@ -219,7 +229,7 @@ function describe(vgId: number, stats: VnodeStats): VnodeReport {
     role,
     term,
     version: lastVersion,
-    ...(role === 'master' ? { members, ...known } : {}),
+    ...(role === 'master' ? { members, ...lastChangeField } : {}),
     ...(damaged === undefined ? {} : { damaged }),
   };
 }

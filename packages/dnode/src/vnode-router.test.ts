@@ -53,7 +53,7 @@ function routerOf(
         if (places.length > 1) places.shift();
       },
     },
-    mayAnswer: (id) => id !== silent,
+    mayBeReachable: (id) => id !== silent,
     map,
     client: { call: (at: string) => answer(map.idOf(at)!) } as unknown as RpcClient,
     clock: systemClock,
@@ -166,7 +166,7 @@ function readers(): { readonly router: VnodeRouter; readonly asked: string[] } {
     } as unknown as VnodeService,
     hasLocal: () => true,
     placements: { replicasOf: () => [1, 2, 3], keepsFirst: () => false, refresh: async () => {} },
-    mayAnswer: () => true,
+    mayBeReachable: () => true,
     map,
     client: {
       call,

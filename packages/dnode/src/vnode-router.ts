@@ -56,7 +56,7 @@ export interface VnodeRouterOptions {
   readonly hasLocal: (vgId: number) => boolean;
   readonly placements: VgroupPlacements;
   /** False for a dnode that is known to be unreachable; it is tried last. */
-  readonly mayAnswer: (dnodeId: number) => boolean;
+  readonly mayBeReachable: (dnodeId: number) => boolean;
   /**
    * Returns a writer that uses the replication connection to that dnode; undefined if writes must
    * use RPC.
@@ -134,7 +134,7 @@ export class VnodeRouter {
     this.#followerReads = new FollowerReads({
       isOn: slaveQuery,
       clock,
-      mayAnswer: (dnodeId) => this.#mayAnswer(dnodeId),
+      mayBeReachable: (dnodeId) => this.#mayBeReachable(dnodeId),
       askVersion: (vgId) => this.#leaderVersion(vgId as VgId),
     });
   }
@@ -230,7 +230,7 @@ export class VnodeRouter {
       ...(placements.replicasOf(vgId) ?? []),
     ].filter((id) => id !== undefined);
     const untried = likely.filter((id) => !failed.has(id));
-    const reachable = untried.find((id) => this.#mayAnswer(id));
+    const reachable = untried.find((id) => this.#mayBeReachable(id));
     search.dnodeId = reachable ?? untried[0] ?? likely[0] ?? own;
     return search.dnodeId;
   }
@@ -282,7 +282,7 @@ export class VnodeRouter {
       replicas: placements.replicasOf(vgId),
       placement: 'cached',
       failed,
-      mayAnswer: (id) => this.#mayAnswer(id),
+      mayBeReachable: (id) => this.#mayBeReachable(id),
     };
   }
 
@@ -357,8 +357,8 @@ export class VnodeRouter {
     return undefined;
   }
 
-  #mayAnswer(dnodeId: number): boolean {
-    return dnodeId === this.#options.self() || this.#options.mayAnswer(dnodeId);
+  #mayBeReachable(dnodeId: number): boolean {
+    return dnodeId === this.#options.self() || this.#options.mayBeReachable(dnodeId);
   }
 
   /**

@@ -36,8 +36,8 @@ const INITIAL_BYTES = 4096;
 /**
  * Appends groups (rows that share a schema and a set of columns; see submit.ts) to one reused
  * buffer. To write a group, call `beginGroup`, then one column method per column, `times` first.
- * Each column method copies the rows at the positions that `beginGroup` selected from its
- * `TableRuns`.
+ * Each column method except `encoded` copies the group's rows from its source arrays, as `order`
+ * maps them.
  */
 export class SubmitWriter {
   #u8 = new Uint8Array(INITIAL_BYTES);
@@ -55,7 +55,7 @@ export class SubmitWriter {
   #from = 0;
   #rows = 0;
 
-  /** Bytes written since `clear`. */
+  /** The byte offset of the end of the output, that is, the bytes written since `clear`. */
   get position(): number {
     return this.#end;
   }
@@ -69,12 +69,12 @@ export class SubmitWriter {
     if (this.#u8.length > keptBytes) this.#allocate(INITIAL_BYTES);
   }
 
-  /** Returns a view of the bytes written since position `from`. */
+  /** Returns a view of the bytes written since byte offset `from`. */
   view(from = 0): Uint8Array<ArrayBuffer> {
     return new Uint8Array(this.#u8.buffer, from, this.#end - from);
   }
 
-  /** Opens a group of `columns` columns for the tables `[first, end)` of `runs`. */
+  /** Opens a group of `columns` columns for the runs `[first, end)` of the given `TableRuns`. */
   beginGroup(
     schemaUid: number,
     schemaVersion: number,
@@ -288,9 +288,10 @@ export interface SubmitGroupSource {
   readonly schemaUid: number;
   readonly schemaVersion: number;
   readonly rows: number;
-  /** The table and the number of rows of each segment (a run of one table's rows), in row order. */
+  /** The table and the number of rows of each run (see `TableRuns`), in row order. */
   readonly uids: ArrayLike<number>;
   readonly rowCounts: ArrayLike<number>;
+  /** The number of runs; unrelated to the segment files of tsdb. */
   readonly segments: number;
   /** The timestamp column comes first. */
   readonly columns: readonly SubmitColumnSource[];

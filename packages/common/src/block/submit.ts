@@ -128,7 +128,7 @@ function readGroup(view: DataView, payload: Uint8Array, at: number): SubmitGroup
   const byteLength = view.getUint32(at, true);
   assert(
     byteLength >= SUBMIT_GROUP_HEADER_BYTES && at + byteLength <= payload.length,
-    'group within payload',
+    'a group must have a full header and end within the payload',
   );
   const rows = view.getUint32(at + 4, true);
   const segments = view.getUint32(at + 8, true);

@@ -1,7 +1,8 @@
 /**
  * The memory use of each engine thread and the limits for all of them, in a buffer that the threads
- * of a dnode share. An engine writes only its own row, and the main thread the limits. A restarted
- * engine overwrites the row of its predecessor.
+ * of a dnode share. The buffer has a header and one row of usage figures per engine. Each engine
+ * writes its own row. In the header, the main thread writes the limits, and any thread may count
+ * events. A restarted engine overwrites the row of its predecessor.
  */
 
 /** The memory use of one engine, or the sum over all engines. */
@@ -9,10 +10,13 @@ export interface EngineUse {
   /** Bytes of all memtables, and of those among them that are being flushed. */
   readonly memtables: number;
   readonly flushing: number;
-  /** Bytes of the largest memtable whose flush could begin now; in a sum, the maximum. */
+  /**
+   * Bytes of the largest memtable whose flush could begin now (its vnode has not failed and has no
+   * flush running or requested); in a sum, the maximum.
+   */
   readonly largest: number;
   readonly caches: number;
-  /** Bytes of writes that wait for a flush. */
+  /** Bytes of writes that are delayed, before they reach the WAL, until a flush frees memory. */
   readonly writes: number;
   readonly vnodes: number;
 }
@@ -28,12 +32,14 @@ export type MemoryEvent = 'earlyFlushes' | 'delayedWrites' | 'refusedWrites';
 export interface EngineLimits {
   readonly memtables: number;
   readonly caches: number;
+  /** The limit on delayed writes (`EngineUse.writes`). */
   readonly writes: number;
 }
 
 /**
- * The cache limit per engine, reached on demand. It can be small because the operating system
- * caches the files, and an engine only needs to keep what scans read repeatedly.
+ * The initial cache limit per engine; a cache grows towards it as it is used. It can be small
+ * because the operating system caches the files, and an engine only needs to keep what scans read
+ * repeatedly.
  */
 const CACHE_BYTES = 256 * 1024 ** 2;
 

@@ -8,8 +8,8 @@
  *
  * Invariants: a stored time in ns is within (-1, 1), which limits it to 146 years before or after
  * 1970 (`NS_TIME_MAX`). No stored time in ms or us except 0 is in that range, so the value alone
- * shows whether it is in ns. In ns, adjacent doubles are one tick apart. Sums and differences must
- * go through `TimeArithmetic`.
+ * shows whether it is in ns. In ns, adjacent doubles are one tick apart. Use `TimeArithmetic` to
+ * add ticks to a time or to subtract two times.
  */
 import type { Precision } from '../types/schema.ts';
 import { ticksPerSecond } from './duration.ts';
@@ -39,7 +39,7 @@ export function storedNanoseconds(ticks: bigint): number {
 
 /**
  * Like `storedNanoseconds`, for epoch nanoseconds within ±2⁵³ that are given as a number, which
- * avoids a bigint.
+ * avoids a bigint. Only for ns precision, so it is not the general inverse of `ticksOfStored`.
  */
 export function storedTicks(ticks: number): number {
   if (ticks < 0) return -storedTicks(-ticks);
@@ -47,19 +47,19 @@ export function storedTicks(ticks: number): number {
 }
 
 /**
- * Returns the stored time, in ns precision, of epoch seconds plus nanoseconds. The ticks have more
- * bits than a double holds, so they are computed in 32-bit halves, with the upper and lower bits of
- * the seconds multiplied separately.
+ * Returns the stored time, in ns precision, of epoch seconds plus `nanosecondOfSecond` (0 to
+ * 999,999,999). The ticks have more bits than a double holds, so they are computed in 32-bit
+ * halves, with the upper and lower bits of the seconds multiplied separately.
  */
-export function storedSecond(seconds: number, nanosecondsOfIt: number): number {
+export function storedSecond(seconds: number, nanosecondOfSecond: number): number {
   if (seconds < 0 || seconds >= SECONDS_END)
-    return storedNanoseconds(BigInt(seconds) * 1_000_000_000n + BigInt(nanosecondsOfIt));
+    return storedNanoseconds(BigInt(seconds) * 1_000_000_000n + BigInt(nanosecondOfSecond));
   // Remainders use subtraction, because `%` on doubles is a function call.
   const upperSeconds = Math.floor(seconds / TWO_16);
   const upper = upperSeconds * 1e9; // in units of 2¹⁶ ns
   const high = Math.floor(upper / TWO_16);
   const low =
-    (upper - high * TWO_16) * TWO_16 + (seconds - upperSeconds * TWO_16) * 1e9 + nanosecondsOfIt;
+    (upper - high * TWO_16) * TWO_16 + (seconds - upperSeconds * TWO_16) * 1e9 + nanosecondOfSecond;
   const carry = Math.floor(low / TWO_32);
   return ofHalves(high + carry, low - carry * TWO_32);
 }
@@ -86,8 +86,9 @@ export function ticksOfStored(time: number): bigint {
 }
 
 /**
- * Returns the next double after (`direction` 1) or before a time, for turning open range bounds
- * into closed ones. No time of any precision lies between the two; in ns they are one tick apart.
+ * Returns the adjacent double after (`direction` 1) or before (-1) a time, for turning open range
+ * bounds into closed ones. No time of any precision lies between the two; in ns they are one tick
+ * apart. In ms and us, the result is only a bound for comparisons, not a stored time.
  */
 export function nextTime(time: number, direction: 1 | -1): number {
   if (time === 0) return direction * Number.MIN_VALUE;
@@ -128,7 +129,8 @@ const nanoseconds: TimeArithmetic = {
   },
 };
 
-function wholeTicks(perMs: number): TimeArithmetic {
+/** The arithmetic of ms and us, in which the double's value is the ticks. */
+function plainArithmetic(perMs: number): TimeArithmetic {
   return {
     add: (time, ticks) => time + ticks,
     between: (from, to) => to - from,
@@ -137,15 +139,15 @@ function wholeTicks(perMs: number): TimeArithmetic {
   };
 }
 
-const milliseconds = wholeTicks(1);
-const microseconds = wholeTicks(1000);
+const milliseconds = plainArithmetic(1);
+const microseconds = plainArithmetic(1000);
 
 /** The arithmetic of a precision. */
 export function timeArithmetic(precision: Precision): TimeArithmetic {
   return precision === 'ms' ? milliseconds : precision === 'us' ? microseconds : nanoseconds;
 }
 
-/** The inverse of `ticksPerSecond`. */
+/** Returns the precision that has `perSecond` ticks per second: the inverse of `ticksPerSecond`. */
 export function precisionOfTicks(perSecond: number): Precision {
   if (perSecond === ticksPerSecond('ms')) return 'ms';
   return perSecond === ticksPerSecond('us') ? 'us' : 'ns';

@@ -85,7 +85,7 @@ export class ArbitratorCore {
   }
 
   #onMessage(message: Message): void {
-    assert(message.to === ARBITRATOR, 'a message is delivered to its recipient');
+    assert(message.to === ARBITRATOR, 'the message must be addressed to the arbitrator');
     if (message.kind === 'vote') {
       this.#onVote(message);
     } else if (message.kind === 'heartbeat' || message.kind === 'inSync') {

@@ -35,7 +35,7 @@ import type { ReplicaId } from './types.ts';
  * member of the in-sync set that makes no progress, as when its disk hangs, or for a standby that
  * lags this far behind.
  */
-export const STUCK_TIMEOUTS = 4;
+export const MAX_STALLED_ELECTION_TIMEOUTS = 4;
 
 /** Advances `commit`, `final`, `acknowledged` and `appliable` as far as the rules allow. */
 export function advanceCommit(state: CoreState, leading: LeaderState): void {
@@ -140,7 +140,8 @@ function standbyLimit(state: CoreState, { followers }: LeaderState): number {
   const { standby } = currentConfig(state);
   const follower = standby === undefined ? undefined : followers.get(standby);
   if (follower === undefined || !isResponsive(state, follower)) return Infinity;
-  const isKeepingUp = follower.lagTicks < STUCK_TIMEOUTS * state.settings.electionTicks;
+  const isKeepingUp =
+    follower.lagTicks < MAX_STALLED_ELECTION_TIMEOUTS * state.settings.electionTicks;
   return isKeepingUp ? follower.matched : Infinity;
 }
 

@@ -16,7 +16,7 @@ import { epochOf } from './epoch.ts';
 import type { Follower } from './follower.ts';
 import { onInSyncReported } from './in-sync.ts';
 import { wantFinal } from './replicate.ts';
-import { becomeLeader, becomeFollower, becomeUnsynced, mayCampaign, takeOver } from './roles.ts';
+import { becomeLeader, becomeFollower, becomeLeaderless, mayCampaign, takeOver } from './roles.ts';
 import {
   createState,
   currentConfig,
@@ -63,6 +63,7 @@ export interface PeerView {
   readonly role: Role;
   /** The match index: the follower has persisted the leader's log up to this version. */
   readonly matched: number;
+  /** The replication state (see `Follower`); `files` means that a snapshot is being sent. */
   readonly progress: 'probe' | 'stream' | 'files';
   /** Payload bytes sent and not yet acknowledged. */
   readonly inFlightBytes: number;
@@ -81,8 +82,11 @@ export class ReplicaCore {
   readonly #takesOver: boolean;
 
   constructor(start: CoreStart, options: CoreOptions) {
-    assert(start.configs.length > 0, 'a replica has a config');
-    assert(start.commit <= start.log.lastVersion, 'what is in files is not above the log');
+    assert(start.configs.length > 0, 'a replica must start with a config');
+    assert(
+      start.commit <= start.log.lastVersion,
+      'the flushed version must not exceed the last log version',
+    );
     this.#state = createState(start, options);
     this.#takesOver = start.takesOver === true;
   }
@@ -107,8 +111,8 @@ export class ReplicaCore {
   }
 
   /**
-   * Processes one event and returns the resulting actions. Throws only on a broken invariant, after
-   * which the replica must stop.
+   * Processes one event and returns the resulting actions. In the names of events and actions,
+   * `files` means a snapshot. Throws only on a broken invariant, after which the replica must stop.
    */
   step(input: Input): Output {
     const state = this.#state;
@@ -168,13 +172,14 @@ export class ReplicaCore {
         tickElection(state, input);
         break;
       case 'appended':
-        assert(state.role === 'master', 'only a leader appends internal entries');
+        assert(state.role === 'master', 'only a leader may receive an appended event');
         break;
       case 'persisted':
         if (this.#recordPersisted(input)) onFollowerPersisted(state);
         break;
       case 'wantFinal':
-        state.wanted = Math.max(state.wanted, input.version); // reported to the leader in the next heartbeatAck
+        // Raise the version to sync up to. The next heartbeatAck reports it to the leader.
+        state.wanted = Math.max(state.wanted, input.version);
         break;
       case 'appendFailed':
         onAppendFailed(state);
@@ -214,12 +219,13 @@ export class ReplicaCore {
   }
 
   /**
-   * Applies Raft's term rules to every message before dispatching it. A term from after a later
-   * forced takeover (see `epoch.ts`) makes this replica's data obsolete, unless its log is empty.
+   * Applies Raft's term rules to every message before dispatching it. If the message's term shows a
+   * forced takeover that this replica missed (see `epoch.ts`), this replica's data is obsolete,
+   * unless its log is empty.
    */
   #onMessage(message: Message): void {
     const state = this.#state;
-    assert(message.to === state.settings.id, 'a message is delivered to its recipient');
+    assert(message.to === state.settings.id, 'the message must be addressed to this replica');
     state.lostPeers.delete(message.from);
     if (epochOf(message.term) > epochOf(state.term) && state.log.lastVersion > 0) {
       state.draft.superseded = `replica ${message.from} took over the vgroup while this replica was offline`;
@@ -233,7 +239,7 @@ export class ReplicaCore {
         sendVoteAck(state, message, false);
         return;
       }
-      if (message.term > state.term && !message.isPreVote) becomeUnsynced(state, message.term);
+      if (message.term > state.term && !message.isPreVote) becomeLeaderless(state, message.term);
       onVote(state, message);
       return;
     }
@@ -252,7 +258,7 @@ export class ReplicaCore {
     const isFromLeader =
       message.kind === 'append' || message.kind === 'heartbeat' || message.kind === 'timeoutNow';
     if (isFromLeader) becomeFollower(this.#state, message.term, message.from);
-    else becomeUnsynced(this.#state, message.term);
+    else becomeLeaderless(this.#state, message.term);
   }
 
   /** Responds to a leader of an older term with the current term, so that it steps down. */
@@ -329,8 +335,8 @@ export class ReplicaCore {
   }
 
   /**
-   * Returns why a proposal would be refused now. If undefined, the driver writes the proposal under
-   * `term` and then steps `appended`.
+   * Returns why a proposal would be refused now. If it returns undefined, the driver appends the
+   * proposal with the current term and passes an `appended` event to `step`.
    */
   refusal(): Refusal | undefined {
     const state = this.#state;
@@ -343,6 +349,10 @@ export class ReplicaCore {
     return undefined;
   }
 
+  /**
+   * The role that is reported to users. `unsynced` means that no leader is known and `syncing` that
+   * the replica is a learner or is catching up; neither refers to syncing the disk.
+   */
   get role(): Role {
     const { role, leader, isCaughtUp, settings } = this.#state;
     if (role === 'master') return 'master';
@@ -377,7 +387,10 @@ export class ReplicaCore {
     return this.#state.synced;
   }
 
-  /** The driver must sync the log up to this version as soon as the log has it. */
+  /**
+   * The sync target: the highest version that a replica is waiting to become final. The driver must
+   * sync the log up to this version as soon as the log has it.
+   */
   get wanted(): number {
     return this.#state.wanted;
   }
@@ -388,9 +401,9 @@ export class ReplicaCore {
   }
 
   /**
-   * Returns the config in effect at `version`, for snapshot metadata. While the arbitrator is in
-   * use, the returned version is that of the config with which these two voters began to use it
-   * (the era, see `arbitratorEra`), so that the era survives log compaction.
+   * Returns the config in effect at `version`, for snapshot metadata. If that config uses the
+   * arbitrator, the returned `version` is its era (the version at which its pair of voters began to
+   * use the arbitrator; see `arbitratorEra`), so that the era survives log compaction.
    */
   configAt(version: number): ConfigAt {
     const { configs } = this.#state;
@@ -401,9 +414,10 @@ export class ReplicaCore {
   }
 
   /**
-   * Whether a snapshot that ends at `version` and `term` may replace the log. It may not on a
-   * leader, if `version` is already final here, or if the log has that entry, because the entries
-   * after it may have been acknowledged. Call this immediately before discarding the log.
+   * Whether a snapshot that ends at `version` and `term` may replace the log. False in three cases:
+   * this replica is the leader; `version` is already final here; or the log contains that entry
+   * (discarding the log could then lose later, acknowledged entries). Call this immediately before
+   * discarding the log.
    */
   needsSnapshot(version: number, term: number): boolean {
     const { final, log, leading } = this.#state;
@@ -469,7 +483,7 @@ function hasActions(draft: Draft): boolean {
 function expediteElection(state: CoreState): void {
   const { electionTicks, heartbeatTicks } = state.settings;
   state.electionElapsed = electionTicks;
-  state.electionTimeout = 0;
-  state.electionBase = electionTicks;
-  state.electionSpread = 2 * heartbeatTicks;
+  state.electionTimeout = 0; // the next tick chooses a new timeout
+  state.electionBaseTicks = electionTicks;
+  state.electionJitterTicks = 2 * heartbeatTicks;
 }

@@ -16,7 +16,7 @@ import {
   becomeCandidate,
   becomeLeader,
   becomePreCandidate,
-  becomeUnsynced,
+  becomeLeaderless,
   mayCampaign,
 } from './roles.ts';
 import { currentConfig, envelope, isOnlyVoter, type CoreState } from './state.ts';
@@ -43,7 +43,8 @@ export function tickElection(
 ): void {
   state.electionElapsed += elapsedTicks;
   if (state.electionTimeout === 0)
-    state.electionTimeout = state.electionBase + Math.floor(jitter * state.electionSpread) + 1;
+    state.electionTimeout =
+      state.electionBaseTicks + Math.floor(jitter * state.electionJitterTicks) + 1;
   // This replica was paused, and messages from the leader may still be waiting to be read, so
   // postpone the timeout by two heartbeats.
   if (elapsedTicks >= PAUSE_TICKS) {
@@ -55,12 +56,12 @@ export function tickElection(
   // leader may have been elected, and even deposed, since.
   const isCampaigning = state.role === 'candidate' || state.role === 'preCandidate';
   if (isCampaigning && elapsedTicks >= state.settings.electionTicks) {
-    becomeUnsynced(state, state.term);
+    becomeLeaderless(state, state.term);
     return;
   }
   if (state.electionElapsed < state.electionTimeout) return;
   if (mayCampaign(state)) preCampaign(state);
-  else becomeUnsynced(state, state.term);
+  else becomeLeaderless(state, state.term);
 }
 
 /**
@@ -143,7 +144,7 @@ export function onVote(state: CoreState, message: Vote): void {
     sendVoteAck(state, message, isGranted);
     const isFollowerOrLearner = state.role === 'learner' || state.role === 'follower';
     if (mayParticipate && isAhead && isFollowerOrLearner) {
-      becomeUnsynced(state, Math.max(state.term, message.term - 1));
+      becomeLeaderless(state, Math.max(state.term, message.term - 1));
       preCampaign(state);
     }
     return;
@@ -218,7 +219,7 @@ export function onVoteAck(state: CoreState, message: VoteAck): void {
 function deferToNewerLog(state: CoreState): boolean {
   if (state.role !== 'preCandidate' || state.hasDeferred) return false;
   state.hasDeferred = true;
-  becomeUnsynced(state, state.term);
+  becomeLeaderless(state, state.term);
   return true;
 }
 

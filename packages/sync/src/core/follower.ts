@@ -30,6 +30,7 @@ export interface Window {
  */
 export class Follower {
   readonly id: ReplicaId;
+  /** The replication state; `files` means that a snapshot is being sent. */
   progress: 'probe' | 'stream' | 'files' = 'probe';
   /** Raft's matchIndex: the follower has persisted the leader's log up to this version. */
   matched = 0;
@@ -44,7 +45,7 @@ export class Follower {
   /** Ticks since its last response in this term. */
   silentTicks = 0;
   /** Ticks for which it has been behind without making progress. */
-  stuckTicks = 0;
+  ticksWithoutProgress = 0;
   /** A lower bound on its replication lag, in ticks. */
   lagTicks = 0;
   /** Whether the follower has ever reached `#lagTarget`, a recent end of the leader's log. */
@@ -70,9 +71,9 @@ export class Follower {
     this.#lagTarget = next - 1;
   }
 
-  /** Updates `stuckTicks` and `lagTicks`. Called once per tick. */
+  /** Updates `ticksWithoutProgress` and `lagTicks`. Called once per tick. */
   measureLag(lastVersion: number): void {
-    this.stuckTicks = this.matched < lastVersion ? this.stuckTicks + 1 : 0;
+    this.ticksWithoutProgress = this.matched < lastVersion ? this.ticksWithoutProgress + 1 : 0;
     this.#lagTargetAgeTicks++;
     if (this.matched < this.#lagTarget) {
       this.lagTicks = Math.max(this.lagTicks, this.#lagTargetAgeTicks);
@@ -93,7 +94,7 @@ export class Follower {
 
   /** Restarts probing at `next` and forgets the appends in flight. */
   becomeProbe(next = this.matched + 1): void {
-    assert(next >= 1, 'the first version is 1');
+    assert(next >= 1, 'the next version must be at least 1');
     this.progress = 'probe';
     this.next = next;
     this.matched = Math.min(this.matched, next - 1);
@@ -103,7 +104,7 @@ export class Follower {
   }
 
   becomeSnapshot(): void {
-    assert(this.progress !== 'files', 'files are asked for once');
+    assert(this.progress !== 'files', 'a snapshot transfer must not already be in progress');
     this.progress = 'files';
     this.#clearInFlight();
   }
@@ -115,7 +116,7 @@ export class Follower {
   recordAccepted(version: number, firstVersion: number): void {
     if (version > this.matched) {
       this.matched = version;
-      this.stuckTicks = 0;
+      this.ticksWithoutProgress = 0;
     }
     this.next = Math.max(this.next, this.matched + 1);
     while (this.#inFlight.length > 0 && this.#inFlight[0]!.to <= version)

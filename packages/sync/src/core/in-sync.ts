@@ -1,24 +1,26 @@
 /**
  * The leader's management of the in-sync set, with two voters and an arbitrator. `registered` is
  * the set that the arbitrator has stored, and `requested` the one that it has been asked to store.
- * A set's `epoch` counts its changes, and its `era` is the version of the config with which this
- * pair of voters began to use the arbitrator.
+ * A set's `epoch` counts its changes (it is unrelated to the takeover epochs of `epoch.ts`), and
+ * its `era` is the version of the config with which this pair of voters began to use the
+ * arbitrator.
  *
  * A commit waits for all `required` replicas. Invariant: `required` contains every replica that is
  * in the arbitrator's set, or will be once the pending request arrives. Any replica that the
- * arbitrator would vote for therefore has every committed version. To add a replica, the leader
- * first requires it and then updates the arbitrator; to remove one, it first updates the
- * arbitrator. One request is pending at a time, and is resent with each heartbeat until confirmed.
+ * arbitrator would vote for therefore has every committed version. A replica enters `required` in
+ * the step that asks the arbitrator to add it, and leaves `required` only after the arbitrator
+ * confirms its removal. One request is pending at a time, and is resent with each heartbeat until
+ * confirmed.
  */
 import { applyChange, arbitratorEra, changesArbitratedVoters, usesArbitrator } from './config.ts';
-import { STUCK_TIMEOUTS, isResponsive } from './commit.ts';
+import { MAX_STALLED_ELECTION_TIMEOUTS, isResponsive } from './commit.ts';
 import { wantFinal } from './replicate.ts';
 import { currentConfig, envelope, type CoreState, type LeaderState } from './state.ts';
 import { ARBITRATOR, type InSyncSet, type ReplicaId } from './types.ts';
 
 /**
- * Records the set that the arbitrator reported in this term, unless a newer one is known. The set
- * stays valid until this leader changes it.
+ * Records the set that the arbitrator reported in this term, unless a newer one is known. Only this
+ * leader can change the set in this term, so the recorded copy does not expire.
  */
 export function onInSyncReported(leading: LeaderState, reported: InSyncSet): void {
   leading.arbitratorSilentTicks = 0;
@@ -77,13 +79,20 @@ function desiredMembers(state: CoreState, leading: LeaderState): readonly Replic
   );
 }
 
+/**
+ * Whether `id` belongs in the in-sync set. Also requests a log sync if only unsynced entries keep
+ * it out.
+ */
 function belongsInSync(state: CoreState, leading: LeaderState, id: ReplicaId): boolean {
   if (isChangingVoters(state, leading)) return false;
   const follower = leading.followers.get(id);
   if (follower === undefined || !isResponsive(state, follower)) return false;
   const { registered, termStart } = leading;
   const isIn = registered!.era === arbitratorEra(state.configs) && registered!.members.includes(id);
-  if (isIn) return follower.stuckTicks < STUCK_TIMEOUTS * state.settings.electionTicks;
+  if (isIn)
+    return (
+      follower.ticksWithoutProgress < MAX_STALLED_ELECTION_TIMEOUTS * state.settings.electionTicks
+    );
   // A follower joins the set only with every committed entry. Those that an earlier leader may have
   // committed all precede this term's first entry.
   if (follower.matched < Math.max(state.commit, termStart)) return false;

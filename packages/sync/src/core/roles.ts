@@ -31,8 +31,8 @@ import {
 import { NO_REPLICA, type ReplicaId } from './types.ts';
 
 /** Becomes a follower or learner without a known leader, in `term`. */
-export function becomeUnsynced(state: CoreState, term: number): void {
-  assert(term >= state.term, 'terms never fall');
+export function becomeLeaderless(state: CoreState, term: number): void {
+  assert(term >= state.term, 'the term must not decrease');
   if (term > state.term) {
     state.term = term;
     state.votedFor = NO_REPLICA;
@@ -42,14 +42,14 @@ export function becomeUnsynced(state: CoreState, term: number): void {
 
 /** Becomes a follower or learner of `leader`, and resets the election timer. */
 export function becomeFollower(state: CoreState, term: number, leader: ReplicaId): void {
-  assert(term >= state.term, 'terms never fall');
+  assert(term >= state.term, 'the term must not decrease');
   if (term === state.term && state.leader === leader && state.role !== 'master') {
     resetElection(state, state.settings.electionTicks, state.settings.electionTicks);
     return;
   }
   assert(
     term > state.term || state.leader === NO_REPLICA || state.leader === leader,
-    'a term has one leader',
+    'a term must have at most one leader',
   );
   if (term > state.term) state.votedFor = NO_REPLICA;
   state.term = term;
@@ -76,7 +76,7 @@ export function mayCampaign(state: CoreState): boolean {
 
 /** Becomes a pre-candidate, without changing the term. */
 export function becomePreCandidate(state: CoreState): void {
-  assert(state.role !== 'master', 'a leader does not campaign');
+  assert(state.role !== 'master', 'a leader must not campaign');
   leaveRole(state);
   state.role = 'preCandidate';
   state.votes.set(state.settings.id, true);
@@ -85,7 +85,7 @@ export function becomePreCandidate(state: CoreState): void {
 
 /** Increments the term and votes for itself. */
 export function becomeCandidate(state: CoreState, isTransfer: boolean): void {
-  assert(state.role !== 'master', 'a leader does not campaign');
+  assert(state.role !== 'master', 'a leader must not campaign');
   leaveRole(state);
   state.role = 'candidate';
   state.term++;
@@ -99,7 +99,7 @@ export function becomeCandidate(state: CoreState, isTransfer: boolean): void {
 export function becomeLeader(state: CoreState): void {
   assert(
     state.role === 'candidate' || isAlone(state),
-    'a leader was elected, or is the only replica',
+    'only a candidate or the sole replica may become leader',
   );
   const { log, voteInSync } = state;
   const { voters } = currentConfig(state);
@@ -166,7 +166,7 @@ export function adoptConfig(state: CoreState): void {
     return;
   }
   if (!isVoter) {
-    assert(voters.length === 1, 'a leader without a vote stands in for the sole voter');
+    assert(voters.length === 1, 'a non-voting leader requires a config with exactly one voter');
     leading.transferTo = voters[0]!;
   }
   const others = otherReplicas(state);
@@ -185,8 +185,8 @@ export function adoptConfig(state: CoreState): void {
 function resetElection(state: CoreState, base: number, spread: number): void {
   state.electionElapsed = 0;
   state.electionTimeout = 0;
-  state.electionBase = base;
-  state.electionSpread = spread;
+  state.electionBaseTicks = base;
+  state.electionJitterTicks = spread;
 }
 
 function follow(state: CoreState, leader: ReplicaId): void {

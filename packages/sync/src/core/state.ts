@@ -147,9 +147,9 @@ export interface CoreState {
   preCandidateTicks: number;
   /** The randomized election timeout in ticks, or 0 if the next tick must choose one. */
   electionTimeout: number;
-  /** The next timeout is `electionBase` plus a jitter of up to `electionSpread`. */
-  electionBase: number;
-  electionSpread: number;
+  /** The next timeout is `electionBaseTicks` plus a jitter of up to `electionJitterTicks`. */
+  electionBaseTicks: number;
+  electionJitterTicks: number;
   votes: Map<ReplicaId, boolean>;
   isTransferCampaign: boolean;
   /**
@@ -215,8 +215,8 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
     electionElapsed: 0,
     preCandidateTicks: 0,
     electionTimeout: 0,
-    electionBase: leadsNow ? FIRST_LEADER_TICKS : electionTicks,
-    electionSpread: leadsNow ? 0 : electionTicks,
+    electionBaseTicks: leadsNow ? FIRST_LEADER_TICKS : electionTicks,
+    electionJitterTicks: leadsNow ? 0 : electionTicks,
     votes: new Map(),
     isTransferCampaign: false,
     hasDeferred: false,

@@ -97,7 +97,7 @@ function reject(state: CoreState, message: Append): void {
 }
 
 function truncate(state: CoreState, version: number): void {
-  assert(version >= state.final, 'what is final is never cut');
+  assert(version >= state.final, 'final entries must not be truncated');
   state.draft.truncateAfter = version;
   state.commit = Math.min(state.commit, version);
   state.knownCommit = Math.min(state.knownCommit, version);
@@ -118,7 +118,7 @@ function addConfigs(state: CoreState, configs: readonly ConfigAt[], from: number
 
 function dropConfigs(state: CoreState, version: number): void {
   const kept = state.configs.filter((config) => config.version <= version);
-  assert(kept.length > 0, 'the config at the beginning of the log is committed');
+  assert(kept.length > 0, 'truncation must keep at least one config');
   if (kept.length === state.configs.length) return;
   state.configs = kept;
   adoptConfig(state);
@@ -205,8 +205,8 @@ export function onSnapshotInstalled(
   state: CoreState,
   { version, config }: { readonly version: number; readonly config: ConfigAt },
 ): void {
-  assert(state.leading === undefined, 'a leader needs no snapshot');
-  assert(version >= state.final, 'files never take a replica back');
+  assert(state.leading === undefined, 'a leader must not install a snapshot');
+  assert(version >= state.final, 'a snapshot must not be older than the final version');
   state.commit = version;
   state.final = version;
   state.synced = version;

@@ -15,7 +15,7 @@ import type { Follower } from './follower.ts';
 import { sendInSyncRequest, onInSyncReported, reconcileInSync } from './in-sync.ts';
 import { majority } from './quorum.ts';
 import { sendAll, sendAppends, sendHeartbeats, wantFinal } from './replicate.ts';
-import { adoptConfig, becomeUnsynced } from './roles.ts';
+import { adoptConfig, becomeLeaderless } from './roles.ts';
 import { currentConfig, isAlone, isOnlyVoter, type CoreState, type LeaderState } from './state.ts';
 import { ARBITRATOR, NO_REPLICA, type ConfigAt, type ReplicaId } from './types.ts';
 
@@ -57,7 +57,10 @@ export function onAppended(
     readonly configs?: readonly ConfigAt[];
   },
 ): void {
-  assert(entry.lastVersion === state.log.lastVersion, 'the log is as the driver says');
+  assert(
+    entry.lastVersion === state.log.lastVersion,
+    'an appended event must report the last log version',
+  );
   const hasConfigs = entry.configs !== undefined && entry.configs.length > 0;
   // Any entry of this term serves the purpose of a pending no-op, so it ends that write. A pending
   // config, which may be waiting for disk space, ends only when a config is appended.
@@ -161,7 +164,7 @@ export function tickLeader(state: CoreState, leading: LeaderState, elapsedTicks:
     follower.measureLag(state.log.lastVersion);
   }
   if (!hasActiveMajority(state, leading)) {
-    becomeUnsynced(state, state.term);
+    becomeLeaderless(state, state.term);
     return;
   }
   tickChange(state, leading);

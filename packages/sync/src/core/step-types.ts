@@ -104,10 +104,11 @@ export interface AppendRange {
  *    messages, and then step `appendFailed`.
  * 4. `messages`: send them, reading an append's payloads from the log. They may be lost, duplicated
  *    or reordered.
- * 5. `write`: write these entries under `core.term`, and then step `appended`. If the write fails,
- *    retry for as long as this replica leads in `term`; nothing of this term commits until then.
- * 6. `files`: start a snapshot transfer to each of these followers, and step `filesSent` when it
- *    ends. Each transfer is requested once.
+ * 5. `write`: write these entries under `core.term`, and then pass `appended` to `step`. If the
+ *    write fails, retry for as long as this replica leads in `term`; nothing of this term commits
+ *    until then.
+ * 6. `files`: start a snapshot transfer to each of these followers, and pass `filesSent` to `step`
+ *    when it ends. Each transfer is requested once.
  * 7. Apply up to `appliable`, respond to clients up to `acknowledged`, and allow flushes up to
  *    `core.final`.
  * 8. Start a sync if the log is not synced up to `core.wanted`.

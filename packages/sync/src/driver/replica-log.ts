@@ -101,11 +101,11 @@ export class ReplicaLog implements LogView {
    */
   append(records: Uint8Array<ArrayBuffer>, { from, to }: AppendRange): void {
     const { log } = this;
-    assert(from === log.lastVersion + 1, 'entries follow the log');
+    assert(from === log.lastVersion + 1, 'appended entries must start directly after the log');
     log.beginBatch();
     for (let at = 0; at < records.length;) {
       const header = readRecordHeader(records, at);
-      assert(typeof header !== 'string', 'records of a frame were checked');
+      assert(typeof header !== 'string', 'a validated frame must have valid record headers');
       if (header.version >= from && header.version <= to) {
         log.term = header.term;
         log.add(records, at, header.length, header.type, header.time);

@@ -571,7 +571,7 @@ export class Replica {
   }
 
   #append(range: AppendRange, records: Uint8Array<ArrayBuffer> | undefined): void {
-    assert(records !== undefined, 'entries came with a message');
+    assert(records !== undefined, 'an append must come with the records of a message');
     try {
       this.#log.append(records!, range);
       this.#durability.hasUnreportedRecords = true;

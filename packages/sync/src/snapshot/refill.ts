@@ -24,8 +24,10 @@ export interface RefillServices {
   readonly send: SendFrame;
   /** The other voters and the standby. */
   readonly peers: () => readonly ReplicaId[];
-  /** Whether a peer cannot catch up until this replica sends it a snapshot. */
-  readonly awaitsSnapshot: (peer: ReplicaId) => boolean;
+  /**
+   * Whether a peer needs a snapshot that this replica has postponed until its files are repaired.
+   */
+  readonly hasPostponedOffer: (peer: ReplicaId) => boolean;
   readonly onDiskFull: (from: ReplicaId, error: Error) => void;
 }
 
@@ -82,7 +84,7 @@ export class Refill {
   ): void {
     const attempt = this.#attempt;
     if (attempt?.offerId !== frame.offerId || attempt.peer !== frame.from) return;
-    if (frame.kind === 'behind' && !this.#services.awaitsSnapshot(frame.from)) return;
+    if (frame.kind === 'behind' && !this.#services.hasPostponedOffer(frame.from)) return;
     attempt.silentTicks = 0;
     if (frame.kind === 'decline' || frame.kind === 'behind') {
       const isFirst = frame.kind === 'behind' && attempt.request === this.#request;

@@ -18,15 +18,19 @@ import { FileTarget } from './target.ts';
 export type { Bandwidth } from './bandwidth.ts';
 
 /**
- * The log retained for a follower that is receiving a snapshot may grow to this size, however small
- * the snapshot is.
+ * During a transfer, the log is retained up to this size or the snapshot's size, whichever is
+ * larger.
  */
 const KEPT_LOG_BYTES = 1024 * 1024 * 1024;
 
-/** Staged files are kept for this many ticks without an offer: ten minutes for vnodes. */
+/**
+ * Staged files are kept for this many ticks without an offer: ten minutes at a vnode's 100 ms tick.
+ */
 const STAGED_TICKS = 6000;
 
-/** After a full disk, offers are ignored for this many ticks: ten seconds for vnodes. */
+/**
+ * After a full disk, offers are ignored for this many ticks: ten seconds at a vnode's 100 ms tick.
+ */
 const DISK_FULL_TICKS = 100;
 
 /**
@@ -36,8 +40,8 @@ const DISK_FULL_TICKS = 100;
 const POSTPONED_TICKS = 60;
 
 /**
- * An offer id is the leader's term times this number, plus a counter, so that the offers that a
- * deposed leader keeps repeating can be ignored.
+ * A snapshot's offer id is the leader's term times this number, plus a counter, so that the offers
+ * that a deposed leader keeps repeating can be ignored. Refills use random negative ids.
  */
 const OFFERS_PER_TERM = 65_536;
 const termOfOffer = (offerId: number): number => Math.floor(offerId / OFFERS_PER_TERM);
@@ -87,14 +91,15 @@ export interface SnapshotTransferServices {
  */
 export class SnapshotTransfer {
   readonly #services: SnapshotTransferServices;
-  readonly #sources = new Map<ReplicaId, FileSource>();
+  /** The snapshots that are being sent, by recipient. */
+  readonly #outgoing = new Map<ReplicaId, FileSource>();
   /**
    * Followers whose offer is waiting for a repair of the local files, with the ticks waited so far.
    */
   readonly #postponed = new Map<ReplicaId, number>();
   readonly #refill: Refill | undefined;
   readonly #supplier: RefillSupplier | undefined;
-  #target: FileTarget | undefined;
+  #incoming: FileTarget | undefined;
   #offers = 0;
   /** Ticks since the last incoming transfer. */
   #idleTicks = 0;
@@ -110,14 +115,14 @@ export class SnapshotTransfer {
       ...services,
       machine: machine.refill,
       send,
-      awaitsSnapshot: (peer) => this.#postponed.has(peer),
+      hasPostponedOffer: (peer) => this.#postponed.has(peer),
       onDiskFull: (from, error) => this.#logDiskFull(from, error),
     });
     this.#supplier = new RefillSupplier({
       machine: machine.refill,
       send,
-      // The receiver of a refill keeps its own log, so it reads only the metadata's version; the
-      // term and config need not match it.
+      // A refill does not replace the receiver's log, so only `version` is read. The term and
+      // config may belong to another version.
       serve: (to, offerId, files) =>
         this.#serve(to, offerId, files, {
           ...snapshotMetaAt(machine.filesVersion),
@@ -129,8 +134,8 @@ export class SnapshotTransfer {
 
   /** Starts sending a snapshot to `to`, or postpones that while the local files await repair. */
   offer(to: ReplicaId): void {
-    this.#sources.get(to)?.close();
-    this.#sources.delete(to);
+    this.#outgoing.get(to)?.close();
+    this.#outgoing.delete(to);
     if (!this.#tryOffer(to)) this.#postponed.set(to, 0);
   }
 
@@ -146,7 +151,7 @@ export class SnapshotTransfer {
     this.#postponed.delete(to);
     // The term keeps offer ids distinct from those before a restart.
     const offerId = this.#services.term() * OFFERS_PER_TERM + (++this.#offers % OFFERS_PER_TERM);
-    this.#sources.set(to, this.#serve(to, offerId, snapshot, snapshotMetaAt(snapshot.version)));
+    this.#outgoing.set(to, this.#serve(to, offerId, snapshot, snapshotMetaAt(snapshot.version)));
     return true;
   }
 
@@ -176,7 +181,7 @@ export class SnapshotTransfer {
    */
   keepLogFrom(logBytes: number): number {
     let from = Infinity;
-    for (const { version, sizeBytes } of this.#sources.values())
+    for (const { version, sizeBytes } of this.#outgoing.values())
       if (logBytes <= Math.max(KEPT_LOG_BYTES, sizeBytes)) from = Math.min(from, version + 1);
     return from;
   }
@@ -214,13 +219,13 @@ export class SnapshotTransfer {
         if (termOfOffer(frame.offerId) >= term()) this.#onOffer(frame);
         return;
       case 'request': {
-        const source = this.#sources.get(frame.from);
+        const source = this.#outgoing.get(frame.from);
         if (source?.offerId === frame.offerId) source.request(frame);
         return;
       }
       case 'chunk':
-        if (this.#target?.from !== frame.from || this.#target.offerId !== frame.offerId) return;
-        this.#withStaging(frame.from, () => this.#target?.chunk(frame));
+        if (this.#incoming?.from !== frame.from || this.#incoming.offerId !== frame.offerId) return;
+        this.#withStaging(frame.from, () => this.#incoming?.chunk(frame));
         this.#installIfComplete();
         return;
       case 'done':
@@ -231,7 +236,7 @@ export class SnapshotTransfer {
 
   /** Advances the timers of all transfers by one tick. */
   tick(): void {
-    for (const [to, source] of this.#sources) {
+    for (const [to, source] of this.#outgoing) {
       if (source.tick()) continue;
       if (source.corruptFile !== undefined)
         this.#services.machine.noteCorrupt?.(source.corruptFile);
@@ -241,8 +246,8 @@ export class SnapshotTransfer {
     this.#supplier?.tick();
     this.#tickPostponed();
     this.#diskFullTicks = Math.max(0, this.#diskFullTicks - 1);
-    if (this.#target === undefined) this.#expireStaged();
-    else this.#tickTarget();
+    if (this.#incoming === undefined) this.#expireStaged();
+    else this.#tickIncoming();
   }
 
   #tickPostponed(): void {
@@ -260,9 +265,9 @@ export class SnapshotTransfer {
     this.#services.logger.error('SYN', `files from replica ${from} do not fit: ${error.message}`);
   }
 
-  #tickTarget(): void {
-    this.#withStaging(this.#target!.from, () => {
-      if (this.#target?.tick() === false) this.#stopReceiving();
+  #tickIncoming(): void {
+    this.#withStaging(this.#incoming!.from, () => {
+      if (this.#incoming?.tick() === false) this.#stopReceiving();
     });
     this.#installIfComplete();
   }
@@ -285,8 +290,8 @@ export class SnapshotTransfer {
   }
 
   #stopSending(): void {
-    for (const source of this.#sources.values()) source.close();
-    this.#sources.clear();
+    for (const source of this.#outgoing.values()) source.close();
+    this.#outgoing.clear();
     this.#supplier?.close();
   }
 
@@ -298,7 +303,7 @@ export class SnapshotTransfer {
       return;
     }
     if (this.#diskFullTicks > 0) return;
-    if (this.#target?.from === from && this.#target.offerId === offerId) return;
+    if (this.#incoming?.from === from && this.#incoming.offerId === offerId) return;
     const unsafe = files.find(({ name }) => !isSafeName(name));
     if (unsafe !== undefined) {
       logger.warn('SYN', `replica ${from} offers a file with an unusable name: ${unsafe.name}`);
@@ -306,14 +311,14 @@ export class SnapshotTransfer {
     }
     this.#stopReceiving();
     this.#withStaging(from, () => {
-      const place = {
+      const stagingOptions = {
         fs,
         folder: machine.stagingFolder,
         kept: machine.keptFiles?.() ?? [],
         onCorrupt: (name: string) =>
           logger.error('SYN', `${name} is damaged here: it is copied from replica ${from}`),
       };
-      this.#target = new FileTarget(place, offer, (file, offset, length) =>
+      this.#incoming = new FileTarget(stagingOptions, offer, (file, offset, length) =>
         this.#send(from, { kind: 'request', offerId, file, offset, length }),
       );
     });
@@ -336,10 +341,10 @@ export class SnapshotTransfer {
   }
 
   #installIfComplete(): void {
-    const target = this.#target;
+    const target = this.#incoming;
     const staging = target?.completedStaging;
     if (target === undefined || staging === undefined) return;
-    this.#target = undefined;
+    this.#incoming = undefined;
     // The log may have caught up meanwhile. The staged files then stay for a while, in case they
     // are needed after all.
     if (this.#services.wants(target.snapshotMeta)) {
@@ -354,19 +359,19 @@ export class SnapshotTransfer {
   }
 
   #onDone({ from, offerId, version }: Extract<SnapshotFrame, { kind: 'done' }>): void {
-    const source = this.#sources.get(from);
+    const source = this.#outgoing.get(from);
     if (source?.offerId === offerId && version >= source.version) this.#finish(from, version);
   }
 
   #finish(to: ReplicaId, version: number | undefined): void {
-    this.#sources.get(to)?.close();
-    this.#sources.delete(to);
+    this.#outgoing.get(to)?.close();
+    this.#outgoing.delete(to);
     this.#services.sent(to, version);
   }
 
   #stopReceiving(): void {
-    this.#target?.close();
-    this.#target = undefined;
+    this.#incoming?.close();
+    this.#incoming = undefined;
     this.#idleTicks = 0;
   }
 

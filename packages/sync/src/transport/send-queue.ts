@@ -71,7 +71,7 @@ export class SendQueue {
   /** Copies the frame into the queue. Returns false if the queue is full. */
   offer(vgId: number, parts: readonly Uint8Array[], lane: Lane): boolean {
     const size = sizeOf(parts);
-    assert(size <= MAX_FRAME_BYTES, `a frame of ${size} bytes`);
+    assert(size <= MAX_FRAME_BYTES, `a frame of ${size} bytes exceeds MAX_FRAME_BYTES`);
     const isTaken =
       lane === 'live' ? this.#offerLive(vgId, parts, size) : this.#offerBulk(vgId, parts, size);
     if (!isTaken) this.#hasRefused = true;
