@@ -144,7 +144,7 @@ class LocalMnode implements Mnode {
       ping,
       courier,
       isConnected,
-      fillLogs: async (vgId) => (await this.#leadership.feeds.filler.fill(vgId)).isDone,
+      copyRetainedWal: async (vgId) => (await this.#leadership.feeds.filler.fill(vgId)).isDone,
     });
     const isOnline = (dnodeId: number): boolean => cluster.liveness.isOnline(dnodeId);
     const operations = options.operations ?? (() => noOperations);
@@ -157,7 +157,7 @@ class LocalMnode implements Mnode {
       configOf: ({ db, vgroup }) => vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas),
       unavailability: (place) =>
         cluster.isAwaitingReports ? undefined : unavailabilityOf(cluster, place),
-      commitHasBegun: (vgId) => cluster.commitHasBegun(vgId),
+      markVgroupInUse: (vgId) => cluster.markVgroupInUse(vgId),
     });
     this.#context = {
       sdb,

@@ -165,7 +165,7 @@ test('a leader that stays partitioned reports an unknown outcome instead of a re
 });
 
 test('a new leader keeps undelivered changes while it is still querying the vgroups', async () => {
-  const group = await MnodeGroup.of(3, 5, { checkpointBytes: 1 });
+  const group = await MnodeGroup.of(3, 5, { checkpointAfterWalBytes: 1 });
   const steps = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) await group.step();
   };
@@ -264,7 +264,7 @@ test.each(['corrupt', 'missing'])(
   'two of three mnodes that start with a %s checkpoint vote, and get one from the third',
   async (how) => {
     const path = '/data/mnode/checkpoint';
-    const group = await MnodeGroup.of(3, 6, { segmentBytes: 1024, checkpointBytes: 1024 });
+    const group = await MnodeGroup.of(3, 6, { segmentBytes: 1024, checkpointAfterWalBytes: 1024 });
     for (let i = 0; i < 30; i++) await group.sql(`create database d${i}`);
     for (let i = 0; i < 20; i++) await group.step();
     const ids = [1, 2, 3].map((id) => group.replicaId(id));
@@ -367,7 +367,7 @@ function copyFile(from: MemoryFileSystem, to: MemoryFileSystem, path: string): v
 test.each(seeds)(
   'acknowledged DDL survives crashes, partitions and frame loss, and ids are never reused (seed %i)',
   async (seed) => {
-    const sizes = seed % 2 === 0 ? { segmentBytes: 2048, checkpointBytes: 1500 } : {};
+    const sizes = seed % 2 === 0 ? { segmentBytes: 2048, checkpointAfterWalBytes: 1500 } : {};
     const group = await MnodeGroup.of(3, seed, sizes);
     const { random } = group;
     const has = (chance: number): boolean => random.next() < chance;
@@ -424,7 +424,7 @@ test.each(seeds)(
     const names = rows.map(([name]) => String(name)).filter((name) => !maybe.has(name));
     expect(names.toSorted()).toEqual([...model].toSorted());
     expectUidsUsedOnce(group);
-    for (const { fs } of 'checkpointBytes' in sizes ? group.hosts : [])
+    for (const { fs } of 'checkpointAfterWalBytes' in sizes ? group.hosts : [])
       expect(readCheckpoint(fs, '/data/mnode').version).toBeGreaterThan(50);
     await expectEqual(group);
     await expectAgreement(group.leader!.mnode!, group.vnodes);

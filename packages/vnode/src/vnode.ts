@@ -160,8 +160,8 @@ export class Vnode {
       this.#services.fs.removeFolder(stagingFolder(this.#folder)); // no other replica can finish a snapshot transfer
       const { lastVersion } = this.replica;
       const rewindResult = this.metaStore.rewind(lastVersion);
-      if (rewindResult === 'cut') this.reopenFiles(() => {});
-      if (rewindResult === 'ahead') this.metaStore.resumeFrom(lastVersion);
+      if (rewindResult === 'truncated') this.reopenFiles(() => {});
+      if (rewindResult === 'checkpointAhead') this.metaStore.resumeFrom(lastVersion);
     }
     this.#flusher.resetLimit();
     this.replica.start();

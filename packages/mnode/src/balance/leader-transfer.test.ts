@@ -4,7 +4,7 @@ import { planLeaderTransfer, type LedVgroup } from './leader-transfer.ts';
 test('successive transfers spread the leaders of three-replica vgroups evenly', () => {
   let vgroups: LedVgroup[] = Array.from({ length: 6 }, (_, i) => ({
     vgId: i + 2,
-    home: 1,
+    preferredLeader: 1,
     leader: 1,
     followers: [2, 3],
   }));
@@ -28,12 +28,19 @@ test('successive transfers spread the leaders of three-replica vgroups evenly', 
 });
 
 test('plans no transfer for a difference of one, or for a vgroup without followers', () => {
-  expect(planLeaderTransfer([{ vgId: 2, home: 2, leader: 1, followers: [2] }])).toBeUndefined();
-  const alone = [2, 3, 4].map((vgId) => ({ vgId, home: 1, leader: 1, followers: [] }));
+  expect(
+    planLeaderTransfer([{ vgId: 2, preferredLeader: 2, leader: 1, followers: [2] }]),
+  ).toBeUndefined();
+  const alone = [2, 3, 4].map((vgId) => ({ vgId, preferredLeader: 1, leader: 1, followers: [] }));
   expect(planLeaderTransfer(alone)).toBeUndefined();
 });
 
-test('leaders return to their home dnode after it was offline', () => {
-  const placed = [2, 1, 2].map((home, i) => ({ vgId: i + 2, home, leader: 2, followers: [1] }));
+test('leaders return to their preferred dnode after it was offline', () => {
+  const placed = [2, 1, 2].map((preferredLeader, i) => ({
+    vgId: i + 2,
+    preferredLeader,
+    leader: 2,
+    followers: [1],
+  }));
   expect(planLeaderTransfer(placed)).toEqual({ vgId: 3, from: 2, to: 1 });
 });

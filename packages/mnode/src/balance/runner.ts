@@ -34,11 +34,11 @@ import { nextStep, type Step } from './step.ts';
 /** Delay before a failed step is retried. */
 const RETRY_MS = 1000;
 
-/** Steps of one vgroup per tick. A move takes about six. */
-const STEPS_PER_TICK = 12;
+/** Maximum steps in one task of a vgroup. A move takes about six. */
+const MAX_STEPS_PER_TASK = 12;
 
 /** Lengthens the planning interval in large clusters, where each vgroup costs a few µs per plan. */
-const PAUSE_MS_PER_VGROUP = 0.1;
+const PLAN_INTERVAL_PER_VGROUP_MS = 0.1;
 
 /** Status intervals for which a member's vnode must be missing before it counts as lost. */
 const LOST_INTERVALS = 5;
@@ -67,7 +67,8 @@ export class BalanceRunner {
   readonly #replicasBefore = new Map<number, readonly number[]>();
   /** For each dnode that is being dropped, the last logged reason why it cannot be drained. */
   readonly #obstacles = new Map<number, string>();
-  readonly #steady = new SteadyFollowers();
+  /** The followers that have been in sync long enough to be given leadership. */
+  readonly #steadyFollowers = new SteadyFollowers();
   #plannedAt = -Infinity;
   /** Vgroups whose reported membership is newer than their sdb record. */
   readonly #changed = new Set<number>();
@@ -83,7 +84,10 @@ export class BalanceRunner {
     this.#plannedAt = -Infinity;
   }
 
-  /** Discards the observations so far. Running tasks end on their own. */
+  /**
+   * Forgets the retry times, missing vnodes and saved replica orders, and makes the next tick plan.
+   * Running tasks end on their own.
+   */
   reset(): void {
     this.#retryAt.clear();
     this.#missingSince.clear();
@@ -110,17 +114,17 @@ export class BalanceRunner {
     const { clock, config } = this.#context;
     if (this.#changed.size > 0) await this.#mirrorMembers();
     const now = clock.monotonic();
-    const pauseMs = Math.max(
+    const planIntervalMs = Math.max(
       config.cluster.statusInterval * 1000,
-      this.#view.state.vgroups.size * PAUSE_MS_PER_VGROUP,
+      this.#view.state.vgroups.size * PLAN_INTERVAL_PER_VGROUP_MS,
     );
-    if (now - this.#plannedAt >= pauseMs) {
+    if (now - this.#plannedAt >= planIntervalMs) {
       this.#plannedAt = now;
       this.#watchMissing(now);
       await this.#beginMoves();
       await this.#finishDrops();
       await this.#changeMnodes();
-      this.#steady.watch(followersOnline(this.#view), now);
+      this.#steadyFollowers.watch(followersOnline(this.#view), now);
       for (const transfer of this.#transfersToFirstReplica())
         await this.#transferLeadership(transfer);
       await this.#balanceLeaders();
@@ -207,7 +211,7 @@ export class BalanceRunner {
   }
 
   async #steps(vgId: number): Promise<void> {
-    for (let i = 0; i < STEPS_PER_TICK && !this.#isClosed; i++) {
+    for (let i = 0; i < MAX_STEPS_PER_TASK && !this.#isClosed; i++) {
       await this.#poll(vgId);
       const place = findVgroup(this.#view.state, vgId);
       if (place === undefined) return;
@@ -227,11 +231,12 @@ export class BalanceRunner {
         vnode: (id) => liveness.of(id).vnodes.get(vgId),
       });
       if (step.kind === 'wait') return;
-      // The replica that leaves may be the only one with WAL that subscribers or the archive have
-      // yet to read, so that WAL is first copied to the others.
-      const isLeaving =
+      // The replica that leaves may be the only one with WAL that change feed consumers or the WAL
+      // archive (for backups) have yet to read. So its removal, and the transfer that precedes the
+      // removal of a leader, wait until that WAL is copied to the other replicas.
+      const isRemovingSource =
         step.kind === 'changeMembers' && ['remove', 'transfer'].includes(step.change.kind);
-      if (isLeaving && (await this.#context.fillLogs?.(vgId)) === false) return;
+      if (isRemovingSource && (await this.#context.copyRetainedWal?.(vgId)) === false) return;
       await this.#executeStep(place, leader.dnodeId, step);
     }
   }
@@ -373,14 +378,15 @@ export class BalanceRunner {
     }
     const leaving = change?.kind === 'remove' ? change.dnodeId : 0;
     await this.#reconcileMnodeMembers(members, leaving);
-    if (state.dnodes.get(dnode.id)?.isDropping === true) await this.#leaveMnode(members.voters);
+    if (state.dnodes.get(dnode.id)?.isDropping === true)
+      await this.#handOverMnodeLeadership(members.voters);
   }
 
   /**
    * Transfers the mnode leadership away from this dnode, which is being dropped, because only
    * another leader can remove its mnode.
    */
-  async #leaveMnode(voters: readonly number[]): Promise<void> {
+  async #handOverMnodeLeadership(voters: readonly number[]): Promise<void> {
     const { state, liveness } = this.#view;
     const successor = voters.find(
       (id) =>
@@ -396,8 +402,8 @@ export class BalanceRunner {
   /**
    * Takes one step to bring the membership of vgroup 1 in line with the mnode records. A lost mnode
    * is removed before its next incarnation joins. Any other unwanted member is removed only after
-   * all reported new mnodes have been promoted. `leaving` is a dnode whose mnode is to be removed,
-   * or 0.
+   * every new mnode that an online dnode has reported is promoted. `leaving` is a dnode whose mnode
+   * is to be removed, or 0.
    */
   async #reconcileMnodeMembers(members: VgroupMembers, leaving: number): Promise<void> {
     const { state, liveness } = this.#view;
@@ -405,15 +411,15 @@ export class BalanceRunner {
     const ids = wanted.map(mnodeReplicaId);
     const extra = [...members.voters, ...members.learners].filter((id) => !ids.includes(id));
     const lost = extra.find((id) => wanted.some(({ dnodeId }) => dnodeId === dnodeOf(id)));
-    const copyOf = (id: number): VnodeReport | undefined => {
-      const copy = liveness.of(dnodeOf(id)).vnodes.get(MNODE_VGID);
-      return liveness.isOnline(dnodeOf(id)) && copy?.replicaId === id ? copy : undefined;
+    const reportOf = (id: number): VnodeReport | undefined => {
+      const report = liveness.of(dnodeOf(id)).vnodes.get(MNODE_VGID);
+      return liveness.isOnline(dnodeOf(id)) && report?.replicaId === id ? report : undefined;
     };
-    const next = ids.find((id) => !members.voters.includes(id) && copyOf(id) !== undefined);
+    const next = ids.find((id) => !members.voters.includes(id) && reportOf(id) !== undefined);
     if (lost === undefined && next !== undefined) {
       if (!members.learners.includes(next))
         await this.#changeMnodeMembers({ kind: 'addLearner', replicaId: next });
-      else if (copyOf(next)?.role === 'slave')
+      else if (reportOf(next)?.role === 'slave')
         await this.#changeMnodeMembers({ kind: 'promote', replicaId: next });
       return;
     }
@@ -481,8 +487,8 @@ export class BalanceRunner {
     if (leader === undefined || replicas.length < (this.#hasArbitrator ? 2 : 3)) return [];
     const followers = leader.members.voters
       .map(dnodeOf)
-      .filter((dnodeId) => this.#steady.has({ vgId, dnodeId }));
-    return [{ vgId, home: replicas[0]!, leader: leader.dnodeId, followers }];
+      .filter((dnodeId) => this.#steadyFollowers.has({ vgId, dnodeId }));
+    return [{ vgId, preferredLeader: replicas[0]!, leader: leader.dnodeId, followers }];
   }
 
   get #hasArbitrator(): boolean {
@@ -492,8 +498,8 @@ export class BalanceRunner {
   /**
    * Returns the transfers that give leadership back to the first of two replicas when there is no
    * arbitrator. In such a pair only the leader votes, so only the leader's loss stops the vgroup. A
-   * planned stop of the first replica leaves the second as leader, but users expect the first to
-   * survive the loss of the second.
+   * planned stop of the first replica leaves the second as leader, but users expect the vgroup to
+   * stay available when the second replica is lost.
    */
   #transfersToFirstReplica(): LeaderTransfer[] {
     if (this.#hasArbitrator) return [];
@@ -506,7 +512,9 @@ export class BalanceRunner {
       const [to = 0] = ids;
       if (ids.length !== 2 || from === undefined || from === to) return [];
       const isStaying = state.dnodes.get(to)?.isDropping === false;
-      return isStaying && this.#steady.has({ vgId, dnodeId: to }) ? [{ vgId, from, to }] : [];
+      return isStaying && this.#steadyFollowers.has({ vgId, dnodeId: to })
+        ? [{ vgId, from, to }]
+        : [];
     };
     return [
       ...transferOf(MNODE_VGID, [...state.mnodes.keys()], self),

@@ -43,7 +43,7 @@ function reads(
   table: TableMeta,
 ): boolean {
   const select = parseStatement(sql, { dialect });
-  assert(select.kind === 'select', 'a continuous query is a select');
+  assert(select.kind === 'select', 'a continuous query must be a SELECT');
   return tablesOf(select).some(
     ({ db = sessionDb, name }) =>
       db === table.db && tableMeta(state.dbs.get(db)!, name)?.schemaUid === table.schemaUid,

@@ -46,7 +46,7 @@ export async function createStream(
   if (options !== undefined && !isFreeName(context, options.name, statement.ifNotExists))
     return done;
   const ifNotExists = statement.ifNotExists && options === undefined;
-  assert(columns !== undefined, 'a coordinator says the columns of a continuous query');
+  assert(columns !== undefined, 'the coordinator must supply the columns of a continuous query');
   const recordsOf = (db: DbState, uid: number): SdbRecord[] =>
     streamRecords(db.name, {
       uid,

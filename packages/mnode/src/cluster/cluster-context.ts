@@ -31,7 +31,7 @@ export interface ClusterContext {
    * Copies a vgroup's retained WAL to its replicas that lack it; resolves with false while there is
    * more to copy. If omitted, no WAL is copied.
    */
-  readonly fillLogs?: (vgId: number) => Promise<boolean>;
+  readonly copyRetainedWal?: (vgId: number) => Promise<boolean>;
   /** Whether replication currently has a connection to a dnode. */
   readonly isConnected: (dnodeId: number) => boolean;
   /** Asks an endpoint for its identity. Undefined disables probing. */

@@ -38,6 +38,10 @@ export class Cluster implements ClusterView {
   readonly admission: AdmissionController;
   readonly joiningMnodes: JoiningMnodes;
   readonly streamRuns = new ReportedRuns();
+  /**
+   * Ids of the vgroups that this leader is about to add. Their vnodes are opened before the sdb
+   * lists them, and must not be dropped as unknown meanwhile.
+   */
   readonly building = new Set<number>();
   readonly #context: ClusterContext;
   readonly #runner: BalanceRunner;
@@ -202,11 +206,11 @@ export class Cluster implements ClusterView {
   }
 
   /**
-   * Records that a vgroup has accepted a change (`hasBegun`), after which its initial replicas are
-   * never recreated empty. Resolves when that record is committed; the vgroup's tables must not be
-   * reported as writable earlier.
+   * Records, as `hasBegun`, that a vgroup has accepted its first table change, after which its
+   * initial replicas are never recreated empty. Resolves when that record is committed; the
+   * vgroup's tables must not be reported as writable earlier.
    */
-  async commitHasBegun(vgId: number): Promise<void> {
+  async markVgroupInUse(vgId: number): Promise<void> {
     const place = findVgroup(this.state, vgId);
     if (place === undefined || place.vgroup.hasBegun) return;
     this.liveness.expectVgroup(vgId);

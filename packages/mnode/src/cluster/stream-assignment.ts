@@ -40,7 +40,7 @@ export function streamDefinitions({ dbs }: SdbState): StreamDefinition[] {
 
 function definitionOf(db: DbState, stream: StreamState): StreamDefinition {
   const schema = db.schemaByUid.get(stream.uid);
-  assert(schema !== undefined, `stream ${stream.uid} has a table`);
+  assert(schema !== undefined, `stream ${stream.uid} must have an output table`);
   return {
     id: `${schema.isStable ? 0 : vgIdOf(db, schema.name)}:${stream.uid}`,
     uid: stream.uid,
@@ -58,6 +58,9 @@ function definitionOf(db: DbState, stream: StreamState): StreamDefinition {
 
 function vgIdOf(db: DbState, name: string): number {
   const ordinal = db.tables.findText(name);
-  assert(schemaOfTable(db, ordinal).name === name, `table ${name} is that of its stream`);
+  assert(
+    schemaOfTable(db, ordinal).name === name,
+    `table ${name} of a stream must be a normal table`,
+  );
   return db.tables.vgId(ordinal);
 }

@@ -41,7 +41,7 @@ export interface SenderServices extends CommandRoutes {
    * Called when a vgroup has accepted a change. Resolves once `hasBegun`, which records that fact,
    * is committed; after that a missing replica is never created empty again.
    */
-  commitHasBegun(vgId: number): Promise<void>;
+  markVgroupInUse(vgId: number): Promise<void>;
 }
 
 interface Waiter {
@@ -325,7 +325,7 @@ export class ChangeSender {
     );
     settle(delivery, ({ number, resolvesOnSend }) => resolvesOnSend && number <= last, undefined);
     await written;
-    await this.#services.commitHasBegun(vgId);
+    await this.#services.markVgroupInUse(vgId);
     delivery.confirmed = last;
     delivery.isInDoubt = false;
   }

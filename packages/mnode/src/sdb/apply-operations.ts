@@ -24,7 +24,7 @@ type OperationRecord = RecordOf<
  */
 export function applyOperation(state: SdbState, record: OperationRecord, apply: Apply): void {
   const db = state.dbs.get(record.db);
-  assert(db !== undefined || record.db === '', `${record.kind} names a database that exists`);
+  assert(db !== undefined || record.db === '', `${record.kind} must name an existing database`);
   switch (record.kind) {
     case 'softDrop':
       return softDrop(state, db!, record, apply);
@@ -62,7 +62,7 @@ function putTables(db: DbState, rows: Uint8Array): void {
     const vgroup = vgroups.get(vgId);
     if (vgroup === undefined) return;
     const schema = db.schemaByUid.get(schemaUid);
-    assert(schema !== undefined, 'a table follows its schema');
+    assert(schema !== undefined, 'a schema must exist before its tables');
     db.tables.add(name, { uid, vgId, schema: schema.ordinal, created });
     schema.tables++;
     vgroup.tables++;

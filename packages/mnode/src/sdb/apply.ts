@@ -43,7 +43,7 @@ function inDb<R extends { readonly kind: string; readonly db: string }>(
 ): Applier<R> {
   return (state, record) => {
     const db = state.dbs.get(record.db);
-    assert(db !== undefined, `record ${record.kind} names a database that exists: ${record.db}`);
+    assert(db !== undefined, `record ${record.kind} must name an existing database: ${record.db}`);
     apply(db, record, state);
   };
 }
@@ -160,7 +160,7 @@ function skipIds(state: SdbState, { ids }: RecordOf<'skipIds'>): void {
 
 function putNormal(db: DbState, { uid, vgId, fill }: RecordOf<'putNormal'>): void {
   const schema = db.schemaByUid.get(uid);
-  assert(schema !== undefined && schema.tables === 0, 'a normal table follows its schema');
+  assert(schema !== undefined && schema.tables === 0, 'a normal table needs an unused schema');
   const vgroup = vgroupOf(db, vgId);
   const { name, ordinal, created } = schema;
   db.tables.add(encoder.encode(name), { uid, vgId, schema: ordinal, created });
@@ -287,7 +287,7 @@ function addChildren(state: SdbState, db: DbState, run: ChildRun, created: numbe
   const vgroup = vgroupOf(db, run.vgId);
   for (const change of decodeTableNames(run.payload)) {
     const schema = db.schemaByUid.get(change.schemaUid);
-    assert(schema !== undefined, 'a child table has its stable');
+    assert(schema !== undefined, 'the supertable of a child table must exist');
     for (const { uid, name } of change.tables) {
       db.tables.add(name, { uid, vgId: run.vgId, schema: schema.ordinal, created });
       if (uid >= state.nextUid) state.nextUid = uid + 1;

@@ -134,7 +134,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
 
 export function vgroupOf(db: DbState, vgId: number): VgroupState {
   const vgroup = db.vgroups.find((v) => v.vgId === vgId);
-  assert(vgroup !== undefined, `vgroup ${vgId} belongs to ${db.name}`);
+  assert(vgroup !== undefined, `vgroup ${vgId} must belong to ${db.name}`);
   return vgroup;
 }
 
@@ -150,6 +150,6 @@ export function supertableKeepsOf({
 /** The schema of a table by its ordinal in the index. */
 export function schemaOfTable(db: DbState, ordinal: number): SchemaState {
   const schema = db.schemas[db.tables.schema(ordinal)];
-  assert(schema !== undefined, `every table of ${db.name} has a schema`);
+  assert(schema !== undefined, `every table of ${db.name} must have a schema`);
   return schema;
 }

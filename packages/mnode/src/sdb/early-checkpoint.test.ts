@@ -23,7 +23,7 @@ test('a preloaded checkpoint is used by the first open only', () => {
       logger: silentLogger,
       soon: () => {},
       onRole: () => {},
-      checkpointBytes: undefined,
+      checkpointAfterWalBytes: undefined,
     }).filesVersion;
   write(7);
   const early = new EarlyCheckpoint(fs, DIR);

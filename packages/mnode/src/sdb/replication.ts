@@ -45,7 +45,7 @@ export interface MnodeReplication {
   /** Size of a WAL segment; the WAL's default if omitted. */
   readonly segmentBytes?: number;
   /** WAL bytes since the last checkpoint that trigger a new one. Defaults to 4 MiB. */
-  readonly checkpointBytes?: number;
+  readonly checkpointAfterWalBytes?: number;
   /**
    * Schedules the end of the current batch; all writes until then share one fsync. Defaults to
    * `setImmediate`.

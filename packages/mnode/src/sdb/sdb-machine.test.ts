@@ -30,7 +30,7 @@ class Bench {
       logger: silentLogger,
       soon: (runTask) => void this.tasks.push(runTask),
       onRole: () => {},
-      checkpointBytes: 1,
+      checkpointAfterWalBytes: 1,
     });
     const tables = Array.from({ length: TABLES }, (_, i) => ({
       uid: 10 + i,

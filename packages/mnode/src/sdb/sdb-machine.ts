@@ -26,8 +26,8 @@ import { UndecidedError, deposed, undone } from './refusals.ts';
 import type { SdbState } from './state.ts';
 import { CommitWaiters } from './commit-waiters.ts';
 
-/** WAL bytes after which a checkpoint is written. 4 MiB replay in well under a second. */
-const CHECKPOINT_BYTES = 4 * 1024 * 1024;
+/** WAL bytes after which a checkpoint is written. Replaying 4 MiB takes well under a second. */
+const CHECKPOINT_AFTER_WAL_BYTES = 4 * 1024 * 1024;
 
 /** A checkpoint up to this size is written synchronously. */
 const SYNC_WRITE_BYTES = 512 * 1024;
@@ -45,7 +45,7 @@ export interface MachineOptions {
   /** The checkpoint, if it has already been read. */
   readonly early?: EarlyCheckpoint | undefined;
   /** WAL bytes since the last checkpoint that trigger a new one. */
-  readonly checkpointBytes: number | undefined;
+  readonly checkpointAfterWalBytes: number | undefined;
   /** Schedules a task for a later event loop iteration. */
   readonly soon: (task: () => void) => void;
 }
@@ -55,8 +55,8 @@ export interface MachineOptions {
  * those of other mnodes. The state always equals the checkpoint plus the records applied after it.
  *
  * Every mnode takes an image, which is an in-memory snapshot of the state, at the same version:
- * when it applies a `told` record, the stored name of a checkpoint request. The image (`due`) is
- * written as the checkpoint once that version is final, a large one over many event loop
+ * when it applies a checkpoint request (a record whose kind is stored as `told`). The image (`due`)
+ * is written as the checkpoint once that version is final, a large one over many event loop
  * iterations.
  */
 export class SdbMachine implements StateMachine {
@@ -64,6 +64,7 @@ export class SdbMachine implements StateMachine {
   readonly waiting = new CommitWaiters();
   /** Waiters that need a proposal's outcome even across a leader change. */
   readonly outcomes = new CommitWaiters();
+  /** Replaces a corrupt checkpoint with another mnode's, and supplies this one's to others. */
   readonly refill: CheckpointRefill;
   /**
    * The error from reading a corrupt checkpoint. While it is set, the state is an empty placeholder
@@ -73,25 +74,32 @@ export class SdbMachine implements StateMachine {
   readonly #fs: FileSystem;
   readonly #dir: string;
   readonly #onRole: (role: Role) => void;
-  readonly #bytesWanted: number;
+  readonly #checkpointAfterWalBytes: number;
   readonly #health: CheckpointHealth;
   #state!: SdbState;
   #filesVersion = 0;
   readonly #soon: (task: () => void) => void;
   #due: CheckpointImage | undefined;
   #writing: CheckpointFile | undefined;
+  /**
+   * WAL bytes applied since the last image was captured or loaded. A failed or discarded checkpoint
+   * adds `#checkpointAfterWalBytes`, to bring the next one forward.
+   */
   #logBytes = 0;
-  #checkpointBytes = 0;
+  #checkpointFileBytes = 0;
 
-  /** Reads the checkpoint; throws CorruptionError. */
+  /**
+   * Reads the checkpoint. If it is corrupt, sets `openError`, or throws CorruptionError if there is
+   * no other mnode to restore it from.
+   */
   constructor(options: MachineOptions) {
-    const { fs, dir, onRole, checkpointBytes, soon } = options;
+    const { fs, dir, onRole, checkpointAfterWalBytes, soon } = options;
     this.#soon = soon;
     this.#health = new CheckpointHealth(options);
     this.#fs = fs;
     this.#dir = dir;
     this.#onRole = onRole;
-    this.#bytesWanted = checkpointBytes ?? CHECKPOINT_BYTES;
+    this.#checkpointAfterWalBytes = checkpointAfterWalBytes ?? CHECKPOINT_AFTER_WAL_BYTES;
     this.refill = new CheckpointRefill(options, this);
     this.#load(openCheckpoint(fs, dir, () => options.early?.take() ?? readCheckpoint(fs, dir)));
     if (this.openError !== undefined)
@@ -102,6 +110,10 @@ export class SdbMachine implements StateMachine {
     return this.#state;
   }
 
+  /**
+   * The version of the checkpoint on disk; 0 if there is none. While `openError` is set, the
+   * version at which the WAL starts.
+   */
   get filesVersion(): number {
     return this.#filesVersion;
   }
@@ -111,7 +123,7 @@ export class SdbMachine implements StateMachine {
     return this.#writing === undefined ? this.#due : undefined;
   }
 
-  /** Whether the WAL has records that no checkpoint covers. */
+  /** Whether the WAL has records that no checkpoint, written or pending, covers. */
   get hasUncheckpointedRecords(): boolean {
     return this.#logBytes > 0;
   }
@@ -123,7 +135,7 @@ export class SdbMachine implements StateMachine {
 
   /** Whether the WAL has grown enough since the last checkpoint to warrant a new one. */
   get wantsCheckpoint(): boolean {
-    const limit = Math.max(this.#bytesWanted, this.#checkpointBytes / 4);
+    const limit = Math.max(this.#checkpointAfterWalBytes, this.#checkpointFileBytes / 4);
     return !this.isCheckpointing && this.#logBytes > limit;
   }
 
@@ -172,8 +184,9 @@ export class SdbMachine implements StateMachine {
 
   /**
    * Writes the due checkpoint, for whose version `Replica.prepareFlush` must already have been
-   * called. `done` is called when the file is in place, or with the I/O error. For a small
-   * checkpoint that happens synchronously; it never happens if the state is reloaded meanwhile.
+   * called. `done` is called when the file is in place, or with the I/O error; for a small
+   * checkpoint, synchronously. It is not called if the state is reloaded meanwhile, or if
+   * `finishWriting` completes the file.
    */
   writeDue(done: (error?: unknown) => void): void {
     const image = this.#due!;
@@ -183,7 +196,7 @@ export class SdbMachine implements StateMachine {
         work();
       } catch (error) {
         this.#abandon();
-        this.#logBytes += this.#bytesWanted;
+        this.#logBytes += this.#checkpointAfterWalBytes;
         done(error);
       }
     };
@@ -213,10 +226,13 @@ export class SdbMachine implements StateMachine {
   /** Discards a due checkpoint that cannot be written. The next one covers its records. */
   dropDue(): void {
     this.#due = undefined;
-    this.#logBytes += this.#bytesWanted;
+    this.#logBytes += this.#checkpointAfterWalBytes;
   }
 
-  /** Finishes a checkpoint in progress synchronously. Throws on I/O errors. */
+  /**
+   * For shutdown: finishes a checkpoint in progress synchronously, without calling the `done` of
+   * `writeDue`. Throws on I/O errors.
+   */
   finishWriting(): void {
     const file = this.#writing;
     if (file === undefined) return;
@@ -227,7 +243,7 @@ export class SdbMachine implements StateMachine {
   #written({ version, byteLength }: CheckpointFile): void {
     this.#writing = undefined;
     this.#filesVersion = version;
-    this.#checkpointBytes = byteLength;
+    this.#checkpointFileBytes = byteLength;
     this.#health.replaced();
   }
 
@@ -263,11 +279,11 @@ export class SdbMachine implements StateMachine {
 
   install(files: readonly StagedFile[], version: number): void {
     const [file] = files;
-    assert(file?.name === CHECKPOINT_FILE, 'the mnode has one file');
+    assert(file?.name === CHECKPOINT_FILE, 'an mnode snapshot must consist of the checkpoint file');
     this.#fs.rename(file!.path, `${this.#dir}/${CHECKPOINT_FILE}`);
     this.#fs.syncFolder(this.#dir);
     this.#load(readCheckpoint(this.#fs, this.#dir));
-    assert(this.#filesVersion === version, 'the checkpoint is the one that was offered');
+    assert(this.#filesVersion === version, 'the checkpoint must have the snapshot version');
     this.outcomes.reject(new UndecidedError()); // A checkpoint does not show which proposals it includes, so their outcome is unknown.
   }
 
@@ -276,7 +292,7 @@ export class SdbMachine implements StateMachine {
     this.openError = openError;
     this.#state = state;
     this.#filesVersion = version;
-    this.#checkpointBytes = bytes;
+    this.#checkpointFileBytes = bytes;
     this.#health.replaced();
     this.#logBytes = 0;
     this.#due = undefined;

@@ -118,7 +118,7 @@ export class Sdb {
         this.#onRole(role);
         options.replication?.onRole?.();
       },
-      checkpointBytes: options.replication?.checkpointBytes,
+      checkpointAfterWalBytes: options.replication?.checkpointAfterWalBytes,
       soon: this.#soon,
     });
     const { filesVersion, openError } = this.#machine;

@@ -94,7 +94,7 @@ export class TableIndex {
     this.#schemas[ordinal] = schema;
     this.#created[ordinal] = created;
     const before = this.#names.set(name, 0, name.length, ordinal);
-    assert(before < 0, 'a table name is added once');
+    assert(before < 0, 'a table name must not be added twice');
   }
 
   /** Removes a table. Returns false if there is none with that name. */

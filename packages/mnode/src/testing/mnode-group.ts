@@ -26,7 +26,7 @@ const config: MnodeConfig = {
 };
 
 /** Small WAL and checkpoint sizes make a few records trigger rollovers and checkpoints. */
-export type Sizes = Pick<MnodeReplication, 'segmentBytes' | 'checkpointBytes'>;
+export type Sizes = Pick<MnodeReplication, 'segmentBytes' | 'checkpointAfterWalBytes'>;
 
 /** The state of one simulated host. */
 export interface Host {

@@ -40,7 +40,7 @@ const DRAIN_MESSAGES_MAX = 256;
 const DROPPED_PURGE_INTERVAL_MS = 60_000;
 
 const port = parentPort;
-assert(port !== null, 'engine-thread is the entry of a worker thread');
+assert(port !== null, 'engine-thread must run in a worker thread');
 const { dataDir, keepDropped, reserveBytes, index, count } = workerData as ThreadData;
 const { dnodeId, hasArbitrator, electionTimeoutMs, memory, scrubRate } = workerData as ThreadData;
 const pool = memory === undefined ? undefined : new SharedPool(memory);

@@ -78,7 +78,7 @@ export function visitFrames(
   for (let at = 0; at < run.length;) {
     const length = view.getUint32(at + 4, true);
     const begin = at + HEADER_BYTES;
-    assert(begin + length <= run.length, 'a frame ends within its run');
+    assert(begin + length <= run.length, 'a frame must end within its run');
     visit(view.getUint32(at, true) as VgId, run.subarray(begin, begin + length));
     at += frameBytes(length);
   }

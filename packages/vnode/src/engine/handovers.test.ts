@@ -28,8 +28,11 @@ class Stopping implements LeavingReplica {
     this.#handovers = new Handovers({ clock: this.clock, logger });
   }
 
-  begin(placed: readonly number[] = [1, 2, 3]): this {
-    this.#handovers.begin([{ vgId: 2, replica: this, placed }], () => (this.isOver = true));
+  begin(replicaDnodeIds: readonly number[] = [1, 2, 3]): this {
+    this.#handovers.begin(
+      [{ vgId: 2, replica: this, replicaDnodeIds }],
+      () => (this.isOver = true),
+    );
     return this.pass(0);
   }
 

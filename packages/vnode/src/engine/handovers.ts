@@ -44,7 +44,7 @@ interface Leaving {
    * The replicas' dnodes in the order in which the mnode placed them. If omitted, no successor is
    * preferred.
    */
-  readonly placed?: readonly number[];
+  readonly replicaDnodeIds?: readonly number[];
   /**
    * The commit index when the shutdown began. Once it is final, closing the vnode flushes up to it,
    * and the next start has little to replay.
@@ -89,7 +89,10 @@ export class Handovers {
   }
 
   /** Starts the handover of each replica. A later `settle` calls `done`. */
-  begin(replicas: Iterable<Pick<Leaving, 'vgId' | 'replica' | 'placed'>>, done: () => void): void {
+  begin(
+    replicas: Iterable<Pick<Leaving, 'vgId' | 'replica' | 'replicaDnodeIds'>>,
+    done: () => void,
+  ): void {
     const leaving = Array.from(replicas, (one) => ({
       ...one,
       toFlush: one.replica.commit,
@@ -183,10 +186,10 @@ function handOver(replica: LeavingReplica, transferTarget: ReplicaId): void {
  */
 function pickTransferTarget(
   followers: readonly PeerView[],
-  { replica, placed = [] }: Leaving,
+  { replica, replicaDnodeIds = [] }: Leaving,
 ): ReplicaId | undefined {
   const upToDate = followers.filter(({ matched }) => matched >= replica.commit);
-  const place = ({ id }: PeerView): number => placed.indexOf(dnodeOf(id));
+  const place = ({ id }: PeerView): number => replicaDnodeIds.indexOf(dnodeOf(id));
   const [transferTarget] =
     upToDate.length > 0
       ? upToDate.toSorted((a, b) => place(a) - place(b))

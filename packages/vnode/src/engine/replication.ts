@@ -31,8 +31,8 @@ const READ_WAIT_MS = 100;
 const CHANGE_WAIT_MS = 10_000;
 
 /**
- * Upper bound on the size of the frames (messages between replicas) with votes, heartbeats and
- * acknowledgements. Even a follower that is short of memory accepts frames up to this size.
+ * Frames are messages between replicas. Votes, heartbeats and acknowledgements never exceed this
+ * size, so even a follower that is short of memory accepts frames up to it.
  */
 const CONTROL_FRAME_BYTES = 1024;
 
@@ -53,11 +53,14 @@ export interface ReplicationHost {
   abortReads(vgId: VgId): void;
   /** Removes and returns the responses to this iteration's write batches. */
   takeResponses(): readonly BatchResponse[];
-  /** Removes and returns the writes that waited for memory and have a result. */
+  /**
+   * Removes and returns the writes that the memory limit delayed and that have since succeeded or
+   * failed.
+   */
   takeDelayed(): readonly VnodeWrite[];
   /** Whether memory is so short that a follower must not accept more records for now. */
   isOverloaded(vnode: Vnode): boolean;
-  /** Reopens a vnode whose replica has stopped. */
+  /** Reopens a vnode whose replica has failed. */
   reopen(vnode: Vnode): void;
   /** Called for each vnode that was active in an iteration, so that it can start due work. */
   touched(vnode: Vnode): void;
@@ -129,7 +132,7 @@ export class EngineReplication {
       send: (vgId, to, parts, lane) => this.#outgoing.add(vgId as VgId, to, parts, lane),
       onRole: (vgId, role, term) => void this.#roles.push({ vgId: vgId as VgId, role, term }),
       onRebuilt: (vgId) => this.#host.abortReads(vgId as VgId),
-      onSynced: (vgId) => this.#persistSoon(vgId as VgId),
+      onSynced: (vgId) => this.#onWalSynced(vgId as VgId),
     };
   }
 
@@ -164,8 +167,8 @@ export class EngineReplication {
     this.wake(vnode);
     const readiness = vnode.readiness(query.atLeast);
     if (readiness === 'no') throw vnode.redirect();
-    // A follower gets feed reads only when the leader's WAL is corrupt, and returns the records
-    // that it has.
+    // Only the leader waits for new feed records. A follower, which gets feed reads only if the
+    // leader's WAL is corrupt, serves them from its own WAL like any other read.
     if (feed !== undefined && vnode.replica.role === 'master')
       return this.#feeds.add(query, feed, vnode);
     if (readiness === 'ready') {
@@ -185,13 +188,13 @@ export class EngineReplication {
     this.#guard(vnode, (replica) => replica.wake());
   }
 
-  /** Cancels a stream that has not started. */
+  /** Cancels the queued read with this response stream id. */
   cancelRead(stream: number): void {
     this.#reads = this.#reads.filter(({ query }) => query.stream !== stream);
     this.#feeds.cancel((query) => query.stream === stream);
   }
 
-  /** Cancels the waiting streams of a thread that has exited. */
+  /** Cancels the queued reads of a thread that has exited. */
   cancelReadsOf(requester: number): void {
     const isGone = ({ stream }: PendingRead): boolean =>
       stream !== undefined && stream % MAX_REQUESTERS === requester;
@@ -231,13 +234,13 @@ export class EngineReplication {
    * Resolves when the vgroups can continue without these replicas, or on timeout.
    */
   handOver(): Promise<void> {
-    const leaving: { vgId: VgId; replica: Replica; placed: number[] }[] = [];
+    const leaving: { vgId: VgId; replica: Replica; replicaDnodeIds: number[] }[] = [];
     for (const vnode of this.#host.vnodes()) {
       const { replica, config } = vnode;
       if (replica.isAlone) continue;
       this.#touched.add(vnode);
-      const placed = config.replicas.map(({ dnodeId }) => dnodeId);
-      leaving.push({ vgId: config.vgId, replica, placed });
+      const replicaDnodeIds = config.replicas.map(({ dnodeId }) => dnodeId);
+      leaving.push({ vgId: config.vgId, replica, replicaDnodeIds });
     }
     return new Promise((resolve) => this.#handovers.begin(leaving, resolve));
   }
@@ -254,7 +257,7 @@ export class EngineReplication {
    * Called when a background WAL sync has completed. Defers `endIteration`, so that vnodes whose
    * syncs complete at about the same time share an iteration.
    */
-  #persistSoon(vgId: VgId): void {
+  #onWalSynced(vgId: VgId): void {
     const vnode = this.#host.find(vgId);
     if (vnode === undefined) return;
     this.#touched.add(vnode);
@@ -296,6 +299,10 @@ export class EngineReplication {
     post({ kind: 'output', responses, late, sent, roles }, transfer);
   }
 
+  /**
+   * Removes and returns the results that were not ready when their batch got its response: those of
+   * writes that the memory limit delayed, and of writes that waited for replication or a WAL sync.
+   */
   #takeLate(): LateResponse[] {
     const late: LateResponse[] = [];
     for (const write of this.#host.takeDelayed()) late.push(lateResponse(write));
@@ -395,15 +402,15 @@ function lateResponse({ batchId, index, version, error }: VnodeWrite): LateRespo
 /** Whether the membership already reflects the change. Always true for a transfer. */
 function isInEffect(replica: Replica, { kind, replicaId }: MemberChange): boolean {
   const { config } = replica.config;
-  const voters = votersAndStandby(config);
+  const fullMembers = votersAndStandby(config);
   const { learners } = config;
   switch (kind) {
     case 'addLearner':
-      return voters.includes(replicaId) || learners.includes(replicaId);
+      return fullMembers.includes(replicaId) || learners.includes(replicaId);
     case 'promote':
-      return voters.includes(replicaId);
+      return fullMembers.includes(replicaId);
     case 'remove':
-      return !voters.includes(replicaId) && !learners.includes(replicaId);
+      return !fullMembers.includes(replicaId) && !learners.includes(replicaId);
     case 'transfer':
       // Starting the transfer is enough; the new leader announces itself.
       return true;

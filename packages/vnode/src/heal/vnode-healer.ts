@@ -12,7 +12,11 @@
  * | a segment | the store keeps its readable blocks, and another replica sends a patch for the holes |
  * | the manifest or the table metadata, while open | rewritten from memory |
  * | the table metadata, when opened | placeholders stand in, and another replica sends its metadata |
- * | the manifest, when opened | placeholders stand in, and a replica without holes sends all its files; else it is rebuilt |
+ * | the manifest, when opened | placeholders stand in, and another replica sends all its files |
+ *
+ * Only a replica without holes sends all its files; if none can, the manifest is rebuilt. A hole is
+ * accepted once `taosd --repair` has reported its rows as lost. It is then dropped if no replica
+ * can fill it.
  */
 import { CorruptionError, type Clock, type FileSystem, type Logger } from '@tdnode/common';
 import type { DamageReport } from '@tdnode/contracts';
@@ -132,10 +136,7 @@ export class VnodeHealer implements RefillMachine {
     return { files: files.slice(0, REPORTED_FILES), count: files.length, isBeyondRepair };
   }
 
-  /**
-   * Reports corruption that a read has thrown to the store, and schedules its repair. Ignores other
-   * errors.
-   */
+  /** If `error` is a CorruptionError, tells the store and schedules a repair. */
   noteError(error: unknown): void {
     if (!(error instanceof CorruptionError)) return;
     this.#host.store.healer.reportCorruption(error);
@@ -219,6 +220,11 @@ export class VnodeHealer implements RefillMachine {
     return this.#request.bytes;
   }
 
+  /**
+   * The fallback request for a replica that lags too far to fill the holes completely, and whose
+   * files are about to be replaced by a snapshot. It asks for whatever rows that replica has,
+   * provided that it has applied the last delete.
+   */
   partialRequest(): Uint8Array | undefined {
     const request = this.#host.store.healer.request();
     if (request === undefined) return undefined;
@@ -226,14 +232,15 @@ export class VnodeHealer implements RefillMachine {
     return encodeRefillRequest({ kind: 'partialPatch', holes, minVersion: deleteVersion });
   }
 
+  /** Whether there are holes, and `taosd --repair` has reported all of them as lost. */
   get isLossAccepted(): boolean {
     const { holes } = this.#host.store.healer;
     return holes.length > 0 && holes.every(({ isAccepted }) => isAccepted);
   }
 
   /**
-   * Called before a snapshot replaces all files and the WAL. Keeps a copy if the snapshot has holes
-   * that this replica does not. Throws on I/O errors.
+   * Called before a snapshot replaces all files and the WAL. Keeps a copy of this replica's files
+   * if the snapshot has holes that they do not. Throws on I/O errors.
    */
   beforeSnapshot(files: readonly StagedFile[], version: number): void {
     const { replica, store } = this.#host;
@@ -262,7 +269,8 @@ export class VnodeHealer implements RefillMachine {
     const { replica, store, appliedVersion } = this.#host;
     const { cause } = this.#request!;
     const hasPlaceholders = cause instanceof CorruptionError;
-    // Table metadata may be ahead of the WAL, since it skips changes that it already has.
+    // Table metadata can be installed even if it is ahead of this replica, because
+    // `MetaStore.apply` ignores versions that are already saved.
     const isMeta = hasPlaceholders && this.#kindFor(cause) === 'meta';
     if (!isMeta && version > Math.min(appliedVersion, replica.flushableVersion)) return 'later';
     const before = this.report()!.files.join(', ');
@@ -273,6 +281,8 @@ export class VnodeHealer implements RefillMachine {
       this.#reload(version, () => installFiles(this.#fs, this.#folder, files));
     } else {
       const paths = new Map(files.map(({ name, path }) => [name, path]));
+      // A patch that is outdated or adds nothing does not count as a repair. The result is still
+      // `merged`, which only means that the refill continues with the remaining holes.
       if (!store.healer.applyPatch(cause, (name) => paths.get(name)!)) return 'merged';
     }
     this.#repairs++;
@@ -282,10 +292,15 @@ export class VnodeHealer implements RefillMachine {
     return hasPlaceholders ? 'replaced' : 'merged';
   }
 
+  /**
+   * Called when no other replica can satisfy the request. Falls back to a local remedy: serves the
+   * files that `taosd --repair` rebuilt, drops the accepted holes, or rebuilds the manifest. If
+   * none applies, marks the request as unsatisfiable.
+   */
   exhausted(): void {
     const { store, openError } = this.#host;
     const files = this.report()!.files.join(', ');
-    if (openError !== undefined && this.#isRebuilt) {
+    if (openError !== undefined && this.#hasRebuiltMark) {
       this.#log('warn', 'no other replica has usable files: serving those that --repair rebuilt');
       const part = partOf(this.#folder, openError);
       this.#reload(store.flushedVersion, () => removeRebuiltMark(this.#fs, this.#folder, part));
@@ -325,17 +340,20 @@ export class VnodeHealer implements RefillMachine {
   }
 
   /**
-   * Responds to a refill request while this replica's own files are unusable. It can supply
-   * nothing, but reports `waiting` while it may still recover.
+   * Responds to a refill request while this replica's own files are unusable. This replica can
+   * supply nothing, but responds `waiting` to a patch request while it may still recover its files.
    */
   #respondWithoutFiles({ kind, holes }: RefillRequest, to: ReplicaId): 'waiting' | 'declined' {
+    // A request with an accepted hole is never declined: the requester would drop that hole for
+    // good, although this replica's segments may still have the rows.
     if (holes.length > 0)
       return this.#isRequestUnsatisfiable && !holes.some((hole) => hole.isAccepted)
         ? 'declined'
         : 'waiting';
     // If the same part was rebuilt by `taosd --repair` on several replicas, only the one with the
     // lowest id may keep its files. It makes the others wait instead of declining.
-    const hasRebuiltSamePart = this.#isRebuilt && this.#kindFor(this.#host.openError!) === kind;
+    const hasRebuiltSamePart =
+      this.#hasRebuiltMark && this.#kindFor(this.#host.openError!) === kind;
     return hasRebuiltSamePart && this.#host.replica.id < to ? 'waiting' : 'declined';
   }
 
@@ -368,7 +386,11 @@ export class VnodeHealer implements RefillMachine {
     return this.#unsatisfiedRequest !== undefined && this.#unsatisfiedRequest === this.request();
   }
 
-  get #isRebuilt(): boolean {
+  /**
+   * Whether the files were not opened because `taosd --repair` has marked them as rebuilt. Such
+   * files are served only if no other replica has usable ones.
+   */
+  get #hasRebuiltMark(): boolean {
     const file = this.#host.openError?.file;
     return file === rebuiltMark(this.#folder, 'meta') || file === rebuiltMark(this.#folder, 'tsdb');
   }

@@ -66,7 +66,10 @@ export class Seed {
     if (!FILE_NAME.test(file.name)) throw new CorruptionError(path, 0, 'not a file of a vnode');
     this.#writing ??= { handle: this.#services.fs.open(path, 'create'), size: 0, crc: 0 };
     const writing = this.#writing;
-    assert(offset === writing.size && this.#files === undefined, 'files arrive first, in order');
+    assert(
+      offset === writing.size && this.#files === undefined,
+      'file chunks must arrive in order, before the seed is opened',
+    );
     writing.handle.write(bytes, offset);
     writing.size += bytes.length;
     writing.crc = bytes.length === 0 ? writing.crc : crc32(bytes, writing.crc);
@@ -119,7 +122,7 @@ export class Seed {
     await this.#flush(files);
     this.#files = undefined;
     files.store.close();
-    files.metaStore.closeAs(chosen.meta, version);
+    files.metaStore.replaceAndClose(chosen.meta, version);
     createEmptyLog(fs, `${this.folder}/wal`, version);
     for (const name of VNODE_FOLDERS) fs.syncFolder(`${this.folder}/${name}`);
     return { version, missing: new Uint8Array(Float64Array.from(chosen.missing).buffer) };
@@ -137,7 +140,7 @@ export class Seed {
   async #open(): Promise<OpenSeed> {
     await Promise.all(this.#syncs);
     if (this.#syncError !== undefined) throw this.#syncError;
-    assert(this.#writing === undefined, 'the last file is complete');
+    assert(this.#writing === undefined, 'the last file must be complete');
     return (this.#files ??= new OpenSeed(this.#services, this.folder, this.#options));
   }
 
@@ -149,7 +152,7 @@ export class Seed {
       store.runSlice(clock.monotonic() + SLICE_MS, false);
       if (store.flushError !== undefined) throw new Error(store.flushError);
       await pause();
-      assert(this.#files === files, 'the seed is not discarded during a flush');
+      assert(this.#files === files, 'the seed must not be discarded during a flush');
     }
   }
 }

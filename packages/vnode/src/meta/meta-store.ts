@@ -32,8 +32,8 @@ interface PendingChange {
  * followed by later changes.
  *
  * Each flush appends the changes since the previous one. When the changes outgrow the checkpoint, a
- * new checkpoint atomically replaces everything; if the disk has no space for it, the changes keep
- * growing. The vnode's WAL may be truncated only up to `version`.
+ * new checkpoint atomically replaces everything; if that fails, changes are still appended and the
+ * checkpoint is retried later. The vnode's WAL may be truncated only up to `version`.
  */
 export class MetaStore {
   readonly meta: Meta;
@@ -45,7 +45,7 @@ export class MetaStore {
    * Number of the last record of the meta log that is known to be synced. The meta log numbers its
    * own records; this is not a WAL version.
    */
-  #syncedVersion: number;
+  #lastSyncedRecord: number;
   readonly #logger: Logger;
   readonly #changesBytesMin: number;
   #version = 0;
@@ -69,7 +69,7 @@ export class MetaStore {
     for (const name of fs.list(folder))
       if (name.endsWith(UNFINISHED_SUFFIX)) fs.unlink(`${folder}/${name}`);
     this.#log = this.#openLog();
-    this.#syncedVersion = this.#log.lastVersion;
+    this.#lastSyncedRecord = this.#log.lastVersion;
     const loader = this.#load(folder);
     this.meta = loader.meta;
     this.#version = loader.version;
@@ -97,9 +97,9 @@ export class MetaStore {
         replaceFile(fs, `${folder}/${name}`, fs.readFile(`${folder}/${name}`));
     const log = this.#openLog();
     try {
-      if (log.lastVersion < this.#syncedVersion)
+      if (log.lastVersion < this.#lastSyncedRecord)
         throw new CorruptionError(folder, 0, 'saved table changes are missing');
-      log.truncateAfter(this.#syncedVersion);
+      log.truncateAfter(this.#lastSyncedRecord);
     } catch (error) {
       log.close();
       throw error;
@@ -161,29 +161,32 @@ export class MetaStore {
   }
 
   /**
-   * Discards saved changes after `version`, where the WAL ends after a power failure. They must go
-   * because their versions will be reassigned, and all replicas must have the same tables. Returns:
-   * - `sound`: no change after `version` was saved.
-   * - `cut`: the meta log was truncated and must be reopened. It may then be behind `version`, and
-   *   catches up from the WAL.
-   * - `ahead`: a checkpoint covers later versions, and cannot be truncated. Use `resumeFrom`.
+   * Discards, if possible, the saved changes after `version`, where the WAL of a sole replica ends
+   * after a power failure. Their versions will be reassigned, and a replica that is added later
+   * could not get those changes from the WAL. Returns:
+   * - `unchanged`: no change after `version` was saved.
+   * - `truncated`: the meta log was truncated and must be reopened. It may then be behind
+   *   `version`, and catches up from the WAL.
+   * - `checkpointAhead`: nothing was discarded, because a checkpoint covers later versions and
+   *   cannot be truncated. Use `resumeFrom`.
    */
-  rewind(version: number): 'sound' | 'cut' | 'ahead' {
-    if (version >= this.#version) return 'sound';
+  rewind(version: number): 'unchanged' | 'truncated' | 'checkpointAhead' {
+    if (version >= this.#version) return 'unchanged';
     const loader = new MetaLoader('');
     let last = 0;
     this.#log.read(0, (record) => {
       loader.add(record);
       if (loader.version <= version) last = record.version;
     });
-    if (last < this.#log.firstVersion && loader.checkpointBytes > 0) return 'ahead';
+    if (last < this.#log.firstVersion && loader.checkpointBytes > 0) return 'checkpointAhead';
     this.#log.truncateAfter(last);
-    return 'cut';
+    return 'truncated';
   }
 
   /**
-   * Continues after `version` although a checkpoint is ahead of it. The tables of the lost versions
-   * remain.
+   * The fallback if `rewind` cannot discard the later changes: they stay in effect, although the
+   * WAL has lost them. Only the saved version goes back to `version`, so that `apply` does not
+   * ignore the new changes that reuse the lost versions.
    */
   resumeFrom(version: number): void {
     this.#writeChanges(version);
@@ -191,8 +194,8 @@ export class MetaStore {
   }
 
   /**
-   * For repairs: writes a checkpoint that claims all changes up to `version`, and reserves the tids
-   * below `tidEnd`.
+   * For repairs: writes a checkpoint of memory labelled with `version`, even if some changes up to
+   * that version were lost, and reserves the tids below `tidEnd`.
    */
   rebase(version: number, tidEnd: number): void {
     this.meta.tables.skipTo(tidEnd);
@@ -203,7 +206,7 @@ export class MetaStore {
   }
 
   /** Replaces the folder's content with `meta` as of `version`, and closes it. */
-  closeAs(meta: Meta, version: number): void {
+  replaceAndClose(meta: Meta, version: number): void {
     try {
       this.#log.replaceBy(checkpointPieces(meta, version));
     } finally {
@@ -216,13 +219,17 @@ export class MetaStore {
     return this.#log.sizeBytes;
   }
 
-  /** Rereads the folder and returns the corruption in the saved records, if any. */
+  /** Rereads the folder and returns the corruption in the synced records, if any. */
   verify(): CorruptionError | undefined {
     const { files, damage } = checkLog(this.#fs, this.#folder, this.#log.firstVersion - 1);
-    // Damage is harmless only after the saved records, where a failed write may have left it.
-    if (damage !== undefined && (damage.offset === 0 || damage.firstVersion <= this.#syncedVersion))
+    // Damage after the synced records is harmless, since a failed append may have left it. That
+    // does not apply at offset 0, where a file's header is.
+    if (
+      damage !== undefined &&
+      (damage.offset === 0 || damage.firstVersion <= this.#lastSyncedRecord)
+    )
       return new CorruptionError(damage.file, damage.offset, damage.what);
-    const isComplete = (files.at(-1)?.lastVersion ?? 0) >= this.#syncedVersion;
+    const isComplete = (files.at(-1)?.lastVersion ?? 0) >= this.#lastSyncedRecord;
     return isComplete ? undefined : new CorruptionError(this.#folder, 0, 'records are missing');
   }
 
@@ -255,13 +262,13 @@ export class MetaStore {
     }
     this.#log.append(MetaRecord.changes, writer.view());
     this.#log.sync();
-    this.#syncedVersion = this.#log.lastVersion;
+    this.#lastSyncedRecord = this.#log.lastVersion;
     this.#changesBytes += writer.length;
   }
 
   #writeCheckpoint(version: number): void {
     const bytes = this.#log.replaceBy(checkpointPieces(this.meta, version));
-    this.#syncedVersion = this.#log.lastVersion;
+    this.#lastSyncedRecord = this.#log.lastVersion;
     this.#changesBytesMax = Math.max(this.#changesBytesMin, bytes);
     this.#changesBytes = 0;
   }
@@ -277,9 +284,14 @@ export function versionBeforeMetaLog(fs: FileSystem, folder: string): number {
 }
 
 /**
- * Encodes `meta` as pieces, each with: the WAL version, `tables.end`, the schemas (first piece
- * only), some tables, `lastChange` (if any), and the marks of hidden and moved tables (last piece
- * only).
+ * Encodes `meta` as pieces, each with:
+ * - the WAL version and `tables.end`;
+ * - the schemas (first piece only);
+ * - some tables;
+ * - `lastChange`, the sequence number of the last change from the mnode, omitted if it is 0 and no
+ *   marks follow;
+ * - the `TableMarks`, if used (last piece only): which tables are hidden (dropped but restorable),
+ *   and which a split has moved to another vgroup.
  */
 function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
   const { tables } = meta;

@@ -29,7 +29,7 @@ export function installFiles(
   for (const name of parts) fs.makeFolder(`${gathered}/${name}`);
   for (const { name, path } of files) {
     const isKnown = parts.some((known) => name.startsWith(`${known}/`));
-    assert(isKnown && name.split('/').length === 2, `${name} is a vnode's file`);
+    assert(isKnown && name.split('/').length === 2, `${name} must be a vnode file`);
     fs.rename(path, `${gathered}/${name}`);
   }
   for (const name of parts) fs.syncFolder(`${gathered}/${name}`);
