@@ -6,15 +6,15 @@ interface Signer {
   lastSeenMs: number;
 }
 
-/** The outcome of a replay check. */
+/** The outcome of a replay check. `replayed` means seen before, or too old to tell. */
 export type ReplayVerdict = 'new' | 'replayed' | 'too many signers';
 
 /**
  * Accepts each signed request once. A signer (one run of a calling process) numbers its requests
  * from 1. Per signer, the guard keeps the highest number seen and a bit for each of the last
  * `REPLAY_WINDOW` numbers, as IPsec does (RFC 4303, 3.4.3). Numbers below the window are refused. A
- * signer may be forgotten once all its requests are older than `MAX_CLOCK_SKEW_MS`, because
- * `Authenticator` then refuses them by their timestamps.
+ * signer may be forgotten after twice `MAX_CLOCK_SKEW_MS` of idleness: a timestamp can be one skew
+ * ahead on arrival, and `Authenticator` accepts it for one more.
  *
  * Invariant: only verified requests reach the guard, so unauthenticated clients use no memory.
  */
@@ -22,15 +22,15 @@ export class ReplayGuard {
   readonly #signers = new Map<string, Signer>();
 
   /** Records the sequence number if it is new. `nowMs` is monotonic time. */
-  accept(name: string, sequence: number, nowMs: number): ReplayVerdict {
-    let signer = this.#signers.get(name);
+  accept(signerId: string, sequence: number, nowMs: number): ReplayVerdict {
+    let signer = this.#signers.get(signerId);
     if (signer === undefined) {
       if (this.#signers.size >= MAX_SIGNERS && !this.#forgetOld(nowMs)) return 'too many signers';
       signer = { highest: 0, seen: new Uint8Array(REPLAY_WINDOW / 8), lastSeenMs: nowMs };
-      this.#signers.set(name, signer);
+      this.#signers.set(signerId, signer);
     }
     signer.lastSeenMs = nowMs;
-    return markSeen(signer, sequence) ? 'new' : 'replayed';
+    return recordIfNew(signer, sequence) ? 'new' : 'replayed';
   }
 
   /**
@@ -38,14 +38,14 @@ export class ReplayGuard {
    * as too old anyway. Returns whether there is room for another signer.
    */
   #forgetOld(nowMs: number): boolean {
-    for (const [name, { lastSeenMs }] of this.#signers) {
-      if (nowMs - lastSeenMs > 2 * MAX_CLOCK_SKEW_MS) this.#signers.delete(name);
+    for (const [signerId, { lastSeenMs }] of this.#signers) {
+      if (nowMs - lastSeenMs > 2 * MAX_CLOCK_SKEW_MS) this.#signers.delete(signerId);
     }
     return this.#signers.size < MAX_SIGNERS;
   }
 }
 
-function markSeen(signer: Signer, sequence: number): boolean {
+function recordIfNew(signer: Signer, sequence: number): boolean {
   if (sequence + REPLAY_WINDOW <= signer.highest) return false;
   if (sequence > signer.highest) {
     clear(signer.seen, signer.highest + 1, sequence);
@@ -59,8 +59,8 @@ function markSeen(signer: Signer, sequence: number): boolean {
 }
 
 /**
- * Clears the bits of the sequence numbers `[from, to]` in the ring buffer `seen`, where they still
- * stand for older numbers.
+ * Clears the slots of `[from, to]` in the ring buffer `seen`, which still hold the bits of older
+ * numbers.
  */
 function clear(seen: Uint8Array, from: number, to: number): void {
   if (to - from + 1 >= REPLAY_WINDOW) {

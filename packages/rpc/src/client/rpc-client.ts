@@ -31,7 +31,7 @@ import {
   levelIn,
   newestUpTo,
   pathOf,
-  provedContent,
+  proofInput,
   requestLevels,
 } from '../wire/version.ts';
 import { Connections } from './connections.ts';
@@ -54,8 +54,8 @@ interface Message {
 }
 
 /**
- * The content type of requests and responses, which distinguishes a dnode's refusal from another
- * program's.
+ * The content type of requests and responses. In a response without a proof, it is the only sign
+ * that the sender is a dnode and not another program.
  */
 const CONTENT_TYPE = 'application/octet-stream';
 
@@ -117,7 +117,10 @@ export class RpcClient implements CallClient {
     }
   }
 
-  /** Opens a stream immediately; its errors are thrown to the reader. */
+  /**
+   * Opens a stream immediately; its errors are thrown to the reader. The call's own deadline covers
+   * the opening, and `limits.deadlineMs` is not used.
+   */
   stream<Q>(
     endPoint: string,
     call: StreamCall<Q>,
@@ -242,21 +245,21 @@ export class RpcClient implements CallClient {
     signal: AbortSignal,
   ): Promise<RpcResponse> {
     const response = await this.#sendOnce(endPoint, call, message, signal);
-    const start = response.headers['x-td-start'];
-    if (response.statusCode !== 401 || typeof start !== 'string') return response;
+    const bootId = response.headers['x-td-start'];
+    if (response.statusCode !== 401 || typeof bootId !== 'string') return response;
     const bytes = await this.#readVerified(endPoint, response, MAX_SMALL_BYTES);
     const refusal = errorOf(decode(failureShape, bytes));
     // Resend only on `RPC_INVALID_SESSION_ID`, and only if the response is signed. Otherwise a man
     // in the middle could forge the refusal and have a request executed twice.
     const isProved = response.headers['x-td-proof'] !== undefined;
     if (!isProved || refusal.code !== ErrorCode.RPC_INVALID_SESSION_ID) throw refusal;
-    this.#bootIds.set(endPoint, start);
+    this.#bootIds.set(endPoint, bootId);
     return this.#sendOnce(endPoint, call, message, signal);
   }
 
   async #sendOnce(
     endPoint: string,
-    { lane, cluster }: AnyCall,
+    { lane, cluster: authMode }: AnyCall,
     { path, body }: Message,
     signal: AbortSignal,
   ): Promise<RpcResponse> {
@@ -267,7 +270,7 @@ export class RpcClient implements CallClient {
       receiverBootId: this.#bootIds.get(endPoint),
     };
     const signature =
-      cluster === 'unsigned' ? undefined : this.#auth.sign({ ...request, bodyHash: hashOf(body) });
+      authMode === 'unsigned' ? undefined : this.#auth.sign({ ...request, bodyHash: hashOf(body) });
     const response = await this.#connections.request(endPoint, lane, {
       path,
       method: 'POST',
@@ -295,14 +298,15 @@ export class RpcClient implements CallClient {
   ): Promise<Uint8Array> {
     const bytes = await readResponseBody(response.body, maxBytes);
     const level = levelIn(response.headers[LEVEL_HEADER]);
-    this.#checkProof(endPoint, response, provedContent(hashOf(bytes), level));
+    this.#checkProof(endPoint, response, proofInput(hashOf(bytes), level));
     return bytes;
   }
 
   /**
    * Throws unless the response is authentic: its proof, an HMAC over the request's signature, the
    * status and `content`, must match. The proof may be absent only for an unsigned call, or for a
-   * refusal, which an attacker could cause anyway.
+   * status in `UNSIGNED_STATUSES`: forging one only fails the call, which an attacker could also do
+   * by cutting the connection.
    */
   #checkProof(
     endPoint: string,

@@ -42,7 +42,7 @@ import {
   levelIn,
   newestUpTo,
   pathOf,
-  provedContent,
+  proofInput,
   requestLevels,
 } from '../wire/version.ts';
 import { sendStream } from './send-stream.ts';
@@ -331,7 +331,7 @@ export class RpcServer implements CallServer {
       ...(level === Level.base ? {} : { [LEVEL_HEADER]: level }),
       ...(caller === undefined
         ? {}
-        : { 'x-td-proof': proofOfResponse(caller, status, provedContent(hashOf(body), level)) }),
+        : { 'x-td-proof': proofOfResponse(caller, status, proofInput(hashOf(body), level)) }),
     });
     response.end(body);
   }

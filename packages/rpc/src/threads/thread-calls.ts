@@ -56,7 +56,7 @@ type StreamHandler = (request: unknown, context: HandlerContext) => ResponseStre
 /** A call from the other thread that is running here. Its abort signal is created lazily. */
 class IncomingCall implements HandlerContext {
   #controller: AbortController | undefined;
-  #isGone = false;
+  #isCancelled = false;
   /** For a stream, how many more items may be sent. */
   credit = STREAM_CREDIT;
   /** Called when credit is added or the call is cancelled. */
@@ -64,16 +64,16 @@ class IncomingCall implements HandlerContext {
 
   get signal(): AbortSignal {
     this.#controller ??= new AbortController();
-    if (this.#isGone) this.#controller.abort();
+    if (this.#isCancelled) this.#controller.abort();
     return this.#controller.signal;
   }
 
-  get isGone(): boolean {
-    return this.#isGone;
+  get isCancelled(): boolean {
+    return this.#isCancelled;
   }
 
   cancel(): void {
-    this.#isGone = true;
+    this.#isCancelled = true;
     this.#controller?.abort();
     this.wake();
   }
@@ -85,9 +85,9 @@ const NOTHING = new Uint8Array(0);
  * Carries the same calls as RPC between two threads of one process. Each end is both client and
  * server, and the messages of one event loop iteration are posted together.
  *
- * There are no deadlines: a thread either responds or has exited. In the latter case the call fails
- * with a NetworkError that says it may have been executed. At most `STREAM_CREDIT` items of a
- * stream are in flight.
+ * There are no deadlines: a call waits until it is answered or aborted, or the other thread exits.
+ * After an exit it fails with a NetworkError that says it may have been executed. At most
+ * `STREAM_CREDIT` items of a stream are in flight.
  */
 export class ThreadCalls implements CallClient, CallServer {
   readonly #port: ThreadPort;
@@ -271,9 +271,9 @@ export class ThreadCalls implements CallClient, CallServer {
     const incoming = new IncomingCall();
     this.#incoming.set(id, incoming);
     try {
-      const source = this.#streamHandlers.get(name);
-      if (source === undefined) throw unknownCall(name);
-      const items = source.run(decode(source.call.request, bytes, BUILD_LEVEL), incoming);
+      const handler = this.#streamHandlers.get(name);
+      if (handler === undefined) throw unknownCall(name);
+      const items = handler.run(decode(handler.call.request, bytes, BUILD_LEVEL), incoming);
       await sendItems(items, incoming, (item) => this.#enqueue({ kind: 'item', id, bytes: item }));
       this.#enqueue({ kind: 'end', id, bytes: NOTHING });
     } catch (error) {

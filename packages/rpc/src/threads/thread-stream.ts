@@ -70,8 +70,8 @@ export class ThreadStream implements ResponseStream {
 /** The sender's view of a reader: its remaining credit, and whether it has stopped. */
 export interface Demand {
   credit: number;
-  readonly isGone: boolean;
-  /** Must be called when `credit` or `isGone` changes. */
+  readonly isCancelled: boolean;
+  /** Must be called when `credit` or `isCancelled` changes. */
   wake: () => void;
 }
 
@@ -83,14 +83,14 @@ export async function sendItems(
 ): Promise<void> {
   let wait: () => void = () => undefined;
   demand.wake = () => {
-    if (demand.isGone) items.cancel();
+    if (demand.isCancelled) items.cancel();
     wait();
   };
-  if (demand.isGone) items.cancel();
+  if (demand.isCancelled) items.cancel();
   for await (const item of items) {
-    while (demand.credit === 0 && !demand.isGone)
+    while (demand.credit === 0 && !demand.isCancelled)
       await new Promise<void>((resolve) => (wait = resolve));
-    if (demand.isGone) return;
+    if (demand.isCancelled) return;
     demand.credit--;
     // A view into a larger buffer is copied, because a transfer moves the whole buffer.
     send(item.byteLength === item.buffer.byteLength ? item : new Uint8Array(item));

@@ -43,6 +43,6 @@ export function levelIn(header: string | string[] | undefined): number {
  * Returns what the signature of a response covers of its body: the hash and, above the base level,
  * the level of the encoding.
  */
-export function provedContent(hash: string, level: number): string {
+export function proofInput(hash: string, level: number): string {
   return level === Level.base ? hash : `${hash} ${level}`;
 }
