@@ -89,13 +89,8 @@ export async function startServices(
   let streams: StreamRunner | undefined;
   try {
     const audit = new Audit(logger, systemClock);
-    const own = {
-      work: work.own,
-      use: new CurrentDatabases(systemClock),
-      setVariable,
-      audit,
-      merges,
-    };
+    const use = new CurrentDatabases(systemClock);
+    const own = { work: work.own, use, setVariable, audit, merges };
     const service = coordinatorOf({ config, httpThreads, dnode, monitor }, own);
     await join(config, dnode, service);
     await passwordReset.submit(dnode.mnode);
