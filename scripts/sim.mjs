@@ -102,7 +102,7 @@ console.log(
 );
 console.log(
   `${count} seeds in ${seconds.toFixed(1)} s: ${sums.events} events, ${sums.failOvers} fail-overs, ${sums.crashes} crashes, ` +
-    `${sums.acknowledged} acknowledged writes, ${sums.installs} times files, ${sums.rollbacks} rollbacks, ` +
+    `${sums.acknowledged} acknowledged writes, ${sums.installs} snapshot installs, ${sums.rollbacks} rollbacks, ` +
     `${sums.changes} changes of members, ${sums.followerReads} follower reads, ${sums.blackouts} power cuts of all, ${sums.lost} lost copies, ${failed.length} failed${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`,
 );
 if (notes !== undefined) {

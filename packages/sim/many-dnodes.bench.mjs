@@ -36,7 +36,7 @@ const timed = (object, name, count) => {
 timed(harness.mnode, 'onStatus', 'report');
 timed(harness.mnode, 'tick', 'plan');
 
-async function life(what, seconds) {
+async function phase(what, seconds) {
   Object.assign(spent, { report: 0, reports: 0, plan: 0, plans: 0 });
   await harness.run(seconds);
   const each = (ms) => (ms / seconds).toFixed(0).padStart(8);
@@ -52,7 +52,7 @@ for (let i = 2; i <= dnodes; i++) {
   await harness.sql(`create dnode 'h${i}:6030'`);
 }
 console.log(`${dnodes} dnodes created, ${since()}`);
-await life('all join', 3);
+await phase('all join', 3);
 let left = Math.floor((dnodes * vnodes) / REPLICAS);
 for (let d = 0; left > 0; d++) {
   const count = Math.min(left, vgroupsOfDb);
@@ -60,13 +60,13 @@ for (let d = 0; left > 0; d++) {
   left -= count;
   console.log(`database d${d} has ${count} vgroups, ${since()}`);
 }
-await life('steady', 3);
+await phase('steady', 3);
 const lost = harness.cluster.dnodes[Math.floor(dnodes / 2)];
 lost.isUp = false;
-await life('a host is lost', 5);
+await phase('a host is lost', 5);
 lost.isUp = true;
-await life('it is back', 5);
+await phase('it is back', 5);
 harness.cluster.add('new:6030');
 await harness.sql("create dnode 'new:6030'");
-await life('a new host fills', 10);
+await phase('a new host fills', 10);
 console.log((await harness.vnodes())[String(dnodes + 1)], 'vnodes are there after ten seconds');

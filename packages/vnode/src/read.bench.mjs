@@ -138,6 +138,7 @@ const scan = {
   table: (uid) => tables[uid - 2],
   childTables: () => tables,
   childTableCount: () => TABLES,
+  countRows: (table, from, to) => store.countRows(table.tid, { from, to }),
   lastRow: (table, colIds) => store.lastRow(table.tid, colIds),
   open: (table, spec) =>
     store.cursor(table.tid, {

@@ -45,6 +45,7 @@ const scan = {
   table: (uid) => tables[uid - 2],
   childTables: () => tables,
   childTableCount: () => TABLES,
+  countRows: () => undefined,
   lastRow: () => undefined,
   open(table, spec) {
     const blocks = data[table.tid % DISTINCT];
