@@ -689,10 +689,11 @@ export class Store {
       this.#flushRequiredVersion = 0;
     }
     this.healer.manifestReplaced();
+    const logged = kind === 'flush' ? 'commit' : kind; // the log keeps TDengine's word
     logger.debug(
       'TDB',
       () =>
-        `${dir}: ${kind}, ${manifest.segments.length} files, version ${manifest.flushedVersion}`,
+        `${dir}: ${logged}, ${manifest.segments.length} files, version ${manifest.flushedVersion}`,
     );
   }
 
