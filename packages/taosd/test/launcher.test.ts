@@ -1,4 +1,4 @@
-/** A copy of the package whose files are damaged or replaced, and a first start by a user who has no taos.cfg. */
+/** How programs start and exit: damaged or replaced files, a slow reader of the output, and no taos.cfg. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -57,6 +57,20 @@ test('a damaged code cache, or that of another source, is ignored', () => {
   expect(version()).toContain('gitinfoX:');
 });
 
+test.each(['taosd', 'taos', 'taosdemo', 'taosdump', 'tarbitrator'])(
+  '%s does not exit before a slow reader has its output',
+  (name) => {
+    const program = path.join(root, 'packages', name, 'bin', `${name}.mjs`);
+    const run = (script: string) =>
+      execFileSync('sh', ['-c', script, process.execPath, program], { encoding: 'utf8' });
+    // The pipe is full when the program starts, and is read only after the program has tried to write.
+    const full = '{ head -c 65536 /dev/zero; "$0" "$1" --help; }';
+    const help = run('"$0" "$1" --help');
+    expect(help).toContain(name);
+    expect(run(`${full} | { sleep 1; tail -c +65537; }`)).toBe(help);
+  },
+);
+
 test('a running server needs none of its files', async () => {
   const { folder, program } = copyOfPackage();
   const taosd = await newTaosd({ httpWorkers: 2 }, program);
@@ -112,7 +126,7 @@ test('an ordinary user without a taos.cfg gets a server that prints where its da
   const server = spawn('unshare', ['--net', 'sh', '-c', user, program], { env });
   onTestFinished(() => void server.kill('SIGKILL'));
   let output = '';
-  server.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
+  server.stderr.setEncoding('utf8').on('data', (chunk: string) => (output += chunk));
   await until(() => expect(output).toContain('Ctrl-C'));
   const data = path.join(home, '.local/share/tdnode/data');
   expect(output).toContain(`data     ${data}\n`);

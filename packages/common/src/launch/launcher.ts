@@ -1,6 +1,7 @@
 /** `dist/launcher.js`: the entry of every program and every thread. It sets V8's flags and runs a bundle. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import { Bundles, pinSources } from './bundles.ts';
@@ -27,6 +28,17 @@ export function setRuntimeFlags(): void {
   setFlagsFromString('--expose-gc');
 }
 
+/**
+ * Resolves when `output` has passed on everything that was written to it, or has lost its reader.
+ * Node.js queues what a pipe cannot take at once, and `process.exit` discards that queue.
+ */
+function drained(output: Writable): Promise<unknown> {
+  return new Promise((resolve) => {
+    if (output.writableLength === 0) resolve(undefined);
+    else output.once('error', resolve).write('', resolve);
+  });
+}
+
 /** Runs the program `name` with this process's arguments, and exits with its status. */
 export async function runProgram(name: string): Promise<never> {
   setRuntimeFlags();
@@ -38,7 +50,9 @@ export async function runProgram(name: string): Promise<never> {
     shareLaunch({ folder, sources: pinSources(folder), launcher });
   }
   const program = new Bundles(folder, sharedLaunch()?.sources).load(name) as Program;
-  process.exit(await program.main(process.argv.slice(2)));
+  const status = await program.main(process.argv.slice(2));
+  await Promise.all([process.stdout, process.stderr].map(drained));
+  process.exit(status);
 }
 
 /** Runs the bundle of a worker thread from the sources that the main thread read at startup. */
