@@ -35,8 +35,8 @@ function segmentsOf({ dataDir }: Taosd): string[] {
     .toSorted((a, b) => statSync(b).size - statSync(a).size);
 }
 
-async function restart(whileStopped = (): void => {}): Promise<void> {
-  await Promise.all(dnodes.map((dnode) => dnode.stop()));
+async function restart(signal: NodeJS.Signals, whileStopped = (): void => {}): Promise<void> {
+  await Promise.all(dnodes.map((dnode) => dnode.stop(signal)));
   whileStopped();
   await Promise.all(dnodes.map((dnode) => dnode.start()));
   await untilInSync();
@@ -45,8 +45,10 @@ async function restart(whileStopped = (): void => {}): Promise<void> {
 /** Changes one byte of each dnode's segment, at a share of its size. */
 async function damageSegments(shares: readonly number[]): Promise<void> {
   // A stop flushes only what the replica knows to be synced on both.
-  while (dnodes.some((dnode) => segmentsOf(dnode).length === 0)) await restart();
-  await restart(() => {
+  while (dnodes.some((dnode) => segmentsOf(dnode).length === 0)) await restart('SIGTERM');
+  // A graceful stop may trim the leader's WAL beyond the follower's. The follower would then get a
+  // snapshot, which replaces its damaged file before any query reads it.
+  await restart('SIGKILL', () => {
     for (const [i, dnode] of dnodes.entries()) {
       const file = segmentsOf(dnode)[0]!;
       const bytes = readFileSync(file);
