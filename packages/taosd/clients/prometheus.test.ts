@@ -41,7 +41,7 @@ test('promtool finds no problems in /metrics', async () => {
   const page = await fetch(`${taosd.rest}/metrics`);
   const check = start(program('bin/promtool'), ['check', 'metrics']);
   check.child.stdin!.end(await page.text());
-  const [code] = (await once(check.child, 'exit')) as [number];
+  const [code] = (await once(check.child, 'close')) as [number];
   expect([code, check.output()]).toEqual([0, '']);
 });
 

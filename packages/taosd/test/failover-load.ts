@@ -115,7 +115,7 @@ export class Load {
     this.#supertable = supertable;
     this.#watcher = hosts[0]!;
     this.#child = hosts[0]!.start(client, supertable, hosts.map(({ name }) => name).join());
-    this.#child.stdout?.on('data', (chunk: Buffer) => (this.#output += chunk.toString()));
+    this.#child.stdout?.setEncoding('utf8').on('data', (chunk: string) => (this.#output += chunk));
     this.#closed = new Promise((resolve) => this.#child.once('close', resolve));
   }
 

@@ -156,7 +156,7 @@ export class Taosd extends Server {
     this.#keepOutput();
     this.#output = '';
     for (const stream of [child.stdout, child.stderr])
-      stream.on('data', (chunk: Buffer) => (this.#output += chunk.toString()));
+      stream.setEncoding('utf8').on('data', (chunk: string) => (this.#output += chunk));
   }
 
   /** Resolves once the server responds to SQL. Rejects if it exits first. */

@@ -121,7 +121,7 @@ export class Machines {
     const first = spawn(netlab, words, { env: this.#env, stdio: ['ignore', 'pipe', 'pipe'] });
     this.#first.set(host, first);
     let stderrText = '';
-    first.stderr.on('data', (chunk: Buffer) => (stderrText += chunk.toString()));
+    first.stderr.setEncoding('utf8').on('data', (chunk: string) => (stderrText += chunk));
     await new Promise<void>((resolve, reject) => {
       first.stdout.once('data', () => resolve());
       first.once('exit', () => reject(new Error(`${host} did not start: ${stderrText}`)));

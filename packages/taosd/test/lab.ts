@@ -131,7 +131,7 @@ export class LabHost {
     this.#server = child;
     this.#output = '';
     for (const stream of [child.stdout, child.stderr])
-      stream?.on('data', (chunk: Buffer) => (this.#output += chunk.toString()));
+      stream?.setEncoding('utf8').on('data', (chunk: string) => (this.#output += chunk));
   }
 
   get isRunning(): boolean {
@@ -184,7 +184,7 @@ export class LabHost {
   load(kind: 'write' | 'read', table: string): () => Promise<LoadResult> {
     const child = this.start(client, kind, table);
     let output = '';
-    child.stdout?.on('data', (chunk: Buffer) => (output += chunk.toString()));
+    child.stdout?.setEncoding('utf8').on('data', (chunk: string) => (output += chunk));
     const closed = new Promise((resolve) => child.once('close', resolve));
     return async () => {
       child.kill('SIGTERM');

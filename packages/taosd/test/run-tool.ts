@@ -28,8 +28,8 @@ export function startTool(name: string, words: readonly string[], cwd: string): 
   });
   let out = '';
   let err = '';
-  child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
-  child.stderr.on('data', (chunk: Buffer) => (err += chunk.toString()));
+  child.stdout.setEncoding('utf8').on('data', (chunk: string) => (out += chunk));
+  child.stderr.setEncoding('utf8').on('data', (chunk: string) => (err += chunk));
   const result = new Promise<ToolResult>((resolve) => {
     child.once('close', (status) => resolve({ status, out, err }));
   });

@@ -70,7 +70,9 @@ export class Containers {
     const words = ['exec', `hadoop${index + 1}`, ...isolated, ...place, '--', ...program];
     const child = spawn(netlab, words, { env: this.#env, stdio: ['ignore', 'pipe', 'pipe'] });
     for (const stream of [child.stdout, child.stderr])
-      stream.on('data', (chunk: Buffer) => (this.output += `${names.at(-1)}: ${chunk.toString()}`));
+      stream
+        .setEncoding('utf8')
+        .on('data', (chunk: string) => (this.output += `${names.at(-1)}: ${chunk}`));
     this.#running.set(index, child);
     await until(() => child.exitCode !== null || (isUnshare(child) && childrenOf(child) !== ''));
   }
