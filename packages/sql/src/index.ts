@@ -9,7 +9,7 @@ export type * from './ast/operations.ts';
 export type * from './ast/statement.ts';
 export { expressionsOf, mapParts, partsOf, someExpression } from './ast/map-parts.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
-export { accessesOf } from './access/accesses-of.ts';
+export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
 export { tablesOf } from './access/tables-of.ts';
 export { parseStatement } from './parser/statement.ts';
 export { isIdentifier } from './lexer/identifier.ts';

@@ -72,7 +72,7 @@ export class BoundQuery {
     const reader = { session, environment: { ...environment, clock } };
     const planEnvironment = await planEnvironmentOf(select, session, reader.environment);
     const plan = planStream(select, planEnvironment);
-    // The user may write there, or has been dropped. In both cases the query continues.
+    // The owner's right to write there has been checked above.
     const root = { ...session, user: 'root', dialect: GENERATED_DIALECT };
     const links = previous?.source.uid === source.uid ? previous.table.layout.links : undefined;
     const layout = await fitResultTable(definition, plan, links, { mnode, session: root });

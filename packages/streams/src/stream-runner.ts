@@ -183,12 +183,12 @@ export class StreamRunner {
     await this.idle();
   }
 
-  /** Adds newly assigned queries and cancels those that are gone. */
+  /** Adds newly assigned queries, cancels those that are gone, and restarts those with a new owner. */
   #reconcile(definitions: readonly StreamDefinition[]): void {
     const { clock, delays, progress } = this.#options;
-    const wanted = new Set(definitions.map(({ uid }) => uid));
+    const owners = new Map(definitions.map(({ uid, user }) => [uid, user]));
     for (const [uid, entry] of this.#entries) {
-      if (wanted.has(uid)) continue;
+      if (owners.get(uid) === entry.definition.user) continue;
       if (entry.run !== undefined)
         this.#cancel(entry.run, new Error('it no longer runs on this dnode'));
       this.#entries.delete(uid);

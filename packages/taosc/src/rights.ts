@@ -15,8 +15,19 @@ import {
   type Access,
   type UserRights,
 } from '@tdnode/common';
-import type { MnodeService, Session, StreamDefinition } from '@tdnode/contracts';
-import { accessesOf, type InsertContext, type SelectStatement, type Statement } from '@tdnode/sql';
+import {
+  NO_STREAM_OWNER,
+  type MnodeService,
+  type Session,
+  type StreamDefinition,
+} from '@tdnode/contracts';
+import {
+  accessesOf,
+  accessesOfStream,
+  type InsertContext,
+  type SelectStatement,
+  type Statement,
+} from '@tdnode/sql';
 import { isSystemDatabase } from './system/system-databases.ts';
 
 /**
@@ -94,22 +105,25 @@ export function requirePassword(statement: Statement, password: string): void {
 }
 
 /**
- * Throws MND_NO_RIGHTS unless a continuous query's creator currently has the write right to the
- * result's database and the read right to every database that the select reads. If no user of that
- * name exists, nothing is checked and the query keeps running: it belongs to the cluster, and the
- * dropped user cannot read its results.
+ * Throws MND_NO_RIGHTS unless a continuous query's owner exists and currently has the rights that
+ * the query needs.
  */
 export async function requireStreamRights(
   { user: name, db, sessionDb }: StreamDefinition,
   select: SelectStatement,
   mnode: MnodeService,
 ): Promise<void> {
+  if (name === NO_STREAM_OWNER)
+    throw noOwner('its owner was dropped while not allowed to run it; create the query again');
   const user = await mnode.user(name).catch((error: unknown) => {
-    if (error instanceof TaosError && error.code === ErrorCode.MND_INVALID_USER) return undefined;
-    throw error;
+    if (!(error instanceof TaosError) || error.code !== ErrorCode.MND_INVALID_USER) throw error;
+    throw noOwner(`there is no user ${name}; create that user, or create the query again`);
   });
-  if (user !== undefined)
-    requireAccess(user, [{ db, right: 'write' }, ...accessesOf(select, sessionDb)]);
+  requireAccess(user, accessesOfStream(select, db, sessionDb));
+}
+
+function noOwner(detail: string): TaosError {
+  return new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, { detail });
 }
 
 /**

@@ -23,7 +23,11 @@ export class Server {
   readonly #mnode: Mnode;
   readonly #runner: StreamRunner;
 
-  static async open(fs: FileSystem, clock: ManualClock): Promise<Server> {
+  static async open(
+    fs: FileSystem,
+    clock: ManualClock,
+    config = defaultMnodeConfig,
+  ): Promise<Server> {
     const engine = await startLocalEngine({
       place: { fs, dataDir: '/data', keepDropped: false },
       clock,
@@ -44,7 +48,7 @@ export class Server {
       vnodes: engine.vnodes,
       commands: () => executor.commands,
       images: () => executor.images,
-      config: defaultMnodeConfig,
+      config,
       dnode: { id: 1, endPoint: 'localhost:6030', cores: 2 },
       variables: () => [],
       streamRuns: progress,
@@ -103,9 +107,9 @@ export class Server {
   }
 
   /** Runs a statement and returns its rows. */
-  async sql(text: string): Promise<unknown[][]> {
+  async sql(text: string, user = 'root'): Promise<unknown[][]> {
     const result = await this.coordinator.execute(Buffer.from(text), {
-      user: 'root',
+      user,
       password: '',
       pathDb: 'd',
       signal: undefined,
@@ -162,11 +166,12 @@ export function rowsOf(batch: Batch): unknown[][] {
 export async function openServer(
   clock: ManualClock,
   options = '',
+  config = defaultMnodeConfig,
 ): Promise<{ server: Server; fs: FileSystem }> {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/data');
   fs.syncAll();
-  const server = await Server.open(fs, clock);
+  const server = await Server.open(fs, clock, config);
   await server.sql(`create database d ${options}`);
   await server.sql('create table m (ts timestamp, v int, f double, s nchar(8)) tags (g int)');
   await server.sql('create table a using m tags (1) b using m tags (2)');

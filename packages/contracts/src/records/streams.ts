@@ -17,7 +17,7 @@ const options = mapped(
 const stream = struct({
   /** The uid of its target table. */
   uid: f64,
-  /** Its creator. */
+  /** Its owner, whose rights it needs: its creator, until that user is dropped. */
   user: string,
   /** The database of unqualified names in `sql`, or empty. */
   db: string,

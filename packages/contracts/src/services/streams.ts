@@ -18,6 +18,9 @@ const MAX_STREAMS = 65_536;
 /** Maximum length of a reported error message. Longer ones are truncated. */
 export const STREAM_ERROR_CHARACTERS = 512;
 
+/** The `user` of a continuous query that may never run again. No user has this name. */
+export const NO_STREAM_OWNER = '';
+
 /** What `create stream` adds to a continuous query. */
 const options = struct({
   name,
@@ -92,7 +95,10 @@ export const streamsReport = struct({
 });
 export type StreamsReport = TypeOf<typeof streamsReport>;
 
-/** A checksum of a dnode's queries, so that the mnode sends them only when they have changed. */
+/**
+ * A checksum of a dnode's queries, so that the mnode sends them only when they have changed. Release
+ * 0.2.0 leaves out the owner, so between it and a later one they are sent with every status.
+ */
 export function streamsHash(streams: readonly StreamDefinition[]): number {
-  return crc32(streams.map(({ uid, created }) => `${uid}:${created}`).join(';'));
+  return crc32(streams.map(({ uid, created, user }) => `${uid}:${created}:${user}`).join(';'));
 }

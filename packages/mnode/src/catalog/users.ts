@@ -23,6 +23,7 @@ import {
   stateOf,
   type Context,
 } from '../context.ts';
+import { handOverStreams } from '../sdb/stream-owners.ts';
 import { done } from './databases.ts';
 
 const NAME_BYTES_MAX = 23;
@@ -157,9 +158,9 @@ export async function dropUser(
 ): Promise<AdminResult> {
   const { name } = statement;
   requireSuperRight(context, session);
-  requireUser(context, name);
+  const user = requireUser(context, name);
   if (name === ROOT_USER || isInternal(name)) throw noRights(session);
-  await commit(context, [{ kind: 'dropUser', name }]);
+  await commit(context, [...handOverStreams(stateOf(context), user), { kind: 'dropUser', name }]);
   return done;
 }
 

@@ -1,7 +1,8 @@
 import { silentLogger } from '@tdnode/common';
-import { BUILD_LEVEL, type SdbRecord } from '@tdnode/contracts';
+import { BUILD_LEVEL, NO_STREAM_OWNER, type SdbRecord } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { applyRecord } from '../sdb/apply.ts';
+import type { DbState } from '../sdb/db-state.ts';
 import type { Sdb } from '../sdb/sdb.ts';
 import { emptyState } from '../sdb/state.ts';
 import { LevelGate } from './level-gate.ts';
@@ -31,4 +32,27 @@ test('a record that is applied but never committed is not announced, and is prop
   expect(await Promise.all(kept)).toEqual([BUILD_LEVEL, BUILD_LEVEL]);
   expect(await gate.committedLevel()).toBe(BUILD_LEVEL);
   expect(proposals).toHaveLength(2);
+});
+
+test('leaving the level of 0.2.0 gives root the continuous queries of dropped users', async () => {
+  const state = emptyState();
+  const propose = async (records: readonly SdbRecord[]) => {
+    for (const record of records) applyRecord(state, record);
+  };
+  const login = { salt: new Uint8Array(0), hash: new Uint8Array(0), created: 0 };
+  await propose([{ kind: 'putUser', user: { name: 'ann', privilege: 'writable', ...login } }]);
+  const stream = { db: '', timezone: 'UTC', created: 0, sql: 'select 1', dialect: 3 };
+  const streams = new Map(
+    ['ann', 'dropped', NO_STREAM_OWNER].map((user, uid) => [uid, { ...stream, uid, user }]),
+  );
+  state.dbs.set('d', { name: 'd', streams } as unknown as DbState);
+  const liveness = new Liveness({ parameters: defaultParameters, version: '2.1.2.0' });
+  const sdb = { state, propose } as unknown as Sdb;
+  await new LevelGate(
+    { sdb, logger: silentLogger },
+    { liveness, isAwaitingReports: false },
+  ).committedLevel();
+  expect([...streams.values()]).toEqual(
+    ['ann', 'root', NO_STREAM_OWNER].map((user, uid) => ({ ...stream, uid, user })),
+  );
 });

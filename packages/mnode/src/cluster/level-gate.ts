@@ -5,6 +5,7 @@
 import { errorMessageOf } from '@tdnode/common';
 import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { levelInForce } from '../sdb/state.ts';
+import { adoptOrphanedStreams } from '../sdb/stream-owners.ts';
 import type { ClusterContext } from './cluster-context.ts';
 import type { Liveness } from './liveness.ts';
 
@@ -75,8 +76,10 @@ export class LevelGate {
   async #raise(level: number): Promise<number> {
     const { sdb } = this.#context;
     const before = levelInForce(sdb.state);
+    const leavesBase = before === Level.base && level > before;
+    const migrations = leavesBase ? adoptOrphanedStreams(sdb.state) : [];
     try {
-      await sdb.propose([{ kind: 'setFeatureLevel', level }]);
+      await sdb.propose([{ kind: 'setFeatureLevel', level }, ...migrations]);
     } catch (error) {
       this.#log(
         'warn',

@@ -123,3 +123,12 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
       return [];
   }
 }
+
+/** The accesses that a continuous query needs at every run, given the database of its result table. */
+export function accessesOfStream(
+  select: SelectStatement,
+  resultDb: string,
+  sessionDb: string | undefined,
+): Access[] {
+  return [{ db: resultDb, right: 'write' }, ...accessesOf(select, sessionDb)];
+}
