@@ -53,7 +53,13 @@ export { seededRandom, systemRandom } from './random/random.ts';
 export type { Random } from './random/random.ts';
 export { silentLogger } from './log/logger.ts';
 export type { Logger, LogModule } from './log/logger.ts';
-export { ALL_DATABASES, GRANTS_MAX, mayAccess, requireAccess } from './rights/rights.ts';
+export {
+  ALL_DATABASES,
+  GRANTS_MAX,
+  mayAccess,
+  requireAccess,
+  withoutRights,
+} from './rights/rights.ts';
 export type { Access, Grant, Right, UserRights } from './rights/rights.ts';
 export { loginAs, tokenOwner, tokenText } from './rights/token-text.ts';
 export { shortestFloat } from './types/float-text.ts';

@@ -53,6 +53,17 @@ export function mayAccess({ privilege, grants }: UserRights, { db, right }: Acce
   return false;
 }
 
+/** Returns the grants that remain after a revoke. A revoke on all databases applies to each grant. */
+export function withoutRights(grants: readonly Grant[], revoked: Grant): Grant[] {
+  return grants
+    .map((grant) =>
+      revoked.db === ALL_DATABASES || revoked.db === grant.db
+        ? { db: grant.db, read: grant.read && !revoked.read, write: grant.write && !revoked.write }
+        : grant,
+    )
+    .filter(({ read, write }) => read || write);
+}
+
 /**
  * Throws `MND_NO_RIGHTS` for the first access that is denied. The detail names the statement that
  * would allow it.

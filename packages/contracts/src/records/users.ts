@@ -15,6 +15,7 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import type { Grant, SqlDialect } from '@tdnode/common';
+import { Level } from '../levels.ts';
 import { privilege } from '../values.ts';
 
 const token = struct({
@@ -74,6 +75,8 @@ export const userRecords = {
   dropUser: variant(3, { name: string }),
   /** Replaces all grants of a user. If undefined, the privilege applies. */
   setGrants: variant(28, { user: string, grants: maybe(list(grant)) }),
+  /** Removes `revoked` from the grants that dropped databases keep for `undrop`. Its `db` may be all. */
+  revokeDropped: variant(57, { user: string, revoked: grant }, { since: Level.declaredCalls }),
   /** Replaces all tokens of a user. */
   setTokens: variant(29, { user: string, tokens: list(token) }),
   /** Undefined resets it to the server's dialect. */

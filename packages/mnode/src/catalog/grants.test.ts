@@ -1,6 +1,7 @@
 /** Grants: their effect, visibility and persistence. */
-import type { Session } from '@tdnode/contracts';
+import { versionWithLevel, type Session } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
+import { ClusterHarness } from '../testing/cluster-harness.ts';
 import { responseOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
 
 const asUser: Session = { ...rootSession, user: 'u' };
@@ -19,7 +20,10 @@ async function withUser(): Promise<Harness> {
   return harness;
 }
 
-async function privileges({ mnode }: Harness, session = rootSession): Promise<string[]> {
+async function privileges(
+  { mnode }: Pick<Harness, 'mnode'>,
+  session = rootSession,
+): Promise<string[]> {
   const { data = [] } = await responseOf(mnode, 'show user privileges', session);
   return data.filter(([user]) => user === 'u').map((row) => row.slice(1, 3).join(' '));
 }
@@ -124,4 +128,33 @@ test('grants survive a password change and a restart, and are removed with their
   await responseOf(again.mnode, 'drop database a');
   await responseOf(again.mnode, 'create database a');
   expect(await privileges(again)).toEqual(['read b']);
+});
+
+test.each([
+  [[], ['all c']],
+  [['revoke all on *.* from u'], []],
+  [['revoke all on c.* from u'], []],
+  [['revoke write on *.* from u'], ['read c']],
+  [['revoke read on c.* from u'], ['write c']],
+  [['revoke all on b.* from u', 'revoke all on *.* from other'], ['all c']],
+  [['alter user u privilege read', 'grant read on b.* to u'], ['read b']],
+  [['drop user u', "create user u pass 'x'", 'grant read on b.* to u'], ['read b']],
+])('while a database is dropped, %j leaves %j after the undrop', async (meanwhile, expected) => {
+  const harness = await ClusterHarness.open(1, { dropGraceMs: 3_600_000 });
+  harness.first.version = versionWithLevel('2.1.2.0');
+  await harness.report(harness.first);
+  for (const sql of [
+    "create user u pass 'x'",
+    "create user other pass 'x'",
+    'create database b',
+    'create database c',
+    'grant all on c.* to u',
+    'grant all on c.* to other',
+    'drop database c',
+    ...meanwhile,
+  ])
+    await harness.sql(sql);
+  await harness.restartMnode();
+  await harness.sql('undrop database c');
+  expect(await privileges(harness)).toEqual(expected);
 });

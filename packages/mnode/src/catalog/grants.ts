@@ -3,11 +3,19 @@
  * `alter user … privilege` in all databases. The first grant replaces that privilege, so the user
  * keeps only what was granted; later grants add to it.
  */
-import { ALL_DATABASES, GRANTS_MAX, invalidOperation, mayAccess, type Grant } from '@tdnode/common';
-import type { AdminResult, Session, UserState } from '@tdnode/contracts';
+import {
+  ALL_DATABASES,
+  GRANTS_MAX,
+  invalidOperation,
+  mayAccess,
+  withoutRights,
+  type Grant,
+} from '@tdnode/common';
+import type { AdminResult, SdbRecord, Session, UserState } from '@tdnode/contracts';
 import type { GrantRights, RevokeRights } from '@tdnode/sql';
 import { commit, noRights, requireSuperRight, requireUser, type Context } from '../context.ts';
 import { dbByName, done } from './databases.ts';
+import { revokeInDropped } from './revoke-dropped.ts';
 import { isInternal } from './users.ts';
 
 export async function grantRights(
@@ -38,28 +46,19 @@ export async function revokeRights(
   const before = user.grants ?? [
     { db: ALL_DATABASES, read: true, write: user.privilege === 'writable' },
   ];
-  const isMeant = (grant: Grant): boolean => db === ALL_DATABASES || grant.db === db;
-  const after = before.map((grant) => (isMeant(grant) ? without(grant, rights) : grant));
-  const kept = after.filter(({ read, write }) => read || write);
+  const revoked = { db, read: rights.includes('read'), write: rights.includes('write') };
+  const kept = withoutRights(before, revoked);
   const left = rights.find((right) => mayAccess({ ...user, grants: kept }, { db, right }));
   if (left !== undefined)
     throw invalidOperation(
       'the privilege applies to all databases',
       `${user.name} may ${left} *.*: revoke ${left} on *.* from ${user.name}, then grant access per database`,
     );
-  return setGrants(context, user, kept);
+  return setGrants(context, user, kept, revokeInDropped(context, user.name, revoked));
 }
 
 function noneIn(db: string): Grant {
   return { db, read: false, write: false };
-}
-
-function without(grant: Grant, rights: RevokeRights['rights']): Grant {
-  return {
-    db: grant.db,
-    read: grant.read && !rights.includes('read'),
-    write: grant.write && !rights.includes('write'),
-  };
 }
 
 function userToChange(
@@ -77,9 +76,10 @@ async function setGrants(
   context: Context,
   { name: user }: UserState,
   grants: readonly Grant[],
+  more: readonly SdbRecord[] = [],
 ): Promise<AdminResult> {
   if (grants.length > GRANTS_MAX)
     throw invalidOperation('too many grants', `${user} has ${GRANTS_MAX}: grant *.* instead`);
-  await commit(context, [{ kind: 'setGrants', user, grants }]);
+  await commit(context, [{ kind: 'setGrants', user, grants }, ...more]);
   return done;
 }

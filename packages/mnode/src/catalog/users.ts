@@ -25,6 +25,7 @@ import {
 } from '../context.ts';
 import { handOverStreams } from '../sdb/stream-owners.ts';
 import { done } from './databases.ts';
+import { revokeInDropped } from './revoke-dropped.ts';
 
 const NAME_BYTES_MAX = 23;
 /** The longest password, as in TDengine 2.1. */
@@ -116,7 +117,10 @@ export async function alterUser(
       throw noRights(session);
     const records: SdbRecord[] = [{ kind: 'putUser', user: { ...user, privilege: right } }];
     if (user.grants !== undefined)
-      records.push({ kind: 'setGrants', user: name, grants: undefined });
+      records.push(
+        { kind: 'setGrants', user: name, grants: undefined },
+        ...revokeInDropped(context, name),
+      );
     await commit(context, records);
   } else if (dialect !== undefined) {
     requireLoginRight(context, requireUser(context, name), session);
@@ -160,7 +164,11 @@ export async function dropUser(
   requireSuperRight(context, session);
   const user = requireUser(context, name);
   if (name === ROOT_USER || isInternal(name)) throw noRights(session);
-  await commit(context, [...handOverStreams(stateOf(context), user), { kind: 'dropUser', name }]);
+  await commit(context, [
+    ...handOverStreams(stateOf(context), user),
+    ...revokeInDropped(context, name),
+    { kind: 'dropUser', name },
+  ]);
   return done;
 }
 

@@ -14,6 +14,7 @@ import {
 import { applyAlertRecord } from './apply-alerts.ts';
 import { applyFeedRecord } from './apply-feed.ts';
 import { applyOperation } from './apply-operations.ts';
+import { revokeDropped } from './dropped-grants.ts';
 import { applyToUsers, removeGrants } from './apply-users.ts';
 import {
   NO_MARKS,
@@ -125,6 +126,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   undrop: operation,
   purge: operation,
   putDropped: operation,
+  revokeDropped,
 
   putStream: inDb((db, { stream }) => void db.streams.set(stream.uid, stream)),
   dropStream: inDb((db, { uid }) => void db.streams.delete(uid)),

@@ -144,6 +144,7 @@ const records: readonly SdbRecord[] = [
   { kind: 'beginVgroup', db: 'd', vgId: 9 },
   { kind: 'dropVgroup', db: 'd', vgId: 9 },
   { kind: 'setGrants', user: 'root', grants: undefined },
+  { kind: 'revokeDropped', user: 'root', revoked: { db: '', read: true, write: false } },
   { kind: 'setGrants', user: 'root', grants: [{ db: 'd', read: true, write: false }] },
   { kind: 'setTokens', user: 'root', tokens: [] },
   {
