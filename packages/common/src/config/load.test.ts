@@ -36,10 +36,27 @@ test.each([
   expect(config[name]).toBe(value);
 });
 
+test.each([
+  ['backupS3Secret SECRET', 'backupS3Secret: unknown'],
+  [
+    'backupS3SecretKey=SECRET',
+    'backupS3SecretKey…: unknown parameter, the line is ignored; did you mean backupS3SecretKey?',
+  ],
+  ['password: SECRET', 'password…: unknown'],
+  ['a3f9SECRET', 'a…: unknown'],
+  ['s3://key:SECRET@host/bucket', 's…: unknown'],
+  [`backupS3SecretKey ${'SECRET'.repeat(50)}`, 'backupS3SecretKey: at most 256 bytes'],
+  [`clusterSecret ${'SECRET'.repeat(500)}`, 'clusterSecret: at most'],
+])('a message about a line quotes nothing that may be secret: %#', (line, expected) => {
+  const [message] = load(line).problems.map(formatProblem);
+  expect(message).toContain(`taos.cfg:1: ${expected}`);
+  expect(message).not.toContain('SECRET');
+});
+
 test('an unknown name is a warning with the nearest known one', () => {
   const { problems } = load('\nserverprot 6030');
   expect(problems.map(formatProblem)).toEqual([
-    'warning: taos.cfg:2: serverprot 6030: unknown parameter, the line is ignored; did you mean serverPort?',
+    'warning: taos.cfg:2: serverprot: unknown parameter, the line is ignored; did you mean serverPort?',
   ]);
 });
 

@@ -2,7 +2,7 @@
  * Parses taos.cfg, without any I/O. A line is `name value…`; names are case-insensitive, `#` starts
  * a comment, and `@…@` quotes a value with spaces.
  *
- * Every problem is reported with its file, line, name, value and what is allowed:
+ * Every problem is reported with its file, line, name, value unless secret, and what is allowed:
  * - An unknown name is a warning that suggests the nearest name.
  * - A value out of range is a warning, and the line is ignored (as in TDengine 2.1.2).
  * - A value of the wrong type is an error, and the server refuses to start.
@@ -24,6 +24,7 @@ export interface ConfigProblem {
   /** 1-based. */
   readonly line: number;
   readonly name: string;
+  /** Empty if it might be a secret. */
   readonly value: string;
   /** Says what is wrong, what is allowed and what the consequence is. */
   readonly text: string;
@@ -79,13 +80,16 @@ export function parseConfig(
     const [name, ...rest] = tokens;
     if (name === undefined) continue;
     const known = byLowerName.get(name.toLowerCase());
-    const first = rest[0] ?? '';
-    // An alert target's first word may be a misplaced URL, which can contain secrets and must not
-    // appear in a message.
-    const value = known === 'alertTarget' && !isTargetName(first) ? '' : first;
     const problem = known === undefined ? unknownName(name) : readLine(values, known, rest);
+    const value = rest[0] ?? '';
     if (problem === undefined) set.add(known!);
-    else problems.push({ file: fileName, line: index + 1, name, value, ...problem });
+    else
+      problems.push({
+        file: fileName,
+        line: index + 1,
+        ...quotable(name, known, value),
+        ...problem,
+      });
     if (problem === undefined && known === 'dataDir') {
       const isPrimary =
         rest[2] === undefined ? undefined : rest[2] === '1' || rest[2] === 'primary';
@@ -143,8 +147,34 @@ function tokensOf(line: string): string[] {
 
 type Finding = Pick<ConfigProblem, 'level' | 'text'>;
 
+/**
+ * The parts of a faulty line that a message may quote. A value is quoted only if its parameter is
+ * known not to be secret. An unknown name may include a secret too, after `=` or as a line that was
+ * wrapped, so it is cut after its first letters unless it resembles a parameter.
+ */
+function quotable(
+  name: string,
+  known: ParameterName | undefined,
+  value: string,
+): Pick<ConfigProblem, 'name' | 'value'> {
+  if (known !== undefined) {
+    // An alert target begins with its name, unless the URL is misplaced.
+    const isPublic = known === 'alertTarget' ? isTargetName(value) : !hasFlag(known, 'secret');
+    return { name, value: isPublic ? value : '' };
+  }
+  const word = keyOf(name);
+  const isMistyped = nearestName(word, parameterNames) !== undefined;
+  const shown = isMistyped ? word : /^[\p{L}_]{0,32}/u.exec(word)![0];
+  return { name: shown === name ? name : `${shown}…`, value: '' };
+}
+
+/** The part of `name=value` or `name:value` before the separator. */
+function keyOf(token: string): string {
+  return token.split(/[=:]/u, 1)[0]!;
+}
+
 function unknownName(name: string): Finding {
-  const nearest = nearestName(name, parameterNames);
+  const nearest = nearestName(keyOf(name), parameterNames);
   const hint = nearest === undefined ? '' : `; did you mean ${nearest}?`;
   return { level: 'warning', text: `unknown parameter, the line is ignored${hint}` };
 }
