@@ -9,7 +9,7 @@ const TEXT_BYTES = 1024;
 
 /**
  * Writes the audit trail to the log: administrative statements, such as changes to users,
- * databases, dnodes and settings, and refused logins. Any client can cause a refusal, so all are
+ * databases, dnodes and settings, statements that remove data, and refused logins. Any client can cause a refusal, so all are
  * counted, but at most one per host is logged every ten seconds.
  */
 export class Audit {
@@ -67,6 +67,8 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'createDatabase':
     case 'alterDatabase':
     case 'dropDatabase':
+    case 'dropTable':
+    case 'delete':
     case 'createDnode':
     case 'alterDnode':
     case 'dropDnode':
@@ -93,12 +95,10 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'subscribe':
     case 'insert':
     case 'insertSelect':
-    case 'delete':
     case 'createStable':
     case 'createTable':
     case 'createChildTables':
     case 'createStream':
-    case 'dropTable':
     case 'alterTable':
     case 'describe':
     case 'use':
