@@ -56,8 +56,10 @@ export type { Logger, LogModule } from './log/logger.ts';
 export {
   ALL_DATABASES,
   GRANTS_MAX,
+  PASSWORD_BYTES_MAX,
   mayAccess,
   requireAccess,
+  requireAccessTo,
   withoutRights,
 } from './rights/rights.ts';
 export type { Access, Grant, Right, UserRights } from './rights/rights.ts';

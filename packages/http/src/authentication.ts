@@ -1,6 +1,13 @@
 /** Authentication of HTTP requests. Every request passes this check before its handler runs. */
 import type { IncomingMessage } from 'node:http';
-import { BoundedCache, ErrorCode, TaosError, loginAs, tokenOwner } from '@tdnode/common';
+import {
+  BoundedCache,
+  ErrorCode,
+  PASSWORD_BYTES_MAX,
+  TaosError,
+  loginAs,
+  tokenOwner,
+} from '@tdnode/common';
 import { loginOf, readAuthorization, type Authorization, type Login } from '@tdnode/rpc';
 import type { SqlService } from '@tdnode/taosc';
 import { isCrossSiteForm } from './browser.ts';
@@ -33,7 +40,7 @@ export class MissingLoginError extends TaosError {
   }
 }
 
-/** Bytes of the longest user name and password that 2.1.2 takes. */
+/** Bytes of the longest user name. */
 const MAX_NAME_BYTES = 23;
 /** Capacity of the cache of parsed headers, which is cleared when full. */
 const MAX_CACHED_HEADERS = 1000;
@@ -130,8 +137,11 @@ function restCodeOf(header: string, login: Login | undefined): number {
   if (header.startsWith('Taosd'))
     return login === undefined ? ErrorCode.HTTP_INVALID_TAOSD_AUTH : 0;
   if (!header.startsWith('Basic')) return ErrorCode.HTTP_INVALID_AUTH_TYPE;
-  const fits = (text: string): boolean => text !== '' && Buffer.byteLength(text) <= MAX_NAME_BYTES;
-  return login !== undefined && fits(login.user) && fits(login.password)
+  const fits = (text: string, max: number): boolean =>
+    text !== '' && Buffer.byteLength(text) <= max;
+  return login !== undefined &&
+    fits(login.user, MAX_NAME_BYTES) &&
+    fits(login.password, PASSWORD_BYTES_MAX)
     ? 0
     : ErrorCode.HTTP_INVALID_BASIC_AUTH;
 }

@@ -66,7 +66,7 @@ test("a reset replaces root's password and tokens once, and leaves other users a
   for (const [input, message] of [
     ['', 'no password'],
     ['\n', 'has 0'],
-    ['sixteen-letters!\n', 'has 16'],
+    [`${'x'.repeat(256)}\n`, 'has 256'],
   ])
     expect(offline(dnode, RESET, input)).toMatchObject({
       status: 1,

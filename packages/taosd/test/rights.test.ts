@@ -5,7 +5,11 @@
 import { SqlClient } from '@tdnode/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
+import { sql as run } from './cluster-harness.ts';
 import { startTaosd, type SqlResponse, type Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
+import { runTool } from './run-tool.ts';
+import { SocketClient } from './websocket-client.ts';
 
 const GUEST = `Basic ${btoa('guest:secret')}`;
 
@@ -195,4 +199,80 @@ test('/metrics names no database that the user may not access', async () => {
   };
   expect(await seen(headers)).toEqual(['a', 'w']);
   expect(await seen({})).toEqual(['a', 'b', 'w']);
+});
+
+test('a refusal does not reveal the database of a topic, stream or alert', async () => {
+  for (const text of [
+    'create database merger',
+    'create table merger.t (ts timestamp, v int)',
+    'create topic news as database merger',
+    'create stream sums into merger.sums as select sum(v) from merger.t interval(1d)',
+    'create alert high every 1h as select v from merger.t where v > 1',
+  ])
+    await run(taosd, text);
+  const client = await SocketClient.open(taosd.rest);
+  const consumer = await SocketClient.open(taosd.rest, '/rest/tmq');
+  const login = { user: 'guest', password: 'secret' };
+  await client.request('conn', login);
+  const refusals = [
+    await consumer.request('subscribe', { ...login, group_id: 'g', topics: ['news'] }),
+  ];
+  for (const text of [
+    'drop topic news',
+    'drop consumer group g on news',
+    'drop stream sums',
+    'drop alert high',
+  ])
+    refusals.push(await client.request('query', { sql: text }));
+  client.close();
+  consumer.close();
+  for (const { code, message } of refusals) {
+    expect(code).toBe(771);
+    expect(message).toMatch(
+      /no privileges on the database of (topic news|stream sums|alert high)$/,
+    );
+  }
+  const stream = await fetch(`${taosd.rest}/rest/sql`, {
+    method: 'POST',
+    body: 'subscribe news',
+    headers: { authorization: GUEST },
+  });
+  expect(JSON.stringify([await stream.text(), ...stream.headers])).not.toContain('merger');
+});
+
+test('a password of 255 bytes works on every endpoint', async () => {
+  const password = `${'温'.repeat(5)}${'x'.repeat(240)}`;
+  await run(taosd, `create user long pass '${password}'`);
+  const statusWith = async (authorization: string): Promise<number> => {
+    const request = { method: 'POST', body: 'show databases', headers: { authorization } };
+    return (await fetch(`${taosd.rest}/rest/sql`, request)).status;
+  };
+  const basic = (text: string) => `Basic ${Buffer.from(`long:${text}`).toString('base64')}`;
+  expect(await statusWith(basic(password))).toBe(200);
+  expect(await statusWith(basic(`${password.slice(0, -1)}y`))).not.toBe(200);
+  const login = await fetch(`${taosd.rest}/rest/login/long/${encodeURIComponent(password)}`);
+  const { desc: token } = (await login.json()) as { desc: string };
+  expect(await statusWith(`Taosd ${token}`)).toBe(200);
+  const client = await SocketClient.open(taosd.rest);
+  expect(await client.request('conn', { user: 'long', password })).toMatchObject({ code: 0 });
+  client.close();
+  const shell = ['-h', 'localhost', '-P', String(taosd.port), '-u', 'long', `-p${password}`];
+  expect((await runTool('taos', [...shell, '-s', 'show databases'], taosd.dir)).out).toContain(
+    'Query OK',
+  );
+});
+
+test('a password cannot be too long, or be mistaken for a token or a hash', async () => {
+  const hash = /'(\$scrypt[^']+)'/.exec(JSON.stringify(await run(taosd, 'show create user guest')));
+  for (const password of ['x'.repeat(256), `tdn.guest.${'a'.repeat(32)}`, hash![1]])
+    expect(await asGuest(`alter user guest pass '${password}'`)).toMatchObject({ code: 512 });
+});
+
+test('dropping a table and deleting rows are in the audit log', async () => {
+  const statements = ['delete from w.gone where ts < 5', 'drop table w.gone'];
+  await run(taosd, 'create table w.gone (ts timestamp, v int)');
+  for (const text of statements) {
+    expect(await asGuest(text)).toMatchObject({ status: 'succ' });
+    await waitForLog(taosd, new RegExp(`user guest at \\S+: ${text}`));
+  }
 });

@@ -20,6 +20,9 @@ export const ALL_DATABASES = '';
 /** The maximum number of per-database grants of one user. */
 export const GRANTS_MAX = 1000;
 
+/** The longest password. */
+export const PASSWORD_BYTES_MAX = 255;
+
 /** Rights in one database, or in all. */
 export interface Grant {
   readonly db: string;
@@ -51,6 +54,17 @@ export function mayAccess({ privilege, grants }: UserRights, { db, right }: Acce
     if (right === 'any' ? grant.read || grant.write : grant[right]) return true;
   }
   return false;
+}
+
+/**
+ * Like `requireAccess`, for a request that names only an object of the database, such as `topic t`.
+ * The error names the database only to a user who may list it.
+ */
+export function requireAccessTo(object: string, user: UserRights, access: Access): void {
+  if (mayAccess(user, { db: access.db, right: 'any' })) return requireAccess(user, [access]);
+  throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
+    detail: `user ${user.name} has no privileges on the database of ${object}`,
+  });
 }
 
 /** Returns the grants that remain after a revoke. A revoke on all databases applies to each grant. */

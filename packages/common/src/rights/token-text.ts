@@ -1,7 +1,7 @@
 /**
  * The format of an API token: `tdn.<user>.<secret>`. It includes the user, so that it works for
- * clients that can send only one credential, and it is safe in headers and URLs. It is longer than
- * any password, so the two cannot be confused.
+ * clients that can send only one credential, and it is safe in headers and URLs. No password
+ * may have this format.
  */
 const FORM = /^tdn\.([a-z_][a-z0-9_]{0,22})\.[\w-]{32}$/;
 

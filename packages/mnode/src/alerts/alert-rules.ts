@@ -2,7 +2,7 @@
  * `create alert` and `drop alert`. The coordinator has already planned the rule's query and checked
  * the user's read rights.
  */
-import { invalidOperation, requireAccess } from '@tdnode/common';
+import { invalidOperation, requireAccess, requireAccessTo } from '@tdnode/common';
 import type { AdminResult, AlertRule, Session } from '@tdnode/contracts';
 import {
   millisecondsOf,
@@ -81,6 +81,10 @@ export async function dropAlert(
     if (ifExists) return done;
     throw invalidOperation('alert does not exist', `there is no alert ${name}`);
   }
+  requireAccessTo(`alert ${name}`, requireUser(context, session.user), {
+    db: db.name,
+    right: 'any',
+  });
   requireReadAndWrite(context, db, session);
   await commit(context, [{ kind: 'dropAlert', db: db.name, name }]);
   return done;

@@ -4,6 +4,7 @@
  * retain the 16 MiB that N = 2^14 needs.
  */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
+import { PASSWORD_BYTES_MAX, tokenOwner } from '@tdnode/common';
 import { HashQueue, type HashTicket } from './hash-queue.ts';
 
 const SALT_BYTES = 16;
@@ -23,8 +24,8 @@ export interface PasswordHash {
 }
 
 /**
- * Formats a hash as `create user` accepts it in place of a password. The result exceeds the maximum
- * password length, so the two cannot be confused.
+ * Formats a hash as `create user` accepts it in place of a password. No password may have
+ * this format.
  */
 export function writeHash({ salt, hash }: PasswordHash): string {
   return `$scrypt$${Buffer.from(salt).toString('base64')}$${Buffer.from(hash).toString('base64')}`;
@@ -36,6 +37,15 @@ export function readHash(text: string): PasswordHash | undefined {
   const read = { salt: Buffer.from(salt, 'base64'), hash: Buffer.from(hash, 'base64') };
   const isValid = read.salt.length === SALT_BYTES && read.hash.length === HASH_BYTES;
   return isValid ? { salt: new Uint8Array(read.salt), hash: new Uint8Array(read.hash) } : undefined;
+}
+
+/** Returns why a text cannot be a new password, or undefined if it can. */
+export function passwordProblem(password: string): string | undefined {
+  const bytes = Buffer.byteLength(password);
+  if (bytes === 0 || bytes > PASSWORD_BYTES_MAX)
+    return `a password has 1 to ${PASSWORD_BYTES_MAX} bytes, this one has ${bytes}`;
+  if (tokenOwner(password) !== undefined) return 'a password cannot have the format of a token';
+  return readHash(password) && 'a password cannot have the format of a hash';
 }
 
 /** Process-wide, like the thread pool. */

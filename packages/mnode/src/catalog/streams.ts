@@ -7,7 +7,7 @@ import {
   ErrorCode,
   TaosError,
   assert,
-  requireAccess,
+  requireAccessTo,
   syntaxError,
   type Column,
   type Schema,
@@ -99,7 +99,8 @@ export async function dropStream(
       detail: `there is no stream ${name}`,
     });
   }
-  requireAccess(requireUser(context, session.user), [{ db: stream.db, right: 'write' }]);
+  const user = requireUser(context, session.user);
+  requireAccessTo(`stream ${name}`, user, { db: stream.db, right: 'write' });
   await commit(context, [{ kind: 'dropStream', db: stream.db, uid: stream.uid }]);
   return done;
 }

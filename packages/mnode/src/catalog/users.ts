@@ -2,6 +2,7 @@
 import {
   DEFAULT_PASSWORD,
   ErrorCode,
+  PASSWORD_BYTES_MAX,
   ROOT_USER,
   TaosError,
   invalidOperation,
@@ -14,7 +15,7 @@ import {
   type DropUser,
   type Word,
 } from '@tdnode/sql';
-import { hashPassword, readHash } from '../auth/password.ts';
+import { hashPassword, passwordProblem, readHash } from '../auth/password.ts';
 import {
   commit,
   noRights,
@@ -28,8 +29,6 @@ import { done } from './databases.ts';
 import { revokeInDropped } from './revoke-dropped.ts';
 
 const NAME_BYTES_MAX = 23;
-/** The longest password, as in TDengine 2.1. */
-export const PASSWORD_BYTES_MAX = 15;
 
 /** The server's internal users, which cannot log in or be altered. */
 const internalUsers: readonly string[] = ['_root', 'monitor'];
@@ -80,12 +79,10 @@ function requireNew(context: Context, name: string): void {
 function checkedPassword(word: Word): string {
   if (!word.quoted) throw invalidOperation('password needs single quote marks enclosed');
   if (word.text === '') throw invalidOperation('password can not be empty');
-  if (Buffer.byteLength(word.text) > PASSWORD_BYTES_MAX)
-    throw invalidOperation(
-      'name or password too long',
-      `a password has at most ${PASSWORD_BYTES_MAX} bytes`,
-    );
-  return word.text;
+  const problem = passwordProblem(word.text);
+  if (problem === undefined) return word.text;
+  const isTooLong = Buffer.byteLength(word.text) > PASSWORD_BYTES_MAX;
+  throw invalidOperation(isTooLong ? 'name or password too long' : 'invalid password', problem);
 }
 
 export async function alterUser(

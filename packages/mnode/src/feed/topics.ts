@@ -2,7 +2,7 @@
  * `create topic`, `drop topic` and `drop consumer group`. The coordinator has already planned the
  * topic's query.
  */
-import { ErrorCode, TaosError, invalidOperation, requireAccess } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, requireAccessTo } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import {
   tablesOf,
@@ -83,7 +83,7 @@ export async function dropTopic(
 ): Promise<AdminResult> {
   if (ifExists && findTopic(stateOf(context), name) === undefined) return done;
   const { db, topic } = requireTopic(context, name);
-  requireAccess(requireUser(context, session.user), [{ db: db.name, right: 'write' }]);
+  requireWrite(context, db, name, session);
   if (!isForced)
     for (const group of topic.groups.keys()) requireIdle(members, name, group, 'topic');
   await commitReaders(context, db, { kind: 'dropTopic', db: db.name, name });
@@ -99,11 +99,15 @@ export async function dropConsumerGroup(
 ): Promise<AdminResult> {
   if (ifExists && findTopic(stateOf(context), name)?.topic.groups.has(group) !== true) return done;
   const { db, topic } = requireTopic(context, name);
-  requireAccess(requireUser(context, session.user), [{ db: db.name, right: 'write' }]);
+  requireWrite(context, db, name, session);
   if (!topic.groups.has(group)) throw noSuchGroup(name, group);
   if (!isForced) requireIdle(members, name, group, 'consumer group');
   await commit(context, [{ kind: 'dropReader', db: db.name, topic: name, reader: group }]);
   return done;
+}
+
+function requireWrite(context: Context, db: DbState, topic: string, { user }: Session): void {
+  requireAccessTo(`topic ${topic}`, requireUser(context, user), { db: db.name, right: 'write' });
 }
 
 /** Returns the error for an unknown consumer group. */

@@ -111,7 +111,7 @@ class GroupConsumer implements Consumer, GroupMember {
   async join(): Promise<void> {
     for (const name of new Set(this.options.topics)) {
       const definition = await this.environment.mnode.feed.topic({ name });
-      await requireRead(this.environment, this.#client.user, definition.db);
+      await requireRead(this.environment, this.#client.user, definition.db, name);
       const topic = await GroupTopic.open(definition, this);
       this.#topics.set(name, topic);
       this.#polling.topics.push(topic.reader);

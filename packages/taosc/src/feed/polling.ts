@@ -2,7 +2,7 @@
  * Logic shared by subscriptions and consumers: waiting for a message, rechecking read rights, and
  * periodic background work.
  */
-import { ErrorCode, TaosError, requireAccess } from '@tdnode/common';
+import { ErrorCode, TaosError, requireAccess, requireAccessTo } from '@tdnode/common';
 import type { SelectEnvironment } from '../select.ts';
 import { isTransient } from './feed-requests.ts';
 import type { FeedMessage } from './feed-types.ts';
@@ -14,15 +14,17 @@ const RIGHTS_MS = 1000;
 
 /**
  * Throws MND_NO_RIGHTS unless the user may read the database now, or RPC_AUTH_FAILURE if the user
- * has been dropped.
+ * has been dropped. `topic` is given if the client has not named the database itself.
  */
 export async function requireRead(
   { mnode }: SelectEnvironment,
   name: string,
   db: string,
+  topic = '',
 ): Promise<void> {
   const user = mnode.peekUser?.(name) ?? (await mnode.user(name).catch(asFailedLogin));
-  requireAccess(user, [{ db, right: 'read' }]);
+  if (topic === '') requireAccess(user, [{ db, right: 'read' }]);
+  else requireAccessTo(`topic ${topic}`, user, { db, right: 'read' });
 }
 
 /** Reports a dropped user as a failed login, as for a changed password. */

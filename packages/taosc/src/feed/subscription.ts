@@ -30,7 +30,7 @@ export async function openSubscription(
   const { mnode, vnodes, clock } = environment;
   const topic = 'topic' in what ? await mnode.feed.topic({ name: what.topic }) : undefined;
   const named = 'select' in what ? (subscribedTable(what.select).db ?? session.db) : topic?.db;
-  if (named !== undefined) await requireRead(environment, session.user, named);
+  if (named !== undefined) await requireRead(environment, session.user, named, topic?.name);
   const text: SourceText =
     'select' in what
       ? { source: { what: 'select', select: what.select }, session, now: clock.now() }

@@ -1,7 +1,7 @@
 /** `taosd --reset-root-password`: the owner of a stopped dnode's data folder requests a new password for root. */
 import { statSync } from 'node:fs';
 import { nodeFileSystem } from '@tdnode/common';
-import { hashPassword, PASSWORD_BYTES_MAX } from '@tdnode/mnode';
+import { hashPassword, passwordProblem } from '@tdnode/mnode';
 import { lockDataDir } from '../data-lock.ts';
 import { errnoOf, reasonOf, StartupError } from '../startup-error.ts';
 import { readNewPassword } from './read-password.ts';
@@ -16,11 +16,8 @@ export async function runPasswordReset(
   const lock = lockDataDir(dataDir);
   try {
     const password = await readNewPassword();
-    const bytes = Buffer.byteLength(password);
-    if (bytes === 0 || bytes > PASSWORD_BYTES_MAX)
-      throw new StartupError(
-        `a password has 1 to ${PASSWORD_BYTES_MAX} bytes, this one has ${bytes}; nothing was changed`,
-      );
+    const problem = passwordProblem(password);
+    if (problem !== undefined) throw new StartupError(`${problem}; nothing was changed`);
     const file = writeResetRequest(nodeFileSystem, dataDir, await hashPassword(password));
     print(
       "Start taosd. It sets the new password and drops root's tokens as soon as it reaches the mnode master.",
