@@ -53,6 +53,12 @@ const cases: readonly (readonly [string, SqlType, Vector, unknown[]])[] = [
     text(Uint8Array.of(0x41, 0xff, 0x42), [2, 3, 3], 4),
     ['A\ufffd', 'B', null],
   ],
+  [
+    'Utf8',
+    SqlType.BINARY,
+    text(Uint8Array.of(0xe4, 0xb8, 0xad), [1, 3, 3], 4),
+    ['\ufffd', '\ufffd\ufffd', null],
+  ],
 ];
 
 test('round-trips every type, including NULL', () => {

@@ -96,7 +96,7 @@ function stringColumnBytes(vector: StrVector, rows: number, type: SqlType): Colu
   const first = vector.offsets[0]!;
   const last = vector.offsets[rows]!;
   const bytes = vector.bytes.subarray(first, last);
-  if (type !== SqlType.VARBINARY && !isUtf8(bytes))
+  if (type !== SqlType.VARBINARY && !(isUtf8(bytes) && beginsAtCharacters(vector, rows)))
     return stringColumnBytes(toValidUtf8(vector, rows), rows, type);
   const offsets = Int32Array.from(vector.offsets.subarray(0, rows + 1), (offset) => offset - first);
   const bits = new Uint8Array((rows + 7) >> 3);
@@ -105,6 +105,14 @@ function stringColumnBytes(vector: StrVector, rows: number, type: SqlType): Colu
     if (isNullString(vector, row)) nullCount++;
     else bits[row >> 3]! |= 1 << (row & 7);
   return { nullCount, buffers: [bits, bytesOf(offsets), bytes] };
+}
+
+/** Whether no value begins with a continuation byte, which could complete the previous value's character. */
+function beginsAtCharacters({ offsets, bytes }: StrVector, rows: number): boolean {
+  const end = offsets[rows]!;
+  for (let row = 1; row < rows && offsets[row]! < end; row++)
+    if ((bytes[offsets[row]!]! & 0xc0) === 0x80) return false;
+  return true;
 }
 
 /**
