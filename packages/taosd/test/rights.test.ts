@@ -87,6 +87,8 @@ test.each([
   'drop table b.s',
   'describe b.s',
   'show b.tables',
+  'show normal b.tables',
+  'show child b.tables',
   'use b',
   'drop database w',
   'create database c',

@@ -40,6 +40,8 @@ const unsupported: ShowHandler = (_context, { what }) => {
 const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   databases: forUser(showDatabases),
   tables: showTables,
+  'normal tables': showTables,
+  'child tables': showTables,
   stables: showSupertables,
   vgroups: showVgroups,
   dropped: forUser(showDropped),

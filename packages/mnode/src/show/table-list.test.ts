@@ -4,7 +4,7 @@
  */
 import { MAX_BATCH_ROWS } from '@tdnode/common';
 import { expect, test } from 'vitest';
-import { responseOf, openHarness } from '../testing/harness.ts';
+import { responseOf, openHarness, rootSession } from '../testing/harness.ts';
 
 test('lists tables that are dropped during the listing, one page per event loop iteration', async () => {
   const { mnode } = await openHarness();
@@ -37,3 +37,22 @@ test.each(['show tables', 'show stables', 'show vgroups'])(
     expect(await responseOf(mnode, sql)).toMatchObject({ status: 'error', code: 896 });
   },
 );
+
+test.each([
+  ['show normal d.tables', ['n1', 'n2']],
+  ["show normal tables like '%2'", ['n2']],
+  ['show child `d`.tables', ['c1']],
+])('%s lists only that kind', async (sql, names) => {
+  const { mnode } = await openHarness();
+  const session = { ...rootSession, db: 'd' };
+  for (const statement of [
+    'create database d',
+    'create table m (ts timestamp, v int) tags (g int)',
+    'create table c1 using m tags (1)',
+    'create table n1 (ts timestamp, v int)',
+    'create table n2 (ts timestamp, v int)',
+  ])
+    await responseOf(mnode, statement, session);
+  const { data } = await responseOf(mnode, sql, session);
+  expect(data?.map(([name]) => name)).toEqual(names);
+});

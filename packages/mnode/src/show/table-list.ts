@@ -51,7 +51,7 @@ export async function showTables(
   session: Session,
 ): Promise<AdminResult> {
   const db = requireShownDb(context, statement.db, session);
-  const pages = await listTables(db, nameFilter(statement.like));
+  const pages = await listTables(db, statement.what, nameFilter(statement.like));
   await context.sender.catchUp(db.vgroups);
   const batches: Batch[] = [];
   for (const page of pages) {
@@ -71,11 +71,12 @@ interface SchemaCells {
 /** Pages through a snapshot of the tables, yielding to the event loop after each page. */
 async function listTables(
   db: DbState,
+  what: Show['what'],
   accepts: ((name: string) => boolean) | undefined,
 ): Promise<TablePage[]> {
   const list = db.tables.list();
   const schemas = db.schemas.map((schema): SchemaCells | undefined =>
-    schema === undefined
+    schema === undefined || what === (schema.isStable ? 'normal tables' : 'child tables')
       ? undefined
       : {
           supertable: schema.isStable ? encoder.encode(schema.name) : noName,
@@ -87,10 +88,12 @@ async function listTables(
     if (position > 0 && position % MAX_BATCH_ROWS === 0) await yieldToEventLoop();
     const name = list.name(position);
     if (name === undefined || accepts?.(exactText(name)) === false) continue;
+    const { uid, vgId, schema, created } = list.row(position);
+    const cells = schemas[schema];
+    if (cells === undefined) continue; // the other kind of table
     let page = pages.at(-1);
     if (page === undefined || page.names.length === MAX_BATCH_ROWS) pages.push((page = newPage()));
-    const { uid, vgId, schema, created } = list.row(position);
-    const { supertable, width } = schemas[schema]!;
+    const { supertable, width } = cells;
     const row = page.names.push(name) - 1;
     page.supertables.push(supertable);
     page.created[row] = created;

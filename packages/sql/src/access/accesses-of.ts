@@ -1,10 +1,20 @@
 import { ALL_DATABASES, type Access } from '@tdnode/common';
+import type { ShowWhat } from '../ast/admin.ts';
 import type { TopicSource } from '../ast/feed.ts';
 import type { TableName } from '../ast/name.ts';
 import type { SelectStatement } from '../ast/query.ts';
 import type { Statement } from '../ast/statement.ts';
 import type { ChildTableEntry } from '../ast/table.ts';
 import { tablesOf } from './tables-of.ts';
+
+/** The lists that show the contents of one database. */
+const LISTS_OF_DATABASE: ReadonlySet<ShowWhat> = new Set<ShowWhat>([
+  'tables',
+  'normal tables',
+  'child tables',
+  'stables',
+  'vgroups',
+]);
 
 type Named = Pick<TableName, 'db'>;
 
@@ -72,7 +82,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'showCreateDatabase':
       return to('any', { db: statement.name });
     case 'show':
-      return ['tables', 'stables', 'vgroups'].includes(statement.what) ? to('any', statement) : [];
+      return LISTS_OF_DATABASE.has(statement.what) ? to('any', statement) : [];
     case 'createDatabase':
     case 'alterDatabase':
     case 'dropDatabase':

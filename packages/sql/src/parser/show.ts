@@ -43,7 +43,7 @@ const LISTS = 'tables, stables, databases, dnodes, queries or another list';
 
 type ShowStatement = ast.Show | ast.ShowCreateDatabase | ast.ShowCreateTable | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | user | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'subscriptions' | 'tokens' | 'users' 'full' | what | (name '.')? ofDatabase) */
+/** show ::= 'show' (create | user | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');
@@ -56,6 +56,8 @@ export function parseShow(cursor: Cursor): ShowStatement {
     if (db === 'views' && cursor.kind !== TokenKind.DOT)
       return parseViews(cursor, start, undefined);
     if (db === 'cluster' && cursor.kind !== TokenKind.DOT) return parseShowCluster(cursor, start);
+    if ((db === 'normal' || db === 'child') && cursor.kind !== TokenKind.DOT)
+      return parseTablesOfKind(cursor, start, `${db} tables`);
     if (db === 'alert' && cursor.kind !== TokenKind.DOT) {
       cursor.expectWord('states');
       return plainShow(cursor, start, 'alert states');
@@ -89,6 +91,15 @@ export function parseShow(cursor: Cursor): ShowStatement {
   const isEndPoint = what === 'vnodes' && isBare && cursor.atName();
   const argument = isEndPoint ? parseWord(cursor) : undefined;
   return { kind: 'show', what, db, like, table, argument, start, end: cursor.previousEnd };
+}
+
+/** tablesOfKind ::= ('normal' | 'child') (name '.')? 'tables' ('like' pattern)? */
+function parseTablesOfKind(cursor: Cursor, start: number, what: ast.ShowWhat): ast.Show {
+  const db = cursor.atName() ? parseName(cursor) : undefined;
+  if (db !== undefined) cursor.expect(TokenKind.DOT, 'a dot and tables');
+  cursor.expectKeyword('tables');
+  const like = parseLike(cursor, 'tables');
+  return { ...plainShow(cursor, start, what), db, like };
 }
 
 /** views ::= 'views' ('like' pattern)? */

@@ -95,7 +95,8 @@ function printShow({ what, db, like, table, argument }: ast.Show): string {
   const prefix = db === undefined ? '' : `${printName(db)}.`;
   const pattern = like === undefined ? '' : ` like ${printWord(like)}`;
   const of = table === undefined ? '' : ` ${printName(table)}`;
-  return `show ${prefix}${what}${pattern}${of}${argument === undefined ? '' : ` ${printWord(argument)}`}`;
+  const list = what.endsWith(' tables') ? what.replace(' ', () => ` ${prefix}`) : prefix + what;
+  return `show ${list}${pattern}${of}${argument === undefined ? '' : ` ${printWord(argument)}`}`;
 }
 
 function printDialect({ dialect }: ast.CreateUser | ast.AlterUser): string {
