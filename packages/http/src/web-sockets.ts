@@ -13,6 +13,8 @@ const MAX_WAITING_BYTES = 1024 * 1024;
 const MESSAGE_OVERHEAD_BYTES = 1024;
 /** The close code at shutdown; the client may reconnect. */
 const GOING_AWAY = 1001;
+/** Pings keep proxies from closing a connection that waits long for a response. */
+const PING_MS = 30_000;
 
 /**
  * Serves the WebSocket routes of other packages on the REST port. An upgrade on any other path gets
@@ -75,6 +77,10 @@ export class WebSockets {
       });
     });
     client.on('error', () => client.terminate());
-    client.on('close', () => listener.closed());
+    const pings = setInterval(() => client.ping(), PING_MS).unref();
+    client.on('close', () => {
+      clearInterval(pings);
+      listener.closed();
+    });
   }
 }

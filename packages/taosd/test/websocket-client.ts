@@ -32,9 +32,13 @@ export class SocketClient {
    * Sends a JSON request and checks that the response echoes its id, which exceeds the precision of
    * a double.
    */
-  async request(action: string, args: object): Promise<SocketResponse> {
+  request(action: string, args: object): Promise<SocketResponse> {
+    return this.requestJson(action, JSON.stringify({ ...args, action }).slice(1));
+  }
+
+  /** Like `request`, with the JSON text of the arguments after their opening brace. */
+  async requestJson(action: string, rest: string): Promise<SocketResponse> {
     const id = '"req_id":18446744073709551615';
-    const rest = JSON.stringify({ ...args, action }).slice(1);
     this.#socket.send(`{"action":${JSON.stringify(action)},"args":{${id},${rest}}`);
     const text = (await this.#next()).toString();
     expect(text).toContain(id);

@@ -1,4 +1,5 @@
 /** The messages of TDengine 3's connectors, byte for byte as in docs/protocol/websocket.md. */
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { taosd } from './shared-server.ts';
 import { SocketClient, bindMessage } from './websocket-client.ts';
@@ -191,4 +192,95 @@ test('the older statement API binds values as raw blocks', async () => {
     [7, 'ab'],
     [null, null],
   ]);
+});
+
+/** Prepares an insert into a new supertable, and returns a function that writes a table with these JSON tags. */
+async function jsonTagWriter(supertable: string, tags: readonly string[]) {
+  await rows(`create table ws3.${supertable} (ts timestamp, a int) tags (${tags.join()})`);
+  const { stmt_id } = await client.request('init', {});
+  const sql = `insert into ? using ${supertable} tags (${tags.map(() => '?').join()}) values (?, ?)`;
+  await client.request('prepare', { stmt_id, sql });
+  const result = await client.request('query', { sql: 'select ts, a from t limit 1' });
+  const block = (await client.fetch(result['id'] as number)).subarray(55);
+  return async (name: string, json: string) => {
+    await client.request('set_table_name', { stmt_id, name });
+    const response = await client.requestJson(
+      'set_tags',
+      `"stmt_id":${Number(stmt_id)},"tags":${json}}`,
+    );
+    expect(response).toMatchObject({ action: 'set_tags', stmt_id });
+    if (response['code'] !== 0) return response;
+    await client.send(2, stmt_id as number, block);
+    return client.request('exec', { stmt_id });
+  };
+}
+
+test('JSON tags are stored exactly, or refused', async () => {
+  const tags = ['b bool', 'i bigint', 'd double', 's nchar(8)', 'v varbinary(4)'];
+  const write = await jsonTagWriter('tagged', tags);
+  const full = String.raw`[true, 9007199254740993, -1.5e-3, "1\"温", "00ff"]`;
+  expect(await write('all_tags', full)).toMatchObject({ code: 0, affected: 1 });
+  expect(await write('no_tags', '[null,null,null,"null",null]')).toMatchObject({ code: 0 });
+  const values = 'b, cast(i as binary(20)), d, s, length(v)';
+  expect(await rows(`select ${values} from ws3.tagged order by tbname`)).toEqual([
+    [1, '9007199254740993', -0.0015, '1"温', 2],
+    [null, null, null, 'null', null],
+  ]);
+  for (const [json, message] of [
+    ['[true]', 'a list of 5 values'],
+    ['"x"', 'a list of 5 values'],
+    ['[true,1.5,0,"",""]', 'tag "i" is BIGINT and cannot hold "1.5"'],
+    ['[true,1,0,{},""]', 'tag "s" is an object'],
+    ['[true,1,0,"","[1, 2]"]', 'tag "v" is VARBINARY'],
+  ])
+    expect(await write('refused', json!)).toMatchObject({
+      code: 512,
+      message: expect.stringContaining(message!),
+    });
+});
+
+test('a tag of type JSON is sent as a string', async () => {
+  const write = await jsonTagWriter('documents', ['j json']);
+  expect(await write('document', JSON.stringify(['{"k":1}']))).toMatchObject({ code: 0 });
+  expect(await rows("select count(*) from ws3.documents where j->'k' = 1")).toEqual([[1]]);
+});
+
+test('an error has the members by which connectors route it', async () => {
+  const { stmt_id } = await client.request('init', {});
+  expect(await client.request('prepare', { stmt_id, sql: 'insert into ? ?' })).toMatchObject({
+    code: expect.toSatisfy((code) => code !== 0),
+    stmt_id,
+    is_insert: false,
+  });
+  for (const action of ['use_result', 'get_tag_fields', 'set_tags', 'bind', 'stmt_get_param'])
+    expect(await client.request(action, { stmt_id })).toMatchObject({
+      code: expect.toBeOneOf([256, 512]),
+      action,
+      stmt_id,
+    });
+  const binary = async (action: number) =>
+    JSON.parse((await client.send(action, 77, Buffer.alloc(40))).toString());
+  expect(await Promise.all([1, 2, 9, 4, 5, 10].map(binary))).toMatchObject([
+    { code: 512, action: 'set_tags', stmt_id: 77 },
+    { code: 512, action: 'bind', stmt_id: 77 },
+    { code: 512, action: 'stmt2_bind', stmt_id: 77 },
+    { code: 256, action: 'write_raw_block' },
+    { code: 256, action: 'write_raw_block_with_fields' },
+    { code: 256, action: 'validate_sql' },
+  ]);
+  const consumer = await SocketClient.open(taosd.rest, '/rest/tmq');
+  for (const action of ['committed', 'position'])
+    expect(await consumer.request(action, {})).toMatchObject({ code: 2, [action]: [] });
+  consumer.close();
+});
+
+test('an open result cannot be fetched after its user is dropped', async () => {
+  await rows("create user ws3_reader pass 'x'");
+  const reader = await SocketClient.open(taosd.rest);
+  await reader.request('conn', { user: 'ws3_reader', password: 'x' });
+  const { id } = await reader.request('query', { sql: 'select * from ws3.t' });
+  await rows('drop user ws3_reader');
+  await until(async () => (await reader.request('get_current_db', {}))['code'] === 3);
+  expect((await reader.fetch(id as number)).readUInt32LE(34)).toBe(3);
+  reader.close();
 });

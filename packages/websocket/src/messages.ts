@@ -12,6 +12,19 @@ export const ADAPTER_ERROR = 0xffff;
 /** Actions of binary messages. */
 export const BinaryAction = { setTags: 1, bind: 2, query: 6, fetch: 7, bind2: 9 } as const;
 
+/** The names that responses give to binary actions. Connectors discard a response with another name. */
+export const binaryActionNames: Readonly<Record<number, string>> = {
+  [BinaryAction.setTags]: 'set_tags',
+  [BinaryAction.bind]: 'bind',
+  3: 'write_raw',
+  4: 'write_raw_block',
+  5: 'write_raw_block_with_fields',
+  [BinaryAction.query]: 'binary_query',
+  [BinaryAction.bind2]: 'stmt2_bind',
+  10: 'validate_sql',
+  11: 'stmt2_bind_exec',
+};
+
 /** The members of a JSON object: an action's arguments, or its response. */
 export type Members = Readonly<Record<string, unknown>>;
 
@@ -24,7 +37,9 @@ export function textOf(value: unknown): string {
 export interface TextMessage {
   readonly action: string;
   readonly requestId: string;
-  readonly args: Readonly<Record<string, unknown>>;
+  readonly args: Members;
+  /** The JSON text, which has the exact digits of long integers. */
+  readonly text: string;
 }
 
 /**
@@ -52,7 +67,7 @@ export function readText(text: string): TextMessage | undefined {
     if (typeof action !== 'string') return undefined;
     const requestId = /"req_id"\s*:\s*(\d{1,20})/u.exec(text)?.[1] ?? '0';
     const isObject = typeof args === 'object' && args !== null;
-    return { action, requestId, args: isObject ? (args as Record<string, unknown>) : {} };
+    return { action, requestId, args: isObject ? (args as Record<string, unknown>) : {}, text };
   } catch {
     return undefined; // invalid JSON, which the caller reports
   }
@@ -138,4 +153,22 @@ export function failureOf(error: unknown): Failure {
   if (!(error instanceof TaosError)) return { code, message: errorMessageOf(error) };
   const { message, detail } = error;
   return { code, message: detail === undefined ? message : `${message}: ${detail}` };
+}
+
+/** Members without which the Rust connector cannot parse a response, even if it is an error. */
+const REQUIRED_MEMBERS: ReadonlyMap<string, Members> = new Map([
+  ['prepare', { is_insert: false }],
+  ['committed', { committed: [] }],
+  ['position', { position: [] }],
+  ['fetch_json_meta', { data: null }],
+]);
+
+/**
+ * The members of the response to a JSON request that failed. Connectors route the responses of a
+ * prepared statement by `stmt_id`, and wait forever for one that they cannot route or parse.
+ */
+export function textFailureOf({ action, args }: TextMessage, error: unknown): Failure {
+  const id = args['stmt_id'];
+  const statement = typeof id === 'number' ? { stmt_id: id } : {};
+  return { ...failureOf(error), ...statement, ...REQUIRED_MEMBERS.get(action) };
 }

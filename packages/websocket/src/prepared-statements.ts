@@ -21,9 +21,10 @@ import {
 import type { DataService } from '@tdnode/taosc';
 import type { BindFields } from './prepared/bind-fields.ts';
 import { literalAt, type BoundColumn, type BoundTable } from './prepared/bound-column.ts';
+import { readJsonTags } from './prepared/json-tags.ts';
 import { PreparedInserter, type InsertLogin } from './prepared/prepared-insert.ts';
 import { readBindMessage } from './bind-message.ts';
-import { BinaryAction, type BinaryMessage, type Members } from './messages.ts';
+import { BinaryAction, type BinaryMessage, type Members, type TextMessage } from './messages.ts';
 import { widthOf } from './raw-block.ts';
 import { readRawBlock } from './raw-block-reader.ts';
 
@@ -79,19 +80,28 @@ export class PreparedStatements {
     return actions.has(action);
   }
 
-  /** Handles a JSON request. Returns undefined if the action has no response. */
-  async handle(action: string, args: Members): Promise<Members | undefined> {
-    if (action === 'init' || action === 'stmt2_init') return { stmt_id: this.#open() };
-    const id = Number(args['stmt_id']);
-    if (action === 'close' || action === 'stmt2_close') {
-      this.#close(id);
-      return action === 'close' ? undefined : { stmt_id: id };
-    }
-    const statement = this.#get(id);
-    return { stmt_id: id, ...(await this.#run(action, args, statement)) };
+  /** Whether `bind` handles the binary action. */
+  static binds(action: number): boolean {
+    return (
+      action === BinaryAction.setTags ||
+      action === BinaryAction.bind ||
+      action === BinaryAction.bind2
+    );
   }
 
-  async #run(action: string, args: Members, statement: Statement): Promise<Members> {
+  /** Handles a JSON request, and returns the members of its response. */
+  async handle(message: TextMessage): Promise<Members> {
+    const { action, args } = message;
+    if (action === 'init' || action === 'stmt2_init') return { stmt_id: this.#open() };
+    const id = Number(args['stmt_id']);
+    if (action !== 'stmt2_close')
+      return { stmt_id: id, ...(await this.#run(message, this.#get(id))) };
+    this.close(id);
+    return { stmt_id: id };
+  }
+
+  async #run(message: TextMessage, statement: Statement): Promise<Members> {
+    const { action, args } = message;
     switch (action) {
       case 'prepare':
       case 'stmt2_prepare':
@@ -99,6 +109,13 @@ export class PreparedStatements {
       case 'set_table_name':
         statement.table = String(args['name']);
         return {};
+      case 'set_tags': {
+        const inserter = inserterOf(statement);
+        const tags = inserter.mayHaveTags ? (await inserter.fields()).fields.tags : [];
+        countBound(statement, message.text.length);
+        statement.tags = readJsonTags(message, tags);
+        return {};
+      }
       case 'add_batch':
         return {};
       case 'exec':
@@ -125,9 +142,7 @@ export class PreparedStatements {
   /** Binds the values of a binary request. */
   bind({ action, resultId: id, body, block }: BinaryMessage): Members {
     const statement = this.#get(id);
-    statement.boundBytes += body.length;
-    if (statement.boundBytes > MAX_BOUND_BYTES)
-      throw invalidOperation('invalid parameters', `more than ${MAX_BOUND_BYTES} bytes are bound`);
+    countBound(statement, body.length);
     if (action === BinaryAction.bind2)
       for (const one of readBindMessage(body)) statement.bound.push(one);
     else if (action === BinaryAction.setTags) statement.tags = readRawBlock(block);
@@ -163,7 +178,8 @@ export class PreparedStatements {
     throw invalidOperation('invalid statement', `there is no statement ${id} on this connection`);
   }
 
-  #close(id: number): void {
+  /** Frees a statement and its result, if it is open. */
+  close(id: number): void {
     const result = this.#statements.get(id)?.result;
     if (result !== undefined) this.#host.free(Number(result['id']));
     this.#statements.delete(id);
@@ -220,14 +236,20 @@ const actions: ReadonlySet<string> = new Set([
   'init',
   'prepare',
   'set_table_name',
+  'set_tags',
   'add_batch',
   'exec',
   'use_result',
-  'close',
   'get_tag_fields',
   'get_col_fields',
   'stmt_num_params',
 ]);
+
+function countBound(statement: Statement, bytes: number): void {
+  statement.boundBytes += bytes;
+  if (statement.boundBytes > MAX_BOUND_BYTES)
+    throw invalidOperation('invalid parameters', `more than ${MAX_BOUND_BYTES} bytes are bound`);
+}
 
 function clearBound(statement: Statement): void {
   statement.bound = [];

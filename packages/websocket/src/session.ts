@@ -13,7 +13,9 @@ import {
   BinaryAction,
   SERVER_VERSION,
   blockResponse,
+  binaryActionNames,
   failureOf,
+  textFailureOf,
   fetchResponse,
   readBinary,
   readText,
@@ -100,12 +102,13 @@ export class TaosSession implements WebSocketListener {
       const more = await this.#handleText(message, begun);
       if (more !== undefined) await this.#peer.send(encodeResponse(more));
     } catch (error) {
-      await this.#peer.send(encodeResponse(failureOf(error)));
+      await this.#peer.send(encodeResponse(textFailureOf(message, error)));
     }
   }
 
   /** Handles a JSON request. Returns the members of its response, or undefined if it has none. */
-  async #handleText({ action, args }: TextMessage, begun: number): Promise<Members | undefined> {
+  async #handleText(message: TextMessage, begun: number): Promise<Members | undefined> {
+    const { action, args } = message;
     switch (action) {
       case 'version':
         return { version: SERVER_VERSION };
@@ -114,10 +117,17 @@ export class TaosSession implements WebSocketListener {
         return { version: SERVER_VERSION };
       case 'check_server_status':
         return { status: 2, details: '' };
+      // These have no response, so they must not fail, even without a valid login.
+      case 'free_result':
+        this.#results.free(Number(args['id']));
+        return undefined;
+      case 'close':
+        this.#statements.close(Number(args['stmt_id']));
+        return undefined;
       default:
     }
     const login = await this.#stillLoggedIn();
-    if (PreparedStatements.handles(action)) return this.#statements.handle(action, args);
+    if (PreparedStatements.handles(action)) return this.#statements.handle(message);
     switch (action) {
       case 'options_connection': {
         const options = Array.isArray(args['options']) ? (args['options'] as unknown[]) : [];
@@ -143,9 +153,6 @@ export class TaosSession implements WebSocketListener {
         await this.#peer.send(blockResponse(id, this.#services.clock.monotonic() - begun, block));
         return undefined;
       }
-      case 'free_result':
-        this.#results.free(Number(args['id']));
-        return undefined;
       case 'get_current_db':
         return { db: login.db ?? '' };
       case 'get_server_info':
@@ -201,27 +208,21 @@ export class TaosSession implements WebSocketListener {
     try {
       more = await this.#handleBinary(message);
     } catch (error) {
-      more = failureOf(error);
+      const isBind = PreparedStatements.binds(message.action);
+      more = { ...failureOf(error), ...(isBind ? { stmt_id: message.resultId } : {}) };
     }
     const elapsed = clock.monotonic() - begun;
-    const name = binaryNames[message.action] ?? 'unknown';
+    const name = binaryActionNames[message.action] ?? 'unknown';
     await this.#peer.send(textResponse(name, message.requestId, elapsed, more));
   }
 
   async #handleBinary(message: BinaryMessage): Promise<Members> {
     await this.#stillLoggedIn();
-    switch (message.action) {
-      case BinaryAction.query:
-        return this.#query(statementOf(message.body));
-      case BinaryAction.setTags:
-      case BinaryAction.bind:
-      case BinaryAction.bind2:
-        return this.#statements.bind(message);
-      default:
-        throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
-          detail: `the binary action ${message.action} is not supported`,
-        });
-    }
+    if (message.action === BinaryAction.query) return this.#query(statementOf(message.body));
+    if (PreparedStatements.binds(message.action)) return this.#statements.bind(message);
+    throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
+      detail: `the binary action ${message.action} is not supported`,
+    });
   }
 
   async #query(sql: Uint8Array): Promise<Members> {
@@ -249,8 +250,8 @@ export class TaosSession implements WebSocketListener {
   }
 
   async #fetch(message: BinaryMessage, begun: number): Promise<void> {
-    const outcome = await this.#results
-      .next(message.resultId)
+    const outcome = await this.#stillLoggedIn()
+      .then(() => this.#results.next(message.resultId))
       .then((block) => (block === undefined ? {} : { block }), failureOf);
     await this.#peer.send(
       fetchResponse(message, this.#services.clock.monotonic() - begun, outcome),
@@ -272,14 +273,6 @@ export class TaosSession implements WebSocketListener {
     return { affected_rows: rows };
   }
 }
-
-/** The action names that responses to binary requests report. */
-const binaryNames: Readonly<Record<number, string>> = {
-  [BinaryAction.setTags]: 'set_tags',
-  [BinaryAction.bind]: 'bind',
-  [BinaryAction.query]: 'binary_query',
-  [BinaryAction.bind2]: 'stmt2_bind',
-};
 
 const noFields = {
   fields_count: 0,

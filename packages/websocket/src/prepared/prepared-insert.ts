@@ -31,6 +31,11 @@ export class PreparedInserter {
     this.#data = data;
   }
 
+  /** Whether the statement names a table or supertable, without which it cannot have tags. */
+  get mayHaveTags(): boolean {
+    return this.#insert.using !== undefined || this.#insert.table !== undefined;
+  }
+
   /**
    * Describes the placeholders. Throws if the schema depends on a table name that is not bound yet.
    */

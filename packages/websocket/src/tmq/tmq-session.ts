@@ -6,7 +6,7 @@ import { logIn, recheckLogin, type Credentials } from '../login.ts';
 import {
   ADAPTER_ERROR,
   SERVER_VERSION,
-  failureOf,
+  textFailureOf,
   readText,
   textResponse,
   type Members,
@@ -27,8 +27,6 @@ import { OFFSET_ACTIONS } from './offset-actions.ts';
 import type { PolledMessage } from './polled-message.ts';
 import { subscribeOptionsOf, type SubscribeOptions } from './subscribe-options.ts';
 
-/** The longest wait of a poll, ms. It is below the timeouts of the connectors and of common proxies. */
-const POLL_MS_MAX = 30_000;
 /** How often a waiting poll rechecks the login and looks for requests behind it, ms. */
 const POLL_STEP_MS = 250;
 /** The `message_type` of rows. */
@@ -84,7 +82,7 @@ export class TmqSession implements WebSocketListener {
         ? result
         : textResponse(action, requestId, header().elapsedMs, result);
     } catch (error) {
-      const failure = failureOf(error);
+      const failure = textFailureOf(request, error);
       // The Node connector ignores the code of a binary response, and would fetch again forever.
       if (action === 'fetch_raw_data' && this.#client?.options.isNodeConnector !== true)
         return fetchRawDataFailure(header(), failure);
@@ -154,8 +152,7 @@ export class TmqSession implements WebSocketListener {
     const { clock } = this.#services;
     const requestedMs = optionalIntegerOf(args, 'blocking_time') ?? 0;
     const seenId = optionalIntegerOf(args, 'message_id');
-    const deadline =
-      clock.monotonic() + (requestedMs < 0 ? POLL_MS_MAX : Math.min(requestedMs, POLL_MS_MAX));
+    const deadline = requestedMs < 0 ? Infinity : clock.monotonic() + requestedMs;
     for (;;) {
       const waitMs = Math.min(deadline - clock.monotonic(), POLL_STEP_MS);
       const message = await this.#requireDelivery().poll(Math.max(waitMs, 0), seenId);
