@@ -9,7 +9,7 @@ import { MACHINES } from './process.ts';
 import { SeedError, runSeed, type SeedReport } from './run-seed.ts';
 
 const isFull = process.env['TDNODE_FULL'] === '1';
-const SEEDS = isFull ? 2000 : 200;
+const SEEDS = isFull ? 2000 : 100;
 const SEEDS_PER_TEST = 100;
 /** A planted bug must be found within this many seeds. */
 const PLANT_SEEDS = 200;

@@ -20,7 +20,7 @@ import {
   rowsOrNone,
   untilInSync,
 } from './failover-load.ts';
-import { skipUnless } from './harness.ts';
+import { isFull, skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 
 const WHY = 'network namespaces need root and iproute2';
@@ -94,10 +94,7 @@ async function untilArbitrator(host: LabHost, status: string): Promise<void> {
   });
 }
 
-for (const [db, quorum] of [
-  ['d', 1],
-  ['safe', 2],
-] as const) {
+for (const [db, quorum] of [...(isFull ? [['d', 1] as const] : []), ['safe', 2] as const]) {
   test(`kill -9 of the leader, quorum ${quorum}`, async (context) => {
     const hosts = await cluster(context);
     const [leader, follower] = (await byRole(hosts, db)) as [LabHost, LabHost];

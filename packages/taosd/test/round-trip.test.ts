@@ -7,6 +7,7 @@ import { SqlClient } from '@tdnode/client';
 import { SqlType, isStringType, sqlTypes, ticksPerSecond } from '@tdnode/common';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { isFull } from './harness.ts';
 import { ProtocolClient } from './protocol-client.ts';
 import { creationOf, readTags, tagWritePaths, tagReadPaths } from './round-trip/tags.ts';
 import { anyColumn, anyValue, definitionOf, fits, stored } from './round-trip/values.ts';
@@ -16,7 +17,7 @@ import { taosd } from './shared-server.ts';
 import { ShellUser } from './shell-harness.ts';
 import { SocketClient } from './websocket-client.ts';
 
-const [FIRST_SEED, SEEDS] = (process.env['TDNODE_ROUND_TRIP_SEEDS'] ?? '1,3')
+const [FIRST_SEED, SEEDS] = (process.env['TDNODE_ROUND_TRIP_SEEDS'] ?? (isFull ? '1,3' : '1,1'))
   .split(',')
   .map(Number);
 const ROWS_PER_WAY = 16;

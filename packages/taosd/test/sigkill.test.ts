@@ -8,7 +8,7 @@ import { pause } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { isFull, startTaosd, type Taosd } from './harness.ts';
 
-const ROUNDS = isFull ? 200 : 12;
+const ROUNDS = isFull ? 200 : 6;
 const WRITERS = 4;
 const ROWS_PER_STATEMENT = 40;
 const FIRST_TS = 1_600_000_000_000;

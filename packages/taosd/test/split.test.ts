@@ -3,7 +3,7 @@ import { pause, until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { clusterOf, sql } from './cluster-harness.ts';
-import type { Taosd } from './harness.ts';
+import { isFull, type Taosd } from './harness.ts';
 import { MeterLoad, contentsOf, createMeters } from './meter-load.ts';
 
 async function loadOn(dnodes: readonly Taosd[], tables: number): Promise<MeterLoad> {
@@ -159,7 +159,8 @@ test('splits survive a crash of each dnode at any moment', async () => {
   const load = await loadOn(dnodes, 64);
   const succeeds = async (text: string): Promise<boolean> =>
     (await first.sql(text)).status === 'succ';
-  for (const [i, delayMs] of [0, 40, 80, 150, 250, 400].entries()) {
+  const moments = isFull ? [0, 40, 80, 150, 250, 400] : [0, 80, 250];
+  for (const [i, delayMs] of moments.entries()) {
     await until(() => succeeds('show d.vgroups'));
     const [largest] = (await vgroups(first)).sort((a, b) => b.tables - a.tables);
     await until(() => succeeds(`split vgroup ${largest!.id} async`));

@@ -25,10 +25,13 @@ import { runTool } from './run-tool.ts';
 import { TmqClient } from './tmq-client.ts';
 
 const RELEASES = fileURLToPath(new URL('releases', import.meta.url));
-/** A killed dnode has both files and a WAL to replay. */
-const SCENARIOS = [
-  'single-killed',
+/**
+ * A killed dnode has both files and a WAL to replay. Without `isFull`, a single dnode is opened only
+ * from the first release, and from the last one by the fixture `features`.
+ */
+const scenariosOf = (release: string): string[] => [
   'three-killed',
+  ...(isFull || release === 'f8880bc' ? ['single-killed'] : []),
   ...(isFull ? ['single-stopped', 'two-stopped'] : []),
 ];
 const DATABASES = ['millis', 'micros', 'nanos', 'events'];
@@ -155,36 +158,39 @@ test('the fixtures hold every released format of replica state and manifest', ()
 });
 
 describe.each(releases)('release %s', (release) => {
-  test.each(SCENARIOS)('%s: the data is unchanged, and takes new writes', async (scenario) => {
-    const fixture = unpack(release, scenario);
-    const cluster = newCluster();
-    await install(fixture, cluster);
-    const { dnodes, first } = cluster;
-    await Promise.all(
-      dnodes.map(({ dir }) => runTool('taosd', ['-c', path.join(dir, 'cfg'), '--check'], dir)),
-    );
-    await start(cluster);
-    await expectAnswers(dnodes, fixture.answers);
-    await expectUsers(first);
+  test.each(scenariosOf(release))(
+    '%s: the data is unchanged, and takes new writes',
+    async (scenario) => {
+      const fixture = unpack(release, scenario);
+      const cluster = newCluster();
+      await install(fixture, cluster);
+      const { dnodes, first } = cluster;
+      await Promise.all(
+        dnodes.map(({ dir }) => runTool('taosd', ['-c', path.join(dir, 'cfg'), '--check'], dir)),
+      );
+      await start(cluster);
+      await expectAnswers(dnodes, fixture.answers);
+      await expectUsers(first);
 
-    // The continuous query still runs.
-    await sql(first, 'insert into events.raw values (now, 22)');
-    await until(async () =>
-      (await sql(first, 'select * from events.sums')).some((row) => row[1] === 22),
-    );
+      // The continuous query still runs.
+      await sql(first, 'insert into events.raw values (now, 22)');
+      await until(async () =>
+        (await sql(first, 'select * from events.sums')).some((row) => row[1] === 22),
+      );
 
-    // A flush in the current format, into a partition that the release wrote, keeps old and new rows.
-    await sql(first, "insert into millis.p0 values ('2024-01-01T03:00:00Z', 'more')");
-    await Promise.all(dnodes.map((dnode) => dnode.stop()));
-    await start(cluster);
-    const {
-      'select * from millis.p0': _appended,
-      'select * from events.raw': _streamed,
-      ...unchanged
-    } = fixture.answers;
-    await expectAnswers(dnodes.toReversed(), unchanged);
-    expect(await sql(first, 'select v from millis.p0')).toEqual([['new'], ['more']]);
-  });
+      // A flush in the current format, into a partition that the release wrote, keeps old and new rows.
+      await sql(first, "insert into millis.p0 values ('2024-01-01T03:00:00Z', 'more')");
+      await Promise.all(dnodes.map((dnode) => dnode.stop()));
+      await start(cluster);
+      const {
+        'select * from millis.p0': _appended,
+        'select * from events.raw': _streamed,
+        ...unchanged
+      } = fixture.answers;
+      await expectAnswers(dnodes.toReversed(), unchanged);
+      expect(await sql(first, 'select v from millis.p0')).toEqual([['new'], ['more']]);
+    },
+  );
 
   test('its dump is restored', async () => {
     const { folder, answers } = unpack(release, 'dump');
