@@ -117,7 +117,7 @@ test('-C prints warnings and refuses a wrong type', async () => {
   const taosd = keep(await newTaosd({ maxVgroupPerDb: 4, days: 100_000 }));
   const dump = await run(['-c', cfg(taosd), '-C']);
   expect(dump.code).toBe(0);
-  expect(dump.output).toMatch(/warning: .*taos\.cfg:\d+: maxVgroupPerDb 4: .*maxVgroupsPerDb/u);
+  expect(dump.output).toMatch(/warning: .*taos\.cfg:\d+: maxVgroupPerDb: .*maxVgroupsPerDb/u);
   expect(dump.output).toMatch(/warning: .*taos\.cfg:\d+: days 100000: .*default 10 stays/u);
   expect(dump.output).toMatch(/days:\s+10\b/u);
   appendFileSync(path.join(cfg(taosd), 'taos.cfg'), 'cache many\n');
