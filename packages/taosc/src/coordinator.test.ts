@@ -62,8 +62,9 @@ test.each([
   const client = { address: '10.0.0.1:1', isGone: () => false };
   const error = await coordinator.authenticate(user, password, client).catch((cause) => cause);
   expect(error.code).toBe(3);
+  const max = what === 'name' ? 64 : 255;
   expect(error.detail).toMatch(
-    new RegExp(`^the ${what} of user ".{4,65}" has more than \\d+`, 'u'),
+    new RegExp(`^the ${what} of user ".{4,65}" has more than ${max} `, 'u'),
   );
   expect(lines).toEqual([expect.stringMatching(/^a login from .* refused: user ".{4,65}"$/u)]);
 });
