@@ -1,9 +1,17 @@
 /** Runs the queries of the rules that are due, and stores the transitions of their series. One for each mnode leadership. */
-import { assert, invalidOperation, errorMessageOf, type Clock, type Logger } from '@tdnode/common';
+import {
+  StopController,
+  assert,
+  fairStarts,
+  invalidOperation,
+  errorMessageOf,
+  type Clock,
+  type Logger,
+} from '@tdnode/common';
 import type { AlertRule } from '@tdnode/contracts';
 import { alertKey, type AlertStore } from '@tdnode/mnode';
 import { parseStatement, type CreateAlert } from '@tdnode/sql';
-import { StopController, type Coordinator } from '@tdnode/taosc';
+import type { Coordinator } from '@tdnode/taosc';
 import { activeSeries } from './core/active-series.ts';
 import { evaluationTime, slotOf } from './core/schedule.ts';
 import { transitionsOf } from './core/transitions.ts';
@@ -28,6 +36,7 @@ interface Running {
   deadline: number;
 }
 
+/** A user without a running evaluation may exceed this by one. */
 const CONCURRENT_EVALUATIONS = 4;
 
 /** Evaluates the rules that are due at each `tick`. */
@@ -62,8 +71,10 @@ export class Evaluator {
     const lastSlot = (key: string): number => this.#slots.get(key) ?? 0;
     const due = [...rules]
       .filter(([key, rule]) => !this.#running.has(key) && lastSlot(key) !== slotOf(rule, now))
-      .toSorted(([a], [b]) => lastSlot(a) - lastSlot(b));
-    for (const [, rule] of due.slice(0, CONCURRENT_EVALUATIONS - this.#running.size))
+      .toSorted(([a], [b]) => lastSlot(a) - lastSlot(b))
+      .map(([, rule]) => rule);
+    const running = Array.from(this.#running.values(), ({ rule }) => rule.user);
+    for (const rule of fairStarts(due, ({ user }) => user, running, CONCURRENT_EVALUATIONS))
       void this.#run(rule, now);
   }
 

@@ -22,6 +22,7 @@ export {
 export {
   BATCH_BYTES,
   MAX_BATCH_ROWS,
+  batchBytes,
   batchRows,
   f64Vector,
   isNullString,
@@ -137,8 +138,14 @@ export type { LogEntry } from './log/thread-logger.ts';
 export { openFileLogger } from './log/file-logger.ts';
 export type { FileLogger } from './log/file-logger.ts';
 export { configPage, errorsPage } from './reference/pages.ts';
-export { SharedPool } from './threads/shared-pool.ts';
-export type { PoolSlot } from './threads/shared-pool.ts';
+export { Account, newOwner } from './accounts/account.ts';
+export type { Owner } from './accounts/account.ts';
+export { Claim } from './accounts/claim.ts';
+export { FairQueue, fairStarts } from './accounts/fair-queue.ts';
+export { PAGE_BYTES, ResourcePool } from './accounts/resource-pool.ts';
+export type { PoolHandle } from './accounts/resource-pool.ts';
+export { StopController } from './accounts/stop-signal.ts';
+export type { StopSignal } from './accounts/stop-signal.ts';
 export { isHeapFull } from './threads/heap-limit.ts';
 export { collectWhenIdle, collectWhenTight } from './threads/idle-garbage.ts';
 export { STALL_MS, nameOfWork, threadWatch } from './threads/thread-watch.ts';

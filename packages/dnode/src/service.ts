@@ -8,7 +8,7 @@ import {
   type FileSystem,
   type Logger,
   type MemoryLedger,
-  type SharedPool,
+  type ResourcePool,
 } from '@tdnode/common';
 import {
   RedirectError,
@@ -85,8 +85,8 @@ export interface DnodeOptions {
    * restarted.
    */
   readonly onLost?: (error: Error) => void;
-  /** The memory pool shared by queries. If omitted, only each fragment's own budget applies. */
-  readonly queryPool?: SharedPool;
+  /** What the accounts of reads draw on. If omitted, only each fragment's own budget applies. */
+  readonly pool?: ResourcePool;
   /** The engines' share of the memory limit. One engine is started per row of the ledger. */
   readonly ledger: MemoryLedger;
 }
@@ -133,7 +133,7 @@ export class Dnode {
 
   /** Opens everything under `dataDir`; throws TaosError or CorruptionError when metadata cannot be read. */
   static async open(options: DnodeOptions): Promise<Dnode> {
-    const { config, fs, logger, ledger, onLost, queryPool } = options;
+    const { config, fs, logger, ledger, onLost, pool } = options;
     const files = new IdentityFiles(fs, config.dataDir);
     const identity = files.readIdentity();
     const map = new ClusterMap(files);
@@ -156,7 +156,7 @@ export class Dnode {
       hasArbitrator: config.arbitrator !== '',
       ...(identity === undefined ? {} : { dnodeId: identity.dnodeId }),
       ...(onLost === undefined ? {} : { onLost }),
-      ...(queryPool === undefined ? {} : { queryPool }),
+      ...(pool === undefined ? {} : { pool }),
     });
     const early = new EarlyCheckpoint(fs, mnodeFolder(config)); // reads the mnode's checkpoint while the vnodes open
     const engines = await starting;

@@ -1,7 +1,8 @@
 import type { ServerResponse } from 'node:http';
-import type { SqlDialect, TimeZone } from '@tdnode/common';
+import { StopController, type SqlDialect, type StopSignal, type TimeZone } from '@tdnode/common';
 import { hostOf, type Login } from '@tdnode/rpc';
-import { StopController, type RequestContext, type StopSignal } from '@tdnode/taosc';
+import type { RequestContext } from '@tdnode/taosc';
+import { timeoutOf } from './sql-parameters.ts';
 
 /** Settings that affect how a request's statements are interpreted. */
 export interface StatementSettings<Dialect extends SqlDialect | undefined> {
@@ -50,6 +51,10 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
     if (response.destroyed) gone();
     else response.on('close', gone);
     return (this.#stop = stop);
+  }
+
+  get timeoutSeconds(): number | undefined {
+    return timeoutOf(this.#response.req.url);
   }
 
   get socket(): object {

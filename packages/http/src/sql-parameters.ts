@@ -1,4 +1,4 @@
-/** The parameters of a URL that decide how its SQL is read: `dialect` and `tz`. */
+/** The parameters of a URL that decide how its SQL is run: `dialect`, `tz` and `query_timeout`. */
 import {
   invalidOperation,
   parseSqlDialect,
@@ -11,11 +11,14 @@ import {
 export interface SqlParameters {
   readonly dialect: SqlDialect | undefined;
   readonly zone: TimeZone | undefined;
+  readonly timeoutSeconds: number | undefined;
 }
 
-const NONE: SqlParameters = { dialect: undefined, zone: undefined };
+const NONE: SqlParameters = { dialect: undefined, zone: undefined, timeoutSeconds: undefined };
+/** About the longest delay of a timer. */
+const MAX_TIMEOUT_SECONDS = 2_000_000;
 
-/** Reads them from a request's URL. Throws 512 for an unknown dialect or time zone. */
+/** Reads them from a request's URL. Throws 512 for an invalid value. */
 export function sqlParametersOf(url = ''): SqlParameters {
   const start = url.indexOf('?');
   if (start < 0) return NONE;
@@ -25,7 +28,21 @@ export function sqlParametersOf(url = ''): SqlParameters {
   return {
     dialect: dialect === null ? undefined : parseSqlDialect(dialect),
     zone: zone === '' ? undefined : zoneOf(zone),
+    timeoutSeconds: timeoutOf(url),
   };
+}
+
+/** The seconds of `query_timeout`, which applies to every route that runs queries. Throws 512. */
+export function timeoutOf(url = ''): number | undefined {
+  const start = url.indexOf('?');
+  const text = start < 0 ? null : new URLSearchParams(url.slice(start)).get('query_timeout');
+  if (text === null) return undefined;
+  if (/^\d{1,7}(?:\.\d{1,3})?$/u.test(text) && Number(text) <= MAX_TIMEOUT_SECONDS)
+    return Number(text);
+  throw invalidOperation(
+    'invalid query_timeout',
+    `query_timeout '${text}' must be a number of seconds up to ${MAX_TIMEOUT_SECONDS}, such as 30 or 0.5`,
+  );
 }
 
 /** The plus sign of `UTC+8` arrives as a space unless the client has encoded it. */

@@ -13,7 +13,7 @@ export interface MemoryPart {
 export interface MemoryReport {
   readonly limitBytes: number;
   readonly parts: Readonly<
-    Record<'memtables' | 'caches' | 'queries' | 'writes' | 'other', MemoryPart>
+    Record<'memtables' | 'caches' | 'queries' | 'buffers' | 'writes' | 'other', MemoryPart>
   >;
   readonly earlyFlushes: number;
   readonly delayedWrites: number;

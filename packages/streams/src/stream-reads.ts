@@ -1,5 +1,13 @@
 /** The selects that a continuous query needs besides its own. */
-import { assert, ticksOfStored, type Batch, type SqlDialect, type TimeZone } from '@tdnode/common';
+import {
+  Account,
+  assert,
+  newOwner,
+  ticksOfStored,
+  type Batch,
+  type SqlDialect,
+  type TimeZone,
+} from '@tdnode/common';
 import type { Session, TableMeta } from '@tdnode/contracts';
 import { parseStatement, printName, printTableName, type SelectStatement } from '@tdnode/sql';
 import { executeSelect, scalarSelect, readScalarTime, type SelectEnvironment } from '@tdnode/taosc';
@@ -20,12 +28,17 @@ export async function* readBatches(
   { session, environment }: Reader,
   signal: AbortSignal,
 ): AsyncGenerator<Batch> {
-  const { batches } = await executeSelect(select, session, environment, signal);
-  for await (const batch of batches) {
+  const account = new Account(environment.pool, newOwner(session.user), signal);
+  try {
+    const { batches } = await executeSelect(select, session, environment, account);
+    for await (const batch of batches) {
+      signal.throwIfAborted();
+      yield batch;
+    }
     signal.throwIfAborted();
-    yield batch;
+  } finally {
+    account.close();
   }
-  signal.throwIfAborted();
 }
 
 /** Like `readBatches`, for a select that is generated in this file. */

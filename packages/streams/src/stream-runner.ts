@@ -7,7 +7,7 @@
  * dropped, killed or moved to another dnode, or if it makes no progress for a long time. After the
  * wall clock jumps in either direction, progress is read from the result table again.
  */
-import { TaosError, type Clock, type Logger } from '@tdnode/common';
+import { TaosError, fairStarts, type Clock, type Logger } from '@tdnode/common';
 import {
   NO_STREAM_PROGRESS,
   STREAM_ERROR_CHARACTERS,
@@ -21,7 +21,7 @@ import { StreamJob } from './stream-job.ts';
 
 /**
  * Limit on concurrent runs, counted separately for fast and slow queries so that slow ones do not
- * block the others.
+ * block the others. A user without a run may exceed it by one.
  */
 const RUNS_MAX = 4;
 /** A query is slow if its current or last run took this long. */
@@ -138,9 +138,11 @@ export class StreamRunner {
   #startDue(now: number, isSlow: boolean): void {
     const entries = [...this.#entries.values()].filter((entry) => entry.isSlow === isSlow);
     const idle = entries.filter(({ run }) => run === undefined);
-    const free = Math.max(0, RUNS_MAX - (entries.length - idle.length));
-    const due = idle.filter(({ notBefore, jumps }) => notBefore <= now || jumps !== this.#jumps);
-    for (const entry of due.toSorted((a, b) => a.notBefore - b.notBefore).slice(0, free)) {
+    const running = entries.filter(({ run }) => run !== undefined).map(userOf);
+    const due = idle
+      .filter(({ notBefore, jumps }) => notBefore <= now || jumps !== this.#jumps)
+      .toSorted((a, b) => a.notBefore - b.notBefore);
+    for (const entry of fairStarts(due, userOf, running, RUNS_MAX)) {
       const run = {
         abort: new AbortController(),
         beganAt: now,
@@ -319,4 +321,8 @@ function rulesOf({ options }: StreamDefinition, delays: DelayRules): DelayRules 
 function reasonOf(error: unknown): string {
   if (!(error instanceof TaosError)) return String(error);
   return `${error.message} (${error.code})${error.detail === undefined ? '' : `: ${error.detail}`}`;
+}
+
+function userOf({ definition }: Entry): string {
+  return definition.user;
 }

@@ -3,9 +3,8 @@
  * disconnects.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ErrorCode, TaosError, vectorValue } from '@tdnode/common';
+import { ErrorCode, TaosError, vectorValue, type StopSignal } from '@tdnode/common';
 import type { AdminResult, MnodeService, Session } from '@tdnode/contracts';
-import type { StopSignal } from './stop-signal.ts';
 
 /** The pause between polls is a tenth of the time waited so far, clamped to these bounds. */
 const MIN_POLL_MS = 10;

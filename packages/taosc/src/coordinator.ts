@@ -1,4 +1,9 @@
 import {
+  Account,
+  StopController,
+  newOwner,
+  type ResourcePool,
+  type StopSignal,
   ErrorCode,
   LONG_STATEMENT_BYTES,
   SHORT_STATEMENT_ITERATIONS,
@@ -64,11 +69,10 @@ import { FairSemaphore } from './merge/fair-semaphore.ts';
 import { withTdengine3Names } from './tdengine3-names.ts';
 import { codeOf, observed, type StatementObserver } from './observe.ts';
 import { requirePassword, requireRights, requireWriteTo, writeCheckOf } from './rights.ts';
-import { RunningWork, type Client } from './running-work.ts';
+import { RunningWork, type Client, type RunningQuery } from './running-work.ts';
 import { executeExplain, executeSelect, type SelectEnvironment } from './select.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
 import { isInsert, statementKind } from './statement-kind.ts';
-import { StopController, type StopSignal } from './stop-signal.ts';
 import { isSystemDatabase } from './system/system-databases.ts';
 import { CurrentDatabases } from './current-databases.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
@@ -93,6 +97,10 @@ export interface CoordinatorOptions {
   readonly maxSqlLength: number;
   readonly keepColumnName: boolean;
   readonly queryMemoryBytes: number;
+  /** queryTimeout, in seconds. Default: 0, no limit. */
+  readonly queryTimeout?: number;
+  /** What accounts draw on. Default: no limit. */
+  readonly pool?: ResourcePool;
   /** The memory limit of the catalog cache. */
   readonly catalogBytes?: number;
   /** The threads that merge large results. Default: merge on this thread. */
@@ -117,9 +125,11 @@ export interface CoordinatorOptions {
 
 /**
  * The maximum number of statements of at least `LONG_STATEMENT_BYTES` that run at once, not
- * counting `insert … values`. A parsed statement takes 20 times the memory of its text.
+ * counting `insert … values`.
  */
 const MAX_LARGE_STATEMENTS = 4;
+/** The memory that a parsed statement takes per character. */
+const SYNTAX_BYTES = 20;
 
 const decoder = new TextDecoder();
 
@@ -161,13 +171,13 @@ export class Coordinator implements DataService {
       clock,
       cache: new CatalogCache(mnode, options.catalogBytes),
       payloads: new Payloads(),
-      pool: options.merges?.pool,
+      pool: options.pool,
     };
     this.#inserter = new Inserter(writing);
     this.#rows = new RowWriter(writing);
     this.#points = new PointWriter({ ...writing, ...(options.points ?? DEFAULT_POINTS) });
     this.#currentDatabases = options.use ?? new CurrentDatabases(options.clock);
-    this.#work = options.work ?? new RunningWork(clock);
+    this.#work = options.work ?? new RunningWork(clock, undefined, options.pool);
     this.#quarantine = new StatementQuarantine(clock);
     this.#zone = timeZone(options.timezone);
     this.#selectEnvironment = {
@@ -178,6 +188,7 @@ export class Coordinator implements DataService {
       keepColumnName: options.keepColumnName,
       memoryBudgetBytes: options.queryMemoryBytes,
       clock: options.clock,
+      pool: options.pool,
       plans: new PlanCache(),
       ...(options.merges === undefined ? {} : { merges: options.merges }),
     };
@@ -281,11 +292,23 @@ export class Coordinator implements DataService {
   ): Promise<Subscription> {
     const pathDb = context.pathDb && (await this.#databaseNamed(context.pathDb));
     const session = this.#session({ ...context, pathDb }, await this.dialectOf(context));
-    if ('topic' in source) return openSubscription(source, start, session, this.#selectEnvironment);
-    this.#checkLength(Buffer.from(source.sql));
-    const select = parseStatement(source.sql, { dialect: session.dialect });
+    const text = `subscribe ${'topic' in source ? `topic ${source.topic}` : source.sql}`;
+    const what = 'topic' in source ? source : { select: this.#parseSelect(source.sql, session) };
+    const query = this.#begin(text, context, false);
+    try {
+      const owner = { account: query.account, onClose: () => query.end() };
+      return await openSubscription(what, start, session, this.#selectEnvironment, owner);
+    } catch (error) {
+      query.end();
+      throw error;
+    }
+  }
+
+  #parseSelect(sql: string, { dialect }: Session): SelectStatement {
+    this.#checkLength(Buffer.from(sql));
+    const select = parseStatement(sql, { dialect });
     if (select.kind !== 'select') throw syntaxError('a subscription needs a select', select.start);
-    return openSubscription({ select }, start, session, this.#selectEnvironment);
+    return select;
   }
 
   consume(
@@ -333,8 +356,12 @@ export class Coordinator implements DataService {
     return new Catalog(this.#options.mnode, user);
   }
 
-  resultMemory(): QueryMemory {
-    return new QueryMemory(this.#options.queryMemoryBytes, this.#options.merges?.pool);
+  openAccount(user: string): Account {
+    return new Account(this.#options.pool, newOwner(user));
+  }
+
+  resultMemory(account: Account): QueryMemory {
+    return new QueryMemory(this.#options.queryMemoryBytes, account);
   }
 
   execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
@@ -584,30 +611,24 @@ export class Coordinator implements DataService {
     this.#quarantine.check(text);
     const { clock } = this.#options;
     const startedAt = clock.monotonic();
-    const query = this.#work.begin(clientOf(context), text);
-    const { signal } = query;
-    const onDisconnect = (): void => query.kill('the client disconnected');
-    context.signal?.addEventListener('abort', onDisconnect);
-    if (context.signal?.aborted === true) onDisconnect();
-    const onEnd = (): void => {
-      context.signal?.removeEventListener('abort', onDisconnect);
-      query.end();
-    };
+    const query = this.#begin(text, context, statement.kind !== 'subscribe');
+    const { account } = query;
+    const onEnd = (): void => query.finish();
     try {
       const result =
         statement.kind === 'select'
-          ? await executeSelect(statement, session, this.#selectEnvironment, signal)
+          ? await executeSelect(statement, session, this.#selectEnvironment, account)
           : statement.kind === 'explain'
-            ? await executeExplain(statement, session, this.#selectEnvironment, signal)
-            : await executeSubscribe(statement, session, this.#selectEnvironment, signal);
+            ? await executeExplain(statement, session, this.#selectEnvironment, account)
+            : await executeSubscribe(statement, session, this.#selectEnvironment, account);
       const { batches } = result;
       if (!(Symbol.asyncIterator in batches)) {
-        onEnd();
+        query.end();
         return result;
       }
       const onError = (error: unknown): void =>
         this.#quarantine.recordFailure(text, error, clock.monotonic() - startedAt);
-      return { ...result, batches: killable(batches, { signal, onEnd, onError }) };
+      return { ...result, batches: killable(batches, { signal: account, onEnd, onError }) };
     } catch (error) {
       onEnd();
       throw error;
@@ -624,20 +645,30 @@ export class Coordinator implements DataService {
     session: Session & { readonly zone: TimeZone },
     context: RequestContext,
   ): Promise<SqlResult> {
-    const query = this.#work.begin(clientOf(context), text);
-    const onDisconnect = (): void => query.kill('the client disconnected');
-    context.signal?.addEventListener('abort', onDisconnect);
+    const isTimed = statement.kind === 'insertSelect' || statement.kind === 'delete';
+    const query = this.#begin(text, context, isTimed);
     try {
-      const environment = {
-        select: this.#selectEnvironment,
-        writer: this.#rows,
-        signal: query.signal,
-      };
+      const { account } = query;
+      const environment = { select: this.#selectEnvironment, writer: this.#rows, account };
       return await executeLongStatement(statement, session, environment);
     } finally {
-      context.signal?.removeEventListener('abort', onDisconnect);
-      query.kill('the statement has ended'); // stops the fragments that a failure left running
+      query.finish();
     }
+  }
+
+  /** Lists a statement, and charges its syntax tree. With `isTimed`, the shorter timeout applies. */
+  #begin(text: string, context: RequestContext, isTimed: boolean): RunningQuery {
+    const { signal, timeoutSeconds = 0 } = context;
+    const { queryTimeout = 0 } = this.#options;
+    const isOwn = timeoutSeconds > 0 && (queryTimeout === 0 || timeoutSeconds < queryTimeout);
+    const seconds = isOwn ? timeoutSeconds : queryTimeout;
+    const setting = isOwn ? 'query_timeout' : 'queryTimeout';
+    const timeout = isTimed && seconds > 0 ? { seconds, setting } : undefined;
+    const query = this.#work.begin(clientOf(context), text, { signal, timeout });
+    const refusal = query.account.add('buffers', text.length * SYNTAX_BYTES);
+    if (refusal === undefined) return query;
+    query.end();
+    throw refusal;
   }
 
   #adminResult(result: Awaited<ReturnType<MnodeService['execute']>>): SqlResult {

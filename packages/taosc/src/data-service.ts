@@ -1,5 +1,5 @@
 /** The coordinator as protocol adapters see it: their only route to data and metadata. */
-import type { SqlDialect } from '@tdnode/common';
+import type { Account, SqlDialect } from '@tdnode/common';
 import type { RowWrite, RowsWritten } from '@tdnode/contracts';
 import type { QueryMemory } from '@tdnode/query';
 import type { Catalog } from './catalog.ts';
@@ -46,9 +46,8 @@ export interface DataService extends SqlService {
   dialectOf(context: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect>;
   /** The databases and tables that a user may see. */
   catalog(user: string): Catalog;
-  /**
-   * Returns a memory budget within `queryBufferSize`, for results that the caller buffers itself.
-   * The caller must release it.
-   */
-  resultMemory(): QueryMemory;
+  /** Opens an account for what a session or request holds outside its queries. The caller closes it. */
+  openAccount(user: string): Account;
+  /** Returns a budget within `queryBufferSize`, for results that the caller buffers itself. */
+  resultMemory(account: Account): QueryMemory;
 }

@@ -5,7 +5,7 @@
  * a query just before the delete, and may miss rows that are written at the same moment.
  */
 import { retryAfterSplit } from '@tdnode/client';
-import { vectorValue, type Batch, type TimeZone, type VgId } from '@tdnode/common';
+import { vectorValue, type Account, type Batch, type TimeZone, type VgId } from '@tdnode/common';
 import { encodeChanges, type Change, type Session } from '@tdnode/contracts';
 import { planDelete, type DeletePlan, type PlanTable } from '@tdnode/query';
 import {
@@ -22,7 +22,6 @@ import { afterProgress } from './partial-failure.ts';
 import type { PlacedVnodes } from './placed-vnodes.ts';
 import { requireRights } from './rights.ts';
 import { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select.ts';
-import type { StopSignal } from './stop-signal.ts';
 
 /**
  * The maximum number of tables per WAL record, because the engine applies a record without
@@ -39,7 +38,7 @@ interface Deletion {
   readonly statement: Delete;
   readonly session: Session & { readonly zone: TimeZone };
   readonly environment: SelectEnvironment;
-  readonly signal: StopSignal;
+  readonly account: Account;
   readonly vnodes: PlacedVnodes;
   /** The largest row count of any attempt, shared by all attempts. */
   readonly counted: { rows: number };
@@ -57,7 +56,7 @@ export async function executeDelete(
   statement: Delete,
   session: Deletion['session'],
   shared: SelectEnvironment,
-  signal: StopSignal,
+  account: Account,
 ): Promise<number> {
   const nowMs = shared.clock.now();
   const clock = { now: () => nowMs, monotonic: () => shared.clock.monotonic() };
@@ -65,7 +64,7 @@ export async function executeDelete(
   // A split in progress can fail the delete in one vgroup after the others have deleted their rows.
   // The retry then counts fewer rows, so keep the largest count.
   const counted = { rows: 0 };
-  return retryAfterSplit(() => deleteOnce({ statement, session, environment, signal, counted }));
+  return retryAfterSplit(() => deleteOnce({ statement, session, environment, account, counted }));
 }
 
 async function deleteOnce(attempt: Omit<Deletion, 'vnodes'>): Promise<number> {
@@ -91,10 +90,10 @@ async function deleteRange(
   deletion: Deletion,
 ): Promise<number> {
   if (from > to) return 0;
-  const { statement, vnodes, signal, counted } = deletion;
+  const { statement, vnodes, account, counted } = deletion;
   const rows = (await readScalarNumber(query('count(*)', statement.where, '', deletion))) ?? 0;
   counted.rows = Math.max(counted.rows, rows);
-  signal.throwIfAborted();
+  account.throwIfAborted();
   const isSupertable = table.kind === 'stable';
   const payload = encodeChanges([
     { kind: 'deleteRows', uid: table.uid, isStable: isSupertable, from, to },
@@ -130,7 +129,7 @@ async function findTargets(
 async function deleteFromTables(
   targets: readonly Target[],
   { from, to }: TimeRange,
-  { vnodes, signal, counted }: Deletion,
+  { vnodes, account, counted }: Deletion,
 ): Promise<number> {
   counted.rows = Math.max(
     counted.rows,
@@ -144,7 +143,7 @@ async function deleteFromTables(
   let deleted = 0;
   const deleteIn = async ([vgId, own]: [VgId, Target[]]): Promise<void> => {
     for (let at = 0; at < own.length; at += TABLES_PER_CHANGE) {
-      signal.throwIfAborted();
+      account.throwIfAborted();
       const some = own.slice(at, at + TABLES_PER_CHANGE);
       const changes = some.map(({ uid }): Change => ({
         kind: 'deleteRows',
@@ -173,15 +172,15 @@ async function* query(
   items: string,
   where: Expression,
   rest: string,
-  { statement, session, environment, signal }: Deletion,
+  { statement, session, environment, account }: Deletion,
 ): AsyncGenerator<Batch> {
   const table = printTableName(statement.table);
   const select = parseSelect(
     `select ${items} from ${table} where ${printExpression(where)} ${rest}`,
   );
   if (tablesOf(select).length > 1) await requireRights(select, session, environment.mnode);
-  yield* (await executeSelect(select, session, environment, signal)).batches;
-  signal.throwIfAborted(); // a cancelled query ends like a complete one
+  yield* (await executeSelect(select, session, environment, account)).batches;
+  account.throwIfAborted(); // a cancelled query ends like a complete one
 }
 
 function namesOf({ rows, columns }: Batch): string[] {

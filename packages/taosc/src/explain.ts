@@ -2,23 +2,12 @@
  * `explain [analyze] select …`: returns the plan as rows of text. With `analyze`, the query runs,
  * its rows are discarded, and each fragment reports what it read.
  */
-import {
-  isTimeSliceOver,
-  yieldToEventLoop,
-  type Batch,
-  type Clock,
-  type VgId,
-} from '@tdnode/common';
-import type { ResponseStream, ResultColumn, VnodeService } from '@tdnode/contracts';
-import {
-  decodeCounts,
-  explainPlan,
-  type PlanHost,
-  type PlanTarget,
-  type QueryPlan,
-} from '@tdnode/query';
-import type { QueryOwner, MergeThreads } from './merge/merge-threads.ts';
+import type { Account, Batch, Clock } from '@tdnode/common';
+import type { ResultColumn, VnodeService } from '@tdnode/contracts';
+import { decodeCounts, explainPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
+import type { MergeThreads } from './merge/merge-threads.ts';
 import { runMerge } from './merge/run-merge.ts';
+import { QueryFragments } from './query-fragments.ts';
 
 /** The maximum length of a line, in bytes. */
 const LINE_BYTES = 512;
@@ -42,38 +31,22 @@ export async function* explainAnalyze(
     readonly clock: Clock;
     readonly merges?: MergeThreads;
   },
-  { user, signal }: QueryOwner,
+  account: Account,
 ): AsyncGenerator<Batch> {
   const { vnodes, clock, merges } = parts;
   const measured = new Map<PlanTarget, string>();
-  const streams: ResponseStream[] = [];
-  const host: PlanHost = {
-    open: (target) => {
-      signal.throwIfAborted();
-      const stream = vnodes.query({
-        vgId: target.vgId as VgId,
-        fragment: {
-          kind: 'counted',
-          fragment: target.fragment,
-        },
-      });
-      streams.push(stream);
-      return withoutCounts(stream, clock, (text) => measured.set(target, text));
-    },
-    pause: async () => {
-      await yieldToEventLoop();
-      signal.throwIfAborted();
-    },
-    isDue: () => isTimeSliceOver(clock.monotonic()),
-    ...(merges === undefined ? {} : { pool: merges.pool }),
+  const fragments = new QueryFragments(vnodes, account);
+  const open = (target: PlanTarget): AsyncIterable<Uint8Array> => {
+    const stream = fragments.stream(target, { kind: 'counted', fragment: target.fragment });
+    return withoutCounts(stream, clock, (text) => measured.set(target, text));
   };
+  const host = { open, account, pause: account.pause, isDue: account.isDue };
   const startedAt = clock.monotonic();
   let rows = 0;
   try {
-    for await (const batch of runMerge(plan, host, { merges, user, signal, work: undefined }))
-      rows += batch.rows;
+    for await (const batch of runMerge(plan, host, merges)) rows += batch.rows;
   } finally {
-    for (const stream of streams) stream.cancel();
+    fragments.end();
   }
   const elapsed = (clock.monotonic() - startedAt).toFixed(2);
   const lines = explainPlan(plan, (target) => measured.get(target) ?? 'ended early');

@@ -1,6 +1,5 @@
 /** Makes a stream of batches cancellable, so that a pending read fails at once. */
-import type { Batch } from '@tdnode/common';
-import type { StopSignal } from './stop-signal.ts';
+import type { Batch, StopSignal } from '@tdnode/common';
 
 /** The signal that cancels a stream, and the callbacks for its end. */
 export interface KillableOptions {
@@ -11,34 +10,61 @@ export interface KillableOptions {
   readonly onError?: (error: unknown) => void;
 }
 
-/** Yields the same batches, and throws the signal's reason once it is aborted. */
-export async function* killable(
+const END = { done: true, value: undefined } as const;
+
+/**
+ * Yields the same batches, and throws the signal's reason once it is aborted. Unlike a generator,
+ * it also ends the source if that happens, or `return` is called, before or between reads.
+ */
+export function killable(
   batches: AsyncGenerator<Batch>,
   { signal, onEnd, onError }: KillableOptions,
-): AsyncGenerator<Batch> {
-  let stop: (error: unknown) => void = () => undefined;
-  const onAbort = (): void => stop(signal.reason);
-  signal.addEventListener('abort', onAbort);
-  try {
-    for (;;) {
-      signal.throwIfAborted();
-      // Do not `Promise.race` against one promise for the whole query: it would retain every batch.
-      const step = await new Promise<IteratorResult<Batch>>((resolve, reject) => {
-        stop = reject;
-        batches.next().then(resolve, reject);
-      });
-      // A killed fragment ends like a finished one, so check that the result is not truncated.
-      signal.throwIfAborted();
-      if (step.done === true) return;
-      yield step.value;
-    }
-  } catch (error) {
-    onError?.(error);
-    throw error;
-  } finally {
+): AsyncIterableIterator<Batch> {
+  let isEnded = false;
+  let isKilled = false;
+  let stop: ((error: unknown) => void) | undefined;
+  const end = (): void => {
+    if (isEnded) return;
+    isEnded = true;
     signal.removeEventListener('abort', onAbort);
     onEnd();
     // Not awaited, because the source may still be waiting for a vnode.
     batches.return(undefined).catch(() => undefined);
-  }
+  };
+  const onAbort = (): void => {
+    isKilled = true;
+    stop?.(signal.reason);
+    end();
+  };
+  signal.addEventListener('abort', onAbort);
+  return {
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+    async next() {
+      try {
+        if (isEnded && !isKilled) return END;
+        signal.throwIfAborted();
+        // Do not `Promise.race` against one promise for the whole query: it would retain every batch.
+        const step = await new Promise<IteratorResult<Batch>>((resolve, reject) => {
+          stop = reject;
+          batches.next().then(resolve, reject);
+        });
+        // A killed fragment ends like a finished one, so check that the result is not truncated.
+        signal.throwIfAborted();
+        if (step.done === true) end();
+        return step;
+      } catch (error) {
+        if (!isEnded) onError?.(error);
+        end();
+        throw error;
+      } finally {
+        stop = undefined;
+      }
+    },
+    async return() {
+      end();
+      return END;
+    },
+  };
 }

@@ -31,13 +31,13 @@ export async function executeLongStatement(
   session: Session & { readonly zone: TimeZone },
   environment: CopyEnvironment,
 ): Promise<SqlResult> {
-  const { select, signal } = environment;
+  const { select, account } = environment;
   const { mnode, vnodes, clock } = select;
   switch (statement.kind) {
     case 'insertSelect':
       return { kind: 'affected', rows: await executeInsertSelect(statement, session, environment) };
     case 'delete':
-      return { kind: 'affected', rows: await executeDelete(statement, session, select, signal) };
+      return { kind: 'affected', rows: await executeDelete(statement, session, select, account) };
     case 'flushDatabase':
     case 'compactDatabase':
     case 'compactVnodes': {
@@ -49,10 +49,10 @@ export async function executeLongStatement(
       // For compatibility with released versions, `compact vnodes` succeeds while a follower is
       // down.
       const skipsOffline = statement.kind === 'compactVnodes';
-      await flushReplicas(vgroups, { vnodes, clock, signal, compacts, skipsOffline });
+      await flushReplicas(vgroups, { vnodes, clock, signal: account, compacts, skipsOffline });
       return { kind: 'affected', rows: 0 };
     }
     case 'checkDatabase':
-      return checkDatabase(statement.name, mnode, { vnodes, clock, signal });
+      return checkDatabase(statement.name, mnode, { vnodes, clock, signal: account });
   }
 }

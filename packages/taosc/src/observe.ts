@@ -57,7 +57,7 @@ export async function observed(
     const result = await run();
     if (result.kind === 'rows') {
       const { batches } = result;
-      if (Array.isArray(batches)) {
+      if (!(Symbol.asyncIterator in batches)) {
         report(0, rowsOf(batches));
         return result;
       }
@@ -76,23 +76,38 @@ function rowsOf(batches: readonly Batch[]): number {
   return batches.reduce((rows, batch) => rows + batch.rows, 0);
 }
 
-async function* counted(
-  batches: AsyncIterable<Batch> | Iterable<Batch>,
+/** Not a generator, whose `return` would not reach the source before the first read. */
+function counted(
+  batches: AsyncIterable<Batch>,
   report: (code: number, rows: number) => void,
-): AsyncGenerator<Batch> {
+): AsyncIterableIterator<Batch> {
+  const source = batches[Symbol.asyncIterator]();
   let rows = 0;
-  let code = 0;
-  try {
-    for await (const batch of batches) {
-      rows += batch.rows;
-      yield batch;
-    }
-  } catch (error) {
-    code = codeOf(error);
-    throw error;
-  } finally {
-    report(code, rows);
-  }
+  let isReported = false;
+  const end = (code: number): void => {
+    if (!isReported) report(code, rows);
+    isReported = true;
+  };
+  return {
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+    async next() {
+      try {
+        const step = await source.next();
+        if (step.done === true) end(0);
+        else rows += step.value.rows;
+        return step;
+      } catch (error) {
+        end(codeOf(error));
+        throw error;
+      }
+    },
+    async return() {
+      end(0);
+      return (await source.return?.()) ?? { done: true, value: undefined };
+    },
+  };
 }
 
 /** The code of a TaosError, or -1 for any other error. */

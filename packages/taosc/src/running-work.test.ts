@@ -20,6 +20,7 @@ test('a query is listed from its beginning to its end', () => {
       createdAt: 1000,
       elapsedUs: 20_000,
       sql: 'select 1 from t',
+      account: query.account.owner.id,
     },
   ]);
   query.end();
@@ -42,10 +43,14 @@ test('kill finds queries and connections by their ids only', () => {
   expect(work.kill({ connectionId: 9, query: 1 })).toBe(false);
   expect(work.kill({ connectionId: 1, query: 2 })).toBe(true);
   expect(work.kill({ connectionId: 1, query: 2 })).toBe(false);
-  expect([first, second, other].map((query) => query.signal.aborted)).toEqual([false, true, false]);
+  expect([first, second, other].map((query) => query.account.aborted)).toEqual([
+    false,
+    true,
+    false,
+  ]);
   expect(work.kill({ connectionId: 1, query: undefined })).toBe(true);
-  expect(first.signal.aborted).toBe(true);
-  expect(other.signal.aborted).toBe(false);
+  expect(first.account.aborted).toBe(true);
+  expect(other.account.aborted).toBe(false);
 });
 
 test('idle connections are evicted, but busy ones are not', () => {
@@ -96,7 +101,7 @@ test('a reader of a killed query gets the error even if the source never respond
     yield empty;
     await new Promise(() => undefined);
   }
-  const batches = killable(source(), { signal: query.signal, onEnd: () => query.end() });
+  const batches = killable(source(), { signal: query.account, onEnd: () => query.end() });
   await batches.next();
   const waiting = batches.next();
   work.kill({ connectionId: 1, query: 1 });
@@ -111,7 +116,7 @@ test('a killed source that ends without an error does not count as a complete re
     yield empty;
     query.kill('test');
   }
-  const batches = killable(source(), { signal: query.signal, onEnd: () => query.end() });
+  const batches = killable(source(), { signal: query.account, onEnd: () => query.end() });
   await batches.next();
   await expect(batches.next()).rejects.toMatchObject({ code: 527 });
 });

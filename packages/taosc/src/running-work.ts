@@ -1,6 +1,14 @@
-import { ErrorCode, InFlightMap, TaosError, type Clock } from '@tdnode/common';
+import {
+  Account,
+  ErrorCode,
+  InFlightMap,
+  TaosError,
+  newOwner,
+  type Clock,
+  type ResourcePool,
+  type StopSignal,
+} from '@tdnode/common';
 import type { DnodeWork, ListedConnection, ListedQuery, WorkTarget } from '@tdnode/contracts';
-import { StopController, type StopSignal } from './stop-signal.ts';
 
 /** The client that runs a query. */
 export interface Client {
@@ -40,36 +48,68 @@ const IDLE_MS = 60_000;
 /** How much of a statement `show queries` prints. */
 const SQL_CHARACTERS = 512;
 
-/** A query that can be killed. */
-class RunningQuery {
+const FINISHED = new TaosError(ErrorCode.TSC_QUERY_CANCELLED, undefined, {
+  detail: 'the statement has ended',
+});
+
+/** What ends a query early, besides `kill`. */
+export interface QueryLimits {
+  /** Aborted when the client disconnects. */
+  readonly signal?: StopSignal | undefined;
+  /** The time that it may take, and the name of the setting that says so. */
+  readonly timeout?: { readonly seconds: number; readonly setting: string } | undefined;
+}
+
+/** A listed query and its account, which is aborted with the error that the client gets. */
+export class RunningQuery {
   readonly number: number;
   readonly sql: string;
   readonly createdAt: number;
-  readonly #stop = new StopController();
+  readonly account: Account;
   readonly #connection: KnownConnection;
+  readonly #signal: StopSignal | undefined;
+  readonly #timer: NodeJS.Timeout | undefined;
+  readonly #onDisconnect = (): void => this.kill('the client disconnected');
 
-  constructor(connection: KnownConnection, number: number, parts: { sql: string; now: number }) {
+  constructor(
+    connection: KnownConnection,
+    parts: Pick<RunningQuery, 'number' | 'sql' | 'createdAt' | 'account'>,
+    { signal, timeout }: QueryLimits,
+  ) {
     this.#connection = connection;
-    this.number = number;
+    this.number = parts.number;
     this.sql = parts.sql.slice(0, SQL_CHARACTERS);
-    this.createdAt = parts.now;
+    this.createdAt = parts.createdAt;
+    this.account = parts.account;
+    connection.queries.set(this.number, this);
+    if (timeout !== undefined)
+      this.#timer = setTimeout(
+        () => this.kill(`the query took more than ${timeout.seconds} s (${timeout.setting})`),
+        timeout.seconds * 1000,
+      );
+    this.#signal = signal;
+    signal?.addEventListener('abort', this.#onDisconnect);
+    if (signal?.aborted === true) this.#onDisconnect();
   }
 
-  /** Aborted with the error that the client gets. */
-  get signal(): StopSignal {
-    return this.#stop;
-  }
-
-  /** Cancels and unlists the query. Its client gets `Query terminated` at its next read. */
+  /** Cancels and ends the query. Its client gets `Query terminated` at its next read. */
   kill(reason: string): void {
-    const error = new TaosError(ErrorCode.TSC_QUERY_CANCELLED, undefined, { detail: reason });
-    this.#stop.abort(error);
+    this.account.abort(new TaosError(ErrorCode.TSC_QUERY_CANCELLED, undefined, { detail: reason }));
     this.end();
   }
 
-  /** Removes the query from the list. */
+  /** Ends the query, and stops any of its fragments that still run. */
+  finish(): void {
+    this.account.abort(FINISHED);
+    this.end();
+  }
+
+  /** Removes the query from the list, and closes its account. */
   end(): void {
+    clearTimeout(this.#timer);
+    this.#signal?.removeEventListener('abort', this.#onDisconnect);
     this.#connection.queries.take(this.number);
+    this.account.close();
   }
 }
 
@@ -87,21 +127,25 @@ export class RunningWork {
   /** The most recently active connection. */
   #latest: KnownConnection | undefined;
   readonly #numbers: ConnectionNumbering;
+  readonly #pool: ResourcePool | undefined;
   #lastConnection = 0;
   #lastQuery = 0;
 
-  constructor(clock: Clock, numbers: ConnectionNumbering = { first: 1, step: 1 }) {
+  constructor(
+    clock: Clock,
+    numbers: ConnectionNumbering = { first: 1, step: 1 },
+    pool?: ResourcePool,
+  ) {
+    this.#pool = pool;
     this.#clock = clock;
     this.#numbers = numbers;
   }
 
-  /** Lists a query. The caller must call its `end`. */
-  begin(client: Client, sql: string): RunningQuery {
-    const connection = this.#touch(client);
-    const number = ++this.#lastQuery;
-    const query = new RunningQuery(connection, number, { sql, now: this.#clock.now() });
-    connection.queries.set(number, query);
-    return query;
+  /** Lists a query and opens its account. The caller must call its `end`. */
+  begin(client: Client, sql: string, limits: QueryLimits = {}): RunningQuery {
+    const account = new Account(this.#pool, newOwner(client.user));
+    const parts = { number: ++this.#lastQuery, sql, createdAt: this.#clock.now(), account };
+    return new RunningQuery(this.#touch(client), parts, limits);
   }
 
   /** Records activity of a client. */
@@ -125,9 +169,18 @@ export class RunningWork {
       connections.push(connection);
       const { id: connectionId, user, address } = connection;
       const inOrder = running.values().sort((a, b) => a.number - b.number);
-      for (const { number, sql, createdAt } of inOrder) {
+      for (const { number, sql, createdAt, account } of inOrder) {
         const elapsedUs = (now - createdAt) * 1000;
-        queries.push({ connectionId, number, user, address, createdAt, elapsedUs, sql });
+        queries.push({
+          connectionId,
+          number,
+          user,
+          address,
+          createdAt,
+          elapsedUs,
+          sql,
+          account: account.owner.id,
+        });
       }
     }
     return { connections, queries };

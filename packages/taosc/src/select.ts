@@ -3,40 +3,39 @@
  * the results.
  */
 import {
+  Account,
   ErrorCode,
   SHORT_STATEMENT_ITERATIONS,
   TaosError,
+  batchBytes,
   invalidOperation,
-  isTimeSliceOver,
-  yieldToEventLoop,
   tableKey,
   timeArithmetic,
   type Batch,
   type Clock,
   type Precision,
+  type ResourcePool,
   type TimeZone,
 } from '@tdnode/common';
 import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import {
   planInSteps,
-  type PlanCache,
   type Listing,
+  type PlanCache,
   type PlanEnvironment,
-  type PlanHost,
   type PlanTable,
+  type PlanTarget,
   type QueryPlan,
 } from '@tdnode/query';
 import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
 import { emptyIfDropped } from './dropped-vgroups.ts';
 import { EXPLAIN_COLUMNS, explain, explainAnalyze } from './explain.ts';
-import type { QueryOwner, MergeThreads } from './merge/merge-threads.ts';
+import type { MergeThreads } from './merge/merge-threads.ts';
 import { runMerge } from './merge/run-merge.ts';
 import { namedTables } from './named-tables.ts';
 import { placedVnodes, type PlacedVnodes } from './placed-vnodes.ts';
 import { QueryFragments } from './query-fragments.ts';
-import { QueryActivity } from './query-activity.ts';
 import type { SqlResult } from './sql-service.ts';
-import type { StopSignal } from './stop-signal.ts';
 import { readListing } from './system/system-databases.ts';
 
 /** The dependencies and settings of a SELECT. */
@@ -49,6 +48,8 @@ export interface SelectEnvironment {
   /** Bytes a query may hold at the coordinator and in each fragment. */
   readonly memoryBudgetBytes: number;
   readonly clock: Clock;
+  /** What accounts draw on. Default: no limit. */
+  readonly pool?: ResourcePool | undefined;
   /** The threads that merge large results. Default: merge on this thread. */
   readonly merges?: MergeThreads;
   /** The plan cache. Without it, every select is planned. */
@@ -62,36 +63,51 @@ export type SelectResult = Omit<Extract<SqlResult, { kind: 'rows' }>, 'batches'>
   readonly batches: AsyncGenerator<Batch> | readonly Batch[];
 };
 
-/** Plans and starts a SELECT; aborting `signal` ends it. Throws TaosError. */
+/** A result of more bytes is streamed, so that its account pays for it until it is read. */
+const ARRAY_BYTES = 256 * 1024;
+
+/** Plans and starts a SELECT; aborting the account ends it. Throws TaosError. */
 export async function executeSelect(
   statement: SelectStatement,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
-  signal: StopSignal,
+  account: Account,
 ): Promise<SelectResult> {
-  const work = new QueryActivity(environment.clock);
-  const planEnvironment = await planEnvironmentOf(statement, session, environment);
-  const plan = await makePlan(statement, planEnvironment, environment, work);
+  const planEnvironment = await planEnvironmentOf(statement, session, environment, account);
+  const plan = await makePlan(statement, planEnvironment, environment, account);
   const { columns, precision } = plan;
-  const fragments = new QueryFragments(planEnvironment.vnodes, signal, work);
+  const fragments = new QueryFragments(planEnvironment.vnodes, account);
   try {
-    const batches = await fragments.smallResult(plan, environment.merges?.pool);
+    const batches = await fragments.smallResult(plan);
     if (batches !== undefined) {
       fragments.end();
-      return { kind: 'rows', columns, precision, batches };
+      const bytes = batches.reduce((sum, batch) => sum + batchBytes(batch), 0);
+      if (bytes <= ARRAY_BYTES) return { kind: 'rows', columns, precision, batches };
+      return { kind: 'rows', columns, precision, batches: held(batches, bytes, account) };
     }
   } catch (error) {
     fragments.end();
     throw error;
   }
-  const owner = { user: session.user, signal, work, fragments };
   const databases = (): readonly string[] => databasesOf(statement, session);
   return {
     kind: 'rows',
     columns,
     precision,
-    batches: batchesOf(plan, databases, environment, owner),
+    batches: batchesOf(plan, databases, environment, fragments, account),
   };
+}
+
+function held(batches: readonly Batch[], bytes: number, account: Account): AsyncGenerator<Batch> {
+  const claim = account.claim();
+  claim.set(bytes);
+  return (async function* () {
+    try {
+      yield* batches;
+    } finally {
+      claim.set(0);
+    }
+  })();
 }
 
 /** Runs `explain` or `explain analyze`. */
@@ -99,17 +115,12 @@ export async function executeExplain(
   { select, analyze }: Explain,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
-  signal: StopSignal,
+  account: Account,
 ): Promise<SelectResult> {
-  const work = new QueryActivity(environment.clock);
-  const planEnvironment = await planEnvironmentOf(select, session, environment);
-  const plan = await makePlan(select, planEnvironment, environment, work);
+  const planEnvironment = await planEnvironmentOf(select, session, environment, account);
+  const plan = await makePlan(select, planEnvironment, environment, account);
   const batches = analyze
-    ? explainAnalyze(
-        plan,
-        { ...environment, vnodes: planEnvironment.vnodes },
-        { user: session.user, signal },
-      )
+    ? explainAnalyze(plan, { ...environment, vnodes: planEnvironment.vnodes }, account)
     : explain(plan);
   return { kind: 'rows', columns: EXPLAIN_COLUMNS, precision: plan.precision, batches };
 }
@@ -125,13 +136,13 @@ async function makePlan(
   statement: SelectStatement,
   planEnvironment: PlanEnvironment,
   environment: SelectEnvironment,
-  work: QueryActivity,
+  account: Account,
 ): Promise<QueryPlan> {
   const plan = environment.plans?.find(statement, planEnvironment);
   if (plan !== undefined) return plan;
   if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
-    await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
-  work.markActive();
+    await account.pause(SHORT_STATEMENT_ITERATIONS);
+  account.resume();
   const steps = planInSteps(statement, planEnvironment);
   for (let columns = 0; ;) {
     const { done, value } = steps.next();
@@ -142,8 +153,7 @@ async function makePlan(
     columns += value;
     if (columns < WIDE_ITEMS) continue;
     columns = 0;
-    await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
-    work.markActive();
+    await account.pause(SHORT_STATEMENT_ITERATIONS);
   }
 }
 
@@ -155,8 +165,9 @@ export async function planEnvironmentOf(
   statement: SelectStatement,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
+  account = new Account(),
 ): Promise<PlanEnvironment & { readonly vnodes: PlacedVnodes }> {
-  const metadata = await readMetadata(statement, session, environment);
+  const metadata = await readMetadata(statement, session, environment, account);
   const named = await namedVgroups(statement, metadata, environment.mnode);
   const precision = metadata.precision;
   const nowMs = environment.clock.now();
@@ -201,7 +212,7 @@ async function namedVgroups(
 }
 
 /**
- * After `FEW_CELLS` result cells, the query yields if its time slice is over. After `MANY_CELLS`,
+ * After `FEW_CELLS` result cells of 8 bytes, the query yields if its time slice is over. After `MANY_CELLS`,
  * it always yields.
  */
 const FEW_CELLS = 4096;
@@ -211,36 +222,29 @@ const MANY_CELLS = 65_536;
 async function* batchesOf(
   plan: QueryPlan,
   databases: () => readonly string[],
-  { mnode, merges, clock }: SelectEnvironment,
-  {
-    user,
-    signal,
-    work,
-    fragments,
-  }: QueryOwner & { readonly work: QueryActivity; readonly fragments: QueryFragments },
+  { mnode, merges }: SelectEnvironment,
+  fragments: QueryFragments,
+  account: Account,
 ): AsyncGenerator<Batch> {
-  const host: PlanHost = {
-    open: (target) => emptyIfDropped(fragments.stream(target), target.vgId, { databases, mnode }),
-    pause: async () => {
-      await yieldToEventLoop();
-      signal.throwIfAborted();
-      work.markActive();
-    },
-    isDue: () => isTimeSliceOver(clock.monotonic()),
-    ...(merges === undefined ? {} : { pool: merges.pool }),
-  };
+  const open = (target: PlanTarget): AsyncIterable<Uint8Array> =>
+    emptyIfDropped(fragments.stream(target), target.vgId, { databases, mnode });
+  const host = { open, account, pause: account.pause, isDue: account.isDue };
+  const current = account.forcedClaim();
   try {
     let cells = 0;
-    for await (const batch of runMerge(plan, host, { merges, user, signal, work })) {
-      work.markActive();
+    for await (const batch of runMerge(plan, host, merges)) {
+      account.resume();
+      const bytes = batchBytes(batch);
+      current.set(bytes);
       yield batch;
-      cells += batch.rows * batch.columns.length;
+      cells += bytes / 8;
       if (cells < FEW_CELLS) continue;
-      if (cells < MANY_CELLS && !isTimeSliceOver(clock.monotonic())) continue;
+      if (cells < MANY_CELLS && !account.isDue()) continue;
       cells = 0;
-      await host.pause();
+      await account.pause();
     }
   } finally {
+    current.set(0);
     fragments.end();
   }
 }
@@ -263,6 +267,7 @@ async function readMetadata(
   statement: SelectStatement,
   session: Session,
   environment: SelectEnvironment,
+  account: Account,
 ): Promise<Metadata> {
   const { mnode } = environment;
   const namesByDb = new Map<string, Set<string>>();
@@ -282,7 +287,7 @@ async function readMetadata(
     const meta = await mnode.database(db);
     if (meta === undefined) {
       for (const name of names) {
-        const listing = await readListing({ db, name }, statement, session, environment);
+        const listing = await readListing({ db, name }, statement, session, environment, account);
         if (listing !== undefined) listings.set(tableKey(db, name), listing);
       }
       continue;

@@ -3,9 +3,8 @@
  * client. Endpoints know nothing of catalogs, vnodes or plans, and the coordinator knows nothing of
  * HTTP.
  */
-import type { Batch, Precision, SqlDialect } from '@tdnode/common';
+import type { Batch, Precision, SqlDialect, StopSignal } from '@tdnode/common';
 import type { LoginClient, ResultColumn, SqlConnection, UserMeta } from '@tdnode/contracts';
-import type { StopSignal } from './stop-signal.ts';
 
 /**
  * The client and settings of one request. The service must not retain it after the result has
@@ -26,6 +25,8 @@ export interface RequestContext {
   readonly dialect: SqlDialect | undefined;
   /** Aborted when the client disconnects, which cancels a running query. */
   readonly signal: StopSignal | undefined;
+  /** The seconds that a query may take. It cannot extend `queryTimeout`. */
+  readonly timeoutSeconds?: number | undefined;
   /** For `show connections` and the log. */
   readonly clientAddress: string;
   /**
@@ -83,7 +84,7 @@ export type SqlResult =
        * 2.
        */
       readonly dialect?: SqlDialect;
-      readonly batches: AsyncIterable<Batch> | Iterable<Batch>;
+      readonly batches: AsyncIterable<Batch> | readonly Batch[];
     };
 
 /** The coordinator's interface for endpoints. */

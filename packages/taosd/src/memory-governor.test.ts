@@ -1,5 +1,5 @@
 /** The limits of the parts as the process fills up and empties again. */
-import { SharedPool, memoryCaps, silentLogger } from '@tdnode/common';
+import { Account, ResourcePool, memoryCaps, silentLogger } from '@tdnode/common';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { MemoryGovernor } from './memory-governor.ts';
@@ -8,13 +8,13 @@ const MIB = 1024 ** 2;
 
 function governed() {
   const caps = memoryCaps(1280 * MIB);
-  const queries = SharedPool.ofSize(caps.queries);
+  const pool = ResourcePool.of({ ...caps, disk: 0 });
   const warnings: string[] = [];
   let resident = 0;
   const governor = new MemoryGovernor({
     caps,
     engines: 4,
-    queries,
+    pool,
     clock: new ManualClock(),
     logger: { ...silentLogger, warn: (_module, text) => void warnings.push(text as string) },
     resident: () => resident * MIB,
@@ -25,29 +25,32 @@ function governed() {
     resident = mebibytes;
     governor.adjust();
     const { caches, memtables } = governor.ledger.limits;
-    return [caches, memtables, queries.limitBytes].map((bytes) => bytes / MIB);
+    return [caches, memtables, pool.limitBytes('queries')].map((bytes) => bytes / MIB);
   };
-  return { governor, queries, warnings, limitsAt };
+  return { governor, pool, warnings, limitsAt };
 }
 
 test('memtables and caches shrink first, then queries, each down to an eighth', () => {
-  const { limitsAt, queries, governor } = governed();
-  queries.tryResize(0, 200 * MIB);
+  const { limitsAt, pool, governor } = governed();
+  new Account(pool).claim('queries').set(200 * MIB);
   expect(limitsAt(600)).toEqual([80, 320, 320]);
   expect(governor.ledger.isTight).toBe(false);
   expect(limitsAt(1056)).toEqual([40, 160, 320]);
   expect(governor.ledger.isTight).toBe(true);
   expect(limitsAt(1194)).toEqual([10, 40, 222]);
-  expect(queries.tryResize(0, 30 * MIB)).toBe(false);
+  expect(new Account(pool).claim('queries').trySet(30 * MIB)).toBe(false);
+  expect(pool.limitBytes('buffers')).toBe(40 * MIB);
   expect(limitsAt(2000)).toEqual([10, 40, 40]);
   expect(limitsAt(700)).toEqual([80, 320, 320]);
-  expect(queries.tryResize(0, 30 * MIB)).toBe(true);
+  expect(new Account(pool).claim('queries').trySet(30 * MIB)).toBe(true);
 });
 
 test('an exceeded limit is logged once, with the parts', () => {
   const { limitsAt, warnings } = governed();
   for (const resident of [1280, 1300, 1400]) limitsAt(resident);
   expect(warnings).toEqual([
-    expect.stringContaining('1280 MiB (memtables 320, caches 80, queries 0, writes 0, other 900'),
+    expect.stringContaining(
+      '1280 MiB (memtables 320, caches 80, queries 0, buffers 0, writes 0, other 900',
+    ),
   ]);
 });

@@ -1,6 +1,6 @@
 /** Keeps a dnode within `memoryLimit`: compares the process's resident memory with it, and sets the limits of the parts. */
 import { MemoryLedger, isMemoryTight, partLimits } from '@tdnode/common';
-import type { Clock, Logger, MemoryCaps, MemoryParts, SharedPool } from '@tdnode/common';
+import type { Clock, Logger, MemoryCaps, MemoryParts, ResourcePool } from '@tdnode/common';
 import type { MemoryReport } from '@tdnode/monitor';
 
 const MIB = 1024 ** 2;
@@ -13,7 +13,7 @@ const WARNING_MS = 600_000;
 export interface GovernorOptions {
   readonly caps: MemoryCaps;
   readonly engines: number;
-  readonly queries: SharedPool;
+  readonly pool: ResourcePool;
   readonly clock: Clock;
   readonly logger: Logger;
   /** The resident memory of the process, in bytes. */
@@ -43,28 +43,35 @@ export class MemoryGovernor {
 
   /** Sets the limits for the memory in use now; returns the resident bytes. */
   adjust(): number {
-    const { caps, queries } = this.#options;
+    const { caps, pool } = this.#options;
     const resident = this.#options.resident();
-    this.#limits = partLimits(caps, { resident, queries: queries.takenBytes });
+    this.#limits = partLimits(caps, {
+      resident,
+      queries: pool.takenBytes('queries'),
+      buffers: pool.takenBytes('buffers'),
+    });
     this.ledger.limits = { ...this.#limits, writes: caps.writes };
     this.ledger.isTight = isMemoryTight(caps, resident);
-    queries.limitBytes = this.#limits.queries;
+    pool.setLimit('queries', this.#limits.queries);
+    pool.setLimit('buffers', this.#limits.buffers);
     if (resident > caps.total) this.#warn();
     return resident;
   }
 
   /** The figures for `/metrics` and the console. */
   report(): MemoryReport {
-    const { caps, queries: pool, resident } = this.#options;
+    const { caps, pool, resident } = this.#options;
     const { memtables, caches, writes } = this.ledger.sum();
-    const queries = pool.takenBytes;
-    const other = Math.max(0, resident() - memtables - caches - queries - writes);
+    const queries = pool.takenBytes('queries');
+    const buffers = pool.takenBytes('buffers');
+    const other = Math.max(0, resident() - memtables - caches - queries - buffers - writes);
     return {
       limitBytes: caps.total,
       parts: {
         memtables: { usedBytes: memtables, limitBytes: this.#limits.memtables },
         caches: { usedBytes: caches, limitBytes: this.#limits.caches },
         queries: { usedBytes: queries, limitBytes: this.#limits.queries },
+        buffers: { usedBytes: buffers, limitBytes: this.#limits.buffers },
         writes: { usedBytes: writes, limitBytes: caps.writes },
         other: { usedBytes: other },
       },

@@ -1,7 +1,7 @@
 /** The memory limit of this dnode and the caps within it, from taos.cfg, the cgroup and the host. */
-import { memoryCaps, parameters, systemResources } from '@tdnode/common';
-import type { Config, MemoryCaps } from '@tdnode/common';
-import { QueryResources } from '@tdnode/taosc';
+import { ResourcePool, memoryCaps, parameters, systemResources } from '@tdnode/common';
+import type { Config, Logger, MemoryCaps } from '@tdnode/common';
+import { MergeThreads } from '@tdnode/taosc';
 import { StartupError } from './startup-error.ts';
 
 const MIB = 1024 ** 2;
@@ -40,13 +40,18 @@ export function reducedSettings(config: Config, caps: MemoryCaps): string[] {
     );
 }
 
-/** Creates the memory and temporary disk budget that all queries of this dnode share. */
-export function createQueryResources(config: Config): QueryResources {
-  const { dataDir, tempDir, maxTmpDirGB, minimalTmpDirGB } = config;
-  return QueryResources.of(capsOf(config).queries, maxTmpDirGB * GIB, {
-    folder: tempDir === parameters.tempDir.default ? `${dataDir}/tmp` : tempDir,
-    reserveBytes: minimalTmpDirGB * GIB,
-  });
+/** Creates the pool of memory and spill space that all accounts of this dnode draw on. */
+export function createPool(config: Config): ResourcePool {
+  const { queries, buffers } = capsOf(config);
+  const user = config.userMemoryLimit === 0 ? Infinity : config.userMemoryLimit * MIB;
+  return ResourcePool.of({ queries, buffers, disk: config.maxTmpDirGB * GIB, user });
+}
+
+/** Creates the merge threads of one HTTP thread. */
+export function createMerges(config: Config, pool: ResourcePool, logger: Logger): MergeThreads {
+  const { dataDir, tempDir, minimalTmpDirGB } = config;
+  const folder = tempDir === parameters.tempDir.default ? `${dataDir}/tmp` : tempDir;
+  return MergeThreads.over(pool, { folder, reserveBytes: minimalTmpDirGB * GIB }, logger);
 }
 
 /** Bytes that one query may hold at the coordinator, and in each fragment. */

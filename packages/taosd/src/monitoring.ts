@@ -2,12 +2,13 @@
 import { performance } from 'node:perf_hooks';
 import {
   mayAccess,
+  offCpuTimer,
   systemClock,
   threadWatch,
-  offCpuTimer,
   type Config,
-  type ThreadStall,
   type Logger,
+  type ResourcePool,
+  type ThreadStall,
 } from '@tdnode/common';
 import { NO_STREAM_PROGRESS, type StreamProgress } from '@tdnode/contracts';
 import type { Dnode, ReadinessCheck } from '@tdnode/dnode';
@@ -16,7 +17,7 @@ import { Monitor, readHostCounters, scraper } from '@tdnode/monitor';
 import type { Protocols } from '@tdnode/protocols';
 import type { CertificateFiles } from '@tdnode/rpc';
 import type { StreamRunner } from '@tdnode/streams';
-import type { Audit, QueryResources, SqlService } from '@tdnode/taosc';
+import type { Audit, SqlService } from '@tdnode/taosc';
 import { alertFigures } from './alerts.ts';
 import type { WorkRegistry } from './http-workers/work-registry.ts';
 import type { HttpWorkers } from './http-workers/http-workers.ts';
@@ -100,7 +101,7 @@ export function metricsSource(
     readonly work: WorkRegistry;
     readonly audit: Audit;
     readonly protocols: Protocols;
-    readonly queryResources: QueryResources;
+    readonly pool: ResourcePool;
     readonly memory: MemoryGovernor;
     readonly certificates: CertificateFiles;
     readonly progress: ReadonlyMap<number, StreamProgress>;
@@ -108,7 +109,7 @@ export function metricsSource(
     readonly workers: HttpWorkers | undefined;
   },
 ): MetricsSource {
-  const { dnode, work, audit, protocols, queryResources, workers } = parts;
+  const { dnode, work, audit, protocols, pool, workers } = parts;
   const scrape = scraper({
     version,
     meter,
@@ -143,7 +144,12 @@ export function metricsSource(
     alerts: (user) => alertFigures(dnode, user),
     work: async () => {
       const { connections, queries } = await work.list();
-      return { connections: connections.length, queries: queries.length, ...queryResources.taken };
+      return {
+        connections: connections.length,
+        queries: queries.length,
+        memoryBytes: pool.takenBytes('queries'),
+        diskBytes: pool.takenBytes('disk'),
+      };
     },
   });
   return async (user) => {

@@ -28,6 +28,7 @@ export function coordinatorSettings(
     maxSqlLength: config.maxSQLLength,
     keepColumnName: config.keepColumnName === 1,
     queryMemoryBytes: queryMemoryBytes(config),
+    queryTimeout: config.queryTimeout,
     catalogBytes: capsOf(config).catalogs / httpThreads,
     points: {
       createsDatabases: config.smlAutoCreateDB === 1,

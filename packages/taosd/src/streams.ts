@@ -1,5 +1,5 @@
 /** Runs the continuous queries that the mnode leader assigns to this dnode. */
-import { systemClock, type Config, type Logger } from '@tdnode/common';
+import { systemClock, type Config, type Logger, type ResourcePool } from '@tdnode/common';
 import type { StreamProgress } from '@tdnode/contracts';
 import type { Dnode } from '@tdnode/dnode';
 import { StreamRunner } from '@tdnode/streams';
@@ -21,12 +21,13 @@ export function startStreams(
     readonly isOn: () => boolean;
     /** Read by `show streams`. */
     readonly progress: Map<number, StreamProgress>;
+    readonly pool: ResourcePool;
     readonly merges: MergeThreads;
     /** The coordinator, which writes the results. */
     readonly service: DataService;
   },
 ): StreamRunner {
-  const { logger, isOn, progress, merges, service } = parts;
+  const { logger, isOn, progress, pool, merges, service } = parts;
   const runner = new StreamRunner({
     environment: {
       mnode: dnode.mnode,
@@ -36,6 +37,7 @@ export function startStreams(
       keepColumnName: config.keepColumnName === 1,
       memoryBudgetBytes: queryMemoryBytes(config),
       clock: systemClock,
+      pool,
       merges,
     },
     writer: service,

@@ -69,9 +69,8 @@ test('the database of a request may have capitals, and a client that has left ge
   expect(await take(reader, 1)).toEqual([[1]]);
   reader.close();
   const gone = { ...CONTEXT, signal: AbortSignal.abort() };
-  const result = await server.coordinator.execute(Buffer.from('subscribe select v from m'), gone);
-  const batches = (result as { batches: AsyncGenerator }).batches;
-  await expect(batches.next()).rejects.toMatchObject({
+  const result = server.coordinator.execute(Buffer.from('subscribe select v from m'), gone);
+  await expect(result).rejects.toMatchObject({
     detail: expect.stringMatching(/disconnected/),
   });
   await server.close();

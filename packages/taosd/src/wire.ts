@@ -8,6 +8,7 @@ import {
   type Config,
   type FileLogger,
   type Logger,
+  type ResourcePool,
 } from '@tdnode/common';
 import type { StreamProgress } from '@tdnode/contracts';
 import { Dnode, type DnodeOptions } from '@tdnode/dnode';
@@ -17,11 +18,9 @@ import type { StreamRunner } from '@tdnode/streams';
 import {
   Audit,
   Coordinator,
-  MergeThreads,
   RunningWork,
   CurrentDatabases,
   type CoordinatorOptions,
-  type QueryResources,
 } from '@tdnode/taosc';
 import { startAlerts } from './alerts.ts';
 import { newConsole } from './console.ts';
@@ -30,7 +29,7 @@ import { warnOfDefaultPassword } from './default-password.ts';
 import { WorkRegistry } from './http-workers/work-registry.ts';
 import { httpThreadCount } from './http-workers/thread-count.ts';
 import { MemoryGovernor } from './memory-governor.ts';
-import { capsOf, createQueryResources, reducedSettings } from './memory-limit.ts';
+import { capsOf, createMerges, createPool, reducedSettings } from './memory-limit.ts';
 import { newMonitor, readinessChecks, startMonitor, watchThreads } from './monitoring.ts';
 import { PasswordReset } from './password-reset/submit.ts';
 import { openPorts } from './protocols.ts';
@@ -62,15 +61,18 @@ export async function startServices(
   const monitor = newMonitor([config.dataDir, ...secondaryDirs], file);
   const { logger } = monitor;
   watchThreads((piece) => monitor.stalls.note(piece));
-  const { cores, queryResources, memory } = divideResources(config, logger);
+  const { cores, pool, memory } = divideResources(config, logger);
   const httpThreads = httpThreadCount(config, cores, logger);
-  const work = new WorkRegistry(new RunningWork(systemClock, { first: 1, step: httpThreads }));
+  const work = new WorkRegistry(
+    new RunningWork(systemClock, { first: 1, step: httpThreads }, pool),
+    pool,
+  );
   const setVariable: SetVariable = (name, value) => settings.change(name, value);
   const progress = new Map<number, StreamProgress>();
   const { dropped, lost, ...endCallbacks } = shutdownPromises();
   const passwordReset = new PasswordReset(nodeFileSystem, config.dataDir, logger);
   const certificates = new CertificateFiles(config, systemClock, logger);
-  const merges = MergeThreads.over(queryResources, logger);
+  const merges = createMerges(config, pool, logger);
   const dnode = await Dnode.open({
     config,
     ...diskOptions(secondaryDirs, endCallbacks.onLost),
@@ -79,7 +81,7 @@ export async function startServices(
     logger,
     cores,
     tls: certificates.tls,
-    queryPool: queryResources.memory,
+    pool,
     ledger: memory.ledger,
     variables: () => showVariables(settings.config, systemClock.now()),
     operations: work.operations(setVariable),
@@ -90,13 +92,13 @@ export async function startServices(
   try {
     const audit = new Audit(logger, systemClock);
     const use = new CurrentDatabases(systemClock);
-    const own = { work: work.own, use, setVariable, audit, merges };
+    const own = { work: work.own, use, setVariable, audit, merges, pool };
     const service = coordinatorOf({ config, httpThreads, dnode, monitor }, own);
     await join(config, dnode, service);
     await passwordReset.submit(dnode.mnode);
     const protocols = new Protocols(service, systemClock, logger);
     const console = newConsole(config, dnode, monitor, memory);
-    const parts = { config, httpThreads, dnode, monitor, queryResources, memory, protocols };
+    const parts = { config, httpThreads, dnode, monitor, memory, protocols };
     const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
     const served = { console, service, certificates, work, isReady, progress };
     const rest = await startRest({ ...own, ...parts, ...served });
@@ -104,7 +106,7 @@ export async function startServices(
     startMonitor(monitor, service, { dnode, settings });
     void warnOfDefaultPassword(dnode.mnode, logger);
     const isOn = (): boolean => settings.config.stream === 1;
-    streams = startStreams(config, dnode, { logger, isOn, progress, merges, service });
+    streams = startStreams(config, dnode, { logger, isOn, progress, pool, merges, service });
     const alerts = startAlerts(config, dnode, service, logger);
     const front = [certificates, passwordReset, console, rest, protocols];
     return {
@@ -140,7 +142,7 @@ function divideResources(
   logger: Logger,
 ): {
   readonly cores: number;
-  readonly queryResources: QueryResources;
+  readonly pool: ResourcePool;
   readonly memory: MemoryGovernor;
 } {
   const caps = capsOf(config);
@@ -148,18 +150,18 @@ function divideResources(
   const mebibytes = Math.round(caps.total / 1024 ** 2);
   logger.info('DND', `usable resources: ${cores} cores, ${mebibytes} MiB of memory`);
   for (const line of reducedSettings(config, caps)) logger.warn('DND', line);
-  const queryResources = createQueryResources(config);
+  const pool = createPool(config);
   const memory = new MemoryGovernor({
     caps,
     engines: Math.max(1, Math.round(cores * config.numOfThreadsPerCore)),
-    queries: queryResources.memory,
+    pool,
     clock: systemClock,
     logger,
     resident: () => process.memoryUsage.rss(),
   });
   memory.start();
   collectWhenTight(memory.ledger);
-  return { cores, queryResources, memory };
+  return { cores, pool, memory };
 }
 
 async function join({ serverPort }: Config, dnode: Dnode, sql: Coordinator): Promise<void> {

@@ -17,3 +17,4 @@ export type { AffectedRows, StoreDamage, StoreFileCheck } from './integrity/chec
 export { isManifestRebuildable, repairStore } from './integrity/repair.ts';
 export type { KnownDelete } from './integrity/deletes.ts';
 export { WrittenRows, type WrittenCursor } from './memtable/written-rows.ts';
+export { cursorBytes } from './cursor/scratch.ts';

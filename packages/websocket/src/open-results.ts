@@ -1,5 +1,5 @@
 /** The results that one connection has open and fetches block by block. */
-import { TaosError, type Batch } from '@tdnode/common';
+import { TaosError, batchBytes, type Account, type Batch, type Claim } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
 import type { QueryResult } from '@tdnode/taosc';
 import { ADAPTER_ERROR } from './messages.ts';
@@ -7,12 +7,17 @@ import { rawBlockOf } from './raw-block.ts';
 
 /** Results that a connection may leave open. */
 const MAX_RESULTS = 1000;
+/** The memory of an open query besides its rows, and of each column of its result. */
+const QUERY_BYTES = 16 * 1024;
+const COLUMN_BYTES = 256;
 
 interface OpenResult {
   readonly columns: readonly ResultColumn[];
   readonly batches: AsyncIterator<Batch>;
   /** The block fetched last. */
   block: Uint8Array | undefined;
+  readonly memory: Claim;
+  readonly blockMemory: Claim;
 }
 
 /** Results by their ids, which count from 1. */
@@ -20,11 +25,32 @@ export class OpenResults {
   readonly #results = new Map<number, OpenResult>();
   #lastId = 0;
 
-  /** Returns the result's id. The oldest result is discarded if there are too many. */
-  open({ columns, batches }: QueryResult): number {
+  /**
+   * Returns the result's id. The oldest result is discarded if there are too many. Throws TaosError
+   * if the account cannot hold it.
+   */
+  open({ columns, batches }: QueryResult, account: Account): number {
     if (this.#results.size >= MAX_RESULTS) this.free(this.#results.keys().next().value!);
-    this.#results.set(++this.#lastId, { columns, batches: iteratorOf(batches), block: undefined });
-    return this.#lastId;
+    const id = ++this.#lastId;
+    const [memory, blockMemory] = [account.claim(), account.forcedClaim()];
+    this.#results.set(id, {
+      columns,
+      batches: iteratorOf(batches),
+      block: undefined,
+      memory,
+      blockMemory,
+    });
+    const ownBytes =
+      Symbol.asyncIterator in batches
+        ? QUERY_BYTES
+        : batches.reduce((sum, one) => sum + batchBytes(one), 0);
+    try {
+      memory.set(ownBytes + columns.length * COLUMN_BYTES);
+    } catch (error) {
+      this.free(id);
+      throw error;
+    }
+    return id;
   }
 
   /** The next block; undefined at the end. Throws TaosError. The end and an error close the result. */
@@ -35,6 +61,7 @@ export class OpenResults {
       let next = await result.batches.next();
       while (next.done !== true && next.value.rows === 0) next = await result.batches.next();
       if (next.done !== true) result.block = rawBlockOf(next.value, result.columns);
+      if (this.#results.has(id)) result.blockMemory.set(result.block?.length ?? 0);
       return result.block;
     } finally {
       if (result.block === undefined) this.free(id);
@@ -52,6 +79,8 @@ export class OpenResults {
   free(id: number): void {
     const result = this.#results.get(id);
     this.#results.delete(id);
+    result?.memory.set(0);
+    result?.blockMemory.set(0);
     void result?.batches.return?.().catch(() => undefined); // the result has no reader left
   }
 

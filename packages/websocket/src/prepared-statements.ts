@@ -8,6 +8,8 @@ import {
   SqlType,
   TaosError,
   invalidOperation,
+  type Account,
+  type Claim,
   type Column,
   type Precision,
   type SqlDialect,
@@ -31,6 +33,8 @@ import { readRawBlock } from './raw-block-reader.ts';
 /** The parts of a connection that its prepared statements use. */
 export interface StatementHost {
   readonly data: DataService;
+  /** Pays for the statements and their bound values. */
+  readonly account: () => Account;
   readonly login: () => InsertLogin;
   /** The dialect of the connection's statements. */
   readonly dialect: () => Promise<SqlDialect>;
@@ -46,6 +50,9 @@ export interface StatementHost {
  */
 const MAX_STATEMENTS = 1000;
 const MAX_BOUND_BYTES = 64 * 1024 * 1024;
+/** The memory that a statement takes per character, and that the objects of a bound column take. */
+const SYNTAX_BYTES = 20;
+const COLUMN_BYTES = 512;
 
 /** The protocol's codes for the kinds of placeholder. */
 const bindTypes = { column: 1, tag: 2, table: 4 } as const;
@@ -58,6 +65,8 @@ interface Statement {
   inserter: PreparedInserter | undefined;
   bound: BoundTable[];
   boundBytes: number;
+  readonly sqlMemory: Claim;
+  readonly boundMemory: Claim;
   /** The table name and tags, which the older API sets in separate requests. */
   table: string | undefined;
   tags: readonly BoundColumn[];
@@ -107,6 +116,7 @@ export class PreparedStatements {
       case 'stmt2_prepare':
         return this.#prepare(statement, args);
       case 'set_table_name':
+        countBound(statement, message.text.length);
         statement.table = String(args['name']);
         return {};
       case 'set_tags': {
@@ -143,12 +153,19 @@ export class PreparedStatements {
   bind({ action, resultId: id, body, block }: BinaryMessage): Members {
     const statement = this.#get(id);
     countBound(statement, body.length);
-    if (action === BinaryAction.bind2)
-      for (const one of readBindMessage(body)) statement.bound.push(one);
-    else if (action === BinaryAction.setTags) statement.tags = readRawBlock(block);
+    if (action === BinaryAction.setTags) statement.tags = readRawBlock(block);
     else {
-      const { table: name, tags } = statement;
-      statement.bound.push({ name, tags, columns: readRawBlock(block) });
+      const { table: name, tags: given, boundMemory } = statement;
+      const tables =
+        action === BinaryAction.bind2
+          ? readBindMessage(body)
+          : [{ name, tags: given, columns: readRawBlock(block) }];
+      const count = tables.reduce(
+        (sum, { tags, columns }) => sum + 1 + tags.length + columns.length,
+        0,
+      );
+      boundMemory.set(boundMemory.bytes + count * COLUMN_BYTES);
+      for (const table of tables) statement.bound.push(table);
     }
     return { stmt_id: id };
   }
@@ -159,12 +176,15 @@ export class PreparedStatements {
         'too many statements',
         `${MAX_STATEMENTS} are open on this connection`,
       );
+    const account = this.#host.account();
     const id = ++this.#last;
     this.#statements.set(id, {
       sql: '',
       inserter: undefined,
       bound: [],
       boundBytes: 0,
+      sqlMemory: account.claim(),
+      boundMemory: account.claim(),
       table: undefined,
       tags: [],
       result: undefined,
@@ -180,14 +200,18 @@ export class PreparedStatements {
 
   /** Frees a statement and its result, if it is open. */
   close(id: number): void {
-    const result = this.#statements.get(id)?.result;
-    if (result !== undefined) this.#host.free(Number(result['id']));
+    const statement = this.#statements.get(id);
+    if (statement === undefined) return;
+    if (statement.result !== undefined) this.#host.free(Number(statement.result['id']));
+    statement.sqlMemory.set(0);
+    clearBound(statement);
     this.#statements.delete(id);
   }
 
   async #prepare(statement: Statement, args: Members): Promise<Members> {
     const sql = String(args['sql']);
     const isInsert = isPreparedInsert(sql);
+    statement.sqlMemory.set(sql.length * SYNTAX_BYTES);
     statement.sql = sql;
     clearBound(statement);
     if (!isInsert) {
@@ -213,8 +237,7 @@ export class PreparedStatements {
   async #execute(statement: Statement): Promise<number> {
     const { bound, inserter, sql } = statement;
     if (inserter !== undefined) {
-      clearBound(statement);
-      return inserter.write(bound);
+      return inserter.write(bound).finally(() => clearBound(statement));
     }
     const [parameters] = bound;
     clearBound(statement);
@@ -249,11 +272,13 @@ function countBound(statement: Statement, bytes: number): void {
   statement.boundBytes += bytes;
   if (statement.boundBytes > MAX_BOUND_BYTES)
     throw invalidOperation('invalid parameters', `more than ${MAX_BOUND_BYTES} bytes are bound`);
+  statement.boundMemory.set(statement.boundMemory.bytes + bytes);
 }
 
 function clearBound(statement: Statement): void {
   statement.bound = [];
   statement.boundBytes = 0;
+  statement.boundMemory.set(0);
 }
 
 function inserterOf({ inserter }: Statement): PreparedInserter {

@@ -3,7 +3,14 @@
  * block by block, and line protocol (docs/protocol/websocket.md).
  */
 import { randomBytes } from 'node:crypto';
-import { ErrorCode, TaosError, timeZone, type Clock, type SqlDialect } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  timeZone,
+  type Account,
+  type Clock,
+  type SqlDialect,
+} from '@tdnode/common';
 import type { SqlConnection } from '@tdnode/contracts';
 import { refuseSubscribe, type WebSocketListener, type WebSocketPeer } from '@tdnode/http';
 import { printName } from '@tdnode/sql';
@@ -46,6 +53,7 @@ interface Login extends Credentials {
   timezone: string | undefined;
   /** From the URL; undefined: the user's, or else the server's. */
   readonly dialect: SqlDialect | undefined;
+  readonly timeoutSeconds: number | undefined;
 }
 
 /** Handles the requests of one connection in order. */
@@ -58,12 +66,15 @@ export class TaosSession implements WebSocketListener {
   readonly #connection: SqlConnection;
   readonly #statements: PreparedStatements;
   #login: Login | undefined;
+  /** Pays for open results and prepared statements. It belongs to the first user to log in. */
+  #account: Account | undefined;
 
   constructor(peer: WebSocketPeer, services: SocketServices) {
     this.#peer = peer;
     this.#services = services;
     this.#statements = new PreparedStatements({
       data: services.data,
+      account: () => this.#requireAccount(),
       login: () => this.#requireLogin(),
       dialect: () => services.data.dialectOf(this.#requireLogin()),
       query: (sql) => this.#query(Buffer.from(sql)),
@@ -82,6 +93,7 @@ export class TaosSession implements WebSocketListener {
     this.#requests.close();
     this.#abort.abort();
     this.#results.freeAll();
+    this.#account?.close();
   }
 
   async #onText(data: string): Promise<void> {
@@ -168,13 +180,14 @@ export class TaosSession implements WebSocketListener {
 
   async #connect(args: Members): Promise<void> {
     const { user, password } = await logIn(this.#peer, args);
-    const { dialect, zone } = this.#peer.sqlParameters();
+    const { dialect, zone, timeoutSeconds } = this.#peer.sqlParameters();
     const login = {
       user,
       password,
       db: undefined,
       timezone: zoneName(args['tz']) ?? zone?.name,
       dialect,
+      timeoutSeconds,
     };
     this.#login = login;
     const db = textOf(args['db']);
@@ -184,6 +197,11 @@ export class TaosSession implements WebSocketListener {
   #requireLogin(): Login {
     if (this.#login !== undefined) return this.#login;
     throw new TaosError(ErrorCode.RPC_AUTH_REQUIRED, undefined, { detail: 'send conn first' });
+  }
+
+  #requireAccount(): Account {
+    this.#abort.signal.throwIfAborted();
+    return (this.#account ??= this.#services.data.openAccount(this.#requireLogin().user));
   }
 
   async #stillLoggedIn(): Promise<Login> {
@@ -234,6 +252,7 @@ export class TaosSession implements WebSocketListener {
       password: login.password,
       pathDb: login.db,
       dialect: login.dialect,
+      timeoutSeconds: login.timeoutSeconds,
       ...(timezone === undefined ? {} : { timezone }),
       signal: this.#abort.signal,
       clientAddress: this.#peer.clientAddress,
@@ -244,7 +263,7 @@ export class TaosSession implements WebSocketListener {
       if (result.db !== undefined) login.db = result.db;
       return { is_update: true, affected_rows: result.rows, id: 0, ...noFields };
     }
-    const id = this.#results.open(result);
+    const id = this.#results.open(result, this.#requireAccount());
     const { columns, precision } = result;
     return { is_update: false, affected_rows: 0, id, ...fieldsOf(columns, precision) };
   }

@@ -70,6 +70,14 @@ export function batchRows(columns: number, textBytes = 0): number {
   return Math.min(MAX_BATCH_ROWS, Math.max(1, Math.floor(BATCH_BYTES / rowBytes)));
 }
 
+/** The approximate size of a batch. */
+export function batchBytes({ rows, columns }: Batch): number {
+  let bytes = 0;
+  for (const vector of columns)
+    bytes += rows * 8 + (vector.kind === 'str' ? vector.offsets[rows]! - vector.offsets[0]! : 0);
+  return bytes;
+}
+
 /** Wraps `data` without copying it. A `nullCount` of -1 means not counted. */
 export function f64Vector(data: Float64Array, nullCount = -1): F64Vector {
   return { kind: 'f64', data, nullCount };

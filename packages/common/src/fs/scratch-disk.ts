@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
+import type { Account } from '../accounts/account.ts';
+import type { Claim } from '../accounts/claim.ts';
 import { ErrorCode } from '../errors/codes.ts';
 import { TaosError } from '../errors/taos-error.ts';
-import type { SharedPool } from '../threads/shared-pool.ts';
 import type { FileHandle, FileSystem } from './file-system.ts';
 
 /** An append-only temporary file with random reads. */
@@ -22,8 +23,6 @@ export interface ScratchDiskOptions {
   readonly fs: FileSystem;
   /** Created on demand. */
   readonly folder: string;
-  /** The budget of disk space that all threads share. */
-  readonly pool: SharedPool;
   /** Bytes that must stay free on the disk. */
   readonly reserveBytes: number;
 }
@@ -43,8 +42,8 @@ export class ScratchDisk {
     this.#options = options;
   }
 
-  /** Creates an empty file; throws `QRY_NO_DISKSPACE` if that fails. */
-  newFile(): ScratchFile {
+  /** Creates an empty file at the account's expense; throws `QRY_NO_DISKSPACE` if that fails. */
+  newFile(account: Account): ScratchFile {
     const { fs, folder } = this.#options;
     const handle = withDiskErrors(folder, () => {
       fs.makeFolder(folder);
@@ -53,24 +52,26 @@ export class ScratchDisk {
       fs.unlink(name);
       return opened;
     });
-    return new UnlinkedFile(handle, this.#options);
+    return new UnlinkedFile(handle, this.#options, account.claim('disk'));
   }
 }
 
 class UnlinkedFile implements ScratchFile {
   readonly #handle: FileHandle;
   readonly #disk: ScratchDiskOptions;
-  #size = 0;
+  /** The file's size. */
+  readonly #claim: Claim;
 
-  constructor(handle: FileHandle, disk: ScratchDiskOptions) {
+  constructor(handle: FileHandle, disk: ScratchDiskOptions, claim: Claim) {
+    this.#claim = claim;
     this.#handle = handle;
     this.#disk = disk;
   }
 
   append(bytes: Uint8Array): number {
-    const position = this.#size;
-    reserveSpace(this.#disk, position, bytes.length);
-    this.#size += bytes.length;
+    const position = this.#claim.bytes;
+    requireFreeSpace(this.#disk, position, bytes.length);
+    this.#claim.set(position + bytes.length);
     withDiskErrors(this.#disk.folder, () => this.#handle.write(bytes, position));
     return position;
   }
@@ -81,17 +82,13 @@ class UnlinkedFile implements ScratchFile {
 
   close(): void {
     this.#handle.close();
-    this.#disk.pool.tryResize(this.#size, 0);
-    this.#size = 0;
+    this.#claim.set(0);
   }
 }
 
-/**
- * Reserves `more` further bytes in the shared budget for a file of `size` bytes. Throws
- * `QRY_NO_DISKSPACE` if the budget is used up or the disk is nearly full.
- */
-function reserveSpace(disk: ScratchDiskOptions, size: number, more: number): void {
-  const { fs, folder, pool, reserveBytes } = disk;
+/** Throws `QRY_NO_DISKSPACE` if the disk is too full for a file of `size` bytes to grow by `more`. */
+function requireFreeSpace(disk: ScratchDiskOptions, size: number, more: number): void {
+  const { fs, folder, reserveBytes } = disk;
   const isCheckDue =
     size === 0 ||
     Math.floor(size / SPACE_CHECK_BYTES) < Math.floor((size + more) / SPACE_CHECK_BYTES);
@@ -99,10 +96,6 @@ function reserveSpace(disk: ScratchDiskOptions, size: number, more: number): voi
   if (free < reserveBytes + SPACE_CHECK_BYTES)
     throw spillError(
       `the disk of ${folder} has ${free} bytes free, of which ${reserveBytes} stay free (minimalTmpDirGB)`,
-    );
-  if (!pool.tryResize(size, size + more))
-    throw spillError(
-      `the queries of this dnode use ${pool.takenBytes} of ${pool.sizeBytes} bytes there (maxTmpDirGB)`,
     );
 }
 

@@ -10,7 +10,9 @@ const MIB = 1024 ** 2;
 export interface MemoryParts {
   readonly memtables: number;
   readonly caches: number;
+  /** The two kinds of memory that accounts hold; see `Resource`. */
   readonly queries: number;
+  readonly buffers: number;
 }
 
 /** The most that each part may ever hold, in bytes. */
@@ -29,6 +31,7 @@ export interface MemoryCaps extends MemoryParts {
 export interface MemoryUse {
   readonly resident: number;
   readonly queries: number;
+  readonly buffers: number;
 }
 
 /**
@@ -53,6 +56,7 @@ export function memoryCaps(total: number, queryBytes?: number): MemoryCaps {
     memtables: share(1 / 4, Infinity),
     caches: share(1 / 16, Infinity),
     queries: queryBytes === undefined ? share(1 / 4, 512 * MIB) : share(3 / 4, queryBytes),
+    buffers: share(1 / 4, Infinity),
     writes: share(1 / 8, 128 * MIB),
     bodies: share(1 / 32, 256 * MIB),
     catalogs: share(1 / 16, Infinity),
@@ -62,10 +66,13 @@ export function memoryCaps(total: number, queryBytes?: number): MemoryCaps {
 /**
  * Returns the current limits. Those of memtables and caches shrink linearly as the resident size
  * grows, regardless of how much these parts hold: the allocator may keep the memory that they free,
- * so emptying them hardly lowers the resident size. Queries map new memory, so their limit is what
+ * so emptying them hardly lowers the resident size. Accounts map new memory, so their limits are what
  * they already hold plus what is left below `FULL_SHARE`.
  */
-export function partLimits(caps: MemoryCaps, { resident, queries }: MemoryUse): MemoryParts {
+export function partLimits(
+  caps: MemoryCaps,
+  { resident, queries, buffers }: MemoryUse,
+): MemoryParts {
   const within = (cap: number, bytes: number): number =>
     Math.round(Math.max(cap * FLOOR_SHARE, Math.min(cap, bytes)));
   const left = caps.total * FULL_SHARE - resident;
@@ -74,6 +81,7 @@ export function partLimits(caps: MemoryCaps, { resident, queries }: MemoryUse): 
     memtables: within(caps.memtables, caps.memtables * scale),
     caches: within(caps.caches, caps.caches * scale),
     queries: within(caps.queries, queries + left),
+    buffers: within(caps.buffers, buffers + left),
   };
 }
 

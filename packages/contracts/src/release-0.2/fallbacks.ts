@@ -121,7 +121,12 @@ function openAsQuery(
   request: unknown,
 ): ResponseStream {
   requireRepresentable(one.request, request, Level.base);
-  const { vgId: id, atLeast, ...rest } = request as QueryRequest & { readonly version?: number };
+  const {
+    vgId: id,
+    atLeast,
+    owner: _owner,
+    ...rest
+  } = request as QueryRequest & { readonly version?: number };
   const kind = vnodeOperations.get(one);
   const fragment =
     kind === 'query' ? { ...rest.fragment, lastSplit: rest.lastSplit } : { kind, ...rest };

@@ -2,8 +2,20 @@
  * Operator requests that the mnode leader forwards to a dnode: listing or killing connections and
  * queries, and changing a setting.
  */
-import { bool, count, f64, list, maybe, nothing, struct, text, type TypeOf } from '@tdnode/codec';
+import {
+  advisory,
+  bool,
+  count,
+  f64,
+  list,
+  maybe,
+  nothing,
+  struct,
+  text,
+  type TypeOf,
+} from '@tdnode/codec';
 import { call, service } from '../call.ts';
+import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import type { Service } from '../service.ts';
 import { name } from '../values.ts';
@@ -40,12 +52,18 @@ const query = struct({
   elapsedUs: f64,
   /** Its first 512 characters. */
   sql: text(2_048),
+  /** The id of its accounts. */
+  account: advisory(Level.declaredCalls, count),
 });
 export type ListedQuery = TypeOf<typeof query>;
+
+/** What the accounts with one id use on a dnode. Those of fragments have the id of their query. */
+const usage = struct({ id: count, memoryBytes: f64, cpuMs: f64 });
 
 const work = struct({
   connections: list(connection, MAX_LISTED),
   queries: list(query, MAX_LISTED),
+  accounts: advisory(Level.declaredCalls, list(usage, MAX_LISTED)),
 });
 export type DnodeWork = TypeOf<typeof work>;
 

@@ -1,5 +1,6 @@
 /** The calls to vnodes, in this process or on another dnode. */
 import {
+  advisory,
   blob,
   bool,
   count,
@@ -88,6 +89,9 @@ export type ReplicaDigest = TypeOf<typeof replicaDigest>;
  */
 const atLeast = optional(f64);
 
+/** Whose account pays for the read; see `Owner` in package common. */
+const owner = advisory(Level.declaredCalls, struct({ user: count, id: count }));
+
 /**
  * Addresses one replica, which responds once it has applied `version` and redirects if that takes
  * over 100 ms.
@@ -105,6 +109,7 @@ export const vnodeCalls = service('vnode', {
       atLeast,
       /** The last split that the query knows. It reads the tables that the vgroup had then. */
       lastSplit: optional(count),
+      owner,
     }),
     isIdempotent: true,
     maxBytes: MAX_LARGE_BYTES,
@@ -115,7 +120,7 @@ export const vnodeCalls = service('vnode', {
    */
   feed: stream({
     since: Level.declaredCalls,
-    request: struct({ vgId, ...feedRead, atLeast }),
+    request: struct({ vgId, ...feedRead, atLeast, owner }),
     frames: [feedFrame],
     isIdempotent: true,
     lane: 'feed',

@@ -3,6 +3,16 @@ import type { DnodeOperations, DnodeWork, ListedConnection, ListedQuery } from '
 /** Exceeds the range of a dnode's local connection ids, which wrap around. */
 const IDS_PER_DNODE = 1_000_000;
 
+interface QueryUsage {
+  readonly memoryBytes: number;
+  readonly cpuMs: number;
+}
+
+const NO_USAGE: QueryUsage = { memoryBytes: 0, cpuMs: 0 };
+
+/** A running query. Its usage is 0 until all dnodes are upgraded. */
+export type ClusterQuery = ListedQuery & { readonly usage: QueryUsage };
+
 /**
  * Lists and kills connections and queries across the cluster, for `show connections`,
  * `show queries` and `kill`. Each coordinator tracks its own connections and queries, and is asked
@@ -29,13 +39,19 @@ export class ClusterWork {
     );
   }
 
-  /** Lists all queries, with cluster-wide connection ids. */
-  async queries(): Promise<ListedQuery[]> {
+  /** Lists all queries, with cluster-wide connection ids and their usage on all dnodes. */
+  async queries(): Promise<ClusterQuery[]> {
     const lists = await this.#collect();
+    const totals = new Map<number | undefined, QueryUsage>();
+    for (const { id, memoryBytes, cpuMs } of lists.flatMap(({ work }) => work.accounts ?? [])) {
+      const sum = totals.get(id) ?? NO_USAGE;
+      totals.set(id, { memoryBytes: sum.memoryBytes + memoryBytes, cpuMs: sum.cpuMs + cpuMs });
+    }
     return lists.flatMap(({ dnodeId, work }) =>
       work.queries.map((one) => ({
         ...one,
         connectionId: clusterWideId(dnodeId, one.connectionId),
+        usage: totals.get(one.account) ?? NO_USAGE,
       })),
     );
   }

@@ -212,8 +212,10 @@ export async function showQueries(context: Context, session: Session): Promise<A
       time('created_time'),
       bigint('time'),
       text('sql', 512),
+      bigint('memory'),
+      bigint('cpu_time'),
     ],
-    queries.map(({ connectionId, number, user, address, createdAt, elapsedUs, sql }) => [
+    queries.map(({ connectionId, number, user, address, createdAt, elapsedUs, sql, usage }) => [
       `${connectionId}:${number}`,
       user,
       address,
@@ -221,6 +223,8 @@ export async function showQueries(context: Context, session: Session): Promise<A
       createdAt,
       elapsedUs,
       sql,
+      usage.memoryBytes,
+      usage.cpuMs * 1000,
     ]),
   );
 }

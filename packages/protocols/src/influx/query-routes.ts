@@ -68,7 +68,8 @@ async function query(request: WebRequest, { data, clock }: ProtocolServices): Pr
       headers: { Allow: 'POST' },
     });
   const unit = parameter('epoch') ?? '';
-  const memory = data.resultMemory();
+  const account = data.openAccount(request.user);
+  const memory = data.resultMemory(account);
   const session = {
     data,
     context: request.context({ dialect: 2 }),
@@ -87,7 +88,7 @@ async function query(request: WebRequest, { data, clock }: ProtocolServices): Pr
         : 'plain';
   const parts = resultsJson(results, style);
   // Ends the running query, also if the client disconnects before the response is complete.
-  finished(request.response, () => void parts.return(undefined).finally(() => memory.release()));
+  finished(request.response, () => void parts.return(undefined).finally(() => account.close()));
   const first = await nextPiece(parts);
   return influxResponse(first.length < PIECE_LENGTH ? first : piecesOf(first, parts));
 }

@@ -26,7 +26,8 @@ export function remoteReadRoute(services: ProtocolServices): WebRoute {
 async function read(request: WebRequest, { data }: ProtocolServices): Promise<WebResponse> {
   const db = databaseOf(request, PATH, DATABASE);
   const queries = readReadRequest(await decompressSnappy(await request.body()));
-  const memory = data.resultMemory();
+  const account = data.openAccount(request.user);
+  const memory = data.resultMemory(account);
   try {
     const source = new SampleSource(data, db, request.context({ dialect: 2 }), memory);
     const results: SampleSeries[][] = [];
@@ -39,6 +40,6 @@ async function read(request: WebRequest, { data }: ProtocolServices): Promise<We
       body: await compress(Buffer.from(buffer, byteOffset, length)),
     };
   } finally {
-    memory.release();
+    account.close();
   }
 }

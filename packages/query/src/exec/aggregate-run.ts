@@ -1,4 +1,4 @@
-import type { TagValue, Vector } from '@tdnode/common';
+import type { Claim, TagValue, Vector } from '@tdnode/common';
 import {
   NO_INPUT,
   TIME_INPUT,
@@ -20,7 +20,6 @@ import { BlockRange } from './block-range.ts';
 import { Groups } from './groups.ts';
 import { nullsOnly } from './nulls-only.ts';
 import { Origins } from './origins.ts';
-import type { MemoryClaim } from './query-memory.ts';
 import { rowWindows, type RowWindows } from './row-windows.ts';
 import { BLOCK_UNITS } from './slice.ts';
 import { Stretches } from './stretches.ts';
@@ -55,7 +54,7 @@ const HELD_BYTES = 4 * 1024 * 1024;
 export class AggregateRun {
   readonly fragment: AggregateFragment;
   /** The memory charged for this run. The next run of the fragment reuses the claim. */
-  readonly claim: MemoryClaim;
+  readonly claim: Claim;
   readonly calls: readonly FunctionCall[];
   readonly aggregators: readonly Aggregator[];
   readonly colIds: readonly number[];
@@ -92,7 +91,7 @@ export class AggregateRun {
   /** The input vector of each call for the current rows, decoded on first use. */
   #inputs: (Vector | undefined)[] = [];
 
-  constructor(fragment: AggregateFragment, claim: MemoryClaim) {
+  constructor(fragment: AggregateFragment, claim: Claim) {
     this.fragment = fragment;
     this.claim = claim;
     claim.set(0);

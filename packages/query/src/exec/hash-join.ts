@@ -4,6 +4,7 @@
  * contiguous run. Left rows stream through and keep their order.
  */
 import {
+  batchBytes,
   batchRows,
   invalidOperation,
   type Batch,
@@ -12,7 +13,7 @@ import {
 } from '@tdnode/common';
 import type { Program } from '@tdnode/contracts';
 import { asNumbers } from '../functions/ranges.ts';
-import { NO_ROW, batchBytes, concatBatches, takeRows } from '../operators/vectors.ts';
+import { NO_ROW, concatBatches, takeRows } from '../operators/vectors.ts';
 import type { HashJoin } from '../physical/nodes.ts';
 import { JoinCandidates, type Runs } from './join-candidates.ts';
 import { narrowToMatches } from './nearest-matches.ts';

@@ -2,8 +2,7 @@
  * Runs an aggregate's fragment at the coordinator. It yields partial states as a vnode would, so
  * the same merge applies.
  */
-import type { Batch, Precision } from '@tdnode/common';
-import { batchBytes } from '../operators/vectors.ts';
+import { batchBytes, type Batch, type Precision } from '@tdnode/common';
 import type { Aggregate } from '../physical/nodes.ts';
 import { PartitionScan } from './partition-scan.ts';
 import { arrange, partitionsOf, PIECE_ROWS } from './partitions.ts';
@@ -30,7 +29,11 @@ export async function* localPartials(
       time === undefined
         ? numbering.next(rows.rows)
         : timesOf(rows.columns[time]!, rows.rows, precision);
-    for (const bytes of runFragment(fragment, new PartitionScan(rows, bounds, times), host.pool)) {
+    for (const bytes of runFragment(
+      fragment,
+      new PartitionScan(rows, bounds, times),
+      host.memory.account,
+    )) {
       if (bytes === undefined) await host.pause();
       else yield bytes;
     }

@@ -1,5 +1,11 @@
-import { batchRows, decodeBatch } from '@tdnode/common';
-import type { Batch, TagValue, Vector } from '@tdnode/common';
+import {
+  batchRows,
+  decodeBatch,
+  type Batch,
+  type Claim,
+  type TagValue,
+  type Vector,
+} from '@tdnode/common';
 import { grown, grownLength } from '../functions/aggregator.ts';
 import type { Aggregator } from '../functions/aggregator.ts';
 import { valueOf } from '../functions/cells.ts';
@@ -9,7 +15,7 @@ import type { AggregateMerge, AggregateShape } from '../physical/nodes.ts';
 import type { PlanColumn } from '../types/metadata.ts';
 import { Groups } from './groups.ts';
 import type { GroupedSlots } from './groups.ts';
-import type { MemoryClaim, QueryMemory } from './query-memory.ts';
+import type { QueryMemory } from './query-memory.ts';
 import { OutputSource } from './output-source.ts';
 
 /** Estimated size of one function's state and result for one slot. */
@@ -35,7 +41,7 @@ export class AggregateMerger {
   /** Companion values by origin. Origin -1 has none. */
   readonly #companions: TagValue[][] = [];
   readonly #memory: QueryMemory;
-  readonly #claim: MemoryClaim;
+  readonly #claim: Claim;
   /** For data-dependent windows: the start and end of each slot. */
   readonly #bounds: { starts: Float64Array; ends: Float64Array } | undefined;
   #grownSlots = 0;

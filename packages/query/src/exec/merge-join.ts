@@ -3,16 +3,14 @@
  * and all rows of one timestamp, which are joined through a hash of the other keys. Pairs are
  * recorded by row number, and copied when a batch is used up.
  */
-import { batchRows } from '@tdnode/common';
-import type { Batch, Precision } from '@tdnode/common';
+import { batchBytes, batchRows, type Batch, type Claim, type Precision } from '@tdnode/common';
 import { grownInts } from '../functions/aggregator.ts';
 import { isNull } from '../functions/cells.ts';
-import { batchBytes, concatBatches, NO_ROW, sliceBatch, takeRows } from '../operators/vectors.ts';
+import { NO_ROW, concatBatches, sliceBatch, takeRows } from '../operators/vectors.ts';
 import type { MergeJoin } from '../physical/nodes.ts';
 import type { PlanColumn } from '../types/metadata.ts';
 import { Groups } from './groups.ts';
 import type { RunningHost } from './plan-host.ts';
-import type { MemoryClaim } from './query-memory.ts';
 import { timesOf } from './time-order.ts';
 
 /** The joined rows, in time order. */
@@ -64,10 +62,10 @@ class Side {
   end = 0;
   readonly #input: AsyncIterator<Batch>;
   readonly #shape: SideShape;
-  readonly #claim: MemoryClaim;
+  readonly #claim: Claim;
   #isAtEnd = false;
 
-  constructor(input: AsyncIterator<Batch>, shape: SideShape, claim: MemoryClaim) {
+  constructor(input: AsyncIterator<Batch>, shape: SideShape, claim: Claim) {
     this.#input = input;
     this.#shape = shape;
     this.#claim = claim;
@@ -122,7 +120,7 @@ class Pairs {
   readonly #node: MergeJoin;
   readonly #left: Side;
   readonly #right: Side;
-  readonly #claim: MemoryClaim;
+  readonly #claim: Claim;
   readonly #leftRows: Int32Array;
   readonly #rightRows: Int32Array;
   #noted = 0;
@@ -135,7 +133,7 @@ class Pairs {
   /** By right row: the next one of the same time and key. */
   #next: Int32Array = new Int32Array(0);
 
-  constructor(node: MergeJoin, left: Side, right: Side, claim: MemoryClaim) {
+  constructor(node: MergeJoin, left: Side, right: Side, claim: Claim) {
     const size = batchRows(node.outputs.length);
     this.#node = node;
     this.#left = left;

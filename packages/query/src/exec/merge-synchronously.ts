@@ -3,8 +3,8 @@
  * with little output. Most dashboard queries qualify, and pulling their single batch through
  * asynchronous generators would cost more than computing it.
  */
-import { assert, decodeOwnBatch } from '@tdnode/common';
-import type { Batch, SharedPool } from '@tdnode/common';
+import { Account, assert, decodeOwnBatch } from '@tdnode/common';
+import type { Batch } from '@tdnode/common';
 import type { Gather, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { fillRows } from './fill.ts';
 import { AggregateMerger } from './merge-aggregate.ts';
@@ -46,9 +46,9 @@ export function canMergeSynchronously({ root }: QueryPlan): boolean {
 export function mergeSynchronously(
   plan: QueryPlan,
   parts: Parts,
-  pool?: SharedPool,
+  account = new Account(),
 ): readonly Batch[] | undefined {
-  const memory = new QueryMemory(plan.memoryBudgetBytes, pool);
+  const memory = new QueryMemory(plan.memoryBudgetBytes, account);
   const rowsOf = (node: PhysicalNode, isProcessed: boolean): readonly Batch[] => {
     if (node.kind === 'values') return valueBatches(node);
     if (node.kind === 'fill')

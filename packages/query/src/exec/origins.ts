@@ -2,12 +2,12 @@
  * Tracks which rows a selector chose, so that other values of those rows can be sent with its
  * results.
  */
-import type { TagValue, Vector } from '@tdnode/common';
+import { batchBytes, type TagValue, type Vector } from '@tdnode/common';
 import type { GroupKey } from '@tdnode/contracts';
 import { valueOf } from '../functions/cells.ts';
 import { lowerBound } from '../functions/ranges.ts';
 import type { SelectedRows } from '../operators/block-rows.ts';
-import { batchBytes, takeRows } from '../operators/vectors.ts';
+import { takeRows } from '../operators/vectors.ts';
 import type { ScanBlock, ScanTable } from '../scan.ts';
 
 /** A table and, if some companions are columns, a range of its rows with distinct times. */

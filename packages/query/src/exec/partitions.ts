@@ -4,10 +4,9 @@
  * is processed in pieces. Other input that does not fit is sorted on disk first. Each partition
  * must fit in the query's memory.
  */
-import type { Batch, Vector } from '@tdnode/common';
+import { batchBytes, type Batch, type Claim, type Vector } from '@tdnode/common';
 import { grownInts } from '../functions/aggregator.ts';
 import {
-  batchBytes,
   concatColumn,
   isSameRow,
   sameRowsEnd,
@@ -21,7 +20,6 @@ import { sortWithPauses } from '../sort/sort-with-pauses.ts';
 import { sortRows } from './sort-rows.ts';
 import { Groups } from './groups.ts';
 import type { RunningHost } from './plan-host.ts';
-import type { MemoryClaim } from './query-memory.ts';
 
 /** Whole partitions. `rows` is not limited to the length of a batch. */
 export interface Partitions {
@@ -90,7 +88,7 @@ export async function allPartitions(
   input: AsyncIterable<Batch>,
   columns: readonly PlanColumn[],
   partitioning: Partitioning,
-  claim: MemoryClaim,
+  claim: Claim,
   host: RunningHost,
 ): Promise<Partitions> {
   const held: Batch[] = [];

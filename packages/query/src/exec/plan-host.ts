@@ -1,5 +1,5 @@
 /** The interface between a running plan and its thread. */
-import type { ScratchFile, SharedPool } from '@tdnode/common';
+import type { Account, ScratchFile } from '@tdnode/common';
 import type { PlanTarget } from '../physical/nodes.ts';
 import type { QueryMemory } from './query-memory.ts';
 
@@ -20,8 +20,8 @@ export interface PlanHost {
    * pause after fixed numbers of rows.
    */
   readonly isDue?: () => boolean;
-  /** The memory that all queries share. If omitted, only the plan's own budget applies. */
-  readonly pool?: SharedPool;
+  /** Pays for the plan's memory. If omitted, only the plan's own budget applies. */
+  readonly account?: Account;
   /** Creates a file to which a sort can spill. If omitted, nothing spills. */
   readonly newFile?: () => ScratchFile;
   /**

@@ -2,7 +2,7 @@
  * The streaming operators, which process one batch at a time and buffer no rows: filter, project
  * and limit.
  */
-import { batchRows, isStringType, type Batch, type Vector } from '@tdnode/common';
+import { batchRows, isStringType, type Batch, type Claim, type Vector } from '@tdnode/common';
 import type { Program } from '@tdnode/contracts';
 import { grownInts } from '../functions/aggregator.ts';
 import { asNumbers } from '../functions/ranges.ts';
@@ -11,7 +11,7 @@ import type { Filter, Limit, Project } from '../physical/nodes.ts';
 import { evaluate } from '../scalar/evaluate.ts';
 import { Groups } from './groups.ts';
 import { LimitCut } from './limit-cut.ts';
-import type { MemoryClaim, QueryMemory } from './query-memory.ts';
+import type { QueryMemory } from './query-memory.ts';
 
 /** One run of such an operator. */
 export interface RowStep {
@@ -97,12 +97,12 @@ class WholeLimit implements RowStep {
 class GroupLimit implements RowStep {
   readonly isDone = false;
   readonly #node: Limit;
-  readonly #claim: MemoryClaim;
+  readonly #claim: Claim;
   readonly #groups: Groups;
   /** By group: the position of its last row, from 0. */
   #positions: Int32Array = new Int32Array(0);
 
-  constructor(node: Limit, claim: MemoryClaim) {
+  constructor(node: Limit, claim: Claim) {
     this.#node = node;
     this.#claim = claim;
     this.#groups = new Groups(node.keys.length);

@@ -1,5 +1,5 @@
 /** Time slices, cancellation and memory budgets of running fragments. */
-import { ErrorCode, SharedPool, SqlType } from '@tdnode/common';
+import { Account, ErrorCode, ResourcePool, SqlType } from '@tdnode/common';
 import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
 import { column, environmentOf, query, scanOf } from '../../test/world.ts';
@@ -161,7 +161,7 @@ test('no function produces unbounded strings', async () => {
 });
 
 test('fragments share a pool and release their memory', () => {
-  const pool = SharedPool.ofSize(20 << 20);
+  const pool = ResourcePool.of({ queries: 20 << 20, buffers: 0, disk: 0 });
   const rows = Array.from({ length: 250_000 }, (_, i) => ({ ts: i * 10, values: [i] }));
   const large = { ...world, tables: [{ name: 't0', tags: [0], vgId: 2, rows }] };
   const statement = parseStatement('select count(*) from st interval(10a)');
@@ -169,7 +169,7 @@ test('fragments share a pool and release their memory', () => {
   const { fragment } = targetsOfPlan(planSelect(statement, environmentOf(large)))[0]!;
   /** Runs to the first batch, by which time all memory is claimed. */
   const begin = (): Generator<Uint8Array | undefined> => {
-    const work = runFragment(fragment, scanOf(large, 2), pool);
+    const work = runFragment(fragment, scanOf(large, 2), new Account(pool));
     while (work.next().value === undefined);
     return work;
   };
@@ -181,6 +181,6 @@ test('fragments share a pool and release their memory', () => {
     }),
   );
   first.return(undefined);
-  expect(pool.takenBytes).toBe(0);
+  expect(pool.takenBytes('queries')).toBe(0);
   begin().return(undefined);
 });

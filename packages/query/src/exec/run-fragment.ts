@@ -1,4 +1,4 @@
-import type { SharedPool } from '@tdnode/common';
+import { Account } from '@tdnode/common';
 import type { CountedFragment, RunnableFragment } from '@tdnode/contracts';
 import type { Scan } from '../scan.ts';
 import { withComputed } from './computing-scan.ts';
@@ -13,7 +13,7 @@ import { runSeries } from './run-series.ts';
 import { runCountTables, runTags } from './run-tags.ts';
 import { withShortBlocks } from './short-blocks.ts';
 
-/** `runFragment` with its pool bound. */
+/** `runFragment` with its account bound. */
 export type RunFragment = (
   fragment: RunnableFragment,
   source: Scan,
@@ -21,16 +21,15 @@ export type RunFragment = (
 
 /**
  * Runs a fragment over a scan. Yields encoded batches, ready to be transferred, and undefined after
- * each time slice of about a millisecond. `return()` closes all cursors. `pool` is the memory that
- * all queries share.
+ * each time slice of about a millisecond. `return()` closes all cursors.
  */
 export function* runFragment(
   work: RunnableFragment,
   source: Scan,
-  pool?: SharedPool,
+  account = new Account(),
 ): Generator<Uint8Array | undefined> {
   const { memoryBudgetBytes } = work.kind === 'counted' ? work.fragment : work;
-  const memory = new QueryMemory(memoryBudgetBytes, pool);
+  const memory = new QueryMemory(memoryBudgetBytes, account);
   try {
     yield* run(work, source, memory);
   } finally {

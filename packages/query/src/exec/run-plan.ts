@@ -1,5 +1,4 @@
-import type { Batch, Precision } from '@tdnode/common';
-import { batchBytes } from '../operators/vectors.ts';
+import { Account, batchBytes, type Batch, type Precision } from '@tdnode/common';
 import type { Fill, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { sortRows } from './sort-rows.ts';
 import { runWindowFunctions } from './run-window.ts';
@@ -28,7 +27,7 @@ type Rows = AsyncIterable<Batch>;
  * everything below it. A batch is never empty, and is not modified after it is yielded.
  */
 export async function* runPlan(plan: QueryPlan, host: PlanHost): AsyncGenerator<Batch> {
-  const memory = new QueryMemory(plan.memoryBudgetBytes, host.pool);
+  const memory = new QueryMemory(plan.memoryBudgetBytes, host.account ?? new Account());
   try {
     yield* rowsOf(plan.root, plan.precision, { memory, ...host });
   } finally {

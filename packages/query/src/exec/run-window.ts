@@ -1,6 +1,7 @@
 /** The window function operator: reads whole partitions, and appends one column per call. */
 import {
   SqlType,
+  batchBytes,
   batchRows,
   ticksPerSecond,
   type Batch,
@@ -14,7 +15,7 @@ import { timesOf } from './time-order.ts';
 import { valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
 import { ColumnBuilder } from '../column-builder.ts';
-import { batchBytes, sliceBatch } from '../operators/vectors.ts';
+import { sliceBatch } from '../operators/vectors.ts';
 import type { WindowFunctions } from '../physical/nodes.ts';
 import { framedAggregate } from '../window/framed-aggregate.ts';
 import { WindowRows } from '../window/frames.ts';

@@ -1,8 +1,9 @@
 /** In-memory, single-pass and multi-pass sorts give the same rows and leave no file open. */
 import {
+  Account,
   ErrorCode,
+  ResourcePool,
   ScratchDisk,
-  SharedPool,
   SqlType,
   f64Vector,
   seededRandom,
@@ -44,7 +45,7 @@ function batchOf(rows: readonly Row[]): Batch {
 /** A host with a memory budget and a disk. */
 class Thread {
   readonly fs = new MemoryFileSystem();
-  readonly onDisk = SharedPool.ofSize(1000 * MIB);
+  readonly onDisk = ResourcePool.of({ queries: 0, buffers: 0, disk: 1000 * MIB });
   readonly #budgetBytes: number;
 
   constructor(budgetBytes: number) {
@@ -55,7 +56,7 @@ class Thread {
     batches: readonly Batch[],
     sorting: Omit<Sorting, 'types' | 'shown'>,
   ): AsyncGenerator<Batch> {
-    const options = { fs: this.fs, folder: '/tmp', pool: this.onDisk, reserveBytes: MIB };
+    const options = { fs: this.fs, folder: '/tmp', reserveBytes: MIB };
     const disk = new ScratchDisk(options);
     const rows = async function* (): AsyncGenerator<Batch> {
       yield* batches;
@@ -64,8 +65,8 @@ class Thread {
       rows(),
       { ...sorting, types, shown: [3] },
       {
-        memory: new QueryMemory(this.#budgetBytes, undefined),
-        newFile: () => disk.newFile(),
+        memory: new QueryMemory(this.#budgetBytes, new Account()),
+        newFile: () => disk.newFile(new Account(this.onDisk)),
         pause: async () => undefined,
       },
     );
@@ -113,7 +114,7 @@ test('sorts by any keys under any memory budget', async () => {
           return a[3] - b[3];
         });
         expect(found).toEqual(sorted.slice(0, limit.limit).map(([, , , n]) => n));
-        expect(thread.onDisk.takenBytes).toBe(0);
+        expect(thread.onDisk.takenBytes('disk')).toBe(0);
         assertNothingOpen(thread.fs);
       },
     ),
@@ -138,9 +139,9 @@ test('ending the iteration early leaves no file behind', async () => {
   const answer = thread.sort(many, byNumber);
   await answer.next();
   expect(thread.fs.list('/tmp')).toEqual([]);
-  expect(thread.onDisk.takenBytes).toBeGreaterThan(0);
+  expect(thread.onDisk.takenBytes('disk')).toBeGreaterThan(0);
   await answer.return(undefined);
-  expect(thread.onDisk.takenBytes).toBe(0);
+  expect(thread.onDisk.takenBytes('disk')).toBe(0);
   assertNothingOpen(thread.fs);
 });
 

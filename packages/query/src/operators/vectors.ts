@@ -177,11 +177,3 @@ function isSameValue(vector: Vector, a: number, b: number): boolean {
   for (let i = 0; i < length; i++) if (bytes[first + i] !== bytes[second + i]) return false;
   return true;
 }
-
-/** The approximate size of a batch. */
-export function batchBytes({ rows, columns }: Batch): number {
-  let bytes = 0;
-  for (const vector of columns)
-    bytes += rows * 8 + (vector.kind === 'str' ? vector.offsets[rows]! - vector.offsets[0]! : 0);
-  return bytes;
-}

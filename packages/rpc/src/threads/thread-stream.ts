@@ -1,8 +1,13 @@
 /** Both ends of a streamed response between threads, with credit-based flow control. */
 import type { ResponseStream } from '@tdnode/contracts';
 
-/** The number of items that may be sent before the reader has consumed any. */
+/** The credit with which a stream begins. The sender waits while it has none left. */
 export const STREAM_CREDIT = 8;
+
+/** The credit that an item takes. Large ones take more, which bounds the bytes on their way. */
+function creditOf(item: Uint8Array): number {
+  return 1 + Math.floor(item.length / (256 * 1024));
+}
 
 /** The callbacks by which a reader informs the sender. */
 export interface ReaderEvents {
@@ -12,7 +17,7 @@ export interface ReaderEvents {
 }
 
 /**
- * The reading end. It buffers the items that arrive and returns one credit for each that is
+ * The reading end. It buffers the items that arrive and returns the credit of each that is
  * consumed.
  */
 export class ThreadStream implements ResponseStream {
@@ -52,7 +57,7 @@ export class ThreadStream implements ResponseStream {
       while (!this.#isCancelled) {
         const item = this.#items.shift();
         if (item !== undefined) {
-          this.#events.taken(1);
+          this.#events.taken(creditOf(item));
           yield item;
         } else if (this.#isOver) {
           if (this.#error !== undefined) throw this.#error;
@@ -88,10 +93,10 @@ export async function sendItems(
   };
   if (demand.isCancelled) items.cancel();
   for await (const item of items) {
-    while (demand.credit === 0 && !demand.isCancelled)
+    while (demand.credit <= 0 && !demand.isCancelled)
       await new Promise<void>((resolve) => (wait = resolve));
     if (demand.isCancelled) return;
-    demand.credit--;
+    demand.credit -= creditOf(item);
     // A view into a larger buffer is copied, because a transfer moves the whole buffer.
     send(item.byteLength === item.buffer.byteLength ? item : new Uint8Array(item));
   }

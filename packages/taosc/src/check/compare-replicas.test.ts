@@ -1,9 +1,8 @@
 /** Tests the verdicts on replicas with scripted responses. */
 import { encode } from '@tdnode/codec';
-import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
+import { ErrorCode, StopController, TaosError, type VgId } from '@tdnode/common';
 import { NetworkError, RedirectError, replicaDigest, type ReplicaDigest } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import { StopController } from '../stop-signal.ts';
 import { compareReplicas, type CompareEnvironment } from './compare-replicas.ts';
 
 const sound: ReplicaDigest = { tables: 1, rows: 2, schemaHash: 3n, tableHash: 4n, rowHash: 5n };

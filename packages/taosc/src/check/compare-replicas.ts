@@ -5,7 +5,14 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decode } from '@tdnode/codec';
-import { ErrorCode, TaosError, errorMessageOf, type Clock, type VgId } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  errorMessageOf,
+  type Clock,
+  type StopSignal,
+  type VgId,
+} from '@tdnode/common';
 import {
   RedirectError,
   replicaDigest,
@@ -14,7 +21,6 @@ import {
   type VgroupMeta,
   type VnodeService,
 } from '@tdnode/contracts';
-import type { StopSignal } from '../stop-signal.ts';
 
 /**
  * A round is one `digest` write and comparison. A replica that restarts, rolls back or installs a

@@ -11,6 +11,8 @@ import {
   decodeOwnBatch,
   encodeBatch,
   invalidOperation,
+  type Account,
+  type StopSignal,
   type Batch,
   type Precision,
   type TimeZone,
@@ -21,7 +23,6 @@ import { tablesOf, type InsertSelect } from '@tdnode/sql';
 import { killable } from '../killable.ts';
 import { afterProgress } from '../partial-failure.ts';
 import { executeSelect, type SelectEnvironment } from '../select.ts';
-import type { StopSignal } from '../stop-signal.ts';
 import type { RowWriter } from '../write/tables/row-writer.ts';
 import { ResultMapping } from './result-mapping.ts';
 
@@ -35,7 +36,7 @@ export interface CopyEnvironment {
   readonly select: SelectEnvironment;
   readonly writer: Pick<RowWriter, 'write'>;
   /** The caller must abort it if the statement fails, to stop the query's fragments. */
-  readonly signal: StopSignal;
+  readonly account: Account;
 }
 
 /** Runs the statement, whose rights have been checked, and returns the number of rows written. Throws TaosError. */
@@ -44,10 +45,10 @@ export async function executeInsertSelect(
   session: Session & { readonly zone: TimeZone },
   environment: CopyEnvironment,
 ): Promise<number> {
-  const { select, signal } = environment;
+  const { select, account } = environment;
   const { table, precision } = await findTarget(statement, session, select.mnode);
   const mustBuffer = await readsTarget(statement, table, session, select.mnode);
-  const result = await executeSelect(statement.select, session, select, signal);
+  const result = await executeSelect(statement.select, session, select, account);
   const sources = result.columns.map(({ type, precision: own }) => ({
     type,
     precision: own ?? result.precision,
@@ -55,9 +56,9 @@ export async function executeInsertSelect(
   const context = { zone: session.zone, precision, nowMs: select.clock.now() };
   const mapping = new ResultMapping(table, statement.columns, sources, context);
   const writes = new PendingWrites(table, session, environment);
-  const memory = new QueryMemory(select.memoryBudgetBytes, select.merges?.pool);
+  const memory = new QueryMemory(select.memoryBudgetBytes, account);
   try {
-    const copies = copiesOf(result.batches, signal);
+    const copies = copiesOf(result.batches, account);
     for await (const copy of mustBuffer ? await bufferAll(copies, memory, table) : copies) {
       writes.add(mapping.rowSetOf(copy.batch), copy.bytes);
       if (writes.isFull) await writes.send();
@@ -66,8 +67,6 @@ export async function executeInsertSelect(
     return writes.storedRows;
   } catch (error) {
     throw afterProgress(error, `${writes.storedRows} rows were stored before the step that failed`);
-  } finally {
-    memory.release();
   }
 }
 
@@ -100,11 +99,11 @@ class PendingWrites {
   async send(): Promise<void> {
     if (this.#sets.length === 0) return;
     if (this.#table.kind === 'stable') await this.#requireChildTables();
-    const { writer, signal } = this.#environment;
+    const { writer, account } = this.#environment;
     const written = await writer.write(
       { sets: this.#sets, isPartial: false },
       this.#session,
-      signal,
+      account,
     );
     this.storedRows += written.rows;
     this.#sets = [];

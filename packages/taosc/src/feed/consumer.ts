@@ -4,6 +4,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import {
+  Account,
+  newOwner,
   ErrorCode,
   TaosError,
   invalidOperation,
@@ -69,6 +71,7 @@ class GroupConsumer implements Consumer, GroupMember {
   readonly id = `0x${randomBytes(8).toString('hex')}`;
   readonly options: ConsumerOptions;
   readonly environment: SelectEnvironment;
+  readonly account: Account;
   readonly onChange: () => void;
   readonly #client: Client;
   readonly #logger: Logger;
@@ -98,7 +101,8 @@ class GroupConsumer implements Consumer, GroupMember {
     this.environment = environment;
     this.#client = { user: client.user, clientAddress: client.clientAddress };
     this.#logger = logger;
-    this.#polling = new Polling(environment, client.user);
+    this.account = new Account(environment.pool, newOwner(client.user));
+    this.#polling = new Polling(environment, client.user, this.account);
     this.onChange = this.#polling.wake;
     this.#subscribedAt = environment.clock.now();
     this.#idleSince = environment.clock.monotonic();
@@ -179,6 +183,7 @@ class GroupConsumer implements Consumer, GroupMember {
   async close(isDone: boolean): Promise<void> {
     if (this.#polling.isClosed) return;
     this.#polling.close();
+    this.account.close();
     const isAutomatic = this.options.autoCommitMs !== undefined;
     const commit = (): Promise<void> =>
       this.#commitAll((topic) => (isAutomatic ? topic.positions(!isDone) : topic.idlePositions()));

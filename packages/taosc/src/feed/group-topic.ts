@@ -1,5 +1,5 @@
 /** One topic of a consumer: its assigned vgroups and the offsets that it commits. */
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, type Account } from '@tdnode/common';
 import type { FeedOffsets, TopicAssignment, TopicDefinition } from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select.ts';
 import { boundsOf, startOffsets } from './feed-requests.ts';
@@ -13,6 +13,7 @@ export interface GroupMember {
   readonly id: string;
   readonly options: ConsumerOptions;
   readonly environment: SelectEnvironment;
+  readonly account: Account;
   readonly onChange: () => void;
 }
 
@@ -30,7 +31,7 @@ export class GroupTopic {
 
   /** Plans the topic, and creates the group's offsets if the group is new to the topic. */
   static async open(definition: TopicDefinition, member: GroupMember): Promise<GroupTopic> {
-    const { environment, options, onChange } = member;
+    const { environment, account, options, onChange } = member;
     const { mnode, vnodes } = environment;
     const { name, db, uid } = definition;
     const text = textOfTopic(definition);
@@ -45,7 +46,7 @@ export class GroupTopic {
       await mnode.feed.createGroup({ ...key, offsets });
     }
     return new GroupTopic(
-      new TopicReader({ name, text, source, environment, onChange }),
+      new TopicReader({ name, text, source, environment, account, onChange }),
       uid,
       member,
     );

@@ -8,13 +8,13 @@ import {
   TABLE_NAME_MAX,
   TaosError,
   invalidOperation,
+  type Account,
   type Batch,
 } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import type { Subscribe } from '@tdnode/sql';
 import type { SelectEnvironment, SelectResult } from '../select.ts';
 import type { SqlResultColumn } from '../sql-service.ts';
-import type { StopSignal } from '../stop-signal.ts';
 import type { Subscription } from './feed-types.ts';
 import { openSubscription } from './subscription.ts';
 
@@ -29,12 +29,10 @@ export async function executeSubscribe(
   { source, from }: Subscribe,
   session: Session,
   environment: SelectEnvironment,
-  signal: StopSignal,
+  account: Account,
 ): Promise<SelectResult> {
-  const subscription = await openSubscription(source, from, session, environment);
+  const subscription = await openSubscription(source, from, session, environment, { account });
   const { head } = subscription;
-  signal.addEventListener('abort', () => subscription.close());
-  if (head === undefined || signal.aborted) subscription.close();
   if (head === undefined)
     throw invalidOperation(
       'invalid query of a subscription',
@@ -45,18 +43,17 @@ export async function executeSubscribe(
     kind: 'rows',
     columns,
     precision: head.precision,
-    batches: batchesOf(subscription, head.columns, signal),
+    batches: batchesOf(subscription, head.columns),
   };
 }
 
 async function* batchesOf(
   subscription: Subscription,
   columns: readonly SqlResultColumn[],
-  signal: StopSignal,
 ): AsyncGenerator<Batch> {
   const described = JSON.stringify(columns);
   try {
-    while (!signal.aborted) {
+    for (;;) {
       const message = await subscription.poll(Infinity);
       if (message === undefined) return;
       if (JSON.stringify(message.columns) !== described)

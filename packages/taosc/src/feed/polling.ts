@@ -2,7 +2,7 @@
  * Logic shared by subscriptions and consumers: waiting for a message, rechecking read rights, and
  * periodic background work.
  */
-import { ErrorCode, TaosError, requireAccess, requireAccessTo } from '@tdnode/common';
+import { ErrorCode, TaosError, requireAccess, requireAccessTo, type Account } from '@tdnode/common';
 import type { SelectEnvironment } from '../select.ts';
 import { isTransient } from './feed-requests.ts';
 import type { FeedMessage } from './feed-types.ts';
@@ -41,13 +41,17 @@ export class Polling {
   readonly topics: TopicReader[] = [];
   readonly #environment: SelectEnvironment;
   readonly #user: string;
+  readonly #account: Account;
   readonly #polls = new Waker();
   readonly #background = new Waker();
   /** The last non-transient error of the background work. Polls throw it until a run succeeds. */
   #backgroundError: unknown;
   #isClosed = false;
 
-  constructor(environment: SelectEnvironment, user: string) {
+  /** Aborting the account closes the topics, and polls then throw its reason. */
+  constructor(environment: SelectEnvironment, user: string, account: Account) {
+    this.#account = account;
+    account.addEventListener('abort', () => this.close());
     this.#environment = environment;
     this.#user = user;
   }
@@ -65,6 +69,7 @@ export class Polling {
     const deadline = clock.monotonic() + waitMs;
     for (;;) {
       const mayRead = await this.#mayRead();
+      this.#account.throwIfAborted();
       if (this.#isClosed) return undefined;
       if (this.#backgroundError !== undefined) throw this.#backgroundError;
       const message = mayRead ? this.#take() : undefined;
@@ -85,6 +90,7 @@ export class Polling {
         !this.#isClosed;
         await this.#background.wait(pauseMs())
       ) {
+        for (const { readers } of this.topics) for (const one of readers.values()) one.giveBack();
         try {
           await work();
           this.#backgroundError = undefined;

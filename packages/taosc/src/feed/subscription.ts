@@ -1,5 +1,5 @@
 /** A reader of all vgroups of a topic or select, outside any consumer group. */
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, type Account } from '@tdnode/common';
 import type { FeedLayout, Session, TopicDefinition } from '@tdnode/contracts';
 import { subscribedTable } from '@tdnode/query';
 import type { Subscribe } from '@tdnode/sql';
@@ -26,6 +26,7 @@ export async function openSubscription(
   start: SubscriptionStart,
   session: Session,
   environment: SelectEnvironment,
+  { account, onClose }: { readonly account: Account; readonly onClose?: () => void },
 ): Promise<Subscription> {
   const { mnode, vnodes, clock } = environment;
   const topic = 'topic' in what ? await mnode.feed.topic({ name: what.topic }) : undefined;
@@ -43,12 +44,14 @@ export async function openSubscription(
     typeof start === 'string'
       ? await startOffsets(vnodes, layout, start)
       : decodeToken(start.token, created);
-  const polling = new Polling(environment, session.user);
+  account.throwIfAborted();
+  const polling = new Polling(environment, session.user, account);
   const reader = new TopicReader({
     name: topic?.name ?? '',
     text,
     source,
     environment,
+    account,
     onChange: polling.wake,
   });
   polling.topics.push(reader);
@@ -64,7 +67,10 @@ export async function openSubscription(
   });
   return {
     poll: (waitMs) => polling.poll(waitMs),
-    close: () => polling.close(),
+    close: () => {
+      polling.close();
+      onClose?.();
+    },
     get head() {
       return reader.source.head;
     },

@@ -2,6 +2,7 @@
  * Reads some vgroups of one topic or select, and returns their rows round-robin. The rows of a
  * table that a split has moved stay in order.
  */
+import type { Account } from '@tdnode/common';
 import {
   OLDEST_OFFSET,
   type FeedLayout,
@@ -23,6 +24,7 @@ export interface TopicParts {
   readonly text: SourceText;
   readonly source: FeedSource;
   readonly environment: SelectEnvironment;
+  readonly account: Account;
   readonly onChange: () => void;
 }
 
@@ -32,6 +34,7 @@ export interface TopicParts {
 export class TopicReader implements VgroupHost {
   readonly name: string;
   readonly environment: SelectEnvironment;
+  readonly account: Account;
   readonly onChange: () => void;
   source: FeedSource;
   readonly #text: SourceText;
@@ -45,7 +48,8 @@ export class TopicReader implements VgroupHost {
   #vgroups = new Map<number, FeedVgroup>();
   #replanning: Promise<void> | undefined;
 
-  constructor({ name, text, source, environment, onChange }: TopicParts) {
+  constructor({ name, text, source, environment, account, onChange }: TopicParts) {
+    this.account = account;
     this.name = name;
     this.#text = { ...text, uid: source.table?.uid ?? 0 };
     this.source = source;
@@ -113,6 +117,7 @@ export class TopicReader implements VgroupHost {
       if (this.#waitsForParent(reader.vgId)) continue;
       if (reader.hasRows) next ??= reader;
       else if (reader.error !== undefined) throw reader.error;
+      else reader.want();
     }
     if (next === undefined) return undefined;
     const { vgId } = next;

@@ -1,5 +1,5 @@
-/** Prefetches a bounded number of batches from one vgroup's feed. */
-import type { VgId } from '@tdnode/common';
+/** Reads one vgroup's feed, a few batches ahead of its client if memory allows. */
+import { ErrorCode, batchBytes, type Account, type Claim, type VgId } from '@tdnode/common';
 import {
   OLDEST_OFFSET,
   type FeedHead,
@@ -7,6 +7,7 @@ import {
   type FeedSplit,
   type ResponseStream,
 } from '@tdnode/contracts';
+import { codeOf } from '../observe.ts';
 import type { SelectEnvironment } from '../select.ts';
 import { isTransient, openResponse, rowsLost } from './feed-requests.ts';
 import type { FeedSource } from './feed-source.ts';
@@ -23,10 +24,15 @@ const LONG_POLL_MS = 8000;
 const RETRY_MS = 200;
 /** The pause after an error that is reported to the consumer. */
 const ERROR_RETRY_MS = 2000;
+/** What the account must be able to hold before the rows of a response are read. */
+const RESPONSE_BYTES = 1024 * 1024;
+/** How often a read that lacks memory is tried before the consumer is told: for about 10 s. */
+const MEMORY_ATTEMPTS = 50;
 
 /** The parts of the topic reader that a vgroup reader uses. */
 export interface VgroupHost {
   readonly environment: Pick<SelectEnvironment, 'mnode' | 'vnodes'>;
+  readonly account: Account;
   readonly source: FeedSource;
   splitsOf(vgId: number): readonly FeedSplit[];
   /** Plans the source again; throws TaosError. */
@@ -49,6 +55,8 @@ interface Queued extends OffsetRows {
    * response, because a read cannot resume within one.
    */
   after: number;
+  /** These are the first rows of a response that no poll has waited for. */
+  readonly isSpare: boolean;
 }
 
 /** Reads one vgroup's feed from construction until `close`. To seek, create a new reader. */
@@ -69,10 +77,17 @@ export class VgroupReader {
   #next: number;
   #stream: ResponseStream | undefined;
   #isClosed = false;
+  /** Pays for the queue. */
+  readonly #memory: Claim;
+  #memoryAttempts = 0;
+  /** Whether a poll has found no rows since the last were queued. */
+  #isWanted = false;
+  #awaitsDemand = false;
 
   constructor(host: VgroupHost, vgId: number, offset: number) {
     this.#host = host;
     this.vgId = vgId;
+    this.#memory = host.account.forcedClaim();
     this.position = this.#next = offset;
     void this.#run();
   }
@@ -87,26 +102,57 @@ export class VgroupReader {
     if (queued === undefined) return undefined;
     this.position = queued.after;
     this.takenEnd = queued.next;
+    this.#memory.set(this.#memory.bytes - batchBytes(queued.rows.batch));
     if (this.#stream !== undefined) this.#waker.wake();
     return queued;
   }
 
+  /** Records that a poll has found no rows here. */
+  want(): void {
+    this.#isWanted = true;
+    if (this.#awaitsDemand) this.#waker.wake();
+  }
+
+  /** If memory is short, drops the rows that were read ahead. They are read again on demand. */
+  giveBack(): void {
+    if (this.#queue[0]?.isSpare !== true || this.#host.account.hasSpareMemory) return;
+    this.#next = this.position;
+    this.#discard();
+  }
+
   close(): void {
     this.#isClosed = true;
+    this.#discard();
+  }
+
+  /** Drops the queue and the response that is being read. */
+  #discard(): void {
     this.#queue.length = 0;
+    this.#memory.set(0);
     this.#stream?.cancel();
+    this.#stream = undefined;
     this.#waker.wake();
   }
 
   async #run(): Promise<void> {
     while (!this.#isClosed) {
+      this.#awaitsDemand = !this.#isWanted && !this.#host.account.hasSpareMemory;
+      if (this.#awaitsDemand) {
+        await this.#waker.wait(ERROR_RETRY_MS);
+        continue;
+      }
       let pauseMs = 0;
       try {
         pauseMs = await this.#readOnce();
         this.error = undefined;
+        this.#memoryAttempts = 0;
       } catch (error) {
-        pauseMs = isTransient(error) ? RETRY_MS : ERROR_RETRY_MS;
-        if (!isTransient(error)) this.error = error;
+        const lacksMemory = codeOf(error) === ErrorCode.QRY_NOT_ENOUGH_BUFFER;
+        const isHidden = lacksMemory
+          ? ++this.#memoryAttempts < MEMORY_ATTEMPTS
+          : isTransient(error);
+        pauseMs = isHidden ? RETRY_MS : ERROR_RETRY_MS;
+        if (!isHidden) this.error = error;
         this.#host.onChange();
       } finally {
         this.#stream?.cancel();
@@ -129,11 +175,18 @@ export class VgroupReader {
       from: this.#next,
       waitMs: LONG_POLL_MS,
       splits: host.splitsOf(this.vgId),
+      owner: host.account.owner,
     };
-    this.#stream = host.environment.vnodes.feed(request);
-    const { head, rest } = await openResponse(this.#stream);
+    const stream = (this.#stream = host.environment.vnodes.feed(request));
+    const { head, rest } = await openResponse(stream);
     if (head.status === 'ok') {
-      await this.#queueRows(source.rowsOf(rest), head);
+      const reserve = host.account.claim();
+      try {
+        if (head.next > request.from) reserve.set(RESPONSE_BYTES);
+        await this.#queueRows(source.rowsOf(rest), head, stream);
+      } finally {
+        reserve.set(0);
+      }
       return 0;
     }
     if (head.status === 'missing') await this.#recover(head);
@@ -148,18 +201,26 @@ export class VgroupReader {
    * Queues a response's batches. Only the last one advances the position, and it is known only when
    * the response ends, so each batch is queued when the next arrives.
    */
-  async #queueRows(all: AsyncIterable<FeedRows>, { begin, next }: FeedHead): Promise<void> {
+  async #queueRows(
+    all: AsyncIterable<FeedRows>,
+    { begin, next }: FeedHead,
+    stream: ResponseStream,
+  ): Promise<void> {
     const offset = this.#next === OLDEST_OFFSET ? begin : this.#next;
+    let isSpare = !this.#isWanted;
     let last: FeedRows | undefined;
     for await (const rows of all) {
-      if (last !== undefined) await this.#push({ rows: last, offset, next, after: offset });
-      if (this.#isClosed) return;
+      if (last !== undefined && this.#stream === stream) {
+        await this.#push({ rows: last, offset, next, after: offset, isSpare });
+        isSpare = false;
+      }
+      if (this.#stream !== stream) return;
       last = rows;
     }
-    if (this.#isClosed) return;
+    if (this.#stream !== stream) return;
     this.#next = next;
     const newest = this.#queue.at(-1);
-    if (last !== undefined) return this.#push({ rows: last, offset, next, after: next });
+    if (last !== undefined) return this.#push({ rows: last, offset, next, after: next, isSpare });
     if (newest === undefined) this.position = next;
     else newest.after = next;
     this.#host.onChange();
@@ -167,8 +228,10 @@ export class VgroupReader {
 
   async #push(queued: Queued): Promise<void> {
     this.#queue.push(queued);
+    this.#memory.set(this.#memory.bytes + batchBytes(queued.rows.batch));
+    this.#isWanted = false;
     this.#host.onChange();
-    while (this.#queue.length >= QUEUED_MAX && !this.#isClosed) await this.#waker.wait(Infinity);
+    while (this.#queue.length >= QUEUED_MAX) await this.#waker.wait(Infinity);
   }
 
   /**

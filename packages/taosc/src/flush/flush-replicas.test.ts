@@ -1,4 +1,4 @@
-import { TaosError, type VgId } from '@tdnode/common';
+import { StopController, TaosError, type VgId } from '@tdnode/common';
 import {
   RedirectError,
   type FlushProgress,
@@ -7,7 +7,6 @@ import {
 } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test, vi } from 'vitest';
-import { StopController } from '../stop-signal.ts';
 import { flushReplicas } from './flush-replicas.ts';
 
 vi.mock('node:timers/promises', () => ({ setTimeout: async () => {} }));

@@ -1,6 +1,8 @@
+import { creditOf } from './protocol.ts';
+
 /** Callbacks that pass flow control to the sender. */
 export interface QueueListener {
-  /** Called with the number of batches consumed since the last call. */
+  /** Called with the credit of the batches consumed since the last call. */
   readonly taken: (count: number) => void;
   /** Called when the reader stops reading. */
   readonly closed?: () => void;
@@ -19,7 +21,7 @@ export class BatchQueue implements AsyncIterable<Uint8Array> {
   #error: unknown;
   #wake: (() => void) | undefined;
 
-  /** `step` is the number of batches consumed before credit is returned. */
+  /** `step` is the least credit that is returned at a time. */
   constructor(listener: QueueListener, step: number) {
     this.#listener = listener;
     this.#step = step;
@@ -43,9 +45,10 @@ export class BatchQueue implements AsyncIterable<Uint8Array> {
       for (;;) {
         const batch = this.#batches.shift();
         if (batch !== undefined) {
-          if (++this.#taken === this.#step) {
+          this.#taken += creditOf(batch);
+          if (this.#taken >= this.#step) {
+            this.#listener.taken(this.#taken);
             this.#taken = 0;
-            this.#listener.taken(this.#step);
           }
           yield batch;
           continue;

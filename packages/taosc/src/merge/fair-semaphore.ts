@@ -1,8 +1,11 @@
-import type { StopSignal } from '../stop-signal.ts';
+import type { StopSignal } from '@tdnode/common';
+
+/** A user's name, or its hash. */
+type User = string | number;
 
 /** A caller that is waiting for a permit. */
 interface Waiter {
-  readonly user: string;
+  readonly user: User;
   readonly grant: () => void;
 }
 
@@ -13,7 +16,7 @@ interface Waiter {
  */
 export class FairSemaphore {
   #free: number;
-  readonly #held = new Map<string, number>();
+  readonly #held = new Map<User, number>();
   readonly #waiting: Waiter[] = [];
 
   constructor(count: number) {
@@ -24,7 +27,7 @@ export class FairSemaphore {
    * Resolves with an idempotent function that releases the permit. Rejects if `signal` is aborted
    * first.
    */
-  async acquire(user: string, signal: StopSignal): Promise<() => void> {
+  async acquire(user: User, signal: StopSignal): Promise<() => void> {
     signal.throwIfAborted();
     if (this.#free > 0) {
       this.#free--;
@@ -37,7 +40,7 @@ export class FairSemaphore {
     };
   }
 
-  #wait(user: string, signal: StopSignal): Promise<void> {
+  #wait(user: User, signal: StopSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const waiting = {
         user,
@@ -55,7 +58,7 @@ export class FairSemaphore {
     });
   }
 
-  #release(user: string): void {
+  #release(user: User): void {
     this.#count(user, -1);
     let next = 0;
     for (let i = 1; i < this.#waiting.length; i++)
@@ -72,7 +75,7 @@ export class FairSemaphore {
     return this.#held.get(this.#waiting[waiting]!.user) ?? 0;
   }
 
-  #count(user: string, change: number): void {
+  #count(user: User, change: number): void {
     const held = (this.#held.get(user) ?? 0) + change;
     if (held === 0) this.#held.delete(user);
     else this.#held.set(user, held);

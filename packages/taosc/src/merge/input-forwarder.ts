@@ -2,7 +2,7 @@ import { failureOf } from '@tdnode/contracts';
 import { targetsOfPlan, type QueryPlan } from '@tdnode/query';
 import type { MergePort } from './merge-port.ts';
 import type { PlanInputs } from './plan-inputs.ts';
-import { MAX_BATCHES_IN_FLIGHT, owned, type FromMerge } from './protocol.ts';
+import { MAX_BATCHES_IN_FLIGHT, creditOf, owned, type FromMerge } from './protocol.ts';
 
 /**
  * Forwards the batches of one plan's fragments to its merge thread, with credit-based flow control.
@@ -55,7 +55,7 @@ export class InputForwarder {
           await new Promise<void>((resolve) => (flow.wake = resolve));
         if (flow.isOver) return;
         const bytes = owned(batch);
-        flow.credit--;
+        flow.credit -= creditOf(bytes);
         this.sentBytes += bytes.length;
         const transfer = [bytes.buffer as ArrayBuffer];
         this.#port.post({ kind: 'input', target, batches: [bytes], isLast: false }, transfer);

@@ -3,9 +3,21 @@
  * load TypeScript.
  */
 import { Worker } from 'node:worker_threads';
-import { threadEntry } from '@tdnode/common';
+import { threadEntry, type PoolHandle, type ResourcePool } from '@tdnode/common';
 import type { FromMerge, ToMerge } from './protocol.ts';
-import type { QueryResources } from './query-resources.ts';
+
+/** The folder that sorts spill to. */
+export interface SpillFolder {
+  readonly folder: string;
+  /** The bytes to leave free on its disk. */
+  readonly reserveBytes: number;
+}
+
+/** The `workerData` of a merge thread. */
+export interface MergeThreadData {
+  readonly handle: PoolHandle;
+  readonly spill: SpillFolder;
+}
 
 /** A handle to a merge thread. */
 export interface MergePort {
@@ -23,15 +35,15 @@ export interface MergePort {
  */
 const YOUNG_GENERATION_MIB = 4;
 
-/** Starts a merge thread that draws its memory and spill space from `resources`. */
-export function startMergeThread(resources: QueryResources): MergePort {
-  const share = resources.newShare();
+/** Starts a merge thread that draws its memory and spill space from `pool`. */
+export function startMergeThread(pool: ResourcePool, spill: SpillFolder): MergePort {
+  const handle = pool.newThread();
   const worker = new Worker(threadEntry(new URL('./merge-thread.js', import.meta.url)), {
-    workerData: share,
+    workerData: { handle, spill } satisfies MergeThreadData,
     execArgv: [],
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB },
   });
-  worker.once('exit', () => resources.releaseShare(share));
+  worker.once('exit', () => pool.releaseThread(handle));
   worker.unref();
   let isEnding = false;
   return {

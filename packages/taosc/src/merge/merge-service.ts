@@ -1,18 +1,21 @@
-import { encodeBatch, type ScratchFile, type SharedPool } from '@tdnode/common';
+import { Account, encodeBatch, type ResourcePool, type ScratchFile } from '@tdnode/common';
 import { errorOf, failureOf } from '@tdnode/contracts';
 import { runPlan, targetsOfPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
 import { BatchQueue } from './batch-queue.ts';
-import { MAX_BATCHES_IN_FLIGHT, CREDIT_STEP, type FromMerge, type ToMerge } from './protocol.ts';
+import {
+  MAX_BATCHES_IN_FLIGHT,
+  CREDIT_STEP,
+  creditOf,
+  type FromMerge,
+  type ToMerge,
+} from './protocol.ts';
 
 /** The dependencies of a `MergeService`. */
 export interface MergeEnvironment {
   readonly post: (message: FromMerge, transfer: readonly ArrayBuffer[]) => void;
-  /** Yields to the event loop, so that pending messages are handled. */
-  readonly pause: () => Promise<void>;
-  /** The memory that all queries share. */
-  readonly pool?: SharedPool;
+  readonly pool?: ResourcePool;
   /** Creates a spill file for a sort that exceeds its memory. */
-  readonly newFile?: () => ScratchFile;
+  readonly newFile?: (account: Account) => ScratchFile;
 }
 
 /**
@@ -22,6 +25,7 @@ export interface MergeEnvironment {
 export class MergeService {
   readonly #environment: MergeEnvironment;
   #inputs = new Map<number, BatchQueue>();
+  #account: Account | undefined;
   #credit = 0;
   #onCredit: (() => void) | undefined;
 
@@ -31,9 +35,11 @@ export class MergeService {
 
   /** Handles a message from the main thread. */
   receive(message: ToMerge): void {
+    if (message.kind === 'run') this.#account = new Account(this.#environment.pool, message.owner);
+    this.#account?.resume();
     switch (message.kind) {
       case 'run':
-        void this.#run(message.plan);
+        void this.#run(message.plan, this.#account!);
         return;
       case 'credit':
         this.#credit += message.count;
@@ -48,8 +54,13 @@ export class MergeService {
     }
   }
 
-  async #run(plan: QueryPlan): Promise<void> {
-    const { post, ...host } = this.#environment;
+  async #run(plan: QueryPlan, account: Account): Promise<void> {
+    const { post, newFile } = this.#environment;
+    const host = {
+      account,
+      pause: account.pause,
+      ...(newFile && { newFile: () => newFile(account) }),
+    };
     const run = { isOver: false };
     this.#inputs = new Map();
     this.#credit = MAX_BATCHES_IN_FLIGHT;
@@ -57,9 +68,9 @@ export class MergeService {
     const open = (target: PlanTarget): BatchQueue => this.#open(targetIndexes.get(target)!, run);
     try {
       for await (const batch of runPlan(plan, { open, ...host })) {
-        while (this.#credit === 0) await new Promise<void>((resolve) => (this.#onCredit = resolve));
-        this.#credit--;
+        while (this.#credit <= 0) await new Promise<void>((resolve) => (this.#onCredit = resolve));
         const bytes = encodeBatch(batch);
+        this.#credit -= creditOf(bytes);
         post({ kind: 'answer', batches: [bytes], isLast: false }, [bytes.buffer]);
       }
       run.isOver = true;
@@ -67,6 +78,8 @@ export class MergeService {
     } catch (error) {
       run.isOver = true;
       post({ kind: 'answer', batches: [], isLast: true, failure: failureOf(error) }, []);
+    } finally {
+      account.close();
     }
   }
 

@@ -4,21 +4,21 @@ import {
   decodeOwnBatch,
   type Batch,
   type Logger,
-  type SharedPool,
+  type Account,
+  type ResourcePool,
 } from '@tdnode/common';
 import { errorOf } from '@tdnode/contracts';
 import type { QueryPlan } from '@tdnode/query';
-import type { StopSignal } from '../stop-signal.ts';
 import { BatchQueue } from './batch-queue.ts';
 import { InputForwarder } from './input-forwarder.ts';
-import { startMergeThread, type MergePort } from './merge-port.ts';
+import { startMergeThread, type MergePort, type SpillFolder } from './merge-port.ts';
 import { FairSemaphore } from './fair-semaphore.ts';
 import type { PlanInputs } from './plan-inputs.ts';
 import { CREDIT_STEP, type FromMerge } from './protocol.ts';
-import type { QueryResources } from './query-resources.ts';
 
-/** The maximum number of threads in use. Each takes about 15 MiB. */
+/** The maximum number of threads in use, and the memory that each takes. */
 const MAX_THREADS = 32;
+const THREAD_BYTES = 15 * 1024 * 1024;
 /**
  * The number of compute permits: the maximum number of threads that have not yet produced a result
  * batch. With eight, untracked memory (copies during array growth, V8's own) reached 300 MiB.
@@ -28,12 +28,6 @@ const MAX_COMPUTING = 4;
 const IDLE_MS = 10_000;
 /** A thread that received more input than this is not reused, so that its memory is freed. */
 const MAX_REUSE_BYTES = 32 * 1024 * 1024;
-
-/** The user that runs a query, and the signal that cancels it. */
-export interface QueryOwner {
-  readonly user: string;
-  readonly signal: StopSignal;
-}
 
 interface Thread {
   readonly port: MergePort;
@@ -51,43 +45,43 @@ interface Thread {
  * not block the computation of other queries.
  */
 export class MergeThreads {
-  /** The memory that all queries of this dnode share. */
-  readonly pool: SharedPool;
   readonly #logger: Logger;
   readonly #start: () => MergePort;
   readonly #idle: Thread[] = [];
   readonly #threadPermits = new FairSemaphore(MAX_THREADS);
   readonly #computePermits = new FairSemaphore(MAX_COMPUTING);
+  #threadsInUse = 0;
 
-  constructor(logger: Logger, pool: SharedPool, start: () => MergePort) {
+  constructor(logger: Logger, start: () => MergePort) {
     this.#logger = logger;
-    this.pool = pool;
     this.#start = start;
   }
 
-  /** Creates a pool of worker threads whose queries share `resources`. */
-  static over(resources: QueryResources, logger: Logger): MergeThreads {
-    return new MergeThreads(logger, resources.memory, () => startMergeThread(resources));
+  /** Creates worker threads whose queries draw on `pool`. */
+  static over(pool: ResourcePool, spill: SpillFolder, logger: Logger): MergeThreads {
+    return new MergeThreads(logger, () => startMergeThread(pool, spill));
   }
 
   /**
-   * Runs a plan on a merge thread, replaying its inputs from the first batch. Aborting `signal`
+   * Runs a plan on a merge thread, replaying its inputs from the first batch. Aborting the account
    * terminates the thread at once.
    */
-  async *run(
-    plan: QueryPlan,
-    inputs: PlanInputs,
-    { user, signal }: QueryOwner,
-  ): AsyncGenerator<Batch> {
-    const releaseThreadPermit = await this.#threadPermits.acquire(user, signal);
+  async *run(plan: QueryPlan, inputs: PlanInputs, account: Account): AsyncGenerator<Batch> {
+    const { user } = account.owner;
+    const releaseThreadPermit = await this.#threadPermits.acquire(user, account);
     try {
-      const releaseComputePermit = await this.#computePermits.acquire(user, signal);
+      const releaseComputePermit = await this.#computePermits.acquire(user, account);
+      // As many threads as can compute are always available. Further ones are for slow clients.
+      const memory = this.#threadsInUse++ < MAX_COMPUTING ? account.forcedClaim() : account.claim();
       try {
-        for await (const bytes of this.#runOnThread(plan, inputs, signal)) {
+        memory.set(THREAD_BYTES);
+        for await (const bytes of this.#runOnThread(plan, inputs, account)) {
           releaseComputePermit();
           yield decodeOwnBatch(bytes);
         }
       } finally {
+        this.#threadsInUse--;
+        memory.set(0);
         releaseComputePermit();
       }
     } finally {
@@ -107,7 +101,7 @@ export class MergeThreads {
   async *#runOnThread(
     plan: QueryPlan,
     inputs: PlanInputs,
-    signal: StopSignal,
+    account: Account,
   ): AsyncGenerator<Uint8Array> {
     const thread = this.#idle.pop() ?? this.#startThread();
     clearTimeout(thread.idleTimer);
@@ -124,14 +118,14 @@ export class MergeThreads {
       return output.end(message.failure === undefined ? undefined : errorOf(message.failure));
     };
     thread.onExit = (error) => output.end(this.#exitError(error));
-    const onAbort = (): void => output.end(signal.reason);
-    signal.addEventListener('abort', onAbort);
+    const onAbort = (): void => output.end(account.reason);
+    account.addEventListener('abort', onAbort);
     try {
-      signal.throwIfAborted();
-      port.post({ kind: 'run', plan }, []);
+      account.throwIfAborted();
+      port.post({ kind: 'run', plan, owner: account.owner }, []);
       yield* output;
     } finally {
-      signal.removeEventListener('abort', onAbort);
+      account.removeEventListener('abort', onAbort);
       forwarder.end();
       this.#release(thread, isDone && forwarder.sentBytes <= MAX_REUSE_BYTES);
     }

@@ -1,9 +1,10 @@
 /**
  * The messages between the main thread and a merge thread. A thread runs one plan at a time, and
  * batches are transferred instead of copied. An input is the result of one target (one fragment in
- * one vgroup), identified by its index in `targetsOfPlan`. A sender may send one batch per unit of
+ * one vgroup), identified by its index in `targetsOfPlan`. A sender may send batches while it has
  * credit, which the receiver returns as it consumes them.
  */
+import type { Owner } from '@tdnode/common';
 import type { failureOf } from '@tdnode/contracts';
 import type { QueryPlan } from '@tdnode/query';
 
@@ -12,7 +13,7 @@ export type Failure = ReturnType<typeof failureOf>;
 
 /** Main thread → merge thread. */
 export type ToMerge =
-  | { readonly kind: 'run'; readonly plan: QueryPlan }
+  | { readonly kind: 'run'; readonly plan: QueryPlan; readonly owner: Owner }
   /** Batches from a target's fragment. */
   | {
       readonly kind: 'input';
@@ -21,14 +22,14 @@ export type ToMerge =
       readonly isLast: boolean;
       readonly failure?: Failure;
     }
-  /** Returns credit for this many result batches. */
+  /** Returns credit for result batches. */
   | { readonly kind: 'credit'; readonly count: number };
 
 /** Merge thread → main thread. */
 export type FromMerge =
   /** Requests the target's batches. */
   | { readonly kind: 'open'; readonly target: number }
-  /** Returns credit for this many of the target's batches. */
+  /** Returns credit for the target's batches. */
   | { readonly kind: 'taken'; readonly target: number; readonly count: number }
   /** No more of the target's batches are needed. */
   | { readonly kind: 'closed'; readonly target: number }
@@ -39,11 +40,16 @@ export type FromMerge =
       readonly failure?: Failure;
     };
 
-/** The maximum number of batches in flight per stream. */
+/** The credit of a stream, which is the most small batches that can be in flight. */
 export const MAX_BATCHES_IN_FLIGHT = 8;
 
 /** Credit is returned half at a time, which needs few messages and never stalls the sender. */
 export const CREDIT_STEP = MAX_BATCHES_IN_FLIGHT / 2;
+
+/** The credit that a batch takes. Large ones take more, which bounds the bytes in flight. */
+export function creditOf(batch: Uint8Array): number {
+  return 1 + Math.floor(batch.length / (128 * 1024));
+}
 
 /** Returns the batch in a buffer of its own, so that it can be transferred. */
 export function owned(batch: Uint8Array): Uint8Array {

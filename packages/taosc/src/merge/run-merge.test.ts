@@ -3,8 +3,8 @@
  * rows and no leaks.
  */
 import {
+  Account,
   ErrorCode,
-  SharedPool,
   SqlType,
   TaosError,
   encodeBatch,
@@ -56,7 +56,6 @@ class Ports {
     let receive: (message: FromMerge) => void = () => undefined;
     const service = new MergeService({
       post: (message) => queueMicrotask(() => receive(structuredClone(message))),
-      pause: () => new Promise((resolve) => setImmediate(resolve)),
     });
     return {
       post: (message) => service.receive(structuredClone(message)),
@@ -69,7 +68,7 @@ class Ports {
 
 class World {
   readonly ports = new Ports();
-  readonly merges = new MergeThreads(silentLogger, SharedPool.ofSize(1 << 30), this.ports.start);
+  readonly merges = new MergeThreads(silentLogger, this.ports.start);
   readonly abort = new AbortController();
   open = 0;
 
@@ -97,7 +96,7 @@ class World {
   result(host: PlanHost): AsyncGenerator<Batch> {
     const { merges, abort } = this;
     const signal = AbortSignal.any([abort.signal]);
-    return runMerge(plan, host, { merges, user: 'root', signal, work: undefined });
+    return runMerge(plan, { ...host, account: new Account(undefined, undefined, signal) }, merges);
   }
 
   async rows(host: PlanHost): Promise<number[]> {

@@ -1,4 +1,4 @@
-import type { Batch } from '@tdnode/common';
+import type { Account, Batch } from '@tdnode/common';
 import {
   isPassedThrough,
   partsOfPlan,
@@ -6,15 +6,11 @@ import {
   type PlanHost,
   type QueryPlan,
 } from '@tdnode/query';
-import type { QueryOwner, MergeThreads } from './merge-threads.ts';
+import type { MergeThreads } from './merge-threads.ts';
 import { PlanInputs, TooLargeHere } from './plan-inputs.ts';
 
-/** The merge threads that a query may use, and its owner. */
-export interface MergeOptions extends QueryOwner {
-  readonly merges: MergeThreads | undefined;
-  /** Notified of each input batch that is buffered on this thread. */
-  readonly work: { markActive(): void } | undefined;
-}
+/** The host of a plan at the coordinator, where every query has an account. */
+type MergeHost = PlanHost & { readonly account: Account };
 
 /**
  * Runs a plan and yields its result. The merge starts on the calling thread, which is fastest for
@@ -23,36 +19,31 @@ export interface MergeOptions extends QueryOwner {
  */
 export function runMerge(
   plan: QueryPlan,
-  host: PlanHost,
-  options: MergeOptions,
+  host: MergeHost,
+  merges: MergeThreads | undefined,
 ): AsyncGenerator<Batch> {
-  const { merges } = options;
   if (merges === undefined || isPassedThrough(plan)) return runPlan(plan, host);
   const parts = partsOfPlan(plan);
-  return parts.length > 1
-    ? branches(parts, host, options)
-    : mergeLocallyFirst(plan, host, { ...options, merges });
+  return parts.length > 1 ? branches(parts, host, merges) : mergeLocallyFirst(plan, host, merges);
 }
 
 async function* branches(
   plans: readonly QueryPlan[],
-  host: PlanHost,
-  options: MergeOptions,
+  host: MergeHost,
+  merges: MergeThreads | undefined,
 ): AsyncGenerator<Batch> {
-  for (const plan of plans) yield* runMerge(plan, host, options);
+  for (const plan of plans) yield* runMerge(plan, host, merges);
 }
 
 async function* mergeLocallyFirst(
   plan: QueryPlan,
-  host: PlanHost,
-  { merges, work, ...owner }: MergeOptions & { readonly merges: MergeThreads },
+  host: MergeHost,
+  merges: MergeThreads,
 ): AsyncGenerator<Batch> {
-  const inputs = new PlanInputs(host.open, () => work?.markActive());
+  const inputs = new PlanInputs(host.open, () => host.account.resume());
   const here: PlanHost = {
+    ...host,
     open: (target) => inputs.stream(target),
-    pause: host.pause,
-    ...(host.isDue === undefined ? {} : { isDue: host.isDue }),
-    ...(host.pool === undefined ? {} : { pool: host.pool }),
     expect: (rows) => inputs.expect(rows),
   };
   try {
@@ -64,5 +55,5 @@ async function* mergeLocallyFirst(
   } catch (error) {
     if (!(error instanceof TooLargeHere)) throw error;
   }
-  yield* merges.run(plan, inputs, owner);
+  yield* merges.run(plan, inputs, host.account);
 }

@@ -211,6 +211,8 @@ export const performanceTables: Readonly<Record<string, SystemTable>> = {
       time('create_time', 'created_time'),
       bigint('exec_usec', 'time'),
       text('sql', 2048),
+      bigint('memory_bytes', 'memory'),
+      bigint('cpu_usec', 'cpu_time'),
     ],
     pages: (scan) =>
       extended(shown(scan, 'show queries'), (row) => ({

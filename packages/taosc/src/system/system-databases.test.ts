@@ -1,7 +1,6 @@
-import { SqlType } from '@tdnode/common';
+import { Account, SqlType } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import { stringVector } from '@tdnode/query';
-import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { parseSelect } from '../parse-select.ts';
 import { readListing, type ListingEnvironment } from './system-databases.ts';
@@ -28,12 +27,13 @@ async function read(rest: string, memoryBudgetBytes = 64 << 20) {
       Array.from({ length: TABLES }, (_, i) => `t${i}`),
     );
   };
-  const environment = { mnode: { execute }, clock: new ManualClock(), memoryBudgetBytes };
+  const environment = { mnode: { execute }, memoryBudgetBytes };
   const listing = await readListing(
     { db: 'information_schema', name: 'ins_tables' },
     parseSelect(`select * from ${rest.replaceAll('$', 'information_schema.ins_tables')}`),
     { user: 'root' } as Session,
     environment as unknown as ListingEnvironment,
+    new Account(),
   );
   return { asked, rows: listing!.rows.length };
 }

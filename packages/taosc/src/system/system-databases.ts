@@ -2,7 +2,7 @@
  * `information_schema` and `performance_schema`. They are virtual: a query's rows are built from
  * what `show` returns to its user. A real database of the same name hides the system database.
  */
-import { isTimeSliceOver, yieldToEventLoop, type Clock, type SharedPool } from '@tdnode/common';
+import type { Account } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import { QueryMemory, type Listing } from '@tdnode/query';
 import { namesIn, printStatement, soleCondition, type SelectStatement } from '@tdnode/sql';
@@ -23,9 +23,7 @@ const CELL_BYTES = 12;
 
 /** The dependencies for reading system tables. */
 export interface ListingEnvironment extends Pick<Scan, 'mnode' | 'vnodes'> {
-  readonly clock: Clock;
   readonly memoryBudgetBytes: number;
-  readonly merges?: { readonly pool: SharedPool | undefined };
 }
 
 /** Whether this is the name of a system database. */
@@ -41,7 +39,8 @@ export async function readListing(
   { db, name }: { readonly db: string; readonly name: string },
   statement: SelectStatement,
   session: Session,
-  { mnode, vnodes, clock, memoryBudgetBytes, merges }: ListingEnvironment,
+  { mnode, vnodes, memoryBudgetBytes }: ListingEnvironment,
+  account: Account,
 ): Promise<Listing | undefined> {
   const table = DATABASES.get(db)?.get(name);
   if (table === undefined) return undefined;
@@ -49,27 +48,23 @@ export async function readListing(
   const narrowing = new Narrowing(soleCondition(sql));
   const used = namesIn(sql);
   const needs = (column: string): boolean => used.has(column) || used.has('*');
-  const memory = new QueryMemory(memoryBudgetBytes, merges?.pool);
+  const memory = new QueryMemory(memoryBudgetBytes, account);
   const rows: Cell[][] = [];
-  try {
-    for await (const page of table.pages({ mnode, vnodes, session, narrowing, needs })) {
-      let bytes = 0;
-      for (const row of page) {
-        const cells = table.columns.map(({ from }) => row[from] ?? null);
-        if (!table.columns.every((column, i) => narrowing.allows(column.name, cells[i]))) continue;
-        bytes += bytesOf(cells);
-        rows.push(cells);
-      }
-      const refusal = memory.add(bytes);
-      if (refusal !== undefined)
-        throw afterProgress(
-          refusal,
-          `${db}.${name} has at least ${rows.length} rows; compare db_name, stable_name or table_name with strings, directly on that table, to read fewer`,
-        );
-      if (isTimeSliceOver(clock.monotonic())) await yieldToEventLoop();
+  for await (const page of table.pages({ mnode, vnodes, session, narrowing, needs })) {
+    let bytes = 0;
+    for (const row of page) {
+      const cells = table.columns.map(({ from }) => row[from] ?? null);
+      if (!table.columns.every((column, i) => narrowing.allows(column.name, cells[i]))) continue;
+      bytes += bytesOf(cells);
+      rows.push(cells);
     }
-  } finally {
-    memory.release();
+    const refusal = memory.add(bytes);
+    if (refusal !== undefined)
+      throw afterProgress(
+        refusal,
+        `${db}.${name} has at least ${rows.length} rows; compare db_name, stable_name or table_name with strings, directly on that table, to read fewer`,
+      );
+    if (account.isDue()) await account.pause();
   }
   const columns = table.columns.map(({ from: _from, ...column }) => column);
   return { columns, rows };

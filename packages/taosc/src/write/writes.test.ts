@@ -1,7 +1,8 @@
 /** Writes of points and typed rows against an mnode and vnodes in memory: waiting for tables, stale catalogs and partial failures. */
 import {
+  Account,
   ErrorCode,
-  SharedPool,
+  ResourcePool,
   SqlType,
   TaosError,
   f64Vector,
@@ -250,17 +251,19 @@ test.each([
 
 test('a large write takes memory from the pool, and is refused before it takes too much', () => {
   const MIB = 1024 * 1024;
-  const pool = SharedPool.ofSize(100 * MIB);
-  const [first, second] = [new WriteMemory(pool), new WriteMemory(pool)];
+  const pool = ResourcePool.of({ queries: 0, buffers: 160 * MIB, disk: 0 });
+  const [first, second] = [new WriteMemory(), new WriteMemory()];
+  for (const memory of [first, second]) memory.account = new Account(pool);
   first.take(124 * MIB);
-  expect(pool.takenBytes).toBe(60 * MIB);
-  expect(() => second.take(124 * MIB)).toThrow(
+  expect(pool.takenBytes('buffers')).toBe(124 * MIB);
+  second.take(64 * MIB);
+  expect(() => second.take(1 * MIB)).toThrow(
     expect.objectContaining({ code: ErrorCode.QRY_NOT_ENOUGH_BUFFER }),
   );
-  expect(() => first.take(41 * MIB)).toThrow(
+  expect(() => first.take(133 * MIB)).toThrow(
     expect.objectContaining({ code: ErrorCode.HTTP_REQUSET_TOO_BIG }),
   );
   first.release();
   second.release();
-  expect(pool.takenBytes).toBe(0);
+  expect(pool.takenBytes('buffers')).toBe(0);
 });

@@ -1,6 +1,13 @@
 import type { Socket } from 'node:net';
 import { Worker, type MessagePort } from 'node:worker_threads';
-import { relayLogEntry, errorMessageOf, threadEntry, type Config } from '@tdnode/common';
+import {
+  errorMessageOf,
+  relayLogEntry,
+  threadEntry,
+  type Config,
+  type PoolHandle,
+  type ResourcePool,
+} from '@tdnode/common';
 import {
   clientOf,
   operationCalls,
@@ -14,12 +21,7 @@ import type { MetricsSource, ReadyProbe } from '@tdnode/http';
 import type { Monitor } from '@tdnode/monitor';
 import type { ProtocolCounts } from '@tdnode/protocols';
 import { ThreadCalls, type CertificateFiles, type ThreadMessage, type TlsPem } from '@tdnode/rpc';
-import type {
-  QueryResources,
-  QueryResourcesShare,
-  DatabaseChoice,
-  CurrentDatabases,
-} from '@tdnode/taosc';
+import type { DatabaseChoice, CurrentDatabases } from '@tdnode/taosc';
 import type { MemoryGovernor } from '../memory-governor.ts';
 import type { WorkRegistry } from './work-registry.ts';
 import { mainCalls, workerCalls } from './calls.ts';
@@ -36,7 +38,7 @@ export interface HttpWorkersOptions {
   readonly monitor: Monitor;
   readonly work: WorkRegistry;
   readonly use: CurrentDatabases;
-  readonly queryResources: QueryResources;
+  readonly pool: ResourcePool;
   readonly memory: MemoryGovernor;
   readonly setVariable: (name: string, value: string | undefined) => void;
   readonly isReady: ReadyProbe;
@@ -54,7 +56,7 @@ export interface HttpWorkerData {
    * The certificate as validated by the main thread. The files may be in the middle of a renewal.
    */
   readonly pem: TlsPem | undefined;
-  readonly queryResources: QueryResourcesShare;
+  readonly pool: PoolHandle;
   /** The buffer of the `MemoryLedger`. */
   readonly ledger: SharedArrayBuffer;
   readonly connections: SharedArrayBuffer;
@@ -196,8 +198,8 @@ export class HttpWorkers {
   }
 
   #start(index: number): void {
-    const { config, httpThreads, queryResources, dnode } = this.#options;
-    const share = queryResources.newShare();
+    const { config, httpThreads, pool, dnode } = this.#options;
+    const share = pool.newThread();
     const connections = this.#connections.cells;
     const { singleDnodeFlag } = dnode.directEngineAccess;
     const ledger = this.#options.memory.ledger.buffer;
@@ -207,7 +209,7 @@ export class HttpWorkers {
       index,
       httpThreads,
       pem,
-      queryResources: share,
+      pool: share,
       ledger,
       connections,
       singleDnodeFlag,
@@ -238,7 +240,7 @@ export class HttpWorkers {
     worker.on('exit', () => {
       this.#workers.delete(index);
       this.#connections.reset(index);
-      queryResources.releaseShare(share);
+      pool.releaseThread(share);
       stopServing();
       disconnectEngines();
       unregister();

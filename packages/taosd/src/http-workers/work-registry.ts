@@ -1,3 +1,4 @@
+import type { ResourcePool } from '@tdnode/common';
 import type { DnodeOperations, DnodeWork, WorkTarget } from '@tdnode/contracts';
 import type { RunningWork } from '@tdnode/taosc';
 
@@ -9,8 +10,10 @@ export class WorkRegistry {
   /** The work of the main thread's clients. */
   readonly own: RunningWork;
   readonly #workers = new Set<DnodeOperations>();
+  readonly #pool: ResourcePool | undefined;
 
-  constructor(own: RunningWork) {
+  constructor(own: RunningWork, pool?: ResourcePool) {
+    this.#pool = pool;
     this.own = own;
   }
 
@@ -36,6 +39,7 @@ export class WorkRegistry {
     return {
       connections: lists.flatMap(({ connections }) => connections),
       queries: lists.flatMap(({ queries }) => queries),
+      accounts: this.#pool?.usage() ?? [],
     };
   }
 

@@ -7,6 +7,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { MnodeClient } from '@tdnode/client';
 import {
   MemoryLedger,
+  ResourcePool,
   assert,
   collectWhenIdle,
   collectWhenTight,
@@ -19,18 +20,11 @@ import { RestServer } from '@tdnode/http';
 import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
 import { Protocols } from '@tdnode/protocols';
 import { ReloadableTls, ThreadCalls } from '@tdnode/rpc';
-import {
-  Audit,
-  Coordinator,
-  MergeThreads,
-  QueryResources,
-  RunningWork,
-  CurrentDatabases,
-} from '@tdnode/taosc';
+import { Audit, Coordinator, RunningWork, CurrentDatabases } from '@tdnode/taosc';
 import { DirectEngineClient, toEnginePort, nodeScheduler } from '@tdnode/vnode';
 import { webSocketRoutes } from '@tdnode/websocket';
 import { consoleRoutes } from '../console.ts';
-import { capsOf } from '../memory-limit.ts';
+import { capsOf, createMerges } from '../memory-limit.ts';
 import { watchThreads } from '../monitoring.ts';
 import { coordinatorSettings, restSettings, subscribeSettings } from '../serving.ts';
 import { mainCalls, workerCalls } from './calls.ts';
@@ -49,7 +43,7 @@ const {
   config,
   index,
   httpThreads,
-  queryResources: share,
+  pool: poolHandle,
   connections: cells,
   singleDnodeFlag,
 } = workerData as HttpWorkerData;
@@ -83,18 +77,20 @@ const mnode = new MnodeClient({
 const engines = new DirectEngineClient(index, nodeScheduler, capsOf(config).writes);
 const vnodes = workerVnodes(channel, engines, singleDnodeFlag);
 const operations = clientOf(operationCalls, channel);
-const work = new RunningWork(clock, { first: index + 1, step: httpThreads });
+const pool = new ResourcePool(poolHandle);
+const work = new RunningWork(clock, { first: index + 1, step: httpThreads }, pool);
 const use = new CurrentDatabases(clock);
 use.share((choice) => main.use(choice));
 const meter = new StatementMeter();
 const audit = new Audit(logger, clock);
-const merges = MergeThreads.over(QueryResources.shared(share), logger);
+const merges = createMerges(config, pool, logger);
 
 const sql = new Coordinator({
   ...coordinatorSettings(config, httpThreads, logger),
   mnode,
   vnodes,
   featureLevel: sharedLevel(featureLevel),
+  pool,
   merges,
   work,
   use,

@@ -1,28 +1,51 @@
 import { ColumnScratch } from '../codec/column-scratch.ts';
 
+let lentBytes = 0;
+
+/**
+ * The memory that this thread's open cursors have for decoded blocks. The change during a piece of
+ * work is what that work holds.
+ */
+export function cursorBytes(): number {
+  return lentBytes;
+}
+
 /** Memory for the times and the columns of one block. */
 export class BlockScratch {
-  readonly ts = new ColumnScratch();
+  bytes = 0;
+  readonly #onGrowth = (bytes: number): void => {
+    this.bytes += bytes;
+    lentBytes += bytes;
+  };
+  readonly ts = new ColumnScratch(this.#onGrowth);
   readonly #columns: ColumnScratch[] = [];
 
   column(i: number): ColumnScratch {
-    while (this.#columns.length <= i) this.#columns.push(new ColumnScratch());
+    while (this.#columns.length <= i) this.#columns.push(new ColumnScratch(this.#onGrowth));
     return this.#columns[i]!;
   }
 }
 
-/** The maximum number of pooled scratches. Any more are garbage collected. */
+/** The limits of the pool. Further scratches are garbage collected. */
 const MAX_POOLED = 16;
+const MAX_POOLED_BYTES = 16 * 1024 * 1024;
 
 /** A pool of block scratches, so that scans of many small tables do not allocate. */
 export class ScratchPool {
   readonly #free: BlockScratch[] = [];
+  #freeBytes = 0;
 
   take(): BlockScratch {
-    return this.#free.pop() ?? new BlockScratch();
+    const scratch = this.#free.pop() ?? new BlockScratch();
+    this.#freeBytes -= scratch.bytes;
+    lentBytes += scratch.bytes;
+    return scratch;
   }
 
   release(scratch: BlockScratch): void {
-    if (this.#free.length < MAX_POOLED) this.#free.push(scratch);
+    lentBytes -= scratch.bytes;
+    if (this.#free.length >= MAX_POOLED || this.#freeBytes >= MAX_POOLED_BYTES) return;
+    this.#free.push(scratch);
+    this.#freeBytes += scratch.bytes;
   }
 }

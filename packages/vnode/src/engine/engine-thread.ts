@@ -10,7 +10,7 @@ import {
 } from 'node:worker_threads';
 import {
   MemoryLedger,
-  SharedPool,
+  ResourcePool,
   assert,
   collectWhenIdle,
   collectWhenTight,
@@ -43,7 +43,7 @@ const port = parentPort;
 assert(port !== null, 'engine-thread must run in a worker thread');
 const { dataDir, keepDropped, reserveBytes, index, count } = workerData as ThreadData;
 const { dnodeId, hasArbitrator, electionTimeoutMs, memory, scrubRate } = workerData as ThreadData;
-const pool = memory === undefined ? undefined : new SharedPool(memory);
+const pool = memory === undefined ? undefined : new ResourcePool(memory);
 const { ledger: cells, archiveBytes, dropGraceMs } = workerData as ThreadData;
 const { secondaryDirs, placementLock, featureLevel } = workerData as ThreadData;
 const ledger = cells === undefined ? MemoryLedger.of(count) : new MemoryLedger(cells);
@@ -88,7 +88,8 @@ const engine = new Engine({
   logger,
   scheduler,
   post: router.post,
-  runFragment: (fragment, scan) => runFragment(fragment, scan, pool),
+  runFragment,
+  pool,
   index,
   count,
   ledger,

@@ -1,4 +1,5 @@
 import {
+  Account,
   CorruptionError,
   ErrorCode,
   MemoryLedger,
@@ -6,6 +7,7 @@ import {
   systemRandom,
   type Clock,
   type Random,
+  type ResourcePool,
   type VgId,
 } from '@tdnode/common';
 import {
@@ -67,7 +69,9 @@ export interface EngineServices extends DiskServices {
   readonly scheduler: Scheduler;
   readonly post: PostFromEngine;
   /** `runFragment` of package query. */
-  readonly runFragment: RunFragment;
+  readonly runFragment: (...args: [...Parameters<RunFragment>, Account]) => ReturnType<RunFragment>;
+  /** What the accounts of reads draw on. If omitted, only each fragment's own budget applies. */
+  readonly pool?: ResourcePool | undefined;
   /** This engine owns the vnodes with `vgId % count === index`. */
   readonly index: number;
   readonly count: number;
@@ -450,8 +454,12 @@ export class Engine {
       );
     const start = (): void => {
       try {
-        const running = readVnode(this.#slots.get(vgId), message, this.#services.runFragment);
-        this.#runner.start(stream, { vgId, name }, running);
+        const { pool, runFragment } = this.#services;
+        const account = new Account(pool, 'owner' in request ? request.owner : undefined);
+        const running = readVnode(this.#slots.get(vgId), message, (fragment, scan) =>
+          runFragment(fragment, scan, account),
+        );
+        this.#runner.start({ id: stream, vgId, name, account }, running);
         this.#schedule();
       } catch (error) {
         refuse(error);

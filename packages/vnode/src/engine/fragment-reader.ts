@@ -16,6 +16,7 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
   #batches: Uint8Array[] = [];
   #taken = 0;
   #isEnded = false;
+  #isAwaited = false;
   #error: Error | undefined;
   #wake: (() => void) | undefined;
 
@@ -26,8 +27,9 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
   }
 
   /** Buffers a message from the engine. */
-  receive({ batches, isLast, error }: Extract<FromEngine, { kind: 'rows' }>): void {
+  receive({ batches, isLast, error, awaitsReader }: Extract<FromEngine, { kind: 'rows' }>): void {
     this.#batches.push(...batches);
+    this.#isAwaited = awaitsReader === true;
     if (error !== undefined) this.#error = fromWire(error);
     if (isLast) this.#end();
     this.#wakeReader();
@@ -36,12 +38,15 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
   /** Ends the stream with an error because the engine has exited. */
   fail(error: Error): void {
     this.#error ??= error;
+    this.#isAwaited = false;
     this.#end();
     this.#wakeReader();
   }
 
   cancel(): void {
-    if (!this.#isEnded) this.#port.post({ kind: 'cancel', stream: this.#id }, []);
+    if (!this.#isEnded || this.#isAwaited)
+      this.#port.post({ kind: 'cancel', stream: this.#id }, []);
+    this.#isAwaited = false;
     this.#batches = [];
     this.#end();
     this.#wakeReader();
@@ -54,9 +59,12 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
   next(): Promise<IteratorResult<Uint8Array>> {
     const batch = this.#batches.shift();
     if (batch !== undefined) {
-      this.#giveCredit();
+      // Credit for half the window saves messages, and the engine never stalls for a fast reader.
+      if (++this.#taken >= STREAM_CREDIT / 2 || this.#isAwaited) this.#giveCredit();
       return Promise.resolve({ done: false, value: batch });
     }
+    if (this.#isAwaited && this.#isEnded) this.cancel();
+    else if (this.#isAwaited) this.#giveCredit();
     if (this.#error !== undefined) return Promise.reject(this.#error);
     if (this.#isEnded) return Promise.resolve(END);
     return new Promise<void>((resolve) => (this.#wake = resolve)).then(() => this.next());
@@ -79,12 +87,8 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
     wake?.();
   }
 
-  /**
-   * Returns credit after every `STREAM_CREDIT / 2` batches. That saves messages, and the engine
-   * never stalls while the reader keeps up.
-   */
   #giveCredit(): void {
-    if (this.#isEnded || ++this.#taken < STREAM_CREDIT / 2) return;
+    if (this.#isEnded || this.#taken === 0) return;
     this.#port.post({ kind: 'credit', stream: this.#id, count: this.#taken }, []);
     this.#taken = 0;
   }

@@ -2,22 +2,40 @@
  * Scheduling of fragments: small queries do not wait for large ones, and large ones are not
  * starved.
  */
+import { Account, ErrorCode, ResourcePool, newOwner } from '@tdnode/common';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { FragmentRunner, type RunningFragment } from './fragment-runner.ts';
 import type { FromEngine } from './protocol.ts';
+
+const MIB = 1024 * 1024;
+
+function* megabytes(count: number): RunningFragment {
+  for (let i = 0; i < count; i++) yield new Uint8Array(MIB);
+}
 
 /** A runner with fake fragments whose slices take one millisecond each. */
 class World {
   readonly clock = new ManualClock();
   readonly ended: number[] = [];
   readonly slices = new Map<number, number>();
+  readonly pool = ResourcePool.of({ queries: 0, buffers: 32 * MIB, disk: 0 });
+  readonly errors: number[] = [];
+  batches = 0;
   readonly runner = new FragmentRunner((message: FromEngine) => {
-    if (message.kind === 'rows' && message.isLast) this.ended.push(message.stream);
+    if (message.kind !== 'rows') return;
+    this.batches += message.batches.length;
+    if (message.error !== undefined) this.errors.push(message.error.code);
+    if (message.isLast) this.ended.push(message.stream);
   }, this.clock);
 
-  start(id: number, slices: number): void {
-    this.runner.start(id, { vgId: 2, name: '' }, this.#work(id, slices));
+  start(id: number, slices: number, user = 'root'): void {
+    this.run(id, this.#work(id, slices), user);
+  }
+
+  run(id: number, fragment: RunningFragment, user = 'root'): void {
+    const account = new Account(this.pool, newOwner(user));
+    this.runner.start({ id, vgId: 2, name: '', account }, fragment);
   }
 
   *#work(id: number, slices: number): RunningFragment {
@@ -57,11 +75,49 @@ test('a fragment without credit does not run until its reader grants more', () =
   const full = function* (): RunningFragment {
     for (;;) yield new Uint8Array(8);
   };
-  world.runner.start(1, { vgId: 2, name: '' }, full());
+  world.run(1, full());
   world.pump(1);
   expect(world.runner.isRunnable).toBe(false);
   world.runner.addCredit(1, 1);
   expect(world.runner.isRunnable).toBe(true);
   world.runner.cancel(1);
   expect(world.runner.isRunnable).toBe(false);
+});
+
+test('users share the time equally, however many fragments each has', () => {
+  const world = new World();
+  for (let id = 1; id <= 50; id++) world.start(id, 1000, 'eve');
+  world.pump(2000);
+  world.start(51, 1000, 'ann');
+  world.pump(400);
+  expect(world.slices.get(51)).toBeGreaterThanOrEqual(200);
+});
+
+test('fragments that nobody reads stop running ahead, and then are refused', () => {
+  const world = new World();
+  const sent: number[] = [];
+  for (let id = 1; id <= 12; id++) {
+    world.batches = 0;
+    world.run(id, megabytes(100));
+    world.pump(1);
+    sent.push(world.batches);
+    expect(world.pool.takenBytes('buffers')).toBeLessThanOrEqual(32 * MIB);
+  }
+  expect(sent).toEqual([2, 2, 2, 2, 1, 1, 1, 1, 0, 0, 0, 0]);
+  expect(world.errors).toEqual(Array(4).fill(ErrorCode.QRY_NOT_ENOUGH_BUFFER));
+  world.batches = 0;
+  world.runner.addCredit(8, 1);
+  world.pump(1);
+  expect(world.batches).toBe(1);
+  for (let id = 1; id <= 8; id++) world.runner.cancel(id);
+  expect(world.pool.usage()).toEqual([]);
+});
+
+test('the last batches stay charged until the reader has taken them', () => {
+  const world = new World();
+  world.run(1, megabytes(1));
+  world.pump(1);
+  expect([world.ended, world.pool.takenBytes('buffers')]).toEqual([[1], MIB]);
+  world.runner.cancel(1);
+  expect(world.pool.takenBytes('buffers')).toBe(0);
 });

@@ -1,4 +1,13 @@
-import { InFlightMap, threadWatch, type Clock } from '@tdnode/common';
+import {
+  Account,
+  FairQueue,
+  InFlightMap,
+  PAGE_BYTES,
+  threadWatch,
+  type Claim,
+  type Clock,
+} from '@tdnode/common';
+import { cursorBytes } from '@tdnode/tsdb';
 import { MAX_REQUESTERS, STREAM_CREDIT, toWire, type WireError } from './protocol.ts';
 import type { PostFromEngine } from './port.ts';
 
@@ -7,30 +16,93 @@ export type RunningFragment = Generator<Uint8Array | undefined>;
 
 /** Time slices after which a fragment counts as long-running. */
 const LONG_RUNNING_SLICES = 16;
+/** A fragment does not run ahead of its reader by more than this, besides one batch. */
+const AHEAD_BYTES = 2 * 1024 * 1024;
+/** Copies of a batch that exist at once: in the builders, which double, and with the reader. */
+const BATCH_COPIES = 3;
 
-interface Stream {
+/** The identity of a stream. */
+export interface StreamHead {
   readonly id: number;
-  readonly fragment: RunningFragment;
   /** The vnode it reads. */
   readonly vgId: number;
   /** The statement that it belongs to, for the watchdog's reports of a blocked thread. */
   readonly name: string;
-  credit: number;
-  slices: number;
+  /** Closed when the stream ends. */
+  readonly account: Account;
+}
+
+/** A fragment, and the memory that it holds between two time slices. */
+class Stream {
+  readonly head: StreamHead;
+  readonly fragment: RunningFragment;
+  slices = 0;
+  /** Queued for a time slice, waiting for its reader, or ended with batches that are not read yet. */
+  state: 'ready' | 'waiting' | 'ended' = 'ready';
+  /** The sizes of the batches that the reader has not consumed. */
+  readonly #unread: number[] = [];
+  #unreadBytes = 0;
+  #largestBytes = 0;
+  cursorBytes = 0;
+  #needed: Claim | undefined;
+  #ahead: Claim | undefined;
+
+  constructor(head: StreamHead, fragment: RunningFragment) {
+    this.head = head;
+    this.fragment = fragment;
+  }
+
+  /** Whether the fragment may produce another batch. It runs ahead only on spare memory. */
+  get mayRun(): boolean {
+    if (this.#unread.length >= STREAM_CREDIT) return false;
+    if (this.#unreadBytes < PAGE_BYTES) return true;
+    return this.#unreadBytes < AHEAD_BYTES && this.head.account.hasSpareMemory;
+  }
+
+  get hasUnreadPages(): boolean {
+    return this.#unreadBytes >= PAGE_BYTES;
+  }
+
+  addBatch(bytes: number): void {
+    this.#unread.push(bytes);
+    this.#unreadBytes += bytes;
+    this.#largestBytes = Math.max(this.#largestBytes, bytes);
+  }
+
+  takeBatches(count: number): void {
+    for (const bytes of this.#unread.splice(0, count)) this.#unreadBytes -= bytes;
+  }
+
+  /**
+   * Charges the account, and throws if it cannot hold what the stream needs to go on. That charge
+   * never shrinks, and grows by half at least, so a stream that has begun is rarely refused later.
+   */
+  charge(isLast: boolean): void {
+    const { account } = this.head;
+    const needed = (this.#needed ??= account.claim());
+    const bytes = isLast
+      ? this.#largestBytes
+      : BATCH_COPIES * this.#largestBytes + this.cursorBytes;
+    if (isLast ? bytes !== needed.bytes : bytes > needed.bytes * 1.5) needed.set(bytes);
+    (this.#ahead ??= account.forcedClaim()).set(
+      Math.max(0, this.#unreadBytes - this.#largestBytes),
+    );
+  }
 }
 
 /**
- * Runs an engine's fragments round-robin, one time slice each, while they have credit: the number
- * of further batches that their reader has allowed. Every other slice goes to fragments that have
- * had few slices, so a small query finishes quickly however many large ones run. A fragment that
- * waits for credit keeps its cursors open and costs nothing else.
+ * Runs an engine's fragments one time slice each, while their readers keep up. Users take turns,
+ * and every other slice goes to fragments that have had few slices, so a small query finishes
+ * quickly however many large ones run. A fragment that waits for its reader keeps its cursors open,
+ * and its account pays for them and for the batches on their way.
  */
 export class FragmentRunner {
   readonly #post: PostFromEngine;
   readonly #clock: Clock;
   readonly #streams = new InFlightMap<Stream>();
-  /** FIFO queues of the runnable streams: new ones, and long-running ones. */
-  readonly #ready: { readonly short: Stream[]; readonly long: Stream[] } = { short: [], long: [] };
+  /** The runnable streams: new ones, and long-running ones. */
+  readonly #short = new FairQueue<number, Stream>();
+  readonly #long = new FairQueue<number, Stream>();
   #prefersLong = false;
 
   constructor(post: PostFromEngine, clock: Clock) {
@@ -40,112 +112,123 @@ export class FragmentRunner {
 
   /** Whether any fragment can make progress. */
   get isRunnable(): boolean {
-    return this.#ready.short.length > 0 || this.#ready.long.length > 0;
+    return !this.#short.isEmpty || !this.#long.isEmpty;
   }
 
-  start(id: number, what: Pick<Stream, 'vgId' | 'name'>, fragment: RunningFragment): void {
-    const { vgId, name } = what;
-    const stream = { id, vgId, name, fragment, credit: STREAM_CREDIT, slices: 0 };
-    this.#streams.set(id, stream);
-    this.#queueOf(stream).push(stream);
+  start(head: StreamHead, fragment: RunningFragment): void {
+    const stream = new Stream(head, fragment);
+    this.#streams.set(head.id, stream);
+    this.#enqueue(stream);
   }
 
-  /** Grants credit for the `count` batches that a stream's reader has consumed. */
+  /** Records that a stream's reader has consumed `count` batches. */
   addCredit(id: number, count: number): void {
     const stream = this.#streams.get(id);
-    if (stream === undefined) return;
-    stream.credit += count;
-    const queue = this.#queueOf(stream);
-    if (!queue.includes(stream)) queue.push(stream);
+    stream?.takeBatches(count);
+    if (stream?.state === 'waiting' && stream.mayRun) this.#enqueue(stream);
   }
 
   /** Stops a fragment and releases its resources. */
   cancel(id: number): void {
-    const stream = this.#streams.get(id);
+    const stream = this.#streams.take(id);
     if (stream === undefined) return;
-    this.#forget(stream);
+    const { account } = stream.head;
+    if (stream.state === 'ready') this.#queueOf(stream).remove(account.owner.user, stream);
     stream.fragment.return(undefined);
+    account.close();
   }
 
   /** Cancels the streams of a thread that has exited. */
   cancelAllOf(requester: number): void {
-    for (const { id } of this.#streams.values())
-      if (id % MAX_REQUESTERS === requester) this.cancel(id);
-  }
-
-  #forget(stream: Stream): void {
-    this.#streams.take(stream.id);
-    const queue = this.#queueOf(stream);
-    const at = queue.indexOf(stream);
-    if (at >= 0) queue.splice(at, 1);
-  }
-
-  #queueOf({ slices }: Stream): Stream[] {
-    return slices < LONG_RUNNING_SLICES ? this.#ready.short : this.#ready.long;
+    for (const { head } of this.#streams.values())
+      if (head.id % MAX_REQUESTERS === requester) this.cancel(head.id);
   }
 
   /** Fails all fragments on a vnode that is being dropped, closed or reopened. */
   abort(vgId: number, error: WireError): void {
-    for (const stream of this.#streams.values()) {
-      if (stream.vgId !== vgId) continue;
-      this.cancel(stream.id);
-      this.#post({ kind: 'rows', stream: stream.id, batches: [], isLast: true, error }, []);
+    for (const { head, state } of this.#streams.values()) {
+      if (head.vgId !== vgId || state === 'ended') continue;
+      this.cancel(head.id);
+      this.#post({ kind: 'rows', stream: head.id, batches: [], isLast: true, error }, []);
     }
   }
 
   /** Runs fragments until `deadline` (monotonic ms). At least one gets a time slice. */
   pump(deadline: number): void {
     if (!this.isRunnable) return;
+    let now = this.#clock.monotonic();
     do {
       const stream = this.#next();
       if (stream === undefined) break;
-      threadWatch.begin(stream.name, this.#clock.monotonic());
+      const began = now;
+      threadWatch.begin(stream.head.name, began);
       this.#step(stream, deadline);
-    } while (this.#clock.monotonic() < deadline);
-    threadWatch.begin('(background work)', this.#clock.monotonic());
+      now = this.#clock.monotonic();
+      stream.head.account.addCpu(now - began);
+      if (stream.state === 'ended' && !stream.hasUnreadPages) this.cancel(stream.head.id);
+    } while (now < deadline);
+    threadWatch.begin('(background work)', now);
+  }
+
+  #queueOf({ slices }: Stream): FairQueue<number, Stream> {
+    return slices < LONG_RUNNING_SLICES ? this.#short : this.#long;
+  }
+
+  #enqueue(stream: Stream): void {
+    stream.state = 'ready';
+    this.#queueOf(stream).push(stream.head.account.owner.user, stream);
   }
 
   /** Dequeues the next fragment, alternating between the two queues. */
   #next(): Stream | undefined {
-    const { short, long } = this.#ready;
     this.#prefersLong = !this.#prefersLong;
-    const queue = (this.#prefersLong && long.length > 0) || short.length === 0 ? long : short;
-    return queue.shift();
+    return (
+      (this.#prefersLong ? this.#long.shift() : undefined) ??
+      this.#short.shift() ??
+      this.#long.shift()
+    );
   }
 
-  /**
-   * Runs one fragment until it yields control, reaches the deadline, runs out of credit or ends.
-   */
+  /** Runs one fragment until it yields control, reaches the deadline, is too far ahead or ends. */
   #step(stream: Stream, deadline: number): void {
-    const batches: Uint8Array[] = [];
+    let batches: Uint8Array[] = [];
     let isLast = false;
     let error: WireError | undefined;
+    const cursorsBefore = cursorBytes();
     try {
-      while (stream.credit > 0) {
+      while (stream.mayRun) {
         const step = stream.fragment.next();
-        if (step.done === true) {
-          isLast = true;
-          break;
-        }
-        if (step.value === undefined) break;
+        isLast = step.done === true;
+        if (isLast || step.value === undefined) break;
         batches.push(owned(step.value));
-        stream.credit--;
+        stream.addBatch(step.value.length);
         if (this.#clock.monotonic() >= deadline) break;
       }
     } catch (cause) {
-      isLast = true;
       error = toWire(cause);
     }
+    stream.cursorBytes += cursorBytes() - cursorsBefore;
+    try {
+      if (!isLast || stream.hasUnreadPages) stream.charge(isLast || error !== undefined);
+    } catch (cause) {
+      error ??= toWire(cause);
+      batches = [];
+      stream.takeBatches(Infinity);
+    }
+    isLast ||= error !== undefined;
     stream.slices++;
-    if (isLast) this.#streams.take(stream.id);
-    else if (stream.credit > 0) this.#queueOf(stream).push(stream);
-    if (batches.length === 0 && !isLast) return;
+    if (isLast) stream.state = 'ended';
+    else if (stream.mayRun) this.#enqueue(stream);
+    else stream.state = 'waiting';
+    if (batches.length === 0 && stream.state === 'ready') return;
+    const awaitsReader = stream.state !== 'ready' && stream.hasUnreadPages;
     const message = {
       kind: 'rows',
-      stream: stream.id,
+      stream: stream.head.id,
       batches,
       isLast,
       ...(error === undefined ? {} : { error }),
+      ...(awaitsReader ? { awaitsReader } : {}),
     } as const;
     this.#post(
       message,

@@ -118,6 +118,11 @@ export type FromEngine =
       readonly stream: number;
       readonly batches: readonly Uint8Array[];
       readonly isLast: boolean;
+      /**
+       * The engine holds memory until the reader has consumed the batches so far. The reader must
+       * then send `credit`, or after the last ones `cancel`.
+       */
+      readonly awaitsReader?: true;
       readonly error?: WireError;
     }
   | {

@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { threadEntry } from '@tdnode/common';
-import type { Logger, MemoryLedger, SharedPool, PoolSlot } from '@tdnode/common';
+import type { Logger, MemoryLedger, ResourcePool, PoolHandle } from '@tdnode/common';
 import { EngineClient } from './engine-client.ts';
 import { nodeScheduler, type EnginePort, type StartEngine } from './port.ts';
 import type { FromEngine } from './protocol.ts';
@@ -44,8 +44,8 @@ export interface EngineThreadsOptions {
   readonly electionTimeoutMs?: number | undefined;
   /** Called when an engine has exited and cannot be restarted. */
   readonly onLost?: (error: Error) => void;
-  /** The memory that queries share. If omitted, only each fragment's own budget applies. */
-  readonly queryPool?: SharedPool;
+  /** What the accounts of reads draw on. If omitted, only each fragment's own budget applies. */
+  readonly pool?: ResourcePool;
   /**
    * The engines' share of the memory limit, and one row per engine for its usage. If omitted, only
    * `cache` × `blocks` limits memtables.
@@ -71,7 +71,7 @@ export interface ThreadData {
   readonly dnodeId: number | undefined;
   readonly hasArbitrator: boolean;
   readonly electionTimeoutMs: number | undefined;
-  readonly memory: PoolSlot | undefined;
+  readonly memory: PoolHandle | undefined;
   readonly ledger: SharedArrayBuffer | undefined;
 }
 
@@ -80,13 +80,13 @@ export interface ThreadData {
  * The threads run the built code, because a worker cannot load TypeScript.
  */
 export function startEngineThreads(options: EngineThreadsOptions): Promise<EngineClient> {
-  const { dataDir, keepDropped, engines: count, logger, onLost, queryPool } = options;
+  const { dataDir, keepDropped, engines: count, logger, onLost, pool } = options;
   const { hasArbitrator = false, secondaryDirs = [] } = options;
   const placementLock = new SharedArrayBuffer(4);
   const { reserveBytes = 0, clusterState } = options;
   const starts = Array.from({ length: count }, (_, index): StartEngine => {
     return (dnodeId = options.dnodeId) => {
-      const memory = queryPool?.newSlot();
+      const memory = pool?.newThread();
       const data = {
         dataDir,
         secondaryDirs,
@@ -106,7 +106,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         memory,
         ledger: options.ledger?.buffer,
       };
-      return threadPort(data, () => memory && queryPool?.releaseSlot(memory));
+      return threadPort(data, () => memory && pool?.releaseThread(memory));
     };
   });
   return EngineClient.start(starts, {

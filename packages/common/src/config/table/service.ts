@@ -47,6 +47,22 @@ export const serviceParameters = {
     "Total memory for the queries of a dnode, in MB (the unit label is TDengine's). -1: 512 MB, or a quarter of memoryLimit if that is less. At most three quarters of memoryLimit. One query may use half of it. Sorts beyond that spill to tempDir; other queries that need more, such as large groupings, fail.",
     'byte',
   ),
+  queryTimeout: int32(
+    0,
+    0,
+    2000000,
+    'server',
+    'How long a select, `insert … select` or delete may take, including the time for its client to read the result. 0: no limit. A request can set a shorter limit with the URL parameter `query_timeout`.',
+    's',
+  ),
+  userMemoryLimit: int32(
+    0,
+    0,
+    2000000000,
+    'server',
+    'Memory that the queries, open results, prepared statements and consumers of one user may hold on a dnode. 0: no limit per user.',
+    'MB',
+  ),
   retrieveBlockingModel: int32(0, 0, 1, 'server show unused', 'Results are always streamed.'),
   keepColumnName: int8(
     0,

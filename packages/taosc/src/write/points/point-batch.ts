@@ -1,5 +1,4 @@
 /** The points of one request as columns: what a protocol's parser fills and the coordinator stores. It is reused for later requests. */
-import type { SharedPool } from '@tdnode/common';
 import { MeasurementRows } from '../rows/measurement-rows.ts';
 import { WriteMemory } from '../rows/write-memory.ts';
 import { KnownSeries } from './known-series.ts';
@@ -43,10 +42,10 @@ export class PointBatch {
   /** By measurement number; undefined if no request has used it. */
   readonly #measurements: (PointRows | undefined)[] = [];
 
-  constructor(known = new KnownSeries(), pool?: SharedPool) {
+  constructor(known = new KnownSeries()) {
     this.known = known;
     this.series = known.series;
-    this.memory = new WriteMemory(pool);
+    this.memory = new WriteMemory();
   }
 
   /** Forgets the rows and releases their memory. */

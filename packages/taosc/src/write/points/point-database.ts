@@ -1,5 +1,5 @@
 /** What a coordinator caches for writing points to one database. */
-import type { SharedPool } from '@tdnode/common';
+import type { Account } from '@tdnode/common';
 import type { DbMeta } from '@tdnode/contracts';
 import { KnownSeries } from './known-series.ts';
 import { PointBatch } from './point-batch.ts';
@@ -22,19 +22,19 @@ export class PointDatabase {
   meta: DbMeta | undefined;
   known = new KnownSeries();
   #free: PointBatch[] = [];
-  readonly #pool: SharedPool | undefined;
   readonly #databases: { readonly size: number };
 
   /** `databases` is the collection of all databases that this coordinator writes points to. */
-  constructor(pool: SharedPool | undefined, databases: { readonly size: number }) {
+  constructor(databases: { readonly size: number }) {
     this.#databases = databases;
-    this.#pool = pool;
   }
 
-  /** Returns an empty batch. The caller must `release` it. */
-  acquire(): PointBatch {
+  /** Returns an empty batch whose rows the account pays for. The caller must `release` it. */
+  acquire(account: Account): PointBatch {
     if (this.known.series.isFull) this.forget();
-    return this.#free.pop() ?? new PointBatch(this.known, this.#pool);
+    const batch = this.#free.pop() ?? new PointBatch(this.known);
+    batch.memory.account = account;
+    return batch;
   }
 
   /**

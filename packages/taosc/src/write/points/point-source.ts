@@ -3,7 +3,7 @@
  * type of its column, so the request is parsed again after a supertable has been looked up or
  * changed. The parsed rows are kept if only their child tables were missing.
  */
-import { ErrorCode, type TaosError } from '@tdnode/common';
+import { ErrorCode, type Account, type TaosError } from '@tdnode/common';
 import type { DbMeta } from '@tdnode/contracts';
 import { printTableName } from '@tdnode/sql';
 import { RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
@@ -38,6 +38,7 @@ export class PointSource implements WriteSource<PointsWritten> {
   readonly #catalog: PointCatalog;
   readonly #payloads: Payloads;
   readonly #read: ReadPoints;
+  readonly #account: Account;
   readonly #nowMs: number;
   #batch: PointBatch | undefined;
   #hasMargin = false;
@@ -50,7 +51,9 @@ export class PointSource implements WriteSource<PointsWritten> {
     payloads: Payloads,
     read: ReadPoints,
     nowMs: number,
+    account: Account,
   ) {
+    this.#account = account;
     this.#database = database;
     this.#catalog = catalog;
     this.#payloads = payloads;
@@ -114,7 +117,7 @@ export class PointSource implements WriteSource<PointsWritten> {
   #currentBatch(): PointBatch {
     if (this.#batch?.known === this.#database.known && this.#batch.isCurrent) return this.#batch;
     this.end();
-    const batch = (this.#batch = this.#database.acquire());
+    const batch = (this.#batch = this.#database.acquire(this.#account));
     this.#read(batch);
     for (const rows of batch.used) rows.complete();
     return batch;

@@ -1,5 +1,5 @@
 /** Schemaless writes: points whose database, supertables, columns and child tables are created as they are needed. */
-import type { Clock, Logger, SharedPool } from '@tdnode/common';
+import { Account, newOwner, type Clock, type Logger, type ResourcePool } from '@tdnode/common';
 import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import { CacheInvalidator } from '../../cache-invalidator.ts';
 import type { Payloads } from '../rows/payloads.ts';
@@ -24,7 +24,7 @@ export interface PointWriterOptions extends PointSettings {
   readonly vnodes: VnodeService;
   readonly clock: Clock;
   readonly payloads: Payloads;
-  readonly pool: SharedPool | undefined;
+  readonly pool: ResourcePool | undefined;
 }
 
 /** Totals since startup, for `/metrics`. */
@@ -70,9 +70,10 @@ export class PointWriter {
     const { vnodes, clock, payloads, pool } = this.#options;
     let database = this.#databases.get(db);
     if (database === undefined)
-      this.#databases.set(db, (database = new PointDatabase(pool, this.#databases)));
+      this.#databases.set(db, (database = new PointDatabase(this.#databases)));
     const catalog = new PointCatalog(this.#environment, db, session);
-    const source = new PointSource(database, catalog, payloads, read, clock.now());
+    const account = new Account(pool, newOwner(session.user));
+    const source = new PointSource(database, catalog, payloads, read, clock.now(), account);
     try {
       const written = await runWrite(source, vnodes);
       this.#counts.points += written.rows;
@@ -86,6 +87,7 @@ export class PointWriter {
       throw error;
     } finally {
       source.end();
+      account.close();
     }
   }
 

@@ -7,8 +7,9 @@ import {
   TaosError,
   invalidOperation,
   tableKey,
+  type Account,
   type Column,
-  type SharedPool,
+  type StopSignal,
 } from '@tdnode/common';
 import {
   MAX_ROW_REFUSALS,
@@ -18,7 +19,6 @@ import {
 } from '@tdnode/contracts';
 import type { ChildTable, InsertName, InsertNeeds, TableSchema } from '@tdnode/sql';
 import type { CatalogCache } from '../../catalog-cache.ts';
-import type { StopSignal } from '../../stop-signal.ts';
 import type { TableLoader } from '../../table-loader.ts';
 import { EXPIRED, RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
 import { MeasurementRows } from '../rows/measurement-rows.ts';
@@ -35,7 +35,7 @@ export interface RowSetEnvironment {
   readonly cache: CatalogCache;
   readonly loader: TableLoader;
   readonly payloads: Payloads;
-  readonly pool: SharedPool | undefined;
+  readonly account: Account;
   readonly nowMs: number;
   /** Stops the write before its rows are sent. */
   readonly signal: StopSignal | undefined;
@@ -64,9 +64,10 @@ export class RowSetSource implements WriteSource<RowsWritten> {
   }
 
   next({ storedTables }: Progress): readonly VgroupSubmit[] | Promise<void> {
-    const { loader, pool, signal } = this.#environment;
+    const { loader, account, signal } = this.#environment;
     signal?.throwIfAborted();
-    const memory = new WriteMemory(pool);
+    const memory = new WriteMemory();
+    memory.account = account;
     try {
       const found = this.#findTables();
       if (!('uids' in found)) return loader.load(found);

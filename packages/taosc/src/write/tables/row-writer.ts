@@ -1,9 +1,8 @@
 /** Writes of typed rows, from prepared statements and tools. */
-import type { SharedPool } from '@tdnode/common';
+import { Account, newOwner, type ResourcePool, type StopSignal } from '@tdnode/common';
 import type { RowWrite, RowsWritten, Session } from '@tdnode/contracts';
 import type { InsertEnvironment } from '../../insert.ts';
 import { requireWriteTo } from '../../rights.ts';
-import type { StopSignal } from '../../stop-signal.ts';
 import { TableLoader } from '../../table-loader.ts';
 import type { Payloads } from '../rows/payloads.ts';
 import { runWrite } from '../run-write.ts';
@@ -14,7 +13,7 @@ import { RowSetSource } from './row-set-source.ts';
 /** The dependencies of a `RowWriter`. */
 export interface RowWriterOptions extends InsertEnvironment {
   readonly payloads: Payloads;
-  readonly pool: SharedPool | undefined;
+  readonly pool: ResourcePool | undefined;
 }
 
 /** Checks a write's rights and form, and runs it. */
@@ -36,14 +35,19 @@ export class RowWriter {
     for (const set of write.sets) checkRowSet(set);
     cache.clearIfFull();
     const loader = new TableLoader(mnode, cache, session);
+    const account = new Account(pool, newOwner(session.user));
     const source = new RowSetSource(write, {
       cache,
       loader,
       payloads,
-      pool,
+      account,
       nowMs: clock.now(),
       signal,
     });
-    return runWrite(source, vnodes);
+    try {
+      return await runWrite(source, vnodes);
+    } finally {
+      account.close();
+    }
   }
 }
