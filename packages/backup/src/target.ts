@@ -24,7 +24,8 @@ export async function openTarget(
   const target = choose(settings.backupTarget, 'TAOS_BACKUP_TARGET');
   if (target === undefined) return undefined;
   if (target.startsWith('file:///')) return new FolderStore(target.slice('file://'.length));
-  const [, bucket, path = ''] = /^s3:\/\/([\w.-]+)(?:\/+([^?#]*?))?\/*$/.exec(target) ?? [];
+  const [, bucket, path = ''] =
+    /^s3:\/\/([\w.-]+)(?:\/+([^/?#]+(?:\/+[^/?#]+)*))?\/*$/.exec(target) ?? [];
   if (bucket === undefined)
     throw invalid('backupTarget must be file:///folder, with three slashes, or s3://bucket/prefix');
   const endpoint = choose(settings.backupS3Endpoint, 'AWS_ENDPOINT_URL');

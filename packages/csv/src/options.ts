@@ -41,7 +41,7 @@ type Parsers = {
 };
 
 const TYPE =
-  /^(.+?)\s+(bool|float|double|timestamp|(?:tiny|small|big)?int(?:\s+unsigned)?|json|(?:binary|nchar|varchar|varbinary)\s*\(\s*\d+\s*\))$/i;
+  /^(.*?\S)\s+(bool|float|double|timestamp|(?:tiny|small|big)?int(?:\s+unsigned)?|json|(?:binary|nchar|varchar|varbinary)\s*\(\s*\d+\s*\))$/i;
 
 const parsers: Parsers = {
   encoding: encodingName,

@@ -11,7 +11,7 @@ class Digits {
 }
 
 const NUMBER = /^-?\d+(?:\.\d+)?(?:e[-+]?\d+)?$/iu;
-const DURATION = /^-?(?:\d+(?:ns|us|µs|u|µ|ms|s|m|h|d|w))+$/u;
+const DURATION = /^-?(?:\d+(?:ns|[uµm]s?|[shdw]))+$/u;
 
 /** The tokens with the values of `json`, an object, in place of parameters; throws InfluxSyntaxError. */
 export function withParameters(tokens: readonly Token[], json: string | undefined): Token[] {
@@ -34,7 +34,7 @@ export function withParameters(tokens: readonly Token[], json: string | undefine
 
 function valuesOf(json: string): Map<string, unknown> {
   // JSON.parse would round a time in nanoseconds, so numbers pass through it as arrays of one string.
-  const wrapped = json.replaceAll(/"(?:[^"\\]|\\.)*"|-?\d[\d.e+-]*/giu, (token) =>
+  const wrapped = json.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.e+-]*/giu, (token) =>
     token.startsWith('"') ? token : `["${token}"]`,
   );
   const revive = (_: string, value: unknown): unknown =>

@@ -70,7 +70,7 @@ async function* indented(parts: AsyncIterable<string>): AsyncGenerator<string> {
   let depth = 0;
   const line = (): string => `\n${' '.repeat(4 * depth)}`;
   for await (const part of parts)
-    yield part.replaceAll(/"(?:[^"\\]|\\.)*"|\[\]|\{\}|[[\]{},:]/gu, (token) => {
+    yield part.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|\[\]|\{\}|[[\]{},:]/gu, (token) => {
       if (token === ',') return token + line();
       if (token === ':') return ': ';
       if (token === '[' || token === '{') {

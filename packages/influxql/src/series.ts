@@ -118,7 +118,9 @@ function timeJson(nanoseconds: bigint, { epoch, zone }: SeriesFormat): string {
   const utcMs = Number((nanoseconds - rest) / 1_000_000n);
   const ahead = zone?.offsetMs(utcMs) ?? 0;
   const whole = new Date(utcMs + ahead).toISOString().slice(0, 19);
-  const fraction = String(rest).padStart(9, '0').replace(/0+$/u, '');
+  const fraction = String(rest)
+    .padStart(9, '0')
+    .replace(/(?<!0)0+$/u, '');
   return `"${whole}${fraction === '' ? '' : `.${fraction}`}${ahead === 0 ? 'Z' : offsetText(ahead)}"`;
 }
 

@@ -32,7 +32,7 @@ export function unexpected(found: string, expected: string, at: number): InfluxS
 }
 
 const FORMS =
-  /(?<blank>\s+|--[^\n]*)|(?<duration>\d+(?:ns|us|µs|u|µ|ms|s|m|h|d|w)(?:\d+(?:ns|us|µs|u|µ|ms|s|m|h|d|w))*)\b|(?<number>\d+(?:\.\d+)?|\.\d+)|(?<word>[\p{L}_][\p{L}\p{N}_]*)|"(?<name>(?:[^"\\\n]|\\.)*)"|'(?<string>(?:[^'\\\n]|\\.)*)'|\$(?:(?<parameter>[\p{L}\p{N}_]+)|"(?<quotedParameter>[^"\\\n]*)")|(?<sign>::|=~|!~|<>|!=|<=|>=|==|[-+*/%&|^=<>(),;.])/uy;
+  /(?<blank>\s+|--[^\n]*)|(?<duration>(?:\d+(?:ns|[uµm]s?|[shdw]))+)\b|(?<number>\d+(?:\.\d+)?|\.\d+)|(?<word>[\p{L}_][\p{L}\p{N}_]*)|"(?<name>(?:[^"\\\n]|\\.)*)"|'(?<string>(?:[^'\\\n]|\\.)*)'|\$(?:(?<parameter>[\p{L}\p{N}_]+)|"(?<quotedParameter>[^"\\\n]*)")|(?<sign>::|=~|!~|<>|!=|<=|>=|==|[-+*/%&|^=<>(),;.])/uy;
 const PATTERN = /\/((?:[^/\\\n]|\\.)*)\//uy;
 
 /** All tokens of a text; throws InfluxSyntaxError. */
@@ -98,7 +98,7 @@ const NANOSECONDS: Readonly<Record<string, bigint>> = {
 /** Parses a duration such as `1h30m` to nanoseconds. */
 export function durationOf(text: string): bigint {
   let sum = 0n;
-  for (const [, amount, unit] of text.matchAll(/(\d+)(\D+)/gu))
+  for (const [, amount, unit] of text.matchAll(/(\d+)(\D+)/guy))
     sum += BigInt(amount!) * NANOSECONDS[unit!]!;
   return sum;
 }

@@ -56,6 +56,7 @@ export async function readHostCounters(dataDirs: readonly string[]): Promise<Hos
 
 /** Returns the number after `name:` at the start of a line, or 0 if there is none. */
 export function field(text: string, name: string): number {
+  // Backtracking: `name` is a constant word, and the kernel writes the text.
   const match = new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(text);
   return match === null ? 0 : Number(match[1]);
 }

@@ -141,7 +141,7 @@ function restUrl(text: string | undefined): string | undefined {
   if (url === undefined || !/^https?:$/.test(url.protocol))
     throw new UsageError(`--rest ${text}: expected a URL such as http://host:6041`);
   if (url.username !== '') throw new UsageError('--rest: give user and password with -u and -p');
-  return url.origin + url.pathname.replace(/\/rest(\/.*)?$|\/$/, '');
+  return url.origin + url.pathname.replace(/\/rest(?:\/.*|$)|\/$/, '');
 }
 
 function restoreCommand(given: Given, folder: string): RestoreCommand | VerifyCommand {
@@ -201,6 +201,7 @@ function parseName(name: string): string {
 
 const NAME = '(`(?:[^`]|``)+`|[^`.=,|]+)';
 /** Later versions of TDengine separate renames with `|`. */
+// Backtracking: it is sticky, and each name can end in only one place.
 const RENAME = new RegExp(`${NAME}(?:\\.${NAME})?=${NAME}(?:[,|]|$)`, 'gy');
 
 function renamesOf(lists: readonly string[]): Rename[] {

@@ -29,7 +29,7 @@ export class HttpPoster {
   readonly post: Post = async (target, body) => {
     const url = new URL(target.url);
     if (target.kind === 'alertmanager')
-      url.pathname = `${url.pathname.replace(/\/+$/, '')}/api/v2/alerts`;
+      url.pathname = `${url.pathname.replace(/(?<!\/)\/+$/, '')}/api/v2/alerts`;
     const signal = AbortSignal.timeout(this.#timeoutMs);
     try {
       const connect = { timeout: this.#timeoutMs };

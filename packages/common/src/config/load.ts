@@ -75,7 +75,7 @@ export function parseConfig(
     const finding = { level: 'error', text: `${error.message}; save the file as UTF-8` } as const;
     problems.push({ file: fileName, line: 1, name: 'charset', value: '', ...finding });
   }
-  for (const [index, content] of text.split(/\r*\n|\r/).entries()) {
+  for (const [index, content] of text.split(/(?<!\r)\r*\n|\r/).entries()) {
     const tokens = tokensOf(content);
     const [name, ...rest] = tokens;
     if (name === undefined) continue;
@@ -231,7 +231,7 @@ function readNumber(
   row: NumberParameter,
   value: string,
 ): Finding | undefined {
-  const pattern = row.type === 'float' ? /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/iu : /^[+-]?\d+$/u;
+  const pattern = row.type === 'float' ? /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/iu : /^[+-]?\d+$/u;
   const range = `${row.min} to ${row.max}`;
   if (!pattern.test(value)) {
     const what = row.type === 'float' ? 'a number' : 'an integer';

@@ -149,6 +149,7 @@ export class LogFiles {
    */
   #removeOld(ageMs: number): void {
     const { folder, name, clock } = this.#options;
+    // Backtracking: `name` is a constant word, and the text is a file name.
     const pattern = new RegExp(`^${name}\\.(\\d{2,})(\\.gz)?$`, 'u');
     const kept = fs
       .readdirSync(folder)

@@ -94,6 +94,7 @@ export class Cgroup {
       if (limit === Infinity) continue;
       const usage = Number(this.#read(`${folder}/${files.usage}`) ?? 0);
       const statistics = this.#read(`${folder}/memory.stat`) ?? '';
+      // Backtracking: the key is a constant word, and the kernel writes the text.
       const cache = Number(new RegExp(`^${files.cache} (\\d+)$`, 'mu').exec(statistics)?.[1] ?? 0);
       limitBytes = Math.min(limitBytes, limit);
       availableBytes = Math.min(availableBytes, Math.max(0, limit - Math.max(0, usage - cache)));

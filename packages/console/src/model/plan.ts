@@ -18,7 +18,7 @@ export function stepsOf(lines: readonly string[]): Step[] {
   for (const line of lines) {
     const text = line.trimStart();
     const depth = (line.length - text.length) / INDENT;
-    const ms = /([\d.]+) ms$/u.exec(text);
+    const ms = /(?<![\d.])([\d.]+) ms$/u.exec(text);
     const took = ms === null ? undefined : Number(ms[1]);
     const before = steps.at(-1);
     if (before !== undefined && text.startsWith('read ') && depth > before.depth)

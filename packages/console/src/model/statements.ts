@@ -7,13 +7,11 @@ export interface Span {
 }
 
 /** Matches comments, string literals and quoted names, including unterminated ones. */
-export const QUOTED = [
-  String.raw`--[^\n]*`,
-  String.raw`\/\*[\s\S]*?(?:\*\/|$)`,
-  ...["'", '"'].map((quote) => String.raw`${quote}(?:\\[\s\S]|[^${quote}\\])*(?:${quote}|$)`),
-  '`[^`]*(?:`|$)',
-].join('|');
+export const QUOTED =
+  /--[^\n]*|\/\*[^*]*(?:\*(?!\/)[^*]*)*(?:\*\/)?|'(?:\\[^]|[^'\\])*['\\]?|"(?:\\[^]|[^"\\])*["\\]?|`[^`]*`?/u
+    .source;
 
+// Backtracking: `QUOTED` is checked, and the other alternative has no loop.
 const TOKENS = new RegExp(`${QUOTED}|;`, 'gu');
 
 /** Returns all statements. Semicolons inside quotes and comments are not separators. */

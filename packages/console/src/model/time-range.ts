@@ -26,6 +26,7 @@ const STEPS: readonly (readonly [number, string])[] = [
 /** A screen cannot resolve more windows than this. */
 const MAX_WINDOWS = 500;
 
+// Backtracking: `QUOTED` is checked, and the other alternative has no loop.
 const VARIABLES = new RegExp(`${QUOTED}|\\$(?<name>from|to|step)\\b`, 'gu');
 
 /** Whether a statement depends on the range. */

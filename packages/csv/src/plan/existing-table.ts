@@ -169,7 +169,8 @@ function slotNamed(slots: readonly Slot[], { heading, name }: FileColumn): Slot 
   if (heading === '') return undefined;
   const exact = slots.find((slot) => slot.name === name);
   if (exact !== undefined) return exact;
-  for (const spelling of [heading, heading.replace(/\s*[([（].*[)\]）]$/, '')].map(looseName)) {
+  const withoutUnit = heading.replace(/^([^([（]*)[([（].*[)\]）]$/, '$1').trimEnd();
+  for (const spelling of [heading, withoutUnit].map(looseName)) {
     const slot =
       spelling === '' ? undefined : slots.find((one) => looseName(one.name) === spelling);
     if (slot !== undefined) return slot;

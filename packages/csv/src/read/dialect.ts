@@ -36,8 +36,9 @@ export function detectDialect(
   expectedWidth?: number,
 ): Dialect {
   const { text, hasBom } = sample;
-  const loneReturns = text.match(/\r(?!\r*\n)/g)?.length ?? 0;
-  const isReturnFirst = /^[^\n]*?\r(?!\r*\n)/.test(text);
+  const plain = text.replaceAll(/(?<!\r)\r+\n/g, '\n');
+  const loneReturns = plain.match(/\r/g)?.length ?? 0;
+  const isReturnFirst = /^[^\r\n]*\r/.test(plain);
   const base: Dialect = {
     separator: options.separator ?? ',',
     newline: '\n',

@@ -154,7 +154,7 @@ export class ColumnProfile {
 
   #addFraction(digits: string): void {
     if (digits.length > this.secondDigits)
-      this.secondDigits = Math.max(this.secondDigits, digits.replace(/0+$/, '').length);
+      this.secondDigits = Math.max(this.secondDigits, digits.replace(/(?<!0)0+$/, '').length);
   }
 
   #vote(text: string, line: number): ReturnType<typeof parseDate> {

@@ -239,7 +239,7 @@ export class TimeConverter implements Converter {
 function notATime(text: string): string {
   if (SQL_NUMBER.test(text) && /e/i.test(text))
     return `${shown(text)} is not an exact timestamp: a spreadsheet has rounded it; format that column as integers and save the file again`;
-  if (/:\d\d.* [a-z]{3,5}$/i.test(text))
+  if (/:\d\d/.test(text) && / [a-z]{3,5}$/i.test(text))
     return `${shown(text)} is not a valid timestamp: a zone must be UTC or an offset such as +08:00`;
   return `${shown(text)} is not a valid timestamp such as 2024-01-31 08:00:00`;
 }

@@ -32,7 +32,7 @@ const MONTH_FIRST = /^([a-z]{3,9})\.?[- ]+(\d\d?)(?:st|nd|rd|th)?,?[- ]+(\d{4})(
 const YEAR_LAST = /^([a-z]{3} +\d\d?) (\d\d:\d\d:\d\d(?: (?:UTC|GMT|[+-]\d{4}))?) (\d{4})$/i;
 const COMPACT = /^(\d{4})(\d\d)(\d\d)(?:[T _-]?(\d\d)(\d\d)?(\d\d)?(?![\d:]))?/;
 const CLOCK =
-  /^(?:T|_|:|,?\s*(?:at )?)(?:(上午|下午)\s*)?(\d\d?)([:.时])(\d\d?)(?:(?:\3|分)(\d{1,3})(?:[.,:](\d+))?秒?|分)?\s*(?:([ap])\.?m\.?)?\s*(.*)$/i;
+  /^(?:T|_|:|,?\s*(?:at )?)(?:(上午|下午)\s*)?(\d\d?)([:.时])(\d\d?)(?:(?:\3|分)(\d{1,3})(?:[.,:](\d+))?秒?|分)?\s*(?:([ap])\.?m\.?\s*)?(.*)/is;
 const OFFSET =
   /^(?:UTC|GMT)?\s?([+-])(\d\d?)(?::?(\d\d)|:(\d))?(?:\s+[a-z]{2,5}|\s*\(.*\)|\[.*\])?$/i;
 /** The form that nearly all rows have; it needs one match instead of three. */

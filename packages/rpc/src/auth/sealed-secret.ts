@@ -81,7 +81,7 @@ export function secretContext(clusterId: string, to: string): string {
 /** Returns the fingerprint of a public key, in the format of ssh. */
 export function fingerprintOf(publicKey: string): string {
   const hash = createHash('sha256').update(Buffer.from(publicKey, 'base64url')).digest('base64');
-  return `SHA256:${hash.replace(/=+$/, '')}`;
+  return `SHA256:${hash.replaceAll('=', '')}`;
 }
 
 function exportPublicKey(key: KeyObject): string {

@@ -81,4 +81,5 @@ test('column names are lower-cased outside quotes', () => {
   expect(lowerOutsideQuotes('SUM(I) + MAX(F)')).toBe('sum(i) + max(f)');
   expect(lowerOutsideQuotes(`I + 'A' + "B"`)).toBe(`i + 'A' + "B"`);
   expect(lowerOutsideQuotes(`'it\\'s A' + A`)).toBe(`'it\\'s A' + a`);
+  expect(lowerOutsideQuotes(`A /* it's */ + B`)).toBe(`a /* it's */ + b`);
 });

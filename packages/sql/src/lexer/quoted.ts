@@ -111,7 +111,10 @@ function hasEscaped(text: string, next: string): boolean {
 /** Lower-cases everything outside quotes, which turns an expression's text into its column name. */
 export function lowerOutsideQuotes(text: string): string {
   if (!/['"`]/.test(text)) return text.toLowerCase();
-  return text.replaceAll(/'(?:\\[^]|[^'\\])*'|"(?:\\[^]|[^"\\])*"|`[^`]*`|[^'"`]+/g, (part) =>
-    /^['"`]/.test(part) ? part : part.toLowerCase(),
+  return text.replaceAll(
+    /'(?:\\[^]|[^'\\])*(')?|"(?:\\[^]|[^"\\])*(")?|`[^`]*(`)?|[^'"`]+/g,
+    // A quote in a comment may stay open.
+    (part, single?: string, double?: string, back?: string) =>
+      (single ?? double ?? back) === undefined ? part.toLowerCase() : part,
   );
 }

@@ -41,8 +41,8 @@ export function fillPlaceholders(
  * backquotes. Identifiers are lower-cased as in a statement; anything else is taken literally.
  */
 export function boundTableName(text: string): Pick<TableName, 'db' | 'name'> {
-  const [, db, name] = /^(?:(`(?:[^`]|``)+`|\w+)\.)?(`(?:[^`]|``)+`|\w+)$/u.exec(text) ?? [];
-  if (name === undefined) return { db: undefined, name: text };
+  const [, db, name] = /^(?:((?:`[^`]*`)+|\w+)\.)?((?:`[^`]*`)+|\w+)$/u.exec(text) ?? [];
+  if (name === undefined || name === '``' || db === '``') return { db: undefined, name: text };
   return { db: db === undefined ? undefined : normalizeName(db), name: normalizeName(name) };
 }
 

@@ -52,4 +52,6 @@ test('a bound table name is parsed as in a statement, or else taken literally', 
   expect(boundTableName('D1001')).toEqual({ db: undefined, name: 'd1001' });
   expect(boundTableName('Power.`D``1`')).toEqual({ db: 'power', name: 'D`1' });
   expect(boundTableName('sensor-1.a')).toEqual({ db: undefined, name: 'sensor-1.a' });
+  for (const name of ['``', '``.a', 'a.``'])
+    expect(boundTableName(name)).toEqual({ db: undefined, name });
 });

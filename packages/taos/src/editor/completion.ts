@@ -39,7 +39,7 @@ export class Completer {
   async complete(before: string, line: string): Promise<Completion> {
     const { mask, open } = masked(`${before}\n${line}`);
     const statement = mask.slice(mask.lastIndexOf(';') + 1);
-    const part = /[\w.]*$/.exec(line)![0];
+    const part = /(?<![\w.])[\w.]*$/.exec(line)![0];
     if (open !== undefined) return [[], part];
     const hits = await this.#candidates(statement, part);
     const lower = part.toLowerCase();

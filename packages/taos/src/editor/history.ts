@@ -29,7 +29,7 @@ export class History {
 
   /** Appends a statement as one line, unless it equals the last entry. */
   add(statement: string): void {
-    const entry = statement.replaceAll(/\s*\n\s*/g, ' ').trim();
+    const entry = statement.replaceAll(/\s+/g, (run) => (run.includes('\n') ? ' ' : run)).trim();
     if (entry === '' || entry === this.#entries.at(-1)) return;
     this.#entries.push(entry);
     if (this.#entries.length > MAX_HISTORY) this.#entries.shift();

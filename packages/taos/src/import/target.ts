@@ -7,12 +7,13 @@ import type { ImportTarget, TableName } from '@tdnode/csv';
 import { MASKED_CHAR, masked } from '../statement/mask.ts';
 
 /** These patterns apply to the masked text, in which quoted characters are `MASKED_CHAR`. */
-const NAME = `[\\w${MASKED_CHAR}]+`;
+const NAME = `[\\w${MASKED_CHAR}]{1,1024}`;
 const TABLE = `${NAME}(?:\\.${NAME})?`;
 const LIST = String.raw`\([^()]*\)`;
+// Backtracking: it is anchored, names are bounded, and no two runs of white space are adjacent.
 const TARGET = new RegExp(
-  String.raw`^\s*(?<table>${TABLE})\s*(?<before>${LIST})?\s*` +
-    String.raw`(?:(?<using>using\s*(?<supertable>${TABLE})\s*(?:${LIST})?\s*tags\s*${LIST})\s*(?<after>${LIST})?)?\s*$`,
+  String.raw`^\s*(?<table>${TABLE})\s*(?:(?<before>${LIST})\s*)?` +
+    String.raw`(?:(?<using>using\s*(?<supertable>${TABLE})\s*(?:${LIST}\s*)?tags\s*${LIST})\s*(?:(?<after>${LIST})\s*)?)?$`,
   'di',
 );
 
@@ -25,6 +26,7 @@ export function parseTarget(text: string, db: string | undefined): ImportTarget 
       `expected a table, with an optional column list and USING clause, before FILE: ${text}`,
     );
   const namesIn = ([from, to]: readonly [number, number]): string[] =>
+    // Backtracking: `NAME` is bounded.
     Array.from(mask.slice(from, to).matchAll(new RegExp(NAME, 'g')), ({ index, 0: name }) =>
       text.slice(from + index, from + index + name.length),
     ).flatMap(spelled);

@@ -9,7 +9,7 @@ const graphemes = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
 const PLAIN = /^[\x20-\x7e]*$/u;
 // eslint-disable-next-line no-control-regex
 const CONTROL = /[\x00-\x1f\x7f-\x9f]/gu;
-const INVISIBLE = /^(?:\p{Mark}|\p{Default_Ignorable_Code_Point}|\p{Format})+$/u;
+const INVISIBLE = /^[\p{Mark}\p{Default_Ignorable_Code_Point}\p{Format}]+$/u;
 const EMOJI_PAIR = /\u{fe0f}|\p{Regional_Indicator}{2}/u;
 
 /** Marks truncated text. */

@@ -123,7 +123,7 @@ export async function* linesOf(text: AsyncIterable<string>): AsyncGenerator<stri
 
 /** Undefined while the text has no line end outside quotes. */
 function newlineOf(text: string): string | undefined {
-  const found = /\n|\r(?=\r*[^\r\n])/.exec(text);
+  const found = /\n|(?<!\r)\r(?=\r*[^\r\n])/.exec(text);
   if (found?.[0] !== '\r') return found?.[0];
   const before = text.slice(0, found.index);
   if (before.startsWith('#') || masked(before).open === undefined) return '\r';

@@ -4,10 +4,11 @@
  * so that `'c:\temp'` is a path.
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '@tdnode/common';
+import { isClosed } from './mask.ts';
 
 /** `\xNN`, but not after a doubled backslash. */
 const BYTE = /(?<!\\)(?:\\\\)*\\x[\da-f]{2}/i;
-const STRING = /'[^'\\]*(?:\\[^][^'\\]*)*'|"[^"\\]*(?:\\[^][^"\\]*)*"/g;
+const STRING = /'[^'\\]*(?:\\[^][^'\\]*)*'?|"[^"\\]*(?:\\[^][^"\\]*)*"?/g;
 /** A whole string that spells bytes for VARBINARY, such as `'\x7f8290'`. A dump has a `\x` before each byte. */
 const VARBINARY = /^.\\x(?:[\da-f]{2})+.$/i;
 const CONTROLS: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
@@ -15,7 +16,9 @@ const CONTROLS: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' }
 /** Whether a statement has an escape that only taosdump writes. */
 export function hasByteEscape(sql: string): boolean {
   if (!BYTE.test(sql)) return false;
-  return (sql.match(STRING) ?? []).some((string) => BYTE.test(string) && !VARBINARY.test(string));
+  return (sql.match(STRING) ?? []).some(
+    (string) => isClosed(string) && BYTE.test(string) && !VARBINARY.test(string),
+  );
 }
 
 /** Rewrites the strings of a dumped statement in ordinary SQL. `encoding` is that of its BINARY values if they are not UTF-8. */
@@ -23,7 +26,7 @@ export function fromDump(sql: string, encoding?: string): string {
   if (!sql.includes('\\')) return sql;
   return sql.replaceAll(STRING, (string) => {
     const content = string.slice(1, -1);
-    if (!content.includes('\\')) return string;
+    if (!content.includes('\\') || !isClosed(string)) return string;
     const unescaped = content.replaceAll(
       /\\(?:x([\da-f]{2})|([^]))/gi,
       (part, hex?: string, letter?: string) => {

@@ -20,7 +20,7 @@ export interface Masked {
 }
 
 const PARTS =
-  /'[^'\\]*(?:\\[^][^'\\]*)*(?:'|\\?$)|"[^"\\]*(?:\\[^][^"\\]*)*(?:"|\\?$)|`[^`]*(?:`|$)|--[^\n]*|\/\*[^]*?(?:\*\/|$)/g;
+  /'[^'\\]*(?:\\[^][^'\\]*)*['\\]?|"[^"\\]*(?:\\[^][^"\\]*)*["\\]?|`[^`]*`?|--[^\n]*|\/\*[^*]*(?:\*(?!\/)[^*]*)*(?:\*\/)?/g;
 
 /** Masks the strings and comments of `text`. */
 export function masked(text: string): Masked {
@@ -39,7 +39,7 @@ export function masked(text: string): Masked {
 }
 
 /** Whether a quoted part ends with an unescaped closing quote. */
-function isClosed(part: string): boolean {
+export function isClosed(part: string): boolean {
   return /^(?:'[^'\\]*(?:\\[^][^'\\]*)*'|"[^"\\]*(?:\\[^][^"\\]*)*"|`[^`]*`)$/.test(part);
 }
 

@@ -91,6 +91,8 @@ test.each([
   ['set max_binary_display_width 12', { kind: 'setWidth', width: 12 }],
   ['SET max_binary_display_width default', { kind: 'setWidth', width: undefined }],
   ["source '/a b.sql'", { kind: 'source', path: '/a b.sql', options: {} }],
+  ['source a with (b).sql ', { kind: 'source', path: 'a with (b).sql', options: {} }],
+  ["source a\nWITH(encoding='gbk')\n", { kind: 'source', path: 'a', options: { encoding: 'gbk' } }],
   ['source ~/x.sql', { kind: 'source', path: '~/x.sql', options: {} }],
   ['show dnodes', { ...sql, sql: 'show dnodes' }],
   ['use d1', { ...sql, sql: 'use d1', isUse: true }],

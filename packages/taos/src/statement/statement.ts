@@ -52,8 +52,8 @@ const QUIT = /^\s*(?:quit|q|exit)\s*$/i;
 const CLEAR = /^\s*clear\s*$/i;
 const HELP = /^\s*(?:help|\?)\s*$/i;
 const SET_WIDTH = /^\s*set\s+max_binary_display_width\s+(default|[1-9]\d{0,8})\s*$/i;
-const SET_DIALECT = /^set\s+dialect\b\s*(.*?)\s*$/is;
-const SOURCE = /^\s*source\s+(\S.*?)(?:\s+with\s*\((.*)\))?\s*$/is;
+const SET_DIALECT = /^set\s+dialect\b(.*)/is;
+const SOURCE = /^source\s+(\S.*)/is;
 /** One `name='value'`; a word or number needs no quotes. */
 const OPTION =
   /\s*(\w+)\s*=\s*('(?:[^'\\]|''|\\[^])*'|"(?:[^"\\]|""|\\[^])*"|[\w/+-]+)\s*(?:,|$)/gy;
@@ -74,13 +74,15 @@ export function readStatement(text: string): Statement {
   // Comments may precede a command.
   const command = text.slice(mask.search(/\S/));
   const dialect = SET_DIALECT.exec(command)?.[1];
-  if (dialect !== undefined) return setDialect(dialect);
-  const [, source, list = ''] = SOURCE.exec(command) ?? [];
+  if (dialect !== undefined) return setDialect(dialect.trim());
+  const source = SOURCE.exec(command)?.[1]?.trimEnd();
   if (source === undefined) return fileImport(whole) ?? forServer(whole);
+  const clause = source.endsWith(')') ? /\swith\s*\(/i.exec(source) : null;
+  const list = clause === null ? '' : source.slice(clause.index + clause[0].length, -1);
   const options = fileOptions(list);
   return options === undefined
     ? badOptions(list)
-    : { kind: 'source', path: unquoted(source), options };
+    : { kind: 'source', path: unquoted(source.slice(0, clause?.index).trimEnd()), options };
 }
 
 function setDialect(value: string): Statement {
@@ -127,6 +129,7 @@ function fileImport({ text, mask }: Masked): Statement | undefined {
   if (into === null || /\bvalues\b/i.test(mask) || isInsertSelect(text)) return undefined;
   const sources: FileSource[] = [];
   let from = into[0].length;
+  // Backtracking: all after the path is optional, and a list ends at the next parenthesis.
   const clause = new RegExp(
     `(?<=[\\s)${MASKED_CHAR}])file(?:\\s+|(?=${MASKED_CHAR}))(?<path>${MASKED_CHAR}+|[^\\s,;()]+)\\s*(?:with\\s*\\((?<list>[^()]*)\\)\\s*)?,?`,
     'dgi',
@@ -162,7 +165,7 @@ function optionValue(token: string): string {
   if (quote !== "'" && quote !== '"') return token;
   return token
     .slice(1, -1)
-    .replaceAll(new RegExp(`\\\\(['"\\\\])|${quote}(${quote})`, 'g'), '$1$2');
+    .replaceAll(quote === '"' ? /\\(['"\\])|"(")/g : /\\(['"\\])|'(')/g, '$1$2');
 }
 
 function badOptions(text: string): Statement {

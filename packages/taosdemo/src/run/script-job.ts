@@ -48,7 +48,7 @@ export function statementsOf(text: string): { readonly text: string; readonly li
         ? { text: words, line: i + 1 }
         : { ...open, text: `${open.text} ${words}` };
     if (!words.endsWith(';')) continue;
-    statements.push({ ...open, text: open.text.replace(/[\s;]+$/, '') });
+    statements.push({ ...open, text: open.text.replace(/(?<![\s;])[\s;]+$/, '') });
     open = undefined;
   }
   if (open !== undefined) statements.push(open);

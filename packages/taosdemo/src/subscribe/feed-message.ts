@@ -19,7 +19,7 @@ interface RowMembers {
   readonly data?: readonly (readonly unknown[])[];
 }
 
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/giu;
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.e+-]*/giu;
 /** `JSON.parse` would round such an integer. */
 const LONG_INTEGER = /^-?\d{16,}$/u;
 

@@ -179,6 +179,7 @@ async function lastOption(
 ): Promise<number | undefined> {
   if (!catalog.isTdnode) return undefined;
   const [row = {}] = await catalog.rows(`show create ${subject}`);
+  // Backtracking: `option` is a constant word, and each run of digits is tried once.
   const value = new RegExp(` ${option} (\\d+)$`).exec(String(Object.values(row)[1]))?.[1];
   return value === undefined ? undefined : Number(value);
 }

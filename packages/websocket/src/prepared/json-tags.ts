@@ -3,7 +3,7 @@ import type { TextMessage } from '../messages.ts';
 import type { BoundColumn } from './bound-column.ts';
 
 /** A string or a number of a valid JSON text. */
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/gu;
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/gu;
 
 /**
  * Reads the values of a JSON `set_tags`. Each is bound as text, which the write converts exactly to

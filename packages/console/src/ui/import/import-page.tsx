@@ -38,7 +38,7 @@ interface Target {
 
 /** Derives a table name from a file name. */
 function tableOf({ name }: File): string {
-  const base = name.replace(/\..*$/u, '').toLowerCase();
+  const base = name.replace(/\..*/u, '').toLowerCase();
   return base.replaceAll(/\W+/gu, '_') || 'imported';
 }
 
