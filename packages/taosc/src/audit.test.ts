@@ -69,3 +69,8 @@ test('refused logins are all counted, and logged once per address every ten seco
     'a login from 10.0.0.66 was refused: user "root" (99 more like it)',
   ]);
 });
+
+test('a second statement is left out even if it has a line separator', () => {
+  const sql = Buffer.from("select 1; create user u pass 'secret' \u2028 x");
+  expect(recordedText(sql, 1024)).toBe('select 1; …');
+});

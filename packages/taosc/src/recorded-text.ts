@@ -46,7 +46,7 @@ const HARMLESS_OBJECTS: ReadonlySet<string> = new Set([
  * Matches a second statement after the first, so that it can be cut off. Such a request is refused,
  * but its second statement may hold a password that the client then sets in a request of its own.
  */
-const SECOND_STATEMENT = /;\s*\S.*$/u;
+const SECOND_STATEMENT = /;\s*\S.*/su;
 
 const decoder = new TextDecoder();
 
