@@ -163,7 +163,7 @@ export function nameFrom(namesByLevel: Readonly<Record<number, readonly string[]
     },
     read(reader, level) {
       const name = reader.string();
-      if (levelOf(name) > level) reader.fail(`unknown name ${name.slice(0, 64)}`);
+      if (levelOf(name) > level) reader.fail(`unknown name ${name}`);
       return name;
     },
   };

@@ -3,7 +3,13 @@ export { BoundedCache } from './cache/bounded-cache.ts';
 export { backoffMs, withJitter, type Backoff } from './retry/backoff.ts';
 export { sleep } from './retry/sleep.ts';
 export { ErrorCode, errorHttpStatus } from './errors/codes.ts';
-export { TaosError, invalidOperation, errorMessageOf, syntaxError } from './errors/taos-error.ts';
+export {
+  BoundedError,
+  TaosError,
+  invalidOperation,
+  errorMessageOf,
+  syntaxError,
+} from './errors/taos-error.ts';
 export { CorruptionError } from './errors/corruption-error.ts';
 export * from './types/sql-type.ts';
 export { parseSqlDialect, type SqlDialect } from './types/sql-dialect.ts';
@@ -168,4 +174,5 @@ export { threadEntry } from './launch/thread-entry.ts';
 export { readDiskSpace } from './fs/disk-space.ts';
 export type { DataDirLine } from './config/load.ts';
 export { electionTicksOf, leaderSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';
+export { cutText } from './text/cut-text.ts';
 export { exactText } from './text/exact-text.ts';

@@ -3,8 +3,9 @@
  * position.
  */
 import { count, list, optional, struct, text, type TypeOf } from '@tdnode/codec';
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { cutText, ErrorCode, TaosError } from '@tdnode/common';
 
+/** Holds any text of `ERROR_LENGTH_MAX`. */
 const MAX_TEXT_BYTES = 4096;
 const MAX_REDIRECT_ENDPOINTS = 16;
 
@@ -51,13 +52,13 @@ export function failureOf(error: unknown): Failure {
     return {
       code: ErrorCode.RPC_APP_ERROR,
       text: 'Unexpected generic error in RPC',
-      detail: truncate(detail),
+      detail: cutText(detail),
     };
   }
   return {
     code: error.code,
-    text: truncate(error.message),
-    ...(error.detail === undefined ? {} : { detail: truncate(error.detail) }),
+    text: error.message,
+    ...(error.detail === undefined ? {} : { detail: error.detail }),
     ...(error.position === undefined ? {} : { position: error.position }),
     ...(error instanceof RedirectError
       ? { where: error.where.slice(0, MAX_REDIRECT_ENDPOINTS) }
@@ -72,9 +73,4 @@ export function errorOf({ code, text: message, detail, position, where }: Failur
     ...(detail === undefined ? {} : { detail }),
     ...(position === undefined ? {} : { position }),
   });
-}
-
-/** Truncates a message so that its UTF-8 never exceeds MAX_TEXT_BYTES. */
-function truncate(message: string): string {
-  return message.length * 3 <= MAX_TEXT_BYTES ? message : message.slice(0, MAX_TEXT_BYTES / 3);
 }

@@ -1,6 +1,6 @@
 /** Short responses (acknowledgements, notices and errors), each sent in one write. */
 import type { ServerResponse } from 'node:http';
-import { CorruptionError, ErrorCode, TaosError, errorHttpStatus } from '@tdnode/common';
+import { cutText, CorruptionError, ErrorCode, TaosError, errorHttpStatus } from '@tdnode/common';
 import { isFromBrowser } from './browser.ts';
 import { JSON_TYPE, errorResponse, errorResponse3 } from './json/envelope.ts';
 
@@ -93,7 +93,7 @@ function detailOf(error: TaosError): string {
     error.position === undefined
       ? error.detail
       : error.detail.replace(` at character ${error.position + 1}`, '');
-  return `${detail.slice(0, MAX_DETAIL)}${place}`
+  return `${cutText(detail, MAX_DETAIL)}${place}`
     .replaceAll(/\p{Cc}|\p{Cs}/gu, '?')
     .replaceAll('…', '...')
     .replaceAll(/[^ -~]/gu, escaped);

@@ -1,4 +1,5 @@
 /** The InfluxQL lexer. */
+import { BoundedError } from '@tdnode/common';
 
 /** A token and its zero-based character offset. */
 export interface Token {
@@ -18,7 +19,7 @@ export interface Token {
 }
 
 /** A syntax error, with InfluxDB's message. */
-export class InfluxSyntaxError extends Error {
+export class InfluxSyntaxError extends BoundedError {
   override readonly name = 'InfluxSyntaxError';
 
   constructor(reason: string) {

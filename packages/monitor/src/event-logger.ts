@@ -1,4 +1,4 @@
-import type { Clock, Logger, LogModule } from '@tdnode/common';
+import { cutText, type Clock, type Logger, type LogModule } from '@tdnode/common';
 import type { BoundedQueue } from './bounded-queue.ts';
 import type { LogEvent } from './log-tables.ts';
 
@@ -18,7 +18,7 @@ const EXCLUDED_MODULE: LogModule = 'MON';
 export function eventLogger(logger: Logger, events: BoundedQueue<LogEvent>, clock: Clock): Logger {
   const note = (level: number, module: LogModule, text: string): void => {
     if (module !== EXCLUDED_MODULE)
-      events.add({ atMs: clock.now(), level, text: `${module} ${text}` });
+      events.add({ atMs: clock.now(), level, text: cutText(`${module} ${text}`) });
   };
   return {
     error: (module, text, thread) => {

@@ -29,8 +29,6 @@ const FIRST_ROW_MS = 300;
 
 /** Longer than any timeout on a statement's path, so a statement that takes this long is stuck. */
 const STUCK_MS = 120_000;
-/** The characters of a stuck statement that are logged. */
-const NAMED_CHARACTERS = 100;
 
 /** Dependencies of `Monitor`. */
 export interface MonitorOptions {
@@ -198,7 +196,7 @@ export class Monitor {
     const { service } = this.#target!;
     this.#waitsSince = clock.monotonic();
     const stuckTimer = setTimeout(() => {
-      logger.error('MON', `the monitor is stalled on: ${sql.slice(0, NAMED_CHARACTERS)}`);
+      logger.error('MON', `the monitor is stalled on: ${sql}`);
     }, STUCK_MS).unref();
     try {
       await service.execute(Buffer.from(sql), {

@@ -2,12 +2,12 @@
  * Maps errors to HTTP statuses for other tools' protocols. Senders discard their data after a 4xx
  * and retry after a 503, so a 4xx is used only where a retry cannot succeed.
  */
-import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
+import { cutText, BoundedError, ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import { isFromBrowser, type WebRequest, type WebResponse } from '@tdnode/http';
 import { isPermanent } from '@tdnode/taosc';
 
 /** A request that violates its protocol. */
-export class BadRequestError extends Error {
+export class BadRequestError extends BoundedError {
   override readonly name = 'BadRequestError';
 }
 
@@ -55,5 +55,9 @@ export function plainResponse(
   message: string,
   headers: Failure['headers'] = {},
 ): WebResponse {
-  return { status, headers: { 'Content-Type': 'text/plain', ...headers }, body: `${message}\n` };
+  return {
+    status,
+    headers: { 'Content-Type': 'text/plain', ...headers },
+    body: `${cutText(message)}\n`,
+  };
 }

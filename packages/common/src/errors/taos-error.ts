@@ -1,5 +1,13 @@
 /** `TaosError` and constructors for its most common codes. */
+import { cutText } from '../text/cut-text.ts';
 import { ErrorCode, errorText } from './codes.ts';
+
+/** An error that a client may see. Its message is cut to `ERROR_LENGTH_MAX`, so it may quote any input. */
+export class BoundedError extends Error {
+  constructor(message: string, options?: ErrorOptions) {
+    super(cutText(message), options);
+  }
+}
 
 /** The optional fields of a `TaosError`. */
 export interface TaosErrorOptions {
@@ -17,9 +25,9 @@ export interface TaosErrorOptions {
  * The error for any failure that a user, a peer or a disk can cause. It has a numeric code,
  * TDengine's text for it (the `desc` of a REST response), and optionally a detail that explains the
  * particular cause (shown in `X-Taos-Detail`, the shell and the log). Match errors by `code`, never
- * by text.
+ * by text. Text and detail are each cut to `ERROR_LENGTH_MAX`.
  */
-export class TaosError extends Error {
+export class TaosError extends BoundedError {
   override readonly name = 'TaosError';
   readonly code: number;
   readonly detail: string | undefined;
@@ -32,14 +40,14 @@ export class TaosError extends Error {
       options.cause === undefined ? undefined : { cause: options.cause },
     );
     this.code = code;
-    this.detail = options.detail;
+    this.detail = options.detail && cutText(options.detail);
     this.position = options.position;
   }
 }
 
 /** Returns the most specific message of an error, for logs and for the detail of another error. */
 export function errorMessageOf(error: unknown): string {
-  return error instanceof TaosError ? (error.detail ?? error.message) : String(error);
+  return error instanceof TaosError ? (error.detail ?? error.message) : cutText(String(error));
 }
 
 /**

@@ -2,14 +2,15 @@
 import type { Logger as Pino } from 'pino';
 import type { Clock } from '../clock/clock.ts';
 import type { Config } from '../config/parameters.ts';
+import { LOG_LENGTH_MAX, cutText } from '../text/cut-text.ts';
 import type { TimeZone } from '../time/time-zone.ts';
 import { TERMINAL_BIT, debugFlags, levelOf, type DebugFlags } from './debug-flags.ts';
 import { LogFiles } from './log-files.ts';
 import { jsonFormat, textFormat, type LogFormat, type LogRecord } from './log-formats.ts';
-import { logModules, type Logger, type LogModule } from './logger.ts';
+import { logModules, type Logger, type LogLevel, type LogModule } from './logger.ts';
 import { shareDebugLevels } from './thread-logger.ts';
 
-/** A logger that owns its files. */
+/** A logger that owns its files. It cuts messages to `LOG_LENGTH_MAX`. */
 export interface FileLogger extends Logger {
   /** Changes the levels in all threads (`alter dnode … debugFlag`). */
   setFlags(flags: DebugFlags): void;
@@ -84,12 +85,14 @@ export async function openFileLogger(
   setFlags(flags);
   const flush = (): void => files.flush();
   process.once('exit', flush);
+  const log = (level: LogLevel, module: LogModule, text: string, thread = MAIN_THREAD): void =>
+    children[module][level]({ thread }, cutText(text, LOG_LENGTH_MAX));
   return {
-    error: (module, text, thread = MAIN_THREAD) => children[module].error({ thread }, text),
-    warn: (module, text, thread = MAIN_THREAD) => children[module].warn({ thread }, text),
-    info: (module, text, thread = MAIN_THREAD) => children[module].info({ thread }, text),
-    debug: (module, text, thread = MAIN_THREAD) => {
-      if (children[module].isLevelEnabled('debug')) children[module].debug({ thread }, text());
+    error: (module, text, thread) => log('error', module, text, thread),
+    warn: (module, text, thread) => log('warn', module, text, thread),
+    info: (module, text, thread) => log('info', module, text, thread),
+    debug: (module, text, thread) => {
+      if (children[module].isLevelEnabled('debug')) log('debug', module, text(), thread);
     },
     setFlags,
     rotate: () => files.rotate(),

@@ -60,7 +60,7 @@ function tooLong(bytes: number): JsonTag {
 
 function memberProblem(key: string, token: string): string | undefined {
   if (encoder.encode(key).length > JSON_KEY_BYTES_MAX)
-    return `the JSON key ${JSON.stringify(key.slice(0, 20))}... is longer than ${JSON_KEY_BYTES_MAX} bytes`;
+    return `the JSON key ${JSON.stringify(key)} is longer than ${JSON_KEY_BYTES_MAX} bytes`;
   if (token === '[' || token === '{')
     return `the JSON key ${JSON.stringify(key)} holds an ${token === '[' ? 'array' : 'object'}, but only strings, numbers, booleans and null are allowed`;
   if (Math.abs(Number(token)) === Infinity)

@@ -1,6 +1,7 @@
 /**
  * Responses in InfluxDB 1's format, with the headers, statuses and messages that its clients check.
  */
+import { cutText } from '@tdnode/common';
 import { MissingLoginError, type WebRequest, type WebResponse } from '@tdnode/http';
 import type { Refusal } from '@tdnode/taosc';
 import { failureOf } from '../failure.ts';
@@ -32,7 +33,9 @@ export function influxError(
     headers: {
       ...VERSION,
       'Content-Type': 'application/json',
-      'X-Influxdb-Error': error.slice(0, 512).replaceAll(/[^\x20-\x7e]/gu, '?'),
+      'X-Influxdb-Error': cutText(error, 512)
+        .replaceAll('…', '...')
+        .replaceAll(/[^\x20-\x7e]/gu, '?'),
       ...headers,
     },
     body: `${JSON.stringify({ error, line: refused?.[0]?.line, refused })}\n`,

@@ -2,6 +2,7 @@
  * `/write` of InfluxDB 1, also as `/influxdb/v1/write`, and `/api/v2/write` of InfluxDB 2: line protocol into the database
  * that is named (docs/protocol/influx.md).
  */
+import { cutText } from '@tdnode/common';
 import type { WebRequest, WebResponse, WebRoute } from '@tdnode/http';
 import type { PointsWritten } from '@tdnode/taosc';
 import { utf8Body } from '../body-text.ts';
@@ -65,7 +66,9 @@ function questDatabase(query: URLSearchParams): string | undefined {
  * Reports a partial write. As in InfluxDB, the status is 400 although the other lines are stored.
  */
 function partialWrite({ refusals }: PointsWritten): WebResponse {
-  const refused = refusals.slice(0, MAX_NAMED);
+  const refused = refusals
+    .slice(0, MAX_NAMED)
+    .map(({ line, reason }) => ({ line, reason: cutText(reason) }));
   const reasons = refused.map(({ reason }) => reason);
   if (refusals.length > MAX_NAMED) reasons.push(`and ${refusals.length - MAX_NAMED} more`);
   const isMalformed = refusals.every(({ reason }) => reason.startsWith('unable to parse'));

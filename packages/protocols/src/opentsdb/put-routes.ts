@@ -1,4 +1,5 @@
 /** OpenTSDB's points over HTTP, as JSON or as lines, and collectd's write_http (docs/protocol/opentsdb.md). */
+import { cutText } from '@tdnode/common';
 import type { WebRequest, WebResponse, WebRoute } from '@tdnode/http';
 import type { PointsWritten, Refusal } from '@tdnode/taosc';
 import { readPoints, type Point } from '../add-point.ts';
@@ -58,7 +59,7 @@ function putResponse({ rows, refusals }: PointsWritten, { query }: WebRequest): 
   if (!hasDetails && !query.has('summary'))
     return refusals.length === 0 ? { status: 204 } : refusedResponse(refusals);
   const errors = hasDetails
-    ? { errors: refusals.map(({ line, reason }) => ({ error: reason, position: line })) }
+    ? { errors: refusals.map(({ line, reason }) => ({ error: cutText(reason), position: line })) }
     : {};
   const body = JSON.stringify({ success: rows, failed: refusals.length, ...errors });
   return { status: refusals.length === 0 ? 200 : 400, headers: JSON_HEADERS, body };
@@ -70,6 +71,6 @@ function refusedResponse(refusals: readonly Refusal[]): WebResponse {
   return {
     status: 400,
     headers: JSON_HEADERS,
-    body: JSON.stringify({ error: { code: 400, message: reason, details } }),
+    body: JSON.stringify({ error: { code: 400, message: cutText(reason), details } }),
   };
 }

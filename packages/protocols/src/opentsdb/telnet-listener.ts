@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { errorMessageOf } from '@tdnode/common';
+import { cutText, errorMessageOf } from '@tdnode/common';
 import { socketsWithin } from '@tdnode/rpc';
 import { readPoints, type Point } from '../add-point.ts';
 import type { ListenerOptions } from '../services.ts';
@@ -107,7 +107,7 @@ export class TelnetListener {
  */
 async function reply(socket: Socket, lines: readonly string[]): Promise<void> {
   if (lines.length === 0 || socket.destroyed) return;
-  const text = lines.map((line) => `${line.slice(0, REPLY_MAX)}\n`).join('');
+  const text = lines.map((line) => `${cutText(line, REPLY_MAX)}\n`).join('');
   if (socket.write(text)) return;
   const waiting = new AbortController();
   const { signal } = waiting;

@@ -1,4 +1,5 @@
 /** Metrics by OpenTelemetry's protocol over HTTP, as protobuf and as JSON (docs/protocol/otlp.md). */
+import { cutText } from '@tdnode/common';
 import type { WebRequest, WebResponse, WebRoute } from '@tdnode/http';
 import type { PointBatch, Refusal } from '@tdnode/taosc';
 import { PbfWriter } from 'pbf';
@@ -62,7 +63,9 @@ function partialSuccessOf(
   const messages = [
     ...(first === undefined
       ? []
-      : [`${rejectedDataPoints} points are refused: point ${first.line}: ${first.reason}`]),
+      : [
+          `${rejectedDataPoints} points are refused: point ${first.line}: ${cutText(first.reason)}`,
+        ]),
     ...(exemplars === 0 ? [] : [`${exemplars} exemplars are not stored`]),
     ...(exponentialHistograms === 0
       ? []

@@ -49,7 +49,7 @@ export function readPacket(bytes: Buffer): Packet {
     else if (line.startsWith('_e{') || line.startsWith('_sc|')) packet.events++;
     else if (line !== '') {
       const values = splitMetrics(line).map(readMetric);
-      if (values.includes(undefined)) packet.refusals.push(`cannot read "${line.slice(0, 200)}"`);
+      if (values.includes(undefined)) packet.refusals.push(`cannot read "${line}"`);
       else for (const value of values.flat()) packet.values.push(value!);
     }
   }

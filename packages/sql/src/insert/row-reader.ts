@@ -1,4 +1,4 @@
-import { SqlType, syntaxError, type Precision, type TaosError } from '@tdnode/common';
+import { cutText, SqlType, syntaxError, type Precision, type TaosError } from '@tdnode/common';
 import type { DurationUnit } from '../ast/query.ts';
 import { integerDuration } from '../lexer/duration.ts';
 import type { ColumnBuffer } from './column-buffer.ts';
@@ -163,7 +163,7 @@ export class RowReader {
 
   #error(group: RowGroup, column: ColumnBuffer, reason: string, pos: number): TaosError {
     const { token } = this;
-    const value = token.text().slice(0, 40);
+    const value = cutText(token.text(), 41, 0);
     const row = group.rows - group.rowFrom[group.segments - 1]! + 1;
     return syntaxError(
       `${reason}: value '${value}', column '${column.column.name}', row ${row}`,

@@ -1,4 +1,5 @@
 import {
+  cutText,
   ErrorCode,
   TaosError,
   syntaxError,
@@ -253,5 +254,5 @@ function isLiteralName(kind: number): boolean {
 }
 
 function shorten(text: string): string {
-  return text.length <= 40 ? text : `${text.slice(0, 40)}…`;
+  return cutText(text, 41, 0);
 }

@@ -1,5 +1,6 @@
 /** The maximum length of a peer's refusal message that is kept. */
 import type { Socket } from 'node:net';
+import { cutText } from '@tdnode/common';
 import { hashOf, networkFailure, type Authenticator, type TlsOptions } from '@tdnode/rpc';
 import type * as Ws from 'ws';
 import { PROTOCOL_VERSION } from '../messages/version.ts';
@@ -70,9 +71,7 @@ export function dial(
       if (text.length < MAX_REFUSAL_BYTES) text += piece;
     });
     response.once('close', () => {
-      fail(
-        `${place} refused the connection: ${text.slice(0, MAX_REFUSAL_BYTES) || response.statusCode}`,
-      );
+      fail(`${place} refused the connection: ${cutText(text) || response.statusCode}`);
       socket.terminate();
     });
   });

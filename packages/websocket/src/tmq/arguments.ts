@@ -8,11 +8,9 @@ export interface Partition {
   readonly vgId: number;
 }
 
-const SHOWN_CHARACTERS = 64;
-
 /** The error for an argument or option that is not what `expected` describes. */
 export function invalidArgument(name: string, value: unknown, expected: string): TaosError {
-  const shown = value === undefined ? 'missing' : JSON.stringify(value).slice(0, SHOWN_CHARACTERS);
+  const shown = value === undefined ? 'missing' : JSON.stringify(value);
   return invalidOperation('invalid consumer argument', `${name} is ${shown}: must be ${expected}`);
 }
 

@@ -100,7 +100,7 @@ function settingsOf(args: Members): Settings {
   const settings = new Map<string, string>();
   for (const [name, value] of [...given, ...Object.entries(config)]) {
     if (!KNOWN.has(name) && !CONNECTION_OPTION.test(name))
-      throw invalidOperation('invalid consumer option', `there is no option ${name.slice(0, 64)}`);
+      throw invalidOperation('invalid consumer option', `there is no option ${name}`);
     if (value === undefined || value === null || value === '') continue;
     if (typeof value !== 'string' && typeof value !== 'number' && typeof value !== 'boolean')
       throw invalidArgument(name, value, 'a string');
