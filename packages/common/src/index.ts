@@ -175,4 +175,5 @@ export { readDiskSpace } from './fs/disk-space.ts';
 export type { DataDirLine } from './config/load.ts';
 export { electionTicksOf, leaderSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';
 export { cutText } from './text/cut-text.ts';
+export { parseShallowJson, replaceJsonNumbers } from './text/json-text.ts';
 export { exactText } from './text/exact-text.ts';

@@ -1,4 +1,5 @@
 /** Bound parameters: each `$name` becomes the token of its value in `params`, so a value is never read as InfluxQL. Pure. */
+import { replaceJsonNumbers } from '@tdnode/common';
 import { InfluxSyntaxError, type Token } from './tokens.ts';
 
 /** A JSON number with all its digits. */
@@ -34,9 +35,7 @@ export function withParameters(tokens: readonly Token[], json: string | undefine
 
 function valuesOf(json: string): Map<string, unknown> {
   // JSON.parse would round a time in nanoseconds, so numbers pass through it as arrays of one string.
-  const wrapped = json.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.e+-]*/giu, (token) =>
-    token.startsWith('"') ? token : `["${token}"]`,
-  );
+  const wrapped = replaceJsonNumbers(json, (number) => `["${number}"]`);
   const revive = (_: string, value: unknown): unknown =>
     Array.isArray(value) && value.length === 1 && typeof value[0] === 'string'
       ? new Digits(value[0])

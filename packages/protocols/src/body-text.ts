@@ -1,6 +1,12 @@
 /** Text and JSON in request bodies. Bytes that are not in the expected encoding are refused, never replaced. */
 import { isUtf8 } from 'node:buffer';
-import { TextEncodingError, decodeText, encodingName } from '@tdnode/common';
+import {
+  parseShallowJson,
+  replaceJsonNumbers,
+  TextEncodingError,
+  decodeText,
+  encodingName,
+} from '@tdnode/common';
 import type { WebRequest } from '@tdnode/http';
 import { BadRequestError } from './failure.ts';
 
@@ -44,7 +50,7 @@ export function parseJson(body: Uint8Array): unknown {
   if (!isUtf8(body)) throw new BadRequestError('the body is not valid UTF-8');
   const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString();
   try {
-    return JSON.parse(/[:,[]\s*-?\d{16}/u.test(text) ? withLongIntegersQuoted(text) : text);
+    return parseShallowJson(/[:,[]\s*-?\d{16}/u.test(text) ? withLongIntegersQuoted(text) : text);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     throw new BadRequestError(`the body is not valid JSON: ${reason}`, { cause: error });
@@ -52,11 +58,9 @@ export function parseJson(body: Uint8Array): unknown {
 }
 
 function withLongIntegersQuoted(json: string): string {
-  let isInString = false;
-  return json.replaceAll(/\\.|"|-?\d[\d.eE+-]*/gu, (token) => {
-    if (token === '"') isInString = !isInString;
-    return !isInString && /^-?\d{16,}$/u.test(token) ? `"${token}"` : token;
-  });
+  return replaceJsonNumbers(json, (number) =>
+    /^-?\d{16,}$/u.test(number) ? `"${number}"` : number,
+  );
 }
 
 /**

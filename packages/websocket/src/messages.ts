@@ -2,7 +2,7 @@
  * Parses and encodes the messages of TDengine 3's WebSocket protocol: JSON text frames, and binary
  * frames whose header has two ids and an action.
  */
-import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
+import { parseShallowJson, ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 
 /** The version reported to connectors, which refuse servers below 3.3.2.0. */
 export const SERVER_VERSION = '3.3.8.0';
@@ -63,7 +63,7 @@ const HEADER_BYTES = 26;
 /** Parses a text frame. Returns undefined if it is not a valid request. */
 export function readText(text: string): TextMessage | undefined {
   try {
-    const { action, args } = JSON.parse(text) as { action?: unknown; args?: unknown };
+    const { action, args } = parseShallowJson(text) as { action?: unknown; args?: unknown };
     if (typeof action !== 'string') return undefined;
     const requestId = /"req_id"\s*:\s*(\d{1,20})/u.exec(text)?.[1] ?? '0';
     const isObject = typeof args === 'object' && args !== null;

@@ -79,7 +79,7 @@ function* pointsOf(
       : `${name}: a series has at most ${TAGS_MAX} tags`;
     return;
   }
-  const isStale = (Number(dataPoint['flags'] ?? 0) & NO_RECORDED_VALUE) !== 0;
+  const isStale = (Number(numberIn(dataPoint['flags'])) & NO_RECORDED_VALUE) !== 0;
   for (const [suffix, given, tag] of valuesOf(kind, dataPoint)) {
     const measurement = name + suffix;
     const value =
@@ -117,14 +117,19 @@ function* valuesOf(kind: Kind, dataPoint: Members): Generator<Value> {
     yield [
       '_bucket',
       isCount ? below : [given],
-      ['le', i < bounds.length ? String(doubleOf(bounds[i])) : '+Inf'],
+      ['le', i < bounds.length ? labelOf(bounds[i]) : '+Inf'],
     ];
   }
   for (const { quantile = 0, value = 0 } of listOf(dataPoint, 'quantileValues'))
-    yield ['', doubleOf(value), ['quantile', String(doubleOf(quantile))]];
+    yield ['', doubleOf(value), ['quantile', labelOf(quantile)]];
   for (const member of ['sum', 'min', 'max'])
     if (dataPoint[member] !== undefined) yield [`_${member}`, doubleOf(dataPoint[member])];
   yield ['_count', dataPoint['count'] ?? 0];
+}
+
+/** A bound or a quantile as a tag. `String` would throw for an object with a member `toString`. */
+function labelOf(given: unknown): string {
+  return typeof given === 'object' ? JSON.stringify(given) : String(doubleOf(given));
 }
 
 /**

@@ -1,9 +1,6 @@
-import { SqlType, invalidOperation, type Column } from '@tdnode/common';
+import { replaceJsonNumbers, SqlType, invalidOperation, type Column } from '@tdnode/common';
 import type { TextMessage } from '../messages.ts';
 import type { BoundColumn } from './bound-column.ts';
-
-/** A string or a number of a valid JSON text. */
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/gu;
 
 /**
  * Reads the values of a JSON `set_tags`. Each is bound as text, which the write converts exactly to
@@ -24,9 +21,7 @@ export function readJsonTags({ args, text }: TextMessage, tags: readonly Column[
 
 /** The request's tags with numbers as strings, because `JSON.parse` rounds long integers. */
 function tagsAsWritten(text: string): unknown[] {
-  const quoted = text.replaceAll(STRING_OR_NUMBER, (token) =>
-    token.startsWith('"') ? token : `"${token}"`,
-  );
+  const quoted = replaceJsonNumbers(text, (number) => `"${number}"`);
   return (JSON.parse(quoted) as { args: { tags: unknown[] } }).args.tags;
 }
 
