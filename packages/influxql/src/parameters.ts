@@ -1,6 +1,6 @@
 /** Bound parameters: each `$name` becomes the token of its value in `params`, so a value is never read as InfluxQL. Pure. */
 import { replaceJsonNumbers } from '@tdnode/common';
-import { InfluxSyntaxError, type Token } from './tokens.ts';
+import { InfluxSyntaxError, tokensOf, type Token } from './tokens.ts';
 
 /** A JSON number with all its digits. */
 class Digits {
@@ -14,16 +14,29 @@ class Digits {
 const NUMBER = /^-?\d+(?:\.\d+)?(?:e[-+]?\d+)?$/iu;
 const DURATION = /^-?(?:\d+(?:ns|[uµm]s?|[shdw]))+$/u;
 
-/** The tokens with the values of `json`, an object, in place of parameters; throws InfluxSyntaxError. */
-export function withParameters(tokens: readonly Token[], json: string | undefined): Token[] {
-  const values = json === undefined || json === '' ? new Map<string, unknown>() : valuesOf(json);
-  return tokens.flatMap((token): Token[] => {
+/** Characters of a query with its parameters written out, and of `params`. SQL has the same limit. */
+const MAX_LENGTH = 1_048_576;
+
+function requireLength(length: number): void {
+  if (length > MAX_LENGTH)
+    throw new InfluxSyntaxError(
+      `a query with its parameters is limited to ${MAX_LENGTH} characters`,
+    );
+}
+
+/** The tokens of `query` with the values of `json`, an object, in place of parameters; throws InfluxSyntaxError. */
+export function boundTokensOf(query: string, json = ''): Token[] {
+  let { length } = query;
+  requireLength(Math.max(length, json.length));
+  const values = json === '' ? new Map<string, unknown>() : valuesOf(json);
+  return tokensOf(query).flatMap((token): Token[] => {
     if (token.kind !== 'parameter') return [token];
     const { text: name, at } = token;
     if (!values.has(name)) throw new InfluxSyntaxError(`missing parameter: ${name}`);
     const bound = tokenOf(values.get(name));
     if (bound === undefined) throw new InfluxSyntaxError(`unable to bind parameter ${name}`);
     const { kind, text } = bound;
+    requireLength((length += text.length));
     if ((kind !== 'number' && kind !== 'duration') || !text.startsWith('-'))
       return [{ kind, text, at }];
     return [

@@ -1,13 +1,13 @@
-import { withParameters } from './parameters.ts';
+import { boundTokensOf } from './parameters.ts';
 import type { Delete, Expression, Fill, InfluxStatement, Select, Show, Source } from './syntax.ts';
-import { InfluxSyntaxError, durationOf, tokensOf, unexpected, type Token } from './tokens.ts';
+import { InfluxSyntaxError, durationOf, unexpected, type Token } from './tokens.ts';
 
 /**
  * Parses the semicolon-separated statements of a request's `q`. `parameters` is the JSON object
  * with the values of `$name`. Throws InfluxSyntaxError.
  */
 export function parseInfluxQl(text: string, parameters?: string): InfluxStatement[] {
-  const parser = new Parser(withParameters(tokensOf(text), parameters));
+  const parser = new Parser(boundTokensOf(text, parameters));
   const statements: InfluxStatement[] = [];
   for (;;) {
     while (parser.takeSign(';'));
@@ -53,6 +53,8 @@ class Parser {
   readonly #tokens: readonly Token[];
   #next = 0;
   #nesting = 0;
+  /** The most operators on a path from the expression parsed last to one of its operands. */
+  #height = 0;
 
   constructor(tokens: readonly Token[]) {
     this.#tokens = tokens;
@@ -225,9 +227,10 @@ class Parser {
 
   #groups(): Pick<Select, 'window' | 'tags'> {
     let window: Select['window'];
-    let tags: Select['tags'] = [];
+    let hasStar = false;
+    const tags: (string | { readonly pattern: string })[] = [];
     do {
-      if (this.takeSign('*')) tags = '*';
+      if (this.takeSign('*')) hasStar = true;
       else if (this.#take('time')) {
         this.#expectSign('(');
         const every = this.#duration();
@@ -235,12 +238,11 @@ class Parser {
         this.#expectSign(')');
         window = { every, offset };
       } else {
-        const name = this.#nameOrPattern();
+        tags.push(this.#nameOrPattern());
         this.#cast();
-        if (tags !== '*') tags = [...tags, name];
       }
     } while (this.takeSign(','));
-    return { window, tags };
+    return { window, tags: hasStar ? '*' : tags };
   }
 
   #duration(): bigint {
@@ -286,13 +288,17 @@ class Parser {
       const { kind, text } = this.#token;
       const operator = text.toLowerCase();
       if ((kind !== 'sign' && kind !== 'word') || !operators.has(operator)) return left;
-      if (count === MAX_OPERATORS) this.fail(`at most ${MAX_OPERATORS} operators in a row`);
+      const height = this.#height;
+      if (count === MAX_OPERATORS || height >= MAX_OPERATORS + MAX_NESTING)
+        this.fail(`at most ${MAX_OPERATORS} operators in a row`);
       this.#next++;
       left = { kind: 'binary', operator, left, right: this.#expression(level + 1) };
+      this.#height = Math.max(height, this.#height) + 1;
     }
   }
 
   #operand(): Expression {
+    this.#height = 0;
     const { kind, text } = this.#token;
     if (this.takeSign('(')) {
       const inner = this.#expression(0);
@@ -331,8 +337,12 @@ class Parser {
   #call(name: string): Expression {
     const args: Expression[] = [];
     if (this.takeSign(')')) return { kind: 'call', name, args };
-    do args.push(this.#expression(3));
-    while (this.takeSign(','));
+    let height = 0;
+    do {
+      args.push(this.#expression(3));
+      height = Math.max(height, this.#height);
+    } while (this.takeSign(','));
+    this.#height = height;
     this.#expectSign(')');
     return { kind: 'call', name, args };
   }

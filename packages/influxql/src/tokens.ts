@@ -99,7 +99,9 @@ const NANOSECONDS: Readonly<Record<string, bigint>> = {
 /** Parses a duration such as `1h30m` to nanoseconds. */
 export function durationOf(text: string): bigint {
   let sum = 0n;
-  for (const [, amount, unit] of text.matchAll(/(\d+)(\D+)/guy))
+  for (const [, amount, unit] of text.matchAll(/(\d+)(\D+)/guy)) {
+    if (!Number.isFinite(Number(amount))) throw new InfluxSyntaxError(`${text} is too large`);
     sum += BigInt(amount!) * NANOSECONDS[unit!]!;
+  }
   return sum;
 }
