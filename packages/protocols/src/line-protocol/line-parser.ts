@@ -10,6 +10,7 @@
  * ends and unsigned integers.
  */
 import { isUtf8 } from 'node:buffer';
+import { invalidOperation } from '@tdnode/common';
 import type { FieldColumn, MeasurementRows, PointBatch } from '@tdnode/taosc';
 import { NOT_UTF8 } from '../body-text.ts';
 import { BACKSLASH, BLANK, COMMA, EQUALS, readSeriesKey, unescaped } from './key-reader.ts';
@@ -51,6 +52,12 @@ const SECONDS_END = 2 ** 43;
 /** The largest copy buffer retained between requests. */
 const MAX_RETAINED_BYTES = 1024 * 1024;
 
+/**
+ * A refused line may have continued, through strings and escaped line breaks, over lines that are
+ * then read again. A request may cause this many such bytes, in addition to its own length.
+ */
+const MAX_REREAD_BYTES = 1024 * 1024;
+
 const decoder = new TextDecoder();
 
 /** Parses line protocol requests. Only a scratch buffer is carried from one request to the next. */
@@ -74,6 +81,8 @@ export class LineParser {
   #nameFrom = 0;
   #nameTo = 0;
   #nameHasEscape = false;
+  /** How far keys and fields have been searched in the current line. */
+  #reached = 0;
   /** Newlines within strings. */
   #innerLines = 0;
   /** Why the current line is refused. If it is malformed, the message quotes it. */
@@ -102,6 +111,7 @@ export class LineParser {
     this.#series = -1;
     this.#keyLength = 0;
     let line = 0;
+    let rereadBytes = 0;
     for (let at = 0; at < bytes.length;) {
       line++;
       while (at < bytes.length && isBlank(bytes[at]!)) at++;
@@ -110,7 +120,7 @@ export class LineParser {
         at = this.#endOfLine(at) + 1;
         continue;
       }
-      const start = at;
+      const start = (this.#reached = at);
       this.#innerLines = 0;
       const end = this.#readLine(at, line, batch);
       if (end >= 0) {
@@ -125,6 +135,12 @@ export class LineParser {
         this.#isMalformed ? `unable to parse '${text()}': ${this.#reason}` : this.#reason,
       );
       at = this.#endOfRefused(start) + 1;
+      rereadBytes += Math.max(0, this.#reached - at);
+      if (rereadBytes > bytes.length + MAX_REREAD_BYTES)
+        throw invalidOperation(
+          'invalid line protocol',
+          `line ${line}: too many invalid lines continue after a backslash or in an open string`,
+        );
       line += this.#innerLines;
     }
   }
@@ -175,7 +191,7 @@ export class LineParser {
     const rows = batch.rowsOf(series);
     const row = rows.add(series, line);
     at = this.#readFields(rows, row, at);
-    if (at >= 0) at = this.#readTime(rows, row, at);
+    if (at >= 0) at = this.#readTime(rows, row, (this.#reached = at));
     if (at >= 0 && !this.#isUtf8 && !isUtf8(bytes.subarray(start, at))) at = this.#refuse(NOT_UTF8);
     if (at < 0) rows.removeLast();
     return at;
@@ -196,6 +212,7 @@ export class LineParser {
       if (byte === BLANK || byte === NEWLINE) break;
       at += byte === BACKSLASH ? 2 : 1;
     }
+    this.#reached = at;
     if (at >= bytes.length || bytes[at] === NEWLINE) return this.#refuse('missing fields');
     const key = rewrite && Buffer.concat([rewrite.prefix, bytes.subarray(start, at)]);
     const series =
@@ -244,6 +261,7 @@ export class LineParser {
           at++;
         } else if (byte === BLANK || byte === NEWLINE || byte === COMMA) break;
       }
+      this.#reached = at;
       if (at === nameAt) return this.#refuse(guess === 0 ? 'missing fields' : 'missing field key');
       if (bytes[at] !== EQUALS) return this.#refuse('missing field value');
       this.#nameFrom = nameAt;

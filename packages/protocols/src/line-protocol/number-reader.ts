@@ -63,5 +63,6 @@ export function readInteger(
     value = value * 10 + digit;
   }
   if (to - start <= SAFE_DIGITS) return isNegative ? -value : value;
-  return BigInt(decoder.decode(bytes.subarray(from, to)));
+  // Converting and printing millions of digits would take seconds.
+  return value === Infinity ? undefined : BigInt(decoder.decode(bytes.subarray(from, to)));
 }

@@ -34,10 +34,14 @@ const MAX_IDLE_FLUSHES = 720;
 export class StatsdCollector {
   readonly #metrics = new Map<string, Metric>();
   #length = 0;
+  /** The values of one line share their `tags` object, and its long key is built only once. */
+  #last: { readonly tags: StatsdValue['tags']; readonly metric: Metric | undefined } | undefined;
 
   /** Returns false if the budget allows no further metric or set member before the next flush. */
   add(given: StatsdValue): boolean {
-    const metric = this.#metricOf(given);
+    if (this.#last?.tags !== given.tags)
+      this.#last = { tags: given.tags, metric: this.#metricOf(given) };
+    const { metric } = this.#last;
     if (metric === undefined) return false;
     const { value, rate } = given;
     metric.idleFlushes = 0;
@@ -54,6 +58,7 @@ export class StatsdCollector {
   flush(nowMs: number): Point[] {
     const points: Point[] = [];
     this.#length = 0;
+    this.#last = undefined;
     for (const [key, metric] of this.#metrics) {
       const { measurement, tags, time, type } = metric;
       if (metric.idleFlushes++ === 0)

@@ -16,7 +16,7 @@ export interface StatsdValue {
   readonly isRelative: boolean;
   /** The sample rate, by which counts are divided. */
   readonly rate: number;
-  /** Sorted by name, without duplicate pairs. */
+  /** Sorted by name, without duplicate pairs. Values with the same array belong to the same metric. */
   readonly tags: readonly (readonly [name: string, value: string])[];
   /** Unix time in ms, if the sender has aggregated the value itself. */
   readonly time: number | undefined;
@@ -56,9 +56,12 @@ export function readPacket(bytes: Buffer): Packet {
   return packet;
 }
 
-/** `a:1|c:2|ms` is `a:1|c` and `a:2|ms`. A colon in tags or other extensions separates nothing. */
+/**
+ * `a:1|c:2|ms` is `a:1|c` and `a:2|ms`. A colon in tags or other extensions separates nothing. The
+ * name is bounded, because it is copied for each value.
+ */
 function splitMetrics(line: string): string[] {
-  const [, name, rest] = /^([^:|]+):([^|#]+\|[a-z]+(?:\|@[^:|]+)?:[^#]+)$/u.exec(line) ?? [];
+  const [, name, rest] = /^([^:|]{1,512}):([^|#]+\|[a-z]+(?:\|@[^:|]+)?:[^#]+)$/u.exec(line) ?? [];
   return rest === undefined ? [line] : rest.split(':').map((part) => `${name}:${part}`);
 }
 
