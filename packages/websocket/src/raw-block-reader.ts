@@ -53,12 +53,15 @@ function readStrings(
   const ends = new Uint32Array(rows);
   const parts: Uint8Array[] = [];
   let end = 0;
+  // Rows that shared a string could expand a small block to gigabytes.
+  let unread = data.length;
   for (let row = 0; row < rows; row++) {
     const at = offsets.getInt32(row * 4, true);
     if (at < 0) nulls[row] = 1;
     else {
       const length = view.getUint16(at, true);
-      if (at + 2 + length > data.length) throw malformed();
+      unread -= 2 + length;
+      if (at + 2 + length > data.length || unread < 0) throw malformed();
       const bytes = data.subarray(at + 2, at + 2 + length);
       const text = type === SqlType.NCHAR ? utf8(bytes) : bytes;
       parts.push(text);

@@ -22,6 +22,8 @@ const MAX_INTL_MS = 8.64e15;
 
 /** Names come from requests, so the cache is bounded. */
 const MAX_ZONES = 1000;
+/** Any text may follow a zone's name, and a client could fill the cache with megabytes of it. */
+const MAX_CACHED_LENGTH = 256;
 const zones = new BoundedCache<string, TimeZone>(MAX_ZONES);
 
 /** Returns the zone with that name; throws TaosError if there is none. */
@@ -30,7 +32,7 @@ export function timeZone(name: string): TimeZone {
   if (known !== undefined) return known;
   const token = name.trim().split(/[\s(]/, 1)[0]!;
   const zone = posixZone(token) ?? ianaZone(token);
-  zones.set(name, zone);
+  if (name.length <= MAX_CACHED_LENGTH) zones.set(name, zone);
   return zone;
 }
 

@@ -8,7 +8,7 @@ import { readRequest } from './points.ts';
 
 function pointsOfRequest(message) {
   const points = [];
-  readRequest(message, (point) => points.push(point));
+  readRequest(message, 0, (point) => points.push(point));
   return points;
 }
 

@@ -5,6 +5,7 @@
 import { TAGS_MAX } from '@tdnode/common';
 import type { Point } from '../add-point.ts';
 import { numberIn } from '../body-text.ts';
+import { keyBudgetOf } from '../key-budget.ts';
 import { IS_NAN, VALUE } from '../prometheus/samples.ts';
 import { plainName, scopeTags, tagsOf, withTags, type Tags } from './attributes.ts';
 import { arrayOf, listOf, membersOf, type Members } from './json-values.ts';
@@ -31,8 +32,12 @@ type Value = readonly [suffix: string, value: unknown, tag?: readonly [string, s
 /** The flag of a data point that marks the end of its series. */
 const NO_RECORDED_VALUE = 1;
 
-/** Sends the points of a request in OTLP's JSON form to `sink`. */
-export function readRequest(request: unknown, sink: PointSink): Unstored {
+/** What a tag costs besides its text, as bytes of a key. */
+const TAG_BYTES = 32;
+
+/** Sends the points of a request in OTLP's JSON form to `sink`. Throws BadRequestError. */
+export function readRequest(request: unknown, bodyBytes: number, sink: PointSink): Unstored {
+  const countKey = keyBudgetOf(bodyBytes);
   const unstored = { exemplars: 0, exponentialHistograms: 0 };
   let position = 0;
   for (const { metric, shared } of metricsOf(request)) {
@@ -46,10 +51,20 @@ export function readRequest(request: unknown, sink: PointSink): Unstored {
       position++;
       unstored.exemplars += arrayOf(dataPoint['exemplars']).length;
       if (kind === 'exponentialHistogram') unstored.exponentialHistograms++;
-      for (const point of pointsOf(name, kind, dataPoint, shared)) sink(point, position);
+      for (const point of pointsOf(name, kind, dataPoint, shared)) {
+        if (typeof point !== 'string') countKey(keyBytesOf(point));
+        sink(point, position);
+      }
     }
   }
   return unstored;
+}
+
+function keyBytesOf({ measurement, tags }: Point): number {
+  return tags.reduce(
+    (sum, [name, value]) => sum + name.length + value.length + TAG_BYTES,
+    measurement.length,
+  );
 }
 
 function* metricsOf(

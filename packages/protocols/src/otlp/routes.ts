@@ -46,7 +46,9 @@ async function write(
   if (listOf(message, 'resourceMetrics').length === 0) return undefined;
   let unstored: Unstored = { exemplars: 0, exponentialHistograms: 0 };
   const read = (batch: PointBatch): void => {
-    unstored = readRequest(message, (point, position) => addPoint(batch, point, position));
+    unstored = readRequest(message, body.length, (point, position) =>
+      addPoint(batch, point, position),
+    );
   };
   const { refusals } = await data.writePoints(db, read, { user: request.user });
   noteUnstored('OTLP exemplars', unstored.exemplars);

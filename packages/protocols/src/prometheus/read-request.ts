@@ -34,8 +34,13 @@ export interface SampleSeries {
 
 const operators = ['=', '!=', '=~', '!~'] as const;
 
+/** Bytes of a decompressed request. Two bytes make a query, which takes far more as an object. */
+const MAX_REQUEST_BYTES = 1024 * 1024;
+
 /** Parses a decompressed body. Throws BadRequestError. */
 export function readReadRequest(bytes: Uint8Array): ReadQuery[] {
+  if (bytes.length > MAX_REQUEST_BYTES)
+    throw new BadRequestError(`a ReadRequest is limited to ${MAX_REQUEST_BYTES} bytes`);
   try {
     const queries: ReadQuery[] = [];
     new PbfReader(bytes).readFields((tag, all, reader) => {

@@ -10,6 +10,7 @@
 import { SERIES_KEY_MAX, type PointBatch } from '@tdnode/taosc';
 import { PbfReader, PbfWriter } from 'pbf';
 import { BadRequestError } from '../failure.ts';
+import { keyBudgetOf } from '../key-budget.ts';
 import {
   LENGTH_DELIMITED,
   SampleReader,
@@ -28,6 +29,7 @@ export function readWriteRequest2(bytes: Uint8Array, batch: PointBatch): Unstore
   const reader = new PbfReader(bytes);
   const samples = new SampleReader(reader, batch);
   const labels = new PbfWriter();
+  const countKey = keyBudgetOf(bytes.length);
   const unstored = { exemplars: 0 };
   let line = 0;
   for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
@@ -40,6 +42,7 @@ export function readWriteRequest2(bytes: Uint8Array, batch: PointBatch): Unstore
     const series =
       writeLabels(referencesOf(reader, end), symbols, labels) ??
       batch.seriesOf(labels.buf, 0, labels.pos, readLabels);
+    countKey(labels.pos);
     reader.pos = start;
     unstored.exemplars += readSamples(reader, end, series, ++line, samples);
   }
@@ -87,8 +90,8 @@ function writeLabels(
   symbols: readonly Uint8Array[],
   into: PbfWriter,
 ): string | undefined {
-  if (references.length % 2 !== 0) return 'a series has an odd number of label references';
   into.pos = 0;
+  if (references.length % 2 !== 0) return 'a series has an odd number of label references';
   for (let i = 0; i < references.length; i += 2) {
     const name = symbols[references[i]!];
     const value = symbols[references[i + 1]!];
