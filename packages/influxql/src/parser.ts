@@ -32,6 +32,8 @@ const LEVELS: readonly ReadonlySet<string>[] = [
  */
 const MAX_NESTING = 128;
 const MAX_OPERATORS = 4096;
+/** For operators other than `and` and `or`, whose compilation takes more stack. */
+const MAX_ARITHMETIC_OPERATORS = 1024;
 
 const COUNTED: readonly (readonly [readonly string[], Show['what']])[] = [
   [['series'], 'series'],
@@ -289,8 +291,9 @@ class Parser {
       const operator = text.toLowerCase();
       if ((kind !== 'sign' && kind !== 'word') || !operators.has(operator)) return left;
       const height = this.#height;
-      if (count === MAX_OPERATORS || height >= MAX_OPERATORS + MAX_NESTING)
-        this.fail(`at most ${MAX_OPERATORS} operators in a row`);
+      const max = level < 2 ? MAX_OPERATORS : MAX_ARITHMETIC_OPERATORS;
+      if (count === max || height >= max + MAX_NESTING)
+        this.fail(`at most ${max} operators in a row`);
       this.#next++;
       left = { kind: 'binary', operator, left, right: this.#expression(level + 1) };
       this.#height = Math.max(height, this.#height) + 1;

@@ -110,7 +110,7 @@ test.each<[string, () => unknown]>([
   ],
 ])('reads %s', (_, read) => expect(read).not.toThrow(), TIMEOUT_MS);
 
-const chain = (inner: string): string => `(${inner}${'+1'.repeat(3000)})`;
+const chain = (inner: string): string => `(${inner}${'+1'.repeat(1000)})`;
 /** The symbols `__name__` and one of 60,000 bytes. */
 const SYMBOLS = `\x22\x08__name__\x22\xe0\xd4\x03${pump('a', 60_000)}`;
 
