@@ -150,6 +150,13 @@ export { Claim } from './accounts/claim.ts';
 export { FairQueue, fairStarts } from './accounts/fair-queue.ts';
 export { PAGE_BYTES, ResourcePool } from './accounts/resource-pool.ts';
 export type { PoolHandle } from './accounts/resource-pool.ts';
+export {
+  MAX_STEP_UNITS,
+  boundedStep,
+  boundedSteps,
+  countWork,
+  workDone,
+} from './accounts/work-meter.ts';
 export { StopController } from './accounts/stop-signal.ts';
 export type { StopSignal } from './accounts/stop-signal.ts';
 export { isHeapFull } from './threads/heap-limit.ts';

@@ -8,9 +8,11 @@ import {
   SHORT_STATEMENT_ITERATIONS,
   TaosError,
   batchBytes,
+  boundedStep,
   invalidOperation,
   tableKey,
   timeArithmetic,
+  workDone,
   type Batch,
   type Clock,
   type Precision,
@@ -125,11 +127,12 @@ export async function executeExplain(
   return { kind: 'rows', columns: EXPLAIN_COLUMNS, precision: plan.precision, batches };
 }
 
-/**
- * Planning yields to the event loop before it starts on a select list with at least this many
- * items, and again each time that it has planned this many columns.
- */
+/** Planning yields to the event loop before it starts on a select list with this many items. */
 const WIDE_ITEMS = 500;
+/** Planning also yields after this much counted work. */
+const PLANNING_UNITS = 250_000;
+/** The memory that planning holds per unit of work. */
+const BYTES_PER_UNIT = 1 / 2;
 
 /** Returns the cached plan, or plans the SELECT in time slices. */
 async function makePlan(
@@ -138,21 +141,27 @@ async function makePlan(
   environment: SelectEnvironment,
   account: Account,
 ): Promise<QueryPlan> {
-  const plan = environment.plans?.find(statement, planEnvironment);
+  const plan = boundedStep('planning a select', () =>
+    environment.plans?.find(statement, planEnvironment),
+  );
   if (plan !== undefined) return plan;
   if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
     await account.pause(SHORT_STATEMENT_ITERATIONS);
   account.resume();
   const steps = planInSteps(statement, planEnvironment);
-  for (let columns = 0; ;) {
+  const memory = account.claim();
+  for (let units = 0; ;) {
+    const before = workDone();
     const { done, value } = steps.next();
+    const spent = workDone() - before;
+    memory.set(memory.bytes + spent * BYTES_PER_UNIT);
     if (done === true) {
       environment.plans?.add(statement, planEnvironment, value);
       return value;
     }
-    columns += value;
-    if (columns < WIDE_ITEMS) continue;
-    columns = 0;
+    units += spent + value;
+    if (units < PLANNING_UNITS) continue;
+    units = 0;
     await account.pause(SHORT_STATEMENT_ITERATIONS);
   }
 }

@@ -5,6 +5,8 @@
  * A backslash is an ordinary character here. The parser turns dialect 3's `\%` and `\_` into two
  * Unicode noncharacters, so a parsed pattern means the same wherever it is sent or printed.
  */
+import { countWork } from '../accounts/work-meter.ts';
+
 const PERCENT = 37;
 const UNDERSCORE = 95;
 const LITERAL_PERCENT = '\uFDD0';
@@ -30,12 +32,13 @@ export interface LikeText {
 /**
  * Whether the text matches the pattern. With `characters`, `_` matches a whole UTF-8 character
  * instead of a byte. The running time is at most proportional to the product of both lengths,
- * because a mismatch backtracks only to the most recent `%`.
+ * because a mismatch backtracks only to the most recent `%`. That work is counted.
  */
 export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boolean): boolean {
   const { bytes, to } = text;
   const stepAt = (at: number): number =>
     characters ? Math.min(to, at + characterBytes(bytes[at]!)) : at + 1;
+  countWork((to - text.from + pattern.length) >> 3);
   let p = 0;
   let at = text.from;
   let restartPattern = -1;
@@ -63,6 +66,7 @@ export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boo
       continue;
     }
     if (restartPattern < 0) return false;
+    if (p - restartPattern > 2) countWork(p - restartPattern);
     p = restartPattern;
     restartText = stepAt(restartText);
     at = restartText;

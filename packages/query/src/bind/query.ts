@@ -1,5 +1,5 @@
 /** A whole query: its selects, and the set operations between them. */
-import { invalidOperation, isFloatType, SqlType } from '@tdnode/common';
+import { SqlType, countWork, invalidOperation, isFloatType } from '@tdnode/common';
 import type { SelectBranch, SelectStatement, SetOperator } from '@tdnode/sql';
 import { Exprs, newField } from '../logical/expr.ts';
 import type { Expr } from '../logical/expr.ts';
@@ -21,6 +21,15 @@ import { sortKeysOf } from './window-call.ts';
 type Arrangement = Pick<SelectBranch, 'orderBy' | 'limit'>;
 
 const UNION_ALL: SetOperator = { name: 'union', all: true };
+
+/** The work of binding, rewriting and lowering a select, and each of its columns. */
+const SELECT_UNITS = 8000;
+const COLUMN_UNITS = 600;
+
+function counted(query: BoundQuery): BoundQuery {
+  countWork(SELECT_UNITS + query.columns.length * COLUMN_UNITS);
+  return query;
+}
 
 /** The context for binding one statement. */
 export function bindContext(environment: PlanEnvironment, dialect: Dialect): BindContext {
@@ -47,7 +56,7 @@ export function* bindInSteps(
 ): Generator<number, BoundQuery> {
   const { branches, operators, tail } = select;
   const last = branches.at(-1)!;
-  if (branches.length === 1 && tail === undefined) return bindSelect(last, context, outer);
+  if (branches.length === 1 && tail === undefined) return counted(bindSelect(last, context, outer));
   const isLastOwn =
     tail !== undefined ||
     last.enclosed === true ||
@@ -58,7 +67,7 @@ export function* bindInSteps(
       branch === last && !isLastOwn ? { ...last, orderBy: [], limit: undefined } : branch,
       context,
     );
-    queries.push(query);
+    queries.push(counted(query));
     yield query.columns.length;
   }
   const whole = combined(queries, operators ?? branches.slice(1).map(() => UNION_ALL), context);

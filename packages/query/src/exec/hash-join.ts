@@ -6,6 +6,7 @@
 import {
   batchBytes,
   batchRows,
+  boundedStep,
   invalidOperation,
   type Batch,
   type Precision,
@@ -19,6 +20,7 @@ import { JoinCandidates, type Runs } from './join-candidates.ts';
 import { narrowToMatches } from './nearest-matches.ts';
 import { allPartitions } from './partitions.ts';
 import type { RunningHost } from './plan-host.ts';
+import { RowCost, rowsPerPart } from '../scalar/cost.ts';
 import { evaluateOver } from './row-steps.ts';
 
 /** The joined rows. The left input starts when the right one has ended. */
@@ -66,6 +68,8 @@ class Probe {
   /** The number of matches after which a left row needs no further tests. */
   readonly #enough: number;
   readonly #rightRowBytes: number;
+  /** The cost of the condition for one pair. */
+  readonly #cost = new RowCost();
   #pausedAt = 0;
   #leftRows = 0;
   /** The matches of the left row whose pairs are being decided, and whether its condition has been NULL. */
@@ -76,6 +80,7 @@ class Probe {
     const { type, limit = Infinity } = node;
     this.#node = node;
     this.#right = right;
+    if (node.condition !== undefined) this.#cost.addProgram(node.condition);
     this.#candidates = candidates;
     this.#matched = type === 'full' ? new Uint8Array(right.rows) : undefined;
     this.#enough = type === 'mark' || type === 'anti' ? 1 : limit;
@@ -92,10 +97,10 @@ class Probe {
   *join(left: Batch): Generator<Batch> {
     const runs = this.#candidates.of(left);
     const { from, to } = runs;
-    const size = batchRows(
-      this.#node.outputs.length,
-      batchBytes(left) / left.rows + this.#rightRowBytes,
-    );
+    const rowBytes = batchBytes(left) / left.rows + this.#rightRowBytes;
+    let { units } = this.#cost;
+    for (const perByte of this.#cost.columns.values()) units += perByte * rowBytes;
+    const size = Math.min(batchRows(this.#node.outputs.length, rowBytes), rowsPerPart(units));
     const { type, condition } = this.#node;
     const isDecidedByKeys = condition === undefined;
     if (!isDecidedByKeys) yield* this.#findNearest(left, runs, condition, size);
@@ -159,7 +164,10 @@ class Probe {
   ): Float64Array {
     const pairs = leftRows.length;
     const column = (at: number): Vector => this.#column(at, left, leftRows, rightRows);
-    return asNumbers(evaluateOver(condition, pairs, column), 0, pairs);
+    const flags = boundedStep('testing a join condition', () =>
+      evaluateOver(condition, pairs, column),
+    );
+    return asNumbers(flags, 0, pairs);
   }
 
   /** The right rows of a full join that matched nothing. */

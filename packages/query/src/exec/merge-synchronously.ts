@@ -3,8 +3,7 @@
  * with little output. Most dashboard queries qualify, and pulling their single batch through
  * asynchronous generators would cost more than computing it.
  */
-import { Account, assert, decodeOwnBatch } from '@tdnode/common';
-import type { Batch } from '@tdnode/common';
+import { Account, assert, decodeOwnBatch, workDone, type Batch } from '@tdnode/common';
 import type { Gather, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { fillRows } from './fill.ts';
 import { AggregateMerger } from './merge-aggregate.ts';
@@ -21,6 +20,8 @@ import { withTicks } from './result-ticks.ts';
 const MAX_INPUT_BYTES = 64 * 1024;
 /** The most filled windows or literal rows that this path handles. */
 const MAX_ROWS = 2048;
+/** The most work that its expressions may count. */
+const MAX_UNITS = 500_000;
 
 type Parts = readonly (readonly Uint8Array[])[];
 
@@ -49,6 +50,7 @@ export function mergeSynchronously(
   account = new Account(),
 ): readonly Batch[] | undefined {
   const memory = new QueryMemory(plan.memoryBudgetBytes, account);
+  const workBefore = workDone();
   const rowsOf = (node: PhysicalNode, isProcessed: boolean): readonly Batch[] => {
     if (node.kind === 'values') return valueBatches(node);
     if (node.kind === 'fill')
@@ -64,9 +66,13 @@ export function mergeSynchronously(
       'no other operator runs in one go',
     );
     const step = rowStepOf(node, memory);
-    return rowsOf(node.input, isProcessed || node.kind !== 'limit').flatMap((batch) =>
-      step.isDone ? [] : [...step.apply(batch)],
-    );
+    const results: Batch[] = [];
+    for (const batch of rowsOf(node.input, isProcessed || node.kind !== 'limit'))
+      for (const result of step.isDone ? [] : step.apply(batch)) {
+        if (workDone() - workBefore > MAX_UNITS) throw new InputTooLarge();
+        if (result.rows > 0) results.push(result);
+      }
+    return results;
   };
   try {
     return rowsOf(plan.root, false);

@@ -2,12 +2,13 @@
  * The streaming operators, which process one batch at a time and buffer no rows: filter, project
  * and limit.
  */
-import { batchRows, isStringType, type Batch, type Claim, type Vector } from '@tdnode/common';
+import { batchRows, boundedStep, type Batch, type Claim, type Vector } from '@tdnode/common';
 import type { Program } from '@tdnode/contracts';
 import { grownInts } from '../functions/aggregator.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { isSameRow, sliceBatch, takeBatch } from '../operators/vectors.ts';
 import type { Filter, Limit, Project } from '../physical/nodes.ts';
+import { RowCost, rowsPerPart } from '../scalar/cost.ts';
 import { evaluate } from '../scalar/evaluate.ts';
 import { Groups } from './groups.ts';
 import { LimitCut } from './limit-cut.ts';
@@ -15,18 +16,42 @@ import type { QueryMemory } from './query-memory.ts';
 
 /** One run of such an operator. */
 export interface RowStep {
-  /** The output batches for one input batch. None is empty. */
+  /** The output batches for one input batch. An empty one marks where the caller may pause. */
   apply(batch: Batch): Iterable<Batch>;
   /** No later row would pass. */
   readonly isDone: boolean;
 }
 
 export function rowStepOf(node: Filter | Project | Limit, memory: QueryMemory): RowStep {
-  if (node.kind === 'filter') return { apply: (batch) => filtered(node, batch), isDone: false };
-  if (node.kind === 'project') return { apply: (batch) => projected(node, batch), isDone: false };
+  if (node.kind === 'filter') return inParts([node.condition], 1, (part) => filtered(node, part));
+  if (node.kind === 'project') {
+    const programs = node.outputs.filter((output) => typeof output !== 'number');
+    return inParts(programs, node.outputs.length, (part) => projected(node, part));
+  }
   return node.keys.length === 0 ? new WholeLimit(node) : new GroupLimit(node, memory.claim());
 }
 
+/** An operator that evaluates programs over as many rows at a time as their cost allows. */
+function inParts(
+  programs: readonly Program[],
+  outputs: number,
+  resultOf: (part: Batch) => Batch,
+): RowStep {
+  const cost = new RowCost();
+  for (const program of programs) cost.addProgram(program);
+  function* apply(batch: Batch): Generator<Batch> {
+    const units = cost.unitsOver(batch.rows, (at) => batch.columns[at]);
+    const size = Math.min(rowsPerPart(units), batchRows(outputs));
+    for (let from = 0; from < batch.rows; from += size) {
+      const part =
+        size >= batch.rows ? batch : sliceBatch(batch, from, Math.min(batch.rows, from + size));
+      yield boundedStep('evaluating a row', () => resultOf(part));
+    }
+  }
+  return { apply, isDone: false };
+}
+
+const NO_ROWS: Batch = { rows: 0, columns: [] };
 const NO_TIMES = new Float64Array(0);
 
 /** The value of a program over rows whose column `i` is `column(i)`. */
@@ -43,7 +68,7 @@ export function evaluateOver(
   );
 }
 
-function filtered({ condition, shown }: Filter, { rows, columns }: Batch): Batch[] {
+function filtered({ condition, shown }: Filter, { rows, columns }: Batch): Batch {
   const flags = asNumbers(
     evaluateOver(condition, rows, (at) => columns[at]!),
     0,
@@ -52,26 +77,19 @@ function filtered({ condition, shown }: Filter, { rows, columns }: Batch): Batch
   const selection = new Uint32Array(rows);
   let count = 0;
   for (let row = 0; row < rows; row++) if (flags[row] === 1) selection[count++] = row;
-  if (count === 0) return [];
+  if (count === 0) return NO_ROWS;
   const kept = { rows, columns: shown.map((at) => columns[at]!) };
-  return [count === rows ? kept : takeBatch(kept, selection.subarray(0, count))];
+  return count === rows ? kept : takeBatch(kept, selection.subarray(0, count));
 }
 
-function* projected({ outputs, columns: heads }: Project, batch: Batch): Generator<Batch> {
-  let textBytes = 0;
-  for (const [i, { type, bytes }] of heads.entries())
-    if (typeof outputs[i] !== 'number' && isStringType(type)) textBytes += bytes;
-  const size = batchRows(outputs.length, textBytes);
-  for (let from = 0; from < batch.rows; from += size) {
-    const { rows, columns } = sliceBatch(batch, from, Math.min(batch.rows, from + size));
-    const column = (at: number): Vector => columns[at]!;
-    yield {
-      rows,
-      columns: outputs.map((output) =>
-        typeof output === 'number' ? column(output) : evaluateOver(output, rows, column),
-      ),
-    };
-  }
+function projected({ outputs }: Project, { rows, columns }: Batch): Batch {
+  const column = (at: number): Vector => columns[at]!;
+  return {
+    rows,
+    columns: outputs.map((output) =>
+      typeof output === 'number' ? column(output) : evaluateOver(output, rows, column),
+    ),
+  };
 }
 
 class WholeLimit implements RowStep {

@@ -1,4 +1,4 @@
-import { Account } from '@tdnode/common';
+import { Account, boundedSteps } from '@tdnode/common';
 import type { CountedFragment, RunnableFragment } from '@tdnode/contracts';
 import type { Scan } from '../scan.ts';
 import { withComputed } from './computing-scan.ts';
@@ -31,7 +31,7 @@ export function* runFragment(
   const { memoryBudgetBytes } = work.kind === 'counted' ? work.fragment : work;
   const memory = new QueryMemory(memoryBudgetBytes, account);
   try {
-    yield* run(work, source, memory);
+    yield* boundedSteps('evaluating a row', run(work, source, memory));
   } finally {
     memory.release();
   }

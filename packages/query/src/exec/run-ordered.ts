@@ -6,6 +6,7 @@ import { Projector } from '../operators/project.ts';
 import type { BlockCursor, Scan, ScanBlock } from '../scan.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { runRows } from './run-rows.ts';
+import { rowCostOf } from './short-blocks.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
 import { tablesOfFragment, type FilteredTable } from './table-list.ts';
 import { unorderedMarker } from './unordered.ts';
@@ -82,6 +83,9 @@ class TableReader {
   }
 }
 
+/** The cursors may hold this many rows even if buffers are short. */
+const FEW_ROWS = 16_384;
+
 /**
  * Runs a rows fragment over many tables in time order, as a k-way merge: each table has a cursor, a
  * heap picks the next one, and runs of rows from one table are copied together. If one block per
@@ -101,6 +105,7 @@ export function* runOrdered(
   const sign = fragment.descending ? -1 : 1;
   const heap = new Heap<TableReader>((a, b) => sign * (a.time - b.time));
   const columns = fragment.scan.columns.length + 1;
+  const rowBytes = columns * 8 + rowCostOf(fragment).units;
   let heldRows = 0;
   try {
     for (const filtered of tablesOfFragment(fragment, scan, slice)) {
@@ -113,7 +118,9 @@ export function* runOrdered(
       if (yield* load(reader, slice)) {
         heap.push(reader);
         heldRows += reader.block!.rows;
-        isOrdered = claim.trySet(heldRows * columns * 8);
+        isOrdered =
+          (heldRows <= FEW_ROWS || memory.account.hasSpareMemory) &&
+          claim.trySet(heldRows * rowBytes);
         if (!isOrdered) break;
       } else reader.close();
     }

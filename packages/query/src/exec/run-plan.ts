@@ -1,4 +1,4 @@
-import { Account, batchBytes, type Batch, type Precision } from '@tdnode/common';
+import { Account, batchBytes, workDone, type Batch, type Precision } from '@tdnode/common';
 import type { Fill, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { sortRows } from './sort-rows.ts';
 import { runWindowFunctions } from './run-window.ts';
@@ -18,6 +18,8 @@ import { withTicks } from './result-ticks.ts';
  * Values that an operator consumes between two pauses if the host has no `isDue`: a few ms of work.
  */
 const CELLS_PER_PAUSE = 65_536;
+/** The counted work after which an operator pauses within one batch. */
+const UNITS_PER_PAUSE = 500_000;
 
 type Rows = AsyncIterable<Batch>;
 
@@ -55,10 +57,11 @@ function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Ro
       return stepped(
         rowStepOf(node, host.memory),
         node.keys.length === 0 ? rowsOf(node.input, precision, host) : read(node.input),
+        host,
       );
     case 'filter':
     case 'project':
-      return stepped(rowStepOf(node, host.memory), read(node.input));
+      return stepped(rowStepOf(node, host.memory), read(node.input), host);
     case 'fill':
       return filled(node, read(node.input), host);
     case 'sort': {
@@ -115,10 +118,17 @@ async function* chained(inputs: readonly Rows[]): AsyncGenerator<Batch> {
   for (const input of inputs) yield* input;
 }
 
-async function* stepped(step: RowStep, input: Rows): AsyncGenerator<Batch> {
+async function* stepped(step: RowStep, input: Rows, host: RunningHost): AsyncGenerator<Batch> {
   if (step.isDone) return;
   for await (const batch of input) {
-    for (const result of step.apply(batch)) yield result;
+    let since = workDone();
+    for (const result of step.apply(batch)) {
+      const isCostly = workDone() - since >= UNITS_PER_PAUSE;
+      if (result.rows > 0) yield result;
+      if (!isCostly) continue;
+      await host.pause();
+      since = workDone();
+    }
     if (step.isDone) return;
   }
 }

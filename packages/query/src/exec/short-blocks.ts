@@ -1,43 +1,75 @@
-import type { Vector } from '@tdnode/common';
-import type { Fragment } from '@tdnode/contracts';
+import { MAX_BATCH_ROWS, type Vector } from '@tdnode/common';
+import type { Condition, Fragment } from '@tdnode/contracts';
 import { sliceVector } from '../operators/vectors.ts';
+import { READ_UNITS, RowCost, rowsPerPart } from '../scalar/cost.ts';
 import type { BlockCursor, Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
 import { ForwardingScan } from './forwarding-scan.ts';
 
-/** Values computed at a time: a few ms of work, and 8 MiB. */
-const CELLS = 1024 * 1024;
-/** The most rows that a block can have. */
-const MAX_BLOCK_ROWS = 4096;
+/**
+ * Up to this much work per byte of stored strings, a fragment costs little more than decoding them
+ * does, and blocks are not decoded to find their lengths.
+ */
+const CHEAP_UNITS = 2 * READ_UNITS;
+/** The longest `like` pattern that counts as one pass over the string. */
+const SHORT_PATTERN_BYTES = 64;
 
 /**
- * Wraps a scan so that it splits blocks into short ones, if the fragment computes very many values
- * per row. Thousands of them for a whole block would take hundreds of MB and block the engine
- * thread for a quarter of a second. Most fragments get the scan unchanged.
+ * Wraps a scan so that it splits blocks into short ones, if the fragment does much work per row.
+ * Thousands of values or long strings for a whole block would take hundreds of MB and block the
+ * engine thread. Most fragments get the scan unchanged.
  */
 export function withShortBlocks(scan: Scan, fragment: Fragment): Scan {
-  const rows = Math.floor(CELLS / Math.max(1, computedValues(fragment)));
-  return rows < MAX_BLOCK_ROWS ? new ShortBlocks(scan, Math.max(1, rows)) : scan;
+  if (!('scan' in fragment)) return scan;
+  const cost = rowCostOf(fragment);
+  const isCheap =
+    rowsPerPart(cost.units) === MAX_BATCH_ROWS && cost.columns.size + cost.tags.size === 0;
+  return isCheap ? scan : new ShortBlocks(scan, cost);
 }
 
-/** The number of values that a fragment computes per row. */
-function computedValues(fragment: Fragment): number {
-  if (!('scan' in fragment)) return 0;
-  let count = 0;
-  for (const { program } of fragment.scan.columns) if (program !== undefined) count++;
-  return count;
+/** The work that a fragment's expressions and patterns do per row. */
+export function rowCostOf({ scan, filter }: Extract<Fragment, { scan: unknown }>): RowCost {
+  const cost = new RowCost();
+  for (const { program } of scan.columns) if (program !== undefined) cost.addProgram(program);
+  const addTests = (condition: Condition | undefined): void => {
+    if (condition?.kind === 'and' || condition?.kind === 'or') condition.parts.forEach(addTests);
+    if (condition?.kind !== 'test') return;
+    const { operand, test } = condition;
+    if (test.kind !== 'like' || operand.source !== 'column') return;
+    const { colId, program } = scan.columns[operand.index]!;
+    const { length } = test.pattern;
+    const perByte = length <= SHORT_PATTERN_BYTES && program === undefined ? READ_UNITS : length;
+    if (program === undefined) cost.addColumn(colId, perByte);
+    else cost.addRead(program.steps.at(-1)!, perByte);
+  };
+  addTests(filter);
+  for (const [colId, perByte] of cost.columns)
+    if (perByte <= CHEAP_UNITS) cost.columns.delete(colId);
+  return cost;
 }
 
 class ShortBlocks extends ForwardingScan {
-  readonly #rows: number;
+  readonly #cost: RowCost;
 
-  constructor(scan: Scan, rows: number) {
+  constructor(scan: Scan, cost: RowCost) {
     super(scan);
-    this.#rows = rows;
+    this.#cost = cost;
   }
 
   override open(table: ScanTable, spec: ScanSpec): BlockCursor {
     const cursor = this.scan.open(table, spec);
-    const maxRows = this.#rows;
+    const cost = this.#cost;
+    let tagUnits = 0;
+    for (const [colId, perByte] of cost.tags) {
+      const value = table.tag(colId);
+      if (value instanceof Uint8Array) tagUnits += value.length * perByte;
+    }
+    const unitsOf = (whole: ScanBlock): number =>
+      tagUnits +
+      cost.unitsOver(whole.rows, (colId) => {
+        const at = spec.colIds.indexOf(colId);
+        return at < 0 ? undefined : whole.column(at);
+      });
+    let maxRows = 0;
     let block: ScanBlock | undefined;
     let left = 0;
     return {
@@ -45,6 +77,7 @@ class ShortBlocks extends ForwardingScan {
         if (left === 0) {
           block = cursor.next();
           left = block?.rows ?? 0;
+          if (block !== undefined) maxRows = rowsPerPart(unitsOf(block));
         }
         if (block === undefined || (left === block.rows && left <= maxRows)) {
           left = 0;

@@ -1,11 +1,17 @@
+import { workDone } from '@tdnode/common';
+
 const UNITS_PER_SLICE = 200_000;
 const FIRST_UNITS = UNITS_PER_SLICE / 32;
 /** The fixed cost of visiting a block, in slice units. */
 export const BLOCK_UNITS = 64;
 
+/** The reading of the work meter up to which its count has been spent. */
+let meteredBefore = 0;
+
 /**
  * Cooperative time slicing: a fragment counts its work in units and yields when the slice is used
- * up. A decoded value costs 1 unit and a block aggregated from its statistics 64.
+ * up. A decoded value costs 1 unit and a block aggregated from its statistics 64. What the
+ * thread's work meter has counted meanwhile is added.
  *
  * 200,000 units take about a millisecond in code that V8 has optimized, and twenty times as long on
  * a first run. So each fragment starts with short slices, which double up to that size.
@@ -16,7 +22,9 @@ export class Slice {
 
   /** Counts work. Returns true, and starts a new slice, if this one is used up. */
   spend(units: number): boolean {
-    this.#left -= units;
+    const metered = workDone();
+    this.#left -= units + metered - meteredBefore;
+    meteredBefore = metered;
     if (this.#left > 0) return false;
     this.#units = Math.min(UNITS_PER_SLICE, this.#units * 2);
     this.#left = this.#units;

@@ -2,7 +2,13 @@
  * The planner's one form of expression: typed trees over the fields of plan nodes. Equal expressions of one statement are the same
  * object, so they are compared with `===` and used as keys of maps.
  */
-import { SqlType, invalidOperation, type Precision, type TagValue } from '@tdnode/common';
+import {
+  SqlType,
+  countWork,
+  invalidOperation,
+  type Precision,
+  type TagValue,
+} from '@tdnode/common';
 import {
   ALL_SCALARS_LEVEL,
   BUILD_LEVEL,
@@ -54,8 +60,12 @@ export interface Named {
 /** Ids are unique in the thread, because cached plans keep their fields. */
 let lastId = 0;
 
+/** The work of planning a field or a call; see `countWork`. */
+const EXPR_UNITS = 100;
+
 /** A field that no other node has. */
 export function newField(name: string, { type, bytes }: ValueType): Field {
+  countWork(EXPR_UNITS);
   return { kind: 'field', id: ++lastId, name, type, bytes };
 }
 
@@ -109,6 +119,7 @@ export class Exprs {
 
   /** With `wanted` the result has that type and the arguments are not checked. Throws TaosError. */
   call(written: string, args: readonly Expr[], wanted?: ValueType): Expr {
+    countWork(EXPR_UNITS + args.length);
     const name = plannedName(written, args);
     const { type, bytes } = wanted ?? resultOf(written, args);
     let hash = 0;
@@ -205,6 +216,7 @@ export class Exprs {
     const steps: Step[] = [];
     const positions = new Map<Expr, number>();
     const add = (part: Expr): number => {
+      countWork(EXPR_UNITS / 4);
       let at = positions.get(part);
       if (at === undefined)
         positions.set(part, (at = steps.push(leafOf(part) ?? stepOf(part)) - 1));

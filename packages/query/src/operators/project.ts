@@ -64,6 +64,8 @@ export class Projector {
   readonly #texts: readonly ColumnBuilder[];
   readonly #capacity: number;
   #rows = 0;
+  /** The most rows to append at a time, which is less for tables with long tags. */
+  #textRows = TEXT_ROWS;
 
   /** `capacity` is the number of rows that must fit. If omitted, the limits of a batch apply. */
   constructor(outputs: readonly RowOutput[], columns: readonly ScanColumn[], capacity?: number) {
@@ -82,7 +84,7 @@ export class Projector {
     if (this.#texts.length === 0) return rows;
     let bytes = 0;
     for (const builder of this.#texts) bytes += builder.byteSize;
-    return bytes >= BATCH_BYTES ? 0 : Math.min(rows, TEXT_ROWS);
+    return bytes >= BATCH_BYTES ? 0 : Math.min(rows, this.#textRows);
   }
 
   get rows(): number {
@@ -91,7 +93,11 @@ export class Projector {
 
   /** The values of the outputs that are constant per table: tags, name and constants. */
   valuesOf(table: ScanTable): readonly TagValue[] {
-    return this.#outputs.map((output) => valueOfTable(output, table));
+    const values = this.#outputs.map((output) => valueOfTable(output, table));
+    let bytes = 0;
+    for (const value of values) if (value instanceof Uint8Array) bytes += value.length;
+    this.#textRows = Math.min(this.#textRows, batchRows(1, bytes));
+    return values;
   }
 
   /** The decoded vectors of the outputs that come from a block. */

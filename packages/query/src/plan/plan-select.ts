@@ -1,4 +1,5 @@
 /** From statement to plan: bind, rewrite, lower. */
+import { boundedSteps } from '@tdnode/common';
 import type { SelectStatement } from '@tdnode/sql';
 import type { ResultField } from '../bind/context.ts';
 import { bindContext, bindInSteps } from '../bind/query.ts';
@@ -19,9 +20,17 @@ export function planSelect(select: SelectStatement, environment: PlanEnvironment
 
 /**
  * Like `planSelect`, one select of a union per step. Yields the number of columns that each step
- * planned, so that the caller can pause during long planning.
+ * planned, so that the caller can pause during long planning. A step that takes too much work
+ * is refused.
  */
-export function* planInSteps(
+export function planInSteps(
+  select: SelectStatement,
+  environment: PlanEnvironment,
+): Generator<number, QueryPlan> {
+  return boundedSteps('planning a select', stepsOf(select, environment));
+}
+
+function* stepsOf(
   select: SelectStatement,
   environment: PlanEnvironment,
 ): Generator<number, QueryPlan> {

@@ -2,6 +2,8 @@
 import {
   SqlType,
   assert,
+  countWork,
+  isStringType,
   ticksOfStored,
   timeZone,
   type TagValue,
@@ -10,6 +12,7 @@ import {
 import type { Program, Step } from '@tdnode/contracts';
 import { valueOf } from '../functions/cells.ts';
 import { ColumnBuilder } from '../column-builder.ts';
+import { READ_UNITS, VALUE_UNITS } from './cost.ts';
 import type { Argument } from './scalar-function.ts';
 import { findScalar } from './table.ts';
 
@@ -53,9 +56,18 @@ export function evaluate(
       zone,
       compiled,
     });
+    let units = (to - from) * VALUE_UNITS + textBytes(vector, from, to);
+    for (const arg of args)
+      if (arg.constant === undefined && isStringType(arg.type))
+        units += textBytes(arg.vector, from, to) * READ_UNITS;
+    countWork(units);
     values.push({ type, vector, constant: undefined });
   }
   return values.at(-1)!.vector;
+}
+
+function textBytes(vector: Vector, from: number, to: number): number {
+  return vector.kind === 'str' ? vector.offsets[to]! - vector.offsets[from]! : 0;
 }
 
 /** The cache of `Evaluation.compiled`. An entry lives as long as its step. */
@@ -141,6 +153,7 @@ class Leaf implements Argument {
   #repeated(value: TagValue): Vector {
     if (typeof value === 'number')
       return { kind: 'f64', data: new Float64Array(this.#to).fill(value), nullCount: 0 };
+    if (value instanceof Uint8Array) countWork(value.length * this.#to);
     const builder = new ColumnBuilder(this.#to, this.type);
     builder.appendValue(value, this.#to);
     return builder.finish();

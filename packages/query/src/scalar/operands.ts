@@ -1,6 +1,5 @@
 /** Row-by-row access to the arguments of a string function whose result is NULL if any argument is. */
-import { isNullString } from '@tdnode/common';
-import type { StrVector, Vector } from '@tdnode/common';
+import { countWork, isNullString, type StrVector, type Vector } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
 import type { Argument, Evaluation } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
@@ -41,7 +40,10 @@ export class Operand {
     const { length } = part;
     if (at < this.start || at + length > this.end) return false;
     for (let i = 0; i < length; i++)
-      if (this.bytes[at + i] !== part.bytes[part.start + i]) return false;
+      if (this.bytes[at + i] !== part.bytes[part.start + i]) {
+        if (i > 2) countWork(i);
+        return false;
+      }
     return true;
   }
 

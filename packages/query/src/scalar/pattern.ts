@@ -9,13 +9,15 @@
  *   pattern := branch ('|' branch)*        branch := (atom ('*' | '+' | '?' | '{' n (',' m?)? '}')*)*
  *   atom    := character | '.' | '[' set ']' | '(' pattern ')' | '^' | '$' | '\' character
  */
-import { invalidOperation } from '@tdnode/common';
+import { countWork, invalidOperation } from '@tdnode/common';
 
 /** Limits on a pattern's characters, and on its NFA states after counted repetitions are expanded. */
 const MAX_LENGTH = 128;
 const MAX_STATES = 2000;
 /** The DFA is discarded when it has more states than this. */
 const MAX_SETS = 1000;
+/** The work of adding an NFA state to a new DFA state. */
+const STATE_UNITS = 16;
 
 /** An NFA state. Only `bytes` consumes input; `start` and `end` are the anchors. */
 type State =
@@ -381,6 +383,7 @@ export class Pattern {
       else if ((state.kind === 'start' && atStart) || (state.kind === 'end' && atEnd))
         open.push(state.next);
     }
+    countWork(reached.size * STATE_UNITS);
     const states = [...reached].sort((a, b) => a - b);
     const key = `${atStart}${atEnd}${states.join()}`;
     const known = this.#sets.get(key);

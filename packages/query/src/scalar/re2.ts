@@ -1,5 +1,5 @@
 /** Regular expressions in RE2 syntax, which Prometheus and InfluxDB use. Matching takes time linear in the text. */
-import { invalidOperation, isNullString, SqlType } from '@tdnode/common';
+import { SqlType, countWork, invalidOperation, isNullString } from '@tdnode/common';
 import { RE2JS, RE2JSException } from 're2js';
 import type { ScalarFunction } from './scalar-function.ts';
 import { isText } from './value-types.ts';
@@ -7,6 +7,8 @@ import { isText } from './value-types.ts';
 /** Bytes of a pattern, and instructions of its program, in which repetitions are written out. */
 const MAX_PATTERN_BYTES = 16_000;
 const MAX_PROGRAM_SIZE = 50_000;
+/** The work of compiling one instruction. */
+const COMPILE_UNITS = 200;
 
 /** A compiled pattern. */
 export interface Re2Pattern {
@@ -31,7 +33,14 @@ export function compileRe2(pattern: string): Re2Pattern {
   }
   if (compiled.programSize() > MAX_PROGRAM_SIZE)
     throw refuse('too large once its repetitions are written out');
-  return compiled;
+  const size = compiled.programSize();
+  countWork(size * COMPILE_UNITS);
+  return {
+    test(text) {
+      countWork(text.length * (1 + size / 16));
+      return compiled.test(text);
+    },
+  };
 }
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });

@@ -10,6 +10,7 @@ export class ColumnScratch {
   #nulls = new Uint8Array(0);
   #i32 = new Int32Array(0);
   #i32High = new Int32Array(0);
+  #usedBytes = 0;
   readonly #onGrowth: ((bytes: number) => void) | undefined;
 
   constructor(onGrowth?: (bytes: number) => void) {
@@ -18,56 +19,54 @@ export class ColumnScratch {
 
   /** At least `rows` doubles. */
   f64(rows: number): Float64Array {
-    if (this.#f64.length < rows)
-      this.#f64 = this.#counted(this.#f64, new Float64Array(rounded(rows)));
+    this.#use(rows * 8);
+    if (this.#f64.length < rows) this.#f64 = new Float64Array(rounded(rows));
     return this.#f64;
   }
 
   /** At least `rows` 64-bit integers. */
   i64(rows: number): BigInt64Array {
-    if (this.#i64.length < rows)
-      this.#i64 = this.#counted(this.#i64, new BigInt64Array(rounded(rows)));
+    this.#use(rows * 8);
+    if (this.#i64.length < rows) this.#i64 = new BigInt64Array(rounded(rows));
     return this.#i64;
   }
 
   /** Working memory of the decoders. */
   i32(rows: number): Int32Array<ArrayBuffer> {
-    if (this.#i32.length < rows)
-      this.#i32 = this.#counted(this.#i32, new Int32Array(rounded(rows)));
+    if (this.#i32.length < rows) this.#i32 = new Int32Array(rounded(rows));
     return this.#i32;
   }
 
   /** A second working array, for the high 32 bits of values. */
   i32High(rows: number): Int32Array<ArrayBuffer> {
-    if (this.#i32High.length < rows)
-      this.#i32High = this.#counted(this.#i32High, new Int32Array(rounded(rows)));
+    if (this.#i32High.length < rows) this.#i32High = new Int32Array(rounded(rows));
     return this.#i32High;
   }
 
   /** At least `rows` + 1 offsets. */
   offsets(rows: number): Uint32Array {
-    if (this.#offsets.length <= rows)
-      this.#offsets = this.#counted(this.#offsets, new Uint32Array(rounded(rows + 1)));
+    if (this.#offsets.length <= rows) this.#offsets = new Uint32Array(rounded(rows + 1));
     return this.#offsets;
   }
 
   /** At least `size` bytes. */
   bytes(size: number): Uint8Array {
-    if (this.#bytes.length < size)
-      this.#bytes = this.#counted(this.#bytes, new Uint8Array(rounded(size)));
+    this.#use(size);
+    if (this.#bytes.length < size) this.#bytes = new Uint8Array(rounded(size));
     return this.#bytes;
   }
 
   /** At least `size` bytes for a null bitmap. */
   nulls(size: number): Uint8Array {
-    if (this.#nulls.length < size)
-      this.#nulls = this.#counted(this.#nulls, new Uint8Array(rounded(size)));
+    if (this.#nulls.length < size) this.#nulls = new Uint8Array(rounded(size));
     return this.#nulls;
   }
 
-  #counted<View extends ArrayBufferView>(before: View, grown: View): View {
-    this.#onGrowth?.(grown.byteLength - before.byteLength);
-    return grown;
+  /** Reports the largest use, not the capacity, because untouched pages are not resident. */
+  #use(bytes: number): void {
+    if (bytes <= this.#usedBytes) return;
+    this.#onGrowth?.(bytes - this.#usedBytes);
+    this.#usedBytes = bytes;
   }
 }
 

@@ -1,0 +1,55 @@
+/**
+ * Counts the work of this thread that depends on what users write: planning, expressions and
+ * pattern matching. A unit is about 5 ns, or one computed byte. Time slices end by this count, and a
+ * step that cannot be divided is refused when it exceeds a limit.
+ */
+import { invalidOperation } from '../errors/taos-error.ts';
+
+/** The most work between two points at which a statement can yield: about a fifth of a second. */
+export const MAX_STEP_UNITS = 40_000_000;
+
+const meter = { units: 0, limit: Infinity, step: '' };
+
+/** Counts work, before it is done where possible. Throws TaosError if its step takes too much. */
+export function countWork(units: number): void {
+  meter.units += units;
+  if (meter.units > meter.limit)
+    throw invalidOperation(
+      'statement too complex',
+      `${meter.step} takes more than ${MAX_STEP_UNITS} units of work: use fewer subqueries, columns or functions, or shorter strings and patterns`,
+    );
+}
+
+/** The units that this thread has counted so far. */
+export function workDone(): number {
+  return meter.units;
+}
+
+/** Runs synchronous work that may count at most `MAX_STEP_UNITS`. `step` names it in the error. */
+export function boundedStep<T>(step: string, work: () => T): T {
+  if (meter.limit < Infinity) return work();
+  meter.limit = meter.units + MAX_STEP_UNITS;
+  meter.step = step;
+  try {
+    return work();
+  } finally {
+    meter.limit = Infinity;
+  }
+}
+
+/** Runs a generator, with `boundedStep` around each of its steps. */
+export function* boundedSteps<T, Result>(
+  step: string,
+  steps: Generator<T, Result>,
+): Generator<T, Result> {
+  const next = (): IteratorResult<T, Result> => steps.next();
+  try {
+    for (;;) {
+      const { done, value } = boundedStep(step, next);
+      if (done === true) return value;
+      yield value;
+    }
+  } finally {
+    steps.return(undefined as Result);
+  }
+}

@@ -1,0 +1,103 @@
+/**
+ * Upper estimates of the work that programs do per row, in the units of `countWork`. They decide how
+ * many rows are evaluated at a time, which bounds both the time slice and the computed vectors.
+ */
+import { MAX_BATCH_ROWS, SqlType, isStringType, type Vector } from '@tdnode/common';
+import type { Program, Step } from '@tdnode/contracts';
+
+/** The work for the rows that are evaluated at a time: 20 ms at most, and 8 MiB. */
+const PART_UNITS = 4 * 1024 * 1024;
+/** The work of computing a number, and a string besides its bytes. */
+export const VALUE_UNITS = 4;
+const TEXT_UNITS = 16;
+/** The work of reading one byte of a string. */
+export const READ_UNITS = 1 / 8;
+/** The work per byte of a regular expression whose automaton is built as it goes. */
+const REGEX_UNITS = 256;
+/** What a string is assumed to have where it is searched for, and its length is not known. */
+const SOUGHT_BYTES = 256;
+
+const REGEXES: ReadonlySet<string> = new Set(['match', 'regexp_matches']);
+/** The functions that try one string at every position of another, with the index of the former. */
+const SOUGHT: ReadonlyMap<string, number> = new Map([
+  ['like', 1],
+  ['bytewise like', 1],
+  ['position', 0],
+  ['strpos', 1],
+  ['replace', 1],
+  ['split_part', 1],
+  ['substring_index', 1],
+]);
+
+/** The cost of one row. */
+export class RowCost {
+  /** The part that does not depend on the lengths of input strings. */
+  units = 0;
+  /** By string column, the further work for each of its bytes. */
+  readonly columns = new Map<number, number>();
+  /** The same by tag. */
+  readonly tags = new Map<number, number>();
+
+  addProgram({ steps }: Program): this {
+    for (const step of steps) {
+      if (step.kind === 'tag' && isStringType(step.type)) increase(this.tags, step.colId, 1);
+      if (step.kind === 'constant') this.units += widthOf(step) ?? 0;
+      if (step.kind !== 'call') continue;
+      this.units += isStringType(step.type) ? TEXT_UNITS + widthOf(step)! : VALUE_UNITS;
+      const sought = SOUGHT.get(step.name);
+      const isRegex = REGEXES.has(step.name);
+      step.args.forEach((at, i) => {
+        let perByte = READ_UNITS;
+        if (isRegex && i === 0) perByte += REGEX_UNITS + widthOf(steps[step.args[1]!]!)! / 16;
+        else if (sought !== undefined && i === 1 - sought)
+          perByte += widthOf(steps[step.args[sought]!]!) ?? SOUGHT_BYTES;
+        this.addRead(steps[at]!, perByte);
+      });
+    }
+    return this;
+  }
+
+  addColumn(colId: number, perByte: number): void {
+    increase(this.columns, colId, perByte);
+  }
+
+  /** The work per row of a block or batch, judged by the longest string of each column. */
+  unitsOver(rows: number, column: (colId: number) => Vector | undefined): number {
+    let { units } = this;
+    for (const [colId, perByte] of this.columns) units += perByte * longest(column(colId), rows);
+    return units;
+  }
+
+  /** Adds work for each byte of a step's string. */
+  addRead(step: Step, perByte: number): void {
+    const width = widthOf(step);
+    if (width !== undefined) this.units += width * perByte;
+    else if (step.kind === 'tag') increase(this.tags, step.colId, perByte);
+    else if (step.kind === 'column') this.addColumn(step.colId, perByte);
+  }
+}
+
+/** The rows to evaluate at a time, if each takes this much work. */
+export function rowsPerPart(units: number): number {
+  return Math.max(1, Math.min(MAX_BATCH_ROWS, Math.floor(PART_UNITS / units)));
+}
+
+/** The most bytes of a step's string; 0 for a number, and undefined for a stored string. */
+function widthOf(step: Step): number | undefined {
+  if (step.kind === 'tbname') return 192;
+  if (step.kind === 'time' || !isStringType(step.type)) return 0;
+  if (step.kind === 'constant') return step.value instanceof Uint8Array ? step.value.length : 0;
+  return step.kind === 'call' ? step.bytes * (step.type === SqlType.NCHAR ? 4 : 1) : undefined;
+}
+
+function increase(map: Map<number, number>, key: number, amount: number): void {
+  map.set(key, (map.get(key) ?? 0) + amount);
+}
+
+function longest(vector: Vector | undefined, rows: number): number {
+  if (vector?.kind !== 'str') return 0;
+  const { offsets } = vector;
+  let most = 0;
+  for (let i = 0; i < rows; i++) most = Math.max(most, offsets[i + 1]! - offsets[i]!);
+  return most;
+}
