@@ -45,6 +45,11 @@ export class SocketClient {
     return JSON.parse(text) as SocketResponse;
   }
 
+  /** Sends a JSON request that has no response. */
+  post(action: string, args: object): void {
+    this.#socket.send(JSON.stringify({ action, args }));
+  }
+
   /** Sends a JSON request whose response is binary. */
   requestBytes(action: string, args: object): Promise<Buffer> {
     this.#socket.send(JSON.stringify({ action, args }));
