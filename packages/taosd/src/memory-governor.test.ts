@@ -39,7 +39,7 @@ test('memtables and caches shrink first, then queries, each down to an eighth', 
   expect(governor.ledger.isTight).toBe(true);
   expect(limitsAt(1194)).toEqual([10, 40, 222]);
   expect(new Account(pool).claim('queries').trySet(30 * MIB)).toBe(false);
-  expect(pool.limitBytes('buffers')).toBe(40 * MIB);
+  expect(pool.limitBytes('buffers')).toBe(120 * MIB);
   expect(limitsAt(2000)).toEqual([10, 40, 40]);
   expect(limitsAt(700)).toEqual([80, 320, 320]);
   expect(new Account(pool).claim('queries').trySet(30 * MIB)).toBe(true);

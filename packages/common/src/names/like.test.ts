@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { workDone } from '../accounts/work-meter.ts';
+import { seededRandom } from '../random/random.ts';
 import { matchesLike } from './like.ts';
 
 const encoder = new TextEncoder();
@@ -40,4 +42,25 @@ test('_ is a character of NCHAR and a byte of BINARY', () => {
   expect(like('中文', '__')).toBe(false);
   expect(like('中文', '______')).toBe(true);
   expect(like('x中', '_中', true)).toBe(true);
+});
+
+test('long patterns over repetitive text match as a regular expression does, with little work', () => {
+  const random = seededRandom(1);
+  const runs = (count: number, ends: string): string =>
+    Array.from(
+      { length: count },
+      () => 'a'.repeat(30 + random.next() * 60) + ends[Math.floor(random.next() * ends.length)]!,
+    ).join('');
+  const results = new Set<boolean>();
+  for (let i = 0; i < 300; i++) {
+    const [pattern, text] = [`%${runs(2, 'B_%')}%`, runs(12, 'bAc')];
+    const bytes = Buffer.from(text);
+    const before = workDone();
+    const isMatch = matchesLike(Buffer.from(pattern), { bytes, from: 0, to: bytes.length }, true);
+    expect(workDone() - before).toBeLessThan(16 * bytes.length);
+    const expression = pattern.slice(1, -1).replaceAll('_', '.').replaceAll('%', '.*');
+    expect(isMatch).toBe(new RegExp(expression, 'i').test(text));
+    results.add(isMatch);
+  }
+  expect(results.size).toBe(2);
 });

@@ -5,6 +5,7 @@
  * A backslash is an ordinary character here. The parser turns dialect 3's `\%` and `\_` into two
  * Unicode noncharacters, so a parsed pattern means the same wherever it is sent or printed.
  */
+import { isAscii } from 'node:buffer';
 import { countWork } from '../accounts/work-meter.ts';
 
 const PERCENT = 37;
@@ -13,6 +14,8 @@ const LITERAL_PERCENT = '\uFDD0';
 const LITERAL_UNDERSCORE = '\uFDD1';
 /** The UTF-8 length of each of these noncharacters. */
 const LITERAL_BYTES = 3;
+/** Backtracking is given up after this many repeated comparisons per byte of text and pattern. */
+const RETRIES_PER_BYTE = 4;
 
 /**
  * Converts a pattern of SQL dialect 3 to the form that `matchesLike` reads, in which a wildcard
@@ -31,8 +34,8 @@ export interface LikeText {
 
 /**
  * Whether the text matches the pattern. With `characters`, `_` matches a whole UTF-8 character
- * instead of a byte. The running time is at most proportional to the product of both lengths,
- * because a mismatch backtracks only to the most recent `%`. That work is counted.
+ * instead of a byte. A mismatch backtracks to the most recent `%`. If that happens much, as in
+ * repetitive text, all positions are tried at once instead. The work is counted.
  */
 export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boolean): boolean {
   const { bytes, to } = text;
@@ -43,6 +46,7 @@ export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boo
   let at = text.from;
   let restartPattern = -1;
   let restartText = 0;
+  let retriesLeft = RETRIES_PER_BYTE * (to - at + pattern.length);
   while (at < to) {
     const wanted = p < pattern.length ? pattern[p]! : -1;
     if (wanted === PERCENT) {
@@ -66,13 +70,58 @@ export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boo
       continue;
     }
     if (restartPattern < 0) return false;
-    if (p - restartPattern > 2) countWork(p - restartPattern);
+    const retries = p - restartPattern;
+    if (retries > 2) {
+      countWork(retries);
+      if ((retriesLeft -= retries) < 0) {
+        if (!characters || isAscii(bytes.subarray(text.from, to)))
+          return matchesAtOnce(pattern, text);
+        retriesLeft = Infinity;
+      }
+    }
     p = restartPattern;
     restartText = stepAt(restartText);
     at = restartText;
   }
   while (pattern[p] === PERCENT) p++;
   return p >= pattern.length;
+}
+
+/**
+ * Matches by the shift-and method, with `_` as one byte: bit `i` of the state says that the text so
+ * far matches the first `i` positions of the pattern. One step takes 32 positions.
+ */
+function matchesAtOnce(pattern: Uint8Array, { bytes, from, to }: LikeText): boolean {
+  const words = (pattern.length >> 5) + 1;
+  countWork((to - from + 256) * words);
+  const accepts = new Int32Array(256 * words);
+  const [any, loops, state] = [0, 1, 2].map(() => new Int32Array(words)) as [
+    Int32Array,
+    Int32Array,
+    Int32Array,
+  ];
+  let last = 0;
+  for (let p = 0; p < pattern.length; p++) {
+    const wanted = pattern[p]!;
+    if (wanted !== PERCENT) last++;
+    const [word, bit] = [last >> 5, 1 << (last & 31)];
+    const escaped = wanted === 0xef ? escapedWildcardAt(pattern, p) : -1;
+    if (wanted === PERCENT) loops[word]! |= bit;
+    else if (wanted === UNDERSCORE) any[word]! |= bit;
+    else accepts[(escaped < 0 ? lower(wanted) : escaped) * words + word]! |= bit;
+    if (escaped >= 0) p += LITERAL_BYTES - 1;
+  }
+  state[0] = 1;
+  for (let at = from; at < to; at++) {
+    const row = lower(bytes[at]!) * words;
+    for (let word = 0, carry = 0; word < words; word++) {
+      const bits = state[word]!;
+      state[word] =
+        (((bits << 1) | carry) & (accepts[row + word]! | any[word]!)) | (bits & loops[word]!);
+      carry = bits >>> 31;
+    }
+  }
+  return (state[last >> 5]! & (1 << (last & 31))) !== 0;
 }
 
 /** The byte that the noncharacter at `p` stands for; -1 for any other character that begins with 0xEF. */

@@ -43,6 +43,8 @@ const SHRINK_SHARE = 0.7;
 const FULL_SHARE = 0.95;
 /** The fraction of its cap that a part always keeps, so that work can continue. */
 const FLOOR_SHARE = 1 / 8;
+/** Buffers keep more, because even a plain select of many rows needs them. */
+const BUFFERS_FLOOR_SHARE = 3 / 8;
 
 /**
  * Computes the caps from the dnode's memory limit `total`. `queryBytes` is `queryBufferSize`, if
@@ -81,7 +83,7 @@ export function partLimits(
     memtables: within(caps.memtables, caps.memtables * scale),
     caches: within(caps.caches, caps.caches * scale),
     queries: within(caps.queries, queries + left),
-    buffers: within(caps.buffers, buffers + left),
+    buffers: Math.max(caps.buffers * BUFFERS_FLOOR_SHARE, within(caps.buffers, buffers + left)),
   };
 }
 

@@ -97,7 +97,7 @@ test.each([
 });
 
 test('a row or a plan that cannot be done in one step is refused', async () => {
-  const search = `select count(*) from t where repeat(s, 8000) like '%${'a'.repeat(8000)}b'`;
+  const search = `select count(*) from t where regexp_matches(repeat(s, 8000), '${'a{1000}'.repeat(9)}b')`;
   expect((await measure(search)).refusal).toMatch(/^evaluating a row takes more than/);
   const steps = Array.from(
     { length: 13 },

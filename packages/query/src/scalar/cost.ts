@@ -14,20 +14,9 @@ const TEXT_UNITS = 16;
 export const READ_UNITS = 1 / 8;
 /** The work per byte of a regular expression whose automaton is built as it goes. */
 const REGEX_UNITS = 256;
-/** What a string is assumed to have where it is searched for, and its length is not known. */
-const SOUGHT_BYTES = 256;
 
 const REGEXES: ReadonlySet<string> = new Set(['match', 'regexp_matches']);
-/** The functions that try one string at every position of another, with the index of the former. */
-const SOUGHT: ReadonlyMap<string, number> = new Map([
-  ['like', 1],
-  ['bytewise like', 1],
-  ['position', 0],
-  ['strpos', 1],
-  ['replace', 1],
-  ['split_part', 1],
-  ['substring_index', 1],
-]);
+const LIKES: ReadonlySet<string> = new Set(['like', 'bytewise like']);
 
 /** The cost of one row. */
 export class RowCost {
@@ -44,15 +33,11 @@ export class RowCost {
       if (step.kind === 'constant') this.units += widthOf(step) ?? 0;
       if (step.kind !== 'call') continue;
       this.units += isStringType(step.type) ? TEXT_UNITS + widthOf(step)! : VALUE_UNITS;
-      const sought = SOUGHT.get(step.name);
+      for (const at of step.args) this.addRead(steps[at]!, READ_UNITS);
       const isRegex = REGEXES.has(step.name);
-      step.args.forEach((at, i) => {
-        let perByte = READ_UNITS;
-        if (isRegex && i === 0) perByte += REGEX_UNITS + widthOf(steps[step.args[1]!]!)! / 16;
-        else if (sought !== undefined && i === 1 - sought)
-          perByte += widthOf(steps[step.args[sought]!]!) ?? SOUGHT_BYTES;
-        this.addRead(steps[at]!, perByte);
-      });
+      if (!isRegex && !LIKES.has(step.name)) continue;
+      const patternBytes = widthOf(steps[step.args[1]!]!) ?? 0;
+      this.addRead(steps[step.args[0]!]!, isRegex ? REGEX_UNITS + patternBytes / 2 : patternBytes);
     }
     return this;
   }

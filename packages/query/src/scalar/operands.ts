@@ -1,5 +1,5 @@
 /** Row-by-row access to the arguments of a string function whose result is NULL if any argument is. */
-import { countWork, isNullString, type StrVector, type Vector } from '@tdnode/common';
+import { isNullString, type StrVector, type Vector } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
 import type { Argument, Evaluation } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
@@ -40,21 +40,20 @@ export class Operand {
     const { length } = part;
     if (at < this.start || at + length > this.end) return false;
     for (let i = 0; i < length; i++)
-      if (this.bytes[at + i] !== part.bytes[part.start + i]) {
-        if (i > 2) countWork(i);
-        return false;
-      }
+      if (this.bytes[at + i] !== part.bytes[part.start + i]) return false;
     return true;
   }
 
   /** The first byte from `from` on at which `part` occurs, or -1. */
   find(part: Operand, from: number): number {
+    if (part.length > SHORT_BYTES) return this.#search(part, from, 1);
     for (let at = from; at + part.length <= this.end; at++) if (this.hasAt(part, at)) return at;
     return -1;
   }
 
   /** The start of the last occurrence of `part` that ends at `before` or earlier, or -1. */
   findLast(part: Operand, before: number): number {
+    if (part.length > SHORT_BYTES) return this.#search(part, before - 1, -1);
     for (let at = before - part.length; at >= this.start; at--) if (this.hasAt(part, at)) return at;
     return -1;
   }
@@ -66,7 +65,34 @@ export class Operand {
       count++;
     return count;
   }
+
+  /** The Knuth-Morris-Pratt search, forwards or backwards from byte `from`. It takes linear time. */
+  #search({ bytes: sought, start, length }: Operand, from: number, step: 1 | -1): number {
+    if (length > (step === 1 ? this.end - from : from + 1 - this.start)) return -1;
+    const first = step === 1 ? start : start + length - 1;
+    if (borders.length < length) borders = new Int32Array(length);
+    for (let i = 1, matched = 0; i < length; i++) {
+      const byte = sought[first + i * step];
+      while (matched > 0 && byte !== sought[first + matched * step])
+        matched = borders[matched - 1]!;
+      if (byte === sought[first + matched * step]) matched++;
+      borders[i] = matched;
+    }
+    for (let at = from, matched = 0; at >= this.start && at < this.end; at += step) {
+      const byte = this.bytes[at];
+      while (matched > 0 && byte !== sought[first + matched * step])
+        matched = borders[matched - 1]!;
+      if (byte === sought[first + matched * step]) matched++;
+      if (matched === length) return step === 1 ? at + 1 - length : at;
+    }
+    return -1;
+  }
 }
+
+/** A string of up to this many bytes is searched for by trying each position. */
+const SHORT_BYTES = 8;
+/** For each prefix of the string that is searched for, the longest shorter prefix that ends it. */
+let borders = new Int32Array(0);
 
 function loadAll(operands: readonly Operand[], row: number): boolean {
   for (let i = 0; i < operands.length; i++) if (!operands[i]!.load(row)) return false;

@@ -37,7 +37,7 @@ export function compileRe2(pattern: string): Re2Pattern {
   countWork(size * COMPILE_UNITS);
   return {
     test(text) {
-      countWork(text.length * (1 + size / 16));
+      countWork(text.length * (1 + size / 2));
       return compiled.test(text);
     },
   };

@@ -1,5 +1,5 @@
 import {
-  Account,
+  type Account,
   FairQueue,
   InFlightMap,
   PAGE_BYTES,
