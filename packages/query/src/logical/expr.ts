@@ -62,6 +62,8 @@ let lastId = 0;
 
 /** The work of planning a field or a call; see `countWork`. */
 const EXPR_UNITS = 100;
+/** The same per byte of a constant, which is interned and copied into the plan. */
+const CONSTANT_BYTE_UNITS = 4;
 
 /** A field that no other node has. */
 export function newField(name: string, { type, bytes }: ValueType): Field {
@@ -105,6 +107,7 @@ export class Exprs {
   }
 
   constant(value: TagValue, { type, bytes }: ValueType): Expr {
+    if (value instanceof Uint8Array) countWork(value.length * CONSTANT_BYTE_UNITS);
     const known = listAt(this.#constants, value instanceof Uint8Array ? keyOf(value) : value);
     for (let i = 0; i < known.length; i++)
       if (known[i]!.type === type && known[i]!.bytes === bytes) return known[i]!;

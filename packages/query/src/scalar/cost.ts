@@ -5,10 +5,10 @@
 import { MAX_BATCH_ROWS, SqlType, isStringType, type Vector } from '@tdnode/common';
 import type { Program, Step } from '@tdnode/contracts';
 
-/** The work for the rows that are evaluated at a time: 20 ms at most, and 8 MiB. */
-const PART_UNITS = 4 * 1024 * 1024;
+/** The work for the rows that are evaluated at a time: about 10 ms, and 8 MiB. */
+const PART_UNITS = 2 * 1024 * 1024;
 /** The work of computing a number, and a string besides its bytes. */
-export const VALUE_UNITS = 4;
+export const VALUE_UNITS = 2;
 const TEXT_UNITS = 16;
 /** The work of reading one byte of a string. */
 export const READ_UNITS = 1 / 8;

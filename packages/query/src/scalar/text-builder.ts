@@ -2,6 +2,8 @@ import type { StrVector, Vector } from '@tdnode/common';
 import { isNullString } from '@tdnode/common';
 
 const [MINUS, ZERO] = [45, 48];
+/** Up to this many bytes, a loop copies faster than `set`, which needs a view. */
+const LOOP_BYTES = 64;
 
 /**
  * Builds a string vector row by row from byte ranges. Rows before `from` are left empty and must
@@ -30,7 +32,18 @@ export class TextBuilder {
     const end = this.#length + to - from;
     if (end > this.#bytes.length) this.#grow(end);
     const bytes = this.#bytes;
-    for (let i = from, at = this.#length; i < to; i++, at++) bytes[at] = source[i]!;
+    if (to - from > LOOP_BYTES) bytes.set(source.subarray(from, to), this.#length);
+    else for (let i = from, at = this.#length; i < to; i++, at++) bytes[at] = source[i]!;
+    this.#length = end;
+  }
+
+  /** Repeats the last `length` bytes until they stand `count` times. */
+  repeatLast(length: number, count: number): void {
+    const start = this.#length - length;
+    const end = start + length * count;
+    if (end > this.#bytes.length) this.#grow(end);
+    for (let at = this.#length; at < end; at += at - start)
+      this.#bytes.copyWithin(at, start, Math.min(at, start + end - at));
     this.#length = end;
   }
 

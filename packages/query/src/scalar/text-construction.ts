@@ -97,9 +97,10 @@ const repeat: ScalarFunction = {
   },
   evaluate: (args, rows) =>
     writeRows(args, rows, (builder, text, { integer: count }) => {
-      if (text.length === 0) return;
+      if (text.length === 0 || count < 1) return;
       if (count > 1) checkSize('repeat', Math.max(1, sizeOf(text, rows)) * count, rows);
-      for (let i = 0; i < count; i++) builder.append(text.bytes, text.start, text.end);
+      builder.append(text.bytes, text.start, text.end);
+      builder.repeatLast(text.length, count);
     }),
 };
 
