@@ -3,11 +3,21 @@ import { loginAs } from '@tdnode/common';
 import type { WebSocketPeer } from '@tdnode/http';
 import { textOf, type Members } from './messages.ts';
 
+/** Parsing JSON can take many times its size in memory, so only users may send large messages. */
+const MAX_BYTES_BEFORE_LOGIN = 64 * 1024;
+
 /** The credentials of an accepted login. */
 export interface Credentials {
   readonly user: string;
   /** A password or a token. */
   readonly password: string;
+}
+
+/** Closes a connection that has not logged in if its message is too large. Returns whether it did. */
+export function closeIfTooLarge(peer: WebSocketPeer, message: string | Uint8Array): boolean {
+  if (Buffer.byteLength(message) <= MAX_BYTES_BEFORE_LOGIN) return false;
+  peer.close(1009, `a message of more than ${MAX_BYTES_BEFORE_LOGIN} bytes needs a login first`);
+  return true;
 }
 
 /** Checks the `user` and the `bearer_token` or `password` of a request. Throws TaosError. */
