@@ -131,7 +131,10 @@ export class Repository {
   async readAll(object: ObjectRef): Promise<Uint8Array<ArrayBuffer>> {
     const pieces: Uint8Array<ArrayBuffer>[] = [];
     for await (const piece of this.read(object)) pieces.push(piece);
-    return pieces.length === 1 ? pieces[0]! : new Uint8Array(Buffer.concat(pieces));
+    if (pieces.length === 1) return pieces[0]!;
+    const bytes = new Uint8Array(object.size);
+    pieces.forEach((piece, i) => bytes.set(piece, i * READ_BYTES));
+    return bytes;
   }
 
   /** Where all archives of a database are. */

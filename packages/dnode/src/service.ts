@@ -530,6 +530,7 @@ export class Dnode {
         courier: this.#rpc.admission,
         commands: this.#byDnode(commandCalls, dnodeId, this.#commands()),
         images: this.#byDnode(imageCalls, dnodeId, this.#images()),
+        pool: this.#options.pool,
         operations: this.#byDnode(operationCalls, dnodeId, this.#options.operations),
         ...(streamRuns === undefined ? {} : { streamRuns }),
       }),

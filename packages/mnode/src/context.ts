@@ -1,5 +1,5 @@
 /** The context of catalog statements, and `commit`, their only way to change the state. */
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, type ResourcePool } from '@tdnode/common';
 import type {
   DnodeOperations,
   ImageService,
@@ -29,6 +29,8 @@ export interface Context extends ClusterContext {
   readonly operations: (dnodeId: number) => DnodeOperations;
   readonly streamRuns: StreamRuns;
   readonly images: (dnodeId: number) => ImageService;
+  /** Pays for the memory of jobs. */
+  readonly pool?: ResourcePool | undefined;
   /** Archives a database's newest WAL, if it has an archive, before its vnodes close. Never rejects, and waits only briefly. */
   readonly archiveNow: (db: string) => Promise<void>;
   /**

@@ -1,5 +1,5 @@
 /** The public API of the mnode. DESIGN.md describes when the dnode makes each call. */
-import type { Clock, FileSystem, Logger } from '@tdnode/common';
+import type { Clock, FileSystem, Logger, ResourcePool } from '@tdnode/common';
 import type {
   DnodeCommands,
   DnodeOperations,
@@ -42,6 +42,8 @@ export interface MnodeOptions {
   readonly commands: (dnodeId: number) => DnodeCommands;
   readonly images: (dnodeId: number) => ImageService;
   readonly openJobs: OpenJobs;
+  /** Pays for the memory of jobs. Default: unlimited. */
+  readonly pool?: ResourcePool | undefined;
   /** Since when (ms) the configured `tarbitrator` has been connected, or undefined if it is not. */
   readonly arbitratorSince?: () => number | undefined;
   /**

@@ -179,6 +179,7 @@ class LocalMnode implements Mnode {
       work: new ClusterWork(operations, () => [...sdb.state.dnodes.keys()].filter(isOnline)),
       streamRuns: options.streamRuns ?? noStreamRuns,
       images,
+      pool: options.pool,
       archiveNow: (db) => this.#leadership.jobs.archiveNow(db),
     };
     this.#leadership = new Leadership(this.#context, this.#openJobs);

@@ -2,7 +2,7 @@
  * Builds the vgroups for some or all tables of one restore point, and returns the records that make
  * them visible.
  */
-import { invalidOperation, type DbOptions } from '@tdnode/common';
+import { Account, invalidOperation, type DbOptions } from '@tdnode/common';
 import type { SdbRecord, SupertableKeep, VgroupMarks } from '@tdnode/contracts';
 import {
   emptyFeed,
@@ -25,7 +25,7 @@ import {
   type FeedState,
   type SchemaState,
 } from '@tdnode/mnode';
-import { forEachLimited, type Job } from '../jobs.ts';
+import type { Job } from '../jobs.ts';
 import {
   placeVgroups,
   seedCatalog,
@@ -34,8 +34,13 @@ import {
 } from '../vgroups/new-vgroups.ts';
 import { requireFreeNames, uidRange, type RestoredTable, type Selection } from './restore-plan.ts';
 import type { RestorePoint } from './restore-point.ts';
+import { forEachWithinMemory } from './within-memory.ts';
 
-const VGROUPS_AT_ONCE = 4;
+/**
+ * How many vgroups are seeded at once. Each holds a WAL object or file piece of about 4 MiB while it
+ * is read, assembled, sent and applied. Seeds charge their memtables on their own dnodes.
+ */
+const SEEDING = { maxAtOnce: 4, bytesEach: 16 * 1024 * 1024 } as const;
 
 const encoder = new TextEncoder();
 
@@ -123,7 +128,14 @@ export class DatabaseRestore {
     used.forEach(([vgId], i) => this.#vgroups.set(vgId, vgroups[i]!));
     this.#job.message = `reading ${name}`;
     for (const [vgId] of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
-    await forEachLimited(used, VGROUPS_AT_ONCE, ([vgId, tables]) => this.#seed(vgId, tables));
+    const account = new Account(this.#context.pool);
+    try {
+      await forEachWithinMemory(used, account, SEEDING, ([vgId, tables]) =>
+        this.#seed(vgId, tables),
+      );
+    } finally {
+      account.close();
+    }
   }
 
   async #seed(oldId: number, tables: readonly RestoredTable[]): Promise<void> {

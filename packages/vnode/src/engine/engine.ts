@@ -216,8 +216,15 @@ export class Engine {
   }
 
   #newImages(): EngineImages {
-    const { place, scheduler, clock, logger } = this.#services;
-    const files = { fs: place.fs, clock, logger, openFiles: this.#openFiles, cache: this.#cache };
+    const { place, scheduler, clock, logger, pool } = this.#services;
+    const files = {
+      fs: place.fs,
+      clock,
+      logger,
+      pool,
+      openFiles: this.#openFiles,
+      cache: this.#cache,
+    };
     return new EngineImages({
       disks: this.#disks,
       scheduler,

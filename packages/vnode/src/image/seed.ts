@@ -1,9 +1,12 @@
 import { crc32 } from 'node:zlib';
 import {
+  Account,
   CorruptionError,
   assert,
+  type Claim,
   type DbOptions,
   type FileHandle,
+  type ResourcePool,
   type SubmitGroup,
 } from '@tdnode/common';
 import { decodeChanges, type FinishedSeed, type ImageFile, type SeedEnd } from '@tdnode/contracts';
@@ -18,8 +21,8 @@ import { decodeRetention } from '../retention/retention-record.ts';
 import { VNODE_FOLDERS } from '../vnode.ts';
 import { selectTables } from './select-tables.ts';
 
-/** The memtable is flushed at this size. */
-const MEMORY_BYTES = 16 * 1024 * 1024;
+/** The memtable is flushed at this size, depending on whether the dnode has spare memory. */
+const MEMTABLE_BYTES = { spare: 16 * 1024 * 1024, tight: 2 * 1024 * 1024 } as const;
 /** Time slice of a flush. */
 const SLICE_MS = 5;
 /** File names are validated because they come from a backup, which is untrusted. */
@@ -29,6 +32,8 @@ const FILE_NAME = /^(?:meta|tsdb)\/[\w-][\w.-]*$/;
 export interface SeedServices extends Omit<FileOptions, 'options'> {
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
+  /** Pays for the memtable. */
+  readonly pool?: ResourcePool | undefined;
 }
 
 /**
@@ -43,6 +48,8 @@ export class Seed {
   readonly folder: string;
   readonly #services: SeedServices;
   readonly #options: DbOptions;
+  readonly #account: Account;
+  readonly #memtable: Claim;
   #writing: { readonly handle: FileHandle; size: number; crc: number } | undefined;
   /** Complete files are synced in the background while the next ones arrive. */
   readonly #syncs = new Set<Promise<unknown>>();
@@ -54,6 +61,8 @@ export class Seed {
     this.folder = folder;
     this.#services = services;
     this.#options = options;
+    this.#account = new Account(services.pool);
+    this.#memtable = this.#account.forcedClaim();
     // The folder itself stays, because other engines count it when they choose a disk.
     const { fs } = services;
     if (fs.exists(folder)) for (const name of fs.list(folder)) fs.removeFolder(`${folder}/${name}`);
@@ -93,19 +102,22 @@ export class Seed {
 
   /**
    * Applies the WAL records that the seed lacks, then flushes if `flushes` is set or the memtable
-   * is full. Versions must ascend without gaps, which is not checked.
+   * is full. Versions must ascend without gaps, which is not checked. The caller must not change
+   * `bytes` afterwards.
    */
   async replay(bytes: Uint8Array, flushes: boolean): Promise<void> {
     const files = await this.#open();
-    // Copy, because payloads must be 8-byte aligned and the memtable retains them.
-    for (const record of recordsIn(new Uint8Array(bytes), 'the copied WAL')) {
+    for (const record of recordsIn(inOwnBuffer(bytes), 'the copied WAL')) {
       const { version, type, payload } = record;
       if (version <= files.version) continue;
       if (type === RecordType.retention) files.expire(version, payload);
       else if (type !== RecordType.digest && type < FIRST_INTERNAL_TYPE) replayWrite(files, record);
       files.version = version;
     }
-    if (flushes || files.store.memoryBytes > MEMORY_BYTES) await this.#flush(files);
+    const { memoryBytes } = files.store;
+    this.#memtable.set(memoryBytes);
+    const limit = this.#account.hasSpareMemory ? MEMTABLE_BYTES.spare : MEMTABLE_BYTES.tight;
+    if (flushes || memoryBytes > limit) await this.#flush(files);
   }
 
   /**
@@ -121,6 +133,7 @@ export class Seed {
     files.store.dropTables(version, chosen.droppedTids);
     await this.#flush(files);
     this.#files = undefined;
+    this.#account.close();
     files.store.close();
     files.metaStore.replaceAndClose(chosen.meta, version);
     createEmptyLog(fs, `${this.folder}/wal`, version);
@@ -130,6 +143,7 @@ export class Seed {
 
   /** Closes and removes everything. */
   discard(): void {
+    this.#account.close();
     this.#writing?.handle.close();
     this.#files?.store.close();
     this.#files?.metaStore.close();
@@ -154,7 +168,18 @@ export class Seed {
       await pause();
       assert(this.#files === files, 'the seed must not be discarded during a flush');
     }
+    this.#memtable.set(0);
   }
+}
+
+/**
+ * Copies bytes that are only part of their buffer, because payloads must be 8-byte aligned and the
+ * memtable retains them.
+ */
+function inOwnBuffer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+  const { buffer } = bytes;
+  const isWhole = buffer instanceof ArrayBuffer && buffer.byteLength === bytes.length;
+  return isWhole ? new Uint8Array(buffer) : new Uint8Array(bytes);
 }
 
 async function syncFile(handle: FileHandle): Promise<void> {
