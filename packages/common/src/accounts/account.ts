@@ -53,6 +53,8 @@ export class Account extends StopController {
   readonly #bytes: Record<Resource, number> = { queries: 0, buffers: 0, disk: 0 };
   /** CPU time that the pool does not have yet. */
   #cpuMs = 0;
+  /** A short query ends within these, and measuring them would slow it down. */
+  #unmeasuredResumes = 4;
   /** The thread's current work when the account was created. */
   readonly #name: WorkName = threadWatch.current;
   readonly #parent: StopSignal | undefined;
@@ -125,6 +127,7 @@ export class Account extends StopController {
   resume(): void {
     const now = performance.now();
     threadWatch.begin(this.#name, now);
+    if (this.#unmeasuredResumes-- > 0) return;
     if (Account.#running === undefined) queueMicrotask(Account.#suspendSoon);
     else Account.#running.addCpu(now - Account.#since);
     Account.#running = this;

@@ -1,4 +1,4 @@
-import { MAX_BATCH_ROWS, type Vector } from '@tdnode/common';
+import { MAX_BATCH_ROWS, isStringType, type Vector } from '@tdnode/common';
 import type { Condition, Fragment } from '@tdnode/contracts';
 import { sliceVector } from '../operators/vectors.ts';
 import { READ_UNITS, RowCost, rowsPerPart } from '../scalar/cost.ts';
@@ -20,6 +20,10 @@ const SHORT_PATTERN_BYTES = 64;
  */
 export function withShortBlocks(scan: Scan, fragment: Fragment): Scan {
   if (!('scan' in fragment)) return scan;
+  if (
+    !fragment.scan.columns.some(({ program, type }) => program !== undefined || isStringType(type))
+  )
+    return scan;
   const cost = rowCostOf(fragment);
   const isCheap =
     rowsPerPart(cost.units) === MAX_BATCH_ROWS && cost.columns.size + cost.tags.size === 0;
