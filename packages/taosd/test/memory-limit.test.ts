@@ -95,7 +95,7 @@ test('the console receives the memory use of each part', async () => {
   for await (const chunk of body!)
     if ((text += Buffer.from(chunk).toString()).includes('\n')) break;
   const { memory, compaction } = JSON.parse(text.split('\n')[0]!).state;
-  expect(Object.keys(memory).join()).toBe('total,memtables,caches,queries,writes,other');
+  expect(Object.keys(memory).join()).toBe('total,memtables,caches,queries,buffers,writes,other');
   expect(compaction.backlog.bytes).toBeGreaterThanOrEqual(0);
   expect(memory.total.limit).toBe(LIMIT_MIB * MIB);
 });
