@@ -140,7 +140,7 @@ test('a query is listed and killed from every thread', async () => {
   await reader.begin(long); // the response is never read, so the query runs until it is killed
   const idBy = async (client: Client): Promise<unknown> => {
     const { data } = await client.sql('show queries');
-    return data?.find((row) => row.at(-1) === long)?.[0];
+    return data?.find((row) => row[6] === long)?.[0];
   };
   const ids = await Promise.all(clients.map(idBy));
   expect(ids).toEqual(clients.map(() => expect.stringMatching(/^\d+:\d+$/)));

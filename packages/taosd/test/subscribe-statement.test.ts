@@ -45,7 +45,7 @@ async function subscribed(...words: string[]): Promise<RunningTool> {
 /** The ids of the running `subscribe` statements. */
 async function running(): Promise<unknown[]> {
   const queries = await sql(taosd, 'show queries');
-  return queries.filter((row) => String(row.at(-1)).startsWith('subscribe')).map(([id]) => id);
+  return queries.filter((row) => String(row[6]).startsWith('subscribe')).map(([id]) => id);
 }
 
 test('a terminal shows the header at once, then every row, until Ctrl-C', async () => {
