@@ -5,7 +5,6 @@
  * A backslash is an ordinary character here. The parser turns dialect 3's `\%` and `\_` into two
  * Unicode noncharacters, so a parsed pattern means the same wherever it is sent or printed.
  */
-import { isAscii } from 'node:buffer';
 import { countWork } from '../accounts/work-meter.ts';
 
 const PERCENT = 37;
@@ -74,7 +73,7 @@ export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boo
     if (retries > 2) {
       countWork(retries);
       if ((retriesLeft -= retries) < 0) {
-        if (!characters || isAscii(bytes.subarray(text.from, to)))
+        if (!characters || bytes.subarray(text.from, to).every((byte) => byte < 0x80))
           return matchesAtOnce(pattern, text);
         retriesLeft = Infinity;
       }
