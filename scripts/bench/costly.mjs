@@ -62,7 +62,8 @@ async function createTables() {
 
 async function runStatement() {
   const sql = costlyStatement(() => random.next());
-  const response = await post(sql, 'eve:eve', '?query_timeout=2');
+  const response = await post(sql, 'eve:eve', '?query_timeout=2').catch((error) => error);
+  if (response instanceof Error) return count(`no response: ${response.cause?.message}`);
   if (!response.ok) return count((await response.json()).desc);
   const outcome = await response.body.pipeTo(new WritableStream()).then(
     () => 'rows',

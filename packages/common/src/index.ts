@@ -155,6 +155,7 @@ export {
   boundedStep,
   boundedSteps,
   countWork,
+  isTooComplex,
   workDone,
 } from './accounts/work-meter.ts';
 export { StopController } from './accounts/stop-signal.ts';

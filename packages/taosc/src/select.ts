@@ -10,9 +10,9 @@ import {
   batchBytes,
   boundedStep,
   invalidOperation,
+  isTooComplex,
   tableKey,
   timeArithmetic,
-  workDone,
   type Batch,
   type Clock,
   type Precision,
@@ -21,7 +21,6 @@ import {
 } from '@tdnode/common';
 import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import {
-  planInSteps,
   type Listing,
   type PlanCache,
   type PlanEnvironment,
@@ -33,6 +32,7 @@ import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
 import { emptyIfDropped } from './dropped-vgroups.ts';
 import { EXPLAIN_COLUMNS, explain, explainAnalyze } from './explain.ts';
 import type { MergeThreads } from './merge/merge-threads.ts';
+import { planInSlices, planRequestOf } from './merge/planning.ts';
 import { runMerge } from './merge/run-merge.ts';
 import { namedTables } from './named-tables.ts';
 import { placedVnodes, type PlacedVnodes } from './placed-vnodes.ts';
@@ -129,41 +129,35 @@ export async function executeExplain(
 
 /** Planning yields to the event loop before it starts on a select list with this many items. */
 const WIDE_ITEMS = 500;
-/** Planning also yields after this much counted work. */
-const PLANNING_UNITS = 250_000;
-/** The memory that planning holds per unit of work. */
-const BYTES_PER_UNIT = 1 / 2;
+/** A larger step of planning, about 500 selects or 5,000 columns, moves it to a merge thread. */
+const LOCAL_STEP_UNITS = 4_000_000;
 
-/** Returns the cached plan, or plans the SELECT in time slices. */
+/** Returns the cached plan, or plans the SELECT. */
 async function makePlan(
   statement: SelectStatement,
   planEnvironment: PlanEnvironment,
-  environment: SelectEnvironment,
+  { plans, merges }: SelectEnvironment,
   account: Account,
 ): Promise<QueryPlan> {
-  const plan = boundedStep('planning a select', () =>
-    environment.plans?.find(statement, planEnvironment),
-  );
-  if (plan !== undefined) return plan;
-  if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
-    await account.pause(SHORT_STATEMENT_ITERATIONS);
-  account.resume();
-  const steps = planInSteps(statement, planEnvironment);
-  const memory = account.claim();
-  for (let units = 0; ;) {
-    const before = workDone();
-    const { done, value } = steps.next();
-    const spent = workDone() - before;
-    memory.set(memory.bytes + spent * BYTES_PER_UNIT);
-    if (done === true) {
-      environment.plans?.add(statement, planEnvironment, value);
-      return value;
-    }
-    units += spent + value;
-    if (units < PLANNING_UNITS) continue;
-    units = 0;
-    await account.pause(SHORT_STATEMENT_ITERATIONS);
+  const maxUnits = merges && LOCAL_STEP_UNITS;
+  let plan: QueryPlan | undefined;
+  try {
+    plan = boundedStep(
+      'planning a select',
+      () => plans?.find(statement, planEnvironment),
+      maxUnits,
+    );
+    if (plan !== undefined) return plan;
+    if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
+      await account.pause(SHORT_STATEMENT_ITERATIONS);
+    account.resume();
+    plan = await planInSlices(statement, planEnvironment, account, maxUnits);
+  } catch (error) {
+    if (merges === undefined || !isTooComplex(error)) throw error;
+    plan = await merges.plan(planRequestOf(statement, planEnvironment), account);
   }
+  plans?.add(statement, planEnvironment, plan);
+  return plan;
 }
 
 /**

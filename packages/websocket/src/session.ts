@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import {
   ErrorCode,
+  StopController,
   TaosError,
   timeZone,
   type Account,
@@ -60,7 +61,7 @@ interface Login extends Credentials {
 export class TaosSession implements WebSocketListener {
   readonly #peer: WebSocketPeer;
   readonly #services: SocketServices;
-  readonly #abort = new AbortController();
+  readonly #abort = new StopController();
   readonly #requests = new RequestQueue();
   readonly #results = new OpenResults();
   readonly #connection: SqlConnection;
@@ -92,7 +93,7 @@ export class TaosSession implements WebSocketListener {
 
   closed(): void {
     this.#requests.close();
-    this.#abort.abort();
+    this.#abort.abort(new TaosError(ErrorCode.TSC_QUERY_CANCELLED));
     this.#results.freeAll();
     this.#account?.close();
   }
@@ -201,7 +202,7 @@ export class TaosSession implements WebSocketListener {
   }
 
   #requireAccount(): Account {
-    this.#abort.signal.throwIfAborted();
+    this.#abort.throwIfAborted();
     return (this.#account ??= this.#services.data.openAccount(this.#requireLogin().user));
   }
 
@@ -255,7 +256,7 @@ export class TaosSession implements WebSocketListener {
       dialect: login.dialect,
       timeoutSeconds: login.timeoutSeconds,
       ...(timezone === undefined ? {} : { timezone }),
-      signal: this.#abort.signal,
+      signal: this.#abort,
       clientAddress: this.#peer.clientAddress,
       connection: this.#connection,
     });

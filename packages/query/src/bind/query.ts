@@ -48,12 +48,12 @@ export function bindContext(environment: PlanEnvironment, dialect: Dialect): Bin
   return context;
 }
 
-/** Binds a query, one select per step; yields the number of columns that the step bound. */
+/** Binds a query, one select per step. */
 export function* bindInSteps(
   select: SelectStatement,
   context: BindContext,
   outer?: Scope,
-): Generator<number, BoundQuery> {
+): Generator<void, BoundQuery> {
   const { branches, operators, tail } = select;
   const last = branches.at(-1)!;
   if (branches.length === 1 && tail === undefined) return counted(bindSelect(last, context, outer));
@@ -68,7 +68,7 @@ export function* bindInSteps(
       context,
     );
     queries.push(counted(query));
-    yield query.columns.length;
+    yield;
   }
   const whole = combined(queries, operators ?? branches.slice(1).map(() => UNION_ALL), context);
   const arrangement = isLastOwn ? tail : last;

@@ -1,5 +1,5 @@
 /** From statement to plan: bind, rewrite, lower. */
-import { boundedSteps } from '@tdnode/common';
+import { boundedSteps, countWork } from '@tdnode/common';
 import type { SelectStatement } from '@tdnode/sql';
 import type { ResultField } from '../bind/context.ts';
 import { bindContext, bindInSteps } from '../bind/query.ts';
@@ -19,21 +19,21 @@ export function planSelect(select: SelectStatement, environment: PlanEnvironment
 }
 
 /**
- * Like `planSelect`, one select of a union per step. Yields the number of columns that each step
- * planned, so that the caller can pause during long planning. A step that takes too much work
- * is refused.
+ * Like `planSelect`, one select of a union per step, so that the caller can pause in between. A
+ * step that takes more than `maxUnits` of work is refused.
  */
 export function planInSteps(
   select: SelectStatement,
   environment: PlanEnvironment,
-): Generator<number, QueryPlan> {
-  return boundedSteps('planning a select', stepsOf(select, environment));
+  maxUnits?: number,
+): Generator<void, QueryPlan> {
+  return boundedSteps('planning a select', stepsOf(select, environment), maxUnits);
 }
 
 function* stepsOf(
   select: SelectStatement,
   environment: PlanEnvironment,
-): Generator<number, QueryPlan> {
+): Generator<void, QueryPlan> {
   const { precision, memoryBudgetBytes, dialect } = environment;
   const context = bindContext(environment, DIALECTS[dialect]);
   const query = yield* bindInSteps(select, context);
@@ -54,7 +54,8 @@ function* stepsOf(
         lowering,
       ),
     );
-    yield fields.length;
+    countWork(fields.length);
+    yield;
   }
   return {
     columns,

@@ -1,3 +1,4 @@
+import type { Claim } from '@tdnode/common';
 import { creditOf } from './protocol.ts';
 
 /** Callbacks that pass flow control to the sender. */
@@ -15,20 +16,33 @@ export interface QueueListener {
 export class BatchQueue implements AsyncIterable<Uint8Array> {
   readonly #listener: QueueListener;
   readonly #step: number;
+  readonly #memory: Claim | undefined;
   #batches: Uint8Array[] = [];
   #taken = 0;
   #isEnded = false;
   #error: unknown;
   #wake: (() => void) | undefined;
 
-  /** `step` is the least credit that is returned at a time. */
-  constructor(listener: QueueListener, step: number) {
+  /**
+   * `step` is the least credit that is returned at a time. `memory` is charged for each batch until
+   * the reader asks for the next one; a refusal ends the stream.
+   */
+  constructor(listener: QueueListener, step: number, memory?: Claim) {
+    this.#memory = memory;
     this.#listener = listener;
     this.#step = step;
   }
 
   push(batches: readonly Uint8Array[]): void {
-    for (const batch of batches) this.#batches.push(batch);
+    if (this.#isEnded) return;
+    try {
+      for (const batch of batches) {
+        this.#memory?.set(this.#memory.bytes + batch.length);
+        this.#batches.push(batch);
+      }
+    } catch (error) {
+      this.end(error);
+    }
     this.#wake?.();
   }
 
@@ -51,6 +65,7 @@ export class BatchQueue implements AsyncIterable<Uint8Array> {
             this.#taken = 0;
           }
           yield batch;
+          this.#memory?.set(this.#memory.bytes - batch.length);
           continue;
         }
         if (this.#error !== undefined) throw this.#error;
@@ -59,7 +74,9 @@ export class BatchQueue implements AsyncIterable<Uint8Array> {
         this.#wake = undefined;
       }
     } finally {
+      this.#isEnded = true;
       this.#batches = [];
+      this.#memory?.set(0);
       this.#listener.closed?.();
     }
   }

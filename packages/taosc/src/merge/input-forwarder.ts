@@ -1,15 +1,15 @@
 import { failureOf } from '@tdnode/contracts';
-import { targetsOfPlan, type QueryPlan } from '@tdnode/query';
+import { targetsOfPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
 import type { MergePort } from './merge-port.ts';
 import type { PlanInputs } from './plan-inputs.ts';
-import { MAX_BATCHES_IN_FLIGHT, creditOf, owned, type FromMerge } from './protocol.ts';
+import { creditOf, inputCredit, owned, type FromMerge } from './protocol.ts';
 
 /**
  * Forwards the batches of one plan's fragments to its merge thread, with credit-based flow control.
  */
 export class InputForwarder {
   readonly #port: MergePort;
-  readonly #plan: QueryPlan;
+  readonly #targets: readonly PlanTarget[];
   readonly #inputs: PlanInputs;
   readonly #flows = new Map<number, { credit: number; isOver: boolean; wake?: () => void }>();
   /** The total bytes forwarded. */
@@ -17,7 +17,7 @@ export class InputForwarder {
 
   constructor(port: MergePort, plan: QueryPlan, inputs: PlanInputs) {
     this.#port = port;
-    this.#plan = plan;
+    this.#targets = targetsOfPlan(plan);
     this.#inputs = inputs;
   }
 
@@ -43,13 +43,13 @@ export class InputForwarder {
 
   async #forward(target: number): Promise<void> {
     const flow: { credit: number; isOver: boolean; wake?: () => void } = {
-      credit: MAX_BATCHES_IN_FLIGHT,
+      credit: inputCredit(this.#targets.length),
       isOver: false,
     };
     this.#flows.set(target, flow);
     const end = { kind: 'input', target, batches: [], isLast: true } as const;
     try {
-      const stream = this.#inputs.stream(targetsOfPlan(this.#plan)[target]!);
+      const stream = this.#inputs.stream(this.#targets[target]!);
       for await (const batch of stream.replay()) {
         while (flow.credit <= 0 && !flow.isOver)
           await new Promise<void>((resolve) => (flow.wake = resolve));

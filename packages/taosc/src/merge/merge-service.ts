@@ -1,11 +1,13 @@
+import { serialize } from 'node:v8';
 import { Account, encodeBatch, type ResourcePool, type ScratchFile } from '@tdnode/common';
 import { errorOf, failureOf } from '@tdnode/contracts';
 import { runPlan, targetsOfPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
 import { BatchQueue } from './batch-queue.ts';
+import { environmentOf, planInSlices, type PlanRequest } from './planning.ts';
 import {
   MAX_BATCHES_IN_FLIGHT,
-  CREDIT_STEP,
   creditOf,
+  inputCredit,
   type FromMerge,
   type ToMerge,
 } from './protocol.ts';
@@ -18,9 +20,16 @@ export interface MergeEnvironment {
   readonly newFile?: (account: Account) => ScratchFile;
 }
 
+/** What the inputs of one plan share. */
+interface Run {
+  readonly isOver: boolean;
+  readonly account: Account;
+  readonly creditStep: number;
+}
+
 /**
- * The logic of a merge thread. It runs one plan at a time over the batches that the main thread
- * sends.
+ * The logic of a merge thread. It plans one select at a time, or runs one plan over the batches
+ * that the main thread sends.
  */
 export class MergeService {
   readonly #environment: MergeEnvironment;
@@ -35,11 +44,14 @@ export class MergeService {
 
   /** Handles a message from the main thread. */
   receive(message: ToMerge): void {
-    if (message.kind === 'run') this.#account = new Account(this.#environment.pool, message.owner);
+    if ('owner' in message) this.#account = new Account(this.#environment.pool, message.owner);
     this.#account?.resume();
     switch (message.kind) {
       case 'run':
         void this.#run(message.plan, this.#account!);
+        return;
+      case 'plan':
+        void this.#plan(message.request, this.#account!);
         return;
       case 'credit':
         this.#credit += message.count;
@@ -54,6 +66,18 @@ export class MergeService {
     }
   }
 
+  async #plan(request: PlanRequest, account: Account): Promise<void> {
+    const { post } = this.#environment;
+    try {
+      const plan = await planInSlices(request.statement, environmentOf(request), account);
+      post({ kind: 'answer', batches: [serialize(plan)], isLast: true }, []);
+    } catch (error) {
+      post({ kind: 'answer', batches: [], isLast: true, failure: failureOf(error) }, []);
+    } finally {
+      account.close();
+    }
+  }
+
   async #run(plan: QueryPlan, account: Account): Promise<void> {
     const { post, newFile } = this.#environment;
     const host = {
@@ -61,10 +85,11 @@ export class MergeService {
       pause: account.pause,
       ...(newFile && { newFile: () => newFile(account) }),
     };
-    const run = { isOver: false };
+    const targets = targetsOfPlan(plan);
+    const run = { isOver: false, account, creditStep: inputCredit(targets.length) / 2 };
     this.#inputs = new Map();
     this.#credit = MAX_BATCHES_IN_FLIGHT;
-    const targetIndexes = new Map(targetsOfPlan(plan).map((target, i) => [target, i]));
+    const targetIndexes = new Map(targets.map((target, i) => [target, i]));
     const open = (target: PlanTarget): BatchQueue => this.#open(targetIndexes.get(target)!, run);
     try {
       for await (const batch of runPlan(plan, { open, ...host })) {
@@ -87,7 +112,7 @@ export class MergeService {
    * Opens the input from one fragment. The input sends no messages after its plan has ended,
    * because the next plan reuses the input numbers.
    */
-  #open(target: number, run: { readonly isOver: boolean }): BatchQueue {
+  #open(target: number, run: Run): BatchQueue {
     const post = (message: FromMerge): void => {
       if (!run.isOver) this.#environment.post(message, []);
     };
@@ -95,7 +120,7 @@ export class MergeService {
       taken: (count: number) => post({ kind: 'taken', target, count }),
       closed: () => post({ kind: 'closed', target }),
     };
-    const input = new BatchQueue(listener, CREDIT_STEP);
+    const input = new BatchQueue(listener, run.creditStep, run.account.claim());
     this.#inputs.set(target, input);
     post({ kind: 'open', target });
     return input;

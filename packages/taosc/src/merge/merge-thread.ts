@@ -1,7 +1,13 @@
 /** The entry point of a merge thread: connects a `MergeService` to the parent port. */
 import { setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
-import { ResourcePool, ScratchDisk, assert, nodeFileSystem } from '@tdnode/common';
+import {
+  ResourcePool,
+  ScratchDisk,
+  assert,
+  collectWhenTight,
+  nodeFileSystem,
+} from '@tdnode/common';
 import type { MergeThreadData } from './merge-port.ts';
 import { MergeService } from './merge-service.ts';
 import type { ToMerge } from './protocol.ts';
@@ -24,3 +30,8 @@ const service = new MergeService({
   ...(pool.capBytes('disk') === 0 ? {} : { newFile: (account) => disk.newFile(account) }),
 });
 port.on('message', (message: ToMerge) => service.receive(message));
+collectWhenTight({
+  get isTight(): boolean {
+    return pool.limitBytes('buffers') < pool.capBytes('buffers');
+  },
+});

@@ -1,3 +1,4 @@
+import { deserialize } from 'node:v8';
 import {
   ErrorCode,
   TaosError,
@@ -14,6 +15,7 @@ import { InputForwarder } from './input-forwarder.ts';
 import { startMergeThread, type MergePort, type SpillFolder } from './merge-port.ts';
 import { FairSemaphore } from './fair-semaphore.ts';
 import type { PlanInputs } from './plan-inputs.ts';
+import type { PlanRequest } from './planning.ts';
 import { CREDIT_STEP, type FromMerge } from './protocol.ts';
 
 /** The maximum number of threads in use, and the memory that each takes. */
@@ -29,6 +31,9 @@ const IDLE_MS = 10_000;
 /** A thread that received more input than this is not reused, so that its memory is freed. */
 const MAX_REUSE_BYTES = 32 * 1024 * 1024;
 
+/** The size of a plan in memory, as a multiple of its serialized form. */
+const PLAN_EXPANSION = 3;
+
 interface Thread {
   readonly port: MergePort;
   receive: (message: FromMerge) => void;
@@ -36,8 +41,11 @@ interface Thread {
   idleTimer?: NodeJS.Timeout;
 }
 
+/** A select to plan, or a plan to run. */
+type Job = PlanRequest | { readonly plan: QueryPlan; readonly inputs: PlanInputs };
+
 /**
- * A pool of threads for large merges, one query per thread. The main thread stays responsive,
+ * A pool of threads for large plans and merges, one query per thread. The main thread stays responsive,
  * terminating a thread frees all its memory, and a full heap fails only that query.
  *
  * Only a few threads compute at once, and other queries wait. A thread releases its compute permit
@@ -67,6 +75,19 @@ export class MergeThreads {
    * terminates the thread at once.
    */
   async *run(plan: QueryPlan, inputs: PlanInputs, account: Account): AsyncGenerator<Batch> {
+    for await (const bytes of this.#answers({ plan, inputs }, account)) yield decodeOwnBatch(bytes);
+  }
+
+  /** Plans a select on a merge thread, and charges the account for the plan. */
+  async plan(request: PlanRequest, account: Account): Promise<QueryPlan> {
+    let bytes!: Uint8Array;
+    for await (bytes of this.#answers(request, account));
+    account.claim().set(bytes.length * PLAN_EXPANSION);
+    return deserialize(bytes) as QueryPlan;
+  }
+
+  /** Waits for the user's turn, and runs the job. */
+  async *#answers(job: Job, account: Account): AsyncGenerator<Uint8Array> {
     const { user } = account.owner;
     const releaseThreadPermit = await this.#threadPermits.acquire(user, account);
     try {
@@ -75,9 +96,9 @@ export class MergeThreads {
       const memory = this.#threadsInUse++ < MAX_COMPUTING ? account.forcedClaim() : account.claim();
       try {
         memory.set(THREAD_BYTES);
-        for await (const bytes of this.#runOnThread(plan, inputs, account)) {
+        for await (const bytes of this.#runOnThread(job, account)) {
           releaseComputePermit();
-          yield decodeOwnBatch(bytes);
+          yield bytes;
         }
       } finally {
         this.#threadsInUse--;
@@ -97,21 +118,17 @@ export class MergeThreads {
     }
   }
 
-  /** Runs the plan on an idle or new thread, and yields the encoded result. */
-  async *#runOnThread(
-    plan: QueryPlan,
-    inputs: PlanInputs,
-    account: Account,
-  ): AsyncGenerator<Uint8Array> {
+  /** Runs the job on an idle or new thread, and yields the encoded result. */
+  async *#runOnThread(job: Job, account: Account): AsyncGenerator<Uint8Array> {
     const thread = this.#idle.pop() ?? this.#startThread();
     clearTimeout(thread.idleTimer);
     const { port } = thread;
     const taken = (count: number): void => port.post({ kind: 'credit', count }, []);
     const output = new BatchQueue({ taken }, CREDIT_STEP);
-    const forwarder = new InputForwarder(port, plan, inputs);
+    const forwarder = 'plan' in job ? new InputForwarder(port, job.plan, job.inputs) : undefined;
     let isDone = false;
     thread.receive = (message) => {
-      if (message.kind !== 'answer') return forwarder.receive(message);
+      if (message.kind !== 'answer') return forwarder?.receive(message);
       output.push(message.batches);
       if (!message.isLast) return undefined;
       isDone = true;
@@ -122,12 +139,18 @@ export class MergeThreads {
     account.addEventListener('abort', onAbort);
     try {
       account.throwIfAborted();
-      port.post({ kind: 'run', plan, owner: account.owner }, []);
+      const { owner } = account;
+      port.post(
+        'plan' in job
+          ? { kind: 'run', plan: job.plan, owner }
+          : { kind: 'plan', request: job, owner },
+        [],
+      );
       yield* output;
     } finally {
       account.removeEventListener('abort', onAbort);
-      forwarder.end();
-      this.#release(thread, isDone && forwarder.sentBytes <= MAX_REUSE_BYTES);
+      forwarder?.end();
+      this.#release(thread, isDone && (forwarder?.sentBytes ?? 0) <= MAX_REUSE_BYTES);
     }
   }
 

@@ -7,6 +7,7 @@
 import type { Owner } from '@tdnode/common';
 import type { failureOf } from '@tdnode/contracts';
 import type { QueryPlan } from '@tdnode/query';
+import type { PlanRequest } from './planning.ts';
 
 /** An error in a form that can be sent between threads. */
 export type Failure = ReturnType<typeof failureOf>;
@@ -14,6 +15,8 @@ export type Failure = ReturnType<typeof failureOf>;
 /** Main thread → merge thread. */
 export type ToMerge =
   | { readonly kind: 'run'; readonly plan: QueryPlan; readonly owner: Owner }
+  /** Answered with one batch, which is the serialized plan. */
+  | { readonly kind: 'plan'; readonly request: PlanRequest; readonly owner: Owner }
   /** Batches from a target's fragment. */
   | {
       readonly kind: 'input';
@@ -45,6 +48,11 @@ export const MAX_BATCHES_IN_FLIGHT = 8;
 
 /** Credit is returned half at a time, which needs few messages and never stalls the sender. */
 export const CREDIT_STEP = MAX_BATCHES_IN_FLIGHT / 2;
+
+/** The credit of each input of a plan with this many. */
+export function inputCredit(inputs: number): number {
+  return inputs > 16 ? 2 : MAX_BATCHES_IN_FLIGHT;
+}
 
 /** The credit that a batch takes. Large ones take more, which bounds the bytes in flight. */
 export function creditOf(batch: Uint8Array): number {

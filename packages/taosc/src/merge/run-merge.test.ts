@@ -4,6 +4,7 @@
  */
 import {
   Account,
+  Claim,
   ErrorCode,
   SqlType,
   TaosError,
@@ -19,8 +20,10 @@ import { parseStatement, type SelectStatement } from '@tdnode/sql';
 import { until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import type { MergePort } from './merge-port.ts';
+import { BatchQueue } from './batch-queue.ts';
 import { MergeService } from './merge-service.ts';
 import { MergeThreads } from './merge-threads.ts';
+import { planRequestOf } from './planning.ts';
 import { runMerge } from './run-merge.ts';
 import type { FromMerge } from './protocol.ts';
 
@@ -32,18 +35,22 @@ const schema = {
   tags: [{ name: 'a', type: SqlType.INT, bytes: 4, colId: 1 }],
 };
 
+const environment = {
+  table: () => ({ uid: 1, db: 'd', name: 'st', kind: 'stable', vgId: 0, schema }),
+  vgroups: () => [2, 3],
+  db: 'd',
+  now: 1_700_000_000_000,
+  precision: 'ms',
+  timeZone: timeZone('Asia/Kolkata'),
+  dialect: 3,
+  memoryBudgetBytes: 1 << 30,
+} as unknown as PlanEnvironment;
+
 /** Selects the distinct values of two vnodes, in order. */
-const plan = planSelect(
-  parseStatement('select distinct a from st') as SelectStatement,
-  {
-    table: () => ({ uid: 1, db: 'd', name: 'st', kind: 'stable', vgId: 0, schema }),
-    vgroups: () => [2, 3],
-    precision: 'ms',
-    timeZone: timeZone('UTC'),
-    dialect: 2,
-    memoryBudgetBytes: 1 << 30,
-  } as unknown as PlanEnvironment,
-);
+const plan = planSelect(parseStatement('select distinct a from st') as SelectStatement, {
+  ...environment,
+  dialect: 2,
+});
 
 /** Runs merge services on this thread, copying messages as between threads. */
 class Ports {
@@ -167,4 +174,34 @@ test('clients that stop reading do not block other queries', async () => {
   await expect(world.rows(world.host(20))).resolves.toHaveLength(30 * BATCH_ROWS);
   for (const result of stalled) await result.return(undefined);
   await until(() => expect(world.open).toBe(0));
+});
+
+test.each([
+  "select upper('abc'), 9007199254740993, count(*) from st where ts > '2024-01-01' and ts < now interval(1d)",
+  'with c as (select ts, a from d.st) select * from c x join c y on x.ts = y.ts',
+  "select a from st where tbname like 'a%' union select 1 order by 1",
+])('a merge thread makes the same plan of %s', async (sql) => {
+  const statement = parseStatement(sql) as SelectStatement;
+  const made = await new World().merges.plan(planRequestOf(statement, environment), new Account());
+  expect(made).toEqual(planSelect(statement, environment));
+});
+
+test('an error of planning on a merge thread reaches the caller', async () => {
+  const request = planRequestOf(parseStatement('select b from st') as SelectStatement, environment);
+  await expect(new World().merges.plan(request, new Account())).rejects.toThrow(/column name/);
+});
+
+test('queued input is charged until it is read, and a refusal ends the input', async () => {
+  const refusal = new TaosError(ErrorCode.QRY_NOT_ENOUGH_BUFFER);
+  const memory: Claim = new Claim({
+    add: (more) => (memory.bytes + more > 250 ? refusal : undefined),
+  });
+  const queue = new BatchQueue({ taken: () => undefined }, 1, memory);
+  queue.push([100, 100, 100].map((bytes) => new Uint8Array(bytes)));
+  const held: number[] = [];
+  const read = async (): Promise<void> => {
+    for await (const batch of queue) held.push(memory.bytes - batch.length);
+  };
+  await expect(read()).rejects.toBe(refusal);
+  expect([...held, memory.bytes]).toEqual([100, 0, 0]);
 });

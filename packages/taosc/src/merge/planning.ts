@@ -1,0 +1,96 @@
+/** Planning in time slices, and what another thread needs to plan a select. */
+import {
+  SHORT_STATEMENT_ITERATIONS,
+  tableKey,
+  timeZone,
+  workDone,
+  type Account,
+} from '@tdnode/common';
+import {
+  planInSteps,
+  type Listing,
+  type PlanEnvironment,
+  type PlanTable,
+  type QueryPlan,
+} from '@tdnode/query';
+import { tablesOf, type SelectStatement } from '@tdnode/sql';
+
+/** Planning yields to the event loop after this much counted work. */
+const SLICE_UNITS = 250_000;
+/** The memory that planning holds per unit of work. */
+const BYTES_PER_UNIT = 1 / 2;
+
+/** Plans a select at the account's expense. Throws TaosError if a step exceeds `maxStepUnits`. */
+export async function planInSlices(
+  statement: SelectStatement,
+  environment: PlanEnvironment,
+  account: Account,
+  maxStepUnits?: number,
+): Promise<QueryPlan> {
+  const steps = planInSteps(statement, environment, maxStepUnits);
+  const memory = account.claim();
+  for (let units = 0; ;) {
+    const before = workDone();
+    const { done, value } = steps.next();
+    const spent = workDone() - before;
+    memory.set(memory.bytes + spent * BYTES_PER_UNIT);
+    if (done === true) return value;
+    units += spent;
+    if (units < SLICE_UNITS) continue;
+    units = 0;
+    await account.pause(SHORT_STATEMENT_ITERATIONS);
+  }
+}
+
+/** A select and its `PlanEnvironment`, as plain data that can be sent to a thread. */
+export interface PlanRequest {
+  readonly statement: SelectStatement;
+  readonly settings: Omit<PlanEnvironment, 'table' | 'listing' | 'vgroups' | 'timeZone'>;
+  readonly zone: string;
+  /** By `tableKey`. */
+  readonly tables: ReadonlyMap<string, PlanTable | undefined>;
+  readonly listings: ReadonlyMap<string, Listing | undefined>;
+  /** By database. */
+  readonly vgroups: ReadonlyMap<string, readonly number[]>;
+}
+
+/** Looks up everything that the statement names. */
+export function planRequestOf(
+  statement: SelectStatement,
+  environment: PlanEnvironment,
+): PlanRequest {
+  const { db, user, dialect, version, precision, now, keepColumnName } = environment;
+  const { memoryBudgetBytes, featureLevel } = environment;
+  const tables = new Map<string, PlanTable | undefined>();
+  const listings = new Map<string, Listing | undefined>();
+  const vgroups = new Map<string, readonly number[]>();
+  for (const { db: named = db ?? '', name } of tablesOf(statement)) {
+    tables.set(tableKey(named, name), environment.table(named, name));
+    listings.set(tableKey(named, name), environment.listing?.(named, name));
+    vgroups.set(named, environment.vgroups(named));
+  }
+  const settings = {
+    db,
+    user,
+    dialect,
+    version,
+    precision,
+    now,
+    keepColumnName,
+    memoryBudgetBytes,
+    ...(featureLevel === undefined ? {} : { featureLevel }),
+  };
+  return { statement, settings, zone: environment.timeZone.name, tables, listings, vgroups };
+}
+
+/** The inverse of `planRequestOf`. */
+export function environmentOf(request: PlanRequest): PlanEnvironment {
+  const { settings, zone, tables, listings, vgroups } = request;
+  return {
+    ...settings,
+    timeZone: timeZone(zone),
+    table: (db, name) => tables.get(tableKey(db ?? settings.db ?? '', name)),
+    listing: (db, name) => listings.get(tableKey(db ?? settings.db ?? '', name)),
+    vgroups: (db) => vgroups.get(db) ?? [],
+  };
+}
