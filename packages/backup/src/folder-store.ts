@@ -2,7 +2,14 @@
 import { randomUUID } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { byKey, targetError, type ObjectStore, type StoredObject } from './object-store.ts';
+import {
+  byKey,
+  targetError,
+  type ByteRange,
+  type Chunks,
+  type ObjectStore,
+  type StoredObject,
+} from './object-store.ts';
 
 const UNFINISHED = '.unfinished';
 /** An unfinished object that has not changed for this long was left by a crash, ms. */
@@ -19,11 +26,7 @@ export class FolderStore implements ObjectStore {
     this.#root = path.resolve(root);
   }
 
-  put(
-    key: string,
-    _size: number,
-    chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  ): Promise<void> {
+  put(key: string, _size: number, chunks: Chunks): Promise<void> {
     return attempt('write', key, async () => {
       const file = path.join(this.#root, key);
       await this.#makeFolder(path.dirname(file));
@@ -44,7 +47,7 @@ export class FolderStore implements ObjectStore {
   get(
     key: string,
     _signal: AbortSignal,
-    range?: { readonly offset: number; readonly length: number },
+    range?: ByteRange,
   ): Promise<Uint8Array<ArrayBuffer> | undefined> {
     return attempt('read', key, async () => {
       const handle = await fs.open(path.join(this.#root, key)).catch(undefinedIfAbsent);

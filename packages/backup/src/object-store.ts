@@ -10,15 +10,19 @@ export interface StoredObject {
   readonly size: number;
 }
 
+/** The bytes of an object that is being written. */
+export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
+/** A part of an object. `length` is positive. */
+export interface ByteRange {
+  readonly offset: number;
+  readonly length: number;
+}
+
 /** A folder or a bucket. Objects appear atomically. */
 export interface ObjectStore {
   /** Stores `size` bytes durably. If `chunks` throws, so does this, and nothing is stored. */
-  put(
-    key: string,
-    size: number,
-    chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-    signal: AbortSignal,
-  ): Promise<void>;
+  put(key: string, size: number, chunks: Chunks, signal: AbortSignal): Promise<void>;
   /**
    * Reads an object, or a range of it, which is truncated at the object's end. Returns undefined if
    * there is no such object.
@@ -26,7 +30,7 @@ export interface ObjectStore {
   get(
     key: string,
     signal: AbortSignal,
-    range?: { readonly offset: number; readonly length: number },
+    range?: ByteRange,
   ): Promise<Uint8Array<ArrayBuffer> | undefined>;
   /** All objects below a prefix that ends with `/`, sorted by key. */
   list(prefix: string, signal: AbortSignal): Promise<StoredObject[]>;
@@ -42,6 +46,11 @@ export function targetError(action: string, key: string, cause: string): TaosErr
   return new TaosError(ErrorCode.MND_APP_ERROR, 'Backup target failed', {
     detail: `the backup target failed to ${action} ${key}: ${cause}`,
   });
+}
+
+/** Returns the error for a parameter of the target. `detail` must not quote a secret one. */
+export function invalidSetting(detail: string): TaosError {
+  return new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, { detail });
 }
 
 /** Returns the error for a missing or corrupt object. */

@@ -1,100 +1,106 @@
-/** A backup target in an S3 bucket. The client gets its region and keys explicitly, so it looks nothing up. */
+/** A backup target in an S3 bucket. */
+import { createHash } from 'node:crypto';
 import * as s3 from '@aws-sdk/client-s3';
-import { byKey, targetError, type ObjectStore, type StoredObject } from './object-store.ts';
+import { inParts } from './in-parts.ts';
+import {
+  byKey,
+  targetError,
+  type ByteRange,
+  type Chunks,
+  type ObjectStore,
+  type StoredObject,
+} from './object-store.ts';
+import { BucketClient, type Attempt, type BucketSettings } from './s3-client.ts';
+import { bytesOf, pageOf, required } from './s3-responses.ts';
 
-/** A larger object is uploaded in parts of at least this size; S3 requires 5 MiB. */
+/**
+ * A larger object is uploaded in parts of at least this size; S3 requires 5 MiB. Some servers
+ * require equal parts.
+ */
 const PART_BYTES = 8 * 1024 * 1024;
 const MAX_PARTS = 10_000;
+/** How much of an object's end is read back after it is written. */
+const TAIL_BYTES = 64;
 const REMOVALS_AT_ONCE = 16;
-/** Attempts per request, with backoff, after a 5xx response or a network error. */
-const ATTEMPTS = 6;
-const CONNECT_MS = 5000;
-/**
- * The timeout of one request including all its attempts. A response can stall in the middle of its
- * body.
- */
-const REQUEST_MS = 120_000;
+const ABORT_UPLOAD_MS = 5000;
 
-/** Where the bucket is and how to sign requests. */
-export interface S3Settings {
-  readonly bucket: string;
+/** The bucket, and the place of the objects in it. */
+export interface S3Settings extends BucketSettings {
   /** Empty, or ending with `/`. */
   readonly prefix: string;
-  /** If undefined, Amazon S3. */
-  readonly endpoint: string | undefined;
-  readonly region: string;
-  readonly credentials: {
-    readonly accessKeyId: string;
-    readonly secretAccessKey: string;
-    readonly sessionToken?: string;
-  };
   /** Keys in one page of a listing; omitted: the server's choice. */
   readonly pageSize?: number;
-}
-
-interface Sending {
-  readonly abortSignal: AbortSignal;
 }
 
 /** Objects below a prefix of a bucket. */
 export class S3Store implements ObjectStore {
   readonly #settings: S3Settings;
-  readonly #client: s3.S3Client;
+  readonly #client: BucketClient;
 
   constructor(settings: S3Settings) {
-    const { endpoint, region, credentials } = settings;
     this.#settings = settings;
-    // The client's version is pinned, so its notice about the Node.js versions of later ones does not concern operators.
-    process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
-    this.#client = new s3.S3Client({
-      ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
-      region,
-      credentials,
-      defaultsMode: 'standard',
-      ignoreConfiguredEndpointUrls: true,
-      maxAttempts: ATTEMPTS,
-      // Not all compatible servers know the newer checksums; every object has its own in a manifest.
-      requestChecksumCalculation: 'WHEN_REQUIRED',
-      responseChecksumValidation: 'WHEN_REQUIRED',
-      requestHandler: { connectionTimeout: CONNECT_MS },
-    });
+    this.#client = new BucketClient(settings);
   }
 
-  async put(
-    key: string,
-    size: number,
-    chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-    signal: AbortSignal,
-  ): Promise<void> {
+  /** Succeeds only if the object's end can be read back, whatever the server has responded. */
+  async put(key: string, size: number, chunks: Chunks, signal: AbortSignal): Promise<void> {
     const partBytes = Math.max(PART_BYTES, Math.ceil(size / MAX_PARTS));
-    if (size > partBytes) return this.#putParts(key, inParts(chunks, partBytes), signal);
+    const last = await (size > partBytes
+      ? this.#putParts(key, inParts(chunks, partBytes), signal)
+      : this.#putWhole(key, chunks, signal));
+    const tail = last.subarray(-TAIL_BYTES);
+    const range = size === 0 ? undefined : { offset: size - tail.length, length: tail.length };
+    const stored = await this.get(key, signal, range);
+    if (stored === undefined || !tail.equals(stored))
+      throw targetError('write', key, 'the server accepted the object, but does not return it');
+  }
+
+  /** Returns the object's bytes. */
+  async #putWhole(key: string, chunks: Chunks, signal: AbortSignal): Promise<Buffer> {
     const all: Uint8Array[] = [];
     for await (const chunk of chunks) all.push(chunk);
-    const command = new s3.PutObjectCommand({ ...this.#place(key), Body: Buffer.concat(all) });
-    return void (await request('write', key, signal, (how) => this.#client.send(command, how)));
+    const body = Buffer.concat(all);
+    const input = { ...this.#place(key), ...withChecksum(body) };
+    await this.#client.request(
+      { action: 'write', key, bytes: body.length, signal },
+      async (client, how) =>
+        required((await client.send(new s3.PutObjectCommand(input), how)).ETag, 'ETag'),
+    );
+    return body;
   }
 
-  async #putParts(key: string, parts: AsyncIterable<Buffer>, signal: AbortSignal): Promise<void> {
-    const client = this.#client;
-    const write = <T>(send: (how: Sending) => Promise<T>): Promise<T> =>
-      request('write', key, signal, send);
-    const begin = new s3.CreateMultipartUploadCommand(this.#place(key));
-    const { UploadId } = await write((how) => client.send(begin, how));
+  /** Returns the last part. */
+  async #putParts(key: string, parts: AsyncIterable<Buffer>, signal: AbortSignal): Promise<Buffer> {
+    const write = <T>(bytes: number, attempt: Attempt<T>): Promise<T> =>
+      this.#client.request({ action: 'write', key, bytes, signal }, attempt);
+    const UploadId = await write(0, async (client, how) => {
+      const begun = await client.send(new s3.CreateMultipartUploadCommand(this.#place(key)), how);
+      return required(begun.UploadId, 'UploadId');
+    });
     const upload = { ...this.#place(key), UploadId };
     try {
       const Parts: s3.CompletedPart[] = [];
-      for await (const Body of parts) {
-        const PartNumber = Parts.length + 1;
-        const part = new s3.UploadPartCommand({ ...upload, PartNumber, Body });
-        Parts.push({ PartNumber, ETag: (await write((how) => client.send(part, how))).ETag });
+      let last: Buffer = Buffer.alloc(0);
+      for await (last of parts) {
+        const part = { ...upload, PartNumber: Parts.length + 1, ...withChecksum(last) };
+        const ETag = await write(last.length, async (client, how) =>
+          required((await client.send(new s3.UploadPartCommand(part), how)).ETag, 'ETag'),
+        );
+        Parts.push({ PartNumber: part.PartNumber, ETag });
       }
-      const end = new s3.CompleteMultipartUploadCommand({ ...upload, MultipartUpload: { Parts } });
-      await write((how) => client.send(end, how));
+      const end = { ...upload, MultipartUpload: { Parts } };
+      // If the response to an earlier attempt was lost, the upload has ended. `put` finds out how.
+      await write(PART_BYTES, (client, how) =>
+        client.send(new s3.CompleteMultipartUploadCommand(end), how).catch(unless('NoSuchUpload')),
+      );
+      return last;
     } catch (error) {
       // If this fails too, the first error is the one to report; a lifecycle rule of the bucket removes the parts.
-      const abortSignal = AbortSignal.timeout(CONNECT_MS);
       await Promise.allSettled([
-        client.send(new s3.AbortMultipartUploadCommand(upload), { abortSignal }),
+        this.#client.attemptOnce(
+          (client, how) => client.send(new s3.AbortMultipartUploadCommand(upload), how),
+          AbortSignal.timeout(ABORT_UPLOAD_MS),
+        ),
       ]);
       throw error;
     }
@@ -103,19 +109,18 @@ export class S3Store implements ObjectStore {
   get(
     key: string,
     signal: AbortSignal,
-    range?: { readonly offset: number; readonly length: number },
+    range?: ByteRange,
   ): Promise<Uint8Array<ArrayBuffer> | undefined> {
     const Range = range && `bytes=${range.offset}-${range.offset + range.length - 1}`;
-    const command = new s3.GetObjectCommand({ ...this.#place(key), Range });
-    return request('read', key, signal, async (how) => {
+    const input = { ...this.#place(key), Range };
+    const request = { action: 'read', key, bytes: range?.length ?? 0, signal };
+    return this.#client.request(request, async (client, how) => {
       try {
-        const { Body } = await this.#client.send(command, how);
-        return new Uint8Array(await Body!.transformToByteArray());
+        return await bytesOf(await client.send(new s3.GetObjectCommand(input), how), range);
       } catch (error) {
-        const { name } = error as Error;
-        if (name === 'NoSuchKey') return undefined;
-        if (name === 'InvalidRange') return new Uint8Array(0);
-        throw error;
+        return (error as Error).name === 'InvalidRange'
+          ? new Uint8Array(0)
+          : unless('NoSuchKey')(error);
       }
     });
   }
@@ -123,25 +128,42 @@ export class S3Store implements ObjectStore {
   async list(prefix: string, signal: AbortSignal): Promise<StoredObject[]> {
     const { Bucket, Key: Prefix } = this.#place(prefix);
     const { prefix: own, pageSize: MaxKeys } = this.#settings;
-    const objects: StoredObject[] = [];
+    const sizes = new Map<string, number>();
+    const tokens = new Set<string | undefined>();
     let ContinuationToken: string | undefined;
     do {
-      const command = new s3.ListObjectsV2Command({ Bucket, Prefix, MaxKeys, ContinuationToken });
-      const page = await request('list', prefix, signal, (how) => this.#client.send(command, how));
-      for (const { Key = '', Size = 0 } of page.Contents ?? [])
-        if (!Key.endsWith('/')) objects.push({ key: Key.slice(own.length), size: Size });
-      ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined;
+      const input = { Bucket, Prefix, MaxKeys, ContinuationToken };
+      const { objects, token } = await this.#client.request(
+        { action: 'list', key: prefix, signal },
+        async (client, how) =>
+          pageOf(await client.send(new s3.ListObjectsV2Command(input), how), Prefix),
+      );
+      const isRepeated = objects.length > 0 && objects.every(({ key }) => sizes.has(key));
+      if (tokens.has(token) || (isRepeated && token !== undefined))
+        throw targetError('list', prefix, 'the server repeats a page of the listing');
+      for (const { key, size } of objects) sizes.set(key, size);
+      tokens.add((ContinuationToken = token));
     } while (ContinuationToken !== undefined);
-    return objects.sort(byKey);
+    return Array.from(sizes, ([key, size]) => ({ key: key.slice(own.length), size }))
+      .filter(({ key }) => key !== '' && !key.endsWith('/'))
+      .sort(byKey);
   }
 
   async remove(keys: readonly string[], signal: AbortSignal): Promise<void> {
-    const removeOne = (key: string): Promise<unknown> =>
-      request('remove', key, signal, (how) =>
-        this.#client.send(new s3.DeleteObjectCommand(this.#place(key)), how),
-      );
     for (let at = 0; at < keys.length; at += REMOVALS_AT_ONCE)
-      await Promise.all(keys.slice(at, at + REMOVALS_AT_ONCE).map(removeOne));
+      await Promise.all(
+        keys.slice(at, at + REMOVALS_AT_ONCE).map((key) => this.#remove(key, signal)),
+      );
+  }
+
+  /** S3 responds with 204. After any other success, the object must be seen to be gone. */
+  async #remove(key: string, signal: AbortSignal): Promise<void> {
+    const output = await this.#client.request({ action: 'remove', key, signal }, (client, how) =>
+      client.send(new s3.DeleteObjectCommand(this.#place(key)), how).catch(unless('NoSuchKey')),
+    );
+    if (output === undefined || output.$metadata.httpStatusCode === 204) return;
+    if ((await this.get(key, signal, { offset: 0, length: 1 })) !== undefined)
+      throw targetError('remove', key, 'the server accepted the request, but still has the object');
   }
 
   #place(key: string): { readonly Bucket: string; readonly Key: string } {
@@ -149,54 +171,15 @@ export class S3Store implements ObjectStore {
   }
 }
 
-/** Reports only the error's code: messages of servers and of the network can repeat the address or the access key. */
-async function request<T>(
-  action: string,
-  key: string,
-  signal: AbortSignal,
-  send: (how: Sending) => Promise<T>,
-): Promise<T> {
-  signal.throwIfAborted();
-  const controller = new AbortController();
-  const abort = (): void => controller.abort();
-  const timer = setTimeout(abort, REQUEST_MS);
-  signal.addEventListener('abort', abort);
-  try {
-    return await send({ abortSignal: controller.signal });
-  } catch (error) {
-    signal.throwIfAborted();
-    if (controller.signal.aborted)
-      throw targetError(action, key, `no response in ${REQUEST_MS / 1000} s`);
-    const { name, code = name, $metadata } = error as s3.S3ServiceException & { code?: string };
-    const status = $metadata?.httpStatusCode;
-    throw targetError(action, key, status === undefined ? code : `${code} (HTTP ${status})`);
-  } finally {
-    clearTimeout(timer);
-    signal.removeEventListener('abort', abort);
-  }
+/** The server checks the digest. A bucket with Object Lock refuses uploads without one. */
+function withChecksum(Body: Buffer): { readonly Body: Buffer; readonly ContentMD5: string } {
+  return { Body, ContentMD5: createHash('md5').update(Body).digest('base64') };
 }
 
-/**
- * Rechunks the bytes into pieces of exactly `size`, except for the last. Some servers require equal
- * parts.
- */
-async function* inParts(
-  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  size: number,
-): AsyncGenerator<Buffer> {
-  let part = Buffer.allocUnsafe(size);
-  let filled = 0;
-  for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length;) {
-      const piece = chunk.subarray(at, at + size - filled);
-      part.set(piece, filled);
-      at += piece.length;
-      filled += piece.length;
-      if (filled < size) continue;
-      yield part;
-      part = Buffer.allocUnsafe(size);
-      filled = 0;
-    }
-  }
-  if (filled > 0) yield part.subarray(0, filled);
+/** Returns a handler that throws every error but the one with this S3 code. */
+function unless(code: string): (error: unknown) => undefined {
+  return (error) => {
+    if ((error as Error).name === code) return undefined;
+    throw error;
+  };
 }

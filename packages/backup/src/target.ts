@@ -1,12 +1,18 @@
 /** Chooses the object store from taos.cfg and the environment. */
-import { ErrorCode, TaosError, type Config } from '@tdnode/common';
+import type { Config } from '@tdnode/common';
 import { FolderStore } from './folder-store.ts';
-import type { ObjectStore } from './object-store.ts';
+import { invalidSetting, type ObjectStore } from './object-store.ts';
+import type { S3Style } from './s3-client.ts';
 
 /** The parameters that describe the target; each is empty if it is not set. */
 export type TargetSettings = Pick<
   Config,
-  'backupTarget' | 'backupS3Endpoint' | 'backupS3Region' | 'backupS3AccessKey' | 'backupS3SecretKey'
+  | 'backupTarget'
+  | 'backupS3Endpoint'
+  | 'backupS3Region'
+  | 'backupS3Style'
+  | 'backupS3AccessKey'
+  | 'backupS3SecretKey'
 >;
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -27,25 +33,24 @@ export async function openTarget(
   const [, bucket, path = ''] =
     /^s3:\/\/([\w.-]+)(?:\/+([^/?#]+(?:\/+[^/?#]+)*))?\/*$/.exec(target) ?? [];
   if (bucket === undefined)
-    throw invalid('backupTarget must be file:///folder, with three slashes, or s3://bucket/prefix');
+    throw invalidSetting(
+      'backupTarget must be file:///folder, with three slashes, or s3://bucket/prefix',
+    );
   const endpoint = choose(settings.backupS3Endpoint, 'AWS_ENDPOINT_URL');
   if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)))
-    throw invalid('backupS3Endpoint must be a URL that begins with http:// or https://');
+    throw invalidSetting('backupS3Endpoint must be a URL that begins with http:// or https://');
   const accessKeyId = choose(settings.backupS3AccessKey, 'AWS_ACCESS_KEY_ID');
   const secretAccessKey = choose(settings.backupS3SecretKey, 'AWS_SECRET_ACCESS_KEY');
   if (accessKeyId === undefined || secretAccessKey === undefined)
-    throw invalid('an s3:// backupTarget needs backupS3AccessKey and backupS3SecretKey');
+    throw invalidSetting('an s3:// backupTarget needs backupS3AccessKey and backupS3SecretKey');
   const sessionToken = settings.backupS3AccessKey ? undefined : choose('', 'AWS_SESSION_TOKEN');
   const { S3Store } = await import('./s3-store.ts');
   return new S3Store({
     bucket,
     prefix: path === '' ? '' : `${path}/`,
     endpoint,
+    style: settings.backupS3Style as S3Style,
     region: choose(settings.backupS3Region, 'AWS_REGION') ?? 'us-east-1',
     credentials: { accessKeyId, secretAccessKey, ...(sessionToken ? { sessionToken } : {}) },
   });
-}
-
-function invalid(detail: string): TaosError {
-  return new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, { detail });
 }

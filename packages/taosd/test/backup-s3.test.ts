@@ -88,7 +88,7 @@ test('an outage fails the backup and delays the archive, but stops no write and 
   await sql(dnode, 'create database d');
   await createMeters(dnode, 'd', 2);
   await sql(dnode, 'backup database d');
-  s3.fault = () => 'reset';
+  s3.fault = () => 403;
   await sql(dnode, 'insert into d.t0 values (now, 1)');
   expect(await refusal(dnode, 'backup database d')).toContain('backup target');
   await waitForLog(dnode, 'the WAL of d is not archived');

@@ -2,7 +2,7 @@
  * The parameters of backups, of splits and of undoing drops. The mnode leader's values apply, so
  * they should be equal on all dnodes.
  */
-import { float, int32, int8, text } from './row.ts';
+import { choice, float, int32, int8, text } from './row.ts';
 
 /** The rows of the parameter table for drops, splits and backups. */
 export const backupParameters = {
@@ -39,6 +39,11 @@ export const backupParameters = {
     64,
     'server',
     'Region of the bucket. Empty: `AWS_REGION`, or else `us-east-1`.',
+  ),
+  backupS3Style: choice(
+    ['auto', 'path', 'virtual'],
+    'server',
+    'Whether the bucket is named in the `path` of a URL or, with `virtual`, in its host name. `auto`: in the host name for Amazon S3; with an endpoint, in the path unless the server refuses that.',
   ),
   backupS3AccessKey: text('', 256, 'server secret', 'Access key id. Empty: `AWS_ACCESS_KEY_ID`.'),
   backupS3SecretKey: text('', 256, 'server secret', 'Secret key. Empty: `AWS_SECRET_ACCESS_KEY`.'),
