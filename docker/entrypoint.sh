@@ -23,7 +23,7 @@ echo >>"$config"
 # upper_snake to upperSnake: names in taos.cfg are not case-sensitive, so TAOS_MAX_SQL_LENGTH and TAOS_MINIMAL_LOG_DIR_G_B both fit.
 while IFS='=' read -r name value; do
   case $name in
-    TAOS_CFG_DIR | TAOS_DISABLE_ADAPTER) continue ;;
+    TAOS_CFG_DIR | TAOS_DISABLE_ADAPTER | TAOS_BACKUP_KEY) continue ;;
     TAOS_FIRST_EP | TAOS_SECOND_EP) case $value in *:*) ;; *) value=$value:6030 ;; esac ;;
     TAOS_ARBITRATOR) case $value in *:*) ;; *) value=$value:6042 ;; esac ;;
   esac

@@ -8,6 +8,8 @@ import { ErrorCode, TaosError } from '@tdnode/common';
 export interface StoredObject {
   readonly key: string;
   readonly size: number;
+  /** The object predates encryption. It can be read, but a new backup must not reuse it. */
+  readonly needsRewrite?: boolean;
 }
 
 /** The bytes of an object that is being written. */
@@ -25,7 +27,8 @@ export interface ObjectStore {
   put(key: string, size: number, chunks: Chunks, signal: AbortSignal): Promise<void>;
   /**
    * Reads an object, or a range of it, which is truncated at the object's end. Returns undefined if
-   * there is no such object.
+   * there is no such object. An encrypted object that was changed, or that ends long before the
+   * range, rejects with `damagedObject`.
    */
   get(
     key: string,
@@ -58,6 +61,11 @@ export function damagedObject(key: string, what: string): TaosError {
   return new TaosError(ErrorCode.COM_FILE_CORRUPTED, undefined, {
     detail: `backup object ${key} ${what}`,
   });
+}
+
+/** Whether an error is that of `damagedObject`, and not a failure of the target or of its key. */
+export function isDamage(error: unknown): boolean {
+  return error instanceof TaosError && error.code === ErrorCode.COM_FILE_CORRUPTED;
 }
 
 /** Compares listing entries by key. */

@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import type { ImageFile } from '@tdnode/contracts';
 import type { ClusterBackup, DatabaseBackup, ObjectRef, WalIndex } from './manifest.ts';
-import { damagedObject, type ObjectStore } from './object-store.ts';
+import { damagedObject, isDamage, type ObjectStore } from './object-store.ts';
 
 const FORMAT = 1;
 /** Files are read in pieces of this size. */
@@ -61,11 +61,11 @@ export class Repository {
     const found: T[] = [];
     for (const { key } of await this.store.list(prefix, this.signal)) {
       if (!key.endsWith('.json')) continue;
-      const bytes = await this.store.get(key, this.signal);
       try {
+        const bytes = await this.store.get(key, this.signal);
         if (bytes !== undefined) found.push(decodeJson(key, bytes) as T); // Otherwise it has just been pruned.
       } catch (error) {
-        if (onDamaged === undefined) throw error;
+        if (onDamaged === undefined || !isDamage(error)) throw error;
         onDamaged(error);
       }
     }

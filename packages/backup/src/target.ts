@@ -1,5 +1,7 @@
 /** Chooses the object store from taos.cfg and the environment. */
 import type { Config } from '@tdnode/common';
+import { readBackupKey } from './backup-key.ts';
+import { EncryptingStore } from './encrypting-store.ts';
 import { FolderStore } from './folder-store.ts';
 import { invalidSetting, type ObjectStore } from './object-store.ts';
 import type { S3Style } from './s3-client.ts';
@@ -8,6 +10,7 @@ import type { S3Style } from './s3-client.ts';
 export type TargetSettings = Pick<
   Config,
   | 'backupTarget'
+  | 'backupKeyFile'
   | 'backupS3Endpoint'
   | 'backupS3Region'
   | 'backupS3Style'
@@ -22,6 +25,16 @@ type Environment = Readonly<Record<string, string | undefined>>;
  * invalid settings without echoing them.
  */
 export async function openTarget(
+  settings: TargetSettings,
+  environment: Environment,
+): Promise<ObjectStore | undefined> {
+  const store = await openStore(settings, environment);
+  if (store === undefined) return undefined;
+  const key = await readBackupKey(settings.backupKeyFile, environment['TAOS_BACKUP_KEY']);
+  return new EncryptingStore(store, key);
+}
+
+async function openStore(
   settings: TargetSettings,
   environment: Environment,
 ): Promise<ObjectStore | undefined> {

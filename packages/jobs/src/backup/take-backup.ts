@@ -37,7 +37,9 @@ export async function takeBackup(context: Context, order: BackupRequest): Promis
   const { id, db: name, job, repository, archives } = order;
   const { clusterId } = stateOf(context);
   const prefix = repository.filesPrefix(name, clusterId);
-  const stored = await repository.store.list(prefix, job.signal);
+  const stored = (await repository.store.list(prefix, job.signal)).filter(
+    (one) => !one.needsRewrite,
+  );
   const upload = new Upload(order, prefix, new Map(stored.map(({ key, size }) => [key, size])));
   const snapshots: PinnedSnapshot[] = [];
   let beginsArchive = false;

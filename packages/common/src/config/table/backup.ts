@@ -28,6 +28,12 @@ export const backupParameters = {
     'server secret',
     'Where backups are stored: `file:///folder` or `s3://bucket/prefix`. Empty: `TAOS_BACKUP_TARGET`.',
   ),
+  backupKeyFile: text(
+    '',
+    4096,
+    'server secret',
+    'File with the key that encrypts backups: 32 bytes in hex or base64. Empty: the key in `TAOS_BACKUP_KEY`, or else no encryption.',
+  ),
   backupS3Endpoint: text(
     '',
     1024,
