@@ -1,5 +1,5 @@
 /** The JSON objects of a backup target. See docs/format/backup.md. Times are in epoch ms. */
-import type { ImageFile } from '@tdnode/contracts';
+import type { ImageFile, RecordProof } from '@tdnode/contracts';
 
 /** A reference to another object, with the size and checksum that verify it. */
 export interface ObjectRef {
@@ -15,6 +15,8 @@ export interface VgroupBackup {
   /** The replica that was copied. The next backup prefers it, because replicas hold the same rows in different files. */
   readonly dnodeId: number;
   readonly version: number;
+  /** Identifies the WAL record of that version. Release 0.2.0 wrote none. */
+  readonly proof?: RecordProof | undefined;
   readonly files: readonly StoredFile[];
 }
 
@@ -28,6 +30,8 @@ export interface DatabaseBackup {
   readonly id: string;
   readonly db: string;
   readonly clusterId: string;
+  /** See `databaseId`. Release 0.2.0 wrote none. */
+  readonly dbId?: string;
   /** When the snapshots and the catalog had been taken: the earliest time to which this backup can be restored. */
   readonly takenAt: number;
   readonly tables: number;
@@ -41,6 +45,7 @@ export interface DatabaseBackup {
   /** The database's mnode records, as of `catalogVersion` of the mnode's WAL. */
   readonly catalog: ObjectRef;
   readonly catalogVersion: number;
+  readonly catalogProof?: RecordProof;
   readonly vgroups: readonly VgroupBackup[];
   /** The archive that continues this backup, from its index `seq` on. Omitted: the WAL was not archived. */
   readonly wal?: { readonly archive: string; readonly seq: number };
@@ -71,4 +76,25 @@ export interface WalIndex {
   readonly chunks: readonly WalChunk[];
   /** The last archived version of each vgroup, and of the mnode as vgroup 1. */
   readonly positions: Readonly<Record<number, number>>;
+  /** Identifies the records at `positions`. Release 0.2.0 wrote none. */
+  readonly proofs?: Readonly<Record<number, RecordProof>>;
+  /** The hidden vgroups that are archived to their end, with the number of their last table change. */
+  readonly drained?: Readonly<Record<number, number>>;
+}
+
+/** When a database name was in use. Times that are not known exactly err towards a longer span. */
+export interface Lifetime {
+  readonly db: string;
+  readonly created: number;
+  readonly from: number;
+  /** Omitted while the database exists. */
+  readonly to?: number;
+}
+
+/** Which databases a cluster had at any time since it began to archive its WAL. */
+export interface Timeline {
+  readonly clusterId: string;
+  /** It is rewritten at each change, and with each cluster backup. */
+  readonly writtenAt: number;
+  readonly lifetimes: readonly Lifetime[];
 }

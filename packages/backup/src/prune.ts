@@ -6,6 +6,11 @@ import { clusterTag, type Repository } from './repository.ts';
 export interface Pruning {
   readonly clusterId: string;
   readonly cutoff: number;
+  /**
+   * Whether to keep a file that no backup names, because the next one can use it. Those of the
+   * expired backups are removed regardless.
+   */
+  readonly isWanted?: (key: string) => boolean;
 }
 
 /**
@@ -15,7 +20,7 @@ export interface Pruning {
 export async function pruneBackups(
   repository: Repository,
   db: string,
-  { clusterId, cutoff }: Pruning,
+  { clusterId, cutoff, isWanted }: Pruning,
 ): Promise<number> {
   const { store, signal } = repository;
   const isOwn = (backup: { readonly clusterId: string }): boolean => backup.clusterId === clusterId;
@@ -28,7 +33,13 @@ export async function pruneBackups(
   const manifests = old.map((backup) => repository.keyOf(backup));
   await store.remove(manifests, signal);
   const kept = backups.filter((backup) => !old.includes(backup));
-  await store.remove(await unusedObjects(repository, db, clusterId, kept), signal);
+  const expiredKeys = new Set(old.flatMap((backup) => objectsOf(backup).map(({ key }) => key)));
+  const unused = (await unusedObjects(repository, db, clusterId, kept)).filter(
+    (key) => expiredKeys.has(key) || !key.startsWith('files/') || isWanted?.(key) !== true,
+  );
+  await store.remove(unused, signal);
+  const damaged = await repository.damagedKeys();
+  await repository.unmarkDamaged(unused.filter((key) => damaged.has(key)));
   return old.length;
 }
 

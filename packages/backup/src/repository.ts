@@ -1,12 +1,13 @@
 /** The layout of backups in an object store: docs/format/backup.md. Everything that is read is checked against its checksum. */
 import { crc32 } from 'node:zlib';
 import type { ImageFile } from '@tdnode/contracts';
-import type { ClusterBackup, DatabaseBackup, ObjectRef, WalIndex } from './manifest.ts';
+import type { ClusterBackup, DatabaseBackup, ObjectRef, Timeline, WalIndex } from './manifest.ts';
 import { damagedObject, isDamage, type ObjectStore } from './object-store.ts';
 
 const FORMAT = 1;
 /** Files are read in pieces of this size. */
 const READ_BYTES = 4 * 1024 * 1024;
+const DAMAGED = 'damaged/';
 const KEY = /^[\w%-][\w%.-]*(?:\/[\w%-][\w%.-]*)*$/;
 
 /** The id of a backup that a cluster begins at a time. Ids sort by that time. */
@@ -20,6 +21,14 @@ export function backupId(timeMs: number, clusterId: string): string {
  */
 export function clusterTag(clusterId: string): string {
   return clusterId.replaceAll(/\W/g, '').slice(0, 8);
+}
+
+/** The id of a database. It tells those of one name apart, and a restore under that name keeps it. */
+export function databaseId(
+  clusterId: string,
+  db: { readonly created: number; readonly inheritedId?: string | undefined },
+): string {
+  return db.inheritedId ?? `${clusterTag(clusterId)}-${Math.floor(db.created)}`;
 }
 
 /**
@@ -82,6 +91,42 @@ export class Repository {
   /** Completes a backup. */
   putManifest(backup: DatabaseBackup | ClusterBackup): Promise<void> {
     return this.#putJson(this.keyOf(backup), backup);
+  }
+
+  /** Returns a cluster's timeline, or undefined if it has none. */
+  async timeline(clusterId: string): Promise<Timeline | undefined> {
+    return (await this.#manifests<Timeline>(`timelines/${clusterTag(clusterId)}/`)).at(-1);
+  }
+
+  /** Replaces a cluster's timeline. Its key has the time, so a deposed mnode leader cannot overwrite a later one. */
+  async putTimeline(timeline: Timeline): Promise<void> {
+    const prefix = `timelines/${clusterTag(timeline.clusterId)}/`;
+    const own = `${prefix}${backupId(timeline.writtenAt, timeline.clusterId)}.json`;
+    await this.#putJson(own, timeline);
+    const keys = (await this.store.list(prefix, this.signal)).map(({ key }) => key);
+    await this.store.remove(
+      keys.filter((key) => key < own),
+      this.signal,
+    );
+  }
+
+  /** The keys of the objects that `verify backup` has rejected. */
+  async damagedKeys(): Promise<Set<string>> {
+    const marks = await this.store.list(DAMAGED, this.signal);
+    return new Set(marks.map(({ key }) => key.slice(DAMAGED.length)));
+  }
+
+  /** Adds an object to `damagedKeys`. */
+  async markDamaged(key: string): Promise<void> {
+    if (KEY.test(key)) await this.putBytes(DAMAGED + key, Buffer.from('damaged\n'));
+  }
+
+  /** Removes objects from `damagedKeys`. */
+  unmarkDamaged(keys: readonly string[]): Promise<void> {
+    return this.store.remove(
+      keys.map((key) => DAMAGED + key),
+      this.signal,
+    );
   }
 
   /** Where one cluster's files of a database are. Clusters that share a target share no object. */
@@ -166,21 +211,6 @@ export class Repository {
     const bytes = await this.store.get(key, this.signal);
     if (bytes === undefined) throw damagedObject(key, 'is missing');
     return decodeJson(key, bytes) as WalIndex;
-  }
-
-  /** The indexes that continue a backup, in order. Throws at one that is missing or damaged. */
-  async *indexes(backup: DatabaseBackup): AsyncGenerator<WalIndex> {
-    let next = backup.wal?.seq ?? 0;
-    for (const key of await this.indexKeys(backup)) {
-      const index = await this.index(key);
-      if (index.seq > next)
-        throw damagedObject(
-          `${this.stepPrefix(backup.db, backup.wal!.archive, next)}-*.json`,
-          'is missing',
-        );
-      next = index.seq + 1;
-      yield index;
-    }
   }
 
   /** Returns the archive's last step since a backup, or undefined if there is none. */

@@ -1,33 +1,45 @@
 /** Reads a backup back from the target and compares every object with its checksum. */
-import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
+import { errorMessageOf } from '@tdnode/common';
 import type { DatabaseBackup, ObjectRef } from './manifest.ts';
+import { isDamage } from './object-store.ts';
 import { objectsOf } from './prune.ts';
 import type { Repository } from './repository.ts';
 
+/** What `verifyBackup` found, by key. */
+export interface Verified {
+  readonly sound: Set<string>;
+  /** A message for each missing or damaged object. */
+  readonly damaged: Map<string, string>;
+}
+
 /**
- * Verifies a backup and the archived WAL after it. Returns a message for each missing or damaged
- * object, and rejects if the target fails. `onRead` is called with the byte counts as they are
- * read.
+ * Reads a backup and the archived WAL after it. Rejects if the target fails. `onRead` is called with
+ * the byte counts as they are read.
  */
 export async function verifyBackup(
   repository: Repository,
   backup: DatabaseBackup,
   onRead: (bytes: number) => void,
-): Promise<string[]> {
-  const problems: string[] = [];
-  const note = (error: unknown): void => {
-    if (!(error instanceof TaosError) || error.code !== ErrorCode.COM_FILE_CORRUPTED) throw error;
-    problems.push(errorMessageOf(error));
+): Promise<Verified> {
+  const verified: Verified = { sound: new Set(), damaged: new Map() };
+  const attempt = async <T>(key: string, read: () => Promise<T>): Promise<T | undefined> => {
+    try {
+      const result = await read();
+      verified.sound.add(key);
+      return result;
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      verified.damaged.set(key, errorMessageOf(error));
+      return undefined;
+    }
   };
-  const verify = async (object: ObjectRef): Promise<void> => {
-    for await (const piece of repository.read(object)) onRead(piece.length);
-  };
-  for (const object of objectsOf(backup)) await verify(object).catch(note);
-  try {
-    for await (const { chunks } of repository.indexes(backup))
-      for (const chunk of chunks) await verify(chunk).catch(note);
-  } catch (error) {
-    note(error);
-  }
-  return problems;
+  const verify = (object: ObjectRef): Promise<void> =>
+    attempt(object.key, async () => {
+      for await (const piece of repository.read(object)) onRead(piece.length);
+    });
+  for (const object of objectsOf(backup)) await verify(object);
+  for (const key of await repository.indexKeys(backup))
+    for (const chunk of (await attempt(key, () => repository.index(key)))?.chunks ?? [])
+      await verify(chunk);
+  return verified;
 }

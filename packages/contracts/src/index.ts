@@ -36,3 +36,5 @@ export type * from './services/vnode-state.ts';
 export * from './services/vnode.ts';
 export { schema as schemaShape, tagValue, uids as uidList } from './values.ts';
 export type { FeedKeep, FeedOffsets, ResultColumn } from './values.ts';
+export type { StoredJob } from './records/jobs.ts';
+export type { RecordProof, SeedDigest, SeedSelection } from './services/images.ts';

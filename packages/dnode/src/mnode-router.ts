@@ -223,7 +223,7 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
     for (const [vgId, placement] of this.#placements)
       if (placement.db === db) this.#placements.delete(vgId);
     const keepsFirst = meta?.options.update === 0;
-    for (const { vgId, replicas } of meta?.vgroups ?? [])
+    for (const { vgId, replicas } of [...(meta?.vgroups ?? []), ...(meta?.hidden ?? [])])
       this.#placements.set(vgId, { db, keepsFirst, replicas });
   }
 

@@ -1,6 +1,6 @@
 /** The statements that start, list and kill jobs, and the automatic backups. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/contracts';
+import type { AdminResult, Session, StoredJob } from '@tdnode/contracts';
 import {
   alterDatabase,
   bigint,
@@ -11,17 +11,21 @@ import {
   requireSuperRight,
   requireUser,
   rowsResult,
+  shownVgroups,
+  stateOf,
   text,
   time,
   type BackupAge,
   type Context,
   type JobService,
+  type VgroupPlace,
 } from '@tdnode/mnode';
-import { printStatement, type AlterDatabase, type JobStatement } from '@tdnode/sql';
+import { parseStatement, printStatement, type AlterDatabase, type JobStatement } from '@tdnode/sql';
 import { Backups } from './backup/backups.ts';
 import { showBackups, verifyBackups } from './backup/inspect.ts';
 import { restoreJob } from './backup/restore.ts';
 import { Jobs, type ListedJob, type NewJob } from './jobs.ts';
+import { recordEnd, recordStart, requireAttemptLeft, type JobOrigin } from './stored-jobs.ts';
 import { Loads } from './vgroups/loads.ts';
 import { balanceDatabase, explainBalance, splitUntil } from './vgroups/rebalance.ts';
 import { abandonSplits, requireSplittable, splitVgroup } from './vgroups/split.ts';
@@ -48,9 +52,12 @@ class LeaderJobs implements JobService {
   readonly #jobs: Jobs;
   readonly #loads: Loads;
   readonly #backups: Backups;
+  readonly #signal: AbortSignal;
+  #hasResumed = false;
 
   constructor(context: Context, signal: AbortSignal) {
     this.#context = context;
+    this.#signal = signal;
     this.#jobs = new Jobs(context.clock, context.logger);
     this.#loads = new Loads(context.cluster);
     this.#backups = new Backups(context, this.#jobs, signal);
@@ -63,7 +70,12 @@ class LeaderJobs implements JobService {
 
   start(statement: JobStatement, session: Session): AdminResult {
     requireSuperRight(this.#context, session);
-    return this.#start(statement, session, this.#jobOf(statement, session));
+    const job = this.#jobOf(statement, session);
+    if (!isStored(statement)) return this.#start(statement, session, job);
+    this.#requireReady();
+    const { user, db = '', timezone } = session;
+    const origin = { statement: printStatement(statement), user, db, timezone, attempts: 0 };
+    return jobsResult([this.#startStored(origin, job)]);
   }
 
   async alterVgroups(
@@ -72,8 +84,8 @@ class LeaderJobs implements JobService {
     session: Session,
   ): Promise<AdminResult> {
     const { name, options, vgroups: count = 0 } = statement;
-    const { vgroups, tables } = dbByName(context, name);
-    const splits = vgroups.length < Math.min(count, tables.size);
+    const db = dbByName(context, name);
+    const splits = shownVgroups(db).length < Math.min(count, db.tables.size);
     if (splits) this.#requireReady();
     if (options.length > 0) await alterDatabase(context, statement);
     if (!splits) return done;
@@ -89,12 +101,19 @@ class LeaderJobs implements JobService {
   /** A superuser sees all jobs, others their own. */
   show(id: string | undefined, { user }: Session): AdminResult {
     const isSuper = requireUser(this.#context, user).privilege === 'super';
-    const jobs = this.#jobs.list().filter((job) => isSuper || job.user === user);
+    const own = this.#jobs.list();
+    const earlier = [...stateOf(this.#context).jobs.values()].filter(
+      (job) => !own.some((one) => one.id === job.id),
+    );
+    const jobs = [...earlier.map(rowOfStored), ...own].filter(
+      (job) => isSuper || job.user === user,
+    );
     return jobsResult(jobs.filter((job) => id === undefined || job.id === Number(id)));
   }
 
   kill(id: number, session: Session): AdminResult {
     requireSuperRight(this.#context, session);
+    if (!this.#context.cluster.isAwaitingReports) this.#resume();
     if (this.#jobs.kill(id)) return done;
     throw new TaosError(ErrorCode.MND_INVALID_QUERY_ID, undefined, {
       detail: `no job ${id} is waiting or running; see show jobs`,
@@ -114,13 +133,47 @@ class LeaderJobs implements JobService {
     return this.#backups.archiveNow(db);
   }
 
+  needs(place: VgroupPlace): boolean {
+    return this.#jobs.isWorkingOn(place.db.name) || this.#backups.needs(place);
+  }
+
   abandonSplits(): Promise<void> {
     return abandonSplits(this.#context);
   }
 
   tick(): void {
+    this.#resume();
     this.#loads.sample(this.#context.clock.monotonic());
     this.#backups.tick();
+  }
+
+  /** Starts the jobs that an earlier leader left unfinished, before any new one. */
+  #resume(): void {
+    if (this.#hasResumed) return;
+    this.#hasResumed = true;
+    for (const stored of stateOf(this.#context).jobs.values()) {
+      if (stored.state !== 'running') continue;
+      const { id, statement, user, db, timezone } = stored;
+      const session = { user, db: db || undefined, timezone, dialect: 2 } as const;
+      let job: Pick<NewJob, 'databases' | 'run'>;
+      try {
+        requireAttemptLeft(stored);
+        requireSuperRight(this.#context, session);
+        job = this.#jobOf(parseStatement(statement) as JobStatement, session);
+      } catch (error) {
+        job = { databases: [], run: () => Promise.reject(error) };
+      }
+      this.#startStored(stored, { ...job, id });
+    }
+  }
+
+  #startStored(origin: JobOrigin, job: Pick<NewJob, 'id' | 'databases' | 'run'>): ListedJob {
+    const context = this.#context;
+    const { statement, user } = origin;
+    const onEnd = (ended: ListedJob): Promise<void> => recordEnd(context, this.#signal, ended);
+    const started = this.#jobs.start({ ...job, statement, user, onEnd });
+    recordStart(context, started.id, origin);
+    return started;
   }
 
   #jobOf(statement: JobStatement, session: Session): Pick<NewJob, 'databases' | 'run'> {
@@ -168,10 +221,23 @@ class LeaderJobs implements JobService {
   #requireReady(): void {
     if (this.#context.cluster.isAwaitingReports)
       throw notReady('the new mnode master has not received status from all dnodes yet');
+    this.#resume();
   }
 }
 
-function jobsResult(jobs: readonly ListedJob[]): AdminResult {
+function isStored({ kind }: JobStatement): boolean {
+  return kind === 'backup' || kind === 'verifyBackup' || kind === 'restore';
+}
+
+type JobRow = Omit<ListedJob, 'signal'>;
+
+/** A job of an earlier leader. If it is unfinished, it waits for the dnodes' reports. */
+function rowOfStored(job: StoredJob): JobRow {
+  const state = job.state === 'running' ? 'waiting' : job.state;
+  return { ...job, created: job.id, state, doneBytes: 0, totalBytes: 0 };
+}
+
+function jobsResult(jobs: readonly JobRow[]): AdminResult {
   const rows = jobs.map((job) => {
     const { id, statement, user, created, state, doneBytes, totalBytes, code, message } = job;
     return [

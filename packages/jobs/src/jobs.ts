@@ -1,7 +1,6 @@
 /**
  * Long-running work of the mnode leader: backups, restores, splits and balancing. Jobs on the same
- * database run one at a time. Jobs are kept only in memory; each leaves the cluster consistent
- * wherever it is interrupted.
+ * database run one at a time. Each leaves the cluster consistent wherever it is interrupted.
  */
 import { once } from 'node:events';
 import { ErrorCode, TaosError, errorMessageOf, type Clock, type Logger } from '@tdnode/common';
@@ -34,12 +33,16 @@ export interface ListedJob extends Job {
 
 /** A job to start. */
 export interface NewJob {
+  /** Set for a job that an earlier leader has started. */
+  readonly id?: number;
   readonly statement: string;
   readonly user: string;
   /** The databases that no other job may work on meanwhile; undefined: all. */
   readonly databases: readonly string[] | undefined;
   /** Resolves with a summary of the result. */
   readonly run: (job: Job) => Promise<string>;
+  /** Called when the job has ended. Must not reject. */
+  readonly onEnd?: (job: ListedJob) => Promise<void>;
 }
 
 interface Entry {
@@ -67,13 +70,15 @@ export class Jobs {
    * Queues a job and returns it immediately. Its id is a timestamp, so that another leader does not
    * reuse it.
    */
-  start({ statement, user, databases, run }: NewJob): ListedJob {
-    if (this.#unfinished.size >= UNFINISHED_MAX)
+  start(order: NewJob): ListedJob {
+    const { statement, user, databases } = order;
+    if (order.id === undefined && this.#unfinished.size >= UNFINISHED_MAX)
       throw new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
         detail: `${UNFINISHED_MAX} jobs are waiting or running; see show jobs`,
       });
-    const created = this.#clock.now();
-    const id = (this.#lastId = Math.max(this.#lastId + 1, Math.floor(created)));
+    const created = order.id ?? this.#clock.now();
+    const id = order.id ?? Math.max(this.#lastId + 1, Math.floor(created));
+    this.#lastId = Math.max(this.#lastId, id);
     const controller = new AbortController();
     const progress = {
       state: 'waiting',
@@ -86,7 +91,7 @@ export class Jobs {
     const earlier = [...this.#unfinished.values()].filter(
       (other) => databases?.some((db) => other.databases?.includes(db) ?? true) ?? true,
     );
-    this.#unfinished.set(id, { job, databases, controller, ended: this.#run(job, earlier, run) });
+    this.#unfinished.set(id, { job, databases, controller, ended: this.#run(job, earlier, order) });
     return job;
   }
 
@@ -94,6 +99,11 @@ export class Jobs {
   list(): ListedJob[] {
     const unfinished = Array.from(this.#unfinished.values(), ({ job }) => job);
     return [...this.#finished, ...unfinished].sort((a, b) => a.id - b.id);
+  }
+
+  /** Whether a job on this database is waiting or running. */
+  isWorkingOn(db: string): boolean {
+    return [...this.#unfinished.values()].some(({ databases }) => databases?.includes(db) ?? true);
   }
 
   /** Cancels a job. Returns false if no such job is waiting or running. */
@@ -113,7 +123,7 @@ export class Jobs {
     for (const { controller } of this.#unfinished.values()) controller.abort(reason);
   }
 
-  async #run(job: ListedJob, earlier: readonly Entry[], run: NewJob['run']): Promise<void> {
+  async #run(job: ListedJob, earlier: readonly Entry[], { run, onEnd }: NewJob): Promise<void> {
     try {
       if (earlier.length > 0) job.message = `waiting for job ${earlier[0]!.job.id}`;
       await unlessKilled(job, Promise.all(earlier.map(({ ended }) => ended)));
@@ -129,6 +139,7 @@ export class Jobs {
     this.#logger[job.state === 'done' ? 'info' : 'error']('MND', line);
     this.#unfinished.delete(job.id);
     this.#finished = [...this.#finished.slice(1 - FINISHED_KEPT), job];
+    await onEnd?.(job);
   }
 }
 

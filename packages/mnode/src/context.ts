@@ -1,4 +1,5 @@
 /** The context of catalog statements, and `commit`, their only way to change the state. */
+import type { VgroupPlace } from './cluster/view.ts';
 import { ErrorCode, TaosError, type ResourcePool } from '@tdnode/common';
 import type {
   DnodeOperations,
@@ -33,6 +34,8 @@ export interface Context extends ClusterContext {
   readonly pool?: ResourcePool | undefined;
   /** Archives a database's newest WAL, if it has an archive, before its vnodes close. Never rejects, and waits only briefly. */
   readonly archiveNow: (db: string) => Promise<void>;
+  /** Whether a job or the WAL archive has yet to read a hidden vgroup. */
+  readonly jobsNeed: (place: VgroupPlace) => boolean;
   /**
    * The outcome of the running statement. `isCommitted` is true if its latest proposal is
    * committed.

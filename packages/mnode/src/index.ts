@@ -37,9 +37,17 @@ export { type BackupAge, type JobService } from './job-service.ts';
 export { feedRecords } from './sdb/apply-feed.ts';
 export { applyRecord } from './sdb/apply.ts';
 export { decodeBatch, encodeBatch } from './sdb/batch.ts';
-export { normalTableChanges, schemaChange, type SchemaDefinition } from './sdb/change-queue.ts';
+export { checkKeep } from './catalog/db-options.ts';
+export {
+  lastChangeOf,
+  normalTableChanges,
+  schemaChange,
+  type SchemaDefinition,
+} from './sdb/change-queue.ts';
 export {
   NO_MARKS,
+  isHidden,
+  shownVgroups,
   newMove,
   schemaOfTable,
   supertableKeepsOf,
@@ -58,7 +66,7 @@ export { childName } from './sdb/dropped.ts';
 export { emptyFeed, type FeedState } from './sdb/feed-state.ts';
 export { notReady } from './sdb/refusals.ts';
 export { scratchState } from './sdb/scratch.ts';
-export { findAlert, findTopic } from './sdb/state.ts';
+export { findAlert, findTopic, levelInForce } from './sdb/state.ts';
 export { encodeTableRows } from './sdb/table-rows.ts';
 export { type VgroupPlace } from './sdb/vgroup-index.ts';
 export { bigint, float, int, rowsResult, text, time, type Cell } from './show/rows.ts';

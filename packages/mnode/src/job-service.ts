@@ -4,6 +4,7 @@
  */
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { AlterDatabase, JobStatement } from '@tdnode/sql';
+import type { VgroupPlace } from './cluster/view.ts';
 import type { Context } from './context.ts';
 
 /** The age of a database's backups, for metrics. */
@@ -30,6 +31,8 @@ export interface JobService {
   backupAges(): readonly BackupAge[];
   /** See `Context.archiveNow`. */
   archiveNow(db: string): Promise<void>;
+  /** See `Context.jobsNeed`. */
+  needs(place: VgroupPlace): boolean;
   /**
    * Abandons the unfinished splits that have no running job, such as those of an earlier leader.
    */

@@ -4,6 +4,7 @@
  * grammar applies wherever they come from.
  */
 import { randomUUID } from 'node:crypto';
+import { isHidden, shownVgroups, type VgroupState } from './sdb/db-state.ts';
 import {
   ErrorCode,
   LONG_STATEMENT_BYTES,
@@ -23,18 +24,19 @@ import {
   type DbMeta,
   type DnodeState,
   type FeedService,
+  type JoinCaller,
   type JoinResponse,
   type LoginClient,
   type MemberChange,
   type Session,
-  type StatusResponse,
   type StatusReport,
-  type JoinCaller,
+  type StatusResponse,
   type StreamDefinition,
   type TableMeta,
   type TaggedSupertable,
   type UserMeta,
   type UserState,
+  type VgroupMeta,
   type VnodeReport,
 } from '@tdnode/contracts';
 import { VerifiedCredentials } from '@tdnode/rpc';
@@ -181,6 +183,7 @@ class LocalMnode implements Mnode {
       images,
       pool: options.pool,
       archiveNow: (db) => this.#leadership.jobs.archiveNow(db),
+      jobsNeed: (place) => this.#leadership.jobs.needs(place),
     };
     this.#leadership = new Leadership(this.#context, this.#openJobs);
     this.#childTables = new ChildTableBatcher(this.#context);
@@ -365,12 +368,14 @@ class LocalMnode implements Mnode {
   #databaseNow(name: string): DbMeta | undefined {
     const db = this.#context.sdb.state.dbs.get(name);
     if (db === undefined) return undefined;
-    const vgroups = db.vgroups.map((vgroup) => ({
+    const metaOf = (vgroup: VgroupState): VgroupMeta => ({
       vgId: vgroup.vgId as VgId,
       replicas: replicasLeaderFirst(this.#context.cluster, vgroup),
       ...(vgroup.marks.lastSplit === 0 ? {} : { lastSplit: vgroup.marks.lastSplit }),
-    }));
-    return { name, options: db.options, vgroups };
+    });
+    const hidden = db.vgroups.filter(isHidden).map(metaOf);
+    const meta = { name, options: db.options, vgroups: shownVgroups(db).map(metaOf) };
+    return hidden.length === 0 ? meta : { ...meta, hidden };
   }
 
   async tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]> {

@@ -8,4 +8,4 @@ export { FIRST_INTERNAL_TYPE } from './segment-index.ts';
 export { checkLog, firstLogVersion, visitIntactRecords } from './check.ts';
 export { createEmptyLog, repairLog, repairLogWithoutLoss } from './repair.ts';
 export { logFindings, versionsText } from './findings.ts';
-export { recordsIn, verifiedRecordsIn } from './records-in.ts';
+export { recordsIn, verifiedRecordsIn, type CopiedRecord } from './records-in.ts';

@@ -167,6 +167,11 @@ export class Log {
     return this.#lastTime;
   }
 
+  /** What `lastTime` was when the oldest segment was created, or 0 if that is unknown. */
+  get timeBefore(): number {
+    return this.#segments[0]!.timeBefore ?? 0;
+  }
+
   /**
    * Ensures that new records get a write time of at least `time`, which is that of writes that
    * reached this replica in a snapshot instead of through this log.
@@ -505,7 +510,8 @@ export class Log {
     }
     const closed = this.#segments.at(-1);
     if (closed !== undefined) closed.lastTime = this.#lastTime;
-    this.#segments.push({ firstVersion, path, index: new SegmentIndex(firstVersion) });
+    const index = new SegmentIndex(firstVersion);
+    this.#segments.push({ firstVersion, path, index, timeBefore: this.#lastTime });
     this.#size = SEGMENT_HEADER_BYTES;
     return handle;
   }

@@ -17,6 +17,8 @@ export interface IndexedSegment extends SegmentInfo {
    * latest write time applies.
    */
   lastTime?: number;
+  /** The log's latest write time when the segment was created. Omitted or 0 if unknown. */
+  readonly timeBefore?: number;
 }
 
 /** The state of a log after recovery. */
@@ -65,7 +67,7 @@ export function recoverLog(
     lastVersion = scan.lastVersion;
     lastTime = Math.max(lastTime, scan.lastTime);
     lastBytes = scan.goodBytes;
-    valid.push({ ...segments[i]!, index: scan.index, lastTime });
+    valid.push({ ...segments[i]!, index: scan.index, lastTime, timeBefore: scan.timeBefore });
     if (scan.bad === undefined) continue;
     throwIfCorrupt(fs, segments.slice(i), { scan, knownSynced });
     const isSegmentKept = truncateTornTail(fs, folder, segments.slice(i), scan);

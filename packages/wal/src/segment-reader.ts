@@ -29,6 +29,8 @@ export interface SegmentScan {
   readonly knownSynced: number;
   /** The latest write time in the header and the good records, or 0 if there is none. */
   readonly lastTime: number;
+  /** The write time in the header, or 0. */
+  readonly timeBefore: number;
   /** What is wrong at `goodBytes`, or undefined if the whole file is intact. */
   readonly bad: string | undefined;
   /** The index of the records before the first damage. */
@@ -59,18 +61,28 @@ export function scanSegment(bytes: Uint8Array, firstVersion: number): SegmentSca
   if (typeof header === 'string' || header.firstVersion !== firstVersion) {
     const bad = typeof header === 'string' ? header : `first version ${header.firstVersion}`;
     const knownSynced = knownSyncedAfter(bytes, SEGMENT_HEADER_BYTES, firstVersion);
-    return { goodBytes: 0, lastVersion: firstVersion - 1, knownSynced, lastTime: 0, bad, index };
+    const times = { lastTime: 0, timeBefore: 0 };
+    return { goodBytes: 0, lastVersion: firstVersion - 1, knownSynced, ...times, bad, index };
   }
   let { knownSynced } = header;
   let version = firstVersion;
-  let lastTime = header.time;
+  const timeBefore = header.time;
+  let lastTime = timeBefore;
   let at = SEGMENT_HEADER_BYTES;
   for (; at < bytes.length; version++) {
     const record = readRecordHeader(bytes, at);
     const bad = typeof record === 'string' ? record : wrongVersion(record.version, version);
     if (bad !== undefined) {
       knownSynced = Math.max(knownSynced, knownSyncedAfter(bytes, at, version));
-      return { goodBytes: at, lastVersion: version - 1, knownSynced, lastTime, bad, index };
+      return {
+        goodBytes: at,
+        lastVersion: version - 1,
+        knownSynced,
+        lastTime,
+        timeBefore,
+        bad,
+        index,
+      };
     }
     if (typeof record === 'string') break;
     knownSynced = Math.max(knownSynced, record.knownSynced);
@@ -78,7 +90,15 @@ export function scanSegment(bytes: Uint8Array, firstVersion: number): SegmentSca
     at += recordBytes(record.length);
     index.push(at, record.term, record.type);
   }
-  return { goodBytes: at, lastVersion: version - 1, knownSynced, lastTime, bad: undefined, index };
+  return {
+    goodBytes: at,
+    lastVersion: version - 1,
+    knownSynced,
+    lastTime,
+    timeBefore,
+    bad: undefined,
+    index,
+  };
 }
 
 /** An intact record and its position. */

@@ -1,9 +1,11 @@
 /** Records of drops that can be undone. Those about a dropped database have an empty `db`. */
 import { bytes, f64, list, oneOf, string, struct, u32, variant, type TypeOf } from '@tdnode/codec';
+import { Level } from '../levels.ts';
 import { uids } from '../values.ts';
 
 /**
- * A dropped object that can be restored. A vgroup counts as one while it holds only dropped tables.
+ * A dropped object that can be restored. Below feature level 36, a vgroup that holds only dropped
+ * tables is one too.
  */
 const dropped = struct({
   /** The uid of a table or supertable, the negated id of a vgroup, or for a database the WAL version of its drop. */
@@ -32,4 +34,6 @@ export const dropRecords = {
   purge: variant(38, { db: string, ids: uids }),
   /** Only in checkpoints. */
   putDropped: variant(39, { db: string, dropped }),
+  /** From now on the vgroup is hidden while it has no table, and a drop does not close it. */
+  hideVgroup: variant(58, { db: string, vgId: u32 }, { since: Level.declaredCalls }),
 };

@@ -5,6 +5,7 @@ import { alertRecords } from './alerts.ts';
 import { clusterRecords } from './cluster.ts';
 import { databaseRecords } from './databases.ts';
 import { dropRecords } from './drops.ts';
+import { jobRecords } from './jobs.ts';
 import { feedRecords } from './feed.ts';
 import { streamRecords } from './streams.ts';
 import { userRecords } from './users.ts';
@@ -18,6 +19,7 @@ export const sdbRecord = withOwnLevel(
     ...databaseRecords,
     ...vgroupRecords,
     ...dropRecords,
+    ...jobRecords,
     ...streamRecords,
     ...feedRecords,
     ...alertRecords,

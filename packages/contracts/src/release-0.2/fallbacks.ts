@@ -60,7 +60,8 @@ function operationsOf(calls: CallTable): ReadonlyMap<AnyCall, string> {
 }
 
 const vnodeOperations = operationsOf(vnodeCalls);
-const imageOperations = operationsOf(imageCalls);
+const { digestSeed: _, ...releasedImageCalls } = imageCalls;
+const imageOperations = operationsOf(releasedImageCalls);
 const feedOperations = operationsOf(feedCalls);
 
 /** The calls that have a form at the base level. That form includes their field names. */

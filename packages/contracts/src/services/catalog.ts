@@ -4,6 +4,7 @@
  * long poll for other clients' changes.
  */
 import {
+  advisory,
   bool,
   count,
   f64,
@@ -22,6 +23,7 @@ import {
 } from '@tdnode/codec';
 import { GRANTS_MAX, type Grant } from '@tdnode/common';
 import { call, service } from '../call.ts';
+import { Level } from '../levels.ts';
 import {
   CHANGE_WAIT_MS,
   MAX_CHANGES_KEPT,
@@ -83,7 +85,13 @@ const vgroupMeta = struct({
 });
 export type VgroupMeta = TypeOf<typeof vgroupMeta>;
 
-const dbMeta = struct({ name, options: dbOptions, vgroups: list(vgroupMeta, MAX_VGROUPS) });
+const dbMeta = struct({
+  name,
+  options: dbOptions,
+  vgroups: list(vgroupMeta, MAX_VGROUPS),
+  /** The vgroups whose tables are all dropped. Only the change feed reads them. */
+  hidden: advisory(Level.declaredCalls, list(vgroupMeta, MAX_VGROUPS)),
+});
 export type DbMeta = TypeOf<typeof dbMeta>;
 
 const tableMeta = struct({

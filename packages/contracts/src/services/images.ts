@@ -4,6 +4,7 @@
  * undrop are sequences of these calls. See docs/protocol/images.md.
  */
 import {
+  advisory,
   blob,
   bool,
   count,
@@ -14,6 +15,8 @@ import {
   oneOf,
   string,
   struct,
+  tuple,
+  u32,
   type Fields,
   type ObjectOf,
   type Shape,
@@ -25,6 +28,7 @@ import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import type { Service } from '../service.ts';
 import { dbOptions, vgId } from '../values.ts';
+import { replicaDigest } from './vnode.ts';
 import { vnodeConfig } from './vnode-config.ts';
 
 const bytes = blob(MAX_LARGE_BYTES);
@@ -39,12 +43,22 @@ const file = struct({
 });
 export type ImageFile = TypeOf<typeof file>;
 
+/**
+ * Identifies a WAL record by its write time and checksum. With checksum 0, the time is only an upper
+ * bound.
+ */
+const recordProof = struct({ time: f64, checksum: u32 });
+export type RecordProof = TypeOf<typeof recordProof>;
+const proof = advisory(Level.declaredCalls, recordProof);
+
 /** A snapshot that a replica keeps readable, with the WAL after it, until it is unpinned or has not been used for a minute. */
 const pinned = struct({
   pinId: f64,
   /** The files hold all writes up to this version. */
   version: f64,
   files: list(file),
+  /** Of the record `version`. */
+  proof,
 });
 export type PinnedImage = TypeOf<typeof pinned>;
 
@@ -56,6 +70,10 @@ const logCopy = struct({
   /** The replica's last version at the time of the request. */
   end: f64,
   isLeader: bool,
+  /** Of the record `last`. */
+  proof,
+  /** The replica's log does not continue the request's `after`; no records are returned. */
+  isRewound: advisory(Level.declaredCalls, bool),
 });
 export type LogCopy = TypeOf<typeof logCopy>;
 
@@ -71,13 +89,28 @@ const logRange = struct({
 });
 export type LogRange = TypeOf<typeof logRange>;
 
-/** The parameters that turn a seed into a vnode. */
-const seedEnd = {
-  config: vnodeConfig,
+/** The tables that a seed keeps. */
+const seedSelection = {
   /** A change payload that creates the schemas and tables to keep, without tag values. */
   catalog: bytes,
   /** A table's uid in `catalog` is its uid in the image plus this. */
   uidShift: f64,
+};
+
+const seedDigestRequest = {
+  ...seedSelection,
+  /** By schema uid, the stored timestamp before which rows count as expired. */
+  keptFrom: list(tuple<[uid: number, time: number]>(f64, f64)),
+};
+export type SeedSelection = ObjectOf<typeof seedDigestRequest>;
+
+const seedDigest = struct({ digest: replicaDigest, expiredRows: f64, isComplete: bool });
+export type SeedDigest = TypeOf<typeof seedDigest>;
+
+/** The parameters that turn a seed into a vnode. */
+const seedEnd = {
+  config: vnodeConfig,
+  ...seedSelection,
   /** Whether the image must have released all these tables to the new vgroup, as in a split. */
   isReleased: bool,
 };
@@ -119,9 +152,9 @@ export const imageCalls = service('image', {
   unpin: imageCall({ pinId: f64 }, nothing),
   /**
    * Returns final records starting at `from`, or undefined if the WAL does not reach back that far.
-   * A leader first makes all its records final.
+   * A leader first makes all its records final. `after` is the proof of the record before `from`.
    */
-  readLog: imageCall({ from: f64 }, maybe(logCopy)),
+  readLog: imageCall({ from: f64, after: proof }, maybe(logCopy)),
   /**
    * Retains the WAL from this version on for the archive or the change feed. Infinity releases it.
    */
@@ -143,6 +176,11 @@ export const imageCalls = service('image', {
    * afterwards.
    */
   replaySeed: imageCall({ bytes, flushes: bool }, nothing),
+  /**
+   * Reads all rows of the given tables. It responds after about a second, and is repeated until the
+   * result is complete.
+   */
+  digestSeed: imageCall(seedDigestRequest, seedDigest),
   /** Reduces the seed to the given tables and opens it as one of the vgroup's initial replicas. */
   finishSeed: imageCall(seedEnd, finishedSeed),
   discardSeed: imageCall({}, nothing),

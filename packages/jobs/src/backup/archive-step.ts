@@ -4,13 +4,15 @@
  * retain unarchived records up to a limit. If records are gone nevertheless, the archive ends, and
  * a new backup starts another.
  */
-import type { DatabaseBackup, Repository, WalChunk, WalIndex } from '@tdnode/backup';
+import type { DatabaseBackup, Repository, VgroupBackup, WalChunk, WalIndex } from '@tdnode/backup';
 import { ErrorCode, TaosError, errorMessageOf, type VgId } from '@tdnode/common';
-import type { LogCopy } from '@tdnode/contracts';
+import type { LogCopy, RecordProof } from '@tdnode/contracts';
 import {
   MNODE_VGID,
-  replicasLeaderFirst,
   decodeBatch,
+  isHidden,
+  lastChangeOf,
+  replicasLeaderFirst,
   type Context,
   type DbState,
   type VgroupState,
@@ -33,6 +35,10 @@ export interface Archive {
   seq: number;
   /** The last archived version, by vgroup. */
   positions: Map<number, number>;
+  /** Identifies the records at `positions`. */
+  proofs: Map<number, RecordProof>;
+  /** See `WalIndex.drained`. */
+  drained: ReadonlyMap<number, number>;
   through: number;
 }
 
@@ -40,6 +46,15 @@ export interface Archive {
  * Thrown when records that the archive needs no longer exist, or the database has been replaced.
  */
 export class ArchiveEnded extends Error {}
+
+/** Thrown when a log uses versions again that the archive already has. */
+export class LogRewound extends ArchiveEnded {
+  constructor(vgId: number, version: number) {
+    super(
+      `the WAL of vgroup ${vgId} no longer has the archived record ${version}, as after a repair, a takeover or a folder that was put back`,
+    );
+  }
+}
 
 /**
  * Loads the archive that continues a backup from the target, or returns undefined if there is none.
@@ -49,22 +64,63 @@ export async function resumeArchive(
   backup: DatabaseBackup,
 ): Promise<Archive | undefined> {
   if (backup.wal === undefined) return undefined;
-  const last = await repository.lastIndex(backup);
-  const id = backup.wal.archive;
-  if (last === undefined) return { ...newArchive(backup), id, seq: backup.wal.seq };
-  const positions = new Map(Object.entries(last.positions).map(([vgId, at]) => [Number(vgId), at]));
-  return { id, seq: last.seq + 1, positions, through: last.through };
+  const { archive: id, seq } = backup.wal;
+  // The step before the backup counts too, because earlier backups need the records after it.
+  const last = await repository.lastIndex({
+    ...backup,
+    wal: { archive: id, seq: Math.max(0, seq - 1) },
+  });
+  if (last === undefined) return { ...newArchive(backup), id, seq };
+  return {
+    id,
+    seq: last.seq + 1,
+    positions: byVgroup(last.positions),
+    proofs: byVgroup(last.proofs ?? {}),
+    drained: byVgroup(last.drained ?? {}),
+    through: last.through,
+  };
+}
+
+function byVgroup<T>(values: Readonly<Record<number, T>>): Map<number, T> {
+  return new Map(Object.entries(values).map(([vgId, value]) => [Number(vgId), value]));
+}
+
+/**
+ * Throws if the mnode's WAL does not continue a resumed archive. Only a new leader can have a log that
+ * was rewound.
+ */
+export function requireSameCatalog({ sdb }: Context, { positions, proofs }: Archive): void {
+  const version = positions.get(MNODE_VGID)!;
+  const bytes = sdb.replica.copyFinal(version, 0)?.bytes ?? new Uint8Array(0);
+  const [record] = recordsIn(bytes, "the mnode's WAL");
+  if (version > sdb.version || (record?.time ?? 0) > (proofs.get(MNODE_VGID)?.time ?? Infinity))
+    throw new LogRewound(MNODE_VGID, version);
+}
+
+/** A bound on the write times of all records that the mnode has logged. */
+export function catalogProofOf({ sdb }: Context): RecordProof {
+  return { time: sdb.replica.logTimes.lastTime, checksum: 0 };
 }
 
 /** Creates an archive that begins where a backup's snapshots end. */
 export function newArchive(
-  backup: Pick<DatabaseBackup, 'id' | 'takenAt' | 'catalogVersion'> & {
-    readonly vgroups: readonly { readonly vgId: number; readonly version: number }[];
+  backup: Pick<DatabaseBackup, 'id' | 'takenAt' | 'catalogVersion' | 'catalogProof'> & {
+    readonly vgroups: readonly Pick<VgroupBackup, 'vgId' | 'version' | 'proof'>[];
   },
 ): Archive {
-  const positions = new Map(backup.vgroups.map(({ vgId, version }) => [vgId, version]));
-  positions.set(MNODE_VGID, backup.catalogVersion);
-  return { id: backup.id, seq: 0, positions, through: backup.takenAt };
+  const { id, takenAt, catalogVersion, catalogProof } = backup;
+  const logs = [
+    ...backup.vgroups,
+    { vgId: MNODE_VGID, version: catalogVersion, proof: catalogProof },
+  ];
+  return {
+    id,
+    seq: 0,
+    positions: new Map(logs.map(({ vgId, version }) => [vgId, version])),
+    proofs: new Map(logs.flatMap(({ vgId, proof }) => (proof ? [[vgId, proof]] : []))),
+    drained: new Map(),
+    through: takenAt,
+  };
 }
 
 /** One step of one archive. */
@@ -76,6 +132,7 @@ export class ArchiveStep {
   readonly #send: (bytes: number) => Promise<void>;
   readonly #chunks: WalChunk[] = [];
   readonly #positions: Map<number, number>;
+  readonly #proofs: Map<number, RecordProof>;
   #isComplete = true;
   #failure: unknown;
 
@@ -92,6 +149,7 @@ export class ArchiveStep {
     this.#archive = archive;
     this.#send = send;
     this.#positions = new Map(archive.positions);
+    this.#proofs = new Map(archive.proofs);
   }
 
   /**
@@ -100,32 +158,54 @@ export class ArchiveStep {
    * an index only every `IDLE_INDEX_MS`.
    */
   async run(isForced: boolean): Promise<boolean> {
-    const { sdb, clock } = this.#context;
+    const { sdb, clock, sender } = this.#context;
     const archive = this.#archive;
     const now = Math.floor(clock.now());
     const vgroups = this.#db.vgroups.filter(({ hasBegun }) => hasBegun);
+    const hidden = vgroups.filter((vgroup) => isHidden(vgroup) && !sender.mayLackChanges(vgroup));
+    const ends = new Map(hidden.map((vgroup) => [vgroup.vgId, lastChangeOf(vgroup)]));
+    const existing = new Set([MNODE_VGID, ...this.#db.vgroups.map(({ vgId }) => vgId)]);
+    for (const vgId of archive.positions.keys()) if (!existing.has(vgId)) this.#forget(vgId);
     const catalogEnd = sdb.version;
     await sdb.settled();
-    await this.#copyCatalog(catalogEnd);
+    await this.#copyCatalog(catalogEnd, existing);
     await forEachLimited(vgroups, VGROUPS_AT_ONCE, (vgroup) => this.#copyVgroup(vgroup));
-    const isDue = isForced || now - archive.through >= IDLE_INDEX_MS;
+    const drained = this.#isComplete
+      ? ends
+      : new Map([...archive.drained].filter(([vgId, change]) => ends.get(vgId) === change));
+    const isDue =
+      isForced ||
+      now - archive.through >= IDLE_INDEX_MS ||
+      [...drained].some(([vgId, change]) => archive.drained.get(vgId) !== change);
     if (this.#chunks.length > 0 || (isDue && this.#isComplete)) {
       const index: WalIndex = {
         seq: archive.seq,
         through: this.#isComplete ? Math.max(now, archive.through) : archive.through,
         chunks: this.#chunks,
         positions: Object.fromEntries(this.#positions),
+        proofs: Object.fromEntries(this.#proofs),
+        drained: Object.fromEntries(drained),
       };
       await this.#repository.putIndex(this.#db.name, archive.id, sdb.replica.term, index);
       archive.seq++;
       archive.through = index.through;
+      archive.drained = drained;
     }
     archive.positions = this.#positions;
+    archive.proofs = this.#proofs;
     if (this.#failure !== undefined) throw this.#failure;
     return this.#isComplete;
   }
 
-  async #copyCatalog(end: number): Promise<void> {
+  /** Handles a vgroup that has been removed. Throws unless it was archived to its end. */
+  #forget(vgId: number): void {
+    if (!this.#archive.drained.has(vgId))
+      throw new ArchiveEnded(`vgroup ${vgId} was removed before all its WAL was archived`);
+    this.#positions.delete(vgId);
+    this.#proofs.delete(vgId);
+  }
+
+  async #copyCatalog(end: number, existing: ReadonlySet<number>): Promise<void> {
     const { name } = this.#db;
     for (let from = this.#positions.get(MNODE_VGID)! + 1; from <= end;) {
       const copy = this.#context.sdb.replica.copyFinal(from, CATALOG_READ_BYTES);
@@ -133,14 +213,19 @@ export class ArchiveStep {
       this.#isComplete &&= copy.last >= from;
       if (copy.last < from) return;
       const own: Uint8Array[] = [];
-      for (const { type, payload, offset } of recordsIn(copy.bytes, "the mnode's WAL")) {
+      for (const { version, type, payload, offset } of recordsIn(copy.bytes, "the mnode's WAL")) {
+        if (version > end) break;
         const records = type < FIRST_INTERNAL_TYPE ? decodeBatch(payload) : [];
         if (records.some((record) => endsDatabase(record, name)))
           throw new ArchiveEnded('the database was dropped');
+        for (const record of records)
+          if (record.kind === 'beginVgroup' && record.db === name && !existing.has(record.vgId))
+            this.#forget(record.vgId);
         if (records.some((record) => isAbout(record, name)))
           own.push(copy.bytes.subarray(offset, offset + recordBytes(payload.length)));
       }
-      await this.#store(MNODE_VGID, from, copy.last, Buffer.concat(own));
+      this.#proofs.set(MNODE_VGID, catalogProofOf(this.#context));
+      await this.#store(MNODE_VGID, from, Math.min(copy.last, end), Buffer.concat(own));
       from = copy.last + 1;
     }
   }
@@ -157,6 +242,8 @@ export class ArchiveStep {
         return;
       }
       await this.#store(vgId, from, copy.last, copy.bytes);
+      if (copy.proof !== undefined) this.#proofs.set(vgId, copy.proof);
+      else this.#proofs.delete(vgId);
       bytes += copy.bytes.length;
       if (copy.last < from) return;
       from = copy.last + 1;
@@ -170,15 +257,23 @@ export class ArchiveStep {
     const replicas = replicasLeaderFirst(cluster, vgroup);
     let problem = 'it has no leader';
     let lacking = 0;
+    let isRewound = false;
+    const after = this.#proofs.get(vgId);
     for (const id of replicas.filter((one) => cluster.liveness.isOnline(one))) {
       try {
-        const copy = await images(id).readLog({ vgId: vgId as VgId, from });
+        const copy = await images(id).readLog({
+          vgId: vgId as VgId,
+          from,
+          ...(after && { after }),
+        });
         if (copy === undefined) lacking++;
+        else if (copy.isRewound === true) isRewound = true;
         else if (copy.isLeader || copy.last >= from) return this.#counted(copy);
       } catch (error) {
         problem = errorMessageOf(error);
       }
     }
+    if (isRewound) throw new LogRewound(vgId, from - 1);
     if (lacking * 2 > replicas.length)
       throw new ArchiveEnded(
         `vgroup ${vgId} lacks its WAL from version ${from} on, as after a restore or a long outage of the target`,

@@ -1,13 +1,30 @@
 /** The WAL archives of all databases, as managed by one mnode leader. */
-import type { DatabaseBackup, Repository } from '@tdnode/backup';
+import { isDamage, type DatabaseBackup, type Repository } from '@tdnode/backup';
 import { errorMessageOf } from '@tdnode/common';
-import { LogHolds, MNODE_VGID, stateOf, type Context } from '@tdnode/mnode';
-import { ArchiveEnded, ArchiveStep, resumeArchive, type Archive } from './archive-step.ts';
+import {
+  LogHolds,
+  MNODE_VGID,
+  lastChangeOf,
+  stateOf,
+  type Context,
+  type VgroupPlace,
+} from '@tdnode/mnode';
+import {
+  ArchiveEnded,
+  ArchiveStep,
+  LogRewound,
+  requireSameCatalog,
+  resumeArchive,
+  type Archive,
+} from './archive-step.ts';
+import { TimelineWriter } from './timeline.ts';
 
 /** The state of one database's archive. */
 interface Entry {
   /** Undefined until it has been looked up in the target; null if there is none or it has ended. */
   archive: Archive | null | undefined;
+  /** Set if the archive has ended because it has records that the database no longer has. */
+  rewound?: LogRewound | undefined;
   /** A backup is about to begin an archive, so replicas must keep their WAL. */
   isStarting: boolean;
   /** The last queued step, which serializes them. Never rejects. */
@@ -27,6 +44,7 @@ export interface ArchiveServices {
 
 /** Runs the archive of every database that has a backup. */
 export class Archives {
+  readonly timeline: TimelineWriter;
   readonly #context: Context;
   readonly #services: ArchiveServices;
   readonly #holds: LogHolds;
@@ -36,12 +54,13 @@ export class Archives {
     this.#context = context;
     this.#services = services;
     this.#holds = new LogHolds(context, 'archive');
+    this.timeline = new TimelineWriter(context, services.repository);
   }
 
-  /** The first version of the mnode's WAL that some archive lacks. */
+  /** The first version of the mnode's WAL that some archive needs: its last archived one, as proof. */
   get catalogFrom(): number {
     const needed = Array.from(this.#entries.values(), ({ archive }) =>
-      archive === null ? Infinity : (archive?.positions.get(MNODE_VGID) ?? 0) + 1,
+      archive === null ? Infinity : (archive?.positions.get(MNODE_VGID) ?? 1),
     );
     return needed.reduce((first, from) => Math.min(first, from), Infinity);
   }
@@ -49,6 +68,19 @@ export class Archives {
   /** Returns the time up to which a database is archived, or undefined if it has no archive. */
   through(db: string): number | undefined {
     return this.#entries.get(db)?.archive?.through;
+  }
+
+  /** Whether a hidden vgroup may have records that its database's archive lacks. */
+  needs({ db, vgroup }: VgroupPlace): boolean {
+    if (!vgroup.hasBegun) return false;
+    const archive = this.#entries.get(db.name)?.archive;
+    if (archive === undefined) return this.#services.newest(db.name) !== undefined;
+    return archive !== null && archive.drained.get(vgroup.vgId) !== lastChangeOf(vgroup);
+  }
+
+  /** The error with which a database's archive has ended, if its log was rewound. */
+  rewound(db: string): LogRewound | undefined {
+    return this.#entries.get(db)?.rewound;
   }
 
   /** Whether a database has a backup, but no archive that continues it. */
@@ -62,6 +94,8 @@ export class Archives {
     const { dbs } = stateOf(this.#context);
     for (const name of this.#entries.keys()) if (!dbs.has(name)) this.#entries.delete(name);
     for (const name of dbs.keys()) await this.step(name, false);
+    // Without a database, no step has recorded the last drop.
+    if (dbs.size === 0 && this.timeline.isInUse) await this.timeline.update();
   }
 
   /** Archives what a database has logged so far. Errors are logged. */
@@ -92,13 +126,13 @@ export class Archives {
       await this.#catchUp(db, entry, false);
       await this.#hold(db, entry);
       const { archive } = entry;
-      if (!archive) return undefined;
-      // A closed vgroup gets no snapshot, so the archive cannot continue it from this backup.
-      for (const vgId of archive.positions.keys())
-        if (vgId !== MNODE_VGID && stateOf(this.#context).vgroups.find(vgId) === undefined)
-          archive.positions.delete(vgId);
-      return { archive: archive.id, seq: archive.seq };
+      return archive ? { archive: archive.id, seq: archive.seq } : undefined;
     });
+  }
+
+  /** Called when a backup of the database is complete. */
+  completed(db: string): void {
+    this.#entry(db).rewound = undefined;
   }
 
   /** Completes `prepare`. Null means that the backup that began the archive has failed. */
@@ -111,11 +145,14 @@ export class Archives {
   async #catchUp(name: string, entry: Entry, isForced: boolean): Promise<void> {
     const context = this.#context;
     const { repository, newest, send } = this.#services;
-    if (entry.archive === undefined) {
-      const backup = newest(name);
-      entry.archive = (backup && (await resumeArchive(repository, backup))) ?? null;
-    }
     try {
+      if (entry.archive === undefined) {
+        const backup = newest(name);
+        entry.archive = (backup && (await resumeArchive(repository, backup))) ?? null;
+        if (entry.archive) requireSameCatalog(context, entry.archive);
+      }
+      // Before the step, so that the timeline is right for every time that an archive reaches.
+      if (entry.archive || entry.isStarting || this.timeline.isInUse) await this.timeline.update();
       for (let isDone = false; !isDone;) {
         const [db, { archive }] = [stateOf(context).dbs.get(name), entry];
         if (db === undefined || !archive) return;
@@ -125,11 +162,12 @@ export class Archives {
         await this.#hold(name, entry);
       }
     } catch (error) {
-      if (!(error instanceof ArchiveEnded)) throw error;
+      if (!(error instanceof ArchiveEnded || isDamage(error))) throw error;
       entry.archive = null;
+      if (error instanceof LogRewound) entry.rewound = error;
       context.logger.warn(
         'MND',
-        `the WAL archive of ${name} has ended, and continues after a new backup: ${error.message}`,
+        `the WAL archive of ${name} has ended, and continues after a new backup: ${errorMessageOf(error)}`,
       );
     }
   }

@@ -9,7 +9,14 @@ import {
   type ObjectStore,
 } from '@tdnode/backup';
 import { ErrorCode, ROOT_USER, TaosError, errorMessageOf } from '@tdnode/common';
-import { encodeBatch, stateOf, userRecords, type BackupAge, type Context } from '@tdnode/mnode';
+import {
+  encodeBatch,
+  stateOf,
+  userRecords,
+  type BackupAge,
+  type Context,
+  type VgroupPlace,
+} from '@tdnode/mnode';
 import { unlessKilled, type Job, type Jobs, type ListedJob } from '../jobs.ts';
 import { Archives } from './archives.ts';
 import { takeBackup } from './take-backup.ts';
@@ -78,6 +85,17 @@ export class Backups {
       }));
   }
 
+  /** Whether the WAL archive has yet to read a hidden vgroup, or may have to. */
+  needs(place: VgroupPlace): boolean {
+    if (this.#known === undefined) return this.#context.config.backup.walIntervalMs > 0;
+    return this.#known.archives?.needs(place) ?? false;
+  }
+
+  /** Why a database's archive has ended, if it has records that the database no longer has. */
+  rewound(db: string): Error | undefined {
+    return this.#known?.archives?.rewound(db);
+  }
+
   /** Implements `Context.archiveNow`. */
   async archiveNow(db: string): Promise<void> {
     if (this.#context.config.backup.walIntervalMs === 0 || !stateOf(this.#context).dbs.has(db))
@@ -101,24 +119,31 @@ export class Backups {
     const order = { id, job, repository, archives: known.archives, send, isForArchive };
     const taken: DatabaseBackup[] = [];
     const failures = new Map<string, unknown>();
-    for (const db of name === undefined ? Array.from(dbs.keys()) : [name]) {
+    const names = name === undefined ? [...dbs.keys()] : [name];
+    // Pruning comes first, so that a full target recovers.
+    for (const db of name === undefined ? known.newest.keys() : names)
+      await this.#prune(repository, db, () => true);
+    for (const db of names) {
       if (name === undefined && !stateOf(context).dbs.has(db)) continue;
+      let wanted: ReadonlySet<string> | undefined;
+      const onPinned = (keys: ReadonlySet<string>): void => void (wanted = keys);
       try {
-        taken.push(await takeBackup(context, { ...order, db, previous: known.newest.get(db) }));
+        taken.push(
+          await takeBackup(context, { ...order, db, onPinned, previous: known.newest.get(db) }),
+        );
         known.newest.set(db, taken.at(-1)!);
       } catch (error) {
-        if (name !== undefined || job.signal.aborted) throw error;
+        if (job.signal.aborted) throw error;
+        if (wanted !== undefined) await this.#prune(repository, db, (key) => wanted!.has(key));
+        if (name !== undefined) throw error;
         failures.set(db, error);
       }
     }
     const databases = taken.map(({ db }) => db);
-    if (failures.size > 0) {
-      await this.#prune(repository, databases);
-      throw incomplete(databases, failures);
-    }
-    if (name === undefined)
+    if (name === undefined && failures.size === 0)
       known.clusterTakenAt = await this.#putCluster(repository, id, databases);
-    await this.#prune(repository, name === undefined ? [...known.newest.keys()] : databases);
+    for (const db of databases) await this.#prune(repository, db);
+    if (failures.size > 0) throw incomplete(databases, failures);
     const sent = taken.reduce((sum, { sentBytes }) => sum + sentBytes, 0);
     return `backup ${id} of ${name ?? `${taken.length} databases and the users`}: ${sent} new bytes sent`;
   }
@@ -129,24 +154,26 @@ export class Backups {
     await this.#context.sdb.settled();
     const users = await repository.putBytes(`clusters/${id}.users`, records);
     const takenAt = Math.ceil(this.#context.clock.now());
+    await this.#known?.archives?.timeline.update(true);
     await repository.putManifest({ id, clusterId, takenAt, databases, users });
     return takenAt;
   }
 
-  /** The backup is complete even if this fails. */
-  async #prune(repository: Repository, databases: readonly string[]): Promise<void> {
+  /** A failure does not fail the backup. `isWanted` keeps files that no backup names. */
+  async #prune(
+    repository: Repository,
+    db: string,
+    isWanted = (_key: string): boolean => false,
+  ): Promise<void> {
     const { config, clock, logger } = this.#context;
     if (config.backup.keepMs === 0) return;
     const { clusterId } = stateOf(this.#context);
     const cutoff = clock.now() - config.backup.keepMs;
-    for (const db of databases) {
-      try {
-        const count = await pruneBackups(repository, db, { clusterId, cutoff });
-        if (count > 0)
-          logger.info('MND', `removed ${count} backups of ${db}, older than backupKeep`);
-      } catch (error) {
-        logger.error('MND', `old backups of ${db} were not removed: ${errorMessageOf(error)}`);
-      }
+    try {
+      const count = await pruneBackups(repository, db, { clusterId, cutoff, isWanted });
+      if (count > 0) logger.info('MND', `removed ${count} backups of ${db}, older than backupKeep`);
+    } catch (error) {
+      logger.error('MND', `old backups of ${db} were not removed: ${errorMessageOf(error)}`);
     }
   }
 

@@ -1,9 +1,17 @@
 /** `show backups` and `verify backup`. */
-import { objectsOf, verifyBackup, type DatabaseBackup, type Repository } from '@tdnode/backup';
+import {
+  ChainChecker,
+  isDamage,
+  objectsOf,
+  verifyBackup,
+  type DatabaseBackup,
+  type Repository,
+} from '@tdnode/backup';
 import { ErrorCode, TaosError, invalidOperation, errorMessageOf } from '@tdnode/common';
 import type { AdminResult } from '@tdnode/contracts';
 import { bigint, int, rowsResult, text, time, type Cell } from '@tdnode/mnode';
 import type { Job } from '../jobs.ts';
+import { RestorePoint } from './restore-point.ts';
 
 /** Maximum number of damaged objects that an error names. */
 const NAMED = 10;
@@ -19,6 +27,7 @@ const COLUMNS = [
   bigint('bytes'),
   bigint('sent_bytes'),
   text('status', 512),
+  text('db_id', 32),
 ];
 
 function sizeOf(backup: DatabaseBackup): number {
@@ -29,22 +38,22 @@ function sizeOf(backup: DatabaseBackup): number {
 export async function showBackups(repository: Repository): Promise<AdminResult> {
   const damaged: Cell[][] = [];
   const note = (error: unknown): void =>
-    void damaged.push(['', '', '', 0, 0, 0, 0, 0, 0, errorMessageOf(error)]);
+    void damaged.push(['', '', '', 0, 0, 0, 0, 0, 0, errorMessageOf(error), '']);
   const ofClusters = new Set((await repository.clusterBackups(note)).map(({ id }) => id));
-  /** The end time of each archive. */
-  const ends = new Map<string, number>();
+  const checker = new ChainChecker(repository);
   const rows: Cell[][] = [];
   for (const backup of await repository.databaseBackups(undefined, note)) {
-    const { id, db, takenAt, tables, vgroups, sentBytes, wal } = backup;
-    const archive = `${db}/${wal?.archive}`;
-    if (!ends.has(archive))
-      ends.set(archive, (await repository.lastIndex(backup).catch(note))?.through ?? 0);
+    const { id, db, dbId = '', takenAt, tables, vgroups, sentBytes } = backup;
+    const {
+      end,
+      gaps: [gap],
+    } = await checker.check(backup);
     const scope = ofClusters.has(id)
       ? 'cluster'
       : backup.isForArchive === true
         ? 'archive'
         : 'database';
-    const until = Math.max(takenAt, ends.get(archive)! - 1);
+    const until = Math.max(0, gap?.after ?? end);
     rows.push([
       id,
       db,
@@ -55,13 +64,14 @@ export async function showBackups(repository: Repository): Promise<AdminResult> 
       vgroups.length,
       sizeOf(backup),
       sentBytes,
-      'complete',
+      gap?.message ?? 'complete',
+      dbId,
     ]);
   }
   return rowsResult(COLUMNS, [...rows, ...damaged]);
 }
 
-/** Verifies the backups with an id, or the newest of each database. Throws an error that names what is damaged. */
+/** Verifies the backups with an id, or the newest of each cluster's databases. Throws an error that names what is damaged. */
 export async function verifyBackups(
   repository: Repository,
   job: Job,
@@ -72,7 +82,7 @@ export async function verifyBackups(
   const all = await repository.databaseBackups(undefined, note);
   const clusters = await repository.clusterBackups(note);
   const problems = unreadable.filter((problem) => id === undefined || problem.includes(id));
-  const newest = new Map(all.map((backup) => [backup.db, backup]));
+  const newest = new Map(all.map((backup) => [`${backup.clusterId} ${backup.db}`, backup]));
   const chosen = id === undefined ? [...newest.values()] : all.filter((one) => one.id === id);
   if (chosen.length === 0 && problems.length === 0)
     throw invalidOperation(
@@ -86,7 +96,7 @@ export async function verifyBackups(
   };
   for (const backup of chosen) {
     job.message = `verifying backup ${backup.id} of ${backup.db}`;
-    problems.push(...(await verifyBackup(repository, backup, onRead)));
+    problems.push(...(await problemsOf(repository, backup, onRead)));
   }
   for (const cluster of clusters.filter((one) => chosen.some((backup) => backup.id === one.id)))
     await repository
@@ -98,4 +108,39 @@ export async function verifyBackups(
   throw new TaosError(ErrorCode.COM_FILE_CORRUPTED, undefined, {
     detail: `${problems.slice(0, NAMED).join('; ')}${more}`,
   });
+}
+
+/**
+ * Reads a backup and its archive, and checks that a restore would find all that it needs. Rejected
+ * objects are marked in the target, so that the next backup replaces them.
+ */
+async function problemsOf(
+  repository: Repository,
+  backup: DatabaseBackup,
+  onRead: (bytes: number) => void,
+): Promise<string[]> {
+  const { sound, damaged } = await verifyBackup(repository, backup, onRead);
+  const problems = [...damaged.values()];
+  const marked = await repository.damagedKeys();
+  try {
+    for (const key of damaged.keys()) if (!marked.has(key)) await repository.markDamaged(key);
+    await repository.unmarkDamaged([...marked].filter((key) => sound.has(key)));
+  } catch (error) {
+    problems.push(`the result is not recorded in the target: ${errorMessageOf(error)}`);
+  }
+  if (problems.length > 0) return problems;
+  try {
+    const chain = await new ChainChecker(repository).check(backup);
+    if (chain.gaps.length > 0) return chain.gaps.map(({ message }) => message);
+    const point = await RestorePoint.read(repository, { backup, chain }, 'latest');
+    for (const { vgId, tables } of point.db.vgroups) if (tables > 0) point.sourceOf(vgId);
+    return [];
+  } catch (error) {
+    if (
+      !isDamage(error) &&
+      !(error instanceof TaosError && error.code === ErrorCode.TSC_INVALID_OPERATION)
+    )
+      throw error;
+    return [errorMessageOf(error)];
+  }
 }

@@ -2,8 +2,15 @@
  * Builds the vgroups for some or all tables of one restore point, and returns the records that make
  * them visible.
  */
-import { Account, invalidOperation, type DbOptions } from '@tdnode/common';
-import type { SdbRecord, SupertableKeep, VgroupMarks } from '@tdnode/contracts';
+import { databaseId } from '@tdnode/backup';
+import {
+  Account,
+  MS_PER_DAY,
+  invalidOperation,
+  timeArithmetic,
+  type DbOptions,
+} from '@tdnode/common';
+import { Level, type SdbRecord, type SupertableKeep, type VgroupMarks } from '@tdnode/contracts';
 import {
   emptyFeed,
   encodeTableRows,
@@ -12,13 +19,14 @@ import {
   findAlert,
   findTopic,
   hasDiskSpace,
+  levelInForce,
   placeableDnodes,
   requireFreeDbName,
   schemaChange,
   schemaRecords,
-  supertableKeepsOf,
   stateOf,
   streamRecords,
+  supertableKeepsOf,
   vnodeConfig,
   type Context,
   type DbState,
@@ -33,7 +41,7 @@ import {
   type NewVgroups,
 } from '../vgroups/new-vgroups.ts';
 import { requireFreeNames, uidRange, type RestoredTable, type Selection } from './restore-plan.ts';
-import type { RestorePoint } from './restore-point.ts';
+import { timeText, type RestorePoint } from './restore-point.ts';
 import { forEachWithinMemory } from './within-memory.ts';
 
 /**
@@ -67,10 +75,12 @@ export class DatabaseRestore {
   readonly #vgroups = new Map<number, NewVgroup>();
   /** The new schemas, by their counterparts in the selection. */
   readonly #schemas = new Map<SchemaState, SchemaState>();
-  /** New uids of child tables that were created too late for their vgroup's image. */
   /** The last version in each new vgroup's files. */
   readonly #versions = new Map<number, number>();
+  /** New uids of child tables that were created too late for their vgroup's image. */
   readonly #missing = new Set<number>();
+  /** Undefined below feature level 36, where seeds have no digest. */
+  #counts: { rows: number; expired: number } | undefined;
   #uidShift = 0;
 
   /** Throws if a name is in use. */
@@ -79,6 +89,8 @@ export class DatabaseRestore {
     this.#job = job;
     this.#order = order;
     this.#check();
+    if (levelInForce(stateOf(context)) >= Level.declaredCalls)
+      this.#counts = { rows: 0, expired: 0 };
     const { options } = order.target ?? order.point.db;
     const dnodes = Math.max(1, placeableDnodes(context).filter(hasDiskSpace).length);
     const replica =
@@ -97,8 +109,15 @@ export class DatabaseRestore {
     return isWhole && name === point.db.name;
   }
 
-  get tables(): number {
-    return this.#order.selection.tables.length - this.#missing.size;
+  /** Says what was restored, after `build`. */
+  summary(): string {
+    const { selection, name, point } = this.#order;
+    const tables = selection.tables.length - this.#missing.size;
+    const source = `${tables} tables of ${name} as of ${timeText(point.time)}, from backup ${point.backup.id}`;
+    if (this.#counts === undefined) return source;
+    const { rows, expired } = this.#counts;
+    const expiry = `, of which ${expired} are older than keep and expire; to keep them, restore with: keep <days>`;
+    return `${source}, with ${rows} rows${expired > 0 ? expiry : ''}`;
   }
 
   #check(): void {
@@ -119,6 +138,7 @@ export class DatabaseRestore {
     const byVgroup = new Map(point.db.vgroups.map(({ vgId }) => [vgId, [] as RestoredTable[]]));
     for (const table of selection.tables) byVgroup.get(table.vgId)!.push(table);
     const used = [...byVgroup].filter(([, tables]) => tables.length > 0);
+    for (const [vgId] of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
     const places = placeVgroups(this.#context, used.length, this.#options.replica);
     const { first, count } = uidRange(selection);
     const { vgroups, firstUid } = await building.reserve(places, count);
@@ -127,7 +147,6 @@ export class DatabaseRestore {
       this.#schemas.set(schema, { ...schema, uid: schema.uid + this.#uidShift });
     used.forEach(([vgId], i) => this.#vgroups.set(vgId, vgroups[i]!));
     this.#job.message = `reading ${name}`;
-    for (const [vgId] of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
     const account = new Account(this.#context.pool);
     try {
       await forEachWithinMemory(used, account, SEEDING, ([vgId, tables]) =>
@@ -149,18 +168,49 @@ export class DatabaseRestore {
       await vgroup.replay(bytes);
       this.#job.doneBytes += bytes.length;
     }
+    const renumbered = tables.map((table) => this.#renumbered(table));
+    const kept = {
+      catalog: seedCatalog(this.#supertables(), renumbered),
+      uidShift: this.#uidShift,
+    };
+    const counts = this.#counts;
+    if (counts !== undefined) {
+      const { digest, expiredRows } = await vgroup.digest(
+        { ...kept, keptFrom: this.#keptFrom(renumbered) },
+        (rows) => (this.#job.message = `checking ${name}: ${counts.rows + rows} rows read`),
+      );
+      counts.rows += digest.rows;
+      counts.expired += expiredRows;
+    }
     const db = { name, options, supertables: new Map(), feed: this.#feed };
     const { missing, version } = await vgroup.finish({
       config: vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas, this.#supertableKeeps()),
-      catalog: seedCatalog(
-        this.#supertables(),
-        tables.map((table) => this.#renumbered(table)),
-      ),
-      uidShift: this.#uidShift,
+      ...kept,
       isReleased: false,
     });
     this.#versions.set(vgroup.vgId, version);
     for (const uid of new Float64Array(missing.slice().buffer)) this.#missing.add(uid);
+  }
+
+  /** By schema uid, the stored timestamp before which rows are older than `keep`. */
+  #keptFrom(tables: readonly RestoredTable[]): [uid: number, time: number][] {
+    const { keep, precision } = this.#options;
+    const now = this.#context.clock.now();
+    return Array.from(
+      new Set(tables.map(({ schema }) => schema)),
+      ({ uid, keep: own = Infinity }) => [
+        uid,
+        timeArithmetic(precision).fromMs(Math.ceil(now - Math.min(keep[2], own) * MS_PER_DAY)),
+      ],
+    );
+  }
+
+  /** A whole database that is restored under its name continues the one that was backed up. */
+  #idRecords(): SdbRecord[] {
+    const { point, name: db } = this.#order;
+    if (!this.#keepsStreams || levelInForce(stateOf(this.#context)) < Level.declaredCalls)
+      return [];
+    return [{ kind: 'setDbId', db, id: databaseId(point.backup.clusterId, point.db) }];
   }
 
   /**
@@ -254,6 +304,7 @@ export class DatabaseRestore {
         ? [
             { kind: 'putDb', name: db, created, options: this.#options } as const,
             fillRecord(db, { room: point.db.room, current: 0 }),
+            ...this.#idRecords(),
           ]
         : []),
       ...[...this.#schemas.values()].flatMap((schema) => schemaRecords(db, schema)),

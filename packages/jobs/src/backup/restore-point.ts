@@ -1,18 +1,13 @@
 /** A database as it was at some time, read from a backup and the archived WAL after it. */
-import type { DatabaseBackup, Repository, StoredFile, WalChunk } from '@tdnode/backup';
+import type { Chain, DatabaseBackup, Gap, Repository, StoredFile, WalChunk } from '@tdnode/backup';
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { VgroupMarks } from '@tdnode/contracts';
 import { MNODE_VGID, applyRecord, decodeBatch, scratchState, type DbState } from '@tdnode/mnode';
 import { recordsIn } from '@tdnode/wal';
 import { isAbout } from './catalog-log.ts';
 
-/** Which state of a database to restore. */
-export interface PointInTime {
-  /** If undefined, the newest backup that fits `until`. */
-  readonly backupId: string | undefined;
-  /** Epoch ms, or the end of the archive. If undefined, the time of the backup. */
-  readonly until: number | 'latest' | undefined;
-}
+/** Epoch ms, or the end of the archive. If undefined, the time of the backup. */
+export type Until = number | 'latest' | undefined;
 
 /** The records of one vgroup up to a version. */
 interface LogPart {
@@ -32,36 +27,22 @@ export function timeText(ms: number): string {
   return new Date(ms).toISOString();
 }
 
-/** Chooses the backup to restore from. Throws if none fits. */
-export async function chooseBackup(
-  repository: Repository,
-  db: string,
-  { backupId, until }: PointInTime,
-): Promise<DatabaseBackup> {
-  const damaged: unknown[] = [];
-  const all = await repository.databaseBackups(db, (error) => damaged.push(error));
-  const named = all.filter(({ id }) => backupId === undefined || id === backupId);
-  // Without an id, the damaged backup may be the intended one.
-  if (damaged.length > 0 && (backupId === undefined || named.length === 0)) throw damaged[0];
-  if (named.length === 0)
-    throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
-      detail: `the target has no backup ${backupId === undefined ? '' : `${backupId} `}of database ${db}; see show backups`,
-    });
-  // Restoring a table triggers a backup for the archive, which must not become the source of the
-  // next table's restore.
-  const requested =
-    until === undefined ? named.findLast((one) => one.isForArchive !== true) : undefined;
-  const chosen =
-    requested ?? named.findLast(({ takenAt }) => typeof until !== 'number' || takenAt <= until);
-  if (chosen !== undefined) return chosen;
-  throw outOfReach(db, `its earliest backup was taken at ${timeText(named[0]!.takenAt)}`);
-}
-
-function outOfReach(db: string, why: string): TaosError {
+/** The error for a time that the target cannot restore. */
+export function outOfReach(db: string, why: string): TaosError {
   return invalidOperation(
     'restore time out of range',
     `${db} cannot be restored to that time: ${why}`,
   );
+}
+
+function requireNoGap({ db }: DatabaseBackup, gaps: readonly Gap[], vgId: number): void {
+  const gap = gaps.find((one) => one.vgId === vgId);
+  if (gap === undefined) return;
+  const reach =
+    gap.after === -Infinity
+      ? ''
+      : `; ${db} can be restored until ${gap.after} (${timeText(gap.after)})`;
+  throw new TaosError(ErrorCode.COM_FILE_CORRUPTED, undefined, { detail: gap.message + reach });
 }
 
 /** A database's catalog at one point in time, with access to its rows. */
@@ -72,38 +53,40 @@ export class RestorePoint {
   readonly db: DbState;
   readonly #repository: Repository;
   readonly #chunks: readonly WalChunk[];
+  readonly #gaps: readonly Gap[];
+  /** The vgroups that the backup has, or that were added after it. */
+  readonly #known: Set<number>;
   /** Includes vgroups that no longer exist at that time. */
   readonly #marks = new Map<number, VgroupMarks>();
 
   /** Reads the catalog and the indexes. Throws if the archive does not reach the time, or if an object is damaged. */
   static async read(
     repository: Repository,
-    backup: DatabaseBackup,
-    until: PointInTime['until'],
+    { backup, chain }: { readonly backup: DatabaseBackup; readonly chain: Chain },
+    until: Until,
   ): Promise<RestorePoint> {
-    const chunks: WalChunk[] = [];
-    let last = backup.takenAt;
-    if (until !== undefined && until !== backup.takenAt) {
-      for await (const index of repository.indexes(backup)) {
-        chunks.push(...index.chunks);
-        last = Math.max(last, index.through - 1);
-        if (until !== 'latest' && last >= until) break;
-      }
-    }
-    if (typeof until === 'number' && last < until) {
+    if (typeof until === 'number' && chain.end < until) {
       const what =
         backup.wal === undefined
           ? 'has no WAL archive (backupWal 0), and holds the state of'
           : 'and its WAL archive reach';
-      throw outOfReach(backup.db, `backup ${backup.id} ${what} ${timeText(last)}`);
+      throw outOfReach(backup.db, `backup ${backup.id} ${what} ${timeText(chain.end)}`);
     }
-    const time = typeof until === 'number' ? until : last;
+    const time = until === 'latest' ? chain.end : (until ?? backup.takenAt);
+    // A damaged last index moves the end back, and 'latest' must not hide that.
+    const gaps = chain.gaps.filter(({ after }) => after < time || until === 'latest');
+    requireNoGap(backup, gaps, MNODE_VGID);
+    const chunks: WalChunk[] = [];
+    for (const key of time > backup.takenAt ? chain.indexKeys : []) {
+      const index = await repository.index(key);
+      chunks.push(...index.chunks);
+      if (index.through > time) break;
+    }
     const state = scratchState(decodeBatch(await repository.readAll(backup.catalog)));
-    const used = time > backup.takenAt ? chunks : [];
     const point = new RestorePoint(
       repository,
       backup,
-      { time, chunks: used },
+      { time, chunks, gaps },
       state.dbs.get(backup.db)!,
     );
     await point.#replayCatalog(state);
@@ -113,14 +96,24 @@ export class RestorePoint {
   private constructor(
     repository: Repository,
     backup: DatabaseBackup,
-    { time, chunks }: { readonly time: number; readonly chunks: readonly WalChunk[] },
+    {
+      time,
+      chunks,
+      gaps,
+    }: {
+      readonly time: number;
+      readonly chunks: readonly WalChunk[];
+      readonly gaps: readonly Gap[];
+    },
     db: DbState,
   ) {
     this.#repository = repository;
     this.backup = backup;
     this.time = time;
     this.#chunks = chunks;
+    this.#gaps = gaps;
     this.db = db;
+    this.#known = new Set(db.vgroups.map(({ vgId }) => vgId));
   }
 
   async #replayCatalog(state: ReturnType<typeof scratchState>): Promise<void> {
@@ -134,6 +127,7 @@ export class RestorePoint {
         if (version <= applied) continue;
         applied = version;
         for (const record of decodeBatch(payload).filter((one) => isAbout(one, this.db.name))) {
+          if (record.kind === 'addVgroup') this.#known.add(record.vgId);
           if (record.kind === 'setMarks') this.#marks.set(record.vgId, record.marks);
           if (time <= this.time && record.kind !== 'trimChanges') applyRecord(state, record);
           // A vgroup whose clock was behind may have rows with later columns; their ids must not be used again.
@@ -145,15 +139,32 @@ export class RestorePoint {
     }
   }
 
-  /** A vgroup without a snapshot began after the backup: empty, or by a split. */
+  /**
+   * A vgroup without a snapshot began after the backup: empty, or by a split. Throws unless the
+   * target has every version from there to the restore point.
+   */
   sourceOf(vgId: number, to = Infinity): VgroupSource {
-    const part = { vgId, to };
-    const snapshot = this.backup.vgroups.find((vgroup) => vgroup.vgId === vgId);
-    if (snapshot !== undefined) return { ...snapshot, parts: [part] };
+    requireNoGap(this.backup, this.#gaps, vgId);
     const { parent = 0, parentVersion = 0 } = this.#marks.get(vgId) ?? {};
-    if (parent === 0) return { files: [], version: 0, parts: [part] };
-    const inherited = this.sourceOf(parent, parentVersion);
-    return { ...inherited, parts: [...inherited.parts, part] };
+    const snapshot = this.backup.vgroups.find((vgroup) => vgroup.vgId === vgId);
+    const inherited =
+      snapshot !== undefined || parent === 0 ? undefined : this.sourceOf(parent, parentVersion);
+    const { files, version } = snapshot ?? inherited ?? { files: [], version: 0 };
+    // After a split, the new vgroup uses one version to drop the other tables.
+    const start = inherited === undefined ? version : parentVersion + 1;
+    let last = start;
+    for (const chunk of this.#chunks.filter((one) => one.vgId === vgId)) {
+      if (chunk.from > last + 1 && last < to) throw this.#gap(vgId, last + 1);
+      last = Math.max(last, chunk.to);
+    }
+    // Below feature level 36, a backup leaves out a vgroup whose tables are all dropped.
+    if (start > to || (last === 0 && !this.#known.has(vgId)))
+      throw outOfReach(
+        this.backup.db,
+        `backup ${this.backup.id} lacks a vgroup whose tables were dropped then; use an earlier or later one`,
+      );
+    if (to !== Infinity && last < to) throw this.#gap(vgId, last + 1);
+    return { files, version, parts: [...(inherited?.parts ?? []), { vgId, to }] };
   }
 
   /** Returns an upper bound on the bytes that a source needs. */
@@ -167,13 +178,12 @@ export class RestorePoint {
     for (const object of objects) yield* this.#repository.read(object);
   }
 
-  /** The WAL records after a source's snapshot, in runs. Throws at a gap. */
+  /** The WAL records after a source's snapshot, in runs. */
   async *records({ version, parts }: VgroupSource): AsyncGenerator<Uint8Array> {
     let last = version;
     for (const { vgId, to } of parts) {
       for (const chunk of this.#chunks) {
         if (chunk.vgId !== vgId || chunk.to <= last || last >= to) continue;
-        if (chunk.from > last + 1) throw this.#gap(vgId, last + 1);
         const bytes = await this.#repository.readAll(chunk);
         for (const record of recordsIn(bytes, chunk.key)) {
           const isBeyond = to === Infinity ? record.time > this.time : record.version > to;
@@ -187,7 +197,6 @@ export class RestorePoint {
         yield bytes;
         last = chunk.to;
       }
-      if (to !== Infinity && last < to) throw this.#gap(vgId, last + 1);
       last++; // the version in which the new vgroup dropped the other tables
     }
   }

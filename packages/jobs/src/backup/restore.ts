@@ -1,27 +1,45 @@
 /** `restore`: finds the restore points, builds all vgroups, and makes everything visible with one batch of records. */
-import type { Repository } from '@tdnode/backup';
+import { ChainChecker, type ClusterBackup, type Repository } from '@tdnode/backup';
 import { ErrorCode, SqlType, TaosError, invalidOperation, timeZone } from '@tdnode/common';
 import type { SdbRecord, Session } from '@tdnode/contracts';
-import { decodeBatch, encodeBatch, requireFreeDbName, stateOf, type Context } from '@tdnode/mnode';
+import {
+  checkKeep,
+  decodeBatch,
+  encodeBatch,
+  requireFreeDbName,
+  stateOf,
+  type Context,
+  type DbState,
+} from '@tdnode/mnode';
 import { convertInserted, type Literal, type Restore } from '@tdnode/sql';
 import type { Job, NewJob } from '../jobs.ts';
+import { doneRecords } from '../stored-jobs.ts';
 import { NewVgroups } from '../vgroups/new-vgroups.ts';
 import type { Backups } from './backups.ts';
+import {
+  MONITOR_DATABASE,
+  chooseBackup,
+  chooseClusterBackup,
+  type Wanted,
+} from './choose-backup.ts';
 import { DatabaseRestore, type RestoreRequest } from './restore-database.ts';
 import { selectAll, selectOne } from './restore-plan.ts';
-import { RestorePoint, chooseBackup, timeText, type PointInTime } from './restore-point.ts';
+import { RestorePoint, outOfReach } from './restore-point.ts';
+import { databasesAt } from './timeline.ts';
 
 /** The batch must fit into one replication frame. */
 const BATCH_BYTES_MAX = 40 * 1024 * 1024;
-/** Every cluster creates its own monitor database, unless `monitor` is 0. */
-const MONITOR_DATABASE = 'log';
 
 interface Restoring {
   readonly context: Context;
   readonly backups: Backups;
   readonly job: Job;
   readonly repository: Repository;
-  readonly wanted: PointInTime;
+  readonly wanted: Wanted;
+  /** The least retention, in days. */
+  readonly keep: number | undefined;
+  /** What the result must say besides what was restored. */
+  readonly remarks: string[];
 }
 
 /** What one statement restores. */
@@ -29,7 +47,6 @@ interface RestoreWork {
   readonly orders: readonly RestoreRequest[];
   /** The records of users. Existing users are left unchanged. */
   readonly users?: readonly SdbRecord[];
-  readonly remarks?: readonly string[];
 }
 
 /**
@@ -42,7 +59,7 @@ export function restoreJob(
   statement: Restore,
   session: Session,
 ): Pick<NewJob, 'databases' | 'run'> {
-  const { object, newName, backupId } = statement;
+  const { object, newName, backupId, keep } = statement;
   const wanted = { backupId, until: statement.until && timeOf(context, statement.until, session) };
   const jobOf = (
     databases: string[] | undefined,
@@ -55,6 +72,8 @@ export function restoreJob(
         backups,
         job,
         wanted,
+        keep,
+        remarks: [],
         repository: await backups.repository(job.signal),
       };
       return restore(restoring, await find(restoring));
@@ -82,6 +101,11 @@ export function restoreJob(
   return jobOf([from, name], async (restoring) => {
     const point = await readPoint(restoring, from);
     const target = stateOf(context).dbs.get(name);
+    if (target !== undefined && (keep ?? 0) > target.options.keep[2])
+      throw invalidOperation(
+        'restore failed',
+        `${name} has keep ${target.options.keep[2]}; run alter database ${name} keep ${keep} first, or restore into a new database`,
+      );
     return {
       orders: [
         { point, name, target, isWhole: false, selection: selectOne(point.db, table, target) },
@@ -102,13 +126,38 @@ function timeOf({ clock }: Context, literal: Literal, session: Session): number 
   );
 }
 
-async function readPoint(
-  { backups, job, repository, wanted }: Restoring,
-  db: string,
-): Promise<RestorePoint> {
+async function readPoint(restoring: Restoring, db: string): Promise<RestorePoint> {
+  const { context, backups, job, repository, wanted, keep } = restoring;
+  const began = Math.floor(context.clock.now());
   job.message = `reading the catalog of ${db}`;
   if (wanted.until !== undefined) await backups.archiveNow(db);
-  return RestorePoint.read(repository, await chooseBackup(repository, db, wanted), wanted.until);
+  const { clusterId, dbs } = stateOf(context);
+  const backup = await chooseBackup(repository, db, wanted, clusterId);
+  const chain = await new ChainChecker(repository).check(backup);
+  if (wanted.until === 'latest' && backup.clusterId === clusterId && dbs.has(db)) {
+    const rewound = backups.rewound(db);
+    if (rewound !== undefined)
+      throw outOfReach(
+        db,
+        `${rewound.message}; run backup database ${db}, or restore the abandoned rows with: until ${chain.end}`,
+      );
+    if (chain.end < began - 1)
+      restoring.remarks.push(`later writes to ${db} are not in that backup or its archive`);
+  }
+  const point = await RestorePoint.read(repository, { backup, chain }, wanted.until);
+  if (keep !== undefined) raiseKeep(point.db, keep);
+  return point;
+}
+
+/** Changes the catalog that is restored. Throws if `days` is not a valid `keep`. */
+function raiseKeep(db: DbState, days: number): void {
+  if (days > db.options.keep[2]) {
+    const keep = [days, days, days] as const;
+    checkKeep({ ...db.options, keep });
+    db.options = { ...db.options, keep };
+  }
+  for (const supertable of db.supertables.values())
+    if (supertable.keep !== undefined) supertable.keep = Math.max(supertable.keep, days);
 }
 
 async function findDatabase(
@@ -121,31 +170,52 @@ async function findDatabase(
 }
 
 async function findCluster(restoring: Restoring): Promise<RestoreWork> {
-  const { context, repository, wanted } = restoring;
-  const { backupId, until } = wanted;
-  const backup = (await repository.clusterBackups()).findLast(
-    ({ id, takenAt }) => (backupId ?? id) === id && (typeof until !== 'number' || takenAt <= until),
-  );
-  if (backup === undefined)
-    throw invalidOperation(
-      'restore failed',
-      'the target has no such backup of a cluster; see show backups',
-    );
+  const { context, repository, wanted, remarks } = restoring;
+  const { until } = wanted;
+  const backup = await chooseClusterBackup(repository, wanted, stateOf(context).clusterId);
+  const all = await databasesOf(restoring, backup);
   const hasMonitor = stateOf(context).dbs.has(MONITOR_DATABASE);
-  const names = backup.databases.filter((db) => !(hasMonitor && db === MONITOR_DATABASE));
+  const names = all.filter((db) => !(hasMonitor && db === MONITOR_DATABASE));
   for (const db of names) requireFreeDbName(context, db);
+  if (names.length < all.length) remarks.push(`the existing database ${MONITOR_DATABASE} is kept`);
+  if (names.length === 0) remarks.push(`backup ${backup.id} has no database to restore`);
   const orders: RestoreRequest[] = [];
-  // With a time, a later backup of a single database may be nearer to it.
-  const own = { until, backupId: until === undefined ? backup.id : backupId };
+  // With a time, a later backup of a single database may be nearer to it, or the only one.
+  const own = {
+    until,
+    backupId: until === undefined ? backup.id : undefined,
+    sourceId: backup.clusterId,
+  };
   for (const db of names) orders.push(await findDatabase({ ...restoring, wanted: own }, db, db));
-  const remarks =
-    names.length < backup.databases.length
-      ? [`the existing database ${MONITOR_DATABASE} is kept`]
-      : [];
-  return { orders, users: decodeBatch(await repository.readAll(backup.users)), remarks };
+  return { orders, users: decodeBatch(await repository.readAll(backup.users)) };
 }
 
-async function restore({ context, job }: Restoring, work: RestoreWork): Promise<string> {
+/** The databases that the cluster had at the wanted time, except those without a backup by then. */
+async function databasesOf(
+  { repository, wanted: { until }, remarks }: Restoring,
+  backup: ClusterBackup,
+): Promise<readonly string[]> {
+  if (until === undefined) return backup.databases;
+  const timeline = await repository.timeline(backup.clusterId);
+  if (timeline === undefined || timeline.writtenAt < backup.takenAt) {
+    remarks.push(`the databases are those of backup ${backup.id}; later ones are not known`);
+    return backup.databases;
+  }
+  const names: string[] = [];
+  for (const { db, created } of databasesAt(timeline, until)) {
+    const isSaved = (await repository.databaseBackups(db)).some(
+      ({ clusterId, takenAt }) =>
+        clusterId === backup.clusterId &&
+        takenAt >= created &&
+        (until === 'latest' || takenAt <= until),
+    );
+    if (isSaved) names.push(db);
+    else remarks.push(`${db} is not restored, because it had no backup yet`);
+  }
+  return names;
+}
+
+async function restore({ context, job, remarks }: Restoring, work: RestoreWork): Promise<string> {
   const restores = work.orders.map((order) => new DatabaseRestore(context, job, order));
   const building = new NewVgroups(context, job);
   try {
@@ -157,19 +227,18 @@ async function restore({ context, job }: Restoring, work: RestoreWork): Promise<
         'restore failed',
         'too many tables for one statement; restore the databases or supertables one by one',
       );
-    if (records.length > 0) await building.commit(records);
+    const summaries = restores.map((one) => one.summary());
+    const message = [...summaries, ...restores.flatMap((one) => one.remarks), ...remarks].join(
+      '; ',
+    );
+    if (records.length > 0)
+      await building.commit([...records, ...doneRecords(context, job, message)]);
     if (users.length > 0) context.notify({ db: '', table: undefined });
+    job.doneBytes = job.totalBytes;
+    return message;
   } finally {
     await building.close();
   }
-  job.doneBytes = job.totalBytes;
-  const results = work.orders.map(
-    ({ name, point }, i) =>
-      `${restores[i]!.tables} tables of ${name} as of ${timeText(point.time)}, from backup ${point.backup.id}`,
-  );
-  return [...results, ...restores.flatMap(({ remarks }) => remarks), ...(work.remarks ?? [])].join(
-    '; ',
-  );
 }
 
 function newUsers(context: Context, records: readonly SdbRecord[]): SdbRecord[] {

@@ -1,12 +1,19 @@
 /** Copies one database to the backup target: a snapshot of each vgroup, then the catalog, and last the manifest. */
 import { crc32 } from 'node:zlib';
-import type { DatabaseBackup, ObjectRef, Repository, StoredFile } from '@tdnode/backup';
+import {
+  databaseId,
+  objectsOf,
+  type DatabaseBackup,
+  type ObjectRef,
+  type Repository,
+  type StoredFile,
+} from '@tdnode/backup';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { ImageFile } from '@tdnode/contracts';
 import { databaseRecords, dbByName, encodeBatch, stateOf, type Context } from '@tdnode/mnode';
 import { forEachLimited, unlessKilled, type Job } from '../jobs.ts';
 import { PinnedSnapshot } from '../vgroups/pinned-snapshot.ts';
-import { newArchive } from './archive-step.ts';
+import { catalogProofOf, newArchive } from './archive-step.ts';
 import type { Archives } from './archives.ts';
 
 const FILES_AT_ONCE = 4;
@@ -25,6 +32,8 @@ export interface BackupRequest {
   readonly previous: DatabaseBackup | undefined;
   /** Undefined: the WAL is not archived. */
   readonly archives: Archives | undefined;
+  /** Called with the keys of the segment files that the backup needs, before it sends them. */
+  readonly onPinned: (keys: ReadonlySet<string>) => void;
   /** Waits for the rate limit. */
   readonly send: (bytes: number) => Promise<void>;
 }
@@ -37,8 +46,9 @@ export async function takeBackup(context: Context, order: BackupRequest): Promis
   const { id, db: name, job, repository, archives } = order;
   const { clusterId } = stateOf(context);
   const prefix = repository.filesPrefix(name, clusterId);
+  const damaged = await repository.damagedKeys();
   const stored = (await repository.store.list(prefix, job.signal)).filter(
-    (one) => !one.needsRewrite,
+    ({ key, needsRewrite }) => !needsRewrite && !damaged.has(key),
   );
   const upload = new Upload(order, prefix, new Map(stored.map(({ key, size }) => [key, size])));
   const snapshots: PinnedSnapshot[] = [];
@@ -52,6 +62,10 @@ export async function takeBackup(context: Context, order: BackupRequest): Promis
       name,
       beginsArchive ? newArchive({ id, ...taken, vgroups: snapshots }) : undefined,
     );
+    const keys = snapshots.flatMap(({ vgId, files }) =>
+      files.map((file) => repository.objectOf(prefix, vgId, file).key),
+    );
+    order.onPinned(new Set(keys));
     job.message = `sending ${name}`;
     job.totalBytes += snapshots.reduce((sum, { size }) => sum + size, 0);
     const vgroups = await upload.snapshots(snapshots);
@@ -71,7 +85,13 @@ export async function takeBackup(context: Context, order: BackupRequest): Promis
       ...wal,
     };
     job.signal.throwIfAborted();
+    await repository.unmarkDamaged(
+      objectsOf(backup)
+        .map(({ key }) => key)
+        .filter((key) => damaged.has(key)),
+    );
     await repository.putManifest(backup);
+    archives?.completed(name);
     return backup;
   } catch (error) {
     archives?.started(name, beginsArchive ? null : undefined);
@@ -90,7 +110,9 @@ async function takeSnapshots(
   { db: name, previous }: BackupRequest,
   snapshots: PinnedSnapshot[],
 ): Promise<
-  Pick<DatabaseBackup, 'takenAt' | 'tables' | 'catalogVersion'> & { readonly records: Uint8Array }
+  Pick<DatabaseBackup, 'dbId' | 'takenAt' | 'tables' | 'catalogVersion' | 'catalogProof'> & {
+    readonly records: Uint8Array;
+  }
 > {
   const { sdb, sender, clock } = context;
   const db = dbByName(context, name);
@@ -111,7 +133,12 @@ async function takeSnapshots(
   // Only this cluster's vnodes need the change queues. Without them, an unchanged catalog has
   // identical bytes.
   const records = encodeBatch(databaseRecords(db).filter(({ kind }) => kind !== 'setChanges'));
-  const taken = { takenAt: Math.ceil(clock.now()), catalogVersion: sdb.version };
+  const taken = {
+    dbId: databaseId(sdb.state.clusterId, db),
+    takenAt: Math.ceil(clock.now()),
+    catalogVersion: sdb.version,
+    catalogProof: catalogProofOf(context),
+  };
   const tables = db.tables.size;
   await sdb.settled();
   return { ...taken, tables, records };
@@ -141,10 +168,11 @@ class Upload {
       sent.set(file, { ...file, objects });
     });
     return snapshots
-      .map(({ vgId, dnodeId, version, files }) => ({
+      .map(({ vgId, dnodeId, version, proof, files }) => ({
         vgId,
         dnodeId,
         version,
+        proof,
         files: files.map((file) => sent.get(file)!),
       }))
       .sort((a, b) => a.vgId - b.vgId);

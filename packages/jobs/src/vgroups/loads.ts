@@ -3,6 +3,7 @@ import type { VnodeReport } from '@tdnode/contracts';
 import {
   allVgroups,
   leaderOf,
+  shownVgroups,
   type ClusterView,
   type DbState,
   type VgroupState,
@@ -53,8 +54,8 @@ export class Loads {
   }
 
   /** Returns the loads of a database's vgroups as reported. */
-  of({ vgroups }: DbState): VgroupLoad[] {
-    return vgroups.map((vgroup) => {
+  of(db: DbState): VgroupLoad[] {
+    return shownVgroups(db).map((vgroup) => {
       const { vgId, replicas, tables } = vgroup;
       const { written = 0, elapsedMs = 0 } = this.#samples.get(vgId) ?? {};
       const rowsPerSecond = elapsedMs === 0 ? 0 : Math.round((written * 1000) / elapsedMs);

@@ -3,6 +3,7 @@
  * of records then adds them to the catalog. If it is never committed, their vnodes are unknown to
  * the mnode and are dropped like any unknown vnode.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode, TaosError, errorMessageOf, type DbOptions, type VgId } from '@tdnode/common';
 import {
   encodeChanges,
@@ -11,7 +12,9 @@ import {
   type ImageFile,
   type ImageService,
   type SdbRecord,
+  type SeedDigest,
   type SeedEnd,
+  type SeedSelection,
   type VgroupMarks,
 } from '@tdnode/contracts';
 import {
@@ -101,6 +104,23 @@ export class NewVgroup {
   /** Applies WAL records. */
   async replay(bytes: Uint8Array, flushes = false): Promise<void> {
     await this.#all((images, vgId) => images.replaySeed({ vgId, bytes, flushes }));
+  }
+
+  /** Reads all rows that the replicas will keep, and throws unless their digests are equal. */
+  async digest(selection: SeedSelection, onProgress: (rows: number) => void): Promise<SeedDigest> {
+    const digests = await this.#all(async (images, vgId) => {
+      for (;;) {
+        this.#job.signal.throwIfAborted();
+        const result = await images.digestSeed({ vgId, ...selection });
+        if (result.isComplete) return result;
+        onProgress(result.digest.rows);
+      }
+    });
+    const other = digests.findIndex((one) => !isDeepStrictEqual(one, digests[0]));
+    if (other < 0) return digests[0]!;
+    throw new TaosError(ErrorCode.TDB_FILE_CORRUPTED, undefined, {
+      detail: `the new vnodes on dnodes ${this.replicas[0]} and ${this.replicas[other]} have different digests, with ${digests[0]!.digest.rows} and ${digests[other]!.digest.rows} rows; check their disks`,
+    });
   }
 
   /** Opens the vnodes. */

@@ -12,6 +12,7 @@ export class PinnedSnapshot {
   readonly vgId: VgId;
   readonly dnodeId: number;
   readonly version: number;
+  readonly proof: PinnedImage['proof'];
   readonly files: readonly ImageFile[];
   /** The replica keeps its WAL from this version on. */
   logFrom = Infinity;
@@ -52,6 +53,7 @@ export class PinnedSnapshot {
     this.vgId = vgId;
     this.dnodeId = dnodeId;
     this.version = image.version;
+    this.proof = image.proof;
     this.files = image.files;
     this.#pinId = image.pinId;
     this.#timer = setInterval(() => void this.#updatePin('renew'), RENEW_MS).unref();

@@ -9,11 +9,12 @@ import {
   float,
   hasDiskSpace,
   int,
-  placementScore,
   marksRecord,
   newMove,
   placeableDnodes,
+  placementScore,
   rowsResult,
+  shownVgroups,
   stateOf,
   text,
   type Cell,
@@ -169,7 +170,7 @@ export async function splitUntil(
   for (const [i, { vgId }] of vgroups.entries())
     for (let parts = pieces[i]!; parts > 1; parts--)
       await splitVgroup(context, job, { vgId, parts });
-  const { length } = dbByName(context, name).vgroups;
+  const { length } = shownVgroups(dbByName(context, name));
   const why = length > count ? ': vgroups are never merged' : ': it has too few tables for more';
   return `${name} has ${length} vgroups${length === count ? '' : why}`;
 }

@@ -118,7 +118,7 @@ export async function addChildren(
     try {
       reasons = await commit(context, [...places.records, record], [], rowsFollow);
     } finally {
-      if (places.records.length > 0) context.notify({ db: db.name, table: undefined });
+      if (places.changesVgroups) context.notify({ db: db.name, table: undefined });
     }
   }
   if (places.refused > 0) throw vgroupsFullError(db);

@@ -162,7 +162,7 @@ function readKeep(option: Option): [number, number, number] {
 }
 
 /** The three `keep` values must be equal, because there is no tiered storage. */
-function checkKeep({ keep, days }: DbOptions): void {
+export function checkKeep({ keep, days }: DbOptions): void {
   const [keep0, keep1, keep2] = keep;
   if (keep0 !== keep1 || keep1 !== keep2 || keep0 < days || keep0 > KEEP_MAX) {
     throw new TaosError(ErrorCode.MND_INVALID_DB_OPTION_KEEP, undefined, {

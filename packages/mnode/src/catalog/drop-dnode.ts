@@ -5,6 +5,9 @@ import type { DropDnode } from '@tdnode/sql';
 import { obstacleTo } from '../cluster/obstacles.ts';
 import { dataOn } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';
+import { closedPart } from '../dropped/undrop.ts';
+import type { VgroupState } from '../sdb/db-state.ts';
+import { closedVgroups } from '../sdb/dropped.ts';
 import { notReady } from '../sdb/refusals.ts';
 import { done } from './databases.ts';
 import { requireDnode } from './dnodes.ts';
@@ -26,6 +29,7 @@ export async function dropDnode(
   const { cluster } = context;
   const dnode = requireDnode(context, statement.dnode);
   refuseFirstLeader(context, dnode);
+  if (!dnode.isDropping) refuseLossOfDropped(context, dnode);
   if (dataOn(cluster.state, dnode.id).length === 0 && !cluster.state.mnodes.has(dnode.id)) {
     await commit(context, [{ kind: 'dropDnode', id: dnode.id }]);
     return done;
@@ -56,4 +60,33 @@ function refuseFirstLeader(context: Context, { id, endPoint }: DnodeState): void
       ? `dnode ${id} (${endPoint}) is the first mnode and the current master: restart its taosd so that another mnode takes over, then drop it`
       : `dnode ${id} (${endPoint}) has the only copy of the metadata: set numOfMnodes to 2 or 3 to replicate it`;
   throw new TaosError(ErrorCode.MND_NO_REMOVE_MASTER, undefined, { detail });
+}
+
+/**
+ * Throws if a dropped object could no longer be undropped. Its closed vgroups cannot move, and need a
+ * majority of their replicas.
+ */
+function refuseLossOfDropped(context: Context, { id, endPoint }: DnodeState): void {
+  const { dnodes, dbs, dropped } = stateOf(context);
+  const isLost = ({ replicas, hasBegun }: VgroupState): boolean => {
+    const left = replicas.filter((one) => dnodes.get(one)?.isDropping === false);
+    const hasMajority = (count: number): boolean => count * 2 > replicas.length;
+    return (
+      hasBegun && left.includes(id) && hasMajority(left.length) && !hasMajority(left.length - 1)
+    );
+  };
+  for (const db of [undefined, ...dbs.values()])
+    for (const entry of (db?.dropped ?? dropped).values()) {
+      const isClosed = db === undefined || closedVgroups(db, entry.vgIds).length > 0;
+      if (
+        entry.what === 'vgroup' ||
+        !isClosed ||
+        !closedPart(db, entry, entry.name).vgroups.some(isLost)
+      )
+        continue;
+      const object = `${entry.what} ${db === undefined ? '' : `${db.name}.`}${entry.name}`;
+      throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
+        detail: `dnode ${id} (${endPoint}) cannot be drained: it holds the dropped ${object}; run undrop ${object}, or give it up with purge ${object}`,
+      });
+    }
 }

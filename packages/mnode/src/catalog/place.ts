@@ -7,7 +7,7 @@ import { hasDiskSpace } from '../balance/score.ts';
 import { unavailabilityOf, coresOnline, usableDnodes, vnodeCount } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import { firstChanges } from '../sdb/change-queue.ts';
-import type { DbState } from '../sdb/db-state.ts';
+import { isHidden, shownVgroups, type DbState, type VgroupState } from '../sdb/db-state.ts';
 
 export interface TableAssignment {
   /** `count` tables go to `vgId`, in this order. */
@@ -17,41 +17,44 @@ export interface TableAssignment {
   readonly records: readonly SdbRecord[];
   /** Number of tables that fit nowhere. */
   readonly refused: number;
+  /** Whether vgroups are added, or hidden ones used again. */
+  readonly changesVgroups: boolean;
 }
 
 /** Plans the vgroups for `count` new tables of `db`, without changing the state. */
 export function placeTables(context: Context, db: DbState, count: number): TableAssignment {
-  const { plan, places } = planWithReplicas(context, db, count);
-  const vgIds = db.vgroups.map((v) => v.vgId);
-  const records: SdbRecord[] = [];
-  for (let i = 0; i < plan.newVgroups; i++) {
-    const vgId = stateOf(context).nextVgId + i;
-    const replicas = places[i]!;
-    vgIds.push(vgId);
-    records.push({ kind: 'addVgroup', db: db.name, vgId, replicas });
-    records.push(firstChanges(db, vgId));
-  }
+  const vgroups = shownVgroups(db);
+  // Hidden vgroups are taken before new ones, so that creating and dropping tables opens no more vnodes.
+  const spare = db.vgroups.filter((one) => isHidden(one) && !isUnreachable(context, db, one));
+  const { plan, places } = planWithReplicas(context, db, count, spare.length);
+  const added = places.map((replicas, i) => ({ vgId: stateOf(context).nextVgId + i, replicas }));
+  const planned = [...vgroups, ...spare, ...added];
+  const current = [...db.vgroups, ...added].indexOf(planned[plan.current]!);
   return {
-    runs: plan.runs.map(({ vgroup, count: tables }) => ({ vgId: vgIds[vgroup]!, count: tables })),
-    fill: { room: plan.room, current: plan.current },
-    records,
+    runs: plan.runs.map(({ vgroup, count: tables }) => ({
+      vgId: planned[vgroup]!.vgId,
+      count: tables,
+    })),
+    fill: { room: plan.room, current: Math.max(0, current) },
+    records: added.flatMap(({ vgId, replicas }) => [
+      { kind: 'addVgroup', db: db.name, vgId, replicas },
+      firstChanges(db, vgId),
+    ]),
     refused: plan.refused,
+    changesVgroups: plan.newVgroups > 0,
   };
 }
 
 /**
- * Returns whether the vgroup at an index is unreachable. False while a new mnode leader is still
+ * Returns whether the vgroup is unreachable. False while a new mnode leader is still
  * waiting for the dnodes' first status reports.
  */
-function isUnreachable({ cluster }: Context, db: DbState, at: number): boolean {
-  return (
-    !cluster.isAwaitingReports &&
-    unavailabilityOf(cluster, { db, vgroup: db.vgroups[at]! }) !== undefined
-  );
+function isUnreachable({ cluster }: Context, db: DbState, vgroup: VgroupState): boolean {
+  return !cluster.isAwaitingReports && unavailabilityOf(cluster, { db, vgroup }) !== undefined;
 }
 
 /**
- * Plans the tables' vgroups and the replicas of each new vgroup. If too few dnodes are connected
+ * Plans the tables' vgroups and the replicas of each new vgroup beyond the `spare` ones. If too few dnodes are connected
  * for a new vgroup, the existing vgroups take the tables beyond their capacity. If they cannot,
  * disconnected dnodes that have not timed out yet are used too. Throws MND_NO_ENOUGH_DNODES if
  * those are also too few.
@@ -60,23 +63,27 @@ function planWithReplicas(
   context: Context,
   db: DbState,
   count: number,
+  spare: number,
 ): { readonly plan: Placement; readonly places: readonly number[][] } {
   const { cluster, config } = context;
-  const { room, current, vgroups } = db;
+  const { room } = db;
+  const vgroups = shownVgroups(db);
+  const current =
+    shownVgroups({ vgroups: db.vgroups.slice(0, db.current) }).length % Math.max(1, vgroups.length);
   const tables = vgroups.map((vgroup) => vgroup.tables);
   const before = {
     tables,
-    isUnreachable: (at: number) => isUnreachable(context, db, at),
+    isUnreachable: (at: number) => isUnreachable(context, db, vgroups[at]!),
     room,
     current,
   };
   const limit = vgroupLimit(config.placement, coresOnline(cluster));
   const plan = planPlacement(before, count, config.placement, limit);
-  if (plan.newVgroups === 0) return { plan, places: [] };
+  if (plan.newVgroups <= spare) return { plan, places: [] };
   const usable = placeableDnodes(context);
   const { replica } = db.options;
   const placesOn = (dnodes: typeof usable): number[][] | undefined =>
-    chooseReplicas(dnodes, plan.newVgroups, replica, config.cluster.mnodeEqualVnodeNum);
+    chooseReplicas(dnodes, plan.newVgroups - spare, replica, config.cluster.mnodeEqualVnodeNum);
   const connected = usable.filter(({ id }) => !cluster.liveness.of(id).isDisconnected);
   const onConnected = placesOn(connected.filter(hasDiskSpace)) ?? placesOn(connected);
   if (onConnected !== undefined) return { plan, places: onConnected };
@@ -107,6 +114,6 @@ export function placeableDnodes({ cluster }: Pick<Context, 'cluster'>): Placeabl
 /** Returns the error for a database whose vgroups are all full. */
 export function vgroupsFullError(db: DbState): TaosError {
   return new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
-    detail: `${db.name} has ${db.vgroups.length} vgroups with ${db.room} tables each; raise maxVgroupsPerDb or maxTablesPerVnode`,
+    detail: `${db.name} has ${shownVgroups(db).length} vgroups with ${db.room} tables each; raise maxVgroupsPerDb or maxTablesPerVnode`,
   });
 }

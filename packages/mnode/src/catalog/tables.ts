@@ -10,11 +10,19 @@ import {
   type Schema,
   type VgId,
 } from '@tdnode/common';
-import type { AdminResult, SdbRecord, Session, TableMeta } from '@tdnode/contracts';
+import {
+  Level,
+  type AdminResult,
+  type SdbRecord,
+  type Session,
+  type TableMeta,
+} from '@tdnode/contracts';
 import type { CreateSupertable, CreateTable, DropTable } from '@tdnode/sql';
 import { holdersOf } from '../cluster/view.ts';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
+import { removeHiddenVgroups } from '../dropped/hidden-vgroups.ts';
 import { schemaOfTable, vgroupOf, type DbState } from '../sdb/db-state.ts';
+import { levelInForce } from '../sdb/state.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
 import { vgroupsFullError, placeTables } from './place.ts';
@@ -86,7 +94,7 @@ export async function createTable(
   const { uid } = record;
   const table: SdbRecord = { kind: 'putNormal', db: db.name, uid, vgId, fill: places.fill };
   await commit(context, [...places.records, record, table, ...extraRecords(db, uid)]);
-  context.notify({ db: db.name, table: places.records.length > 0 ? undefined : name });
+  context.notify({ db: db.name, table: places.changesVgroups ? undefined : name });
   return done;
 }
 
@@ -132,8 +140,6 @@ export async function dropTable(
   session: Session,
 ): Promise<AdminResult> {
   const { name } = statement.table;
-  const before = requireDb(context, statement.table.db, session);
-  if (isLastOfVgroup(before, name)) await context.archiveNow(before.name);
   const db = requireDb(context, statement.table.db, session);
   const supertable = db.supertables.get(name);
   const ordinal = supertable === undefined ? db.tables.findText(name) : -1;
@@ -159,14 +165,9 @@ export async function dropTable(
   return done;
 }
 
-function isLastOfVgroup(db: DbState, name: string): boolean {
-  const ordinal = db.tables.findText(name);
-  return ordinal >= 0 && vgroupOf(db, db.tables.vgId(ordinal)).tables === 1;
-}
-
 /**
- * Drops a child table or a normal table. Dropping a vgroup's last table also drops the vgroup,
- * which would otherwise count against `maxVgroupsPerDb` and tie up resources.
+ * Drops a child table or a normal table. Dropping a vgroup's last table hides the vgroup or, in a
+ * cluster that is still being upgraded, closes it.
  */
 async function dropOne(context: Context, db: DbState, name: string): Promise<void> {
   const ordinal = db.tables.findText(name);
@@ -181,10 +182,14 @@ async function dropOne(context: Context, db: DbState, name: string): Promise<voi
     await commit(context, records);
     return;
   }
-  if (soft === undefined) records.push({ kind: 'dropVgroup', db: db.name, vgId });
-  const dnodeIds = holdersOf(vgroup);
   try {
-    await commit(context, records, [{ kind: 'drop', vgId, dnodeIds }]);
+    if (levelInForce(stateOf(context)) >= Level.declaredCalls) {
+      await commit(context, [{ kind: 'hideVgroup', db: db.name, vgId }, ...records]);
+      await removeHiddenVgroups(context, db);
+    } else {
+      if (soft === undefined) records.push({ kind: 'dropVgroup', db: db.name, vgId });
+      await commit(context, records, [{ kind: 'drop', vgId, dnodeIds: holdersOf(vgroup) }]);
+    }
   } finally {
     context.notify({ db: db.name, table: undefined });
   }

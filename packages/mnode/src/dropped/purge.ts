@@ -1,5 +1,4 @@
 /** Makes drops irreversible: on request, when `dropGrace` has passed, and when a disk is full. */
-import { errorMessageOf, type VgId } from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import type { Purge } from '@tdnode/sql';
 import { hasDiskSpace } from '../balance/score.ts';
@@ -7,6 +6,7 @@ import { commit, stateOf, type Context } from '../context.ts';
 import { marksRecord } from '../delivery/marks.ts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
 import { droppedIn } from '../sdb/dropped.ts';
+import { removeHiddenVgroups, removeVnodes } from './hidden-vgroups.ts';
 import { closedPart, findDropped } from './undrop.ts';
 
 /** Maximum number of objects in one record. */
@@ -36,6 +36,7 @@ export async function purgeObjects(
  */
 export async function purgeDue(context: Context, cutoff: number): Promise<void> {
   await purgeWhere(context, 'dropGrace has passed', ({ droppedAt }) => droppedAt <= cutoff);
+  for (const db of stateOf(context).dbs.values()) await removeHiddenVgroups(context, db);
   const { dnodes, vgroups } = stateOf(context);
   const { liveness } = context.cluster;
   const full = [...dnodes.keys()].filter(
@@ -105,25 +106,5 @@ async function purge(
     `purged ${names.join(', ')}${more}, which can no longer be undropped: ${reason}`,
   );
   for (const vgId of closed) if (db?.dropped.has(-vgId) !== true) await removeVnodes(context, vgId);
-}
-
-/**
- * Deletes a closed vgroup's vnodes from vnode_bak on all online dnodes. A dnode that is offline
- * removes its copy when vnode_bak's own retention ends.
- */
-async function removeVnodes(context: Context, vgId: number): Promise<void> {
-  const { cluster, images, logger } = context;
-  const online = [...stateOf(context).dnodes.keys()].filter((id) => cluster.liveness.isOnline(id));
-  await Promise.all(
-    online.map((id) =>
-      images(id)
-        .purge({ vgId: vgId as VgId })
-        .catch((error: unknown) =>
-          logger.warn(
-            'MND',
-            `vgId:${vgId} stays in vnode_bak of dnode ${id}: ${errorMessageOf(error)}`,
-          ),
-        ),
-    ),
-  );
+  if (db !== undefined) await removeHiddenVgroups(context, db);
 }

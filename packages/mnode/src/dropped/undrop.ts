@@ -1,7 +1,7 @@
 /**
  * `undrop`: reopens the closed vgroups that an object needs, then puts the object back into the
- * catalog with one record. A vgroup is closed when its database or its last table is dropped; its
- * vnodes then wait in the folder vnode_bak.
+ * catalog with one record. A vgroup is closed when its database is dropped or, below feature level
+ * 36, its last table; its vnodes then wait in the folder vnode_bak.
  */
 import {
   ErrorCode,

@@ -28,6 +28,8 @@ import {
 import { MNODE_VGID } from './replication.ts';
 import type { SdbState } from './state.ts';
 
+const FINISHED_JOBS_KEPT = 100;
+
 const encoder = new TextEncoder();
 
 /** Applies one record to `state`. Keeps no reference to the record's buffers. */
@@ -126,7 +128,11 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   undrop: operation,
   purge: operation,
   putDropped: operation,
+  hideVgroup: inDb((db, { vgId }) => void (vgroupOf(db, vgId).hidesWhenEmpty = true)),
   revokeDropped,
+
+  setDbId: inDb((db, { id }) => void (db.inheritedId = id)),
+  putJob,
 
   putStream: inDb((db, { stream }) => void db.streams.set(stream.uid, stream)),
   dropStream: inDb((db, { uid }) => void db.streams.delete(uid)),
@@ -148,6 +154,12 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   queueAlertMessage: applyAlertRecord,
   trimAlertMessages: applyAlertRecord,
 };
+
+function putJob({ jobs }: SdbState, { job }: RecordOf<'putJob'>): void {
+  jobs.set(job.id, job);
+  const finished = [...jobs.values()].filter(({ state }) => state !== 'running');
+  for (const { id } of finished.slice(0, -FINISHED_JOBS_KEPT)) jobs.delete(id);
+}
 
 function skipIds(state: SdbState, { ids }: RecordOf<'skipIds'>): void {
   state.skipped.push(ids);
@@ -201,6 +213,7 @@ function addVgroup(state: SdbState, db: DbState, { vgId, replicas }: RecordOf<'a
     changes: { isNumbered: false, trimmed: 0, payloads: [] },
     owed: [],
     tables: 0,
+    hidesWhenEmpty: false,
     marks: NO_MARKS,
   };
   db.vgroups.push(vgroup);

@@ -183,6 +183,7 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   for (const mnode of state.mnodes.values()) records.push({ kind: 'putMnode', mnode });
   if (state.lastMnodeIncarnation > 0)
     records.push({ kind: 'setLife', vgId: MNODE_VGID, life: state.lastMnodeIncarnation });
+  for (const job of state.jobs.values()) records.push({ kind: 'putJob', job });
   for (const ids of state.skipped) records.push({ kind: 'skipIds', ids });
   for (const dropped of state.dropped.values())
     records.push({ kind: 'putDropped', db: '', dropped });

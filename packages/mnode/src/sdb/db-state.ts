@@ -62,6 +62,8 @@ export interface VgroupState {
   /** Encoded records that were undelivered in a checkpoint of release 0.1.0. See old-changes.ts. */
   owed: readonly Uint8Array[];
   tables: number;
+  /** Set when its last table is dropped; see `isHidden`. */
+  hidesWhenEmpty: boolean;
   marks: VgroupMarks;
 }
 
@@ -79,6 +81,8 @@ export const NO_MARKS: VgroupMarks = {
 export interface DbState {
   readonly name: string;
   readonly created: number;
+  /** The id of the database that it was restored from under the same name. */
+  inheritedId: string | undefined;
   options: DbOptions;
   /** In order of creation. */
   readonly vgroups: VgroupState[];
@@ -99,7 +103,7 @@ export interface DbState {
   readonly alerts: Map<string, AlertRule>;
   /**
    * The dropped objects that can be undropped, by id, oldest first. A table's id is its uid. A
-   * vgroup that was closed with its last table has its negated vgId.
+   * vgroup that was closed with its last table, below feature level 36, has its negated vgId.
    */
   readonly dropped: Map<number, Dropped>;
 }
@@ -116,6 +120,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
   return {
     name,
     created,
+    inheritedId: undefined,
     options,
     vgroups: [],
     room: 0,
@@ -130,6 +135,19 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     alerts: new Map(),
     dropped: new Map(),
   };
+}
+
+/**
+ * A hidden vgroup has lost its last table. It stays open for undrops, the WAL archive and the change
+ * feed, but is not listed or queried.
+ */
+export function isHidden({ hidesWhenEmpty, tables }: VgroupState): boolean {
+  return hidesWhenEmpty && tables === 0;
+}
+
+/** The vgroups that are not hidden. */
+export function shownVgroups({ vgroups }: Pick<DbState, 'vgroups'>): VgroupState[] {
+  return vgroups.filter((vgroup) => !isHidden(vgroup));
 }
 
 export function vgroupOf(db: DbState, vgId: number): VgroupState {

@@ -16,9 +16,10 @@ export function userRecords(user: UserState): SdbRecord[] {
 
 /** Returns the records that recreate a database, except for its tables and `fillRecord`. */
 export function databaseDefinitions(db: DbState): SdbRecord[] {
-  const { name, created, options } = db;
+  const { name, created, options, inheritedId: id } = db;
   return [
     { kind: 'putDb', name, created, options },
+    ...(id === undefined ? [] : [{ kind: 'setDbId', db: name, id } as const]),
     ...db.vgroups.flatMap((vgroup) => vgroupRecords(name, vgroup)),
     ...[...db.schemaByUid.values()].flatMap((entry) => schemaRecords(name, entry)),
     ...[...db.streams.values()].flatMap((stream) => streamRecords(name, stream)),
@@ -82,6 +83,7 @@ export function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
   if (lastIncarnation > 0) records.push({ kind: 'setLife', vgId, life: lastIncarnation });
   if (hasBegun) records.push({ kind: 'beginVgroup', db, vgId });
   if (owed.length > 0) records.push({ kind: 'owe', db, vgId, records: owed });
+  if (vgroup.hidesWhenEmpty) records.push({ kind: 'hideVgroup', db, vgId });
   if (marks !== NO_MARKS) records.push({ kind: 'setMarks', db, vgId, marks });
   const { isNumbered, trimmed, payloads } = changes;
   if (isNumbered) records.push({ kind: 'setChanges', db, vgId, trimmed, payloads });

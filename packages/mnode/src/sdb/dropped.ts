@@ -1,7 +1,7 @@
 /**
  * Drops that can be undone. A dropped object leaves the catalog and is kept as the records that
- * would create it again. Vnodes hide dropped tables. A vgroup whose last table is dropped is
- * closed: it becomes a dropped object under its negated vgId, and its vnodes wait in the folder
+ * would create it again. Vnodes hide dropped tables. Below feature level 36, a vgroup whose last
+ * table is dropped is closed: it becomes a dropped object under its negated vgId, and its vnodes wait in the folder
  * vnode_bak. See docs/format/mnode.md.
  */
 import { exactText } from '@tdnode/common';
@@ -118,7 +118,7 @@ function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): 
   apply(state, { kind: 'dropTables', db: db.name, tables: [{ name, uid, vgId }] });
   const vgroup = vgroupOf(db, vgId);
   append([vgroup], [{ kind: 'hide', uids: [uid], isComplete: false }]);
-  if (vgroup.tables > 0) return;
+  if (vgroup.tables > 0 || vgroup.hidesWhenEmpty) return;
   const closed = { id: -vgId, what: 'vgroup', name: '', stableUid: 0, tables: 0 } as const;
   db.dropped.set(-vgId, { ...common, ...closed, records: encodeBatch(vgroupRecords('', vgroup)) });
   apply(state, { kind: 'dropVgroup', db: db.name, vgId });

@@ -11,6 +11,7 @@ import {
   type Dropped,
   type MnodeState,
   type SkippedIds,
+  type StoredJob,
   type UserState,
 } from '@tdnode/contracts';
 import type { AlertState } from './alert-state.ts';
@@ -45,6 +46,8 @@ export interface SdbState {
   /** Id ranges skipped because of takeovers, oldest first. */
   readonly skipped: SkippedIds[];
   readonly alerts: AlertState;
+  /** By id, oldest first: the unfinished backups and restores, and the last finished ones. */
+  readonly jobs: Map<number, StoredJob>;
 }
 
 /** The feature level whose features may be used. The base level is in force without a record. */
@@ -71,6 +74,7 @@ export function emptyState(): SdbState {
     vgroups: new VgroupIndex(),
     skipped: [],
     alerts: { groups: new Map(), queues: new Map() },
+    jobs: new Map(),
   };
 }
 

@@ -2,6 +2,7 @@
  * `show cluster dnodes` and `show cluster vnodes`, which add what TDengine 2.1.2's lists omit:
  * load, sizes, replication lag and moves.
  */
+import { isHidden } from '../sdb/db-state.ts';
 import { dnodeOf, mayAccess } from '@tdnode/common';
 import type { AdminResult, Session, VnodeReport } from '@tdnode/contracts';
 import {
@@ -79,8 +80,8 @@ const vnodeColumns = [
  */
 export function showClusterVnodes(context: Context, session: Session): AdminResult {
   const user = requireUser(context, session.user);
-  const seen = [...allVgroups(stateOf(context))].filter(({ db }) =>
-    mayAccess(user, { db: db.name, right: 'any' }),
+  const seen = [...allVgroups(stateOf(context))].filter(
+    ({ db, vgroup }) => !isHidden(vgroup) && mayAccess(user, { db: db.name, right: 'any' }),
   );
   const rows = seen.flatMap((place) =>
     holdersOf(place.vgroup).map((dnodeId) => vnodeRow(context, place, dnodeId)),

@@ -1,9 +1,10 @@
 /** `show` statements for hosts, users, settings, connections and queries. */
+import { isHidden } from '../sdb/db-state.ts';
 import type { AdminResult, DnodeState, Session } from '@tdnode/contracts';
 import { scoreOf } from '../balance/score.ts';
 import { noSuchDnode } from '../catalog/dnodes.ts';
 import { leftOn, obstacleTo, shortReason } from '../cluster/obstacles.ts';
-import { balanceDnodes, dataOn, mnodeRoleOf, roleOf, vnodeCount } from '../cluster/view.ts';
+import { balanceDnodes, dataOn, mnodeRoleOf, roleOf, type VgroupPlace } from '../cluster/view.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
 import { bigint, float, int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 
@@ -32,7 +33,7 @@ export function showDnodes(context: Context): AdminResult {
     const { id, endPoint, role, created } = dnode;
     const { cores } = liveness.of(id);
     const why = reasonOf(context, dnode);
-    const vnodes = vnodeCount(stateOf(context), id);
+    const vnodes = shownOn(context, id).length;
     rows.push([
       id,
       endPoint,
@@ -173,7 +174,7 @@ const scoreColumns = [
 export function showScores(context: Context): AdminResult {
   const state = stateOf(context);
   const rows = balanceDnodes(context.cluster).map((dnode) => {
-    const vnodes = vnodeCount(state, dnode.id);
+    const vnodes = shownOn(context, dnode.id).length;
     const weight = context.config.cluster.mnodeEqualVnodeNum;
     const { system, custom, module, vnode, total } = scoreOf({ ...dnode, vnodes }, weight);
     const status = statusOf(context, state.dnodes.get(dnode.id)!);
@@ -193,7 +194,7 @@ export function showVnodes(context: Context, name: string): AdminResult {
     [String(id), endPoint, endPoint.slice(0, endPoint.lastIndexOf(':'))].includes(wanted),
   );
   if (dnode === undefined) throw noSuchDnode(name);
-  const rows = dataOn(stateOf(context), dnode.id).map(({ vgroup }): Cell[] => [
+  const rows = shownOn(context, dnode.id).map(({ vgroup }): Cell[] => [
     vgroup.vgId,
     roleOf(context.cluster, vgroup, dnode.id),
   ]);
@@ -252,4 +253,9 @@ export async function showConnections(context: Context, session: Session): Promi
       lastAccessAt,
     ]),
   );
+}
+
+/** The vgroups with a vnode on a dnode, without the hidden ones. */
+function shownOn(context: Context, dnodeId: number): VgroupPlace[] {
+  return dataOn(stateOf(context), dnodeId).filter(({ vgroup }) => !isHidden(vgroup));
 }

@@ -4,7 +4,7 @@ import type { AdminResult, ResultColumn, Session } from '@tdnode/contracts';
 import { printName, type ShowCreateDatabase } from '@tdnode/sql';
 import { printRetention } from '../catalog/feed-retention.ts';
 import { requireUser, stateOf, type Context } from '../context.ts';
-import type { DbState } from '../sdb/db-state.ts';
+import { shownVgroups, type DbState } from '../sdb/db-state.ts';
 import { int, rowsResult, smallint, text, time, tinyint, type Cell } from './rows.ts';
 
 interface DbColumn {
@@ -18,7 +18,7 @@ const columns: readonly DbColumn[] = [
   { column: text('name', 32), rootOnly: false, cell: (db) => db.name },
   { column: time('created_time'), rootOnly: false, cell: (db) => db.created },
   { column: int('ntables'), rootOnly: false, cell: (db) => db.tables.size },
-  { column: int('vgroups'), rootOnly: true, cell: (db) => db.vgroups.length },
+  { column: int('vgroups'), rootOnly: true, cell: (db) => shownVgroups(db).length },
   { column: smallint('replica'), rootOnly: true, cell: (db) => db.options.replica },
   { column: smallint('quorum'), rootOnly: true, cell: (db) => db.options.quorum },
   { column: smallint('days'), rootOnly: true, cell: (db) => db.options.days },

@@ -4,7 +4,7 @@ import type { Show } from '@tdnode/sql';
 import { tableMeta } from '../catalog/tables.ts';
 import { roleOf } from '../cluster/view.ts';
 import { noSuchTable, requireShownDb, type Context } from '../context.ts';
-import type { DbState } from '../sdb/db-state.ts';
+import { shownVgroups, type DbState } from '../sdb/db-state.ts';
 import { nameFilter } from './like.ts';
 import { int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 
@@ -38,11 +38,11 @@ export function showVgroups(context: Context, statement: Show, session: Session)
   const db = requireShownDb(context, statement.db, session);
   const only = statement.table === undefined ? undefined : vgIdOf(db, statement.table);
   const { replica } = db.options;
-  const width = Math.max(replica, ...db.vgroups.map(({ replicas }) => replicas.length));
+  const width = Math.max(replica, ...shownVgroups(db).map(({ replicas }) => replicas.length));
   const columns = [int('vgId'), int('tables'), text('status', 8), int('onlines')];
   for (let i = 1; i <= width; i++) columns.push(smallint(`v${i}_dnode`), text(`v${i}_status`, 9));
   const rows: Cell[][] = [];
-  for (const vgroup of db.vgroups) {
+  for (const vgroup of shownVgroups(db)) {
     const { vgId, tables, replicas } = vgroup;
     if (only !== undefined && vgId !== only) continue;
     const roles = replicas.map((id) => roleOf(context.cluster, vgroup, id));

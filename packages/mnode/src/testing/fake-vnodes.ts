@@ -190,6 +190,7 @@ export function noJobs(): JobService {
     showBackups: refuse,
     backupAges: () => [],
     archiveNow: async () => {},
+    needs: () => false,
     abandonSplits: async () => {},
     tick: () => {},
   };

@@ -38,7 +38,7 @@ export interface VerifyBackup extends Job {
   readonly backupId: string | undefined;
 }
 
-/** `restore database d [as e] [from 'id'] [until 'time']`, `restore table …`; without an object, `restore cluster`. */
+/** `restore database d [as e] [from 'id'] [until 'time'] [keep n]`, `restore table …`; without an object, `restore cluster`. */
 export interface Restore extends Job {
   readonly kind: 'restore';
   readonly object: DataObject | undefined;
@@ -46,6 +46,8 @@ export interface Restore extends Job {
   readonly newName: { readonly db: string | undefined; readonly name: string } | undefined;
   readonly backupId: string | undefined;
   readonly until: Literal | undefined;
+  /** The least retention of what is restored, in days. */
+  readonly keep?: number;
 }
 
 /** `split vgroup 4`. */

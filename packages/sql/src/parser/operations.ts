@@ -65,7 +65,7 @@ function parseVerify(cursor: Cursor, start: number): ast.VerifyBackup {
   return { kind: 'verifyBackup', backupId, ...parseJobEnd(cursor, start) };
 }
 
-/** restore ::= 'restore' ('cluster' | object ('as' tableName)?) ('from' STRING)? ('until' (STRING | INTEGER))? 'async'? */
+/** restore ::= 'restore' ('cluster' | object ('as' tableName)?) ('from' STRING)? ('until' (STRING | INTEGER))? ('keep' INTEGER)? 'async'? */
 function parseRestore(cursor: Cursor, start: number): ast.Restore {
   const isCluster = cursor.optionalKeyword('cluster');
   const object = isCluster ? undefined : parseObject(cursor, 'cluster, database, stable or table');
@@ -75,7 +75,16 @@ function parseRestore(cursor: Cursor, start: number): ast.Restore {
   if (hasTime && cursor.kind !== TokenKind.STRING && cursor.kind !== TokenKind.INTEGER)
     cursor.fail('a time in quotes');
   const until = hasTime ? parseLiteral(cursor) : undefined;
-  return { kind: 'restore', object, newName, backupId, until, ...parseJobEnd(cursor, start) };
+  const keep = cursor.optionalKeyword('keep') ? { keep: parseDays(cursor) } : {};
+  return {
+    kind: 'restore',
+    object,
+    newName,
+    backupId,
+    until,
+    ...keep,
+    ...parseJobEnd(cursor, start),
+  };
 }
 
 /** split ::= 'split' 'vgroup' INTEGER 'async'? */
@@ -114,6 +123,12 @@ function parseNewName(cursor: Cursor, { what }: ast.DataObject): ast.Restore['ne
 
 function parseDatabaseName(cursor: Cursor): string {
   return parseName(cursor, 'a database name');
+}
+
+function parseDays(cursor: Cursor): number {
+  const text = cursor.text();
+  cursor.expect(TokenKind.INTEGER, 'a number of days');
+  return Number(text);
 }
 
 function parseBackupId(cursor: Cursor): string {

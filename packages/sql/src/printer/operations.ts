@@ -29,10 +29,10 @@ function printJob(statement: ast.JobStatement): string {
     case 'verifyBackup':
       return `verify backup${printBackupId('', statement)}`;
     case 'restore': {
-      const { object, newName, until } = statement;
+      const { object, newName, until, keep } = statement;
       const renamed = newName === undefined ? '' : ` as ${printTableName(newName)}`;
       const time = until === undefined ? '' : ` until ${printLiteral(until)}`;
-      return `restore ${object === undefined ? 'cluster' : printObject(object)}${renamed}${printBackupId(' from', statement)}${time}`;
+      return `restore ${object === undefined ? 'cluster' : printObject(object)}${renamed}${printBackupId(' from', statement)}${time}${keep === undefined ? '' : ` keep ${keep}`}`;
     }
     case 'splitVgroup':
       return `split vgroup ${statement.vgId}`;

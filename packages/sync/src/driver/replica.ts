@@ -1,5 +1,5 @@
 import { assert, dnodeOf } from '@tdnode/common';
-import { FIRST_INTERNAL_TYPE, type LogPiece, type LogRecord } from '@tdnode/wal';
+import { FIRST_INTERNAL_TYPE, type Log, type LogPiece, type LogRecord } from '@tdnode/wal';
 import { votersAndStandby } from '../core/config.ts';
 import { ReplicaCore, type PeerView } from '../core/core.ts';
 import type { AppendRange, Input, Output } from '../core/step-types.ts';
@@ -487,6 +487,11 @@ export class Replica {
     const { log } = this.#log;
     if (to < log.firstVersion || to > Math.min(this.#core.final, log.lastVersion)) return undefined;
     return log.readRecords(log.takeUpTo(to, maxBytes), to)[0];
+  }
+
+  /** The latest write times that the log knew when its oldest segment was created, and knows now. */
+  get logTimes(): Pick<Log, 'timeBefore' | 'lastTime'> {
+    return this.#log.log;
   }
 
   /** The segments of the log, oldest first. */

@@ -29,6 +29,14 @@ export interface ReadView {
   readonly store: StoreView;
 }
 
+/** Pins the current state of `meta` and `store`. */
+export function viewOf(meta: Meta, store: Store): ReadView {
+  const schemas = new Map<number, SchemaView>();
+  for (const { number, uid, name, schema } of meta.schemas())
+    schemas.set(number, { uid, name, schema });
+  return { schemas, tables: meta.tables.view(), store: store.view() };
+}
+
 /** The views of one vnode that have not been requested yet. */
 export class ReadViews {
   readonly #clock: Clock;
@@ -45,10 +53,7 @@ export class ReadViews {
   open(version: number, meta: Meta, store: Store): void {
     for (const oldest of this.#views.keys())
       if (this.#views.size >= MAX_VIEWS) this.take(oldest)?.store.close();
-    const schemas = new Map<number, SchemaView>();
-    for (const { number, uid, name, schema } of meta.schemas())
-      schemas.set(number, { uid, name, schema });
-    const view = { schemas, tables: meta.tables.view(), store: store.view() };
+    const view = viewOf(meta, store);
     this.#views.set(version, { view, expiresAt: this.#clock.monotonic() + LIFETIME_MS });
   }
 

@@ -58,8 +58,11 @@ export function* runDigest(
 }
 
 /** One pass over a view. */
-class DigestScan {
+export class DigestScan {
+  /** The rows so far that are older than their schema's `keptFrom`. */
+  expiredRows = 0;
   readonly #view: ReadView;
+  readonly #keptFrom: ReadonlyMap<number, number>;
   readonly #schemaHash = new ValueHash();
   readonly #tableHash = new ValueHash();
   readonly #rowHash = new ValueHash();
@@ -69,7 +72,9 @@ class DigestScan {
   readonly #columns: ValueHash[] = [];
   #rows = 0;
 
-  constructor(view: ReadView) {
+  /** `keptFrom` has stored timestamps by schema uid. */
+  constructor(view: ReadView, keptFrom: ReadonlyMap<number, number> = new Map()) {
+    this.#keptFrom = keptFrom;
     this.#view = view;
   }
 
@@ -95,8 +100,9 @@ class DigestScan {
     }
     for (let tid = 1; tid < tables.end; tid++) {
       if (!tables.has(tid)) continue;
-      this.#addTable(tid, schemas.get(tables.schema(tid))!);
-      yield* this.#addRows(tid, specs.get(tables.schema(tid))!);
+      const schema = schemas.get(tables.schema(tid))!;
+      this.#addTable(tid, schema);
+      yield* this.#addRows(tid, specs.get(tables.schema(tid))!, this.#keptFrom.get(schema.uid));
     }
   }
 
@@ -124,7 +130,7 @@ class DigestScan {
     this.#tableHash.addMember(hash);
   }
 
-  *#addRows(tid: number, spec: CursorSpec): Generator<number> {
+  *#addRows(tid: number, spec: CursorSpec, keptFrom = -Infinity): Generator<number> {
     const columns = this.#columns;
     const count = spec.colIds.length + 1;
     for (let i = 0; i < count; i++) (columns[i] ??= new ValueHash()).reset();
@@ -134,7 +140,9 @@ class DigestScan {
       for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
         const { rows } = block;
         this.#rows += rows;
-        columns[0]!.addNumbers(block.ts(), rows);
+        const times = block.ts();
+        for (let i = 0; i < rows && times[i]! < keptFrom; i++) this.expiredRows++;
+        columns[0]!.addNumbers(times, rows);
         for (let i = 1; i < count; i++) {
           const vector = block.column(i - 1);
           columns[i]!.addVector(vector, rows);

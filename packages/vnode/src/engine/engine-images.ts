@@ -75,6 +75,7 @@ export class EngineImages {
       beginSeed: ({ vgId, options }) => this.#begin(vgId, options),
       writeSeed: ({ vgId, file, offset, bytes }) => this.#use(vgId).seed.write(file, offset, bytes),
       replaySeed: ({ vgId, bytes, flushes }) => this.#use(vgId).seed.replay(bytes, flushes),
+      digestSeed: ({ vgId, ...selection }) => this.#use(vgId).seed.digest(selection),
       finishSeed: ({ vgId, ...end }) => this.#finish(vgId, end),
       discardSeed: ({ vgId }) => this.#discard(vgId),
       attach: ({ config }) => this.#attach(config),

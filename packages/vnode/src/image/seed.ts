@@ -9,9 +9,18 @@ import {
   type ResourcePool,
   type SubmitGroup,
 } from '@tdnode/common';
-import { decodeChanges, type FinishedSeed, type ImageFile, type SeedEnd } from '@tdnode/contracts';
+import {
+  decodeChanges,
+  type FinishedSeed,
+  type ImageFile,
+  type SeedDigest,
+  type SeedEnd,
+  type SeedSelection,
+} from '@tdnode/contracts';
 import { Store } from '@tdnode/tsdb';
 import { FIRST_INTERNAL_TYPE, createEmptyLog, recordsIn } from '@tdnode/wal';
+import { viewOf, type ReadView } from '../digest/read-views.ts';
+import { DigestScan } from '../digest/run-digest.ts';
 import type { FileOptions } from '../heal/open-files.ts';
 import { MetaStore } from '../meta/meta-store.ts';
 import type { Meta } from '../meta/meta.ts';
@@ -23,8 +32,10 @@ import { selectTables } from './select-tables.ts';
 
 /** The memtable is flushed at this size, depending on whether the dnode has spare memory. */
 const MEMTABLE_BYTES = { spare: 16 * 1024 * 1024, tight: 2 * 1024 * 1024 } as const;
-/** Time slice of a flush. */
+/** Time slice of a flush or a digest. */
 const SLICE_MS = 5;
+/** How long one call of `digest` runs. */
+const DIGEST_CALL_MS = 1000;
 /** File names are validated because they come from a backup, which is untrusted. */
 const FILE_NAME = /^(?:meta|tsdb)\/[\w-][\w.-]*$/;
 
@@ -34,6 +45,13 @@ export interface SeedServices extends Omit<FileOptions, 'options'> {
   readonly pause: () => Promise<void>;
   /** Pays for the memtable. */
   readonly pool?: ResourcePool | undefined;
+}
+
+/** An unfinished digest. */
+interface Digesting {
+  readonly view: ReadView;
+  readonly scan: DigestScan;
+  readonly steps: Generator<number>;
 }
 
 /**
@@ -55,6 +73,7 @@ export class Seed {
   readonly #syncs = new Set<Promise<unknown>>();
   #syncError: Error | undefined;
   #files: OpenSeed | undefined;
+  #digesting: Digesting | undefined;
 
   /** Clears `folder`. */
   constructor(services: SeedServices, folder: string, options: DbOptions) {
@@ -120,6 +139,29 @@ export class Seed {
     if (flushes || memoryBytes > limit) await this.#flush(files);
   }
 
+  /** Starts or continues the digest of the tables that `finish` will keep. */
+  async digest(selection: SeedSelection): Promise<SeedDigest> {
+    const { clock, pause } = this.#services;
+    const files = await this.#open();
+    const { scan, steps } = (this.#digesting ??= startDigest(files, selection));
+    let isComplete = false;
+    for (const end = clock.monotonic() + DIGEST_CALL_MS; !isComplete && clock.monotonic() < end;) {
+      await pause();
+      assert(this.#files === files, 'the seed must not be discarded during a digest');
+      const sliceEnd = clock.monotonic() + SLICE_MS;
+      do isComplete = steps.next().done === true;
+      while (!isComplete && clock.monotonic() < sliceEnd);
+    }
+    if (isComplete) this.#endDigest();
+    return { digest: scan.digest, expiredRows: scan.expiredRows, isComplete };
+  }
+
+  #endDigest(): void {
+    this.#digesting?.steps.return(undefined);
+    this.#digesting?.view.store.close();
+    this.#digesting = undefined;
+  }
+
   /**
    * Drops all tables that are not in `catalog`, the encoded changes that define the tables to keep.
    * Then flushes, syncs and closes the files, and creates an empty WAL.
@@ -143,6 +185,7 @@ export class Seed {
 
   /** Closes and removes everything. */
   discard(): void {
+    this.#endDigest();
     this.#account.close();
     this.#writing?.handle.close();
     this.#files?.store.close();
@@ -170,6 +213,17 @@ export class Seed {
     }
     this.#memtable.set(0);
   }
+}
+
+function startDigest(files: OpenSeed, { catalog, uidShift, keptFrom }: SeedSelection): Digesting {
+  const { meta } = selectTables(
+    files.meta,
+    { changes: decodeChanges(catalog), uidShift },
+    undefined,
+  );
+  const view = viewOf(meta, files.store);
+  const scan = new DigestScan(view, new Map(keptFrom));
+  return { view, scan, steps: scan.run() };
 }
 
 /**

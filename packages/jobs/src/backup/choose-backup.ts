@@ -1,0 +1,148 @@
+/** Chooses the backup that a restore starts from, or refuses if there are several candidates. */
+import {
+  databaseId,
+  type ClusterBackup,
+  type DatabaseBackup,
+  type Repository,
+} from '@tdnode/backup';
+import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
+import { decodeBatch } from '@tdnode/mnode';
+import { outOfReach, timeText, type Until } from './restore-point.ts';
+
+/** Every cluster creates its own monitor database, unless `monitor` is 0. */
+export const MONITOR_DATABASE = 'log';
+/** The most candidates that an error lists. */
+const LISTED = 8;
+
+/** Which state to restore. */
+export interface Wanted {
+  /** If undefined, the newest backup that fits `until`. */
+  readonly backupId: string | undefined;
+  readonly until: Until;
+  /** If set, only this cluster's backups are considered, and of them the newest. */
+  readonly sourceId?: string;
+}
+
+/** Chooses the backup of a database for the cluster `ownId`. Throws if none fits, or several. */
+export async function chooseBackup(
+  repository: Repository,
+  db: string,
+  { backupId, until, sourceId }: Wanted,
+  ownId: string,
+): Promise<DatabaseBackup> {
+  const damaged: unknown[] = [];
+  const all = await repository.databaseBackups(db, (error) => damaged.push(error));
+  const named = all.filter(
+    ({ id, clusterId }) => (backupId ?? id) === id && (sourceId ?? clusterId) === clusterId,
+  );
+  // Without an id, the damaged backup may be the intended one.
+  if (damaged.length > 0 && (backupId === undefined || named.length === 0)) throw damaged[0];
+  if (named.length === 0)
+    throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
+      detail: `the target has no backup ${backupId === undefined ? '' : `${backupId} `}of database ${db}; see show backups`,
+    });
+  const fitting = fittingTime(named, until);
+  if (fitting.length === 0)
+    throw outOfReach(db, `its earliest backup was taken at ${timeText(named[0]!.takenAt)}`);
+  // At any one time, a cluster has only one database of a name.
+  const isNewestMeant = typeof until === 'number' || sourceId !== undefined;
+  const newest = newestBy(
+    fitting,
+    ({ clusterId, dbId = '' }) => clusterId + (isNewestMeant ? '' : dbId),
+  );
+  if (newest.length === 1) return newest[0]!;
+  const identified = await Promise.all(newest.map((backup) => withId(repository, backup)));
+  const own = new Set(
+    identified.filter(({ clusterId }) => clusterId === ownId).map(({ dbId }) => dbId),
+  );
+  // Another cluster's database with the id of an own one is its source or its copy.
+  const candidates = newestBy(identified, ({ clusterId, dbId }) => clusterId + dbId).filter(
+    ({ clusterId, dbId }) => clusterId === ownId || !own.has(dbId),
+  );
+  if (candidates.length === 1) return candidates[0]!;
+  throw ambiguous(
+    `databases named ${db}`,
+    candidates,
+    ownId,
+    ({ tables, dbId }) => `${tables} tables, db_id ${dbId}`,
+  );
+}
+
+/** Chooses a backup of a cluster. Throws if none fits, or if several clusters have one with data. */
+export async function chooseClusterBackup(
+  repository: Repository,
+  { backupId, until }: Wanted,
+  ownId: string,
+): Promise<ClusterBackup> {
+  const fitting = (await repository.clusterBackups()).filter(
+    ({ id, takenAt }) => (backupId ?? id) === id && (typeof until !== 'number' || takenAt <= until),
+  );
+  const newest = newestBy(fitting, ({ clusterId }) => clusterId);
+  // A new cluster backs itself up before anyone can restore into it.
+  const isNew = ({ clusterId }: ClusterBackup): boolean =>
+    fitting.every(
+      (one) => one.clusterId !== clusterId || one.databases.every((db) => db === MONITOR_DATABASE),
+    );
+  const withData = newest.filter((backup) => !isNew(backup));
+  const others = newest.filter(({ clusterId }) => clusterId !== ownId);
+  const candidates = [withData, others, newest].find(({ length }) => length > 0);
+  if (candidates === undefined)
+    throw invalidOperation(
+      'restore failed',
+      'the target has no such backup of a cluster; see show backups',
+    );
+  if (candidates.length === 1) return candidates[0]!;
+  throw ambiguous(
+    'clusters',
+    candidates,
+    ownId,
+    ({ databases }) => `${databases.length} databases`,
+  );
+}
+
+function fittingTime(backups: readonly DatabaseBackup[], until: Until): readonly DatabaseBackup[] {
+  if (until !== undefined)
+    return backups.filter(({ takenAt }) => until === 'latest' || takenAt <= until);
+  // Restoring a table triggers a backup for the archive, which must not become the source of the
+  // next table's restore.
+  const requested = backups.filter(({ isForArchive }) => isForArchive !== true);
+  return requested.length > 0 ? requested : backups;
+}
+
+/** The newest backup of each group, oldest first. */
+function newestBy<T extends { readonly takenAt: number }>(
+  backups: readonly T[],
+  groupOf: (backup: T) => string,
+): T[] {
+  const byTime = (a: T, b: T): number => a.takenAt - b.takenAt;
+  return [...new Map(backups.toSorted(byTime).map((one) => [groupOf(one), one])).values()].sort(
+    byTime,
+  );
+}
+
+/** A manifest of release 0.2.0 has no database id, but its catalog gives it. */
+async function withId(repository: Repository, backup: DatabaseBackup): Promise<DatabaseBackup> {
+  if (backup.dbId !== undefined) return backup;
+  const definition = decodeBatch(await repository.readAll(backup.catalog)).find(
+    (record) => record.kind === 'putDb',
+  );
+  return { ...backup, dbId: databaseId(backup.clusterId, definition!) };
+}
+
+function ambiguous<T extends DatabaseBackup | ClusterBackup>(
+  what: string,
+  candidates: readonly T[],
+  ownId: string,
+  sizeOf: (backup: T) => string,
+): TaosError {
+  const listed = candidates
+    .slice(-LISTED)
+    .map(
+      (one) =>
+        `from '${one.id}' (${sizeOf(one)}, ${one.clusterId === ownId ? 'this' : 'another'} cluster)`,
+    );
+  return invalidOperation(
+    'several backups fit',
+    `the target has backups of ${candidates.length} different ${what}; choose one with: ${listed.join(' or ')}`,
+  );
+}
