@@ -87,7 +87,7 @@ class LeaderJobs implements JobService {
     const db = dbByName(context, name);
     const splits = shownVgroups(db).length < Math.min(count, db.tables.size);
     if (splits) this.#requireReady();
-    if (options.length > 0) await alterDatabase(context, statement);
+    if (options.length > 0) await alterDatabase(context, statement, session);
     if (!splits) return done;
     const run: NewJob['run'] = (job) =>
       splitUntil(this.#context, job, this.#loads, { name, count });

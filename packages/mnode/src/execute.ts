@@ -109,7 +109,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   createDatabase: databases.createDatabase,
   alterDatabase: (context, statement, session, { leadership }) =>
     statement.vgroups === undefined
-      ? databases.alterDatabase(context, statement)
+      ? databases.alterDatabase(context, statement, session)
       : leadership.jobs.alterVgroups(context, statement, session),
   dropDatabase: databases.dropDatabase,
   use: databases.useDatabase,

@@ -19,11 +19,6 @@ import { retentionChange, withoutRetention } from './feed-retention.ts';
 import { softDropRecord } from './soft-drop.ts';
 
 const NAME_BYTES_MAX = 64;
-/**
- * The value of `update` with which a row with a duplicate timestamp overwrites only the columns
- * that it names, as in TDengine 3.
- */
-const MERGE_UPDATES = 2;
 
 /** The result of a statement that affects no rows. */
 export const done: AdminResult = { kind: 'affected', rows: 0 };
@@ -40,9 +35,8 @@ export async function createDatabase(
     });
   if (!quoted && !isIdentifier(name)) throw invalidOperation('invalid db name', name);
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('name too long', name);
-  const { dbDefaults } = context.config;
   const options = newOptions(
-    dialect === 3 ? { ...dbDefaults, update: MERGE_UPDATES } : dbDefaults,
+    { configured: context.config.dbDefaults, dialect },
     withoutRetention(statement.options),
     maxReplicas(context.cluster),
   );
@@ -62,9 +56,13 @@ export async function createDatabase(
 export async function alterDatabase(
   context: Context,
   statement: AlterDatabase,
+  { dialect }: Session,
 ): Promise<AdminResult> {
   const { name } = statement;
-  const change = changeOptions(withoutRetention(statement.options));
+  const change = changeOptions(
+    { configured: context.config.dbDefaults, dialect },
+    withoutRetention(statement.options),
+  );
   const db = dbByName(context, name);
   const options = change(db.options, maxReplicas(context.cluster));
   const { records, feed } = retentionChange(name, db.feed, statement.options);

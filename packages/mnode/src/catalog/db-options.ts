@@ -11,6 +11,7 @@ import {
   syntaxError,
   type DbOptions,
   type Precision,
+  type SqlDialect,
 } from '@tdnode/common';
 import type { Option } from '@tdnode/sql';
 
@@ -48,20 +49,36 @@ const rules: Readonly<Record<string, OptionRule>> = {
 };
 
 const KEEP_MAX = 365_000;
+/**
+ * The value of `update` with which a row with a duplicate timestamp overwrites only the columns
+ * that it names, as in TDengine 3.
+ */
+const MERGE_UPDATES = 2;
 const precisions: readonly Precision[] = ['ms', 'us', 'ns'];
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 type Changes = Partial<Mutable<DbOptions>>;
 
+/** What decides the options that a statement omits. */
+export interface OptionDefaults {
+  /** From taos.cfg. */
+  readonly configured: DbOptions;
+  readonly dialect: SqlDialect;
+}
+
 /**
  * Validates the options of a new database. `dnodes` is the number of dnodes that can host replicas.
  */
 export function newOptions(
-  defaults: DbOptions,
+  defaults: OptionDefaults,
   written: readonly Option[],
   dnodes: number,
 ): DbOptions {
-  const options = changed(defaults, readOptions(written, false));
+  const { configured, dialect } = defaults;
+  const changes = readOptions(written, false);
+  if (dialect === 3) changes.update ??= MERGE_UPDATES;
+  changes.quorum ??= impliedQuorum(changes.replica ?? configured.replica, configured, defaults);
+  const options = changed(configured, changes);
   if (options.minRows > options.maxRows)
     throw invalidOption(`minrows ${options.minRows} is above maxrows ${options.maxRows}`);
   checkKeep(options);
@@ -76,6 +93,7 @@ export function newOptions(
  * Returns a function that applies them to the current options and validates the result.
  */
 export function changeOptions(
+  defaults: OptionDefaults,
   written: readonly Option[],
 ): (before: DbOptions, dnodes: number) => DbOptions {
   const changes = readOptions(written, true);
@@ -83,6 +101,8 @@ export function changeOptions(
     if (changes.walLevel === 0) delete changes.walLevel;
     if (changes.keep !== undefined)
       changes.keep = [changes.keep[0], changes.keep[0], changes.keep[0]];
+    if (changes.replica !== undefined)
+      changes.quorum ??= impliedQuorum(changes.replica, before, defaults);
     const after = changed(before, changes);
     checkKeep(after);
     if (after.update !== before.update) throw invalidOption('update cannot be changed');
@@ -95,6 +115,19 @@ export function changeOptions(
     }
     return after;
   };
+}
+
+/**
+ * Returns the quorum of a statement that sets `replica` and no quorum: that of `before`, limited to
+ * the replicas. It is raised only for three replicas, where 2 costs no availability.
+ */
+function impliedQuorum(
+  replica: number,
+  before: DbOptions,
+  { configured, dialect }: OptionDefaults,
+): number {
+  if (replica < 3) return Math.min(before.quorum, replica);
+  return dialect === 3 ? 2 : Math.max(before.quorum, configured.quorum);
 }
 
 function changed(before: DbOptions, changes: Changes): DbOptions {

@@ -327,7 +327,7 @@ export const clusterParameters = {
     1,
     2,
     'server show',
-    'Replicas, including the leader, that must have a write before it is acknowledged. With 1 and several replicas, a failover can lose the most recent acknowledged writes. Default for `create database`.',
+    'Replicas, including the leader, that must have a write before it is acknowledged. With 1 and several replicas, a failover can lose the most recent acknowledged writes. Default for `create database`, limited to its `replica`. In dialect 3, three replicas default to 2.',
   ),
   update: int8(
     0,
