@@ -19,6 +19,9 @@ x-cluster: &cluster
   TAOS_FIRST_EP: hadoop1:6030
   TAOS_SECOND_EP: hadoop2:6030
   TAOS_ARBITRATOR: arbitrator:6042
+  # Defaults for new databases: any one container may fail without losing an acknowledged row.
+  TAOS_REPLICA: '3'
+  TAOS_QUORUM: '2'
   TZ: ${TZ:-UTC}
 
 services:

@@ -30,6 +30,15 @@ spec:
     - { name: rpc, port: 6030 }
     - { name: rest, port: 6041 }
 ---
+# Defaults for new databases: any one pod may fail without losing an acknowledged row. `tdnode-config` overrides them.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: tdnode-defaults
+data:
+  TAOS_REPLICA: '3'
+  TAOS_QUORUM: '2'
+---
 # Three replicas keep their majority with one dnode down.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -81,6 +90,7 @@ spec:
           image: tdnode
           imagePullPolicy: IfNotPresent
           envFrom:
+            - configMapRef: { name: tdnode-defaults }
             - configMapRef: { name: tdnode-config, optional: true }
           env:
             - name: POD_NAME

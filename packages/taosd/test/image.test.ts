@@ -73,13 +73,15 @@ async function deploy(specs: readonly Deployed[]) {
   return { containers, untilChecked, untilShown };
 }
 
-/** Writes with three replicas, replaces the second container, and reads through the first all along. */
+/** Writes with the default replicas, replaces the second container, and reads through the first all along. */
 async function expectToSurviveReplacement(cluster: Awaited<ReturnType<typeof deploy>>) {
   const { containers, untilChecked, untilShown } = cluster;
   await untilShown('show mnodes', /\| (master|slave) /, 3);
-  const create = `create database if not exists d replica 3 quorum 2;
+  const create = `create database if not exists d; create database if not exists single replica 1;
     create table if not exists d.t (ts timestamp, v int); insert into d.t values (now, 4711)`;
   await untilShown(`${create}; select last(v) from d.t`, /4711 \|/);
+  await untilShown('show databases', /\n d +\|[^|]+\|[^|]+\|[^|]+\| +3 \| +2 \|/);
+  await untilShown('show databases', /\n single +\|[^|]+\|[^|]+\|[^|]+\| +1 \| +1 \|/);
   const identity = () => containers.exec(1, ['cat', '/var/lib/taos/dnode/dnodeCfg.json']);
   const before = await identity();
   expect(before.status).toBe(0);

@@ -25,7 +25,6 @@ const PERMANENT: ReadonlySet<number> = new Set([
   ErrorCode.TSC_SQL_SYNTAX_ERROR,
   ErrorCode.TSC_EXCEED_SQL_LIMIT,
   ErrorCode.MND_INVALID_DB,
-  ErrorCode.MND_INVALID_DB_OPTION,
   ErrorCode.MND_INVALID_TABLE_NAME,
   ErrorCode.MND_INVALID_TABLE_ID,
   ErrorCode.MND_INVALID_CREATE_TABLE_MSG,
@@ -41,7 +40,8 @@ const PERMANENT: ReadonlySet<number> = new Set([
 
 /**
  * Whether the request itself is at fault, so that it will fail again. Errors that are not listed
- * count as temporary.
+ * count as temporary. So does MND_INVALID_DB_OPTION: a write does not choose the options of the
+ * database that it creates, and a new cluster may not have the dnodes for its default `replica` yet.
  */
 export function isPermanent({ code }: TaosError): boolean {
   return PERMANENT.has(code);

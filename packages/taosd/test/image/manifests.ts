@@ -65,6 +65,11 @@ interface PodContainer extends Probes {
   readonly volumeMounts: { readonly name: string; readonly mountPath: string }[];
 }
 
+interface ConfigMap {
+  readonly metadata: { readonly name: string };
+  readonly data: Readonly<Record<string, string>>;
+}
+
 interface StatefulSet {
   readonly metadata: { readonly name: string };
   readonly spec: {
@@ -89,7 +94,11 @@ export interface Namespace {
 }
 
 function podEnvironment(container: PodContainer, pod: string, namespace: Namespace) {
-  const maps = container.envFrom.map(({ configMapRef }) => namespace.data[configMapRef.name] ?? {});
+  const declared = kubernetesObjects<ConfigMap>('ConfigMap');
+  const maps = container.envFrom.map(
+    ({ configMapRef: { name } }) =>
+      namespace.data[name] ?? declared.find(({ metadata }) => metadata.name === name)?.data ?? {},
+  );
   const env = Object.fromEntries(maps.flatMap((map) => Object.entries(map)));
   const fields = new Map([
     ['metadata.name', pod],
