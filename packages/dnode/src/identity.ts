@@ -1,4 +1,5 @@
 import { ErrorCode, TaosError, replaceFile, type FileSystem } from '@tdnode/common';
+import { BACKUP_PARAMETER_NAMES, type BackupParameters } from '@tdnode/contracts';
 
 /** The contents of `dnodeCfg.json`. */
 export interface DnodeIdentity {
@@ -92,6 +93,19 @@ export class IdentityFiles {
 
   writeFeatureLevel(level: number): void {
     this.#write('featureLevel.json', { level });
+  }
+
+  /** Returns the last known backup parameters of the cluster, if any are stored. */
+  readBackupParameters(): BackupParameters | undefined {
+    const value = this.#read('backupParameters.json');
+    if (value === undefined) return undefined;
+    const missing = BACKUP_PARAMETER_NAMES.find((name) => !Number.isInteger(value[name]));
+    if (missing === undefined) return value as BackupParameters;
+    throw this.#malformed('backupParameters.json', `expected an integer ${missing}`);
+  }
+
+  writeBackupParameters(parameters: BackupParameters): void {
+    this.#write('backupParameters.json', parameters);
   }
 
   #readEndPoints(name: string, list: string): readonly DnodeEndPoint[] {

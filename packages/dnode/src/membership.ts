@@ -15,6 +15,7 @@ import {
   type VnodeReport,
 } from '@tdnode/contracts';
 import type { Mnode } from '@tdnode/mnode';
+import type { ClusterBackupParameters } from './backup-parameters.ts';
 import type { ClusterMap } from './cluster-map.ts';
 import type { DnodeIdentity, IdentityFiles } from './identity.ts';
 
@@ -36,6 +37,7 @@ export interface MembershipOptions {
   readonly self: SelfDescription;
   readonly files: IdentityFiles;
   readonly map: ClusterMap;
+  readonly backup: Pick<ClusterBackupParameters, 'adopt'>;
   /** The replicas on this dnode. */
   readonly vnodes: {
     reports(): Promise<VnodeReport[]>;
@@ -284,6 +286,7 @@ export class Membership {
       void this.heartbeat(); // confirms the id to the mnode
     }
     if (answer.featureLevel !== undefined) this.#options.onFeatureLevel(answer.featureLevel);
+    this.#options.backup.adopt(answer.backup, answer.mnodeId !== 0);
     map.update(answer.dnodes, answer.mnodes);
     this.#options.onMnode(answer.mnodeId);
     if (!this.#isOnline && this.#lastWarning.text !== '')

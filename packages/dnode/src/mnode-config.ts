@@ -55,6 +55,14 @@ export function mnodeConfig(config: Config): MnodeConfig {
       intervalMs: config.backupInterval * 1000,
       keepMs: config.backupKeep * 1000,
       walIntervalMs: config.backupWal * config.backupWalInterval * 1000,
+      parameters: {
+        backupWal: config.backupWal,
+        backupWalInterval: config.backupWalInterval,
+        backupWalMaxSize: config.backupWalMaxSize,
+        backupInterval: config.backupInterval,
+        backupKeep: config.backupKeep,
+        dropGrace: config.dropGrace,
+      },
     },
     version: config.version,
   };

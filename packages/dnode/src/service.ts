@@ -32,10 +32,11 @@ import { EarlyCheckpoint, MNODE_VGID, type AlertStore, type BackupAge } from '@t
 import { VerifiedCredentials, type TlsOptions } from '@tdnode/rpc';
 import {
   CLUSTER_STATE_BYTES,
-  ClusterStateByte,
+  ClusterStateCell,
   startEngineThreads,
   type EngineClient,
 } from '@tdnode/vnode';
+import { ClusterBackupParameters } from './backup-parameters.ts';
 import { ClusterMap } from './cluster-map.ts';
 import { ClusterRpc } from './cluster-rpc.ts';
 import { DirectEngineAccess } from './direct-engine-access.ts';
@@ -128,8 +129,8 @@ export class Dnode {
    * survives leader changes.
    */
   readonly #verified = new VerifiedCredentials();
-  /** Shared with the engines; see `ClusterStateByte`. */
-  readonly #clusterState: Uint8Array<SharedArrayBuffer>;
+  /** Shared with the engines; see `ClusterStateCell`. */
+  readonly #clusterState: Int32Array<SharedArrayBuffer>;
 
   /** Opens everything under `dataDir`; throws TaosError or CorruptionError when metadata cannot be read. */
   static async open(options: DnodeOptions): Promise<Dnode> {
@@ -137,7 +138,16 @@ export class Dnode {
     const files = new IdentityFiles(fs, config.dataDir);
     const identity = files.readIdentity();
     const map = new ClusterMap(files);
-    const clusterState = new SharedArrayBuffer(CLUSTER_STATE_BYTES);
+    const clusterState = new Int32Array(new SharedArrayBuffer(CLUSTER_STATE_BYTES));
+    const backup = new ClusterBackupParameters({
+      own: mnodeConfig(config).backup.parameters,
+      file: files,
+      logger,
+      onChange: ({ backupWal, backupWalMaxSize, dropGrace }) => {
+        Atomics.store(clusterState, ClusterStateCell.archiveMiB, backupWal * backupWalMaxSize);
+        Atomics.store(clusterState, ClusterStateCell.dropGraceSeconds, dropGrace);
+      },
+    });
     const features = new FeatureLevel(files, logger);
     const starting = startEngineThreads({
       dataDir: config.dataDir,
@@ -147,9 +157,7 @@ export class Dnode {
       keepDropped: config.vnodeBak === 1,
       reserveBytes: config.minimalDataDirGB * GIB,
       scrubRate: config.scrubRate * MIB,
-      dropGraceMs: config.dropGrace * 1000,
-      archiveBytes: config.backupWal * config.backupWalMaxSize * MIB,
-      clusterState,
+      clusterState: clusterState.buffer,
       featureLevel: features.shared,
       logger,
       electionTimeoutMs: config.electionTimeout,
@@ -174,6 +182,7 @@ export class Dnode {
       clusterState,
       early,
       features,
+      backup,
     });
     if (needsMnode(options, identity, map) && !(await dnode.#clusterExists()))
       await dnode.#openMnode();
@@ -188,16 +197,17 @@ export class Dnode {
       readonly identity: DnodeIdentity | undefined;
       readonly map: ClusterMap;
       readonly engines: EngineClient;
-      readonly clusterState: SharedArrayBuffer;
+      readonly clusterState: Int32Array<SharedArrayBuffer>;
       readonly early: EarlyCheckpoint;
       readonly features: FeatureLevel;
+      readonly backup: ClusterBackupParameters;
     },
   ) {
     const { config, clock, logger } = options;
     const { files, identity, map, engines } = parts;
     this.#options = options;
     this.features = parts.features;
-    this.#clusterState = new Uint8Array(parts.clusterState);
+    this.#clusterState = parts.clusterState;
     this.#engines = engines;
     this.#map = map;
     this.#executor = new VnodeExecutor(engines, logger);
@@ -223,7 +233,7 @@ export class Dnode {
       electionTimeoutMs: config.electionTimeout,
       slaveQuery: config.slaveQuery === 1,
     });
-    this.#membership = this.#newMembership(files, identity);
+    this.#membership = this.#newMembership(files, identity, parts.backup);
     engines.onRole(() => this.#membership.announce());
     this.#host = this.#newHost(parts.early);
     this.#replication = new ReplicationNetwork({
@@ -430,7 +440,11 @@ export class Dnode {
     });
   }
 
-  #newMembership(files: IdentityFiles, identity: DnodeIdentity | undefined): Membership {
+  #newMembership(
+    files: IdentityFiles,
+    identity: DnodeIdentity | undefined,
+    backup: ClusterBackupParameters,
+  ): Membership {
     const { features } = this;
     const { config, clock, logger, cores, secondaryDirs, streamRuns = new Map() } = this.#options;
     const endPoint = endPointOf(config);
@@ -448,6 +462,7 @@ export class Dnode {
         },
         files,
         map: this.#map,
+        backup,
         vnodes: {
           reports: async () => [...this.#host.reports(), ...(await this.#executor.reports())],
           applyCommand: (command) => this.#executor.applyCommand(command),
@@ -466,8 +481,8 @@ export class Dnode {
           this.#engines.identify(joined.dnodeId);
         },
         onOnlineChange: (isOnline) =>
-          void Atomics.store(this.#clusterState, ClusterStateByte.isOnline, isOnline ? 1 : 0),
-        onConfirmed: () => void Atomics.add(this.#clusterState, ClusterStateByte.confirmations, 1),
+          void Atomics.store(this.#clusterState, ClusterStateCell.isOnline, isOnline ? 1 : 0),
+        onConfirmed: () => void Atomics.add(this.#clusterState, ClusterStateCell.confirmations, 1),
         onFeatureLevel: (level) => features.raise(level),
         onMnode: (replicaId) => this.#host.applyAssignment(replicaId),
         onDropped: (message) => this.#options.onDropped?.(message),

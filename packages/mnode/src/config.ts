@@ -1,7 +1,7 @@
 /** The taos.cfg settings that the mnode needs. */
 import type { ObjectStore } from '@tdnode/backup';
 import type { DbOptions } from '@tdnode/common';
-import type { ClusterParameters, FeedKeep } from '@tdnode/contracts';
+import type { BackupParameters, ClusterParameters, FeedKeep } from '@tdnode/contracts';
 import type { PlacementConfig } from './allocate/placement.ts';
 import { defaultParameters } from './cluster/parameters.ts';
 
@@ -36,6 +36,8 @@ export interface BackupConfig {
   readonly intervalMs: number;
   readonly keepMs: number;
   readonly walIntervalMs: number;
+  /** What this mnode sends to all dnodes while it is the leader. */
+  readonly parameters: BackupParameters;
 }
 
 /** TDengine 2.1.2's defaults. */
@@ -74,6 +76,14 @@ export const defaultMnodeConfig: MnodeConfig = {
     intervalMs: 0,
     keepMs: 0,
     walIntervalMs: 0,
+    parameters: {
+      backupWal: 0,
+      backupWalInterval: 10,
+      backupWalMaxSize: 1024,
+      backupInterval: 0,
+      backupKeep: 0,
+      dropGrace: 0,
+    },
   },
   version: '2.1.2.0',
 };

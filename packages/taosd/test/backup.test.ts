@@ -318,6 +318,27 @@ test('scheduled backups are pruned, and their age is a metric', async () => {
   expect(await metrics.text()).toMatch(/^tdnode_backup_age_seconds\{db="d"\} \d/m);
 });
 
+test('a dnode without backup settings keeps its WAL for the archive, also across a restart', async () => {
+  const target = newTarget();
+  const cluster = await clusterOf(0, { numOfMnodes: 1 });
+  const first = await cluster.join({ backupTarget: `file://${target}`, ...ARCHIVING, role: 1 });
+  const second = await cluster.join();
+  await sql(first, 'create database d');
+  await sql(first, 'create table d.t (ts timestamp, v int)');
+  await sql(first, 'backup database d');
+  renameSync(target, `${target}-away`);
+  await sql(first, 'insert into d.t values (now, 1)');
+  const time = await instant();
+  await sql(first, 'insert into d.t values (now + 1s, 2)');
+  await sql(first, 'flush database d');
+  await second.stop();
+  await second.start();
+  await until(async () => (await first.sql('select * from d.t')).status === 'succ');
+  renameSync(`${target}-away`, target);
+  await sql(first, `restore database d as e until '${time}'`);
+  expect(await sql(first, 'select v from e.t')).toEqual([[1]]);
+});
+
 test('while the target is down, writes continue and the WAL stays bounded; then archiving resumes', async () => {
   const target = newTarget();
   const { first } = await clusterWith(1, target, { ...ARCHIVING, backupWalMaxSize: 1 });

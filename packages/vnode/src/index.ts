@@ -1,5 +1,5 @@
 export { EngineClient } from './engine/engine-client.ts';
-export { CLUSTER_STATE_BYTES, ClusterStateByte } from './engine/cluster-state.ts';
+export { CLUSTER_STATE_BYTES, ClusterStateCell } from './engine/cluster-state.ts';
 export { startEngineThreads } from './engine/start-threads.ts';
 export { startLocalEngine } from './engine/local-engine.ts';
 export { DirectEngineClient } from './engine/direct-engine-client.ts';

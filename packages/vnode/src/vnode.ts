@@ -42,12 +42,12 @@ export interface VnodeServices {
   readonly reserveBytes?: number;
   /** Whether the online dnodes agree with this one's clock; omitted: there are no others. */
   readonly clocksAgree?: () => boolean;
-  /** Counts, modulo 256, the mnode's confirmations that this dnode's vnodes have the current options. Omitted: there is no mnode. */
+  /** Counts the mnode's confirmations that this dnode's vnodes have the current options. Omitted: there is no mnode. */
   readonly optionConfirmations?: () => number;
   /** The cluster's feature level; omitted: that of this build. */
   readonly featureLevel?: () => number;
   /** Bytes of WAL that are kept for the archive, at most; omitted or 0: nothing is archived. */
-  readonly archiveBytes?: number;
+  readonly archiveBytes?: () => number;
   readonly replication: ReplicationServices;
 }
 

@@ -17,6 +17,7 @@ export interface TrashOptions {
   readonly logger: Logger;
   /** Created on demand. */
   readonly folder: string;
+  /** Read at each scan, so it may change. */
   readonly keepMs: number;
   readonly reserveBytes: number;
   /** Selects the entries, by name, that `tick` never deletes. By default there are none. */

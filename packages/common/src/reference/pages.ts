@@ -16,7 +16,7 @@ the server from starting. Changes take effect at the next start. \`taosd -C\` pr
 
 | note | meaning |
 |---|---|
-| cluster | Must be equal on all dnodes. For most of these, a dnode that differs stays [offline](../operations/troubleshooting.md). |
+| cluster | One value applies to the whole cluster. For backups and drops it is [the mnode leader's](../operations/backup.md). The others must be equal on all dnodes, and for most of them a dnode that differs stays [offline](../operations/troubleshooting.md). |
 | alter | Can be changed until the next start, for example with \`alter dnode 1 debugFlag 135\`. |
 | show | Listed by \`show variables\`. |
 | client | Also read by clients. |

@@ -3,6 +3,7 @@
  * commands of dnode-commands.ts that the dnode has missed, so every command may arrive twice.
  */
 import {
+  advisory,
   count,
   f64,
   list,
@@ -15,6 +16,7 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { call } from '../call.ts';
+import { Level } from '../levels.ts';
 import { DNODES_MAX } from '../limits.ts';
 import { checkedByte, endPoint } from '../values.ts';
 import { streamDefinitions, streamsReport } from './streams.ts';
@@ -42,6 +44,22 @@ const parameters = struct({
   timezone: text(256),
 });
 export type ClusterParameters = TypeOf<typeof parameters>;
+
+const backupFields = {
+  backupWal: f64,
+  backupWalInterval: f64,
+  backupWalMaxSize: f64,
+  backupInterval: f64,
+  backupKeep: f64,
+  dropGrace: f64,
+};
+/** Settings for which the mnode leader's values apply to all dnodes. Units are those of taos.cfg. */
+const backupParameters = struct(backupFields);
+export type BackupParameters = TypeOf<typeof backupParameters>;
+/** The keys of `BackupParameters`, which are also their names in taos.cfg. */
+export const BACKUP_PARAMETER_NAMES = Object.keys(
+  backupFields,
+) as readonly (keyof BackupParameters)[];
 
 /** How busy a host is, in percent. `disk` is 100 when less than `minimalDataDirGB` is free. */
 const load = struct({ cpu: f64, memory: f64, disk: f64, bandwidth: f64 });
@@ -92,6 +110,7 @@ const response = union({
      * reported.
      */
     streams: optional(streamDefinitions),
+    backup: advisory(Level.declaredCalls, backupParameters),
     /** The cluster's committed feature level. */
     featureLevel: trailing(count),
   }),

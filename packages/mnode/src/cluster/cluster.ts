@@ -152,6 +152,7 @@ export class Cluster implements ClusterView {
       mnodeId: this.#mnodeIdOf(dnode.id),
       commands: report.dnodeId === 0 ? [] : commands,
       ...this.#newStreams(dnode.id, report),
+      backup: this.#context.config.backup.parameters,
       featureLevel,
     };
   }

@@ -22,7 +22,7 @@ import {
 } from '@tdnode/common';
 import { sharedLevel } from '@tdnode/contracts';
 import { runFragment } from '@tdnode/query';
-import { CLUSTER_STATE_BYTES, ClusterStateByte } from './cluster-state.ts';
+import { CLUSTER_STATE_BYTES, ClusterStateCell } from './cluster-state.ts';
 import { ResponseRouter } from './response-router.ts';
 import { Engine } from './engine.ts';
 import { nodeScheduler, type Scheduler } from './port.ts';
@@ -44,11 +44,11 @@ assert(port !== null, 'engine-thread must run in a worker thread');
 const { dataDir, keepDropped, reserveBytes, index, count } = workerData as ThreadData;
 const { dnodeId, hasArbitrator, electionTimeoutMs, memory, scrubRate } = workerData as ThreadData;
 const pool = memory === undefined ? undefined : new ResourcePool(memory);
-const { ledger: cells, archiveBytes, dropGraceMs } = workerData as ThreadData;
+const { ledger: cells } = workerData as ThreadData;
 const { secondaryDirs, placementLock, featureLevel } = workerData as ThreadData;
 const ledger = cells === undefined ? MemoryLedger.of(count) : new MemoryLedger(cells);
 const { clusterState } = workerData as ThreadData;
-const state = new Uint8Array(clusterState ?? new SharedArrayBuffer(CLUSTER_STATE_BYTES));
+const state = new Int32Array(clusterState ?? new SharedArrayBuffer(CLUSTER_STATE_BYTES));
 
 const post = (message: FromEngine, transfer: readonly ArrayBuffer[]): void => {
   port.postMessage(message, transfer as ArrayBuffer[]);
@@ -79,10 +79,10 @@ const engine = new Engine({
   place,
   secondaryDirs,
   placementLock,
-  clocksAgree: () => Atomics.load(state, ClusterStateByte.isOnline) === 1,
+  clocksAgree: () => Atomics.load(state, ClusterStateCell.isOnline) === 1,
   ...(clusterState === undefined
     ? {}
-    : { optionConfirmations: () => Atomics.load(state, ClusterStateByte.confirmations) }),
+    : { optionConfirmations: () => Atomics.load(state, ClusterStateCell.confirmations) }),
   ...(featureLevel === undefined ? {} : { featureLevel: sharedLevel(featureLevel) }),
   clock: systemClock,
   logger,
@@ -94,7 +94,7 @@ const engine = new Engine({
   count,
   ledger,
   scrubRate,
-  archiveBytes,
+  archiveBytes: () => Atomics.load(state, ClusterStateCell.archiveMiB) * 1024 ** 2,
   hasArbitrator,
   electionTimeoutMs,
   ...(dnodeId === undefined ? {} : { dnodeId }),
@@ -129,6 +129,7 @@ engine.start();
 collectWhenIdle();
 collectWhenTight(ledger);
 if (index === 0) {
+  const dropGraceMs = (): number => Atomics.load(state, ClusterStateCell.dropGraceSeconds) * 1000;
   for (const folder of [dataDir, ...secondaryDirs]) {
     const disk = { ...place, dataDir: folder };
     const dropped = droppedVnodes(disk, { clock: systemClock, logger }, dropGraceMs);

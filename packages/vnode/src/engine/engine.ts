@@ -99,7 +99,7 @@ export interface EngineServices extends DiskServices {
    */
   readonly ledger?: MemoryLedger;
   /** See `VnodeServices.archiveBytes`. */
-  readonly archiveBytes?: number;
+  readonly archiveBytes?: () => number;
   /** Randomizes election timeouts. Default: the system's generator. */
   readonly random?: Random;
 }

@@ -16,17 +16,13 @@ export interface EngineThreadsOptions {
   readonly keepDropped: boolean;
   /** Free space below which removed files are deleted instead of kept (`minimalDataDirGB`). */
   readonly reserveBytes?: number;
-  /** How long a drop can be undone. Default: 0. */
-  readonly dropGraceMs?: number;
-  /** See `VnodeServices.archiveBytes`. */
-  readonly archiveBytes?: number;
   /**
    * Bytes per second that the scrub (the background verification of checksums) may read, over all
    * engines; omitted or 0: no scrub.
    */
   readonly scrubRate?: number;
   /**
-   * The shared buffer that `ClusterStateByte` describes. If omitted, the dnode counts as offline
+   * The shared buffer that `ClusterStateCell` describes. If omitted, the dnode counts as offline
    * and has no mnode.
    */
   readonly clusterState?: SharedArrayBuffer;
@@ -60,8 +56,6 @@ export interface ThreadData {
   readonly placementLock: SharedArrayBuffer;
   readonly keepDropped: boolean;
   readonly reserveBytes: number;
-  readonly dropGraceMs: number;
-  readonly archiveBytes: number;
   /** This engine's share of `EngineThreadsOptions.scrubRate`. */
   readonly scrubRate: number;
   readonly clusterState: SharedArrayBuffer | undefined;
@@ -93,8 +87,6 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         placementLock,
         keepDropped,
         reserveBytes,
-        dropGraceMs: options.dropGraceMs ?? 0,
-        archiveBytes: options.archiveBytes ?? 0,
         scrubRate: (options.scrubRate ?? 0) / count,
         clusterState,
         featureLevel: options.featureLevel,

@@ -78,3 +78,20 @@ test('dropped vnodes are purged after a week of uptime, but a superseded copy st
   }
   expect(names()).toEqual(['vnode3.superseded-1']);
 });
+
+test('a dropGrace that is raised later keeps a dropped vnode for longer', () => {
+  const place = { ...placeOn(new MemoryFileSystem()), keepDropped: true };
+  const clock = new ManualClock();
+  createVnodeFolder(place, metersConfig({}, 2), ALONE);
+  dropVnodeFolder(place, 2 as VgId);
+  let graceMs = 0;
+  const dropped = droppedVnodes(place, { clock, logger: silentLogger }, () => graceMs);
+  const isKeptAfter = (days: number): boolean => {
+    clock.advance(days * 86_400_000);
+    dropped.tick();
+    return place.fs.exists('/data/vnode_bak/vnode2');
+  };
+  expect(isKeptAfter(0)).toBe(true);
+  graceMs = 10 * 86_400_000;
+  expect([isKeptAfter(9), isKeptAfter(2)]).toEqual([true, false]);
+});

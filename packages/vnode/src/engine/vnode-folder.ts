@@ -190,12 +190,20 @@ function configCrc(config: VnodeConfig): number {
 export function droppedVnodes(
   { fs, dataDir, reserveBytes = 0 }: VnodePlace,
   services: { readonly clock: Clock; readonly logger: Logger },
-  dropGraceMs = 0,
+  dropGraceMs: () => number = () => 0,
 ): Trash {
   const folder = `${dataDir}/vnode_bak`;
-  const keepMs = Math.max(KEEP_DROPPED_MS, dropGraceMs);
   const isPrecious = (name: string): boolean => name.includes(SUPERSEDED);
-  return new Trash({ fs, ...services, folder, keepMs, reserveBytes, isPrecious });
+  return new Trash({
+    fs,
+    ...services,
+    folder,
+    get keepMs(): number {
+      return Math.max(KEEP_DROPPED_MS, dropGraceMs());
+    },
+    reserveBytes,
+    isPrecious,
+  });
 }
 
 /**

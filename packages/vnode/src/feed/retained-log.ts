@@ -29,7 +29,7 @@ export interface RetentionServices {
   readonly fs: FileSystem;
   readonly clock: Clock;
   readonly reserveBytes?: number;
-  readonly archiveBytes?: number;
+  readonly archiveBytes?: () => number;
 }
 
 /**
@@ -146,13 +146,13 @@ export class RetainedLog {
   }
 
   #neededFrom(pieces: readonly LogPiece[]): number {
-    const { fs, clock, archiveBytes = 0, reserveBytes = 0 } = this.#services;
+    const { fs, clock, archiveBytes, reserveBytes = 0 } = this.#services;
     const { config, pins } = this.#host;
     const { feedKeep } = config;
     const bytes = pieces.reduce((sum, piece) => sum + piece.bytes, 0);
     const leased = Math.min(...this.#leases);
     const from = Math.min(
-      bytes < archiveBytes ? this.#holds.archive : Infinity,
+      bytes < (archiveBytes?.() ?? 0) ? this.#holds.archive : Infinity,
       bytes < PINNED_BYTES ? pins.logFrom : Infinity,
       Math.max(leased, firstWithin(pieces, feedKeep?.bytes ?? LEASED_BYTES, -Infinity)),
       feedKeep === undefined

@@ -1,6 +1,6 @@
 /**
  * The parameters of backups, of splits and of undoing drops. The mnode leader's values apply, so
- * they should be equal on all dnodes.
+ * they should be equal on all dnodes with an mnode.
  */
 import { choice, float, int32, int8, text } from './row.ts';
 
@@ -10,7 +10,7 @@ export const backupParameters = {
     86_400,
     0,
     31_536_000,
-    'server',
+    'server clusterWide',
     'How long a dropped database, supertable or table can be brought back with `undrop`. 0: drops are final.',
     's',
   ),
@@ -58,7 +58,7 @@ export const backupParameters = {
     0,
     0,
     31_536_000,
-    'server',
+    'server clusterWide',
     'Time between scheduled backups of the whole cluster. 0: no schedule.',
     's',
   ),
@@ -66,7 +66,7 @@ export const backupParameters = {
     0,
     0,
     2_000_000_000,
-    'server',
+    'server clusterWide',
     'How far back a restore must be possible. What is not needed for that is removed after each backup. 0: all is kept.',
     's',
   ),
@@ -74,15 +74,22 @@ export const backupParameters = {
     0,
     0,
     1,
-    'server',
+    'server clusterWide',
     '1: the WAL of each database that has a backup is archived, so that it can be restored to any second.',
   ),
-  backupWalInterval: int32(10, 1, 3600, 'server', 'How often new WAL records are archived.', 's'),
+  backupWalInterval: int32(
+    10,
+    1,
+    3600,
+    'server clusterWide',
+    'How often new WAL records are archived.',
+    's',
+  ),
   backupWalMaxSize: int32(
     1024,
     1,
     1_048_576,
-    'server',
+    'server clusterWide',
     'The most WAL that a vnode keeps while the backup target cannot be reached. Beyond it, the archive has a gap until the next backup, which starts by itself.',
     'MiB',
   ),
