@@ -66,6 +66,13 @@ export class ClusterMap {
     for (const listener of this.#listeners) listener();
   }
 
+  /** Changes the endpoint of a known dnode, until the next `update`. */
+  rename(dnodeId: number, endPoint: string): void {
+    const renamed = (one: DnodeAddress): DnodeAddress =>
+      one.dnodeId === dnodeId ? { dnodeId, endPoint } : one;
+    this.update(this.dnodes.map(renamed), this.#mnodes.map(renamed));
+  }
+
   /** Registers a listener that is called after each change. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);

@@ -70,6 +70,8 @@ export interface RpcServices {
   readonly operations: DnodeOperations;
   /** The coordinator, which executes users' statements. */
   readonly sql: SqlBackend;
+  /** Called with every status report, also if this dnode does not host the mnode leader. */
+  readonly onReport: (report: StatusReport) => void;
   /** Throws RedirectError unless this dnode hosts the mnode leader. */
   readonly requireLeader: () => void;
   /**
@@ -175,9 +177,10 @@ export class ClusterRpc {
     serveFallbacks(server, { vnodes, images, feed: feedOf(metadata) });
     this.#stopChanges = serveMnode(server, metadata);
     serveSqlClients(server, services.sql);
-    server.handle(status, (report, { caller }) =>
-      this.#status(services, leader(), report, caller.dialled),
-    );
+    server.handle(status, (report, { caller }) => {
+      services.onReport(report);
+      return this.#status(services, leader(), report, caller.dialled);
+    });
     server.handleUnsigned(greet, async (peer) => {
       this.#warnOfForeign(peer);
       return this.admission.greet();

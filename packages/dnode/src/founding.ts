@@ -8,12 +8,11 @@
  * host must be able to start alone, so it founds a cluster whenever both checks find none.
  */
 import { lookup } from 'node:dns/promises';
-import { ErrorCode, TaosError, errorMessageOf, type Config, type Logger } from '@tdnode/common';
-import { greet, type GreetResponse, type JoinCaller } from '@tdnode/contracts';
+import { TaosError, errorMessageOf, type Config, type Logger } from '@tdnode/common';
+import type { JoinCaller } from '@tdnode/contracts';
 import type { RpcClient } from '@tdnode/rpc';
+import { greetPeer } from './greet-peer.ts';
 
-/** Attempts, of 3 s each, to reach a secondEp that accepts the request but responds too slowly. */
-const MAX_ATTEMPTS = 10;
 /**
  * How long to listen for members; longer than the 5 s interval at which the mnode leader probes an
  * offline dnode.
@@ -61,9 +60,7 @@ async function isSecondEpMember({
   const { secondEp } = config;
   if (secondEp.toLowerCase() === endPoint.toLowerCase()) return false;
   try {
-    const { clusterId } = await retryOnTimeout(() =>
-      client.call(secondEp, greet, { endPoint, clusterId: '' }),
-    );
+    const { clusterId } = await greetPeer(client, secondEp, endPoint);
     if (clusterId === '') return false;
     logger.warn(
       'DND',
@@ -74,20 +71,6 @@ async function isSecondEpMember({
     if (!(error instanceof TaosError)) throw error;
     logger.info('DND', `secondEp knows of no cluster: ${errorMessageOf(error)}`);
     return false;
-  }
-}
-
-/**
- * Retries after timeouts: a host that accepts the request but is slow may well belong to a cluster.
- */
-async function retryOnTimeout(ask: () => Promise<GreetResponse>): Promise<GreetResponse> {
-  for (let left = MAX_ATTEMPTS - 1; ; left--) {
-    try {
-      return await ask();
-    } catch (error) {
-      const isBusy = error instanceof TaosError && error.code === ErrorCode.RPC_TOO_SLOW;
-      if (!isBusy || left === 0) throw error;
-    }
   }
 }
 

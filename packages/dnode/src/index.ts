@@ -1,3 +1,4 @@
+export { refuseCopiedFolder } from './copied-folder.ts';
 export type { DnodeIdentity } from './identity.ts';
 export { scheduleTakeOver, prepareTakeOver } from './take-over/take-over.ts';
 export type { TakeOver } from './take-over/take-over.ts';

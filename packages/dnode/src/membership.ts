@@ -116,6 +116,7 @@ export class Membership {
   #isAnnouncing = false;
   #isClosed = false;
   #isOnline = false;
+  #reports = 0;
   #streams: readonly StreamDefinition[] = [];
 
   constructor(options: MembershipOptions, identity: DnodeIdentity | undefined) {
@@ -131,6 +132,13 @@ export class Membership {
   /** Empty before the first join. */
   get clusterId(): string {
     return this.#identity?.clusterId ?? '';
+  }
+
+  /** The endpoint under which the cluster still knows this dnode, if taos.cfg gives another. */
+  get formerEndPoint(): string | undefined {
+    const { map, self } = this.#options;
+    const stored = map.dnodes.find(({ dnodeId }) => dnodeId === this.dnodeId)?.endPoint;
+    return stored?.toLowerCase() === self.endPoint.toLowerCase() ? undefined : stored;
   }
 
   /**
@@ -153,12 +161,26 @@ export class Membership {
   candidates(): readonly string[] {
     const { map, seedNodes, self, mayBeReachable } = this.#options;
     if (this.#identity === undefined) return seedNodes;
-    const known = [...map.mnodes, ...map.dnodes];
+    const known = [...map.mnodes, ...map.dnodes].filter(({ dnodeId }) => dnodeId !== this.dnodeId);
     const reachable = known.filter(({ dnodeId }) => mayBeReachable(dnodeId));
-    // Seed nodes come last, in case all known endpoints have changed.
-    return [...[...reachable, ...known].map(({ endPoint }) => endPoint), ...seedNodes].filter(
+    const stored = [...reachable, ...known].map(({ endPoint }) => endPoint);
+    // Seed nodes help if all stored endpoints have changed. Those may by now lead to other servers,
+    // whose errors end a search, so a renamed dnode puts the seed nodes first for every other report.
+    const areSeedsFirst = this.formerEndPoint !== undefined && this.#reports % 2 === 1;
+    return (areSeedsFirst ? [...seedNodes, ...stored] : [...stored, ...seedNodes]).filter(
       (endPoint) => endPoint.toLowerCase() !== self.endPoint.toLowerCase(),
     );
+  }
+
+  /**
+   * Learns a member's endpoint from its signed status report, if this dnode reaches neither that
+   * member nor the mnode leader. After most mnodes were renamed at once, only this lets them connect
+   * and elect the leader that records the new names.
+   */
+  noteReport({ clusterId, dnodeId, endPoint }: StatusReport): void {
+    const { map, mayBeReachable } = this.#options;
+    if (this.#isOnline || clusterId !== this.clusterId || dnodeId === this.dnodeId) return;
+    if (!mayBeReachable(dnodeId)) map.rename(dnodeId, endPoint.toLowerCase());
   }
 
   /** Stores the identity of this dnode, after it was admitted to a cluster or has created one. */
@@ -170,6 +192,12 @@ export class Membership {
 
   /** Starts the periodic reports. */
   start(): void {
+    const { formerEndPoint, dnodeId } = this;
+    if (formerEndPoint !== undefined)
+      this.#options.logger.warn(
+        'DND',
+        `dnode ${dnodeId} was ${formerEndPoint} and is renamed to ${this.#options.self.endPoint}, because its fqdn or serverPort has changed; if the other dnodes have new names too, firstEp must be the same on all and name one of them`,
+      );
     this.#isAnnouncing = true;
     void this.#loop();
   }
@@ -222,6 +250,7 @@ export class Membership {
 
   async #report(): Promise<void> {
     const { localMnode, finder, hasSecret, self } = this.#options;
+    this.#reports++;
     try {
       if (!hasSecret()) {
         const { endPoint } = self;

@@ -340,6 +340,7 @@ export class Dnode {
       images: this.#images(),
       operations: this.#options.operations,
       sql,
+      onReport: (report) => this.#membership.noteReport(report),
       requireLeader: () => this.#requireLeader(),
       updateClusterMap: (dnodes, mnodes) => this.#map.update(dnodes, mnodes),
     });
@@ -420,7 +421,7 @@ export class Dnode {
     const { length } = this.#engines.opened;
     logger.info('DND', `dnode ${dnodeId} ${endPoint} of cluster ${clusterId}, ${length} vnodes`);
     const { firstEp } = config;
-    if (this.#map.idOf(firstEp) === undefined) {
+    if (this.#map.idOf(firstEp) === undefined && this.#membership.formerEndPoint === undefined) {
       logger.warn(
         'DND',
         `firstEp ${firstEp} is ignored: it is not a dnode of cluster ${clusterId}, to which this dnode's data belongs; to join the cluster of ${firstEp}, stop taosd and empty dataDir`,

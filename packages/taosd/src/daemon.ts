@@ -70,7 +70,7 @@ export async function runDaemon(
     const warning = await resolving;
     if (warning !== undefined) logger.warn('DND', warning);
     const { startServices } = await loadingServices;
-    services = await startServices(config, disks.secondary, logger);
+    services = await startServices(config, disks.secondary, logger, warning === undefined);
     logger.info('DND', 'TDengine is initialized successfully');
     if (file.isMissing) for (const line of welcomeLines(config)) printToStderr(line);
     collectWhenIdle();

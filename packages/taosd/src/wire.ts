@@ -11,7 +11,7 @@ import {
   type ResourcePool,
 } from '@tdnode/common';
 import type { StreamProgress } from '@tdnode/contracts';
-import { Dnode, type DnodeOptions } from '@tdnode/dnode';
+import { Dnode, refuseCopiedFolder, type DnodeOptions } from '@tdnode/dnode';
 import { Protocols } from '@tdnode/protocols';
 import { CertificateFiles } from '@tdnode/rpc';
 import type { StreamRunner } from '@tdnode/streams';
@@ -51,11 +51,15 @@ export interface Services {
   stop(): Promise<void>;
 }
 
-/** Starts all services. Throws StartupError if a port or a folder cannot be opened. */
+/**
+ * Starts all services. Throws StartupError if a port or a folder cannot be opened. `isFqdnLocal`
+ * means that `fqdn` is known to resolve to this host.
+ */
 export async function startServices(
   config: Config,
   secondaryDirs: readonly string[],
   file: FileLogger,
+  isFqdnLocal: boolean,
 ): Promise<Services> {
   const settings = new Settings(config, file);
   const monitor = newMonitor([config.dataDir, ...secondaryDirs], file);
@@ -72,15 +76,13 @@ export async function startServices(
   const { dropped, lost, ...endCallbacks } = shutdownPromises();
   const passwordReset = new PasswordReset(nodeFileSystem, config.dataDir, logger);
   const certificates = new CertificateFiles(config, systemClock, logger);
+  const host = { config, fs: nodeFileSystem, clock: systemClock, logger, tls: certificates.tls };
+  await refuseCopiedFolder({ ...host, isFqdnLocal });
   const merges = createMerges(config, pool, logger);
   const dnode = await Dnode.open({
-    config,
+    ...host,
     ...diskOptions(secondaryDirs, endCallbacks.onLost),
-    fs: nodeFileSystem,
-    clock: systemClock,
-    logger,
     cores,
-    tls: certificates.tls,
     pool,
     ledger: memory.ledger,
     variables: () => showVariables(settings.config, systemClock.now()),
