@@ -39,16 +39,18 @@ interface Step {
 export class ChainChecker {
   readonly #repository: Repository;
   readonly #listings = new Map<string, Promise<StoredObject[]>>();
-  #damaged: Promise<ReadonlySet<string>> | undefined;
+  readonly #damaged: ReadonlySet<string>;
 
-  constructor(repository: Repository) {
+  /** `damaged` has the keys of objects that are known to be unusable. */
+  constructor(repository: Repository, damaged: ReadonlySet<string> = new Set()) {
     this.#repository = repository;
+    this.#damaged = damaged;
   }
 
   async check(backup: DatabaseBackup): Promise<Chain> {
     const repository = this.#repository;
     const { db, clusterId, wal, takenAt } = backup;
-    const damaged = await (this.#damaged ??= repository.damagedKeys());
+    const damaged = this.#damaged;
     const gaps = missingFiles(
       backup,
       await this.#list(repository.filesPrefix(db, clusterId)),

@@ -69,5 +69,6 @@ test("other clusters' and other databases' backups are not touched", async () =>
   await pruneBackups(repository, 'd', { clusterId: 'ours', cutoff: 100 });
   const kept = await repository.databaseBackups();
   expect(kept).toHaveLength(7);
-  for (const backup of kept) expect(await verifyBackup(repository, backup, () => {})).toEqual([]);
+  for (const backup of kept)
+    expect((await verifyBackup(repository, backup, () => {})).damaged.size).toBe(0);
 });

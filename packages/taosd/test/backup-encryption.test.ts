@@ -61,7 +61,7 @@ test('backups and WAL are encrypted, and restore only with their key', async () 
   }
   expect(files()).toEqual(all);
 
-  for (const file of plain) rmSync(file);
+  for (const file of plain) rmSync(file, { force: true });
   const last = await start({ backupKeyFile: `${folder}/key` });
   await sql(last, 'verify backup');
   await sql(last, "restore database d until 'latest'");

@@ -40,7 +40,7 @@ export async function showBackups(repository: Repository): Promise<AdminResult> 
   const note = (error: unknown): void =>
     void damaged.push(['', '', '', 0, 0, 0, 0, 0, 0, errorMessageOf(error), '']);
   const ofClusters = new Set((await repository.clusterBackups(note)).map(({ id }) => id));
-  const checker = new ChainChecker(repository);
+  const checker = new ChainChecker(repository, await repository.damagedKeys());
   const rows: Cell[][] = [];
   for (const backup of await repository.databaseBackups(undefined, note)) {
     const { id, db, dbId = '', takenAt, tables, vgroups, sentBytes } = backup;

@@ -142,9 +142,9 @@ const records: readonly SdbRecord[] = [
   { kind: 'setStableKeep', db: 'd', uid: 1, days: 30 },
   { kind: 'addVgroup', db: 'd', vgId: 9, replicas: [3] },
   { kind: 'beginVgroup', db: 'd', vgId: 9 },
+  { kind: 'hideVgroup', db: 'd', vgId: 9 },
   { kind: 'dropVgroup', db: 'd', vgId: 9 },
   { kind: 'setGrants', user: 'root', grants: undefined },
-  { kind: 'hideVgroup', db: 'd', vgId: 9 },
   { kind: 'setDbId', db: 'd', id: '5f0a4dd4-1700000000000' },
   {
     kind: 'putJob',
