@@ -23,18 +23,29 @@ export function list<T>(item: Shape<T>, maxCount = Infinity): Shape<readonly T[]
   };
 }
 
-/** A fixed number of values, one after the other. */
+/**
+ * A fixed number of values, one after the other. The last may be an optional field, which a decoded
+ * tuple omits when it has no value.
+ */
 export function tuple<T extends readonly unknown[]>(
   ...items: { readonly [K in keyof T]: Shape<T[K]> }
 ): Shape<Readonly<T>> {
   const shapes: readonly Shape<unknown>[] = items;
+  const mayBeShort = 'isOptional' in shapes.at(-1)!;
   return {
     levels: mergeLevels(shapes.map(({ levels }) => levels)),
     levelOf: (values) => Math.max(...shapes.map((shape, i) => shape.levelOf(values[i]))),
-    describe: (level) => `[${shapes.map((shape) => shape.describe(level)).join()}]`,
+    describe(level) {
+      const present = shapes.map((shape) => shape.describe(level)).filter((text) => text !== '');
+      return `[${present.join()}]`;
+    },
     write: (writer, values, level) =>
       shapes.forEach((shape, i) => shape.write(writer, values[i], level)),
-    read: (reader, level) => shapes.map((shape) => shape.read(reader, level)) as unknown as T,
+    read(reader, level) {
+      const values = shapes.map((shape) => shape.read(reader, level));
+      if (mayBeShort && values.at(-1) === undefined) values.pop();
+      return values as unknown as T;
+    },
   };
 }
 

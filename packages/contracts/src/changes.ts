@@ -8,6 +8,7 @@ import {
   decodeStored,
   f64,
   list,
+  since,
   string,
   struct,
   transient,
@@ -21,6 +22,7 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { ByteReader, ByteWriter, type TagValue } from '@tdnode/common';
+import { Level } from './levels.ts';
 import { schema, skippedTagValue, tagValue, uids } from './values.ts';
 
 /** A table to create. */
@@ -70,7 +72,14 @@ export const change = withOwnLevel(
     dropStable: variant(4, { uid: f64 }),
     setTag: variant(5, { uid: f64, colId: u16, value: tagValue }),
     /** Deletes the rows in `[from, to]` of a table, or of all child tables of a supertable. */
-    deleteRows: variant(6, { uid: f64, isStable: bool, from: f64, to: f64 }),
+    deleteRows: variant(6, {
+      uid: f64,
+      isStable: bool,
+      from: f64,
+      to: f64,
+      /** A continuous query takes back a result, so those that read it must follow. */
+      isRetraction: since(Level.declaredCalls, bool),
+    }),
     /**
      * First in a payload of the mnode's change stream. The vnode accepts the payload only if `after` is the number of its last change,
      * which then becomes `last`.
@@ -104,12 +113,18 @@ export type MarkChange = Member<Change, 'hide' | 'reveal' | 'release' | 'purgeMo
 export const changeList = list(change);
 
 /** An encoded payload inside a record. Its level is that of its changes. Read as a view. */
-export const changePayload: Shape<Uint8Array> = {
-  ...bytes,
-  levels: changeList.levels,
-  levelOf: (payload) =>
-    changeList.levels.length === 0 ? 0 : changeList.levelOf(decodeChanges(payload)),
-};
+function payloadOf<T>(changes: Shape<T>): Shape<Uint8Array> {
+  const { levels } = changes;
+  return {
+    ...bytes,
+    levels,
+    levelOf: (payload) =>
+      levels.length === 0 ? 0 : changes.levelOf(decodeStored(changes, payload, 'change payload')),
+  };
+}
+
+/** A payload of any changes, inside a record. */
+export const changePayload = payloadOf(changeList);
 
 /** Encodes changes that are applied together. */
 export function encodeChanges(values: readonly Change[]): Uint8Array<ArrayBuffer> {
@@ -124,6 +139,9 @@ export function decodeChanges(payload: Uint8Array): readonly Change[] {
 }
 
 const namesOnly = list(withOwnLevel(union({ createTables: createTables(bytes, skippedTagValue) })));
+
+/** A payload that only creates tables, inside a record. Finding its level needs no decoding. */
+export const createPayload = payloadOf(namesOnly);
 
 /**
  * Decodes a payload that only creates tables, skipping the tag values. Names are views of their

@@ -50,7 +50,7 @@ export function describeLevel(level: number): string[] {
     .filter((call) => call.since <= level || callsWithFallback.has(call))
     .map((call) => {
       const response = isStream(call)
-        ? `stream(${call.frames.map((frame) => frame.describe(0)).join()})`
+        ? `stream(${call.frames.map((frame) => frame.describe(level)).join()})`
         : call.response.describe(level);
       return `${call.name}/${call.since} ${call.cluster}: ${call.request.describe(level)} -> ${response}`;
     });

@@ -169,7 +169,3 @@ export const resultColumns = list(resultColumn, MAX_RESULT_COLUMNS);
 /** How long a vnode keeps flushed WAL for the readers of its change feed. */
 export const feedKeep = struct({ ms: f64, bytes: f64 });
 export type FeedKeep = TypeOf<typeof feedKeep>;
-
-/** The next offset to read in the change feed, by vgroup. */
-export const feedOffsets = list(tuple<[vgId: number, offset: number]>(u32, f64));
-export type FeedOffsets = TypeOf<typeof feedOffsets>;

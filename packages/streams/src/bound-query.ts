@@ -8,7 +8,8 @@ import { partitionsOf, windowOf, type WindowRange } from './result-batch.ts';
 import { fitResultTable, resultMeta } from './result-layout.ts';
 import type { TableFailures } from './result-child-tables.ts';
 import { ResultTable, type ResultWriter, type Results } from './result-table.ts';
-import type { Piece } from './schedule.ts';
+import { windowAt, type Piece } from './schedule.ts';
+import type { Retraction } from './stream-feed.ts';
 import {
   GENERATED_DIALECT,
   firstTime,
@@ -32,9 +33,16 @@ export interface TimeSlice {
 
 /** The outcome of computing a range of windows. */
 export interface Outcome {
-  /** No window had a result. */
+  /** No window has a result, or had one before. */
   readonly isEmpty: boolean;
   readonly failures: TableFailures;
+}
+
+/** What `rewrite` needs to know besides the windows. */
+export interface RewriteScope {
+  /** Restricts it to these source tables. */
+  readonly only?: ReadonlySet<string>;
+  readonly retractions?: readonly Retraction[];
 }
 
 interface Parts {
@@ -121,19 +129,59 @@ export class BoundQuery {
   }
 
   /**
-   * Recomputes windows and corrects the stored ones. `only` restricts this to some source tables.
+   * Recomputes windows and corrects the stored ones. A stored window without a result is removed
+   * only if the source still has rows in it, or has retracted one. Otherwise its rows were deleted
+   * or dropped, and results are meant to outlast that.
    */
-  async rewrite(piece: Piece, slice: TimeSlice, only?: ReadonlySet<string>): Promise<Outcome> {
-    const { table } = this.parts;
+  async rewrite(piece: Piece, slice: TimeSlice, scope: RewriteScope): Promise<Outcome> {
+    const { plan, table } = this.parts;
     const failures: TableFailures = new Map();
+    const isWanted = (name: string): boolean => scope.only?.has(name) ?? true;
     const stored = await table.read(piece, slice.signal);
-    let isEmpty = true;
+    let isEmpty = stored.size === 0;
     for await (const { batch, partitions: all } of this.#compute(piece, slice)) {
       isEmpty = false;
-      const partitions = all.filter(({ name }) => only?.has(name) ?? true);
+      const partitions = all.filter(({ name }) => isWanted(name));
       merge(failures, await table.replace({ batch, partitions }, stored));
     }
+    if (stored.size === 0) return { isEmpty, failures };
+    for await (const [name, windows] of this.#clearable(piece, slice, scope))
+      if (isWanted(name)) await table.clear(name, windows, stored, plan.fillsNull);
     return { isEmpty, failures };
+  }
+
+  /** Yields, by source table, the windows that have rows of any value or have had one retracted. */
+  async *#clearable(
+    piece: Piece,
+    { signal, onProgress }: TimeSlice,
+    { retractions = [] }: RewriteScope,
+  ): AsyncGenerator<[table: string, windows: number[]]> {
+    const { plan, reader } = this.parts;
+    for await (const batch of readBatches(
+      plan.occupiedOf(piece.from, piece.rowsEnd),
+      reader,
+      signal,
+    )) {
+      onProgress();
+      for (const { name, rows } of partitionsOf(batch, 2, piece))
+        yield [name, rows.map((row) => windowOf(batch, row))];
+    }
+    for (const { table, time } of retractions) {
+      if (time < piece.from || time >= piece.rowsEnd) continue;
+      const windows: number[] = [];
+      for (let start = plan.windows.first(time); start <= time; start = plan.windows.next(start))
+        windows.push(start);
+      yield [table, windows];
+    }
+  }
+
+  /** The first window of a range that `rewrite` may change, or the end of the range. */
+  async firstToRewrite(range: WindowRange, slice: TimeSlice): Promise<number> {
+    const { plan, table } = this.parts;
+    const end = await this.firstWithRows(range, slice);
+    if (end === range.from) return end;
+    const stored = await table.firstStored({ from: range.from, end }, slice.signal);
+    return stored === end ? end : windowAt(plan.windows, stored);
   }
 
   /** The first window of a range that has rows in the source, or the end of the range. */

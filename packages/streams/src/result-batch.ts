@@ -71,6 +71,11 @@ export function rowFingerprint({ columns }: Batch, width: number, row: number): 
   return fingerprint(columns.slice(0, width).map((vector) => vectorValue(vector, row)));
 }
 
+/** How many of the first `width` columns of a row are NULL. */
+export function nullsIn({ columns }: Batch, width: number, row: number): number {
+  return columns.slice(0, width).filter((vector) => vectorValue(vector, row) === null).length;
+}
+
 /** Builds a batch whose only column is these stored times. */
 export function timeBatch(times: readonly number[]): Batch {
   const data = BigInt64Array.from(times, ticksOfStored);

@@ -3,9 +3,10 @@
  * table. Rows are keyed by their window, so writes are idempotent.
  */
 import { TaosError, type Batch } from '@tdnode/common';
-import { encodeChanges, type RowSet } from '@tdnode/contracts';
+import { Level, encodeChanges, type RowSet, type TableMeta } from '@tdnode/contracts';
 import { isPermanent, pickRows, type DataService } from '@tdnode/taosc';
 import {
+  nullsIn,
   partitionsOf,
   rowFingerprint,
   timeBatch,
@@ -15,7 +16,7 @@ import {
 } from './result-batch.ts';
 import type { ResultLayout } from './result-layout.ts';
 import { ResultChildTables, type TableFailures, type Target } from './result-child-tables.ts';
-import { readGenerated, rowsBetween, type Reader } from './stream-reads.ts';
+import { firstTimeBetween, readGenerated, rowsBetween, type Reader } from './stream-reads.ts';
 
 /** The coordinator's typed write. */
 export type ResultWriter = Pick<DataService, 'writeRows'>;
@@ -31,8 +32,15 @@ export interface Results {
   readonly partitions: readonly Partition[];
 }
 
-/** Fingerprints of stored rows, by window and table. */
-export type StoredRows = ReadonlyMap<string, string>;
+/** A stored result. */
+interface StoredRow {
+  readonly fingerprint: string;
+  /** All its values are NULL. */
+  readonly isBlank: boolean;
+}
+
+/** Stored results by window and table. */
+export type StoredRows = Map<string, StoredRow>;
 
 /**
  * Reads and writes the results of a continuous query. An error that concerns one source table is
@@ -80,43 +88,89 @@ export class ResultTable {
   /** The stored rows of these windows. */
   async read(range: WindowRange, signal: AbortSignal): Promise<StoredRows> {
     const { meta, columns } = this.layout;
-    const stored = new Map<string, string>();
+    const stored: StoredRows = new Map();
     for await (const batch of readGenerated(rowsBetween(meta, columns, range), this.#host, signal))
       for (const { name, rows } of partitionsOf(batch, columns.length, range))
         for (const row of rows)
-          stored.set(keyOf(batch, row, name), rowFingerprint(batch, columns.length, row));
+          stored.set(keyOf(windowOf(batch, row), name), {
+            fingerprint: rowFingerprint(batch, columns.length, row),
+            isBlank: nullsIn(batch, columns.length, row) === columns.length - 1,
+          });
     return stored;
   }
 
+  /** The first of these windows that has a stored row, or the end of the range. */
+  async firstStored(range: WindowRange, signal: AbortSignal): Promise<number> {
+    return (await firstTimeBetween(this.layout.meta, range, this.#host, signal)) ?? range.end;
+  }
+
   /**
-   * Writes the rows that differ from the stored ones. Where the database keeps the first of two rows with one timestamp, the
-   * stored row is deleted first, and is missing for a moment.
+   * Writes the rows that differ from the stored ones, and takes their windows out of `stored`. If
+   * the database's `update` would keep some of a stored row, that is deleted first, and is missing
+   * for a moment.
    */
   async replace({ batch, partitions }: Results, stored: StoredRows): Promise<TableFailures> {
     const { meta, columns } = this.layout;
-    const { mnode, vnodes } = this.#host.environment;
-    const storedOf = (source: string, row: number): string | undefined =>
-      stored.get(keyOf(batch, row, this.childTables?.nameOf(source) ?? ''));
+    const update = (await this.#host.environment.mnode.database(meta.db))?.options.update;
+    const blocked = new Set<number>();
     const changed = partitions.flatMap((partition) => {
-      const rows = partition.rows.filter(
-        (row) => storedOf(partition.name, row) !== rowFingerprint(batch, columns.length, row),
-      );
+      const rows = partition.rows.filter((row) => {
+        const key = keyOf(windowOf(batch, row), this.childTables?.nameOf(partition.name));
+        const before = stored.get(key);
+        stored.delete(key);
+        if (before?.fingerprint === rowFingerprint(batch, columns.length, row)) return false;
+        const wouldStay = update === 0 || (update === 2 && nullsIn(batch, columns.length, row) > 0);
+        if (before !== undefined && wouldStay) blocked.add(row);
+        return true;
+      });
       return rows.length === 0 ? [] : [{ ...partition, rows }];
     });
     const failures: TableFailures = new Map();
     const targets = await this.#targetsOf(changed, failures);
-    const keepsFirst = (await mnode.database(meta.db))?.options.update === 0;
-    for (const { meta: table, source } of keepsFirst ? targets : []) {
-      const outdated = source.rows.filter((row) => storedOf(source.name, row) !== undefined);
-      if (table === undefined || outdated.length === 0) continue;
-      const changes = outdated.map((row) => {
-        const from = windowOf(batch, row);
-        return { kind: 'deleteRows' as const, uid: table.uid, isStable: false, from, to: from };
-      });
-      await vnodes.write(table.vgId, 'change', encodeChanges(changes));
+    for (const { meta: table, source } of targets) {
+      const rows = source.rows.filter((row) => blocked.has(row));
+      await this.#delete(
+        table,
+        rows.map((row) => windowOf(batch, row)),
+      );
     }
     await this.#store(batch, targets, failures, []);
     return failures;
+  }
+
+  /**
+   * Retracts a source table's results for those of `windows` that are in `stored`, and takes them
+   * out of it. With `leavesNulls`, a row of NULLs takes the place of each.
+   */
+  async clear(
+    source: string,
+    windows: readonly number[],
+    stored: StoredRows,
+    leavesNulls: boolean,
+  ): Promise<void> {
+    const { meta } = this.layout;
+    const { mnode, featureLevel } = this.#host.environment;
+    const child = this.childTables?.nameOf(source);
+    const stale = windows.filter((window) => {
+      const key = keyOf(window, child);
+      return !(leavesNulls && stored.get(key)?.isBlank === true) && stored.delete(key);
+    });
+    if (stale.length === 0) return;
+    const [table] = await mnode.tables(meta.db, [child ?? meta.name]);
+    await this.#delete(table, stale, featureLevel() >= Level.declaredCalls);
+    if (leavesNulls) await this.write(undefined, stale);
+  }
+
+  async #delete(
+    table: TableMeta | undefined,
+    windows: readonly number[],
+    isRetraction = false,
+  ): Promise<void> {
+    if (table === undefined || windows.length === 0) return;
+    const rows = { kind: 'deleteRows', uid: table.uid, isStable: false } as const;
+    const mark = isRetraction ? { isRetraction } : {};
+    const changes = windows.map((from) => ({ ...rows, from, to: from, ...mark }));
+    await this.#host.environment.vnodes.write(table.vgId, 'change', encodeChanges(changes));
   }
 
   async #targetsOf(
@@ -186,6 +240,6 @@ export class ResultTable {
   }
 }
 
-function keyOf(batch: Batch, row: number, table: string): string {
-  return `${windowOf(batch, row)} ${table}`;
+function keyOf(window: number, childTable = ''): string {
+  return `${window} ${childTable}`;
 }

@@ -1,10 +1,20 @@
 /** A continuous query as a reader of the change feed: the times of the rows that its source has received, and its durable progress. */
-import { OLDEST_OFFSET, type FeedOffsets, type TableMeta, type TimeSpan } from '@tdnode/contracts';
+import {
+  OLDEST_OFFSET,
+  offsetsOf,
+  positionsOf,
+  type FeedOffsets,
+  type FeedPosition,
+  type FeedVgroup,
+  type TableMeta,
+  type TimeSpan,
+} from '@tdnode/contracts';
 import {
   NOT_READ,
   boundsOf,
   endOffsets,
   fetchFeedHeader,
+  positionIn,
   vgroupsOf,
   type SelectEnvironment,
 } from '@tdnode/taosc';
@@ -14,14 +24,24 @@ import {
  */
 const RECOVERIES_MAX = 64;
 
-/** The rows written since the last accepted offsets. Times are as stored. */
+/**
+ * Why records were not read: they were `removed` by the feed's limits, or the stored position is
+ * from a history that was `abandoned`.
+ */
+export type Gap = 'removed' | 'abandoned';
+
+/** A row of the source that was itself a result, and that its continuous query has taken back. */
+export interface Retraction {
+  readonly table: string;
+  readonly time: number;
+}
+
+/** The rows that were written, undropped or restored since the last accepted offsets. Times are as stored. */
 export interface WrittenRows {
   readonly spans: readonly TimeSpan[];
-  /**
-   * Some records were removed before they were read, so rows with any timestamp may have been
-   * written.
-   */
-  readonly hasGap: boolean;
+  readonly retractions: readonly Retraction[];
+  /** If set, rows with any timestamp may have been written. */
+  readonly gap: Gap | undefined;
   /** Older rows may have been removed by `keep`. */
   readonly keptFrom: number;
   readonly offsets: FeedOffsets;
@@ -36,7 +56,7 @@ export class StreamFeed {
   readonly #uid: number;
   readonly #source: TableMeta;
   readonly #environment: Environment;
-  readonly #offsets: Map<number, number>;
+  readonly #positions: Map<number, FeedPosition>;
   #saved = '';
 
   /** A query without stored progress begins at the end of the feed. `uid` is that of its result table. */
@@ -61,29 +81,38 @@ export class StreamFeed {
     this.#uid = uid;
     this.#source = source;
     this.#environment = environment;
-    this.#offsets = new Map(offsets);
+    this.#positions = positionsOf(offsets);
     this.completeBefore = Number.isNaN(completeBefore) ? undefined : completeBefore;
   }
 
   /** The last accepted offsets. */
   get offsets(): FeedOffsets {
-    return [...this.#offsets];
+    return offsetsOf(this.#positions);
   }
 
   /** Reads up to the current end of the feed. */
   async read(onProgress: () => void): Promise<WrittenRows> {
     const { layout, wanted } = await vgroupsOf(this.#source, this.#environment);
     const parts = await Promise.all(
-      layout.vgroups.map(async ({ vgId, origin }): Promise<WrittenRows> => {
-        const offset = this.#offsets.get(vgId) ?? origin;
+      layout.vgroups.map(async (vgroup): Promise<WrittenRows> => {
+        const { vgId, origin } = vgroup;
+        const position = this.#positions.get(vgId) ?? { offset: origin };
         if (!wanted.has(vgId))
-          return { spans: [], hasGap: false, keptFrom: 0, offsets: [[vgId, NOT_READ]] };
-        return this.#readVgroup(vgId, offset === NOT_READ ? OLDEST_OFFSET : offset, onProgress);
+          return {
+            spans: [],
+            retractions: [],
+            gap: undefined,
+            keptFrom: 0,
+            offsets: [[vgId, NOT_READ]],
+          };
+        const start = position.offset === NOT_READ ? { offset: OLDEST_OFFSET } : position;
+        return this.#readVgroup(vgroup, start, onProgress);
       }),
     );
     return {
       spans: parts.flatMap(({ spans }) => spans),
-      hasGap: parts.some(({ hasGap }) => hasGap),
+      retractions: parts.flatMap(({ retractions }) => retractions),
+      gap: parts.find(({ gap }) => gap !== undefined)?.gap,
       keptFrom: Math.max(0, ...parts.map(({ keptFrom }) => keptFrom)),
       offsets: parts.flatMap(({ offsets }) => offsets),
     };
@@ -91,7 +120,7 @@ export class StreamFeed {
 
   /** Advances the offsets past these rows, once their windows have been computed. */
   accept({ offsets }: WrittenRows): void {
-    for (const [vgId, offset] of offsets) this.#offsets.set(vgId, offset);
+    for (const [vgId, position] of positionsOf(offsets)) this.#positions.set(vgId, position);
   }
 
   /**
@@ -114,25 +143,50 @@ export class StreamFeed {
     this.#saved = text;
   }
 
-  async #readVgroup(vgId: number, start: number, onProgress: () => void): Promise<WrittenRows> {
+  /** Whether the source includes this table of its schema. */
+  #reads(uid: number): boolean {
+    return this.#source.kind === 'stable' || this.#source.uid === uid;
+  }
+
+  async #readVgroup(
+    { vgId, origin, parent }: FeedVgroup,
+    start: FeedPosition,
+    onProgress: () => void,
+  ): Promise<WrittenRows> {
     const { mnode, vnodes } = this.#environment;
     const selection = { kind: 'times', schemaUid: this.#source.schemaUid } as const;
+    // Only a split and a restore make a vgroup that begins with rows.
+    const restore = parent === 0 && origin > 1 ? { restoredAt: origin } : {};
     const spans: TimeSpan[] = [];
-    let [from, end, hasGap, recoveries] = [start, Infinity, false, 0];
+    const retractions: Retraction[] = [];
+    let gap: Gap | undefined;
+    let [position, end, recoveries] = [start, Infinity, 0];
     for (;;) {
-      const head = await fetchFeedHeader(vnodes, vgId, { selection, from, splits: [] });
+      const { offset: from, history } = position;
+      const request = { selection, from, splits: [], ...restore, ...(history && { history }) };
+      const head = await fetchFeedHeader(vnodes, vgId, request);
       onProgress();
       end = Math.min(end, head.end);
       if (head.status === 'ok') {
         spans.push(...head.spans!);
-        from = head.next;
-        if (from >= end)
-          return { spans, hasGap, keptFrom: head.keptFrom!, offsets: [[vgId, from]] };
+        for (const event of head.events ?? [])
+          if (event.kind === 'deleted' && this.#reads(event.uid))
+            retractions.push({ table: event.name, time: event.from });
+        position = positionIn(head);
+        if (head.next >= end)
+          return {
+            spans,
+            retractions,
+            gap,
+            keptFrom: head.keptFrom!,
+            offsets: offsetsOf([[vgId, position]]),
+          };
         continue;
       }
       const mayRecover = from < head.begin && recoveries++ < RECOVERIES_MAX;
       if (mayRecover && (await mnode.feed.recover({ vgId, offset: from }))) continue;
-      [from, hasGap] = [head.end, true];
+      position = { offset: head.end };
+      gap = head.cause?.kind === 'abandoned' ? 'abandoned' : 'removed';
     }
   }
 }

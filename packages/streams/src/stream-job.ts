@@ -7,7 +7,7 @@
  */
 import { ticksPerSecond, timeArithmetic } from '@tdnode/common';
 import type { FeedOffsets, StreamDefinition, TimeSpan } from '@tdnode/contracts';
-import { BoundQuery, type StreamHost, type TimeSlice } from './bound-query.ts';
+import { BoundQuery, type RewriteScope, type StreamHost, type TimeSlice } from './bound-query.ts';
 import { FailedTables } from './failed-tables.ts';
 import type { WindowRange } from './result-batch.ts';
 import type { TableFailures } from './result-child-tables.ts';
@@ -21,7 +21,7 @@ import {
   type StreamCursor,
   type StreamStep,
 } from './schedule.ts';
-import { StreamFeed, type WrittenRows } from './stream-feed.ts';
+import { StreamFeed, type Gap, type WrittenRows } from './stream-feed.ts';
 import { firstTime, lastTime } from './stream-reads.ts';
 
 /** Maximum windows per run. With `partition by`, each has a row per table. */
@@ -53,10 +53,8 @@ type RunStep = Extract<StreamStep, { kind: 'run' }>;
 export interface JobHost extends StreamHost {
   /** The delay before a failed table is retried. */
   readonly retryMs: number;
-  /**
-   * Called when all windows must be recomputed because the feed removed rows before they were read.
-   */
-  readonly onGap: () => void;
+  /** Called when all windows must be recomputed because some of the feed was not read. */
+  readonly onGap: (gap: Gap) => void;
 }
 
 /** Windows that late rows have made stale. */
@@ -179,7 +177,7 @@ export class StreamJob {
     const written = await this.#feed.read(slice.onProgress);
     raiseFloors(this.#floors, written.offsets);
     const ranges = this.#outdatedBy(written, await oldestKept(this.#query));
-    if (written.hasGap) this.#host.onGap();
+    if (written.gap !== undefined) this.#host.onGap(written.gap);
     this.#unsure = undefined;
     this.#lateAt = began + POLL_MS;
     if (ranges.length === 0) await this.#accept(written);
@@ -203,8 +201,9 @@ export class StreamJob {
     const { clock } = this.#host.environment;
     const backlog = this.#backlog;
     if (backlog !== undefined) {
+      const { retractions } = backlog.written;
       const { from, end } = backlog.ranges.at(-1)!;
-      const { next, failures } = await this.#rewrite({ from, end }, slice);
+      const { next, failures } = await this.#rewrite({ from, end }, slice, { retractions });
       this.#noteFailures(failures, { from, end: next });
       backlog.ranges.splice(-1, 1, ...(next < end ? [{ from: next, end }] : []));
       if (backlog.ranges.length === 0) {
@@ -214,7 +213,7 @@ export class StreamJob {
     }
     const retry = this.#failed.due(clock.monotonic());
     if (retry !== undefined) {
-      const { next, failures } = await this.#rewrite(retry, slice, retry.tables);
+      const { next, failures } = await this.#rewrite(retry, slice, { only: retry.tables });
       this.#failed.retried(retry, next, failures, clock.monotonic() + this.#host.retryMs);
     }
     return backlog !== undefined || retry !== undefined;
@@ -227,15 +226,15 @@ export class StreamJob {
   async #rewrite(
     range: WindowRange,
     slice: TimeSlice,
-    only?: ReadonlySet<string>,
+    scope: RewriteScope,
   ): Promise<{ next: number; failures: TableFailures }> {
     const { plan, table } = this.#query.parts;
     const tables = Math.max(1, this.#tags.tables, table.childTables?.count ?? 0);
     const fitting = Math.min(WINDOWS_MAX, Math.ceil(COMPARED_ROWS_MAX / tables));
     const piece = firstPiece(plan.windows, range, plan.looksAround ? 1 : fitting);
-    const { isEmpty, failures } = await this.#query.rewrite(piece, slice, only);
+    const { isEmpty, failures } = await this.#query.rewrite(piece, slice, scope);
     const rest = { from: piece.end, end: range.end };
-    return { next: isEmpty ? await this.#query.firstWithRows(rest, slice) : piece.end, failures };
+    return { next: isEmpty ? await this.#query.firstToRewrite(rest, slice) : piece.end, failures };
   }
 
   #noteFailures(failures: TableFailures, range: WindowRange): void {
@@ -244,13 +243,15 @@ export class StreamJob {
   }
 
   /** The computed windows that these rows may belong to. A window that has lost rows to `keep` stays as it is. */
-  #outdatedBy({ spans, hasGap, keptFrom }: WrittenRows, oldest: number): WindowRange[] {
+  #outdatedBy(written: WrittenRows, oldest: number): WindowRange[] {
+    const { spans, retractions, gap, keptFrom } = written;
     const { windows, next } = this.#cursor;
     const { definition, plan, planEnvironment } = this.#query.parts;
     const { looksBack } = plan;
-    const all = [...spans, ...(this.#unsure === undefined ? [] : [this.#unsure])];
+    const all = [...spans, ...retractions.map(({ time }) => ({ from: time, to: time }))];
+    if (this.#unsure !== undefined) all.push(this.#unsure);
     const history = definition.options?.fillsHistory === false ? planEnvironment.now : keptFrom;
-    if (hasGap) all.push({ from: history, to: next });
+    if (gap !== undefined) all.push({ from: history, to: next });
     const begin = Math.max(oldest, windowAfter(windows, keptFrom));
     return mergeRanges(
       all.map(({ from, to }) => ({

@@ -78,17 +78,31 @@ export function lastTime(
   return readScalarTime(readGenerated(select, reader, signal));
 }
 
+/** The time of a table's first row in a range. */
+export function firstTimeBetween(
+  table: TableMeta,
+  range: WindowRange,
+  reader: Reader,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const select = selectFrom(table, `first(${timeOf(table)})`, whereBetween(table, range));
+  return readScalarTime(readGenerated(select, reader, signal));
+}
+
 /** Builds a select of these columns in a time range. For a supertable it also returns `tbname`. */
 export function rowsBetween(
   table: TableMeta,
   columns: readonly { readonly name: string }[],
-  { from, end }: WindowRange,
+  range: WindowRange,
 ): SelectStatement {
-  const time = timeOf(table);
   const names = columns.map(({ name }) => printName(name));
   if (table.kind === 'stable') names.push('tbname');
-  const where = `where ${time} >= ${ticksOfStored(from)} and ${time} < ${ticksOfStored(end)}`;
-  return selectFrom(table, names.join(), where);
+  return selectFrom(table, names.join(), whereBetween(table, range));
+}
+
+function whereBetween(table: TableMeta, { from, end }: WindowRange): string {
+  const time = timeOf(table);
+  return `where ${time} >= ${ticksOfStored(from)} and ${time} < ${ticksOfStored(end)}`;
 }
 
 /** Streams all child tables of a supertable with their values of these tags, a batch at a time. */

@@ -17,6 +17,7 @@ import {
 import { StatementQuarantine, type SelectEnvironment } from '@tdnode/taosc';
 import type { ResultWriter } from './result-table.ts';
 import { planStreamStep, type DelayRules } from './schedule.ts';
+import type { Gap } from './stream-feed.ts';
 import { StreamJob } from './stream-job.ts';
 
 /**
@@ -244,7 +245,7 @@ export class StreamRunner {
       environment,
       writer,
       retryMs: delays.retryMs,
-      onGap: () => this.#reportGap(entry),
+      onGap: (gap: Gap) => this.#reportGap(entry, gap),
     };
     const job = await (entry.job?.refreshed(signal) ?? StreamJob.open(definition, host, signal));
     entry.job = job;
@@ -282,10 +283,13 @@ export class StreamRunner {
   }
 
   /** Shows the gap as the last error, although the query continues. */
-  #reportGap(entry: Entry): void {
+  #reportGap(entry: Entry, gap: Gap): void {
     const { id, db, table } = entry.definition;
-    const error =
-      'it fell behind the retained WAL (feedKeep, feedMaxSize), so all its windows are computed again';
+    const cause =
+      gap === 'removed'
+        ? 'it fell behind the retained WAL (feedKeep, feedMaxSize)'
+        : 'its position is from a history that was abandoned by a repair, a takeover or a restored data folder';
+    const error = `${cause}, so all its windows are computed again`;
     this.#options.logger.warn('QRY', `stream ${id} into ${db}.${table}: ${error}`);
     this.#report(entry, { error, errorAt: this.#options.clock.now() });
   }

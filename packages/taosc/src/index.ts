@@ -37,7 +37,7 @@ export type { AlertRows } from './alerts/plan-alert.ts';
 
 // For the `streams` package, which reads and writes like a coordinator.
 export { StatementQuarantine } from './statement-quarantine.ts';
-export { boundsOf, fetchFeedHeader } from './feed/feed-requests.ts';
+export { boundsOf, fetchFeedHeader, positionIn } from './feed/feed-requests.ts';
 export { NOT_READ, endOffsets, vgroupsOf } from './feed/table-offsets.ts';
 export { scalarSelect, readScalarTime, storedTime } from './scalar-query.ts';
 export { pickRows } from './pick-rows.ts';

@@ -2,7 +2,13 @@
 import { seededRandom } from '@tdnode/common';
 import { ManualClock, type MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { Server, openServer } from '../test/stream-server.ts';
+import {
+  Server,
+  closeAndCopy,
+  openCurrentServer,
+  openServer,
+  putVnodeBack,
+} from '../test/stream-server.ts';
 
 const HOUR = 3_600_000;
 
@@ -141,4 +147,132 @@ test.each([
     detail: expect.stringMatching(/^\w.* is not supported: /),
   });
   await server.close();
+});
+
+/** Opens a server whose results go to the database `out`, and returns a time an hour ago. */
+async function openWithResults(outOptions = ''): Promise<{ server: Server; past: number }> {
+  const clock = new ManualClock();
+  const { server } = await openCurrentServer(clock, 'update 1');
+  await server.sql(`create database out ${outOptions}`);
+  return { server, past: Math.floor(clock.now() / HOUR) * HOUR - HOUR };
+}
+
+test.each([0, 1, 2])(
+  'corrections empty windows, also in stacked results, with update %i',
+  async (update) => {
+    const { server, past } = await openWithResults(`update ${update}`);
+    const put = (table: string, second: number, values: string) =>
+      server.sql(`insert into ${table} (ts, v, f) values (${past + second * 1000}, ${values})`);
+    for (const second of [0, 5, 70])
+      for (const table of ['a', 'b']) await put(table, second, '99, 1');
+    const peaks = 'select max(v) as v, max(f) as f from d.m where v > 50';
+    const selects = {
+      plain: `${peaks} interval(1s)`,
+      slid: `${peaks} interval(2s) sliding(1s)`,
+      filled: `${peaks} and ts >= ${past} and ts < ${past + 2 * HOUR} interval(1m) fill(null)`,
+      each: `${peaks} partition by tbname interval(1s)`,
+      stacked: 'select count(*) as n from out.plain interval(1m)',
+      stacked_each: 'select count(*) as n from out.each partition by tbname interval(1m)',
+    };
+    for (const [name, select] of Object.entries(selects))
+      await server.sql(`create table out.${name} as ${select}`);
+    await settle(server);
+    for (const table of ['a', 'b']) await put(table, 70, '11, 1');
+    await put('a', 0, '11, 1');
+    await put('b', 0, '60, null');
+    await settle(server);
+    for (const name of ['plain', 'slid', 'stacked'] as const)
+      expect(await server.sql(`select * from out.${name}`)).toEqual(
+        await server.sql(selects[name]),
+      );
+    expect(await server.sql('select v, f from out.filled limit 2')).toEqual([
+      [99, 1],
+      [null, null],
+    ]);
+    expect(await server.sql('select ts, v from out.each_a')).toEqual([[past + 5000, 99]]);
+    expect(await server.sql('select v, f from out.each_b')).toEqual([
+      [60, null],
+      [99, 1],
+    ]);
+    expect(await server.sql('select * from out.stacked_each_each_a')).toEqual([[past, 1]]);
+    expect(await server.sql('select * from out.stacked_each_each_b')).toEqual([[past, 2]]);
+    await server.close();
+  },
+);
+
+test('an emptied window is found behind windows that have no result', async () => {
+  const { server, past } = await openWithResults();
+  await server.sql(`insert into a (ts, v) values (${past + 50_000}, 99)`);
+  await server.sql('create table out.r as select max(v) as v from d.m where v > 50 interval(10a)');
+  await settle(server);
+  expect(await server.sql('select v from out.r')).toEqual([[99]]);
+  await server.sql(`insert into a (ts, v) values (${past}, 1) (${past + 50_000}, 1)`);
+  await settle(server);
+  expect(await server.sql('select v from out.r')).toEqual([]);
+  await server.close();
+});
+
+test.each(['delete from a where ts > 0', 'drop table a'])(
+  'results outlast %s, also when their window is recomputed',
+  async (removal) => {
+    const { server, past } = await openWithResults();
+    await server.sql(`insert into a (ts, v) values (${past}, 7)`);
+    await server.sql(
+      'create table out.one as select sum(v) as v from d.m where g = 1 and v > 0 interval(1s)',
+    );
+    await server.sql(
+      'create table out.each as select sum(v) as v from d.m partition by tbname interval(1s)',
+    );
+    await server.sql('create table out.total as select sum(v) as v from out.one interval(1m)');
+    await settle(server);
+    await server.sql(removal);
+    await server.sql(`insert into b (ts, v) values (${past}, 1)`);
+    await settle(server);
+    for (const table of ['one', 'each_a'])
+      expect(await server.sql(`select v from out.${table}`)).toEqual([[7]]);
+    expect(await server.sql('select v from out.each_b')).toEqual([[1]]);
+    await server.sql(`delete from out.one where ts = ${past}`);
+    await settle(server);
+    expect(await server.sql('select v from out.total')).toEqual([[7]]);
+    await server.close();
+  },
+);
+
+test('an undrop recomputes the windows from the first to the last row of its table, and no others', async () => {
+  const { server, past } = await openWithResults();
+  const early = past - HOUR;
+  await server.sql(`insert into a (ts, v) values (${early}, 1) (${early + 1}, 1)`);
+  await server.sql(`insert into b (ts, v) values (${past}, 1)`);
+  await server.sql('flush database d');
+  await server.sql(`insert into b (ts, v) values (${past + 600_000}, 1)`);
+  await server.sql('drop table b');
+  await server.sql('create table out.r as select count(*) as n from d.m interval(1s)');
+  await settle(server);
+  await server.sql(`delete from a where ts = ${early}`);
+  await server.sql('undrop table b');
+  await settle(server);
+  expect((await server.sql('select n from out.r')).flat()).toEqual([2, 1, 1]);
+  await server.close();
+});
+
+test('a query whose position is from an abandoned history reports it and recomputes everything', async () => {
+  const clock = new ManualClock();
+  const { server, fs } = await openCurrentServer(clock);
+  await server.sql('create database out');
+  await server.sql('create table out.r as select sum(v) as v from d.m interval(1s)');
+  await settle(server);
+  const copy = await closeAndCopy(server, fs);
+  const past = clock.now() - HOUR;
+  const second = await Server.open(fs, clock);
+  await second.sql(`insert into a (ts, v) values (${past}, 1)`);
+  await settle(second);
+  await second.close();
+  putVnodeBack(fs, copy);
+  const third = await Server.open(fs, clock);
+  for (const time of [past, past + 600_000])
+    await third.sql(`insert into a (ts, v) values (${time}, 2)`);
+  await settle(third);
+  expect(await third.sql('select v from out.r')).toEqual([[2], [2]]);
+  expect((await third.sql('show cluster streams'))[0]![6]).toMatch(/history that was abandoned/);
+  await third.close();
 });

@@ -1,9 +1,20 @@
 /** Subscriptions and consumer groups on a whole server in memory. */
-import { ErrorCode, vectorValue } from '@tdnode/common';
-import type { ConsumerOptions, FeedMessage, FeedReader } from '@tdnode/taosc';
+import { ErrorCode, seededRandom, vectorValue, type VgId } from '@tdnode/common';
+import {
+  fetchFeedHeader,
+  type ConsumerOptions,
+  type FeedMessage,
+  type FeedReader,
+} from '@tdnode/taosc';
 import { ManualClock, until, type MemoryFileSystem } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { Server, openServer, rowsOf } from '../test/stream-server.ts';
+import {
+  Server,
+  closeAndCopy,
+  openCurrentServer,
+  putVnodeBack,
+  rowsOf,
+} from '../test/stream-server.ts';
 
 const CONTEXT = {
   user: 'root',
@@ -16,7 +27,7 @@ const CONTEXT = {
 
 async function start(options = '') {
   const clock = new ManualClock();
-  const { server, fs } = await openServer(clock, options);
+  const { server, fs } = await openCurrentServer(clock, options);
   return { server, fs: fs as MemoryFileSystem, clock, now: clock.now() };
 }
 
@@ -329,4 +340,217 @@ test.each([
   });
   expect(await server.sql('show topics')).toEqual([]);
   await server.close();
+});
+
+/** Writes a row to table `a`, and returns the rows that are delivered before it. */
+async function drain(server: Server, reader: FeedReader, time: number): Promise<unknown[][]> {
+  await server.sql(`insert into a (ts, v) values (${time}, 0)`);
+  const rows: unknown[][] = [];
+  while (!rows.some(([, ts]) => ts === time)) rows.push(...(await take(reader, 1)));
+  return rows.filter(([table]) => table !== 'a');
+}
+
+test.each([
+  ['stable m', 1, 4],
+  ['stable m', 2, 4],
+  ['database d', 3, 3],
+  ['database d', 4, 3],
+  ['stable m', 5, 24],
+  ['database d', 6, 24],
+])(
+  'a topic of %s delivers the skipped rows of undropped tables: seed %i, %i tables',
+  async (source, seed, count) => {
+    const { server, now } = await start();
+    const random = seededRandom(seed);
+    const pick = (items: readonly string[]): string =>
+      items[Math.floor(random.next() * items.length)]!;
+    await server.sql(`create topic t as ${source}`);
+    const parents = new Map(Array.from({ length: count }, (_, i) => [`c${i}`, 'm']));
+    if (source === 'database d') {
+      await server.sql('create table s (ts timestamp, v int) tags (g int)');
+      await server.sql('create table plain (ts timestamp, v int)');
+      parents.set('s0', 's').set('s1', 's');
+    }
+    for (const [name, parent] of parents)
+      await server.sql(`create table ${name} using ${parent} tags (1)`);
+    const tables = [...parents.keys(), ...(source === 'database d' ? ['plain'] : [])];
+    const objects = [...tables, ...(source === 'database d' ? ['s', 's'] : [])];
+    const written = new Map(tables.map((name) => [name, [] as unknown[]]));
+    const delivered = new Map(tables.map((name) => [name, [] as unknown[]]));
+    const dropped = new Set<string>();
+    const isVisible = (name: string): boolean =>
+      !dropped.has(name) && !dropped.has(parents.get(name)!);
+    const toggle = async (name: string): Promise<void> => {
+      if (dropped.has(parents.get(name)!)) return;
+      await server.sql(`${dropped.has(name) ? 'undrop' : 'drop'} table ${name}`);
+      if (!dropped.delete(name)) dropped.add(name);
+    };
+    let from: unknown = 'earliest';
+    for (let round = 0; round < 12; round++) {
+      for (const name of tables.filter(isVisible)) {
+        await server.sql(`insert into ${name} (ts, v) values (${now + round}, ${round})`);
+        written.get(name)!.push(now + round);
+      }
+      for (let i = 0; i < count; i++) await toggle(pick(objects));
+      const reader = await subscribe(server, { topic: 't' }, from);
+      const rows = await drain(server, reader, now + 100 + round);
+      // Tables of other schemas may follow the last row of `a` in the same response.
+      rows.push(...(await drain(server, reader, now + 200 + round)));
+      for (const [name, ts] of rows) delivered.get(name as string)!.push(ts);
+      expect(rows.filter(([name]) => !isVisible(name as string))).toEqual([]);
+      from = { token: reader.token };
+      reader.close();
+      // A token lists a few tables exactly. The rows of further ones may be repeated.
+      const normal = (times: unknown[]): unknown[] => (count < 8 ? times : [...new Set(times)]);
+      for (const name of tables.filter(isVisible))
+        expect([name, normal(delivered.get(name)!)]).toEqual([name, written.get(name)]);
+    }
+    await server.close();
+  },
+);
+
+test('a group gets the skipped rows of an undropped table after a restart', async () => {
+  const { server, fs, clock, now } = await start();
+  await server.sql('create topic t as stable m');
+  await server.sql(`insert into b (ts, v) values (${now}, 1)`);
+  await server.sql('drop table b');
+  const consumer = await consume(server);
+  expect(await drain(server, consumer, now + 1)).toEqual([]);
+  await consumer.commitOffset('t', 2, consumer.position('t', 2));
+  await consumer.close(false);
+  const again = await Server.open(await closeAndCopy(server, fs), clock);
+  await again.sql('undrop table b as c');
+  const resumed = await consume(again);
+  expect(await drain(again, resumed, now + 2)).toEqual([['c', now, 1, null, null]]);
+  await resumed.close(true);
+  await again.close();
+});
+
+test('skipped rows that are no longer retained are an error at the undrop, but not at a purge', async () => {
+  const { server, clock, now } = await start('wal_retention_period 60');
+  await server.sql('create topic t as stable m');
+  await server.sql(
+    `insert into b (ts, v) values (${now}, 1) c using m tags (3) (ts) values (${now})`,
+  );
+  for (const name of ['b', 'c']) await server.sql(`drop table ${name}`);
+  const reader = await subscribe(server, { topic: 't' }, 'earliest');
+  await writeRows(server, now + 10, 200); // more than a WAL segment
+  await drain(server, reader, now + 1);
+  clock.advance(200_000);
+  await server.sql('flush database d');
+  await server.sql('purge table c');
+  expect(await drain(server, reader, now + 2)).toEqual([]);
+  await server.sql('undrop table b');
+  await expect(take(reader, 1)).rejects.toMatchObject({
+    code: ErrorCode.WAL_SIZE_LIMIT,
+    detail: expect.stringMatching(/^table b was undropped/),
+  });
+  await server.close();
+});
+
+test('the feed has an event for each change of visibility, before the rows that follow it', async () => {
+  const { server, now } = await start();
+  await server.sql('create topic t as database d');
+  const read = (from: number) =>
+    fetchFeedHeader(server.vnodes, 2 as VgId, {
+      selection: { kind: 'database' },
+      from,
+      splits: [],
+      withEvents: true,
+    });
+  const bounds = { selection: { kind: 'bounds' }, from: Infinity, splits: [] } as const;
+  const { end } = await fetchFeedHeader(server.vnodes, 2, bounds);
+  for (const statement of [
+    'create table c using m tags (3)',
+    `insert into c (ts) values (${now})`,
+    'alter table m add column w int',
+    'alter table c set tag g = 4',
+    `delete from c where ts = ${now}`,
+    'drop table c',
+    'undrop table c',
+    'drop table b',
+    'purge table b',
+  ])
+    await server.sql(statement);
+  await fetchFeedHeader(server.vnodes, 2, bounds);
+  const first = await read(end);
+  expect(first.events).toMatchObject([{ kind: 'created', name: 'c', offset: end }]);
+  expect((await read(first.next)).events).toMatchObject([
+    { kind: 'schemaChanged', name: 'm', offset: end + 2 },
+    { kind: 'tagChanged', name: 'c' },
+    { kind: 'deleted', name: 'c', from: now, to: now, isRetraction: false },
+    { kind: 'dropped', name: 'c' },
+    { kind: 'undropped', name: 'c' },
+    { kind: 'dropped', name: '' },
+    { kind: 'purged', name: '' },
+  ]);
+  await server.close();
+});
+
+const ABANDONED = {
+  code: ErrorCode.WAL_SIZE_LIMIT,
+  detail: expect.stringMatching(/history that was abandoned/),
+};
+
+async function writeRows(server: Server, time: number, count: number): Promise<void> {
+  for (let i = 0; i < count; i++)
+    await server.sql(`insert into a (ts, v) values (${time + i}, ${i})`);
+}
+
+test.each([2, 3, 5])(
+  'a token and a group that passed 3 abandoned writes get an error after %i new ones',
+  async (count) => {
+    const { server, fs, clock, now } = await start();
+    await server.sql('create topic t as select v from m');
+    const copy = await closeAndCopy(server, fs);
+    const second = await Server.open(fs, clock);
+    const [reader, consumer] = [await subscribe(second, { topic: 't' }), await consume(second)];
+    const early = reader.token;
+    await writeRows(second, now, 3);
+    for (const one of [reader, consumer]) await take(one, 3);
+    const tokens = [reader.token, (await subscribe(second, { topic: 't' })).token];
+    await consumer.commit();
+    await consumer.close(true);
+    await second.close();
+    putVnodeBack(fs, copy);
+    const third = await Server.open(fs, clock);
+    await writeRows(third, now + 100, count);
+    for (const token of tokens)
+      await expect(
+        take(await subscribe(third, { topic: 't' }, { token }), 1),
+      ).rejects.toMatchObject(ABANDONED);
+    const before = await subscribe(third, { topic: 't' }, { token: early });
+    expect(await take(before, count)).toHaveLength(count);
+    const resumed = await consume(third);
+    await expect(take(resumed, 1)).rejects.toMatchObject(ABANDONED);
+    await resumed.seek('t', 2, (await resumed.assignment('t'))[0]!.begin);
+    expect(await take(resumed, count)).toHaveLength(count);
+    await resumed.close(true);
+    await third.close();
+  },
+);
+
+test('a token at the start of the retained WAL is valid, unless it is from an abandoned history', async () => {
+  const { server, fs, clock, now } = await start();
+  const select = { sql: 'select v from m' };
+  const copy = await closeAndCopy(server, fs);
+  const tokenAfterWrites = async (files: MemoryFileSystem): Promise<string> => {
+    const one = await Server.open(files, clock);
+    const reader = await subscribe(one, select);
+    await writeRows(one, now, 3);
+    await take(reader, 3);
+    reader.close();
+    clock.advance(100_000);
+    await one.close();
+    return reader.token;
+  };
+  const [abandoned, valid] = [await tokenAfterWrites(fs), await tokenAfterWrites(copy)];
+  const last = await Server.open(copy, clock);
+  const reader = await subscribe(last, select, { token: valid });
+  await writeRows(last, now + 10, 1);
+  expect(await take(reader, 1)).toEqual([[0]]);
+  await expect(take(await subscribe(last, select, { token: abandoned }), 1)).rejects.toMatchObject(
+    ABANDONED,
+  );
+  await last.close();
 });

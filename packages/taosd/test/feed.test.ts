@@ -209,3 +209,20 @@ test('topics come back with undrop and restore, and a restored table is read fro
   await insertRound(first, 2, 2);
   expect((await take(await consumerOn(first), 2)).map(({ values }) => values[1])).toEqual([2, 2]);
 });
+
+test('a continuous query counts the rows of a restored child table', async () => {
+  const backups = mkdtempSync(`${tmpdir()}/tdnode-backups-`);
+  onTestFinished(() => rmSync(backups, { recursive: true, force: true }));
+  const settings = { backupTarget: `file://${backups}`, maxFirstStreamCompDelay: 1000 };
+  const { first } = await clusterOf(1, settings);
+  await sql(first, 'create database d');
+  await createMeters(first, 'd', 2);
+  await insertRound(first, 2, 1);
+  await sql(first, 'backup database d');
+  await sql(first, 'drop table d.t1');
+  await sql(first, 'create table d.r as select count(*) as n from d.meters interval(1s)');
+  const total = async (): Promise<unknown> => (await sql(first, 'select sum(n) from d.r'))[0]?.[0];
+  await until(async () => (await total()) === 1);
+  await sql(first, 'restore table d.t1');
+  await until(async () => expect(await total()).toBe(2));
+});

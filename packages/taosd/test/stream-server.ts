@@ -1,6 +1,18 @@
 /** A server in memory that runs continuous queries, under a clock that the test moves. */
-import { silentLogger, vectorValue, type Batch, type FileSystem } from '@tdnode/common';
-import { BUILD_LEVEL, type StreamProgress } from '@tdnode/contracts';
+import {
+  assert,
+  replaceFile,
+  silentLogger,
+  vectorValue,
+  type Batch,
+  type FileSystem,
+} from '@tdnode/common';
+import {
+  BUILD_LEVEL,
+  versionWithLevel,
+  type StreamProgress,
+  type VnodeService,
+} from '@tdnode/contracts';
 import { VnodeExecutor } from '@tdnode/dnode';
 import { openJobs } from '@tdnode/jobs';
 import { defaultMnodeConfig, openMnode, type Mnode } from '@tdnode/mnode';
@@ -141,6 +153,26 @@ export class Server {
     }
   }
 
+  /** Makes the mnode enable this build's feature level. Must precede the first vgroup. */
+  async enableBuildLevel(): Promise<void> {
+    const response = await this.#mnode.onStatus({
+      dnodeId: 0,
+      clusterId: '',
+      endPoint: 'localhost:6030',
+      version: versionWithLevel(VERSION),
+      cores: 2,
+      role: 0,
+      load: { cpu: 0, memory: 0, disk: 0, bandwidth: 0 },
+      parameters: defaultMnodeConfig.cluster,
+      vnodes: [],
+    });
+    assert(response.kind === 'welcome' && response.featureLevel === BUILD_LEVEL, 'it is enabled');
+  }
+
+  get vnodes(): VnodeService {
+    return this.#engine.vnodes;
+  }
+
   get streams(): number {
     return this.#mnode.streams().length;
   }
@@ -150,6 +182,30 @@ export class Server {
     await this.#mnode.close();
     await this.#engine.close();
   }
+}
+
+/** Closes the server, and returns a copy of its files. */
+export async function closeAndCopy(server: Server, fs: FileSystem): Promise<MemoryFileSystem> {
+  await server.close();
+  assert(fs instanceof MemoryFileSystem, 'the server runs in memory');
+  fs.syncAll();
+  return fs.crash({ data: 'drop', names: 'drop' });
+}
+
+/** Replaces the files of vnode 2 with those of an earlier copy, and leaves the mnode's as they are. */
+export function putVnodeBack(fs: FileSystem, copy: FileSystem): void {
+  const root = '/data/vnode/vnode2';
+  const folders = new Set(['wal', 'meta', 'tsdb', 'removed']);
+  const put = (folder: string): void => {
+    fs.makeFolder(folder);
+    for (const name of copy.list(folder)) {
+      const path = `${folder}/${name}`;
+      if (folders.has(name)) put(path);
+      else replaceFile(fs, path, copy.readFile(path));
+    }
+  };
+  fs.removeFolder(root);
+  put(root);
 }
 
 /** A batch as rows, with strings decoded. */
@@ -167,13 +223,20 @@ export async function openServer(
   clock: ManualClock,
   options = '',
   config = defaultMnodeConfig,
+  isAtBuildLevel = false,
 ): Promise<{ server: Server; fs: FileSystem }> {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/data');
   fs.syncAll();
   const server = await Server.open(fs, clock, config);
+  if (isAtBuildLevel) await server.enableBuildLevel();
   await server.sql(`create database d ${options}`);
   await server.sql('create table m (ts timestamp, v int, f double, s nchar(8)) tags (g int)');
   await server.sql('create table a using m tags (1) b using m tags (2)');
   return { server, fs };
+}
+
+/** Like `openServer`, with this build's feature level and drops that can be undone. */
+export function openCurrentServer(clock: ManualClock, options = ''): ReturnType<typeof openServer> {
+  return openServer(clock, options, { ...defaultMnodeConfig, dropGraceMs: 86_400_000 }, true);
 }

@@ -12,6 +12,7 @@ import type { Replica, Role } from '@tdnode/sync';
 import type { OpenFiles, PageCache, Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { ReadViews } from './digest/read-views.ts';
+import { RecordProofs } from './feed/record-proofs.ts';
 import { RetainedLog } from './feed/retained-log.ts';
 import { WrittenTimesCache } from './feed/written-times.ts';
 import { Flusher } from './flusher.ts';
@@ -104,6 +105,8 @@ export class Vnode {
   readonly log: RetainedLog;
   /** Caches the time ranges of WAL records that continuous queries have read recently. */
   readonly writtenTimes = new WrittenTimesCache();
+  /** Issues and checks the proofs of the feed's positions. */
+  readonly proofs: RecordProofs = new RecordProofs(this);
   readonly #services: VnodeServices;
   readonly #folder: string;
   #config: VnodeConfig;

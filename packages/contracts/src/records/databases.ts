@@ -17,7 +17,7 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { SqlType, type DbOptions, type Schema } from '@tdnode/common';
-import { changePayload } from '../changes.ts';
+import { createPayload } from '../changes.ts';
 import { schema } from '../values.ts';
 
 const PRECISIONS = ['ms', 'us', 'ns'] as const;
@@ -66,7 +66,7 @@ const fill = struct({
 export type FillMark = TypeOf<typeof fill>;
 
 /** Child tables of one vgroup, as the payload that its vnodes receive. */
-const childRun = struct({ vgId: u32, payload: changePayload });
+const childRun = struct({ vgId: u32, payload: createPayload });
 export type ChildRun = TypeOf<typeof childRun>;
 
 const droppedTable = struct({ name: string, uid: f64, vgId: u32 });

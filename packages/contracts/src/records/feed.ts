@@ -3,6 +3,7 @@
  * readers.
  */
 import { string, struct, variant } from '@tdnode/codec';
+import { storedFeedOffsets } from '../services/feed-position.ts';
 import { feedProgress, topicFields } from '../services/feed.ts';
 import { feedKeep } from '../values.ts';
 
@@ -16,7 +17,7 @@ export const feedRecords = {
   putTopic: variant(45, { db: string, topic: struct(topicFields) }),
   dropTopic: variant(46, { db: string, name: string }),
   /** Creates the reader if it is new. The offsets of other vgroups are unchanged. */
-  putOffsets: variant(47, { ...readerKey, ...feedProgress }),
+  putOffsets: variant(47, { ...readerKey, ...feedProgress, offsets: storedFeedOffsets }),
   dropReader: variant(48, readerKey),
   /** A limit of 0 means the one in taos.cfg. */
   setFeedKeep: variant(49, { db: string, keep: feedKeep }),

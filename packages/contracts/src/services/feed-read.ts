@@ -1,5 +1,7 @@
 /** One read of a vgroup's change feed. An offset is a WAL version. See docs/protocol/feed.md. */
 import {
+  advisory,
+  bool,
   count,
   f64,
   leaf,
@@ -11,19 +13,26 @@ import {
   union,
   variant,
   type Member,
+  type Shape,
   type TypeOf,
 } from '@tdnode/codec';
 import { fragment, timeRange } from '../fragment/fragment.ts';
+import { Level } from '../levels.ts';
 import { resultColumns } from '../values.ts';
+import { feedEvent } from './feed-events.ts';
+import { feedHistory } from './feed-position.ts';
 
 /** Requests the oldest available record. No record has this offset. */
 export const OLDEST_OFFSET = 0;
 
 /** What to return from the records. */
 const selection = union({
-  /** Only the header frame, once all records logged so far are final. */
+  /**
+   * Only the header frame, once all records logged so far are final. Its `next` is the requested
+   * offset, or the end if that is not retained.
+   */
   bounds: variant(0, {}),
-  /** The times of the rows of one supertable or normal table. */
+  /** The times of the written, undropped and restored rows of one supertable or normal table. */
   times: variant(1, { schemaUid: f64 }),
   /** A rows fragment over the table or supertable `uid`, planned under this version of its schema. */
   rows: variant(2, { uid: f64, schemaUid: f64, schemaVersion: count, fragment }),
@@ -44,9 +53,23 @@ export const feedRead = {
   /** How long to wait for rows when there are none. */
   waitMs: f64,
   splits: list(split),
+  /** What the response that led to `from` has issued. */
+  history: advisory(Level.declaredCalls, feedHistory),
+  /** The offset of the vgroup's first record, if a restore made the vgroup. */
+  restoredAt: advisory(Level.declaredCalls, f64),
+  /** For `rows` and `database`: whether the header lists the events. */
+  withEvents: advisory(Level.declaredCalls, bool),
 };
 
 export type TimeSpan = TypeOf<typeof timeRange>;
+
+/** Why a read is `missing`, if not because its own offset is too old. */
+const missingCause = union({
+  /** The position is from a history of the vgroup that no longer exists. */
+  abandoned: variant(0, {}),
+  /** A table whose rows the reader has skipped from `offset` on is back, and those records are not retained. */
+  undropped: variant(1, { name: string, offset: f64 }),
+});
 
 const frameContent = union({
   /** The first frame of a response. */
@@ -67,6 +90,14 @@ const frameContent = union({
     spans: optional(list(timeRange)),
     /** For `times`: older rows may have been removed by `keep`. */
     keptFrom: optional(f64),
+    /** To be sent with a read from `next`. */
+    history: advisory(Level.declaredCalls, feedHistory),
+    cause: advisory(Level.declaredCalls, missingCause),
+    /**
+     * For `withEvents`, those of the response's records, in order; they all precede the rows of
+     * those records. For `times`, the retractions.
+     */
+    events: advisory(Level.declaredCalls, list(feedEvent)),
   }),
   /** The supertable or normal table of the batches that follow. */
   schema: variant(1, { name: string, columns: resultColumns }),
@@ -80,16 +111,22 @@ export type FeedSchema = Member<FrameContent, 'schema'>;
  */
 const MARK = 0xffff_ffff;
 
-/** A frame that is not a batch: a marker, then JSON. A batch is read as undefined. */
-export const feedFrame = leaf<FrameContent | undefined>(
-  `marked json(${frameContent.describe(0)})`,
-  (writer, frame) => {
-    writer.u32(MARK);
-    writer.bytes(Buffer.from(JSON.stringify(frame)));
-  },
-  (reader) => {
-    const isMarked = reader.u32() === MARK;
-    const rest = reader.bytes(reader.remaining);
-    return isMarked ? (JSON.parse(new TextDecoder().decode(rest)) as FrameContent) : undefined;
-  },
-);
+/**
+ * A frame that is not a batch: a marker, then JSON. A batch is read as undefined. Its bytes are the
+ * same at every level, because a reader ignores the members that it does not know.
+ */
+export const feedFrame: Shape<FrameContent | undefined> = {
+  ...leaf<FrameContent | undefined>(
+    '',
+    (writer, frame) => {
+      writer.u32(MARK);
+      writer.bytes(Buffer.from(JSON.stringify(frame)));
+    },
+    (reader) => {
+      const isMarked = reader.u32() === MARK;
+      const rest = reader.bytes(reader.remaining);
+      return isMarked ? (JSON.parse(new TextDecoder().decode(rest)) as FrameContent) : undefined;
+    },
+  ),
+  describe: (level) => `marked json(${frameContent.describe(level)})`,
+};

@@ -19,7 +19,8 @@ import { call, service, type Call } from '../call.ts';
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import type { Service } from '../service.ts';
-import { feedOffsets, sqlDialect } from '../values.ts';
+import { sqlDialect } from '../values.ts';
+import { feedOffsets } from './feed-position.ts';
 
 /** A topic as it was created, without its database. */
 export const topicFields = {

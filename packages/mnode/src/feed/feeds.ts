@@ -1,17 +1,21 @@
 /** One mnode leader's part in the change feed: the operations of `FeedService` and the retention of the WAL. */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
-import type {
-  ConsumerGroupKey,
-  ConsumerReport,
-  FeedProgress,
-  FeedService,
-  TopicAssignment,
+import {
+  offsetsAtLevel,
+  offsetsOf,
+  type ConsumerGroupKey,
+  type ConsumerReport,
+  type FeedOffsets,
+  type FeedProgress,
+  type FeedService,
+  type TopicAssignment,
 } from '@tdnode/contracts';
 import { dbByName } from '../catalog/databases.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { LogHolds } from '../delivery/log-holds.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import type { ReaderState } from '../sdb/feed-state.ts';
+import { levelInForce } from '../sdb/state.ts';
 import { assignmentOf, familiesOf } from './assignment.ts';
 import { commitReaders, requireTopic } from './commit-feed.ts';
 import { layoutOf } from './layout.ts';
@@ -135,18 +139,19 @@ export class Feeds {
         });
       const state = topic.groups.get(group);
       if (state === undefined) throw noSuchGroup(name, group);
-      return { name, layout: layoutOf(db), offsets: state.offsets };
+      return { name, layout: layoutOf(db), committed: offsetsOf(state.positions) };
     });
     const consumer = this.members.report(report);
     const isGathering = this.#context.clock.monotonic() < this.#gatheredAt;
-    return found.map(({ name, layout, offsets }) => {
+    return found.map(({ name, layout, committed }) => {
+      const offsets = new Map(committed.map(([vgId, offset]) => [vgId, offset]));
       const own = consumer.vgIds.get(name)!;
       const members = this.members.of({ topic: name, group });
       const shared = assignmentOf(id, members, familiesOf(layout.vgroups, offsets));
       const kept = own.filter((vgId) => layout.vgroups.some((one) => one.vgId === vgId));
       const vgIds = isGathering && kept.length > 0 ? kept : shared;
       consumer.vgIds.set(name, [...new Set([...own, ...vgIds])]);
-      return { layout, vgIds, committed: [...offsets] };
+      return { layout, vgIds, committed };
     });
   }
 
@@ -163,23 +168,30 @@ export class Feeds {
   async #putOffsets(
     db: DbState,
     { topic, group }: ConsumerGroupKey,
-    offsets: FeedProgress['offsets'],
+    given: FeedOffsets,
   ): Promise<void> {
+    const offsets = this.#storable(given);
     const key = { db: db.name, topic, reader: group };
     await commit(this.#context, [{ kind: 'putOffsets', ...key, offsets, completeBefore: NaN }]);
   }
 
   async #saveStream({ uid, isFirst, ...progress }: Request<'saveStream'>): Promise<void> {
     const db = dbByName(this.#context, progress.db);
-    const record = { kind: 'putOffsets', topic: '', reader: String(uid), ...progress } as const;
+    const key = { topic: '', reader: String(uid) };
+    const offsets = this.#storable(progress.offsets);
+    const record = { kind: 'putOffsets', ...key, ...progress, offsets } as const;
     if (!this.#isRunning(uid)) return;
     if (!db.feed.streams.has(uid)) await commitReaders(this.#context, db, record);
     else if (!isFirst) await commit(this.#context, [record]);
   }
+
+  #storable(offsets: FeedOffsets): FeedOffsets {
+    return offsetsAtLevel(offsets, levelInForce(stateOf(this.#context)));
+  }
 }
 
 function progressOf(state: ReaderState | undefined): FeedProgress | undefined {
-  return state && { offsets: [...state.offsets], completeBefore: state.completeBefore };
+  return state && { offsets: offsetsOf(state.positions), completeBefore: state.completeBefore };
 }
 
 /**
@@ -188,5 +200,7 @@ function progressOf(state: ReaderState | undefined): FeedProgress | undefined {
  */
 function neededFrom({ feed }: DbState, vgId: number): number {
   if (feed.topics.size > 0) return 0;
-  return Math.min(...Array.from(feed.streams.values(), ({ offsets }) => offsets.get(vgId) ?? 0));
+  return Math.min(
+    ...Array.from(feed.streams.values(), ({ positions }) => positions.get(vgId)?.offset ?? 0),
+  );
 }

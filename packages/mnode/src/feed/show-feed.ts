@@ -77,14 +77,14 @@ export function showSubscriptions(
   const rows: Cell[][] = [];
   for (const { db, topic } of readableTopics(context, session)) {
     const { name } = topic.definition;
-    for (const [group, { offsets }] of topic.groups) {
+    for (const [group, { positions }] of topic.groups) {
       const readers = members.of({ topic: name, group });
       for (const vgroup of db.vgroups) {
         const { vgId } = vgroup;
         const reader = readers.find(({ vgIds }) => vgIds.includes(vgId))?.id ?? '';
         const leader = leaderOf(context.cluster, vgroup)?.dnodeId ?? 0;
         const version = leader && context.cluster.liveness.of(leader).vnodes.get(vgId)?.version;
-        const committed = offsets.get(vgId) ?? originOf(vgroup);
+        const committed = positions.get(vgId)?.offset ?? originOf(vgroup);
         const end = leader === 0 ? NaN : Math.max(committed, (version ?? NaN) + 1);
         rows.push([name, group, vgId, reader, committed, end, end - committed]);
       }

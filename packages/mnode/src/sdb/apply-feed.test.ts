@@ -17,6 +17,7 @@ const topic = {
   sql: 'é',
 } as const;
 const group = { db, topic: 't', reader: 'g', completeBefore: NaN };
+const history = { time: 5, checksum: 2 ** 32 - 1, skipped: [[3, 8]] } as const;
 const stream = { uid: 7, user: 'root', db, timezone: 'UTC', created: 1, sql: 'select' };
 
 const records: readonly SdbRecord[] = [
@@ -33,7 +34,7 @@ const records: readonly SdbRecord[] = [
       [3, 2 ** 40],
     ],
   },
-  { kind: 'putOffsets', ...group, offsets: [[2, 11]] },
+  { kind: 'putOffsets', ...group, offsets: [[2, 11, history]] },
   { kind: 'putOffsets', ...group, reader: 'gone', offsets: [] },
   { kind: 'dropReader', db, topic: 't', reader: 'gone' },
   { kind: 'putOffsets', db, topic: '', reader: '7', offsets: [[2, Infinity]], completeBefore: -5 },
@@ -58,9 +59,9 @@ test('a checkpoint has the topics, merged offsets and stream options', () => {
   fs.makeFolder('/m');
   fs.open('/m/checkpoint', 'create').write(encodeCheckpoint(state, 1), 0);
   const { feed, streams } = readCheckpoint(fs, '/m').state.dbs.get(db)!;
-  const offsets = new Map([
-    [2, 11],
-    [3, 2 ** 40],
+  const positions = new Map([
+    [2, { offset: 11, history }],
+    [3, { offset: 2 ** 40 }],
   ]);
   expect(feed).toEqual({
     keep: { ms: 1000, bytes: 0 },
@@ -69,11 +70,13 @@ test('a checkpoint has the topics, merged offsets and stream options', () => {
         't',
         {
           definition: { ...topic, name: 't' },
-          groups: new Map([['g', { offsets, completeBefore: NaN }]]),
+          groups: new Map([['g', { positions, completeBefore: NaN }]]),
         },
       ],
     ]),
-    streams: new Map([[7, { offsets: new Map([[2, Infinity]]), completeBefore: -5 }]]),
+    streams: new Map([
+      [7, { positions: new Map([[2, { offset: Infinity }]]), completeBefore: -5 }],
+    ]),
   });
   expect(streams.get(7)?.options).toEqual({ name: 's', fillsHistory: false, watermarkMs: 0 });
 });

@@ -1,5 +1,5 @@
 /** What the records of the change feed do to a database, and the records that would create that state. */
-import type { FeedProgress, RecordOf } from '@tdnode/contracts';
+import { offsetsOf, positionsOf, type FeedProgress, type RecordOf } from '@tdnode/contracts';
 import type { DbState } from './db-state.ts';
 import type { FeedState, ReaderState } from './feed-state.ts';
 
@@ -41,8 +41,8 @@ function putProgress<Key>(
   key: Key,
   { offsets, completeBefore }: FeedProgress,
 ): void {
-  const state = readers?.get(key) ?? { offsets: new Map<number, number>(), completeBefore };
-  for (const [vgId, offset] of offsets) state.offsets.set(vgId, offset);
+  const state = readers?.get(key) ?? { positions: positionsOf([]), completeBefore };
+  for (const [vgId, position] of positionsOf(offsets)) state.positions.set(vgId, position);
   state.completeBefore = completeBefore;
   readers?.set(key, state);
 }
@@ -50,8 +50,8 @@ function putProgress<Key>(
 /** The records that would create a database's feed state. */
 export function feedRecords(db: string, { topics, streams, keep }: FeedState): FeedRecord[] {
   const progress = (topic: string, reader: string, state: ReaderState): FeedRecord => {
-    const { offsets, completeBefore } = state;
-    return { kind: 'putOffsets', db, topic, reader, offsets: [...offsets], completeBefore };
+    const { positions, completeBefore } = state;
+    return { kind: 'putOffsets', db, topic, reader, offsets: offsetsOf(positions), completeBefore };
   };
   return [
     ...(keep.ms === 0 && keep.bytes === 0 ? [] : [{ kind: 'setFeedKeep', db, keep } as const]),

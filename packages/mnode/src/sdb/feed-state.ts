@@ -1,10 +1,10 @@
 /** What the mnode stores of one database's change feed: its topics, and how far each reader is. */
-import type { FeedKeep, TopicDefinition } from '@tdnode/contracts';
+import type { FeedKeep, FeedPosition, TopicDefinition } from '@tdnode/contracts';
 
 /** A consumer group in one topic, or a continuous query. */
 export interface ReaderState {
-  /** The next offset to read, by vgroup. */
-  readonly offsets: Map<number, number>;
+  /** By vgroup. */
+  readonly positions: Map<number, FeedPosition>;
   /**
    * For a continuous query, the windows that begin before this time are complete. NaN for a
    * consumer group.

@@ -10,7 +10,7 @@ import {
 } from '@tdnode/sql';
 import { bindTable } from '../bind/from.ts';
 import type { Scope } from '../bind/scope.ts';
-import { callsOf, columnNamed, windowPartOf } from '../bind/syntax.ts';
+import { both, callsOf, columnNamed, windowPartOf } from '../bind/syntax.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
@@ -57,6 +57,11 @@ export interface StreamPlan {
    * The select over rows with stored times in `[from, to)`. Its result may include partial windows.
    */
   readonly selectOf: (from: number, to: number) => SelectStatement;
+  /**
+   * Like `selectOf`, for the windows in which the source has rows, whatever their values. Its
+   * columns are the window's start, a count and, with `partition by`, the table's name.
+   */
+  readonly occupiedOf: (from: number, to: number) => SelectStatement;
 }
 
 /** Characters that TDengine replaces with `_` in column names. */
@@ -95,6 +100,9 @@ export function planStream(select: SelectStatement, environment: PlanEnvironment
     'merge' in node && node.merge.kind === 'aggregate' ? node.merge.shape.window : undefined;
   if (!isIntervalWindow(window)) throw invalidOperation(NEEDS_INTERVAL);
   const { from, to } = timeRangeOf(branch.where, source, environment);
+  const counting = countingBranch(branch, scope);
+  const occupied = tags ? withPartitionColumns(counting, []) : withStart(counting, environment);
+  const column = scope.time!.name;
   return {
     columns: namesOf(
       tags === undefined ? plan.columns : withoutPartitionColumns(plan.columns, tags),
@@ -107,7 +115,8 @@ export function planStream(select: SelectStatement, environment: PlanEnvironment
     fillsNull,
     looksAround: functions.some(({ name }) => name === 'twa' || name === 'elapsed'),
     looksBack: functions.some(({ consecutive }) => consecutive !== undefined),
-    selectOf: (first, end) => bounded(select, bare, { column: scope.time!.name, first, end }),
+    selectOf: (first, end) => bounded(select, bare, { column, first, end }),
+    occupiedOf: (first, end) => bounded(select, occupied, { column, first, end }),
   };
 }
 
@@ -134,6 +143,25 @@ function withStart(branch: SelectBranch, { dialect }: PlanEnvironment): SelectBr
       ...items,
     ],
   };
+}
+
+/** Counts the rows that pass the conditions on times, tags and table names. */
+function countingBranch(branch: SelectBranch, scope: Scope): SelectBranch {
+  const span = { start: branch.start, end: branch.end };
+  const isValue = (part: Expression): boolean =>
+    part.kind === 'column' && (scope.find(part)?.role ?? 'column') === 'column';
+  const where = conjunctsOf(branch.where)
+    .filter((conjunct) => !someExpression(conjunct, isValue))
+    .reduce<Expression | undefined>(both, undefined);
+  const args = [columnNamed(scope.time!.name, span)];
+  const expression: Expression = { kind: 'call', name: 'count', args, ...span };
+  const items = [{ expression, alias: undefined, text: 'count', ...span }];
+  return { ...branch, items, where, fill: undefined };
+}
+
+function conjunctsOf(condition: Expression | undefined): Expression[] {
+  if (condition?.kind !== 'binary' || condition.op !== 'and') return condition ? [condition] : [];
+  return [...conjunctsOf(condition.left), ...conjunctsOf(condition.right)];
 }
 
 function expandsStar({ expression }: SelectItem): boolean {
@@ -269,14 +297,7 @@ function bounded(
     right: { kind: 'number', form: 'integer', text: String(ticksOfStored(time)), ...span },
     ...span,
   });
-  const both = (left: Expression, right: Expression): Expression => ({
-    kind: 'binary',
-    op: 'and',
-    left,
-    right,
-    ...span,
-  });
   const inRange = both(compare('>=', range.first), compare('<', range.end));
-  const where = branch.where === undefined ? inRange : both(branch.where, inRange);
+  const where = both(branch.where, inRange);
   return { ...select, branches: [{ ...branch, where }] };
 }

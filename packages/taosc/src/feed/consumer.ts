@@ -12,12 +12,12 @@ import {
   errorMessageOf,
   type Logger,
 } from '@tdnode/common';
-import type { ConsumerReport, FeedOffsets } from '@tdnode/contracts';
+import type { ConsumerReport } from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select.ts';
 import type { RequestContext } from '../sql-service.ts';
 import { isTransient } from './feed-requests.ts';
 import type { Consumer, ConsumerOptions, FeedMessage, VgroupAssignment } from './feed-types.ts';
-import { GroupTopic, invalidOffset, type GroupMember } from './group-topic.ts';
+import { GroupTopic, invalidOffset, type GroupMember, type Positions } from './group-topic.ts';
 import { Polling, requireRead } from './polling.ts';
 
 const HEARTBEAT_MS = 500;
@@ -147,30 +147,31 @@ class GroupConsumer implements Consumer, GroupMember {
   async commitOffset(name: string, vgId: number, offset: number): Promise<void> {
     const topic = this.#topic(name);
     await this.#requireRights();
-    await topic.requireOffset(vgId, offset);
+    const position = await topic.positionToCommit(vgId, offset);
     const reader = topic.requireReader(vgId);
     // The offset is behind the reader. Raise `takenEnd`, so that the periodic commit of idle
     // positions does not overwrite it with the reader's position.
-    if (offset < reader.position) reader.takenEnd = Math.max(reader.takenEnd, reader.position);
-    const refused = await this.#inOrder(() => topic.commit([[vgId, offset]]));
+    const reached = reader.position.offset;
+    if (offset < reached) reader.takenEnd = Math.max(reader.takenEnd, reached);
+    const refused = await this.#inOrder(() => topic.commit([[vgId, position]]));
     if (refused.length > 0)
       throw invalidOffset(`vgroup ${vgId} of topic ${name} has another consumer now`);
   }
 
   async committed(name: string, vgId: number): Promise<number | undefined> {
     const key = { topic: this.#topic(name).reader.name, group: this.options.group };
-    return new Map(await this.environment.mnode.feed.committed(key)).get(vgId);
+    return (await this.environment.mnode.feed.committed(key))?.find(([id]) => id === vgId)?.[1];
   }
 
   position(name: string, vgId: number): number {
-    return this.#topic(name).requireReader(vgId).position;
+    return this.#topic(name).requireReader(vgId).position.offset;
   }
 
   async seek(name: string, vgId: number, offset: number): Promise<void> {
     const topic = this.#topic(name);
-    await topic.requireOffset(vgId, offset);
+    const position = await topic.positionAt(vgId, offset);
     topic.requireReader(vgId);
-    if (!this.#polling.isClosed) topic.reader.seek(vgId, offset);
+    if (!this.#polling.isClosed) topic.reader.seek(vgId, position);
   }
 
   async assignment(name: string): Promise<VgroupAssignment[]> {
@@ -260,7 +261,7 @@ class GroupConsumer implements Consumer, GroupMember {
     return { id: this.id, group, clientId, user, address, sessionMs, topics, ...times };
   }
 
-  async #commitAll(offsetsOf: (topic: GroupTopic) => FeedOffsets): Promise<void> {
+  async #commitAll(offsetsOf: (topic: GroupTopic) => Positions): Promise<void> {
     for (const topic of this.#topics.values()) await topic.commit(offsetsOf(topic));
   }
 

@@ -6,9 +6,11 @@ import {
   OLDEST_OFFSET,
   RedirectError,
   feedFrame,
+  offsetsOf,
   type FeedHead,
   type FeedLayout,
   type FeedOffsets,
+  type FeedPosition,
   type FeedRequest,
   type FeedSplit,
   type ResponseStream,
@@ -76,16 +78,20 @@ export function splitsOf({ vgroups }: FeedLayout, parent: number): FeedSplit[] {
 
 /**
  * Returns the range of offsets that a vgroup retains, once all records in its WAL are final. The
- * request also makes the vgroup keep its records from `start` on for a while.
+ * request also makes the vgroup keep its records from `from` on for a while. Default: from the end.
  */
 export function boundsOf(
   vnodes: Vnodes,
   vgId: number,
   splits: readonly FeedSplit[] = [],
-  start: FeedStart = 'latest',
+  from = Number.MAX_SAFE_INTEGER,
 ): Promise<FeedHead> {
-  const from = start === 'earliest' ? OLDEST_OFFSET : Number.MAX_SAFE_INTEGER;
   return fetchFeedHeader(vnodes, vgId, { selection: { kind: 'bounds' }, from, splits });
+}
+
+/** Returns the position at an offset, with the history that this header has issued for it, if any. */
+export function positionIn({ next, history }: FeedHead, offset = next): FeedPosition {
+  return { offset, history: offset === next ? history : undefined };
 }
 
 /**
@@ -99,11 +105,12 @@ export async function startOffsets(
 ): Promise<FeedOffsets> {
   const open = await Promise.all(
     layout.vgroups.map(async ({ vgId }) => {
-      const { begin, end } = await boundsOf(vnodes, vgId, splitsOf(layout, vgId), start);
-      return [vgId, start === 'earliest' ? begin : end] as const;
+      const from = start === 'earliest' ? OLDEST_OFFSET : undefined;
+      const head = await boundsOf(vnodes, vgId, splitsOf(layout, vgId), from);
+      return [vgId, positionIn(head, start === 'earliest' ? head.begin : head.end)] as const;
     }),
   );
-  return [...open, ...layout.closed.map((vgId) => [vgId, OLDEST_OFFSET] as const)];
+  return [...offsetsOf(open), ...layout.closed.map((vgId) => [vgId, OLDEST_OFFSET] as const)];
 }
 
 /** The error for a reader whose next rows are no longer retained. */

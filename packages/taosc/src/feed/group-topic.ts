@@ -1,12 +1,22 @@
 /** One topic of a consumer: its assigned vgroups and the offsets that it commits. */
+import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode, TaosError, type Account } from '@tdnode/common';
-import type { FeedOffsets, TopicAssignment, TopicDefinition } from '@tdnode/contracts';
+import {
+  offsetsOf,
+  positionsOf,
+  type FeedPosition,
+  type TopicAssignment,
+  type TopicDefinition,
+} from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select.ts';
-import { boundsOf, startOffsets } from './feed-requests.ts';
+import { boundsOf, positionIn, startOffsets } from './feed-requests.ts';
 import { planSource, textOfTopic } from './feed-source.ts';
 import type { ConsumerOptions, VgroupAssignment } from './feed-types.ts';
 import { TopicReader } from './topic-reader.ts';
 import type { VgroupReader } from './vgroup-reader.ts';
+
+/** Positions by vgId. */
+export type Positions = readonly (readonly [vgId: number, position: FeedPosition])[];
 
 /** The parts of a consumer that its topics use. */
 export interface GroupMember {
@@ -22,12 +32,12 @@ export class GroupTopic {
   readonly reader: TopicReader;
   readonly uid: number;
   readonly #member: GroupMember;
-  #committed = new Map<number, number>();
+  #committed = new Map<number, FeedPosition>();
   /**
    * Each reader's position at the start of the client's last poll. All earlier messages count as
    * processed.
    */
-  #processed = new Map<VgroupReader, number>();
+  #processed = new Map<VgroupReader, FeedPosition>();
 
   /** Plans the topic, and creates the group's offsets if the group is new to the topic. */
   static async open(definition: TopicDefinition, member: GroupMember): Promise<GroupTopic> {
@@ -68,27 +78,28 @@ export class GroupTopic {
   /**
    * Applies the mnode's assignment. Returns the processed offsets of the vgroups that were revoked.
    */
-  assign({ layout, vgIds, committed }: TopicAssignment): FeedOffsets {
+  assign({ layout, vgIds, committed }: TopicAssignment): Positions {
     const lost = [...this.#processed].filter(
       ([one]) => !vgIds.includes(one.vgId) && this.reader.readers.get(one.vgId) === one,
     );
     // The offsets that this consumer has committed itself may be newer than those in the mnode's
     // response, so they take precedence.
     const own = [...this.#committed].filter(([vgId]) => this.reader.readers.has(vgId));
-    this.#committed = new Map([...committed, ...own]);
+    this.#committed = new Map([...positionsOf(committed), ...own]);
     this.reader.assign(layout, vgIds, committed);
-    return lost.map(([{ vgId }, offset]) => [vgId, offset]);
+    return lost.map(([{ vgId }, position]) => [vgId, position]);
   }
 
   /**
    * The offsets after all messages that polls have returned. With `onlyProcessed`, the offsets as
    * of the start of the last poll instead, omitting any that is behind its committed offset.
    */
-  positions(onlyProcessed: boolean): FeedOffsets {
+  positions(onlyProcessed: boolean): Positions {
     return [...this.reader.readers.values()].flatMap((one) => {
-      const offset = onlyProcessed ? this.#processed.get(one) : one.position;
-      const isOlder = onlyProcessed && (offset ?? 0) < (this.#committed.get(one.vgId) ?? 0);
-      return offset === undefined || isOlder ? [] : [[one.vgId, offset] as const];
+      const position = onlyProcessed ? this.#processed.get(one) : one.position;
+      if (position === undefined) return [];
+      const committed = this.#committed.get(one.vgId)?.offset ?? 0;
+      return onlyProcessed && position.offset < committed ? [] : [[one.vgId, position] as const];
     });
   }
 
@@ -96,10 +107,12 @@ export class GroupTopic {
    * The positions that have advanced from their committed offsets only over records with no rows
    * for this topic. Committing them keeps an idle group within the retained WAL.
    */
-  idlePositions(): FeedOffsets {
+  idlePositions(): Positions {
     return [...this.reader.readers.values()].flatMap(({ vgId, position, takenEnd }) => {
-      const committed = this.#committed.get(vgId) ?? 0;
-      return committed >= takenEnd && position > committed ? [[vgId, position] as const] : [];
+      const committed = this.#committed.get(vgId)?.offset ?? 0;
+      return committed >= takenEnd && position.offset > committed
+        ? [[vgId, position] as const]
+        : [];
     });
   }
 
@@ -107,14 +120,15 @@ export class GroupTopic {
    * Commits the offsets that have changed. Skips and returns the vgroups that now belong to another
    * consumer.
    */
-  async commit(all: FeedOffsets): Promise<readonly number[]> {
+  async commit(all: Positions): Promise<readonly number[]> {
     const { environment, options, id } = this.#member;
-    const offsets = all.filter(([vgId, offset]) => this.#committed.get(vgId) !== offset);
-    if (offsets.length === 0) return [];
+    const changed = all.filter(([vgId, one]) => !isDeepStrictEqual(this.#committed.get(vgId), one));
+    if (changed.length === 0) return [];
+    const offsets = offsetsOf(changed);
     const key = { topic: this.reader.name, group: options.group };
     const refused = await environment.mnode.feed.commit({ ...key, consumerId: id, offsets });
-    for (const [vgId, offset] of offsets)
-      if (!refused.includes(vgId)) this.#committed.set(vgId, offset);
+    for (const [vgId, position] of changed)
+      if (!refused.includes(vgId)) this.#committed.set(vgId, position);
     return refused;
   }
 
@@ -127,11 +141,32 @@ export class GroupTopic {
     );
   }
 
-  /** Throws unless this consumer reads the vgroup and the offset is retained. */
-  async requireOffset(vgId: number, offset: number): Promise<void> {
-    const { begin, end } = await this.assignmentOf(vgId);
-    if (Number.isInteger(offset) && offset >= begin && offset <= end) return;
+  /**
+   * Returns the position at an offset that the client has named, in the vgroup's current history.
+   * Throws unless this consumer reads the vgroup and the offset is retained.
+   */
+  async positionAt(vgId: number, offset: number): Promise<FeedPosition> {
+    this.requireReader(vgId);
+    const { vnodes } = this.#member.environment;
+    const isInteger = Number.isSafeInteger(offset);
+    const splits = this.reader.splitsOf(vgId);
+    const head = await boundsOf(vnodes, vgId, splits, isInteger ? offset : undefined);
+    const { begin, end } = head;
+    if (isInteger && offset >= begin && offset <= end) return positionIn(head, offset);
     throw invalidOffset(`vgroup ${vgId} has offsets ${begin} to ${end}, not ${offset}`);
+  }
+
+  /**
+   * Like `positionAt`, but an offset that the reader has just passed keeps its own history, and any
+   * other keeps the reader's skipped tables.
+   */
+  async positionToCommit(vgId: number, offset: number): Promise<FeedPosition> {
+    const { history } = await this.positionAt(vgId, offset);
+    const { position, takenFrom } = this.requireReader(vgId);
+    const passed = [takenFrom, position].find((one) => one.offset === offset);
+    if (passed?.history !== undefined) return passed;
+    const skipped = position.history?.skipped.filter(([, from]) => from < offset) ?? [];
+    return { offset, history: history && { ...history, skipped } };
   }
 
   async assignmentOf(vgId: number): Promise<VgroupAssignment> {
@@ -141,7 +176,7 @@ export class GroupTopic {
       vgId,
       this.reader.splitsOf(vgId),
     );
-    return { vgId, offset: reader.position || begin, begin, end };
+    return { vgId, offset: reader.position.offset || begin, begin, end };
   }
 }
 

@@ -1,6 +1,6 @@
 /** Encodes a subscription's offsets as a token that its client keeps. Pure. */
 import { invalidOperation } from '@tdnode/common';
-import type { FeedOffsets } from '@tdnode/contracts';
+import { SKIPPED_MAX, type FeedOffsets } from '@tdnode/contracts';
 
 /** The contents of a token. */
 export interface ResumePoint {
@@ -10,12 +10,16 @@ export interface ResumePoint {
 }
 
 /**
- * The token is `<created>_<vgroup>-<offset>_…_n<count>n`, with the count of pairs in decimal and
- * the other numbers in base 36. The count reveals a token that was cut short.
+ * The token is `<created>_<part>_…_n<count>n`, with the count of parts in decimal and the other
+ * numbers in base 36. The count reveals a token that was cut short. A part is `<vgroup>-<offset>`,
+ * then with a history `-<time>-<checksum>`, and `-<uid>-<offset>` for each skipped table.
  */
 export function encodeToken({ created, offsets }: ResumePoint): string {
-  const pairs = offsets.map((pair) => pair.map((number) => number.toString(36)).join('-'));
-  return [Math.floor(created).toString(36), ...pairs, `n${pairs.length}n`].join('_');
+  const parts = offsets.map(([vgId, offset, history]) => {
+    const rest = history ? [history.time, history.checksum, ...history.skipped.flat()] : [];
+    return [vgId, offset, ...rest].map((number) => number.toString(36)).join('-');
+  });
+  return [Math.floor(created).toString(36), ...parts, `n${parts.length}n`].join('_');
 }
 
 /**
@@ -24,20 +28,33 @@ export function encodeToken({ created, offsets }: ResumePoint): string {
  */
 export function decodeToken(token: string, created: number): FeedOffsets {
   const [head = '', ...rest] = token.split('_');
-  const pairs = rest.slice(0, -1);
-  const isWellFormed =
-    rest.at(-1) === `n${pairs.length}n` &&
-    pairs.every((pair) => /^[\da-z]{1,6}-[\da-z]{1,10}$/.test(pair));
-  if (!isWellFormed) throw invalidToken(token, 'it is malformed or incomplete');
+  const parts = rest.slice(0, -1);
+  const offsets = parts.flatMap((part) => decodePart(part));
+  if (rest.at(-1) !== `n${parts.length}n` || offsets.length < parts.length)
+    throw invalidToken(token, 'it is malformed or incomplete');
   if (head !== Math.floor(created).toString(36))
     throw invalidToken(
       token,
-      'it is of another database, or of this one before it was restored or created again',
+      'it is of another database or cluster, or of this database before it was restored or created again',
     );
-  return pairs.map((pair) => {
-    const [vgId, offset] = pair.split('-');
-    return [Number.parseInt(vgId!, 36), Number.parseInt(offset!, 36)] as const;
-  });
+  return offsets;
+}
+
+/** Returns no offset if the part is malformed. */
+function decodePart(part: string): FeedOffsets {
+  const fields = part.split('-');
+  const isWellFormed =
+    /^[\da-z]{1,6}-[\da-z]{1,10}(?:-|$)/.test(part) &&
+    fields.length % 2 === 0 &&
+    fields.length <= 4 + 2 * SKIPPED_MAX &&
+    fields.every((digits) => /^[\da-z]{1,11}$/.test(digits));
+  if (!isWellFormed) return [];
+  const numbers = fields.map((digits) => Number.parseInt(digits, 36));
+  const [vgId = 0, offset = 0, time, checksum = 0, ...rest] = numbers;
+  if (time === undefined) return [[vgId, offset]];
+  if (checksum >= 2 ** 32) return [];
+  const skipped = rest.flatMap((uid, i) => (i % 2 === 0 ? [[uid, rest[i + 1]!] as const] : []));
+  return [[vgId, offset, { time, checksum, skipped }]];
 }
 
 function invalidToken(token: string, reason: string): Error {

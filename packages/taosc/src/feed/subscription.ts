@@ -1,6 +1,11 @@
 /** A reader of all vgroups of a topic or select, outside any consumer group. */
 import { ErrorCode, TaosError, type Account } from '@tdnode/common';
-import type { FeedLayout, Session, TopicDefinition } from '@tdnode/contracts';
+import {
+  offsetsAtLevel,
+  type FeedLayout,
+  type Session,
+  type TopicDefinition,
+} from '@tdnode/contracts';
 import { subscribedTable } from '@tdnode/query';
 import type { Subscribe } from '@tdnode/sql';
 import type { SelectEnvironment } from '../select.ts';
@@ -75,7 +80,10 @@ export async function openSubscription(
       return reader.source.head;
     },
     get token() {
-      return encodeToken({ created, offsets: reader.offsets });
+      return encodeToken({
+        created,
+        offsets: offsetsAtLevel(reader.offsets, environment.featureLevel()),
+      });
     },
   };
 }

@@ -5,8 +5,11 @@
 import type { Account } from '@tdnode/common';
 import {
   OLDEST_OFFSET,
+  offsetsOf,
+  positionsOf,
   type FeedLayout,
   type FeedOffsets,
+  type FeedPosition,
   type FeedSplit,
   type FeedVgroup,
 } from '@tdnode/contracts';
@@ -41,7 +44,7 @@ export class TopicReader implements VgroupHost {
   /** Least recently served first. */
   readonly #readers = new Map<number, VgroupReader>();
   /** The last known offsets of the vgroups that are not assigned to this reader. */
-  readonly #unassignedOffsets = new Map<number, number>();
+  readonly #unassignedOffsets = new Map<number, FeedPosition>();
   /** Vgroups whose position the client has set with `seek`. */
   readonly #sought = new Set<number>();
   #layout: FeedLayout = { created: 0, vgroups: [], closed: [] };
@@ -65,7 +68,7 @@ export class TopicReader implements VgroupHost {
   /** The offsets after all returned rows, plus the last known offsets of the other vgroups. */
   get offsets(): FeedOffsets {
     const own = Array.from(this.#readers, ([vgId, { position }]) => [vgId, position] as const);
-    return [...new Map([...this.#unassignedOffsets, ...own])].toSorted(([a], [b]) => a - b);
+    return offsetsOf(new Map([...this.#unassignedOffsets, ...own])).toSorted(([a], [b]) => a - b);
   }
 
   /**
@@ -83,10 +86,12 @@ export class TopicReader implements VgroupHost {
       this.#readers.delete(vgId);
       this.#unassignedOffsets.set(vgId, reader.position);
     }
-    for (const [vgId, offset] of stored) this.#unassignedOffsets.set(vgId, offset);
+    for (const [vgId, position] of positionsOf(stored)) this.#unassignedOffsets.set(vgId, position);
     for (const vgId of vgIds.filter((id) => !this.#readers.has(id))) {
-      const offset = this.#unassignedOffsets.get(vgId) ?? this.#vgroups.get(vgId)!.origin;
-      this.#readers.set(vgId, new VgroupReader(this, vgId, offset));
+      const position = this.#unassignedOffsets.get(vgId) ?? {
+        offset: this.#vgroups.get(vgId)!.origin,
+      };
+      this.#readers.set(vgId, new VgroupReader(this, vgId, position));
     }
     if (!isSame) this.onChange();
   }
@@ -97,12 +102,12 @@ export class TopicReader implements VgroupHost {
   }
 
   /** Moves an assigned vgroup to another offset. */
-  seek(vgId: number, offset: number): void {
+  seek(vgId: number, position: FeedPosition): void {
     const before = this.#readers.get(vgId);
     if (before === undefined) return;
     before.close();
-    const reader = new VgroupReader(this, vgId, offset);
-    reader.takenEnd = Math.max(before.takenEnd, offset);
+    const reader = new VgroupReader(this, vgId, position);
+    reader.takenEnd = Math.max(before.takenEnd, position.offset);
     this.#readers.set(vgId, reader);
     this.#sought.add(vgId);
   }
@@ -172,11 +177,12 @@ export class TopicReader implements VgroupHost {
     if (parent === 0) return false;
     const reader = this.#readers.get(parent);
     if (reader !== undefined)
-      return reader.position <= parentOffset || this.#waitsForParent(parent);
-    const offset = this.#unassignedOffsets.get(parent) ?? OLDEST_OFFSET;
+      return reader.position.offset <= parentOffset || this.#waitsForParent(parent);
+    const offset = this.#unassignedOffsets.get(parent)?.offset ?? OLDEST_OFFSET;
     const isUnread = offset !== OLDEST_OFFSET && offset <= parentOffset;
     const hasBegun =
-      this.#sought.has(vgId) || this.#readers.get(vgId)!.position > this.#vgroups.get(vgId)!.origin;
+      this.#sought.has(vgId) ||
+      this.#readers.get(vgId)!.position.offset > this.#vgroups.get(vgId)!.origin;
     if (this.#vgroups.has(parent) || !isUnread || hasBegun) return false;
     throw rowsLost(
       `vgroup ${parent} was dropped with unread rows of tables that are now in vgroup ${vgId}`,

@@ -3,13 +3,14 @@ import { ErrorCode, batchBytes, type Account, type Claim, type VgId } from '@tdn
 import {
   OLDEST_OFFSET,
   type FeedHead,
+  type FeedPosition,
   type FeedRequest,
   type FeedSplit,
   type ResponseStream,
 } from '@tdnode/contracts';
 import { codeOf } from '../observe.ts';
 import type { SelectEnvironment } from '../select.ts';
-import { isTransient, openResponse, rowsLost } from './feed-requests.ts';
+import { isTransient, openResponse, positionIn, rowsLost } from './feed-requests.ts';
 import type { FeedSource } from './feed-source.ts';
 import type { FeedRows } from './feed-types.ts';
 import { Waker } from './waker.ts';
@@ -47,14 +48,17 @@ export interface OffsetRows {
   readonly offset: number;
 }
 
-interface Queued extends OffsetRows {
+interface Queued {
+  readonly rows: FeedRows;
+  /** Where the response that these rows came in began. */
+  readonly start: FeedPosition;
   /** The offset after the response that these rows came in. */
   readonly next: number;
   /**
-   * The reader's position once these rows are taken. It stays at `offset` until the last rows of a
+   * The reader's position once these rows are taken. It stays at `start` until the last rows of a
    * response, because a read cannot resume within one.
    */
-  after: number;
+  after: FeedPosition;
   /** These are the first rows of a response that no poll has waited for. */
   readonly isSpare: boolean;
 }
@@ -62,8 +66,10 @@ interface Queued extends OffsetRows {
 /** Reads one vgroup's feed from construction until `close`. To seek, create a new reader. */
 export class VgroupReader {
   readonly vgId: number;
-  /** All rows before this offset have been taken. */
-  position: number;
+  /** All rows before it have been taken. */
+  position: FeedPosition;
+  /** The position from which the rows that were taken last are delivered again. */
+  takenFrom: FeedPosition;
   /**
    * An exclusive upper bound of the offsets of the rows that have been taken. A committed offset
    * below it may have unprocessed rows after it, so it is never advanced automatically as idle.
@@ -74,7 +80,7 @@ export class VgroupReader {
   readonly #host: VgroupHost;
   readonly #queue: Queued[] = [];
   readonly #waker = new Waker();
-  #next: number;
+  #next: FeedPosition;
   #stream: ResponseStream | undefined;
   #isClosed = false;
   /** Pays for the queue. */
@@ -84,11 +90,11 @@ export class VgroupReader {
   #isWanted = false;
   #awaitsDemand = false;
 
-  constructor(host: VgroupHost, vgId: number, offset: number) {
+  constructor(host: VgroupHost, vgId: number, position: FeedPosition) {
     this.#host = host;
     this.vgId = vgId;
     this.#memory = host.account.forcedClaim();
-    this.position = this.#next = offset;
+    this.position = this.takenFrom = this.#next = position;
     void this.#run();
   }
 
@@ -101,10 +107,11 @@ export class VgroupReader {
     const queued = this.#queue.shift();
     if (queued === undefined) return undefined;
     this.position = queued.after;
+    this.takenFrom = queued.start;
     this.takenEnd = queued.next;
     this.#memory.set(this.#memory.bytes - batchBytes(queued.rows.batch));
     if (this.#stream !== undefined) this.#waker.wake();
-    return queued;
+    return { rows: queued.rows, offset: queued.start.offset };
   }
 
   /** Records that a poll has found no rows here. */
@@ -169,10 +176,12 @@ export class VgroupReader {
   async #readOnce(): Promise<number> {
     const host = this.#host;
     const { source } = host;
+    const { offset, history } = this.#next;
     const request: FeedRequest = {
       vgId: this.vgId as VgId,
       selection: source.selection,
-      from: this.#next,
+      from: offset,
+      ...(history === undefined ? {} : { history }),
       waitMs: LONG_POLL_MS,
       splits: host.splitsOf(this.vgId),
       owner: host.account.owner,
@@ -203,26 +212,27 @@ export class VgroupReader {
    */
   async #queueRows(
     all: AsyncIterable<FeedRows>,
-    { begin, next }: FeedHead,
+    head: FeedHead,
     stream: ResponseStream,
   ): Promise<void> {
-    const offset = this.#next === OLDEST_OFFSET ? begin : this.#next;
+    const { begin, next } = head;
+    const start = this.#next.offset === OLDEST_OFFSET ? { offset: begin } : this.#next;
     let isSpare = !this.#isWanted;
     let last: FeedRows | undefined;
     for await (const rows of all) {
       if (last !== undefined && this.#stream === stream) {
-        await this.#push({ rows: last, offset, next, after: offset, isSpare });
+        await this.#push({ rows: last, start, next, after: start, isSpare });
         isSpare = false;
       }
       if (this.#stream !== stream) return;
       last = rows;
     }
     if (this.#stream !== stream) return;
-    this.#next = next;
+    const after = (this.#next = positionIn(head));
     const newest = this.#queue.at(-1);
-    if (last !== undefined) return this.#push({ rows: last, offset, next, after: next, isSpare });
-    if (newest === undefined) this.position = next;
-    else newest.after = next;
+    if (last !== undefined) return this.#push({ rows: last, start, next, after, isSpare });
+    if (newest === undefined) this.position = after;
+    else newest.after = after;
     this.#host.onChange();
   }
 
@@ -235,18 +245,24 @@ export class VgroupReader {
   }
 
   /**
-   * Handles an offset that the vgroup's leader lacks. If the leader started from a snapshot,
+   * Handles a position that the vgroup's leader cannot serve. If the leader started from a snapshot,
    * another replica may still have the records, so the mnode is asked to copy them. Throws
    * `rowsLost` if they cannot be recovered.
    */
-  async #recover({ begin, end, first }: FeedHead): Promise<void> {
+  async #recover({ begin, end, first, cause }: FeedHead): Promise<void> {
     const { vgId } = this;
-    const offset = this.#next;
-    const mayBeElsewhere = offset < first && begin === first;
+    if (cause?.kind === 'abandoned')
+      throw rowsLost(
+        `offset ${this.#next.offset} of vgroup ${vgId} is from a history that was abandoned by a repair, a takeover or a restored data folder; the WAL now has other records, at offsets ${begin} to ${end}`,
+      );
+    const { offset } = cause ?? this.#next;
+    const mayBeElsewhere = offset < first && (begin === first || cause !== undefined);
     if (mayBeElsewhere && (await this.#host.environment.mnode.feed.recover({ vgId, offset })))
       return;
+    const undrop = cause ? `table ${cause.name} was undropped, and its unread rows from ` : '';
+    const where = mayBeElsewhere ? ' of the online replicas' : '';
     throw rowsLost(
-      `offset ${offset} of vgroup ${vgId} is outside the retained WAL, which has offsets ${begin} to ${end}`,
+      `${undrop}offset ${offset} of vgroup ${vgId} ${cause ? 'are' : 'is'} outside the retained WAL${where}, which has offsets ${begin} to ${end}`,
     );
   }
 }

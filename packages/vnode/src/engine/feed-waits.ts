@@ -43,15 +43,13 @@ export class FeedWaits {
   }
 
   /**
-   * Queues a read on a leader. A read of rows waits until the record at its offset is final, or not
-   * at all if the offset is `OLDEST_OFFSET` or lies beyond the next record. Other reads wait until
-   * all records that are in the WAL now are final.
+   * Queues a read on a leader. A read of rows waits until `awaitedVersion` is final, and other reads
+   * until all records that are in the WAL now are.
    */
-  add(read: PendingRead, { selection, from, waitMs }: FeedRequest, vnode: Vnode): void {
-    const { lastVersion } = vnode.replica;
+  add(read: PendingRead, request: FeedRequest, vnode: Vnode): void {
+    const { selection, waitMs } = request;
     const mayBeEmpty = selection.kind === 'rows' || selection.kind === 'database';
-    const isValidOffset = from !== OLDEST_OFFSET && from <= lastVersion + 1;
-    const version = mayBeEmpty ? (isValidOffset ? from : 0) : lastVersion;
+    const version = mayBeEmpty ? awaitedVersion(request, vnode) : vnode.replica.lastVersion;
     const cancelTimer = this.#host.scheduler.later(mayBeEmpty ? waitMs : SYNC_WAIT_MS, () => {
       wait.isOverdue = true;
       this.#host.endIteration();
@@ -114,6 +112,17 @@ export class FeedWaits {
     wait.cancelTimer();
     this.#waits.delete(wait);
   }
+}
+
+/**
+ * Returns the version that a read of rows waits for: that of its first record, or 0 if it is known
+ * to be refused. Its history can be checked only once the record before it is final.
+ */
+function awaitedVersion({ from, history }: FeedRequest, { replica, proofs }: Vnode): number {
+  if (from === OLDEST_OFFSET || from > replica.lastVersion + 1) return 0;
+  if (history === undefined) return from;
+  if (replica.finalVersion < from - 1) return from - 1;
+  return proofs.contradicts(from, history) ? 0 : from;
 }
 
 function notSynced(vgId: number): TaosError {

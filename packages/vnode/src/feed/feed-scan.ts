@@ -36,17 +36,24 @@ class FeedTable implements ScanTable {
 
 /**
  * Scans the rows that some WAL records wrote to one supertable or normal table, for a fragment that
- * returns rows in no particular order. Blocks are returned in write order. Dropped tables are
- * skipped. Tables that a split has moved to another vgroup are not, because their rows before the
- * split are in no other feed.
+ * returns rows in no particular order. Blocks are returned in write order. Purged tables are
+ * skipped, and those that fail `isWanted`. Tables that a split has moved to another vgroup are not,
+ * because their rows before the split are in no other feed.
  */
 export class FeedScan implements Scan {
   readonly #meta: Meta;
   readonly #schema: MetaSchema;
   readonly #rows: WrittenRows;
+  readonly #isWanted: (uid: number) => boolean;
   #cursor: WrittenCursor | undefined;
 
-  constructor(meta: Meta, schema: MetaSchema, rows: WrittenRows) {
+  constructor(
+    meta: Meta,
+    schema: MetaSchema,
+    rows: WrittenRows,
+    isWanted: (uid: number) => boolean,
+  ) {
+    this.#isWanted = isWanted;
     this.#meta = meta;
     this.#schema = schema;
     this.#rows = rows;
@@ -83,9 +90,8 @@ export class FeedScan implements Scan {
   }
 
   #tableAt(position: number): ScanTable | undefined {
-    const { tables, marks } = this.#meta;
     const uid = this.#rows.uids[position]!;
-    const tid = marks.hidden.has(uid) ? 0 : tables.find(uid);
+    const tid = this.#isWanted(uid) ? this.#meta.tables.find(uid) : 0;
     return tid === 0 ? undefined : new FeedTable(this.#meta, uid, tid, position);
   }
 

@@ -3,64 +3,74 @@
  * WAL version. See docs/protocol/feed.md.
  */
 import { encode } from '@tdnode/codec';
-import { ErrorCode, TaosError, readSubmit, type SubmitGroup } from '@tdnode/common';
+import { ErrorCode, TaosError, type SubmitGroup } from '@tdnode/common';
 import {
   OLDEST_OFFSET,
   feedFrame,
   type FeedHead,
+  type FeedHistory,
   type FeedRequest,
   type FeedSelection,
-  type TimeSpan,
 } from '@tdnode/contracts';
 import { wholeRowsFragment, type RunFragment } from '@tdnode/query';
 import { WrittenRows } from '@tdnode/tsdb';
-import { verifiedRecordsIn } from '@tdnode/wal';
 import type { Meta } from '../meta/meta.ts';
-import { RecordType } from '../record-type.ts';
 import type { Vnode } from '../vnode.ts';
+import { eventsOf, nameOf } from './events.ts';
 import { FeedScan } from './feed-scan.ts';
-import { joinSpans } from './time-spans.ts';
-import type { ReadChunk } from './written-times.ts';
-
-/**
- * Size of a chunk: the bytes of WAL that are read at a time, unless one record is longer. A
- * response with rows covers one chunk.
- */
-const CHUNK_BYTES = 1024 * 1024;
-/** Maximum number of chunks that a `times` response covers. */
-const TIME_CHUNKS = 64;
+import { readChunk } from './read-chunk.ts';
+import { readTimes } from './read-times.ts';
+import { planSkips, type RowSelection } from './skipped-rows.ts';
 
 type Frames = Generator<Uint8Array | undefined>;
-type Bounds = Pick<FeedHead, 'kind' | 'first' | 'begin' | 'end'>;
+
+/** A read whose `from` is an actual offset. */
+interface Read extends FeedRequest {
+  readonly vnode: Vnode;
+  readonly bounds: Pick<FeedHead, 'first' | 'begin' | 'end'>;
+  readonly runFragment: RunFragment;
+}
 
 /** Yields the frames of the response, and undefined where other work may run. */
 export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFragment): Frames {
-  const { selection } = request;
-  const { log, meta } = vnode;
-  const end = Math.min(vnode.replica.finalVersion, vnode.appliedVersion) + 1;
+  const { selection, history } = request;
+  const { log, meta, replica, proofs } = vnode;
+  const end = Math.min(replica.finalVersion, vnode.appliedVersion) + 1;
   const begin = Math.max(log.first, selection.kind === 'times' ? 0 : purgedEnd(meta, request));
-  const bounds = { kind: 'head', first: log.first, begin, end: Math.max(begin, end) } as const;
+  const bounds = { first: log.first, begin, end: Math.max(begin, end) };
   const from = request.from === OLDEST_OFFSET ? begin : request.from;
-  const isOffsetAvailable = from >= begin && from <= vnode.replica.lastVersion + 1;
-  log.lease(isOffsetAvailable ? from : end);
+  const read: Read = { ...request, from, vnode, bounds, runFragment };
+  const isAhead = from > replica.lastVersion + 1;
+  log.lease(from >= begin && !isAhead ? from : end);
   if (selection.kind === 'bounds') {
-    yield encode(feedFrame, { ...bounds, status: 'ok', next: bounds.end });
-  } else if (!isOffsetAvailable || isOutdated(meta, selection)) {
-    yield encode(feedFrame, {
-      ...bounds,
-      status: isOffsetAvailable ? 'outdated' : 'missing',
-      next: from,
-    });
+    yield advance(read, { next: from >= begin && from <= bounds.end ? from : bounds.end });
+  } else if (isAhead || (history !== undefined && proofs.contradicts(from, history))) {
+    yield refusal(read, { status: 'missing', cause: { kind: 'abandoned' } });
+  } else if (from < begin) {
+    yield refusal(read, { status: 'missing' });
+  } else if (isOutdated(meta, selection)) {
+    yield refusal(read, { status: 'outdated' });
   } else if (selection.kind === 'times') {
-    yield* readTimes(vnode, bounds, from, selection.schemaUid);
+    const { schemaUid } = selection;
+    yield advance(read, yield* readTimes(vnode, { ...read, end: bounds.end, schemaUid }));
   } else {
-    const { groups, next } = readChunk(vnode, from);
-    yield encode(feedFrame, { ...bounds, status: 'ok', next });
-    yield* rowsOf(meta, groups, selection, runFragment);
-    // If moved tables were purged during the read, their rows have been skipped. Fail, so that the
-    // client retries and gets the status `missing`.
-    if (purgedEnd(meta, request) > from) throw new TaosError(ErrorCode.VND_NOT_SYNCED);
+    yield* readRows(read, selection);
   }
+}
+
+/** Encodes the header of a response that leads to `next`. */
+function advance(
+  { vnode, bounds, from, history: given }: Read,
+  members: Pick<FeedHead, 'next' | 'spans' | 'keptFrom' | 'events'>,
+  skipped: FeedHistory['skipped'] = [],
+): Uint8Array {
+  const { next } = members;
+  const history = (next === from ? given : undefined) ?? { ...vnode.proofs.at(next), skipped };
+  return encode(feedFrame, { kind: 'head', ...bounds, status: 'ok', ...members, history });
+}
+
+function refusal({ bounds, from }: Read, members: Pick<FeedHead, 'status' | 'cause'>): Uint8Array {
+  return encode(feedFrame, { kind: 'head', ...bounds, ...members, next: from });
 }
 
 /**
@@ -79,34 +89,66 @@ function isOutdated(meta: Meta, selection: FeedSelection): boolean {
   return (meta.schema(schemaUid)?.schema.version ?? 0) > schemaVersion;
 }
 
-function readChunk(vnode: Vnode, from: number, end = Infinity): ReturnType<ReadChunk> {
-  const groups: SubmitGroup[] = [];
-  const copy = vnode.log.copy(from, CHUNK_BYTES);
-  if (copy === undefined) return { groups, next: from };
-  for (const { version, type, payload } of verifiedRecordsIn(copy.bytes)) {
-    if (version >= end) break;
-    if (type === RecordType.submit) for (const group of readSubmit(payload)) groups.push(group);
+/** Yields the skipped rows of undropped tables, and then the rows of one chunk. */
+function* readRows(read: Read, selection: RowSelection): Frames {
+  const { vnode, from, history, withEvents = false } = read;
+  const { meta, log } = vnode;
+  const chunk = readChunk(vnode, from, { hasChangesFirst: withEvents });
+  const { replays, excluded, skipped } = planSkips(meta, {
+    selection,
+    skipped: history?.skipped ?? [],
+    chunk,
+    isLast: chunk.next > vnode.appliedVersion,
+  });
+  const [oldest] = replays;
+  if (oldest !== undefined && oldest.from < log.first) {
+    const name = nameOf(meta, [...oldest.uids][0]!);
+    const cause = { kind: 'undropped', name, offset: oldest.from } as const;
+    yield refusal(read, { status: 'missing', cause });
+    return;
   }
-  return { groups, next: Math.min(end, copy.last + 1) };
+  const events = withEvents ? { events: eventsOf(meta, chunk, read) } : {};
+  yield advance(read, { next: chunk.next, ...events }, skipped);
+  const isVisible: TableTest = (uid, schemaUid) => !excluded.has(uid) && !excluded.has(schemaUid);
+  for (const { from: start, uids } of replays) {
+    const isDue: TableTest = (uid, schemaUid) =>
+      (uids.has(uid) || uids.has(schemaUid)) && isVisible(uid, schemaUid);
+    for (let offset = start; offset < from;) {
+      log.lease(start);
+      const { groups, next } = readChunk(vnode, offset, { end: from });
+      // The records were removed meanwhile. The client retries, and gets the status `missing`.
+      if (next === offset) throw new TaosError(ErrorCode.VND_NOT_SYNCED);
+      yield* rowsOf(read, selection, groups, isDue);
+      yield undefined;
+      offset = next;
+    }
+  }
+  yield* rowsOf(read, selection, chunk.groups, isVisible);
+  // If moved tables were purged during the read, their rows have been skipped. Fail, so that the
+  // client retries and gets the status `missing`.
+  if (purgedEnd(meta, read) > from) throw new TaosError(ErrorCode.VND_NOT_SYNCED);
 }
 
+type TableTest = (uid: number, schemaUid: number) => boolean;
+
 function* rowsOf(
-  meta: Meta,
+  { vnode: { meta }, runFragment }: Read,
+  selection: RowSelection,
   groups: readonly SubmitGroup[],
-  selection: Extract<FeedSelection, { kind: 'rows' | 'database' }>,
-  runFragment: RunFragment,
+  isWanted: TableTest,
 ): Frames {
   const bySchema = new Map<number, WrittenRows>();
   for (const group of groups) {
     const { schemaUid } = group;
     if (selection.kind === 'rows' && schemaUid !== selection.schemaUid) continue;
+    if (!group.uids.some((uid) => isWanted(uid, schemaUid))) continue;
     if (!bySchema.has(schemaUid)) bySchema.set(schemaUid, new WrittenRows());
     bySchema.get(schemaUid)!.add(group);
   }
-  for (const [uid, rows] of bySchema) {
-    const known = meta.marks.hidden.has(uid) ? undefined : meta.schema(uid);
+  for (const [schemaUid, rows] of bySchema) {
+    const known = meta.schema(schemaUid);
     if (known === undefined) continue;
-    const scan = new FeedScan(meta, { ...known }, rows);
+    const scan = new FeedScan(meta, { ...known }, rows, (uid) => isWanted(uid, schemaUid));
     const { name, schema } = known;
     if (selection.kind === 'rows') {
       yield* runFragment(selection.fragment, scan);
@@ -118,21 +160,6 @@ function* rowsOf(
       bytes: one.bytes,
     }));
     yield encode(feedFrame, { kind: 'schema', name, columns });
-    yield* runFragment(wholeRowsFragment(uid, schema), scan);
+    yield* runFragment(wholeRowsFragment(schemaUid, schema), scan);
   }
-}
-
-function* readTimes(vnode: Vnode, bounds: Bounds, from: number, schemaUid: number): Frames {
-  const { precision } = vnode.options;
-  const read: ReadChunk = (offset, end) => readChunk(vnode, offset, end);
-  let spans: TimeSpan[] = [];
-  let next = from;
-  for (let chunks = 0; chunks < TIME_CHUNKS && next < bounds.end; chunks++) {
-    const times = vnode.writtenTimes.from(next, read, precision);
-    spans = joinSpans([...spans, ...(times.spans.get(schemaUid) ?? [])], precision);
-    ({ next } = times);
-    yield undefined;
-  }
-  const keptFrom = Math.max(Number.MIN_SAFE_INTEGER, vnode.retention.keptFrom(schemaUid));
-  yield encode(feedFrame, { ...bounds, status: 'ok', next, spans, keptFrom });
 }

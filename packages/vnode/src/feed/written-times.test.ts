@@ -12,7 +12,7 @@ test('readers at different offsets converge on shared reads, and each gets its o
       const time = (from + i) * 1e6;
       return { schemaUid: 7, tsMin: time, tsMax: time } as SubmitGroup;
     });
-    return { groups, next };
+    return { groups, events: [], next };
   };
   const offsetsFrom = (start: number): number[] => {
     const offsets: number[] = [];

@@ -1,5 +1,6 @@
-import type { Precision, SubmitGroup } from '@tdnode/common';
-import type { TimeSpan } from '@tdnode/contracts';
+import type { Precision } from '@tdnode/common';
+import type { FeedEvent, TimeSpan } from '@tdnode/contracts';
+import type { Chunk } from './read-chunk.ts';
 import { joinSpans, spansOf } from './time-spans.ts';
 
 /**
@@ -12,6 +13,8 @@ const CACHED_SPANS = 10_000;
 export interface WrittenTimes {
   /** Keyed by the uid of the supertable or normal table. */
   readonly spans: ReadonlyMap<number, readonly TimeSpan[]>;
+  /** Those that `ReadChunk` has returned. */
+  readonly events: readonly FeedEvent[];
   /** The feed offset (WAL version) after those records. */
   readonly next: number;
 }
@@ -20,7 +23,7 @@ export interface WrittenTimes {
 export type ReadChunk = (
   from: number,
   end: number,
-) => { readonly groups: readonly SubmitGroup[]; readonly next: number };
+) => Pick<Chunk, 'groups' | 'next'> & Pick<WrittenTimes, 'events'>;
 
 /**
  * Caches the time spans of WAL ranges by first offset, with FIFO eviction. All continuous queries
@@ -40,19 +43,19 @@ export class WrittenTimesCache {
     if (cached !== undefined) return cached;
     let end = Infinity;
     for (const first of this.#entries.keys()) if (first > offset && first < end) end = first;
-    const { groups, next } = read(offset, end);
+    const { groups, events, next } = read(offset, end);
     const spans = new Map<number, TimeSpan[]>();
     for (const group of groups) {
       if (!spans.has(group.schemaUid)) spans.set(group.schemaUid, []);
       spans.get(group.schemaUid)!.push(...spansOf(group, precision));
     }
-    let size = 1;
+    let size = 1 + events.length;
     for (const [uid, all] of spans) {
       spans.set(uid, joinSpans(all, precision));
       size += spans.get(uid)!.length;
     }
-    if (next > offset) this.#remember(offset, { spans, next, size });
-    return { spans, next };
+    if (next > offset) this.#remember(offset, { spans, events, next, size });
+    return { spans, events, next };
   }
 
   #remember(offset: number, entry: WrittenTimes & { readonly size: number }): void {

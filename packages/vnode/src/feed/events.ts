@@ -1,0 +1,71 @@
+/** Derives the feed's events from the change records of the WAL. Pure. */
+import { decodeChanges, type Change, type FeedEvent, type FeedRequest } from '@tdnode/contracts';
+import type { Meta } from '../meta/meta.ts';
+import type { Chunk } from './read-chunk.ts';
+
+/** Returns the events of a chunk, in order. */
+export function eventsOf(
+  meta: Meta,
+  chunk: Chunk,
+  request: Pick<FeedRequest, 'restoredAt'> = {},
+): FeedEvent[] {
+  const logged = chunk.changes.flatMap(({ version, payload }) =>
+    decodeChanges(payload).flatMap((change) => eventsOfChange(meta, change, version)),
+  );
+  return hasRestore(chunk, request)
+    ? [{ kind: 'restored', offset: request.restoredAt! }, ...logged]
+    : logged;
+}
+
+/** Whether these records have the event `restored`, which belongs to a restored vgroup's first record. */
+export function hasRestore(
+  { from, next }: Pick<Chunk, 'from' | 'next'>,
+  { restoredAt = -1 }: Pick<FeedRequest, 'restoredAt'>,
+): boolean {
+  return from <= restoredAt && restoredAt < next;
+}
+
+/** Returns the name of a table or supertable, or '' if the vnode does not have it. */
+export function nameOf(meta: Meta, uid: number): string {
+  const tid = meta.tables.find(uid);
+  return tid === 0 ? (meta.schema(uid)?.name ?? '') : meta.name(tid);
+}
+
+/** Returns the uid of a table's or supertable's schema, or undefined if the vnode does not have it. */
+export function schemaUidOf(meta: Meta, uid: number): number | undefined {
+  return (meta.schema(uid) ?? meta.schemaOf(meta.tables.find(uid)))?.uid;
+}
+
+function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[] {
+  const table = (uid: number): { offset: number; uid: number; name: string } => ({
+    offset,
+    uid,
+    name: nameOf(meta, uid),
+  });
+  switch (change.kind) {
+    case 'createTables':
+      return change.tables.map(({ uid }) => ({ kind: 'created', ...table(uid) }));
+    case 'putSchema':
+      return [{ kind: 'schemaChanged', ...table(change.uid), version: change.schema.version }];
+    case 'setTag':
+      return [{ kind: 'tagChanged', ...table(change.uid), colId: change.colId }];
+    case 'deleteRows': {
+      const { uid, from, to, isRetraction = false } = change;
+      return [{ kind: 'deleted', ...table(uid), from, to, isRetraction }];
+    }
+    case 'hide':
+      return change.uids.map((uid) => ({ kind: 'dropped', ...table(uid) }));
+    case 'reveal':
+      return [{ kind: 'undropped', ...table(change.uid) }];
+    case 'dropTables':
+      return change.uids.map((uid) => ({ kind: 'purged', ...table(uid) }));
+    case 'dropStable':
+      return [{ kind: 'purged', ...table(change.uid) }];
+    // A split changes where rows are, not whether they are visible.
+    case 'release':
+    case 'purgeMoved':
+    case 'placement':
+    case 'sequence':
+      return [];
+  }
+}

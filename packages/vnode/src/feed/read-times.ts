@@ -1,0 +1,112 @@
+/** Serves the selection `times`: when the rows lie that have become visible in some records. */
+import type { FeedEvent, FeedHead, FeedRequest, TimeSpan } from '@tdnode/contracts';
+import type { Vnode } from '../vnode.ts';
+import { eventsOf, hasRestore, schemaUidOf } from './events.ts';
+import { readChunk } from './read-chunk.ts';
+import { joinSpans } from './time-spans.ts';
+import type { ReadChunk } from './written-times.ts';
+
+/** Maximum number of chunks that a response covers. */
+const CHUNKS_MAX = 64;
+/** If more tables than this have come back, their rows count as being of any time. */
+const INSPECTED_TABLES_MAX = 10_000;
+
+const ALL_ROWS = {
+  colIds: [],
+  types: [],
+  from: Number.MIN_SAFE_INTEGER,
+  to: Number.MAX_SAFE_INTEGER,
+} as const;
+
+/** The records in `[from, end)`, and the supertable or normal table whose rows count. */
+export interface TimesRead extends Pick<FeedRequest, 'from' | 'restoredAt'> {
+  readonly end: number;
+  readonly schemaUid: number;
+}
+
+type Times = Required<Pick<FeedHead, 'next' | 'spans' | 'events' | 'keptFrom'>>;
+
+/** Returns the times of the rows that were written, undropped or restored, and the retractions. Yields where other work may run. */
+export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefined, Times> {
+  const { from, end, schemaUid } = request;
+  const { precision } = vnode.options;
+  const { meta } = vnode;
+  const read: ReadChunk = (offset, limit) => {
+    const chunk = readChunk(vnode, offset, { end: limit });
+    return { ...chunk, events: eventsOf(meta, chunk).filter(changesResults) };
+  };
+  const events: FeedEvent[] = [];
+  const undropped = new Set<number>();
+  let spans: TimeSpan[] = [];
+  let next = from;
+  for (let chunks = 0; chunks < CHUNKS_MAX && next < end; chunks++) {
+    const times = vnode.writtenTimes.from(next, read, precision);
+    spans = joinSpans([...spans, ...(times.spans.get(schemaUid) ?? [])], precision);
+    for (const event of times.events) {
+      if (event.kind === 'undropped') undropped.add(event.uid);
+      if (event.kind === 'deleted' && schemaUidOf(meta, event.uid) === schemaUid)
+        events.push(event);
+    }
+    ({ next } = times);
+    yield undefined;
+  }
+  const tids = returnedTables(vnode, schemaUid, undropped, hasRestore({ from, next }, request));
+  spans = joinSpans([...spans, ...(yield* spansOfTables(vnode, tids))], precision);
+  const keptFrom = Math.max(Number.MIN_SAFE_INTEGER, vnode.retention.keptFrom(schemaUid));
+  return { next, spans, events, keptFrom };
+}
+
+function changesResults(event: FeedEvent): boolean {
+  return event.kind === 'undropped' || (event.kind === 'deleted' && event.isRetraction);
+}
+
+/**
+ * Returns the tids of the schema's tables that were undropped or restored, or undefined if a split
+ * may have removed some of them since. An undrop of the schema itself does not count, because no
+ * query of it could run while it was dropped.
+ */
+function returnedTables(
+  { meta }: Vnode,
+  schemaUid: number,
+  undropped: ReadonlySet<number>,
+  isRestored: boolean,
+): readonly number[] | undefined {
+  const children = [...undropped].filter((uid) => meta.schema(uid) === undefined);
+  const tids = children.map((uid) => meta.tables.find(uid));
+  if (meta.marks.purgedSplit > 0 && (isRestored || tids.includes(0))) return undefined;
+  if (isRestored) return [...(meta.schema(schemaUid)?.tids ?? [])];
+  return tids.filter((tid) => meta.schemaOf(tid)?.uid === schemaUid);
+}
+
+/** Returns the span from the first to the last stored row of each table. */
+function* spansOfTables(
+  vnode: Vnode,
+  tids: readonly number[] | undefined,
+): Generator<undefined, TimeSpan[]> {
+  if (tids === undefined || tids.length > INSPECTED_TABLES_MAX) {
+    const { from, to } = vnode.retention.bounds();
+    return [{ from, to }];
+  }
+  const spans: TimeSpan[] = [];
+  for (const tid of tids) {
+    const from = outermostTime(vnode, tid, false);
+    if (from !== undefined) spans.push({ from, to: outermostTime(vnode, tid, true) ?? from });
+    yield undefined;
+  }
+  return spans;
+}
+
+function outermostTime(
+  { meta, store }: Vnode,
+  tid: number,
+  descending: boolean,
+): number | undefined {
+  if (!meta.tables.has(tid)) return undefined;
+  const cursor = store.cursor(tid, { ...ALL_ROWS, descending });
+  try {
+    const block = cursor.next();
+    return descending ? block?.tsLast : block?.tsFirst;
+  } finally {
+    cursor.close();
+  }
+}
