@@ -219,7 +219,7 @@ export class VnodeExecutor {
  * members and `lastChange`, the number of its last table metadata change.
  */
 function describe(vgId: number, stats: VnodeStats): VnodeReport {
-  const { tables, rows, fileBytes, lastChange, replication, damaged } = stats;
+  const { tables, rows, fileBytes, lastChange, replication, damaged, retainedLog } = stats;
   // A vnode that could not open its table metadata does not know its last change.
   const lastChangeField = damaged !== undefined && lastChange === 0 ? {} : { lastChange };
   const { role, replicaId, term, lastVersion, members } = replication;
@@ -231,5 +231,6 @@ function describe(vgId: number, stats: VnodeStats): VnodeReport {
     version: lastVersion,
     ...(role === 'master' ? { members, ...lastChangeField } : {}),
     ...(damaged === undefined ? {} : { damaged }),
+    ...(retainedLog === undefined ? {} : { retainedLog }),
   };
 }

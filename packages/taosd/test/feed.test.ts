@@ -80,6 +80,24 @@ test('a group that was offline gets flushed rows from a vgroup that has moved tw
   expect(deliveries.lists).toEqual(rounds(3, 4));
 });
 
+test('a new replica is in sync only once it has the unread rows, so they survive the first host', async () => {
+  const cluster = await clusterOf(0);
+  const first = await cluster.join({ role: 1, balance: 0 });
+  const holder = await cluster.join({ balance: 0 });
+  await sql(first, 'create database d');
+  await createMeters(first, 'd', 3);
+  await sql(first, 'flush database d'); // so that a new replica needs a snapshot
+  await sql(first, 'create topic t as stable d.meters');
+  await (await consumerOn(first)).unsubscribe();
+  await insertRound(first, 3, 0);
+  await sql(first, 'flush database d');
+  for (let i = 0; i < 2; i++) await cluster.join({ balance: 0 });
+  await sql(first, 'alter database d replica 3');
+  await until(async () => (await sql(first, 'show d.vgroups'))[0]![3] === 3);
+  await holder.stop('SIGKILL');
+  expect(await take(await consumerOn(first), 3)).toHaveLength(3);
+});
+
 test('rows of moved tables keep their order through two splits, also long after splitGrace', async () => {
   const { first } = await clusterOf(1, { splitGrace: 0 });
   await sql(first, 'create database d');

@@ -414,6 +414,7 @@ export class Vnode {
       replication: replicationStats(this.replica),
       ...(damaged === undefined ? {} : { damaged }),
       ...(repairs === 0 ? {} : { repairs }),
+      ...(this.replica.isAlone ? {} : { retainedLog: this.log.report }),
     };
   }
 

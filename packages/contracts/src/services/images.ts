@@ -165,7 +165,10 @@ export const imageCalls = service('image', {
    * have them.
    */
   readLogBefore: imageCall({ before: f64 }, maybe(bytes)),
-  /** Adds records at the beginning of the retained WAL; ignored unless they end just before it. */
+  /**
+   * Adds records at the beginning of the retained WAL; ignored unless they end just before it. No
+   * records mean that the earlier ones are lost.
+   */
   prependLog: imageCall({ bytes }, logRange),
   /** Starts an empty seed, replacing an unfinished one. */
   beginSeed: imageCall({ options: dbOptions }, nothing),

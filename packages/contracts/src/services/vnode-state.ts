@@ -51,6 +51,14 @@ const replication = struct({
 });
 export type VnodeReplicationStats = TypeOf<typeof replication>;
 
+/** How far back the WAL of a replica with peers reaches. */
+const retainedLog = struct({
+  first: count,
+  /** Whether its readers may need earlier records, as after a snapshot. */
+  isIncomplete: bool,
+});
+export type RetainedLogReport = TypeOf<typeof retainedLog>;
+
 /** The statistics of one replica. */
 export const vnodeStats = struct({
   db: text(255),
@@ -77,6 +85,7 @@ export const vnodeStats = struct({
   repairs: optional(count),
   /** Bytes of segment files that wait to be compacted. */
   compactionBacklog: advisory(Level.declaredCalls, count),
+  retainedLog: advisory(Level.declaredCalls, retainedLog),
 });
 export type VnodeStats = TypeOf<typeof vnodeStats>;
 
@@ -103,5 +112,6 @@ export const vnodeReport = struct({
   damage: optional(text(2048)),
   /** Damage that the replica repairs by itself, if it can. */
   damaged: optional(damageReport),
+  retainedLog: advisory(Level.declaredCalls, retainedLog),
 });
 export type VnodeReport = TypeOf<typeof vnodeReport>;

@@ -84,7 +84,7 @@ function leaderAmong(
 }
 
 /**
- * Returns a replica's role as `show vgroups` prints it. Reports are up to a `statusInterval` old,
+ * Returns a replica's role in replication. Reports are up to a `statusInterval` old,
  * so if two replicas claim leadership, only the one with the higher term is shown as `master`.
  */
 export function roleOf(view: ClusterView, vgroup: VgroupState, dnodeId: number): ReplicaRole {

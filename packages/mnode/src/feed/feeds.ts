@@ -19,7 +19,7 @@ import { levelInForce } from '../sdb/state.ts';
 import { assignmentOf, familiesOf } from './assignment.ts';
 import { commitReaders, requireTopic } from './commit-feed.ts';
 import { layoutOf } from './layout.ts';
-import { LogFiller, retainsLog } from './log-filler.ts';
+import { LogFiller, lacksRetainedLog, retainsLog } from './log-filler.ts';
 import { Members } from './members.ts';
 import { noSuchGroup } from './topics.ts';
 
@@ -29,7 +29,7 @@ const GROUPS_MAX = 1000;
  * before any vgroup is reassigned.
  */
 const GATHER_MS = 2000;
-/** How often replicas are checked for missing retained WAL. */
+/** How often replicas are asked for missing retained WAL. Below level 36, their reports do not show it. */
 const FILL_MS = 60_000;
 
 type Request<K extends keyof FeedService> = Parameters<FeedService[K]>[0];
@@ -102,14 +102,18 @@ export class Feeds {
     }
   }
 
-  /** Periodically copies retained WAL to the replicas that lack it. */
+  /** Copies retained WAL to the replicas that lack it. */
   async fillAll(): Promise<void> {
     const context = this.#context;
-    if (context.clock.monotonic() < this.#fillAt) return;
-    this.#fillAt = context.clock.monotonic() + FILL_MS;
+    const asksAll = context.clock.monotonic() >= this.#fillAt;
+    if (asksAll) this.#fillAt = context.clock.monotonic() + FILL_MS;
     const dbs = [...stateOf(context).dbs.values()].filter((db) => retainsLog(context, db));
-    for (const { vgId, replicas } of dbs.flatMap(({ vgroups }) => vgroups))
-      if (replicas.length > 1 && !(await this.filler.fill(vgId)).isDone) this.#fillAt = 0;
+    for (const place of dbs.flatMap((db) => db.vgroups.map((vgroup) => ({ db, vgroup })))) {
+      const { vgId, replicas } = place.vgroup;
+      const isDue = asksAll || replicas.some((id) => lacksRetainedLog(context, place, id));
+      if (!isDue || replicas.length === 1) continue;
+      if (!(await this.filler.fill(vgId)).isDone && asksAll) this.#fillAt = 0;
+    }
   }
 
   #isRunning(uid: number): boolean {

@@ -4,8 +4,8 @@
  * still need.
  */
 import { ErrorCode, TaosError, errorMessageOf, type VgId } from '@tdnode/common';
-import type { LogRange } from '@tdnode/contracts';
-import { findVgroup, holdersOf } from '../cluster/view.ts';
+import type { LogRange, ReplicaRole, RetainedLogReport } from '@tdnode/contracts';
+import { findVgroup, holdersOf, roleOf, type VgroupPlace } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
@@ -29,6 +29,30 @@ export interface Filled {
 /** Whether the replicas of a database keep flushed WAL. */
 export function retainsLog({ config }: Pick<Context, 'config'>, db: DbState): boolean {
   return config.backup.walIntervalMs > 0 || feedKeepOf(db.feed, config.feedKeep) !== undefined;
+}
+
+/** Whether a replica lacks retained WAL that an online one has, according to their last reports. */
+export function lacksRetainedLog(
+  context: Pick<Context, 'config' | 'cluster'>,
+  { db, vgroup }: VgroupPlace,
+  dnodeId: number,
+): boolean {
+  const { liveness } = context.cluster;
+  const logOn = (id: number): RetainedLogReport | undefined =>
+    liveness.isOnline(id) ? liveness.of(id).vnodes.get(vgroup.vgId)?.retainedLog : undefined;
+  const own = logOn(dnodeId);
+  if (own?.isIncomplete !== true || !retainsLog(context, db)) return false;
+  return holdersOf(vgroup).some((id) => (logOn(id)?.first ?? Infinity) < own.first);
+}
+
+/** Returns a replica's role as `show` prints it. A follower is in sync only with the retained WAL. */
+export function shownRoleOf(
+  context: Pick<Context, 'config' | 'cluster'>,
+  place: VgroupPlace,
+  dnodeId: number,
+): ReplicaRole {
+  const role = roleOf(context.cluster, place.vgroup, dnodeId);
+  return role === 'slave' && lacksRetainedLog(context, place, dnodeId) ? 'syncing' : role;
 }
 
 /** Runs one copy step per vgroup at a time; concurrent callers share it. */
@@ -99,14 +123,15 @@ export class LogFiller {
       const bytes = await this.#read(vgId, source, range.first);
       if (bytes === undefined) break;
       range = await this.#context.images(target).prependLog({ vgId, bytes });
+      if (bytes.length === 0) break;
       copied += bytes.length;
     }
     return true;
   }
 
   /**
-   * Reads the records that precede `before`. Returns undefined if they are corrupt at the source:
-   * they are lost, and must not block a move.
+   * Reads the records that precede `before`. Returns no bytes if they are corrupt at the source:
+   * they are lost, and must neither block a move nor keep the target out of sync.
    */
   async #read(vgId: VgId, source: number, before: number): Promise<Uint8Array | undefined> {
     const { images, logger } = this.#context;
@@ -118,7 +143,7 @@ export class LogFiller {
         'MND',
         `vgId:${vgId}, the WAL before version ${before} is not copied: ${errorMessageOf(error)}`,
       );
-      return undefined;
+      return new Uint8Array();
     }
   }
 }

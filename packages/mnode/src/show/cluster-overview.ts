@@ -11,10 +11,10 @@ import {
   holdersOf,
   leaderOf,
   mnodeRoleOf,
-  roleOf,
   type VgroupPlace,
 } from '../cluster/view.ts';
 import { requireUser, stateOf, type Context } from '../context.ts';
+import { shownRoleOf } from '../feed/log-filler.ts';
 import { reasonOf, roleNames, statusOf } from './cluster.ts';
 import { bigint, float, int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 
@@ -89,7 +89,8 @@ export function showClusterVnodes(context: Context, session: Session): AdminResu
   return rowsResult(vnodeColumns, rows);
 }
 
-function vnodeRow({ cluster }: Context, { db, vgroup }: VgroupPlace, dnodeId: number): Cell[] {
+function vnodeRow(context: Context, { db, vgroup }: VgroupPlace, dnodeId: number): Cell[] {
+  const { cluster } = context;
   const { vgId, tables, move } = vgroup;
   const report = cluster.liveness.of(dnodeId).vnodes.get(vgId);
   const leader = leaderOf(cluster, vgroup);
@@ -101,7 +102,7 @@ function vnodeRow({ cluster }: Context, { db, vgroup }: VgroupPlace, dnodeId: nu
     vgId,
     dnodeId,
     db.name,
-    roleOf(cluster, vgroup, dnodeId),
+    shownRoleOf(context, { db, vgroup }, dnodeId),
     tables,
     report?.rows ?? 0,
     report?.storage ?? 0,

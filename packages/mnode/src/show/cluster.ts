@@ -4,8 +4,9 @@ import type { AdminResult, DnodeState, Session } from '@tdnode/contracts';
 import { scoreOf } from '../balance/score.ts';
 import { noSuchDnode } from '../catalog/dnodes.ts';
 import { leftOn, obstacleTo, shortReason } from '../cluster/obstacles.ts';
-import { balanceDnodes, dataOn, mnodeRoleOf, roleOf, type VgroupPlace } from '../cluster/view.ts';
+import { balanceDnodes, dataOn, mnodeRoleOf, type VgroupPlace } from '../cluster/view.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
+import { shownRoleOf } from '../feed/log-filler.ts';
 import { bigint, float, int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 
 const dnodeColumns = [
@@ -194,9 +195,9 @@ export function showVnodes(context: Context, name: string): AdminResult {
     [String(id), endPoint, endPoint.slice(0, endPoint.lastIndexOf(':'))].includes(wanted),
   );
   if (dnode === undefined) throw noSuchDnode(name);
-  const rows = shownOn(context, dnode.id).map(({ vgroup }): Cell[] => [
-    vgroup.vgId,
-    roleOf(context.cluster, vgroup, dnode.id),
+  const rows = shownOn(context, dnode.id).map((place): Cell[] => [
+    place.vgroup.vgId,
+    shownRoleOf(context, place, dnode.id),
   ]);
   return rowsResult([int('vnode'), text('status', 12)], rows);
 }

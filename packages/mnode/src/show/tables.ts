@@ -2,8 +2,8 @@
 import type { AdminResult, ReplicaRole, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
 import { tableMeta } from '../catalog/tables.ts';
-import { roleOf } from '../cluster/view.ts';
 import { noSuchTable, requireShownDb, type Context } from '../context.ts';
+import { shownRoleOf } from '../feed/log-filler.ts';
 import { shownVgroups, type DbState } from '../sdb/db-state.ts';
 import { nameFilter } from './like.ts';
 import { int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
@@ -45,7 +45,7 @@ export function showVgroups(context: Context, statement: Show, session: Session)
   for (const vgroup of shownVgroups(db)) {
     const { vgId, tables, replicas } = vgroup;
     if (only !== undefined && vgId !== only) continue;
-    const roles = replicas.map((id) => roleOf(context.cluster, vgroup, id));
+    const roles = replicas.map((id) => shownRoleOf(context, { db, vgroup }, id));
     const onlines = roles.filter((role) => IN_SYNC.has(role)).length;
     const row: Cell[] = [vgId, tables, 'ready', onlines];
     for (let i = 0; i < width; i++) row.push(replicas[i] ?? 0, roles[i] ?? 'offline');

@@ -19,6 +19,7 @@ function replicaOf(from: number, config: { feedKeep?: FeedKeep } = { feedKeep: K
     get firstVersion() {
       return log.firstVersion;
     },
+    logTimes: log,
     logPieces: () => log.pieces(),
     copyFinal: (at: number, bytes: number) => {
       if (at < log.firstVersion) return undefined;
@@ -110,4 +111,15 @@ test('the limits keep whole pieces, newest first', () => {
     21, 21, 11, 1, 0,
   ]);
   expect([1, 2, 21, 22].map((since) => firstWithin(pieces, 1000, since))).toEqual([0, 11, 21, 31]);
+});
+
+test('a WAL is reported as incomplete until the earlier records are copied, expired or lost', () => {
+  const [copied, expired, lost] = [replicaOf(75), replicaOf(75), replicaOf(75)];
+  expect(copied.retained.report).toEqual({ first: 71, isIncomplete: true });
+  fill(copied.retained, replicaOf(1).retained, 1e6);
+  expired.clock.advance(KEEP.ms + 1);
+  expired.log.append(1, new Uint8Array(8));
+  lost.retained.prepend(new Uint8Array());
+  for (const { retained } of [copied, expired, lost])
+    expect(retained.report.isIncomplete).toBe(false);
 });

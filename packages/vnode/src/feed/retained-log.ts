@@ -7,7 +7,7 @@
  * limits allow, until the mnode reports its position.
  */
 import type { Clock, FileSystem } from '@tdnode/common';
-import type { FeedKeep, LogRange, LogReader } from '@tdnode/contracts';
+import type { FeedKeep, LogRange, LogReader, RetainedLogReport } from '@tdnode/contracts';
 import type { Replica } from '@tdnode/sync';
 import type { LogPiece } from '@tdnode/wal';
 import { EarlierLog, type CopiedLog } from './earlier-log.ts';
@@ -38,7 +38,10 @@ export interface RetentionServices {
 export interface RetentionHost {
   readonly config: { readonly feedKeep?: FeedKeep };
   readonly pins: { readonly logFrom: number };
-  readonly replica: Pick<Replica, 'firstVersion' | 'logPieces' | 'copyFinal' | 'copyFinalUpTo'>;
+  readonly replica: Pick<
+    Replica,
+    'firstVersion' | 'logTimes' | 'logPieces' | 'copyFinal' | 'copyFinalUpTo'
+  >;
 }
 
 /** The replica's own WAL, extended backwards by records copied from other replicas. */
@@ -54,7 +57,7 @@ export class RetainedLog {
   #reviewAt = 0;
   /** The last result of `heldFrom`. */
   #lastHeldFrom = Infinity;
-  /** Records below this version were removed on purpose and must not be copied here again. */
+  /** Records below this version are lost, or were removed on purpose and must not be copied here again. */
   #floor = 0;
 
   constructor(services: RetentionServices, folder: string, host: RetentionHost) {
@@ -77,6 +80,14 @@ export class RetainedLog {
     };
   }
 
+  /** Like `range`, but records that have outlived the feed's time limit do not count as lacking. */
+  get report(): RetainedLogReport {
+    const { first, wantsEarlier } = this.range;
+    const { config, replica } = this.#host;
+    const since = this.#services.clock.now() - (config.feedKeep?.ms ?? Infinity);
+    return { first, isIncomplete: wantsEarlier && replica.logTimes.timeBefore >= since };
+  }
+
   /** Returns final records starting at `from`, like `Replica.copyFinal`. */
   copy(from: number, maxBytes: number): CopiedLog | undefined {
     const piece = this.#copiedWith(from);
@@ -93,9 +104,10 @@ export class RetainedLog {
     return this.#earlier.read(piece, piece.firstVersion, version - 1).bytes;
   }
 
-  /** Stores the records that another replica returned for `copyBefore(this.first)`. */
+  /** Stores the records that another replica returned for `copyBefore(this.first)`. None mean that they are lost. */
   prepend(records: Uint8Array): void {
-    this.#earlier.prepend(records, this.first);
+    if (records.length === 0) this.#floor = this.first;
+    else this.#earlier.prepend(records, this.first);
   }
 
   /** Records the first version that a reader still needs, as reported by the mnode. */
