@@ -63,7 +63,7 @@ export class EngineImages {
         host.get(vgId).pins.use(pinId).snapshot.read(file, offset, length),
       renew: ({ vgId, pinId, logFrom }) => void (host.get(vgId).pins.use(pinId).logFrom = logFrom),
       unpin: ({ vgId, pinId }) => host.get(vgId).pins.release(pinId),
-      readLog: ({ vgId, from }) => copyLog(this.#source(vgId), from),
+      readLog: ({ vgId, from, after }) => copyLog(this.#source(vgId), from, after),
       holdLog: ({ vgId, reader, from }) => host.get(vgId).log.hold(reader, from),
       logRange: ({ vgId }) => host.get(vgId).log.range,
       readLogBefore: ({ vgId, before }) => host.get(vgId).log.copyBefore(before, LOG_COPY_BYTES),

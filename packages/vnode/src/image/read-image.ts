@@ -3,7 +3,7 @@
  * replica's snapshot, so that its files stay readable, and reads its WAL.
  */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { LogCopy, PinnedImage } from '@tdnode/contracts';
+import type { LogCopy, PinnedImage, RecordProof } from '@tdnode/contracts';
 import type { Vnode } from '../vnode.ts';
 
 /** Bytes of WAL in one response, unless a single record is longer. */
@@ -27,21 +27,26 @@ export async function pinImage(source: ImageSource, minVersion: number): Promise
   await until(source, isApplied, REPLICATION_WAIT_MS, `has not received version ${minVersion}`);
   const isFlushed = (vnode: Vnode): boolean => vnode.flushUpTo(minVersion);
   await until(source, isFlushed, FLUSH_WAIT_MS, 'has not finished its flush');
-  const { healer, store, pins, config } = source.vnode();
+  const { healer, store, pins, config, proofs } = source.vnode();
   const snapshot = store.healer.holes.length > 0 ? undefined : healer.openSnapshot();
   if (snapshot === undefined)
     throw new TaosError(ErrorCode.TDB_FILE_CORRUPTED, undefined, {
       detail: `this replica of vgroup ${config.vgId} has damaged files`,
     });
   const files = snapshot.files.map(({ name, size, crc }) => ({ name, size, crc }));
-  return { pinId: pins.add(snapshot), version: snapshot.version, files };
+  const { version } = snapshot;
+  return { pinId: pins.add(snapshot), version, files, proof: proofs.at(version + 1) };
 }
 
 /**
  * Returns final records starting at `from`, up to about `LOG_COPY_BYTES`. A leader first waits
- * until all records now in its WAL are final.
+ * until all records now in its WAL are final. `after` is the caller's proof of the record before `from`.
  */
-export async function copyLog(source: ImageSource, from: number): Promise<LogCopy | undefined> {
+export async function copyLog(
+  source: ImageSource,
+  from: number,
+  after?: RecordProof,
+): Promise<LogCopy | undefined> {
   const { replica } = source.vnode();
   replica.wake();
   const end = replica.lastVersion;
@@ -51,8 +56,13 @@ export async function copyLog(source: ImageSource, from: number): Promise<LogCop
     const isFinal = (vnode: Vnode): boolean => vnode.replica.finalVersion >= end;
     await until(source, isFinal, REPLICATION_WAIT_MS, 'cannot sync its WAL with a majority');
   }
-  const copy = source.vnode().log.copy(from, LOG_COPY_BYTES);
-  return copy === undefined ? undefined : { ...copy, end, isLeader };
+  const { log, proofs } = source.vnode();
+  if ((isLeader && end < from - 1) || (after !== undefined && proofs.contradicts(from, after)))
+    return { bytes: new Uint8Array(0), last: from - 1, end, isLeader, isRewound: true };
+  const copy = log.copy(from, LOG_COPY_BYTES);
+  if (copy === undefined) return undefined;
+  const proof = (copy.last < from ? after : undefined) ?? proofs.at(copy.last + 1);
+  return { ...copy, end, isLeader, proof };
 }
 
 async function until(
