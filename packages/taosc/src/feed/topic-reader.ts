@@ -88,9 +88,12 @@ export class TopicReader implements VgroupHost {
     }
     for (const [vgId, position] of positionsOf(stored)) this.#unassignedOffsets.set(vgId, position);
     for (const vgId of vgIds.filter((id) => !this.#readers.has(id))) {
-      const position = this.#unassignedOffsets.get(vgId) ?? {
-        offset: this.#vgroups.get(vgId)!.origin,
-      };
+      const { origin, parent } = this.#vgroups.get(vgId)!;
+      const known = this.#unassignedOffsets;
+      // A reader that knows neither vgroup is older than both, so all of the parent is unread.
+      if (parent !== 0 && !this.#vgroups.has(parent) && !known.has(parent) && !known.has(vgId))
+        known.set(parent, { offset: 1 });
+      const position = known.get(vgId) ?? { offset: origin };
       this.#readers.set(vgId, new VgroupReader(this, vgId, position));
     }
     if (!isSame) this.onChange();
