@@ -152,7 +152,7 @@ test('rows that keep expires are counted, and an option keeps them', async () =>
   );
   await run(
     dnode,
-    'insert into power.t values (now - 3650d - 1m, 1) (now, 2)',
+    `insert into power.t values (${Date.now() - 3650 * 86_400_000 - 1}, 1) (now, 2)`,
     'alter database power keep 3650',
     'backup database power',
   );
@@ -160,7 +160,9 @@ test('rows that keep expires are counted, and an option keeps them', async () =>
     'with 2 rows, of which 1 are older than keep',
   );
   expect(await run(dnode, 'restore database power as b keep 5000')).toMatch(/with 2 rows$/u);
-  expect(await run(dnode, 'show create database b')).toMatch(/keep 5000/iu);
+  expect((await sql(dnode, 'show databases')).find(([name]) => name === 'b')).toContain(
+    '5000,5000,5000',
+  );
   expect(await refusal(dnode, 'restore table power.t as u keep 5000')).toContain(
     'alter database power keep 5000',
   );

@@ -1,0 +1,229 @@
+/** What happens to the database: statements, faults and checks. Each returns false if it does not apply now. */
+import { cpSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { until } from '@tdnode/testkit';
+import { expect } from 'vitest';
+import { sql } from '../cluster-harness.ts';
+import type { Dice, Weighted } from '../model/dice.ts';
+import { startTool } from '../run-tool.ts';
+import { rowsOf, type History, type Table } from './history.ts';
+import type { MinuteCounts, Subscriber } from './readers.ts';
+import { FIRST_MS, storedRows, type Site } from './site.ts';
+
+/** The state of a run. */
+export interface World {
+  readonly dice: Dice;
+  readonly site: Site;
+  readonly history: History;
+  readonly subscriber: Subscriber;
+  readonly counts: MinuteCounts;
+  /** The last number that was given to a row or a table. */
+  lastNumber: number;
+  /** The model at the time of the copy of the data folder. */
+  copy?: { readonly time: number; readonly tables: readonly Table[] };
+}
+
+type Run = (world: World) => Promise<boolean>;
+
+/** The tables stay few, so that vgroups often lose their last one. */
+const MAX_TABLES = 4;
+
+/** Writes rows with one statement each, so that each is a WAL record. */
+async function write(world: World, table: Table, count: number): Promise<void> {
+  for (let i = 0; i < count; i++) {
+    const row = ++world.lastNumber;
+    await sql(
+      world.site.main,
+      `insert into power.${table.name} using power.m tags (1) values (${FIRST_MS + row * 1000}, ${row})`,
+    );
+    table.rows.push(row);
+    world.counts.shown([row]);
+  }
+}
+
+const insert: Run = async (world) => {
+  const { dice, history } = world;
+  if (history.live.length === 0 || (history.live.length < MAX_TABLES && dice.oneIn(3)))
+    history.tables.push({ name: `d${++world.lastNumber}`, rows: [], isDropped: false });
+  const last = history.live.at(-1)!;
+  await write(world, last.rows.length === 0 ? last : dice.pick(history.live)!, 1 + dice.below(5));
+  return true;
+};
+
+const deleteRows: Run = async ({ dice, history, site, counts }) => {
+  const table = dice.pick(history.live.filter(({ rows }) => rows.length > 1));
+  if (table === undefined) return false;
+  await sql(
+    site.main,
+    `delete from power.${table.name} where ts < ${FIRST_MS + table.rows[1]! * 1000}`,
+  );
+  counts.hidden(table.rows.splice(0, 1));
+  return true;
+};
+
+const drop: Run = async ({ dice, history, site, counts }) => {
+  const table = dice.pick(history.live);
+  if (table === undefined) return false;
+  await sql(site.main, `drop table power.${table.name}`);
+  table.isDropped = true;
+  counts.hidden(table.rows);
+  return true;
+};
+
+const undropOrPurge: Run = async ({ dice, history, site, counts }) => {
+  const table = dice.pick(history.tables.filter(({ isDropped }) => isDropped));
+  if (table === undefined) return false;
+  const purges = history.live.length >= MAX_TABLES || dice.oneIn(3);
+  await sql(site.main, `${purges ? 'purge' : 'undrop'} table power.${table.name}`);
+  if (purges) history.tables.splice(history.tables.indexOf(table), 1);
+  else {
+    table.isDropped = false;
+    counts.shown(table.rows);
+  }
+  return true;
+};
+
+const split: Run = async ({ dice, site }) => {
+  const vgroup = dice.pick(
+    (await sql(site.main, 'show power.vgroups')).filter(([, tables]) => Number(tables) > 1),
+  );
+  if (vgroup !== undefined) await site.job(`split vgroup ${Number(vgroup[0])}`);
+  return vgroup !== undefined;
+};
+
+const flush: Run = async ({ site }) => {
+  await sql(site.main, 'flush database power');
+  return true;
+};
+
+const backUp: Run = async ({ site, history }) => {
+  if (site.isTargetAway) return false;
+  await site.backUp();
+  history.backedUp();
+  return true;
+};
+
+const toggleTarget: Run = async ({ site }) => {
+  site.setTargetAway(!site.isTargetAway);
+  return true;
+};
+
+/** The second cluster backs up a database of its own with the same name. */
+const backUpOther: Run = async ({ site }) => {
+  if (site.isTargetAway) return false;
+  await sql(site.other, 'create database if not exists power');
+  await sql(site.other, 'create table if not exists power.m (ts timestamp, v int) tags (g int)');
+  await sql(site.other, 'backup database power');
+  return true;
+};
+
+async function restart({ site, history }: World, whileStopped: () => unknown): Promise<void> {
+  await site.main.stop('SIGKILL');
+  await whileStopped();
+  await site.main.start();
+  await until(async () => (await site.main.sql('select count(*) from power.m')).status === 'succ');
+  expect(await storedRows(site.main, 'power')).toEqual(rowsOf(history.tables));
+}
+
+/** Copies the data folder, or puts the copy back. */
+const copyOrPutBack: Run = async (world) => {
+  const { site, history, copy } = world;
+  const saved = `${site.folder}/copy`;
+  if (copy === undefined) {
+    await restart(world, () => cpSync(site.main.dataDir, saved, { recursive: true }));
+    world.copy = { time: Date.now(), tables: structuredClone(history.tables) };
+    return true;
+  }
+  history.tables = [...copy.tables];
+  delete world.copy;
+  await restart(world, () => {
+    rmSync(site.main.dataDir, { recursive: true });
+    cpSync(saved, site.main.dataDir, { recursive: true });
+    rmSync(saved, { recursive: true });
+  });
+  await afterRewind(world, copy.time);
+  return true;
+};
+
+/** Loses the last record of a WAL, which the archive and the subscriber have already read. */
+const repair: Run = async (world) => {
+  const { site, history, dice } = world;
+  const table = dice.pick(history.live);
+  if (table === undefined || site.isTargetAway) return false;
+  const time = Date.now();
+  await write(world, table, 2);
+  await checkReaders(world);
+  await site.job("restore database power as probe until 'latest'").then(
+    () => sql(site.main, 'drop database probe'),
+    (error: unknown) =>
+      expect(String(error)).toMatch(/choose one|no longer has the archived record/u),
+  );
+  const lost = Buffer.from(Float64Array.of(FIRST_MS + table.rows.pop()! * 1000).buffer);
+  await restart(world, async () => {
+    const folder = path.join(site.main.dataDir, 'vnode');
+    const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
+      /wal\/\d+\.log$/u.test(name),
+    );
+    const file = files
+      .map((name) => path.join(folder, name))
+      .find((one) => statSync(one).isFile() && readFileSync(one).includes(lost))!;
+    const bytes = readFileSync(file);
+    bytes[bytes.indexOf(lost)]! ^= 1;
+    writeFileSync(file, bytes);
+    await startTool('taosd', ['-c', path.join(site.main.dir, 'cfg'), '--repair'], site.folder)
+      .result;
+  });
+  await afterRewind(world, time);
+  return true;
+};
+
+/** Writes past the versions that were given up, while the archive cannot see it. */
+async function afterRewind(world: World, time: number): Promise<void> {
+  world.history.rewound(time);
+  world.subscriber.mayBeRefused = true;
+  world.counts.forget();
+  for (const table of world.history.live) await write(world, table, 25);
+}
+
+const checkRestore: Run = async ({ dice, history, site }) => {
+  if (site.isTargetAway) return false;
+  // A restore in the main cluster archives what has been logged.
+  history.archived();
+  for (const moment of history.moments.slice(-4)) await site.expectRestore(site.main, moment);
+  await site.expectRestore(dice.oneIn(2) ? site.main : site.other, dice.pick(history.moments)!);
+  return true;
+};
+
+const checkReaders: Run = async ({ site, history, subscriber, counts }) => {
+  await subscriber.expectComplete(site.main, history.tables);
+  await counts.expectCurrent(site.main, history.live, FIRST_MS);
+  return true;
+};
+
+/** All events. */
+export const EVENTS: readonly (Weighted & { readonly name: string; readonly run: Run })[] = [
+  { name: 'insert', weight: 30, run: insert },
+  { name: 'delete', weight: 4, run: deleteRows },
+  { name: 'drop', weight: 10, run: drop },
+  { name: 'undrop or purge', weight: 9, run: undropOrPurge },
+  { name: 'split', weight: 6, run: split },
+  { name: 'flush', weight: 3, run: flush },
+  { name: 'backup', weight: 5, run: backUp },
+  { name: 'target away or back', weight: 4, run: toggleTarget },
+  { name: 'backup of another cluster', weight: 1, run: backUpOther },
+  { name: 'copy or put back', weight: 2, run: copyOrPutBack },
+  { name: 'repair', weight: 1, run: repair },
+  { name: 'restore', weight: 10, run: checkRestore },
+  { name: 'readers', weight: 4, run: checkReaders },
+];
+
+/** The combinations that random choice reaches only rarely. The first seed begins with them. */
+export const OPENING: readonly string[] = [
+  ['insert', 'backup of another cluster', 'insert', 'restore'],
+  // The tables of a vgroup are dropped before the archive and the readers have their last rows.
+  ['target away or back', 'insert', 'drop', 'drop', 'target away or back', 'restore'],
+  ['insert', 'readers', 'undrop or purge', 'undrop or purge', 'readers'],
+  // Versions are used again before the archive can notice that the log is shorter.
+  ['copy or put back', 'insert', 'restore', 'readers', 'target away or back', 'copy or put back'],
+  ['target away or back', 'restore', 'readers', 'backup', 'repair', 'restore', 'readers'],
+].flat();

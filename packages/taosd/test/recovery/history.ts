@@ -1,0 +1,63 @@
+/** What one database held after each statement, and which of those moments a restore must reach. */
+import { until } from '@tdnode/testkit';
+
+/** A child table. Each row is a number that no other row has. */
+export interface Table {
+  readonly name: string;
+  rows: number[];
+  isDropped: boolean;
+}
+
+/** A time between two statements. */
+export interface Moment {
+  readonly time: number;
+  /** As `rowsOf` returns them. */
+  readonly rows: readonly string[];
+  /** Whether the archive is known to cover it. Otherwise a restore may be refused. */
+  isArchived: boolean;
+}
+
+/** The rows that queries see, as sorted `table:number`. */
+export function rowsOf(tables: readonly Table[]): string[] {
+  const live = tables.filter(({ isDropped }) => !isDropped);
+  return live.flatMap(({ name, rows }) => rows.map((row) => `${name}:${row}`)).sort();
+}
+
+/** The model. */
+export class History {
+  tables: Table[] = [];
+  moments: Moment[] = [];
+  /** The moments that the archive will cover once it has caught up; undefined while it may have a gap. */
+  #pending: Moment[] | undefined;
+
+  get live(): Table[] {
+    return this.tables.filter(({ isDropped }) => !isDropped);
+  }
+
+  /** Records the present, and waits until the clock has left it. */
+  async mark(): Promise<void> {
+    const moment = { time: Date.now() + 1, rows: rowsOf(this.tables), isArchived: false };
+    this.moments.push(moment);
+    this.#pending?.push(moment);
+    await until(() => Date.now() > moment.time + 1);
+  }
+
+  /** From a backup on, the archive must have no gap. */
+  backedUp(): void {
+    this.#pending ??= [];
+  }
+
+  /** The archive has caught up. */
+  archived(): void {
+    for (const moment of this.#pending?.splice(0) ?? []) moment.isArchived = true;
+  }
+
+  /**
+   * The server has forgotten what it did since `time`. What the archive had not got by then never
+   * happened.
+   */
+  rewound(time: number): void {
+    this.moments = this.moments.filter((moment) => moment.isArchived || moment.time < time);
+    this.#pending = undefined;
+  }
+}

@@ -1,0 +1,98 @@
+/** A dnode with a backup target, and a second cluster on the same target. */
+import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { until } from '@tdnode/testkit';
+import { expect, onTestFinished } from 'vitest';
+import { sql } from '../cluster-harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
+import type { Moment } from './history.ts';
+
+/** The time of row 0, an even minute. Row n is n seconds later. */
+export const FIRST_MS = Math.floor(Date.now() / 86_400_000 - 2) * 86_400_000;
+
+/** The only reasons for which a restore may be refused. */
+const GAP = /cannot be restored to that time: .*(?:reach|earliest backup|lacks)/u;
+
+/** The servers and folders of one run. */
+export class Site {
+  readonly folder = mkdtempSync(`${tmpdir()}/tdnode-recovery-`);
+  main!: Taosd;
+  other!: Taosd;
+  isTargetAway = false;
+  /** What the ids of the main cluster's backups end with. */
+  #tag = '';
+
+  async start(): Promise<void> {
+    onTestFinished(() => rmSync(this.folder, { recursive: true, force: true }));
+    mkdirSync(`${this.folder}/target`);
+    const backupTarget = `file://${this.folder}/target`;
+    const streams = {
+      maxFirstStreamCompDelay: 1000,
+      maxStreamCompDelay: 100,
+      retryStreamCompDelay: 500,
+    };
+    const vgroups = { minTablesPerVnode: 4, maxVgroupsPerDb: 2, splitGrace: 2 };
+    this.main = await startTaosd({
+      backupTarget,
+      backupWal: 1,
+      backupWalInterval: 1,
+      ...streams,
+      ...vgroups,
+    });
+    onTestFinished(() => this.main.dispose());
+    this.other = await startTaosd({ backupTarget });
+    onTestFinished(() => this.other.dispose());
+  }
+
+  /** Unmounts or mounts the target. */
+  setTargetAway(isAway: boolean): void {
+    if (isAway === this.isTargetAway) return;
+    const paths = [`${this.folder}/target`, `${this.folder}/away`] as const;
+    renameSync(paths[Number(!isAway)]!, paths[Number(isAway)]!);
+    this.isTargetAway = isAway;
+  }
+
+  /** Runs a job on the main cluster, which refuses them just after a start. Returns its message. */
+  async job(statement: string): Promise<string> {
+    let message = '';
+    await until(async () => {
+      const response = await this.main.sql(statement);
+      message = response.desc ?? String(response.data![0]!.at(-1));
+      if (response.status === 'succ' || /not ready/iu.test(message))
+        return response.status === 'succ';
+      throw new Error(`${statement}: ${message}`);
+    });
+    return message;
+  }
+
+  async backUp(): Promise<void> {
+    this.#tag = /-(\w+) of/u.exec(await this.job('backup database power'))![1]!;
+  }
+
+  /** Restores a moment, and compares the rows. Only a moment that is not archived may be refused. */
+  async expectRestore(server: Taosd, { time, rows, isArchived }: Moment): Promise<void> {
+    const restore = (from = '') =>
+      server.sql(`restore database power as probe ${from} until ${time}`);
+    let response = await restore();
+    const choice = new RegExp(`from '\\w+-${this.#tag}'`, 'u').exec(response.desc ?? '');
+    if (choice !== null) response = await restore(choice[0]);
+    if (response.status === 'error') {
+      expect({ isArchived, time, refusal: response.desc }).toEqual({
+        isArchived: false,
+        time,
+        refusal: expect.stringMatching(GAP),
+      });
+      return;
+    }
+    expect(await storedRows(server, 'probe'), `as of ${time}`).toEqual(rows);
+    expect(response.data![0]!.at(-1)).toContain(`with ${rows.length} rows`);
+    await sql(server, 'drop database probe');
+    await sql(server, 'purge database probe');
+  }
+}
+
+/** A database's rows, in the form of `rowsOf`. */
+export async function storedRows(server: Taosd, db: string): Promise<string[]> {
+  const rows = await sql(server, `select tbname, v from ${db}.m`);
+  return rows.map((row) => row.join(':')).sort();
+}
