@@ -311,6 +311,23 @@ test('refuses a batch if a new segment cannot be created, and retries later', ()
   expect(versionsIn(open(memory))).toEqual(range(1, 10));
 });
 
+test('a segment has the time of the record before it, not that of a refused or a later one', () => {
+  const memory = newFolder();
+  const fs = new FaultyFileSystem(memory);
+  const log = open(fs, { segmentBytes: 50 });
+  fill(log, 1);
+  const time = clock.now();
+  clock.advance(1000);
+  fs.fail({ operation: 'create', code: 'ENOSPC', times: 1 });
+  expect(() => fill(log, 1)).toThrow(TaosError);
+  clock.advance(1000);
+  fill(log, 1);
+  log.dropBefore(2);
+  expect([log.firstVersion, log.timeBefore]).toEqual([2, time]);
+  log.close();
+  expect(open(memory, { flushedVersion: 1 }).timeBefore).toBe(time);
+});
+
 test('a failed sync is permanent until the log is reopened', () => {
   const memory = newFolder();
   const fs = new FaultyFileSystem(memory);

@@ -89,6 +89,8 @@ export class Log {
   #lastTime: number;
   /** The write time of the current batch's records, unless `add` is given one. */
   #batchTime = 0;
+  /** The latest write time in the current batch. It counts only once the batch is written. */
+  #batchLastTime = 0;
   #parts: Uint8Array[] = [];
   #batchRecords = 0;
   #isClosed = false;
@@ -207,6 +209,7 @@ export class Log {
     if (failed !== undefined) throw failed;
     this.#parts = [];
     this.#batchRecords = 0;
+    this.#batchLastTime = 0;
     this.#batchTime = Math.max(this.#lastTime, Math.floor(this.#clock.now()));
     const refusal = this.#refusal;
     if (refusal === undefined) return;
@@ -221,7 +224,7 @@ export class Log {
    * overwritten. A follower passes the `time` that the leader gave the record.
    */
   add(bytes: Uint8Array, at: number, length: number, type: number, time = this.#batchTime): number {
-    this.#lastTime = Math.max(this.#lastTime, time);
+    this.#batchLastTime = Math.max(this.#batchLastTime, time);
     this.#batchRecords++;
     const version = this.#lastVersion + this.#batchRecords;
     const { syncedVersion } = this.#syncs;
@@ -262,6 +265,7 @@ export class Log {
       throw this.#refuse(cause);
     }
     for (const part of parts) this.#indexRecords(part);
+    this.raiseTime(this.#batchLastTime);
     this.#lastVersion += this.#batchRecords;
     this.#batchRecords = 0;
     return parts;
