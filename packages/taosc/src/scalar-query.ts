@@ -13,7 +13,7 @@ type ResultBatches = AsyncIterable<Batch> | Iterable<Batch>;
  */
 export function scalarSelect(
   call: { readonly name: string; readonly column: string | undefined },
-  table: Pick<TableName, 'db' | 'name'>,
+  table: Pick<TableName, 'db' | 'name'> & { readonly alias?: string | undefined },
   where: Expression | undefined,
   span: Span,
 ): SelectStatement {
@@ -24,7 +24,7 @@ export function scalarSelect(
       : { kind: 'column', table: undefined, name: call.column, start, end };
   const expression: Expression = { kind: 'call', name: call.name, args: [argument], start, end };
   const item = { expression, alias: undefined, text: call.name, start, end };
-  const { db, name } = table;
+  const { db, name, alias } = table;
   return {
     kind: 'select',
     start,
@@ -33,7 +33,7 @@ export function scalarSelect(
       {
         distinct: false,
         items: [item],
-        from: [{ kind: 'table', db, name, alias: undefined, start, end }],
+        from: [{ kind: 'table', db, name, alias, start, end }],
         where,
         window: undefined,
         sliding: undefined,

@@ -203,7 +203,9 @@ test.each([0, 1, 2])(
 test('an emptied window is found behind windows that have no result', async () => {
   const { server, past } = await openWithResults();
   await server.sql(`insert into a (ts, v) values (${past + 50_000}, 99)`);
-  await server.sql('create table out.r as select max(v) as v from d.m where v > 50 interval(10a)');
+  await server.sql(
+    'create table out.r as select max(v) as v from d.m x where x.v > 50 interval(10a)',
+  );
   await settle(server);
   expect(await server.sql('select v from out.r')).toEqual([[99]]);
   await server.sql(`insert into a (ts, v) values (${past}, 1) (${past + 50_000}, 1)`);
