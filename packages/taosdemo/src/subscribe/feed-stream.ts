@@ -22,8 +22,8 @@ export interface FeedRequest {
 
 type Delivery = Exclude<FeedMessage, { readonly type: 'failure' }>;
 
-/** Consecutive attempts per dnode before giving up. */
-const ROUNDS = 20;
+/** Consecutive attempts per dnode before giving up. A running subscription outlasts a restart of a minute. */
+const ROUNDS = { starting: 20, running: 240 } as const;
 const PAUSE_MS = 250;
 /** The server sends something every 5 s. */
 const SILENCE_MS = 30_000;
@@ -33,18 +33,20 @@ export async function* feedMessages(feed: FeedRequest): AsyncGenerator<Delivery>
   const { endPoints, signal } = feed;
   let { token } = feed;
   let failures = 0;
+  let rounds: number = ROUNDS.starting;
   for (let attempt = 0; !signal.aborted; attempt++) {
     try {
       const response = await open(endPoints[attempt % endPoints.length]!, { ...feed, token });
       for await (const message of messagesOf(response)) {
         failures = 0;
+        rounds = ROUNDS.running;
         token = message.token;
         yield message;
       }
     } catch (error) {
       if (signal.aborted) return;
       if (error instanceof TaosError && error.code !== ErrorCode.APP_NOT_READY) throw error;
-      if (++failures === ROUNDS * endPoints.length)
+      if (++failures === rounds * endPoints.length)
         throw new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, {
           detail: `no dnode serves /rest/subscribe: ${String(error)}`,
         });
