@@ -53,6 +53,23 @@ async function load() {
   await rows(`compact database ${DB}`);
 }
 
+/** The seconds of a restore without its digest, and of the digest, which the job's message shows. */
+async function timedRestore() {
+  const times = { restore: 0, digest: 0 };
+  let last = performance.now();
+  const [[id]] = await rows(`restore database ${DB} as restored async`);
+  for (let state = 'waiting'; state !== 'done';) {
+    await pause(20);
+    const [job] = await rows(`show jobs ${id}`);
+    state = job[4];
+    if (state === 'failed') throw new Error(job[8]);
+    const now = performance.now();
+    times[job[8].startsWith('checking') ? 'digest' : 'restore'] += (now - last) / 1000;
+    last = now;
+  }
+  return times;
+}
+
 /** Seconds of a copy, of a backup to an empty target, and of a restore. */
 async function copyOnce() {
   for (const old of [copy, target]) rmSync(old, { recursive: true, force: true });
@@ -63,21 +80,21 @@ async function copyOnce() {
     execFileSync('sync');
   });
   const backup = await seconds(() => rows(`backup database ${DB}`));
-  const restore = await seconds(() => rows(`restore database ${DB} as restored`));
+  const { restore, digest } = await timedRestore();
   await expectCount('restored', fleet.rows);
   await rows('drop database restored');
   await rows('purge dropped');
-  return { cp, backup, restore };
+  return { cp, backup, restore, digest };
 }
 
 async function measureCopies() {
   const runs = [];
   for (let run = 0; run < Number(values.runs); run++) runs.push(await copyOnce());
-  const [cp, ...others] = ['cp', 'backup', 'restore'].map((key) =>
+  const [cp, ...others] = ['cp', 'backup', 'restore', 'digest'].map((key) =>
     median(runs.map((run) => run[key])),
   );
   console.log(`cp -r and sync: ${cp.toFixed(2)} s`);
-  for (const [i, name] of ['backup', 'restore'].entries())
+  for (const [i, name] of ['backup', 'restore', 'digest'].entries())
     console.log(`${name}: ${others[i].toFixed(2)} s, ${(others[i] / cp).toFixed(1)} times that`);
   await rows(`backup database ${DB}`);
   const [bytes, sent] = (await rows('show backups')).at(-1).slice(7);

@@ -175,6 +175,7 @@ export class DatabaseRestore {
     };
     const counts = this.#counts;
     if (counts !== undefined) {
+      this.#job.message = `checking ${name}`;
       const { digest, expiredRows } = await vgroup.digest(
         { ...kept, keptFrom: this.#keptFrom(renumbered) },
         (rows) => (this.#job.message = `checking ${name}: ${counts.rows + rows} rows read`),
