@@ -70,6 +70,11 @@ const drop: Run = async ({ dice, history, site, counts }) => {
   return true;
 };
 
+const dropAll: Run = async (world) => {
+  while (await drop(world));
+  return true;
+};
+
 const undropOrPurge: Run = async ({ dice, history, site, counts }) => {
   const table = dice.pick(history.tables.filter(({ isDropped }) => isDropped));
   if (table === undefined) return false;
@@ -205,6 +210,7 @@ export const EVENTS: readonly (Weighted & { readonly name: string; readonly run:
   { name: 'insert', weight: 30, run: insert },
   { name: 'delete', weight: 4, run: deleteRows },
   { name: 'drop', weight: 10, run: drop },
+  { name: 'drop all', weight: 1, run: dropAll },
   { name: 'undrop or purge', weight: 9, run: undropOrPurge },
   { name: 'split', weight: 6, run: split },
   { name: 'flush', weight: 3, run: flush },
@@ -221,7 +227,7 @@ export const EVENTS: readonly (Weighted & { readonly name: string; readonly run:
 export const OPENING: readonly string[] = [
   ['insert', 'backup of another cluster', 'insert', 'restore'],
   // The tables of a vgroup are dropped before the archive and the readers have their last rows.
-  ['target away or back', 'insert', 'drop', 'drop', 'target away or back', 'restore'],
+  ['target away or back', 'insert', 'drop all', 'target away or back', 'restore'],
   ['insert', 'readers', 'undrop or purge', 'undrop or purge', 'readers'],
   // Versions are used again before the archive can notice that the log is shorter.
   ['copy or put back', 'insert', 'restore', 'readers', 'target away or back', 'copy or put back'],
