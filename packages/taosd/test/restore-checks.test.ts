@@ -68,7 +68,7 @@ test('among backups of one name, a cluster takes its own or asks', async () => {
   );
   expect(await run(rehearsal, 'restore database power as a')).toMatch(/with 2 rows$/u);
   expect(await refusal(rehearsal, 'restore cluster')).toMatch(
-    /2 different clusters.* from '.* or from '/u,
+    /from 2 sources.* from '.* or from '/u,
   );
 
   await run(production, 'drop database power', ...withRow('power', 3), 'backup database power');
@@ -207,4 +207,27 @@ test('a vgroup without tables is hidden, moves with drop dnode, and is used agai
   await run(first, 'create table power.u (ts timestamp, v int)');
   expect(await vgIds()).toEqual([2]);
   expect(await run(first, 'undrop table power.t', 'select v from power.t')).toBe(1);
+});
+
+test('with a schedule, a recovered cluster and its new databases are archived at once', async () => {
+  const { backupTarget } = newTarget();
+  const settings = { ...ARCHIVING, backupInterval: 86_400 };
+  const backedUp = async (dnode: Taosd, db: string) =>
+    (await sql(dnode, 'show backups')).filter(([, name]) => name === db).length;
+  const lost = await server(backupTarget, settings);
+  await run(
+    lost,
+    'create database gone',
+    "create user ann pass 'secret'",
+    'grant read on gone to ann',
+    'backup cluster',
+  );
+  await run(lost, 'drop database gone', ...withRow('power', 1));
+  await until(async () => (await backedUp(lost, 'power')) > 0);
+  await lost.stop('SIGKILL');
+  const fresh = await server(backupTarget, settings);
+  const before = await backedUp(fresh, 'power');
+  expect(await run(fresh, "restore cluster until 'latest'", 'select v from power.t')).toBe(1);
+  expect(JSON.stringify(await sql(fresh, 'show user privileges'))).not.toContain('gone');
+  await until(async () => (await backedUp(fresh, 'power')) > before);
 });

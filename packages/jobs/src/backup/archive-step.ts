@@ -134,6 +134,9 @@ export class ArchiveStep {
   readonly #positions: Map<number, number>;
   readonly #proofs: Map<number, RecordProof>;
   #isComplete = true;
+  /** Whether the mnode's records of this step have an undrop, and which vgroups they begin. */
+  #hasUndrop = false;
+  readonly #begun = new Set<number>();
   #failure: unknown;
 
   /** `send` waits for the rate limit. */
@@ -165,10 +168,11 @@ export class ArchiveStep {
     const hidden = vgroups.filter((vgroup) => isHidden(vgroup) && !sender.mayLackChanges(vgroup));
     const ends = new Map(hidden.map((vgroup) => [vgroup.vgId, lastChangeOf(vgroup)]));
     const existing = new Set([MNODE_VGID, ...this.#db.vgroups.map(({ vgId }) => vgId)]);
-    for (const vgId of archive.positions.keys()) if (!existing.has(vgId)) this.#forget(vgId);
     const catalogEnd = sdb.version;
     await sdb.settled();
-    await this.#copyCatalog(catalogEnd, existing);
+    await this.#copyCatalog(catalogEnd);
+    for (const vgId of [...archive.positions.keys(), ...this.#begun])
+      if (!existing.has(vgId)) this.#forget(vgId);
     await forEachLimited(vgroups, VGROUPS_AT_ONCE, (vgroup) => this.#copyVgroup(vgroup));
     const drained = this.#isComplete
       ? ends
@@ -205,7 +209,7 @@ export class ArchiveStep {
     this.#proofs.delete(vgId);
   }
 
-  async #copyCatalog(end: number, existing: ReadonlySet<number>): Promise<void> {
+  async #copyCatalog(end: number): Promise<void> {
     const { name } = this.#db;
     for (let from = this.#positions.get(MNODE_VGID)! + 1; from <= end;) {
       const copy = this.#context.sdb.replica.copyFinal(from, CATALOG_READ_BYTES);
@@ -218,9 +222,10 @@ export class ArchiveStep {
         const records = type < FIRST_INTERNAL_TYPE ? decodeBatch(payload) : [];
         if (records.some((record) => endsDatabase(record, name)))
           throw new ArchiveEnded('the database was dropped');
-        for (const record of records)
-          if (record.kind === 'beginVgroup' && record.db === name && !existing.has(record.vgId))
-            this.#forget(record.vgId);
+        for (const record of records) {
+          if (record.kind === 'beginVgroup' && record.db === name) this.#begun.add(record.vgId);
+          if (record.kind === 'undrop' && record.db === name) this.#hasUndrop = true;
+        }
         if (records.some((record) => isAbout(record, name)))
           own.push(copy.bytes.subarray(offset, offset + recordBytes(payload.length)));
       }
@@ -232,6 +237,9 @@ export class ArchiveStep {
 
   async #copyVgroup(vgroup: VgroupState): Promise<void> {
     const { vgId, marks } = vgroup;
+    // Below feature level 36, an undrop can reopen a vgroup that the backup has left out.
+    if (this.#hasUndrop && !this.#positions.has(vgId) && !this.#begun.has(vgId))
+      throw new ArchiveEnded(`vgroup ${vgId} was reopened by an undrop`);
     const first = marks.parent === 0 ? 0 : marks.parentVersion + 1;
     let from = (this.#positions.get(vgId) ?? first) + 1;
     for (let end: number | undefined, bytes = 0; end === undefined || from <= end;) {

@@ -7,7 +7,9 @@ import {
   lastChangeOf,
   stateOf,
   type Context,
+  type DbState,
   type VgroupPlace,
+  type VgroupState,
 } from '@tdnode/mnode';
 import {
   ArchiveEnded,
@@ -83,10 +85,17 @@ export class Archives {
     return this.#entries.get(db)?.rewound;
   }
 
-  /** Whether a database has a backup, but no archive that continues it. */
-  hasEnded(db: string): boolean {
-    const entry = this.#entries.get(db);
-    return entry?.archive === null && !entry.isStarting && this.#services.newest(db) !== undefined;
+  /**
+   * Whether a database has a backup, but no archive that continues it. A backup of release 0.2.0 is
+   * also replaced if it may have left out a vgroup whose tables were dropped.
+   */
+  needsBackup({ name, vgroups }: DbState): boolean {
+    const entry = this.#entries.get(name);
+    const backup = this.#services.newest(name);
+    if (entry === undefined || backup === undefined || entry.isStarting) return false;
+    const isLacking = ({ vgId }: VgroupState): boolean =>
+      !backup.vgroups.some((one) => one.vgId === vgId);
+    return entry.archive === null || (backup.dbId === undefined && vgroups.some(isLacking));
   }
 
   /** Takes a step for each database. Errors are logged. */

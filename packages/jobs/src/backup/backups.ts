@@ -96,6 +96,11 @@ export class Backups {
     return this.#known?.archives?.rewound(db);
   }
 
+  /** Makes the scheduled backup due, because its last one was of a cluster that was still empty. */
+  clusterRestored(): void {
+    if (this.#known !== undefined) this.#known.clusterTakenAt = 0;
+  }
+
   /** Implements `Context.archiveNow`. */
   async archiveNow(db: string): Promise<void> {
     if (this.#context.config.backup.walIntervalMs === 0 || !stateOf(this.#context).dbs.has(db))
@@ -196,27 +201,34 @@ export class Backups {
     const { intervalMs, walIntervalMs } = config.backup;
     const store = await (this.#target ??= config.backup.openTarget());
     if (store === undefined && intervalMs === 0 && walIntervalMs === 0) return;
-    const { archives, clusterTakenAt } = await this.#load();
+    const { archives, clusterTakenAt, newest } = await this.#load();
     if (intervalMs > 0 && clock.now() - clusterTakenAt >= intervalMs)
       this.#startAutomatic(undefined);
     if (archives === undefined || clock.monotonic() < this.#archiveAt) return;
     this.#archiveAt = clock.monotonic() + walIntervalMs;
     await archives.stepAll();
-    for (const db of stateOf(this.#context).dbs.keys())
-      if (archives.hasEnded(db)) this.#startAutomatic(db);
+    // With a schedule, a new database need not wait for it. The scheduled backup takes those that exist.
+    const isScheduled = intervalMs > 0 && !this.#isRunningAutomatic(undefined);
+    for (const db of stateOf(this.#context).dbs.values())
+      if (archives.needsBackup(db) || (isScheduled && !newest.has(db.name)))
+        this.#startAutomatic(db.name);
+  }
+
+  #isRunningAutomatic(db: string | undefined): boolean {
+    const state = this.#automatic.get(db ?? '')?.job.state;
+    return state === 'waiting' || state === 'running';
   }
 
   #startAutomatic(db: string | undefined): void {
     const startedAt = this.#context.clock.monotonic();
     const last = this.#automatic.get(db ?? '');
-    const isOver = last?.job.state === 'done' || last?.job.state === 'failed';
     // Each attempt of the schedule backs up the healthy databases again.
     const pauseMs = Math.max(
       RETRY_MS,
       db === undefined ? this.#context.config.backup.intervalMs / 10 : 0,
     );
     const isTooSoon = last?.job.state === 'failed' && startedAt - last.startedAt < pauseMs;
-    if ((last !== undefined && !isOver) || isTooSoon || this.#signal.aborted) return;
+    if (this.#isRunningAutomatic(db) || isTooSoon || this.#signal.aborted) return;
     const job = this.#jobs.start({
       statement:
         db === undefined

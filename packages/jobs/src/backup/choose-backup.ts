@@ -60,12 +60,7 @@ export async function chooseBackup(
     ({ clusterId, dbId }) => clusterId === ownId || !own.has(dbId),
   );
   if (candidates.length === 1) return candidates[0]!;
-  throw ambiguous(
-    `databases named ${db}`,
-    candidates,
-    ownId,
-    ({ tables, dbId }) => `${tables} tables, db_id ${dbId}`,
-  );
+  throw ambiguous(db, candidates, ownId, ({ tables, dbId }) => `${tables} tables, db_id ${dbId}`);
 }
 
 /** Chooses a backup of a cluster. Throws if none fits, or if several clusters have one with data. */
@@ -79,11 +74,10 @@ export async function chooseClusterBackup(
   );
   const newest = newestBy(fitting, ({ clusterId }) => clusterId);
   // A new cluster backs itself up before anyone can restore into it.
-  const isNew = ({ clusterId }: ClusterBackup): boolean =>
-    fitting.every(
-      (one) => one.clusterId !== clusterId || one.databases.every((db) => db === MONITOR_DATABASE),
-    );
-  const withData = newest.filter((backup) => !isNew(backup));
+  const backups = await repository.databaseBackups(undefined, () => undefined); // A restore reports the damaged ones that it needs.
+  const withData = newest.filter(({ clusterId }) =>
+    backups.some((one) => one.clusterId === clusterId && one.db !== MONITOR_DATABASE),
+  );
   const others = newest.filter(({ clusterId }) => clusterId !== ownId);
   const candidates = [withData, others, newest].find(({ length }) => length > 0);
   if (candidates === undefined)
@@ -93,7 +87,7 @@ export async function chooseClusterBackup(
     );
   if (candidates.length === 1) return candidates[0]!;
   throw ambiguous(
-    'clusters',
+    'a cluster',
     candidates,
     ownId,
     ({ databases }) => `${databases.length} databases`,
@@ -143,6 +137,6 @@ function ambiguous<T extends DatabaseBackup | ClusterBackup>(
     );
   return invalidOperation(
     'several backups fit',
-    `the target has backups of ${candidates.length} different ${what}; choose one with: ${listed.join(' or ')}`,
+    `the target has backups of ${what} from ${candidates.length} sources; choose one with: ${listed.join(' or ')}`,
   );
 }

@@ -71,6 +71,8 @@ export class DatabaseRestore {
   readonly #job: Job;
   readonly #order: RestoreRequest;
   readonly #options: DbOptions;
+  /** The replicas that are built now. */
+  readonly #copies: number;
   /** The new vgroups, by old vgroup id. */
   readonly #vgroups = new Map<number, NewVgroup>();
   /** The new schemas, by their counterparts in the selection. */
@@ -93,12 +95,22 @@ export class DatabaseRestore {
       this.#counts = { rows: 0, expired: 0 };
     const { options } = order.target ?? order.point.db;
     const dnodes = Math.max(1, placeableDnodes(context).filter(hasDiskSpace).length);
+    const members = [...stateOf(context).dnodes.values()].filter(
+      ({ isDropping }) => !isDropping,
+    ).length;
+    // The balancer adds the replicas of dnodes that are only offline, if writes can do without them.
+    const possible = dnodes >= options.quorum ? members : dnodes;
     const replica =
-      order.target === undefined ? Math.min(options.replica, dnodes) : options.replica;
+      order.target === undefined ? Math.min(options.replica, possible) : options.replica;
+    this.#copies = order.target === undefined ? Math.min(replica, dnodes) : replica;
     this.#options = { ...options, replica, quorum: Math.min(options.quorum, replica) };
     if (replica < options.replica)
       this.remarks.push(
         `${order.name} has replica ${replica} instead of ${options.replica}, for lack of dnodes`,
+      );
+    else if (this.#copies < replica)
+      this.remarks.push(
+        `${order.name} has ${this.#copies} of its ${replica} replicas until more dnodes are online`,
       );
     if (order.isWhole && order.point.db.streams.size > 0 && !this.#keepsStreams)
       this.remarks.push('continuous queries are left out, because they may name the old database');
@@ -139,7 +151,7 @@ export class DatabaseRestore {
     for (const table of selection.tables) byVgroup.get(table.vgId)!.push(table);
     const used = [...byVgroup].filter(([, tables]) => tables.length > 0);
     for (const [vgId] of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
-    const places = placeVgroups(this.#context, used.length, this.#options.replica);
+    const places = placeVgroups(this.#context, used.length, this.#copies);
     const { first, count } = uidRange(selection);
     const { vgroups, firstUid } = await building.reserve(places, count);
     this.#uidShift = firstUid - first;

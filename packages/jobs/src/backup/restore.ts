@@ -1,5 +1,5 @@
 /** `restore`: finds the restore points, builds all vgroups, and makes everything visible with one batch of records. */
-import { ChainChecker, type ClusterBackup, type Repository } from '@tdnode/backup';
+import { ChainChecker, databaseId, type ClusterBackup, type Repository } from '@tdnode/backup';
 import { ErrorCode, SqlType, TaosError, invalidOperation, timeZone } from '@tdnode/common';
 import type { SdbRecord, Session } from '@tdnode/contracts';
 import {
@@ -173,7 +173,7 @@ async function findCluster(restoring: Restoring): Promise<RestoreWork> {
   const { context, repository, wanted, remarks } = restoring;
   const { until } = wanted;
   const backup = await chooseClusterBackup(repository, wanted, stateOf(context).clusterId);
-  const all = await databasesOf(restoring, backup);
+  const { databases: all, dropped } = await databasesOf(restoring, backup);
   const hasMonitor = stateOf(context).dbs.has(MONITOR_DATABASE);
   const names = all.filter((db) => !(hasMonitor && db === MONITOR_DATABASE));
   for (const db of names) requireFreeDbName(context, db);
@@ -187,19 +187,37 @@ async function findCluster(restoring: Restoring): Promise<RestoreWork> {
     sourceId: backup.clusterId,
   };
   for (const db of names) orders.push(await findDatabase({ ...restoring, wanted: own }, db, db));
-  return { orders, users: decodeBatch(await repository.readAll(backup.users)) };
+  for (const { name, point } of orders) {
+    const id = databaseId(backup.clusterId, point.db);
+    const later = (await repository.databaseBackups(name, () => undefined)).findLast(
+      ({ clusterId, dbId, takenAt }) =>
+        clusterId !== backup.clusterId && dbId === id && takenAt > point.time,
+    );
+    if (later !== undefined && typeof until !== 'number')
+      remarks.push(`another cluster has a later backup of ${name}: '${later.id}'`);
+  }
+  // A drop takes the grants on a database away, also for a later one of its name.
+  const users = decodeBatch(await repository.readAll(backup.users)).map((record) =>
+    record.kind === 'setGrants'
+      ? { ...record, grants: record.grants?.filter(({ db }) => !dropped.includes(db)) }
+      : record,
+  );
+  return { orders, users };
 }
 
-/** The databases that the cluster had at the wanted time, except those without a backup by then. */
+/**
+ * The databases that the cluster had at the wanted time, except those without a backup by then, and
+ * those that it had dropped since the cluster backup.
+ */
 async function databasesOf(
   { repository, wanted: { until }, remarks }: Restoring,
   backup: ClusterBackup,
-): Promise<readonly string[]> {
-  if (until === undefined) return backup.databases;
+): Promise<{ readonly databases: readonly string[]; readonly dropped: readonly string[] }> {
+  if (until === undefined) return { databases: backup.databases, dropped: [] };
   const timeline = await repository.timeline(backup.clusterId);
   if (timeline === undefined || timeline.writtenAt < backup.takenAt) {
     remarks.push(`the databases are those of backup ${backup.id}; later ones are not known`);
-    return backup.databases;
+    return { databases: backup.databases, dropped: [] };
   }
   const names: string[] = [];
   for (const { db, created } of databasesAt(timeline, until)) {
@@ -212,10 +230,16 @@ async function databasesOf(
     if (isSaved) names.push(db);
     else remarks.push(`${db} is not restored, because it had no backup yet`);
   }
-  return names;
+  const ended = timeline.lifetimes.filter(
+    ({ to = -Infinity }) => to >= backup.takenAt && (until === 'latest' || to <= until),
+  );
+  return { databases: names, dropped: ended.map(({ db }) => db) };
 }
 
-async function restore({ context, job, remarks }: Restoring, work: RestoreWork): Promise<string> {
+async function restore(
+  { context, backups, job, remarks }: Restoring,
+  work: RestoreWork,
+): Promise<string> {
   const restores = work.orders.map((order) => new DatabaseRestore(context, job, order));
   const building = new NewVgroups(context, job);
   try {
@@ -234,6 +258,7 @@ async function restore({ context, job, remarks }: Restoring, work: RestoreWork):
     if (records.length > 0)
       await building.commit([...records, ...doneRecords(context, job, message)]);
     if (users.length > 0) context.notify({ db: '', table: undefined });
+    if (work.users !== undefined) backups.clusterRestored();
     job.doneBytes = job.totalBytes;
     return message;
   } finally {
