@@ -75,16 +75,20 @@ const dropAll: Run = async (world) => {
   return true;
 };
 
-const undropOrPurge: Run = async ({ dice, history, site, counts }) => {
+const undrop: Run = async ({ dice, history, site, counts }) => {
+  const table = dice.pick(history.tables.filter(({ isDropped }) => isDropped));
+  if (table === undefined || history.live.length >= MAX_TABLES) return false;
+  await sql(site.main, `undrop table power.${table.name}`);
+  table.isDropped = false;
+  counts.shown(table.rows);
+  return true;
+};
+
+const purge: Run = async ({ dice, history, site }) => {
   const table = dice.pick(history.tables.filter(({ isDropped }) => isDropped));
   if (table === undefined) return false;
-  const purges = history.live.length >= MAX_TABLES || dice.oneIn(3);
-  await sql(site.main, `${purges ? 'purge' : 'undrop'} table power.${table.name}`);
-  if (purges) history.tables.splice(history.tables.indexOf(table), 1);
-  else {
-    table.isDropped = false;
-    counts.shown(table.rows);
-  }
+  await sql(site.main, `purge table power.${table.name}`);
+  history.tables.splice(history.tables.indexOf(table), 1);
   return true;
 };
 
@@ -211,7 +215,8 @@ export const EVENTS: readonly (Weighted & { readonly name: string; readonly run:
   { name: 'delete', weight: 4, run: deleteRows },
   { name: 'drop', weight: 10, run: drop },
   { name: 'drop all', weight: 1, run: dropAll },
-  { name: 'undrop or purge', weight: 9, run: undropOrPurge },
+  { name: 'undrop', weight: 6, run: undrop },
+  { name: 'purge', weight: 6, run: purge },
   { name: 'split', weight: 6, run: split },
   { name: 'flush', weight: 3, run: flush },
   { name: 'backup', weight: 5, run: backUp },
@@ -228,7 +233,7 @@ export const OPENING: readonly string[] = [
   ['insert', 'backup of another cluster', 'insert', 'restore'],
   // The tables of a vgroup are dropped before the archive and the readers have their last rows.
   ['target away or back', 'insert', 'drop all', 'target away or back', 'restore'],
-  ['insert', 'readers', 'undrop or purge', 'undrop or purge', 'readers'],
+  ['insert', 'readers', 'undrop', 'undrop', 'readers'],
   // Versions are used again before the archive can notice that the log is shorter.
   ['copy or put back', 'insert', 'restore', 'readers', 'target away or back', 'copy or put back'],
   ['target away or back', 'restore', 'readers', 'backup', 'repair', 'restore', 'readers'],
