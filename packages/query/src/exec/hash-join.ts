@@ -8,6 +8,7 @@ import {
   batchRows,
   boundedStep,
   invalidOperation,
+  workDone,
   type Batch,
   type Precision,
   type Vector,
@@ -19,7 +20,7 @@ import type { HashJoin } from '../physical/nodes.ts';
 import { JoinCandidates, type Runs } from './join-candidates.ts';
 import { narrowToMatches } from './nearest-matches.ts';
 import { allPartitions } from './partitions.ts';
-import type { RunningHost } from './plan-host.ts';
+import { UNITS_PER_ROW, type RunningHost } from './plan-host.ts';
 import { RowCost, rowsPerPart } from '../scalar/cost.ts';
 import { evaluateOver } from './row-steps.ts';
 
@@ -45,7 +46,7 @@ export async function* hashJoin(
   const probe = new Probe(node, held.rows, new JoinCandidates(node, held, precision));
   for await (const batch of left)
     for (const joined of probe.join(batch)) {
-      host.expect?.(probe.pairs);
+      host.expect?.(Math.max(probe.pairs, probe.units / UNITS_PER_ROW));
       if (joined.rows > 0) yield joined;
       if (host.isDue?.() ?? probe.isDue()) await host.pause();
     }
@@ -60,6 +61,8 @@ const PAIRS_PER_PAUSE = 65_536;
 class Probe {
   /** The number of pairs examined. */
   pairs = 0;
+  /** The work that the condition has counted. */
+  units = 0;
   readonly #node: HashJoin;
   readonly #right: Batch;
   readonly #candidates: JoinCandidates;
@@ -164,9 +167,11 @@ class Probe {
   ): Float64Array {
     const pairs = leftRows.length;
     const column = (at: number): Vector => this.#column(at, left, leftRows, rightRows);
+    const before = workDone();
     const flags = boundedStep('testing a join condition', () =>
       evaluateOver(condition, pairs, column),
     );
+    this.units += workDone() - before;
     return asNumbers(flags, 0, pairs);
   }
 

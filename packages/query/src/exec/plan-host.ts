@@ -3,6 +3,9 @@ import type { Account, ScratchFile } from '@tdnode/common';
 import type { PlanTarget } from '../physical/nodes.ts';
 import type { QueryMemory } from './query-memory.ts';
 
+/** For `PlanHost.expect`, this much counted work is like one row. */
+export const UNITS_PER_ROW = 64;
+
 /** The host as operators see it, with the query's memory. */
 export interface RunningHost extends PlanHost {
   readonly memory: QueryMemory;
@@ -12,8 +15,8 @@ export interface RunningHost extends PlanHost {
 export interface PlanHost {
   /** Starts a fragment in its vnode. */
   readonly open: (target: PlanTarget) => AsyncIterable<Uint8Array>;
-  /** Yields to other work. Called after about every millisecond of work. */
-  readonly pause: () => Promise<void>;
+  /** Yields to other work. Called after about every millisecond of work; see `yieldToEventLoop`. */
+  readonly pause: (iterationsAfter?: number) => Promise<void>;
   /**
    * Whether it is time to pause. Checked every few dozen rows, so that code which V8 has not
    * optimized yet, and is twenty times slower, does not block the thread. If omitted, operators

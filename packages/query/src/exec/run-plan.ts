@@ -1,4 +1,11 @@
-import { Account, batchBytes, workDone, type Batch, type Precision } from '@tdnode/common';
+import {
+  Account,
+  SHORT_STATEMENT_ITERATIONS,
+  batchBytes,
+  workDone,
+  type Batch,
+  type Precision,
+} from '@tdnode/common';
 import type { Fill, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { sortRows } from './sort-rows.ts';
 import { runWindowFunctions } from './run-window.ts';
@@ -7,7 +14,7 @@ import { hashJoin } from './hash-join.ts';
 import { localPartials } from './local-aggregate.ts';
 import { mergeJoin } from './merge-join.ts';
 import { mergeResults, valueBatches } from './merge-results.ts';
-import type { PlanHost, RunningHost } from './plan-host.ts';
+import { UNITS_PER_ROW, type PlanHost, type RunningHost } from './plan-host.ts';
 import { QueryMemory } from './query-memory.ts';
 import { rowStepOf } from './row-steps.ts';
 import type { RowStep } from './row-steps.ts';
@@ -120,13 +127,16 @@ async function* chained(inputs: readonly Rows[]): AsyncGenerator<Batch> {
 
 async function* stepped(step: RowStep, input: Rows, host: RunningHost): AsyncGenerator<Batch> {
   if (step.isDone) return;
+  let costlyUnits = 0;
   for await (const batch of input) {
     let since = workDone();
     for (const result of step.apply(batch)) {
-      const isCostly = workDone() - since >= UNITS_PER_PAUSE;
+      const units = workDone() - since;
+      const isCostly = units >= UNITS_PER_PAUSE;
+      if (isCostly) host.expect?.((costlyUnits += units) / UNITS_PER_ROW);
       if (result.rows > 0) yield result;
       if (!isCostly) continue;
-      await host.pause();
+      await host.pause(SHORT_STATEMENT_ITERATIONS);
       since = workDone();
     }
     if (step.isDone) return;
