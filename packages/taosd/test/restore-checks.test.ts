@@ -219,7 +219,7 @@ test('with a schedule, a recovered cluster and its new databases are archived at
     lost,
     'create database gone',
     "create user ann pass 'secret'",
-    'grant read on gone to ann',
+    'grant read on gone.* to ann',
     'backup cluster',
   );
   await run(lost, 'drop database gone', ...withRow('power', 1));
