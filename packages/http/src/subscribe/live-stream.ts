@@ -22,6 +22,8 @@ export class LiveStream {
   constructor(response: ServerResponse, logger: Logger) {
     this.#response = response;
     this.#logger = logger;
+    // With those of the pipeline, a stream has more than the ten listeners at which Node.js warns.
+    response.setMaxListeners(20);
     response.once('close', () => {
       clearTimeout(this.#grace);
       this.#subscription?.close();
