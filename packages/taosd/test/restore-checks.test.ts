@@ -231,3 +231,21 @@ test('with a schedule, a recovered cluster and its new databases are archived at
   expect(JSON.stringify(await sql(fresh, 'show user privileges'))).not.toContain('gone');
   await until(async () => (await backedUp(fresh, 'power')) > before);
 });
+
+test('a restore takes one table id per table, however far apart the old ones are', async () => {
+  const dnode = await server(newTarget().backupTarget);
+  const uidOf = async (name: string) => {
+    const response = await dnode.sql(`show power.tables like '${name}'`);
+    return Number(response.data![0]![response.head!.indexOf('uid')]);
+  };
+  await run(dnode, ...withRow('power', 1));
+  for (let i = 0; i < 6; i++)
+    await run(
+      dnode,
+      `create table power.u${i} (ts timestamp, v int)`,
+      'backup database power',
+      `restore database power as r${i}`,
+    );
+  expect((await uidOf('u5')) - (await uidOf('u4'))).toBe(7);
+  expect(await run(dnode, 'select v from r5.t')).toBe(1);
+});

@@ -13,6 +13,7 @@ import {
   maybe,
   nothing,
   oneOf,
+  since,
   string,
   struct,
   tuple,
@@ -95,6 +96,8 @@ const seedSelection = {
   catalog: bytes,
   /** A table's uid in `catalog` is its uid in the image plus this. */
   uidShift: f64,
+  /** Replaces `uidShift`: f64 pairs of a table's uid in `catalog` and in the image. */
+  uidPairs: since(Level.declaredCalls, bytes),
 };
 
 const seedDigestRequest = {

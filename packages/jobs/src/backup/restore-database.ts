@@ -40,7 +40,12 @@ import {
   type NewVgroup,
   type NewVgroups,
 } from '../vgroups/new-vgroups.ts';
-import { requireFreeNames, uidRange, type RestoredTable, type Selection } from './restore-plan.ts';
+import {
+  requireFreeNames,
+  uidPositions,
+  type RestoredTable,
+  type Selection,
+} from './restore-plan.ts';
 import { timeText, type RestorePoint } from './restore-point.ts';
 import { forEachWithinMemory } from './within-memory.ts';
 
@@ -81,9 +86,11 @@ export class DatabaseRestore {
   readonly #versions = new Map<number, number>();
   /** New uids of child tables that were created too late for their vgroup's image. */
   readonly #missing = new Set<number>();
-  /** Undefined below feature level 36, where seeds have no digest. */
-  #counts: { rows: number; expired: number } | undefined;
-  #uidShift = 0;
+  readonly #counts = { rows: 0, expired: 0 };
+  /** The new uids, by old uid. */
+  readonly #uids = new Map<number, number>();
+  /** Whether the cluster has the feature level for digests, ids and dense uids. */
+  readonly #isUpgraded: boolean;
 
   /** Throws if a name is in use. */
   constructor(context: Context, job: Job, order: RestoreRequest) {
@@ -91,8 +98,7 @@ export class DatabaseRestore {
     this.#job = job;
     this.#order = order;
     this.#check();
-    if (levelInForce(stateOf(context)) >= Level.declaredCalls)
-      this.#counts = { rows: 0, expired: 0 };
+    this.#isUpgraded = levelInForce(stateOf(context)) >= Level.declaredCalls;
     const { options } = order.target ?? order.point.db;
     const dnodes = Math.max(1, placeableDnodes(context).filter(hasDiskSpace).length);
     const members = [...stateOf(context).dnodes.values()].filter(
@@ -126,7 +132,7 @@ export class DatabaseRestore {
     const { selection, name, point } = this.#order;
     const tables = selection.tables.length - this.#missing.size;
     const source = `${tables} tables of ${name} as of ${timeText(point.time)}, from backup ${point.backup.id}`;
-    if (this.#counts === undefined) return source;
+    if (!this.#isUpgraded) return source;
     const { rows, expired } = this.#counts;
     const expiry = `, of which ${expired} are older than keep and expire; to keep them, restore with: keep <days>`;
     return `${source}, with ${rows} rows${expired > 0 ? expiry : ''}`;
@@ -152,11 +158,14 @@ export class DatabaseRestore {
     const used = [...byVgroup].filter(([, tables]) => tables.length > 0);
     for (const [vgId] of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
     const places = placeVgroups(this.#context, used.length, this.#copies);
-    const { first, count } = uidRange(selection);
-    const { vgroups, firstUid } = await building.reserve(places, count);
-    this.#uidShift = firstUid - first;
+    const positions = uidPositions(selection, this.#isUpgraded);
+    const { vgroups, firstUid } = await building.reserve(
+      places,
+      ([...positions.values()].at(-1) ?? -1) + 1,
+    );
+    for (const [uid, position] of positions) this.#uids.set(uid, firstUid + position);
     for (const schema of selection.schemas)
-      this.#schemas.set(schema, { ...schema, uid: schema.uid + this.#uidShift });
+      this.#schemas.set(schema, { ...schema, uid: this.#uids.get(schema.uid)! });
     used.forEach(([vgId], i) => this.#vgroups.set(vgId, vgroups[i]!));
     this.#job.message = `reading ${name}`;
     const account = new Account(this.#context.pool);
@@ -181,12 +190,14 @@ export class DatabaseRestore {
       this.#job.doneBytes += bytes.length;
     }
     const renumbered = tables.map((table) => this.#renumbered(table));
+    const pairs = Float64Array.from(tables.flatMap(({ uid }, i) => [renumbered[i]!.uid, uid]));
     const kept = {
       catalog: seedCatalog(this.#supertables(), renumbered),
-      uidShift: this.#uidShift,
+      uidShift: pairs[0]! - pairs[1]!,
+      ...(this.#isUpgraded && { uidPairs: new Uint8Array(pairs.buffer) }),
     };
     const counts = this.#counts;
-    if (counts !== undefined) {
+    if (this.#isUpgraded) {
       this.#job.message = `checking ${name}`;
       const { digest, expiredRows } = await vgroup.digest(
         { ...kept, keptFrom: this.#keptFrom(renumbered) },
@@ -221,8 +232,7 @@ export class DatabaseRestore {
   /** A whole database that is restored under its name continues the one that was backed up. */
   #idRecords(): SdbRecord[] {
     const { point, name: db } = this.#order;
-    if (!this.#keepsStreams || levelInForce(stateOf(this.#context)) < Level.declaredCalls)
-      return [];
+    if (!this.#keepsStreams || !this.#isUpgraded) return [];
     return [{ kind: 'setDbId', db, id: databaseId(point.backup.clusterId, point.db) }];
   }
 
@@ -237,24 +247,19 @@ export class DatabaseRestore {
     const topics = isWhole && name === point.db.name ? point.db.feed.topics : [];
     for (const [topic, { definition }] of topics) {
       const { sourceUid } = definition;
-      const isThere = sourceUid === 0 || this.#hasUid(sourceUid);
+      const isThere = sourceUid === 0 || this.#uids.has(sourceUid);
       if (!isThere || findTopic(stateOf(this.#context), topic) !== undefined) continue;
       const uid = this.#context.sdb.version + 1;
-      const renumbered = { ...definition, uid, sourceUid: sourceUid && sourceUid + this.#uidShift };
+      const renumbered = { ...definition, uid, sourceUid: sourceUid && this.#uids.get(sourceUid)! };
       feed.topics.set(topic, { definition: renumbered, groups: new Map() });
     }
     return feed;
   }
 
-  #hasUid(uid: number): boolean {
-    const { schemas, tables } = this.#order.selection;
-    return schemas.some((one) => one.uid === uid) || tables.some((one) => one.uid === uid);
-  }
-
   #renumbered(table: RestoredTable): RestoredTable {
     const schema = this.#schemas.get(table.schema) ?? table.schema;
     const { vgId } = this.#vgroups.get(table.vgId)!;
-    return { ...table, uid: table.uid + this.#uidShift, vgId, schema };
+    return { ...table, uid: this.#uids.get(table.uid)!, vgId, schema };
   }
 
   /** All supertables that the database will have. */
@@ -328,7 +333,7 @@ export class DatabaseRestore {
       ...(target === undefined ? feedRecords(db, this.#feed) : []),
       ...this.#alertRecords(),
       ...streams.flatMap((stream) =>
-        streamRecords(db, { ...stream, uid: stream.uid + this.#uidShift }),
+        streamRecords(db, { ...stream, uid: this.#uids.get(stream.uid)! }),
       ),
     ];
   }

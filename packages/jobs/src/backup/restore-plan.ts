@@ -161,13 +161,14 @@ export function requireFreeNames(
     });
 }
 
-/** Returns the lowest of the old uids and the size of the range up to the highest. */
-export function uidRange({ schemas, tables }: Selection): {
-  readonly first: number;
-  readonly count: number;
-} {
-  let [first, last] = [Infinity, 0];
-  for (const list of [schemas, tables])
-    for (const { uid } of list) [first, last] = [Math.min(first, uid), Math.max(last, uid)];
-  return last === 0 ? { first: 0, count: 0 } : { first, count: last - first + 1 };
+/**
+ * Returns the position of each old uid in the range of new ones. Without `isDense` the uids keep their
+ * distances, as dnodes below feature level 36 need. That can double the next uid with each restore.
+ */
+export function uidPositions(
+  { schemas, tables }: Selection,
+  isDense: boolean,
+): Map<number, number> {
+  const uids = Float64Array.from(new Set([...schemas, ...tables].map(({ uid }) => uid))).sort();
+  return new Map(Array.from(uids, (uid, i) => [uid, isDense ? i : uid - uids[0]!]));
 }

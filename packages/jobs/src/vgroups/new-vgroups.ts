@@ -177,6 +177,10 @@ export class NewVgroups {
     this.#job.signal.throwIfAborted();
     const { nextVgId, nextUid } = stateOf(context);
     const next = { nextVgId: nextVgId + places.length, nextUid: nextUid + uids };
+    if (uids > 0 && !Number.isSafeInteger(next.nextUid + 2 ** 40))
+      throw new TaosError(ErrorCode.MND_APP_ERROR, undefined, {
+        detail: `${uids} more table ids after ${nextUid} would leave too few; finish the upgrade, after which a restore needs only one per table`,
+      });
     await commit(context, [{ kind: 'reserveIds', db: '', ...next }]);
     const vgroups = places.map((ids, i) => new NewVgroup(context, this.#job, nextVgId + i, ids));
     for (const { vgId } of vgroups) context.cluster.building.add(vgId);

@@ -9,13 +9,12 @@ import {
   type ResourcePool,
   type SubmitGroup,
 } from '@tdnode/common';
-import {
-  decodeChanges,
-  type FinishedSeed,
-  type ImageFile,
-  type SeedDigest,
-  type SeedEnd,
-  type SeedSelection,
+import type {
+  FinishedSeed,
+  ImageFile,
+  SeedDigest,
+  SeedEnd,
+  SeedSelection,
 } from '@tdnode/contracts';
 import { Store } from '@tdnode/tsdb';
 import { FIRST_INTERNAL_TYPE, createEmptyLog, recordsIn } from '@tdnode/wal';
@@ -166,11 +165,10 @@ export class Seed {
    * Drops all tables that are not in `catalog`, the encoded changes that define the tables to keep.
    * Then flushes, syncs and closes the files, and creates an empty WAL.
    */
-  async finish({ catalog, uidShift, isReleased, config }: SeedEnd): Promise<FinishedSeed> {
+  async finish(end: SeedEnd): Promise<FinishedSeed> {
     const { fs } = this.#services;
     const files = await this.#open();
-    const wanted = { changes: decodeChanges(catalog), uidShift };
-    const chosen = selectTables(files.meta, wanted, isReleased ? config.vgId : undefined);
+    const chosen = selectTables(files.meta, end, end.isReleased ? end.config.vgId : undefined);
     const version = (files.version = Math.max(files.version, files.metaStore.version) + 1);
     files.store.dropTables(version, chosen.droppedTids);
     await this.#flush(files);
@@ -215,14 +213,10 @@ export class Seed {
   }
 }
 
-function startDigest(files: OpenSeed, { catalog, uidShift, keptFrom }: SeedSelection): Digesting {
-  const { meta } = selectTables(
-    files.meta,
-    { changes: decodeChanges(catalog), uidShift },
-    undefined,
-  );
+function startDigest(files: OpenSeed, selection: SeedSelection): Digesting {
+  const { meta } = selectTables(files.meta, selection, undefined);
   const view = viewOf(meta, files.store);
-  const scan = new DigestScan(view, new Map(keptFrom));
+  const scan = new DigestScan(view, new Map(selection.keptFrom));
   return { view, scan, steps: scan.run() };
 }
 

@@ -3,7 +3,7 @@
  * from the mnode; tids and tags come from the image, the copy of the source vnode.
  */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { Change } from '@tdnode/contracts';
+import { decodeChanges, type SeedEnd } from '@tdnode/contracts';
 import { Meta, type MetaSchema } from '../meta/meta.ts';
 
 const encoder = new TextEncoder();
@@ -20,15 +20,6 @@ export interface Selection {
   readonly missing: readonly number[];
 }
 
-interface Wanted {
-  /**
-   * The `putSchema` and `createTables` changes that define the wanted tables. A table's uid here is
-   * its uid in the image plus `uidShift`.
-   */
-  readonly changes: readonly Change[];
-  readonly uidShift: number;
-}
-
 interface KeptTable {
   readonly schema: MetaSchema;
   readonly uid: number;
@@ -42,18 +33,21 @@ interface KeptTable {
  */
 export function selectTables(
   image: Meta,
-  { changes, uidShift }: Wanted,
+  { catalog, uidShift, uidPairs }: Pick<SeedEnd, 'catalog' | 'uidShift' | 'uidPairs'>,
   split: number | undefined,
 ): Selection {
   const meta = new Meta();
   const kept = new Map<number, KeptTable>();
   const absent: KeptTable[] = [];
-  for (const change of changes) {
+  const pairs = new Float64Array(new Uint8Array(uidPairs ?? []).buffer);
+  const imageUids = new Map<number, number>();
+  for (let at = 0; at < pairs.length; at += 2) imageUids.set(pairs[at]!, pairs[at + 1]!);
+  for (const change of decodeChanges(catalog)) {
     if (change.kind === 'putSchema') meta.apply(change);
     if (change.kind !== 'createTables') continue;
     const schema = meta.schema(change.schemaUid)!;
     for (const { uid, name } of change.tables) {
-      const tid = image.tables.find(uid - uidShift);
+      const tid = image.tables.find(imageUids.get(uid) ?? uid - uidShift);
       if (split !== undefined && (tid === 0 || image.marks.moved.get(uid) !== split))
         throw new TaosError(ErrorCode.VND_APP_ERROR, undefined, {
           detail: `the old vgroup has not released table ${name}`,
