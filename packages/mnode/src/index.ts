@@ -70,3 +70,4 @@ export { findAlert, findTopic, levelInForce } from './sdb/state.ts';
 export { encodeTableRows } from './sdb/table-rows.ts';
 export { type VgroupPlace } from './sdb/vgroup-index.ts';
 export { bigint, float, int, rowsResult, text, time, type Cell } from './show/rows.ts';
+export { shownDatabases } from './sdb/stranded.ts';

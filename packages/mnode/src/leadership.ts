@@ -2,7 +2,7 @@ import { errorMessageOf } from '@tdnode/common';
 import { AlertStore } from './alerts/alert-store.ts';
 import type { Context } from './context.ts';
 import { Cleanup } from './dropped/cleanup.ts';
-import { purgeDue } from './dropped/purge.ts';
+import { drainDropped, purgeDue } from './dropped/purge.ts';
 import { Feeds } from './feed/feeds.ts';
 import type { JobService, OpenJobs } from './job-service.ts';
 import { notReady } from './sdb/refusals.ts';
@@ -48,6 +48,9 @@ export class Leadership {
     const cutoff =
       Math.min(clock.now(), this.#wallClockOffsetMs + clock.monotonic()) - config.dropGraceMs;
     this.#inBackground('purging', () => this.serializeDropWork(() => purgeDue(context, cutoff)));
+    this.#inBackground('moving dropped databases', () =>
+      this.serializeDropWork(() => drainDropped(context)),
+    );
     this.#inBackground('freeing space', () => this.#cleanup.step());
     this.#inBackground('keeping the WAL for subscribers', () => this.feeds.updateHolds());
     this.#inBackground('copying retained WAL', () => this.feeds.fillAll());

@@ -309,7 +309,6 @@ describe('balance 1', () => {
     const { code } = await first.sql(`drop dnode ${leaving}`);
     expect(code, 'three replicas need three dnodes').toBe(820);
     await sql(first, 'alter database f replica 2');
-    await sql(first, 'purge dropped');
     const ended = dnodes[leaving - 1]!.ended();
     await sql(first, `drop dnode ${leaving}`);
     expect(await ended).toBe(DROPPED_STATUS);

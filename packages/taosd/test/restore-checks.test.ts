@@ -192,21 +192,36 @@ test('the next mnode leader finishes a backup, and the one after it knows the re
   expect(await sql(dnode, 'show backups')).toHaveLength(1);
 });
 
-test('a vgroup without tables is hidden, moves with drop dnode, and is used again', async () => {
+test('a hidden vgroup and a dropped database move with drop dnode', async () => {
   const cluster = await clusterOf(2, { numOfMnodes: 1, balance: 0 });
   const { first, dnodes } = cluster;
   const vgIds = async () => (await sql(first, 'show power.vgroups')).map(([vgId]) => vgId);
   await run(first, ...withRow('power', 1), ...withRow('gone', 2));
   expect((await cluster.stateOf(dnodes[1]!))?.vnodes).toBe(2);
+  await run(
+    first,
+    'create topic all_gone as database gone',
+    'create table gone.u (ts timestamp, v int)',
+    'insert into gone.u values (now, 3)',
+    'drop table gone.u',
+  );
   await run(first, 'drop table power.t', 'drop database gone');
   expect([await vgIds(), (await cluster.stateOf(dnodes[1]!))?.vnodes]).toEqual([[], 0]);
   const drop = `drop dnode '${endPoint(dnodes[1]!)}'`;
+  await dnodes[1]!.stop();
+  await until(async () => (await cluster.stateOf(dnodes[1]!))?.status === 'offline');
   expect(await refusal(first, drop)).toContain('purge database gone');
-  await run(first, 'purge database gone', drop);
+  await dnodes[1]!.start();
+  await cluster.untilReady(dnodes[1]!);
+  await run(first, drop);
   await until(async () => (await cluster.stateOf(dnodes[1]!)) === undefined);
   await run(first, 'create table power.u (ts timestamp, v int)');
   expect(await vgIds()).toEqual([2]);
   expect(await run(first, 'undrop table power.t', 'select v from power.t')).toBe(1);
+  expect((await sql(first, 'show databases')).map(([name]) => name)).toEqual(['power']);
+  expect(await run(first, 'undrop database gone', 'select v from gone.t')).toBe(2);
+  expect(await run(first, 'undrop table gone.u', 'select v from gone.u')).toBe(3);
+  expect(await sql(first, 'show topics')).toHaveLength(1);
 });
 
 test('with a schedule, a recovered cluster and its new databases are archived at once', async () => {

@@ -32,7 +32,7 @@ export const dropRecords = {
   undrop: variant(37, { db: string, id: f64, name: string }),
   /** Makes drops permanent. */
   purge: variant(38, { db: string, ids: uids }),
-  /** Only in checkpoints. */
+  /** In checkpoints, and when a dropped database has been moved. */
   putDropped: variant(39, { db: string, dropped }),
   /** From now on the vgroup is hidden while it has no table, and a drop does not close it. */
   hideVgroup: variant(58, { db: string, vgId: u32 }, { since: Level.declaredCalls }),

@@ -11,6 +11,7 @@ import {
 import { ErrorCode, ROOT_USER, TaosError, errorMessageOf } from '@tdnode/common';
 import {
   encodeBatch,
+  shownDatabases,
   stateOf,
   userRecords,
   type BackupAge,
@@ -118,13 +119,14 @@ export class Backups {
     const context = this.#context;
     const repository = await this.repository(job.signal);
     const known = await unlessKilled(job, this.#load());
-    const { clusterId, dbs } = stateOf(context);
+    const { clusterId } = stateOf(context);
     const id = backupId(context.clock.now(), clusterId);
     const send = (bytes: number): Promise<void> => this.#rate.take(bytes, job.signal);
     const order = { id, job, repository, archives: known.archives, send, isForArchive };
     const taken: DatabaseBackup[] = [];
     const failures = new Map<string, unknown>();
-    const names = name === undefined ? [...dbs.keys()] : [name];
+    const names =
+      name === undefined ? shownDatabases(stateOf(context)).map((db) => db.name) : [name];
     // Pruning comes first, so that a full target recovers.
     for (const db of name === undefined ? known.newest.keys() : names)
       await this.#prune(repository, db, () => true);
@@ -209,7 +211,7 @@ export class Backups {
     await archives.stepAll();
     // With a schedule, a new database need not wait for it. The scheduled backup takes those that exist.
     const isScheduled = intervalMs > 0 && !this.#isRunningAutomatic(undefined);
-    for (const db of stateOf(this.#context).dbs.values())
+    for (const db of shownDatabases(stateOf(this.#context)))
       if (archives.needsBackup(db) || (isScheduled && !newest.has(db.name)))
         this.#startAutomatic(db.name);
   }

@@ -1,7 +1,7 @@
 /** Records in the target which databases the cluster has, for `restore cluster until`. */
 import { isDamage, type Lifetime, type Repository, type Timeline } from '@tdnode/backup';
 import { errorMessageOf } from '@tdnode/common';
-import { stateOf, type Context } from '@tdnode/mnode';
+import { shownDatabases, stateOf, type Context } from '@tdnode/mnode';
 
 /** Returns the databases that existed at a time. */
 export function databasesAt({ lifetimes }: Timeline, time: number | 'latest'): Lifetime[] {
@@ -81,7 +81,7 @@ export class TimelineWriter {
       return { ...one, to: drop?.droppedAt ?? now };
     });
     const open = new Set(ended.filter(({ to }) => to === undefined).map(({ db }) => db));
-    const begun = [...dbs.values()]
+    const begun = shownDatabases(stateOf(this.#context))
       .filter(({ name }) => !open.has(name))
       .map(({ name, created }) => {
         const wasKnown = lifetimes.some((one) => one.created === created);

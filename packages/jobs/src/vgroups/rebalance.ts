@@ -14,6 +14,7 @@ import {
   placeableDnodes,
   placementScore,
   rowsResult,
+  shownDatabases,
   shownVgroups,
   stateOf,
   text,
@@ -62,7 +63,7 @@ export function explainBalance(
   loads: Loads,
   name: string | undefined,
 ): AdminResult {
-  const dbs = name === undefined ? [...stateOf(context).dbs.values()] : [dbByName(context, name)];
+  const dbs = name === undefined ? shownDatabases(stateOf(context)) : [dbByName(context, name)];
   const rows = dbs.flatMap((db): Cell[][] => {
     const vgroups = loads.of(db);
     const shares = loadShares(loads.forPlanning(db));

@@ -1,3 +1,4 @@
+import { strandedOn } from '../sdb/stranded.ts';
 import {
   ErrorCode,
   TaosError,
@@ -342,6 +343,7 @@ export class BalanceRunner {
         this.#logObstacle(id, endPoint);
         continue;
       }
+      if (strandedOn(state, id).length > 0) continue;
       await this.#propose([{ kind: 'dropDnode', id }]);
       this.#log(`dnode ${id} (${endPoint}) is drained and dropped`);
     }

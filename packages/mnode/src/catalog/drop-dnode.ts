@@ -1,14 +1,15 @@
 /** `drop dnode`: removes a dnode, online or offline, without losing the last copy of any data. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { AdminResult, DnodeState, Session } from '@tdnode/contracts';
+import { Level, type AdminResult, type DnodeState, type Session } from '@tdnode/contracts';
 import type { DropDnode } from '@tdnode/sql';
 import { obstacleTo } from '../cluster/obstacles.ts';
 import { dataOn } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';
 import { closedPart } from '../dropped/undrop.ts';
-import type { VgroupState } from '../sdb/db-state.ts';
 import { closedVgroups } from '../sdb/dropped.ts';
 import { notReady } from '../sdb/refusals.ts';
+import { levelInForce } from '../sdb/state.ts';
+import { isStranded, strandedOn } from '../sdb/stranded.ts';
 import { done } from './databases.ts';
 import { requireDnode } from './dnodes.ts';
 
@@ -30,7 +31,8 @@ export async function dropDnode(
   const dnode = requireDnode(context, statement.dnode);
   refuseFirstLeader(context, dnode);
   if (!dnode.isDropping) refuseLossOfDropped(context, dnode);
-  if (dataOn(cluster.state, dnode.id).length === 0 && !cluster.state.mnodes.has(dnode.id)) {
+  const held = dataOn(cluster.state, dnode.id).length + strandedOn(cluster.state, dnode.id).length;
+  if (held === 0 && !cluster.state.mnodes.has(dnode.id)) {
     await commit(context, [{ kind: 'dropDnode', id: dnode.id }]);
     return done;
   }
@@ -63,30 +65,27 @@ function refuseFirstLeader(context: Context, { id, endPoint }: DnodeState): void
 }
 
 /**
- * Throws if a dropped object could no longer be undropped. Its closed vgroups cannot move, and need a
- * majority of their replicas.
+ * Throws if a dropped object could no longer be undropped. A dropped database moves only off a dnode
+ * that is online, from feature level 36. A vgroup that was closed below that level does not move.
  */
 function refuseLossOfDropped(context: Context, { id, endPoint }: DnodeState): void {
-  const { dnodes, dbs, dropped } = stateOf(context);
-  const isLost = ({ replicas, hasBegun }: VgroupState): boolean => {
-    const left = replicas.filter((one) => dnodes.get(one)?.isDropping === false);
-    const hasMajority = (count: number): boolean => count * 2 > replicas.length;
-    return (
-      hasBegun && left.includes(id) && hasMajority(left.length) && !hasMajority(left.length - 1)
-    );
-  };
-  for (const db of [undefined, ...dbs.values()])
-    for (const entry of (db?.dropped ?? dropped).values()) {
-      const isClosed = db === undefined || closedVgroups(db, entry.vgIds).length > 0;
+  const state = stateOf(context);
+  const canMove =
+    levelInForce(state) >= Level.declaredCalls &&
+    (context.cluster.liveness.isOnline(id) || context.cluster.isAwaitingReports);
+  const objects = (canMove ? [] : strandedOn(state, id)).map(({ name }) => `database ${name}`);
+  for (const db of state.dbs.values())
+    for (const entry of db.dropped.values()) {
+      const isClosed = entry.what !== 'vgroup' && closedVgroups(db, entry.vgIds).length > 0;
       if (
-        entry.what === 'vgroup' ||
-        !isClosed ||
-        !closedPart(db, entry, entry.name).vgroups.some(isLost)
+        isClosed &&
+        closedPart(db, entry, entry.name).vgroups.some((one) => isStranded(state, one, id))
       )
-        continue;
-      const object = `${entry.what} ${db === undefined ? '' : `${db.name}.`}${entry.name}`;
-      throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
-        detail: `dnode ${id} (${endPoint}) cannot be drained: it holds the dropped ${object}; run undrop ${object}, or give it up with purge ${object}`,
-      });
+        objects.push(`${entry.what} ${db.name}.${entry.name}`);
     }
+  const [object] = objects;
+  if (object !== undefined)
+    throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
+      detail: `dnode ${id} (${endPoint}) cannot be drained: it holds the dropped ${object}; undrop it while the dnode is online, or give it up with purge ${object}`,
+    });
 }

@@ -1,11 +1,15 @@
 /** Makes drops irreversible: on request, when `dropGrace` has passed, and when a disk is full. */
-import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
+import { Level, type AdminResult, type Dropped, type Session } from '@tdnode/contracts';
 import type { Purge } from '@tdnode/sql';
 import { hasDiskSpace } from '../balance/score.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { marksRecord } from '../delivery/marks.ts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
 import { droppedIn } from '../sdb/dropped.ts';
+import { levelInForce } from '../sdb/state.ts';
+import { strandedOn } from '../sdb/stranded.ts';
+import { closeCarrier, hasArrived, openCarrier } from './carriers.ts';
+import { CopiesGone } from './reopen.ts';
 import { removeHiddenVgroups, removeVnodes } from './hidden-vgroups.ts';
 import { closedPart, findDropped } from './undrop.ts';
 
@@ -14,7 +18,7 @@ const PURGES_PER_RECORD = 10_000;
 /** Maximum number of objects that a log line names. */
 const NAMED = 10;
 
-type Reason = 'it was requested' | 'dropGrace has passed' | 'a disk is full';
+type Reason = 'it was requested' | 'dropGrace has passed' | 'a disk is full' | 'its files are gone';
 
 /** `purge …`; the result counts the objects. */
 export async function purgeObjects(
@@ -57,6 +61,20 @@ export async function purgeDue(context: Context, cutoff: number): Promise<void> 
   );
 }
 
+/** Moves the dropped databases off the dnodes that are being dropped, or purges those that are lost. */
+export async function drainDropped(context: Context): Promise<void> {
+  const state = stateOf(context);
+  for (const entry of state.dropped.values())
+    if (hasArrived(context, entry)) await closeCarrier(context, entry);
+  if (levelInForce(state) < Level.declaredCalls) return;
+  for (const { id, isDropping } of state.dnodes.values())
+    for (const entry of isDropping ? strandedOn(state, id) : [])
+      await openCarrier(context, entry).catch(async (error: unknown) => {
+        if (!(error instanceof CopiesGone)) throw error;
+        await purge(context, undefined, [entry], 'its files are gone');
+      });
+}
+
 async function purgeWhere(
   context: Context,
   reason: Reason,
@@ -89,6 +107,7 @@ async function purge(
   entries: readonly Dropped[],
   reason: Reason,
 ): Promise<void> {
+  if (db === undefined) for (const entry of entries) await closeCarrier(context, entry);
   const vgIds = new Set(entries.flatMap((entry) => entry.vgIds));
   const tables = entries.reduce((sum, entry) => sum + entry.tables, 0);
   const compacts = reason !== 'dropGrace has passed' || tables * 4 >= (db?.tables.size ?? 0);
@@ -101,7 +120,7 @@ async function purge(
   await commit(context, [{ kind: 'purge', db: db?.name ?? '', ids }, ...marks]);
   const names = entries.slice(0, NAMED).map(({ name }) => (db ? `${db.name}.${name}` : name));
   const more = entries.length > NAMED ? ` and ${entries.length - NAMED} more` : '';
-  context.logger[reason === 'a disk is full' ? 'warn' : 'info'](
+  context.logger[reason === 'a disk is full' || reason === 'its files are gone' ? 'warn' : 'info'](
     'MND',
     `purged ${names.join(', ')}${more}, which can no longer be undropped: ${reason}`,
   );

@@ -3,25 +3,18 @@
  * catalog with one record. A vgroup is closed when its database is dropped or, below feature level
  * 36, its last table; its vnodes then wait in the folder vnode_bak.
  */
-import {
-  ErrorCode,
-  TaosError,
-  exactText,
-  invalidOperation,
-  errorMessageOf,
-  type VgId,
-} from '@tdnode/common';
+import { ErrorCode, TaosError, exactText, invalidOperation } from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import type { DataObject, Undrop } from '@tdnode/sql';
 import { done, requireFreeDbName } from '../catalog/databases.ts';
 import { checkTableName, nameTaken } from '../catalog/tables.ts';
-import { vnodeConfig } from '../cluster/cluster-context.ts';
-import { endPointsOf, holdersOf } from '../cluster/view.ts';
 import { commit, requireDb, stateOf, type Context } from '../context.ts';
-import type { DbState, VgroupState } from '../sdb/db-state.ts';
+import type { DbState } from '../sdb/db-state.ts';
 import { childName, closedVgroups, droppedIn, recordsOf } from '../sdb/dropped.ts';
 import { scratchDatabase } from '../sdb/scratch.ts';
 import { visitTableRows } from '../sdb/table-rows.ts';
+import { closeCarrier } from './carriers.ts';
+import { withReopened } from './reopen.ts';
 
 /** The drops of an object, oldest first, and the database that they are in. Throws if there is none. */
 export function findDropped(
@@ -51,16 +44,13 @@ export async function undropObject(
   const { cluster, sender } = context;
   const name = newName ?? object.name;
   await context.sdb.settled();
+  if (object.what === 'database')
+    await closeCarrier(context, findDropped(context, object, session).entries.at(-1)!);
   const { db, entries } = findDropped(context, object, session);
   const entry = entries.at(-1)!;
   requireRestorable(context, db, entry, name);
   const closed = closedPart(db, entry, name);
-  for (const { vgId } of closed.vgroups) cluster.building.add(vgId);
-  try {
-    const reopened = await Promise.allSettled(
-      closed.vgroups.map((vgroup) => reopen(context, db ?? closed, vgroup)),
-    );
-    for (const outcome of reopened) if (outcome.status === 'rejected') throw outcome.reason;
+  const adopt = async (): Promise<void> => {
     const current = findDropped(context, object, session);
     const stillClosed = closedPart(current.db, entry, name).vgroups.length;
     if (
@@ -71,8 +61,10 @@ export async function undropObject(
       throw invalidOperation('undrop failed', `${object.name} has changed meanwhile; try again`);
     requireRestorable(context, db, entry, name);
     await commit(context, [{ kind: 'undrop', db: db?.name ?? '', id: entry.id, name }]);
+  };
+  try {
+    await withReopened(context, { db: db ?? closed, vgroups: closed.vgroups }, adopt);
   } finally {
-    for (const { vgId } of closed.vgroups) cluster.building.delete(vgId);
     context.notify({ db: db?.name ?? '', table: undefined });
   }
   await sender.catchUp(stateOf(context).dbs.get(db?.name ?? name)?.vgroups ?? []);
@@ -127,35 +119,4 @@ function requireRestorable(
 
 function taken(detail: string): TaosError {
   return new TaosError(ErrorCode.MND_TABLE_ALREADY_EXIST, undefined, { detail });
-}
-
-/**
- * Reopens a closed vgroup's vnodes from vnode_bak. Throws unless that succeeds for a majority of
- * the replicas; the balancer replaces the others.
- */
-async function reopen(context: Context, db: DbState, vgroup: VgroupState): Promise<void> {
-  const { vgId, replicas, hasBegun } = vgroup;
-  if (!hasBegun) return; // The vgroup has no data, and is created like a new one.
-  const config = vnodeConfig(context, db, vgId, replicas);
-  const problems = new Map<number, string>();
-  await Promise.all(
-    holdersOf(vgroup).map(async (id) => {
-      try {
-        if (!context.cluster.liveness.isOnline(id)) problems.set(id, 'is offline');
-        else if (!(await context.images(id).attach({ vgId: vgId as VgId, config })))
-          problems.set(
-            id,
-            'has no copy in vnode_bak (vnodeBak is 0, the disk was full, or a dataDir is missing)',
-          );
-      } catch (error) {
-        problems.set(id, `failed: ${errorMessageOf(error)}`);
-      }
-    }),
-  );
-  const failed = replicas.filter((id) => problems.has(id));
-  if (failed.length * 2 < replicas.length) return;
-  const hosts = endPointsOf(stateOf(context), failed);
-  throw new TaosError(ErrorCode.MND_VGROUP_NOT_READY, undefined, {
-    detail: `vgroup ${vgId} cannot be reopened: ${failed.map((id, i) => `${hosts[i]} ${problems.get(id)}`).join('; ')}`,
-  });
 }

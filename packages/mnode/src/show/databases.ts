@@ -1,4 +1,5 @@
 /** `show databases`, `show create database`. */
+import { shownDatabases } from '../sdb/stranded.ts';
 import { ErrorCode, ROOT_USER, TaosError, mayAccess, type DbOptions } from '@tdnode/common';
 import type { AdminResult, ResultColumn, Session } from '@tdnode/contracts';
 import { printName, type ShowCreateDatabase } from '@tdnode/sql';
@@ -43,7 +44,7 @@ const columns: readonly DbColumn[] = [
 export function showDatabases(context: Context, session: Session): AdminResult {
   const shown = session.user === ROOT_USER ? columns : columns.filter((column) => !column.rootOnly);
   const user = requireUser(context, session.user);
-  const seen = [...stateOf(context).dbs.values()].filter(({ name }) =>
+  const seen = shownDatabases(stateOf(context)).filter(({ name }) =>
     mayAccess(user, { db: name, right: 'any' }),
   );
   const rows = seen.map((db) => shown.map((column) => column.cell(db)));

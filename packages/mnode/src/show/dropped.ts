@@ -1,6 +1,7 @@
 /**
  * `show dropped`: the objects that `undrop` can restore, in the databases that the user may access.
  */
+import { shownDatabases } from '../sdb/stranded.ts';
 import { mayAccess } from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import { requireUser, stateOf, type Context } from '../context.ts';
@@ -17,11 +18,11 @@ const COLUMNS = [
 
 /** One row per dropped object, newest first. */
 export function showDropped(context: Context, session: Session): AdminResult {
-  const { dbs, dropped } = stateOf(context);
+  const { dropped } = stateOf(context);
   const user = requireUser(context, session.user);
   const all: (Dropped & { readonly db: string })[] = [
     ...Array.from(dropped.values(), (entry) => ({ ...entry, db: entry.name })),
-    ...[...dbs.values()].flatMap((db) =>
+    ...shownDatabases(stateOf(context)).flatMap((db) =>
       Array.from(db.dropped.values(), (entry) => ({ ...entry, db: db.name })),
     ),
   ];
