@@ -78,6 +78,11 @@ export class ResourcePool {
     return this.#cells[Header.cap + INDEXES[resource]]! * PAGE_BYTES;
   }
 
+  /** Whether the process has too little memory left for accounts to fill their cap of buffers. */
+  get isTight(): boolean {
+    return this.limitBytes('buffers') < this.capBytes('buffers');
+  }
+
   /** The current limit, at most `capBytes`. */
   limitBytes(resource: Resource): number {
     return Atomics.load(this.#cells, Header.limit + INDEXES[resource]) * PAGE_BYTES;

@@ -44,6 +44,8 @@ export async function* hashJoin(
   );
   if (held.rows.rows === 0 && type === 'inner') return;
   const probe = new Probe(node, held.rows, new JoinCandidates(node, held, precision));
+  // A condition that is costly for even one pair should not run where others wait for it.
+  host.expect?.(probe.unitsPerPair / UNITS_PER_ROW);
   for await (const batch of left)
     for (const joined of probe.join(batch)) {
       host.expect?.(Math.max(probe.pairs, probe.units / UNITS_PER_ROW));
@@ -88,6 +90,11 @@ class Probe {
     this.#matched = type === 'full' ? new Uint8Array(right.rows) : undefined;
     this.#enough = type === 'mark' || type === 'anti' ? 1 : limit;
     this.#rightRowBytes = batchBytes(right) / Math.max(1, right.rows);
+  }
+
+  /** An upper estimate, without the lengths of stored strings. */
+  get unitsPerPair(): number {
+    return this.#cost.units;
   }
 
   isDue(): boolean {

@@ -30,8 +30,4 @@ const service = new MergeService({
   ...(pool.capBytes('disk') === 0 ? {} : { newFile: (account) => disk.newFile(account) }),
 });
 port.on('message', (message: ToMerge) => service.receive(message));
-collectWhenTight({
-  get isTight(): boolean {
-    return pool.limitBytes('buffers') < pool.capBytes('buffers');
-  },
-});
+collectWhenTight(pool);

@@ -58,16 +58,23 @@ export class MergeThreads {
   readonly #idle: Thread[] = [];
   readonly #threadPermits = new FairSemaphore(MAX_THREADS);
   readonly #computePermits = new FairSemaphore(MAX_COMPUTING);
+  /**
+   * By user. While memory is tight each computes in one thread at a time, because much of a computing
+   * thread's memory is untracked.
+   */
+  readonly #tightPermits = new Map<number, FairSemaphore>();
+  readonly #memory: { readonly isTight: boolean };
   #threadsInUse = 0;
 
-  constructor(logger: Logger, start: () => MergePort) {
+  constructor(logger: Logger, start: () => MergePort, memory = { isTight: false }) {
+    this.#memory = memory;
     this.#logger = logger;
     this.#start = start;
   }
 
   /** Creates worker threads whose queries draw on `pool`. */
   static over(pool: ResourcePool, spill: SpillFolder, logger: Logger): MergeThreads {
-    return new MergeThreads(logger, () => startMergeThread(pool, spill));
+    return new MergeThreads(logger, () => startMergeThread(pool, spill), pool);
   }
 
   /**
@@ -91,7 +98,7 @@ export class MergeThreads {
     const { user } = account.owner;
     const releaseThreadPermit = await this.#threadPermits.acquire(user, account);
     try {
-      const releaseComputePermit = await this.#computePermits.acquire(user, account);
+      const releaseComputePermit = await this.#acquireCompute(account);
       // As many threads as can compute are always available. Further ones are for slow clients.
       const memory = this.#threadsInUse++ < MAX_COMPUTING ? account.forcedClaim() : account.claim();
       try {
@@ -107,6 +114,24 @@ export class MergeThreads {
       }
     } finally {
       releaseThreadPermit();
+    }
+  }
+
+  /** Waits for the permits to compute, and returns the function that releases them. */
+  async #acquireCompute(account: Account): Promise<() => void> {
+    const { user } = account.owner;
+    if (!this.#memory.isTight) return this.#computePermits.acquire(user, account);
+    if (!this.#tightPermits.has(user)) this.#tightPermits.set(user, new FairSemaphore(1));
+    const releaseTight = await this.#tightPermits.get(user)!.acquire(user, account);
+    try {
+      const release = await this.#computePermits.acquire(user, account);
+      return () => {
+        release();
+        releaseTight();
+      };
+    } catch (error) {
+      releaseTight();
+      throw error;
     }
   }
 
@@ -169,7 +194,7 @@ export class MergeThreads {
       if (at >= 0) this.#idle.splice(at, 1);
     };
     thread.onExit = forget;
-    if (!isKept) {
+    if (!isKept || (this.#memory.isTight && this.#idle.length > 0)) {
       thread.port.terminate();
       return;
     }

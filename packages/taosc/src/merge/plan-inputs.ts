@@ -6,6 +6,8 @@ const MAX_LOCAL_BYTES = 1024 * 1024;
  * The maximum number of rows that an operator, such as a join, may generate on the calling thread.
  */
 const MAX_LOCAL_ROWS = 32_768;
+/** The maximum number of inputs to merge on the calling thread. */
+const MAX_LOCAL_INPUTS = 256;
 
 /** Aborts a merge on the calling thread so that it can restart on a merge thread. */
 export class TooLargeHere extends Error {
@@ -37,6 +39,7 @@ export class PlanInputs {
   stream(target: PlanTarget): ReplayableStream {
     let stream = this.#streams.get(target);
     if (stream === undefined) {
+      if (this.#streams.size >= MAX_LOCAL_INPUTS) this.#abortLocalMerge();
       stream = new ReplayableStream(this.#open(target)[Symbol.asyncIterator](), this);
       this.#streams.set(target, stream);
     }

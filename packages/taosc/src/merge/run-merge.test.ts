@@ -205,3 +205,14 @@ test('queued input is charged until it is read, and a refusal ends the input', a
   await expect(read()).rejects.toBe(refusal);
   expect([...held, memory.bytes]).toEqual([100, 0, 0]);
 });
+
+test.each([
+  [false, 3],
+  [true, 1],
+])('with tight memory %s, three jobs of one user start %i threads', async (isTight, threads) => {
+  const ports = new Ports();
+  const merges = new MergeThreads(silentLogger, ports.start, { isTight });
+  const request = planRequestOf(parseStatement('select a from st') as SelectStatement, environment);
+  await Promise.all([1, 2, 3].map(() => merges.plan(request, new Account())));
+  expect(ports.started).toBe(threads);
+});
