@@ -203,6 +203,7 @@ export class DatabaseRestore {
         { ...kept, keptFrom: this.#keptFrom(renumbered) },
         (rows) => (this.#job.message = `checking ${name}: ${counts.rows + rows} rows read`),
       );
+      this.#job.message = `reading ${name}`;
       counts.rows += digest.rows;
       counts.expired += expiredRows;
     }
