@@ -11,6 +11,7 @@ export type { DataService, QueryResult } from './data-service.ts';
 export { firstColumnStrings } from './first-column-strings.ts';
 export { Audit } from './audit.ts';
 export { recordedText } from './recorded-text.ts';
+export { MergeService } from './merge/merge-service.ts';
 export { MergeThreads } from './merge/merge-threads.ts';
 export { RunningWork } from './running-work.ts';
 export { CurrentDatabases } from './current-databases.ts';

@@ -19,7 +19,7 @@ import { defaultMnodeConfig, openMnode, type Mnode } from '@tdnode/mnode';
 import { LineParser, timeUnitOf } from '@tdnode/protocols';
 import { runFragment } from '@tdnode/query';
 import { StreamRunner } from '@tdnode/streams';
-import { Coordinator } from '@tdnode/taosc';
+import { Coordinator, type CoordinatorOptions } from '@tdnode/taosc';
 import { MemoryFileSystem, type ManualClock } from '@tdnode/testkit';
 import { nodeScheduler, startLocalEngine, type EngineClient } from '@tdnode/vnode';
 
@@ -78,18 +78,7 @@ export class Server {
     this.#clock = clock;
     this.#engine = engine;
     this.#mnode = mnode;
-    this.coordinator = new Coordinator({
-      mnode,
-      vnodes: engine.vnodes,
-      featureLevel: () => BUILD_LEVEL,
-      clock,
-      timezone: 'UTC',
-      dialect: 2,
-      version: VERSION,
-      maxSqlLength: 1 << 20,
-      keepColumnName: false,
-      queryMemoryBytes: 64 << 20,
-    });
+    this.coordinator = this.newCoordinator();
     this.#runner = new StreamRunner({
       environment: {
         mnode,
@@ -115,6 +104,23 @@ export class Server {
       },
       delays: DELAYS,
       progress: this.progress,
+    });
+  }
+
+  /** Another coordinator of this server, with its own caches. */
+  newCoordinator(options: Partial<CoordinatorOptions> = {}): Coordinator {
+    return new Coordinator({
+      mnode: this.#mnode,
+      vnodes: this.#engine.vnodes,
+      featureLevel: () => BUILD_LEVEL,
+      clock: this.#clock,
+      timezone: 'UTC',
+      dialect: 2,
+      version: VERSION,
+      maxSqlLength: 1 << 20,
+      keepColumnName: false,
+      queryMemoryBytes: 64 << 20,
+      ...options,
     });
   }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { rewriteScript, runScript } from './datadriven.ts';
+import { runScript } from './datadriven.ts';
 
 const script = `# sums
 add 1 2
@@ -33,13 +33,8 @@ function run({
   return String(words.reduce((sum, word) => sum + Number(word), base));
 }
 
-test('a script reports the outputs that differ', () => {
-  const different = runScript(script, run);
-  expect(different.map(({ command, actual }) => [command.line, actual])).toEqual([[6, '11']]);
-});
-
-test('rewriting changes only the expected outputs', () => {
-  const rewritten = rewriteScript(script, run);
+test('running a script changes only the outputs that differ', async () => {
+  const rewritten = await runScript(script, run);
   expect(rewritten).toBe(script.replace('\n12\n', '\n11\n'));
-  expect(runScript(rewritten, run)).toEqual([]);
+  expect(await runScript(rewritten, run)).toBe(rewritten);
 });

@@ -7,8 +7,8 @@
  *   ----
  *   the expected output, up to an empty line
  *
- * `runScript` passes each command to one function and compares the output. `rewriteScript` returns
- * the script with the actual output, so that a change of behaviour can be reviewed as a diff.
+ * A test compares the result of `runScript` with the script's own file, by `toMatchFileSnapshot`.
+ * `vitest -u` then rewrites the file, so that a change of behaviour can be reviewed as a diff.
  */
 
 /** One command of a script. */
@@ -27,34 +27,20 @@ export interface ScriptCommand {
   readonly line: number;
 }
 
-/** A command and its actual output. */
-export interface ScriptResult {
-  readonly command: ScriptCommand;
-  readonly actual: string;
-}
+type RunCommand = (command: ScriptCommand) => string | Promise<string>;
 
 /**
- * Runs every command and returns those whose output differs. A thrown error becomes the output
- * `error: <text>`.
+ * Runs the commands in order, and returns the script with each expected output replaced by the
+ * actual one. A thrown error becomes the output `error: <text>`.
  */
-export function runScript(text: string, run: (command: ScriptCommand) => string): ScriptResult[] {
-  const different: ScriptResult[] = [];
-  for (const command of parseScript(text)) {
-    const actual = outputOf(command, run);
-    if (actual !== command.expected) different.push({ command, actual });
-  }
-  return different;
-}
-
-/** Returns the script with each expected output replaced by the actual one. */
-export function rewriteScript(text: string, run: (command: ScriptCommand) => string): string {
+export async function runScript(text: string, run: RunCommand): Promise<string> {
   const lines = text.split('\n');
   const out: string[] = [];
   let from = 0;
   for (const command of parseScript(text)) {
     const dashes = lines.indexOf('----', command.line - 1);
     out.push(...lines.slice(from, dashes + 1));
-    const output = outputOf(command, run);
+    const output = await outputOf(command, run);
     if (output !== '') out.push(output);
     from = dashes + 1 + (command.expected === '' ? 0 : command.expected.split('\n').length);
   }
@@ -62,9 +48,9 @@ export function rewriteScript(text: string, run: (command: ScriptCommand) => str
   return out.join('\n');
 }
 
-function outputOf(command: ScriptCommand, run: (command: ScriptCommand) => string): string {
+async function outputOf(command: ScriptCommand, run: RunCommand): Promise<string> {
   try {
-    return run(command).trimEnd();
+    return (await run(command)).trimEnd();
   } catch (error) {
     return `error: ${error instanceof Error ? error.message : String(error)}`;
   }

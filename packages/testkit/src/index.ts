@@ -1,7 +1,7 @@
 export { MemoryFileSystem } from './fs/memory-file-system.ts';
 export { CrashError, FaultyFileSystem } from './fs/faulty-file-system.ts';
 export type { Fault, FileOperation } from './fs/faulty-file-system.ts';
-export { rewriteScript, runScript } from './datadriven.ts';
+export { runScript } from './datadriven.ts';
 export type { ScriptCommand } from './datadriven.ts';
 export { pageDump } from './page-dump.ts';
 export { assertNothingOpen } from './leaks.ts';
