@@ -49,6 +49,8 @@ export interface Call extends ValueType {
   readonly height: number;
   /** Two evaluations may differ, so the expression must not be duplicated. */
   readonly isVolatile: boolean;
+  /** See `canFail`. */
+  readonly canFail: boolean;
 }
 
 /** An expression and the field that holds its value. */
@@ -143,7 +145,8 @@ export class Exprs {
       const isAlike = other.name === name && other.type === type && other.bytes === bytes;
       if (isAlike && areSame(other.args, args)) return result;
     }
-    const isOwnVolatile = findScalar(name)?.isVolatile === true;
+    const definition = findScalar(name);
+    const isOwnVolatile = definition?.isVolatile === true;
     const call: Call = {
       kind: 'call',
       id: ++lastId,
@@ -153,6 +156,7 @@ export class Exprs {
       bytes,
       height,
       isVolatile: isOwnVolatile || hasVolatile,
+      canFail: definition?.neverFails !== true || args.some(canFail),
     };
     if (isOwnVolatile) return call;
     const result = isConstant
@@ -274,6 +278,11 @@ function resultOf(name: string, args: readonly Expr[]): ValueType {
 
 export function isVolatile(expr: Expr): boolean {
   return expr.kind === 'call' && expr.isVolatile;
+}
+
+/** Whether some row can make the expression an error, so that it must not be evaluated for rows that do not reach it. */
+export function canFail(expr: Expr): boolean {
+  return expr.kind === 'call' && expr.canFail;
 }
 
 /** The fields that the expressions read, each once, in order of appearance. */

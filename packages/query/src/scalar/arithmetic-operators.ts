@@ -23,6 +23,7 @@ function operator(op: '+' | '-' | '*' | '/' | '%'): ScalarFunction {
   return {
     name: op,
     arity: [2, 2],
+    neverFails: true,
     result: (args) => resultOf(op, args),
     evaluate([a, b], evaluation) {
       const { from, to, type } = evaluation;
@@ -46,6 +47,7 @@ function operator(op: '+' | '-' | '*' | '/' | '%'): ScalarFunction {
 const negative: ScalarFunction = {
   name: 'negative',
   arity: [1, 1],
+  neverFails: true,
   result: ([x]) => (isNumber(x!) && !isNullLiteral(x!) ? DOUBLE : undefined),
   evaluate([x], { from, to }) {
     const numbers = asNumbers(x!.vector, from, to);

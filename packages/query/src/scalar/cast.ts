@@ -90,6 +90,7 @@ export const cast: ScalarFunction = {
     example: "select cast(f as int), cast('12' as bigint), cast(a as varchar(8)) from t1 limit 1",
   },
   arity: [1, 1],
+  neverFails: true,
   result: ([x]) => typeOf(x!),
   evaluate([x], evaluation) {
     const { from, to, type } = evaluation;

@@ -17,6 +17,7 @@ export const choose: ScalarFunction = {
       "select a, case when a > 3 then 'high' when a > 1 then 'middle' else 'low' end from t1",
   },
   arity: [3, Infinity],
+  neverFails: true,
   result(args) {
     const conditions = args.filter((_, i) => i % 2 === 0 && i < args.length - 1);
     if (!conditions.every((condition) => isBool(condition) || isNumber(condition)))

@@ -40,6 +40,7 @@ function comparison(op: string): ScalarFunction {
   return {
     name: op,
     arity: [2, 2],
+    neverFails: true,
     result: (args) => (areComparable(args) ? BOOL : undefined),
     evaluate([a, b], { from, to }) {
       const [left, right] = [a!.vector, b!.vector];
@@ -92,6 +93,7 @@ function junction(name: 'and' | 'or'): ScalarFunction {
   return {
     name,
     arity: [2, 2],
+    neverFails: true,
     result: (args) => (args.every((arg) => isBool(arg) || isNumber(arg)) ? BOOL : undefined),
     evaluate([a, b], { from, to }) {
       const left = asNumbers(a!.vector, from, to);
@@ -115,6 +117,7 @@ function truth(value: number): number {
 const not: ScalarFunction = {
   name: 'not',
   arity: [1, 1],
+  neverFails: true,
   result: ([a]) => (isBool(a!) || isNumber(a!) ? BOOL : undefined),
   evaluate([a], { from, to }) {
     const values = asNumbers(a!.vector, from, to);
@@ -127,6 +130,7 @@ const not: ScalarFunction = {
 const isNullTest: ScalarFunction = {
   name: 'is null',
   arity: [1, 1],
+  neverFails: true,
   result: () => BOOL,
   evaluate([a], { from, to }) {
     const data = new Float64Array(to);
@@ -139,6 +143,7 @@ const isNullTest: ScalarFunction = {
 const isDistinctFrom: ScalarFunction = {
   name: 'is distinct from',
   arity: [2, 2],
+  neverFails: true,
   result: (args) => (areComparable(args) ? BOOL : undefined),
   evaluate([a, b], { from, to }) {
     const [left, right] = [a!.vector, b!.vector];
@@ -153,6 +158,7 @@ const isDistinctFrom: ScalarFunction = {
 const isIn: ScalarFunction = {
   name: 'in',
   arity: [1, Infinity],
+  neverFails: true,
   result: ([x, ...items]) => (items.every((item) => areComparable([x!, item])) ? BOOL : undefined),
   evaluate([x, ...items], { from, to, compiled }) {
     const wanted = compiled(
@@ -190,6 +196,7 @@ function patternOperator(
   return {
     name,
     arity: [2, 2],
+    neverFails: true,
     result: (args) => (args.every(isText) ? BOOL : undefined),
     evaluate([text, pattern], evaluation) {
       const { from, to } = evaluation;

@@ -77,6 +77,7 @@ const coalesce: ScalarFunction = {
     example: 'select a, coalesce(a, 0) from t1',
   },
   arity: [1, Infinity],
+  neverFails: true,
   result: unifiedType,
   evaluate(args, evaluation) {
     const { from, to } = evaluation;
@@ -99,6 +100,7 @@ const nvl2: ScalarFunction = {
     example: "select a, nvl2(a, 'measured', 'missing') from t1",
   },
   arity: [3, 3],
+  neverFails: true,
   result: ([, ...results]) => unifiedType(results),
   evaluate([x, ...results], evaluation) {
     const { from, to } = evaluation;
@@ -118,6 +120,7 @@ const iif: ScalarFunction = {
     example: "select a, iif(a > 3, 'high', 'low') from t1",
   },
   arity: [3, 3],
+  neverFails: true,
   result: ([condition, ...results]) =>
     isBool(condition!) || isNumber(condition!) ? unifiedType(results) : undefined,
   evaluate([condition, ...results], evaluation) {
@@ -137,6 +140,7 @@ const nullif: ScalarFunction = {
     example: 'select a, nullif(a, 4) from t1',
   },
   arity: [2, 2],
+  neverFails: true,
   result: (args) => unifiedType(args) && typeOf(args[0]!),
   evaluate(args, evaluation) {
     const { from, to } = evaluation;
@@ -162,6 +166,7 @@ function extreme(name: string, better: number, description: string): ScalarFunct
       example: `select a, f, ${name}(a, f, 3) from t1`,
     },
     arity: [1, Infinity],
+    neverFails: true,
     result: (args) =>
       args.some(({ type }) => type === SqlType.JSON) ? undefined : unifiedType(args),
     evaluate(args, evaluation) {

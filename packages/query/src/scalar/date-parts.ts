@@ -95,6 +95,7 @@ const datePart: ScalarFunction = {
     example: "select date_part('isodow', ts), date_part('epoch', ts) from t1 limit 1",
   },
   arity: [2, 2],
+  neverFails: true,
   result([unit, time]) {
     if (!isTextType(unit!.type) || !isTimeLike(time!)) return undefined;
     if (unit!.value === undefined) return DOUBLE;
@@ -117,6 +118,7 @@ const week: ScalarFunction = {
     example: 'select week(ts), week(ts, 3) from t1 limit 1',
   },
   arity: [1, 2],
+  neverFails: true,
   literalsFrom: 1,
   result([time, mode]) {
     if (!isTimeLike(time!) || (mode !== undefined && !isInteger(mode))) return undefined;
@@ -134,6 +136,7 @@ function shortForm(name: string, part: Part, description: string): ScalarFunctio
     name,
     doc: { usage: `${name}(time)`, description, example: `select ts, ${name}(ts) from t2 limit 1` },
     arity: [1, 1],
+    neverFails: true,
     result: ([time]) => (isTimeLike(time!) ? BIGINT : undefined),
     evaluate: ([time], evaluation) => part(time!, evaluation),
   };

@@ -30,6 +30,7 @@ function quotedKey({ constant }: Argument, { compiled }: Evaluation): Uint8Array
 const member: ScalarFunction = {
   name: '->',
   arity: [2, 2],
+  neverFails: true,
   literalsFrom: 1,
   result: (args) => (takesKey(args) ? JSON_VALUE : undefined),
   evaluate([json, name], evaluation) {
@@ -58,6 +59,7 @@ const member: ScalarFunction = {
 const contains: ScalarFunction = {
   name: 'contains',
   arity: [2, 2],
+  neverFails: true,
   literalsFrom: 1,
   result: (args) => (takesKey(args) ? BOOL : undefined),
   evaluate([json, name], evaluation) {
@@ -87,6 +89,7 @@ const toJson: ScalarFunction = {
     example: `select to_json('{"kw": 7.5}') from t1 limit 1`,
   },
   arity: [1, 1],
+  neverFails: true,
   literalsFrom: 0,
   result([text]) {
     if (!isText(text!)) return undefined;
@@ -109,6 +112,7 @@ function parsedLiteral(literal: TagValue | undefined): { readonly value: Uint8Ar
 const jsonSortKey: ScalarFunction = {
   name: 'json sort key',
   arity: [1, 1],
+  neverFails: true,
   result: ([json]) =>
     json!.type === SqlType.JSON ? { type: SqlType.VARBINARY, bytes: json!.bytes + 1 } : undefined,
   evaluate: ([json], evaluation) => vectorOf(jsonReader(json!.vector, sortKeyOf), evaluation),

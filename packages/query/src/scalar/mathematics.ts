@@ -21,6 +21,7 @@ function unaryFunction(
     name,
     doc: { usage: `${name}(x)`, description, example: `select ${name}(f / 20) from t1 limit 2` },
     arity: [1, 1],
+    neverFails: true,
     result: ([x]) => (isNumber(x!) ? DOUBLE : undefined),
     evaluate: ([x], { from, to }) => mapNumbers(x!.vector, from, to, apply),
   };
@@ -67,6 +68,7 @@ const abs: ScalarFunction = {
     example: 'select a, abs(a - 3) from t1',
   },
   arity: [1, 1],
+  neverFails: true,
   result: sameType,
   evaluate([x], { from, to }) {
     const { vector } = x!;
@@ -90,6 +92,7 @@ function roundingFunction(
     name,
     doc: { usage: `${name}(x)`, description, example: `select f, ${name}(f) from t1 limit 2` },
     arity: [1, 1],
+    neverFails: true,
     result: sameType,
     evaluate: ([x], { from, to }) =>
       isFloatType(x!.type) ? mapNumbers(x!.vector, from, to, apply) : x!.vector,
@@ -143,6 +146,7 @@ const round: ScalarFunction = {
     example: 'select round(f), round(f / 3, 2) from t1 limit 2',
   },
   arity: [1, 2],
+  neverFails: true,
   result: (args) => (args.every(isNumber) ? typeOf(args[0]!) : undefined),
   evaluate(args, evaluation) {
     const [x, digits] = args;
@@ -168,6 +172,7 @@ const log: ScalarFunction = {
     example: 'select log(f), log(8, 2) from t1 limit 1',
   },
   arity: [1, 2],
+  neverFails: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate(args, evaluation) {
     const { from, to } = evaluation;
@@ -191,6 +196,7 @@ const pow: ScalarFunction = {
     example: 'select pow(f, 2) from t1 limit 2',
   },
   arity: [2, 2],
+  neverFails: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate: (args, evaluation) => mapPairs(args, evaluation, (x, y) => x ** y),
 };
@@ -203,6 +209,7 @@ const atan2: ScalarFunction = {
     example: 'select degrees(atan2(1, -1)) from t1 limit 1',
   },
   arity: [2, 2],
+  neverFails: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate: (args, evaluation) => mapPairs(args, evaluation, Math.atan2),
 };
@@ -215,6 +222,7 @@ const div0: ScalarFunction = {
     example: 'select a, div0(f, a - 1) from t1 limit 2',
   },
   arity: [2, 2],
+  neverFails: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate: (args, evaluation) =>
     mapPairs(args, evaluation, (x, y) => (y === 0 && x === x ? 0 : x / y)),
@@ -224,6 +232,7 @@ const pi: ScalarFunction = {
   name: 'pi',
   doc: { usage: 'pi()', description: 'The number π.', example: 'select f * pi() from t1 limit 1' },
   arity: [0, 0],
+  neverFails: true,
   result: () => DOUBLE,
   evaluate: (_, { to }) => ({
     kind: 'f64',
@@ -241,6 +250,7 @@ const mod: ScalarFunction = {
     example: 'select a, mod(a, 3) from t1',
   },
   arity: [2, 2],
+  neverFails: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate(args, evaluation) {
     if (!args.every(({ type }) => isIntegral(type)))
@@ -258,6 +268,7 @@ const sign: ScalarFunction = {
     example: 'select a, sign(a - 2) from t1',
   },
   arity: [1, 1],
+  neverFails: true,
   result: sameType,
   evaluate: ([x], { from, to }) => mapNumbers(x!.vector, from, to, (value) => Math.sign(value) + 0),
 };
@@ -291,6 +302,7 @@ const truncate: ScalarFunction = {
     example: 'select truncate(f), truncate(f / 7, 2) from t1 limit 2',
   },
   arity: [1, 2],
+  neverFails: true,
   result: (args) => (args.every(isNumber) ? typeOf(args[0]!) : undefined),
   evaluate(args, evaluation) {
     const [x, digits] = args;

@@ -15,6 +15,7 @@ export const rand: ScalarFunction = {
     example: 'select a, rand(a) from t2',
   },
   arity: [0, 1],
+  neverFails: true,
   isVolatile: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate([seed], { from, to, compiled }) {

@@ -55,6 +55,7 @@ export const regexpMatches: ScalarFunction = {
     example: "select s, regexp_matches(s, '(?i)^[a-m]') from t1 limit 2",
   },
   arity: [2, 2],
+  neverFails: true,
   literalsFrom: 1,
   result: (args) => (args.every(isText) ? { type: SqlType.BOOL, bytes: 1 } : undefined),
   evaluate([text, pattern], { from, to, compiled }) {

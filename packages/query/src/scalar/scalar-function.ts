@@ -60,6 +60,8 @@ export interface ScalarFunction {
   readonly literalsFrom?: number;
   /** Equal arguments may give different results: calls must not be folded, shared, or kept in a cached plan. */
   readonly isVolatile?: true;
+  /** No value of an argument that is not a literal makes `evaluate` throw. */
+  readonly neverFails?: true;
   /** The result type, or undefined if it does not take these types. Throws TaosError for an invalid literal. */
   result(args: readonly ArgumentType[]): ValueType | undefined;
   evaluate(args: readonly Argument[], evaluation: Evaluation): Vector;

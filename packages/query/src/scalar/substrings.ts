@@ -18,6 +18,7 @@ function part(
     name,
     doc,
     arity: [accepted.length + 1, accepted.length + 1],
+    neverFails: true,
     result: ([text, ...others]) =>
       isText(text!) && others.every((arg, i) => accepted[i]!(arg)) ? typeOf(text!) : undefined,
     evaluate: (args, rows) => writeRows(args, rows, write),
@@ -120,6 +121,7 @@ function trim(name: 'trim' | 'ltrim' | 'rtrim', where: string): ScalarFunction {
       example: `select ${name}('  a  '), ${name}('--a--', '-') from t1 limit 1`,
     },
     arity: [1, 2],
+    neverFails: true,
     result: (args) => (args.every(isText) ? typeOf(args[0]!) : undefined),
     evaluate: (args, rows) => writeRows(args, rows, args.length === 1 ? spaces : repetitions),
   };
@@ -140,6 +142,7 @@ function search(
     name,
     doc,
     arity: [2, 2],
+    neverFails: true,
     result: (args) => (args.every(isText) ? type : undefined),
     evaluate: (args, rows) => measureRows(args, rows, measure),
   };

@@ -39,6 +39,7 @@ function printed(arg: Argument, evaluation: Evaluation): Argument {
 const concatenate: ScalarFunction = {
   name: '||',
   arity: [2, 2],
+  neverFails: true,
   result: (args) => joinedType(args.map(textType)),
   evaluate: (args, rows) =>
     writeRows(
@@ -113,6 +114,7 @@ const char: ScalarFunction = {
     example: 'select char(84, 68) from t1 limit 1',
   },
   arity: [1, Infinity],
+  neverFails: true,
   result: (args) =>
     args.every((arg) => isNumber(arg) || isText(arg))
       ? { type: SqlType.BINARY, bytes: args.length * 4 }
@@ -148,6 +150,7 @@ const ascii: ScalarFunction = {
     example: 'select s, ascii(s) from t2',
   },
   arity: [1, 1],
+  neverFails: true,
   result: ([text]) => (isText(text!) ? BIGINT : undefined),
   evaluate: (args, rows) =>
     measureRows(args, rows, ({ bytes, start, end }) => (start < end ? bytes[start]! : 0)),
@@ -162,6 +165,7 @@ const checksum: ScalarFunction = {
     example: 'select s, crc32(s) from t2',
   },
   arity: [1, 1],
+  neverFails: true,
   result: () => BIGINT,
   evaluate: ([x], rows) =>
     measureRows([printed(x!, rows)], rows, ({ bytes, start, end }) =>

@@ -34,6 +34,7 @@ const charLength: ScalarFunction = {
     example: "select char_length('电表') from t1 limit 1",
   },
   arity: [1, 1],
+  neverFails: true,
   result: toBigint,
   evaluate: ([text], rows) => measureTexts(text!.vector, rows, characters),
 };
@@ -47,6 +48,7 @@ const length: ScalarFunction = {
     example: 'select s, length(s) from t1 limit 1',
   },
   arity: [1, 1],
+  neverFails: true,
   result: (args) => (args[0]!.type === SqlType.VARBINARY ? BIGINT : toBigint(args)),
   evaluate: ([text], rows) =>
     text!.type === SqlType.NCHAR
@@ -67,6 +69,7 @@ function changeCase(name: 'lower' | 'upper', description: string): ScalarFunctio
       example: `select ${name}('Meter 1') from t1 limit 1`,
     },
     arity: [1, 1],
+    neverFails: true,
     result: sameText,
     evaluate: ([text], rows) =>
       mapTexts(text!.vector, rows, (builder, bytes, start, end) => {
@@ -120,6 +123,7 @@ const concat: ScalarFunction = {
     example: "select concat(s, '-', tbname) from t1 limit 1",
   },
   arity: [2, 64],
+  neverFails: true,
   result: joinedType,
   evaluate: (texts, evaluation) => join(texts, undefined, evaluation),
 };
@@ -132,6 +136,7 @@ const concatWs: ScalarFunction = {
     example: "select concat_ws('/', 'plant', tbname, s) from t1 limit 1",
   },
   arity: [3, 65],
+  neverFails: true,
   result: (args) => {
     const joined = joinedType(args);
     return joined && { ...joined, bytes: joined.bytes + (args.length - 3) * args[0]!.bytes };
@@ -148,6 +153,7 @@ const substr: ScalarFunction = {
     example: "select substr('current', 2, 3), substr('current', -3) from t1 limit 1",
   },
   arity: [2, 3],
+  neverFails: true,
   result: ([text, ...numbers]) =>
     isText(text!) && numbers.every(isNumber) ? typeOf(text!) : undefined,
   evaluate([text, position, count], { from, to }) {

@@ -105,6 +105,7 @@ const timediff: ScalarFunction = {
     example: "select timediff(ts, '2021-01-01', 1s) from t1",
   },
   arity: [2, 3],
+  neverFails: true,
   literalsFrom: 2,
   result: ([a, b, unit]) =>
     takesTimes([a!, b!]) && (unit === undefined || isNumber(unit)) ? BIGINT : undefined,
@@ -127,6 +128,7 @@ const timetruncate: ScalarFunction = {
     example: 'select ts, timetruncate(ts, 2s) from t1 limit 2',
   },
   arity: [2, 3],
+  neverFails: true,
   literalsFrom: 1,
   result: ([time, unit, local]) =>
     takesTimes([time!]) && isNumber(unit!) && (local === undefined || isNumber(local))
@@ -176,6 +178,7 @@ const toIso8601: ScalarFunction = {
     example: "select to_iso8601(ts), to_iso8601(ts, '+08:00') from t1 limit 1",
   },
   arity: [1, 2],
+  neverFails: true,
   literalsFrom: 1,
   result([time, zone]) {
     if (!(isTime(time!) || isNumber(time!)) || (zone !== undefined && !isText(zone)))
@@ -223,6 +226,7 @@ const toUnixTimestamp: ScalarFunction = {
       "select to_unixtimestamp('2021-01-01T00:00:00Z'), to_unixtimestamp('soon') from t1 limit 1",
   },
   arity: [1, 2],
+  neverFails: true,
   literalsFrom: 1,
   result([text, flag]) {
     if (!isText(text!) || (flag !== undefined && !isNumber(flag))) return undefined;

@@ -83,6 +83,7 @@ export const toChar: ScalarFunction = {
     example: "select to_char(ts, 'Dy DD Mon YYYY, HH24:MI:SS.MS') from t2",
   },
   arity: [2, 2],
+  neverFails: true,
   literalsFrom: 1,
   result([time, format]) {
     if (!isTimeLike(time!) || !isTextType(format!.type)) return undefined;
