@@ -122,6 +122,7 @@ export {
   COLUMNS_MAX,
   COLUMN_NAME_MAX,
   ROW_BYTES_MAX,
+  SCHEMALESS_TIME,
   TABLE_NAME_MAX,
   TAGS_MAX,
   isPseudoColumn,

@@ -7,7 +7,7 @@ export type * from './ast/alert.ts';
 export type * from './ast/feed.ts';
 export type * from './ast/operations.ts';
 export type * from './ast/statement.ts';
-export { expressionsOf, mapParts, partsOf, someExpression } from './ast/map-parts.ts';
+export { conjunctsOf, expressionsOf, mapParts, partsOf, someExpression } from './ast/map-parts.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
 export { tablesOf } from './access/tables-of.ts';

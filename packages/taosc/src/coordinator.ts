@@ -489,7 +489,10 @@ export class Coordinator implements DataService {
         await requireRights(statement, session, this.#options.mnode);
         return this.#executeQuery(statement, text, session, context);
       case 'insert':
-        throw syntaxError('insert must be the first word of its statement', statement.start);
+        throw syntaxError(
+          'insert must be the first word of its statement, without a byte order mark before it',
+          statement.start,
+        );
       case 'insertSelect':
       case 'delete':
       case 'flushDatabase':

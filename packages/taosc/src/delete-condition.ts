@@ -1,7 +1,7 @@
 /** Splits the condition of a `delete` into a time range and a filter on child tables. Pure. */
 import { invalidOperation } from '@tdnode/common';
 import type { PlanTable } from '@tdnode/query';
-import { mapParts, printExpression, type Expression } from '@tdnode/sql';
+import { conjunctsOf, mapParts, printExpression, type Expression } from '@tdnode/sql';
 
 /** Both parts must hold. An undefined part is always true. */
 export interface DeleteCondition {
@@ -36,13 +36,6 @@ export function splitDeleteCondition(where: Expression, table: PlanTable): Delet
     (tag === undefined ? time : tables).push(part);
   }
   return { time: allOf(time), tables: allOf(tables) };
-}
-
-/** The operands of a chain of `and`. */
-export function conjunctsOf(condition: Expression): Expression[] {
-  return condition.kind === 'binary' && condition.op === 'and'
-    ? [...conjunctsOf(condition.left), ...conjunctsOf(condition.right)]
-    : [condition];
 }
 
 /**

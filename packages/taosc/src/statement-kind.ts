@@ -79,7 +79,7 @@ function hasWord(sql: Uint8Array, at: number, word: Uint8Array): boolean {
     if (((sql[at + i] ?? 0) | 32) !== word[i]) return false;
   }
   const next = sql[at + word.length];
-  return next === undefined || isSpace(next) || next === 0x2f || next === 0x2d;
+  return next === undefined || next > 0x7f || isSpace(next) || next === 0x2f || next === 0x2d;
 }
 
 function isSpace(byte: number): boolean {

@@ -157,6 +157,7 @@ export class SqlScript {
 
   #cell(value: ReturnType<typeof vectorValue>, type: SqlType, precision: Precision): string {
     if (value === null) return 'NULL';
+    if (type === SqlType.JSON) return stringText(value as Uint8Array, SqlType.NCHAR);
     if (value instanceof Uint8Array) return stringText(value, type) || "''";
     if (type === SqlType.TIMESTAMP)
       return formatTimestamp(value, precision, timeZone(this.#timezone)).replace(/\.0+$/u, '');

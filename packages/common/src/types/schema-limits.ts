@@ -31,3 +31,6 @@ export function widthInRow(type: SqlType, length: number): number {
 export function rowBytes(columns: readonly Pick<Column, 'type' | 'bytes'>[]): number {
   return columns.reduce((sum, column) => sum + widthInRow(column.type, column.bytes), 0);
 }
+
+/** TDengine 3's name for the timestamp of a schemaless table. Where no column has it, it stands for a timestamp named `ts`. */
+export const SCHEMALESS_TIME = '_ts';

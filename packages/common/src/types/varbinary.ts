@@ -2,6 +2,7 @@
 import { SqlType } from './sql-type.ts';
 
 const BACKSLASH = 92;
+const QUOTE = 34;
 const LETTER_X = 120;
 const PAIRS = Array.from({ length: 256 }, (_, byte) =>
   byte.toString(16).padStart(2, '0').toUpperCase(),
@@ -41,7 +42,12 @@ export function varbinaryText(bytes: Uint8Array): string {
   return text;
 }
 
-/** A value of any string type as text. Outside VARBINARY, bytes that are not UTF-8 become U+FFFD. */
+/**
+ * A value of any string type as text; a JSON string loses its quotes. Outside VARBINARY, bytes that
+ * are not UTF-8 become U+FFFD.
+ */
 export function stringText(bytes: Uint8Array, type: SqlType): string {
-  return type === SqlType.VARBINARY ? varbinaryText(bytes) : decoder.decode(bytes);
+  if (type === SqlType.VARBINARY) return varbinaryText(bytes);
+  const text = decoder.decode(bytes);
+  return type === SqlType.JSON && bytes[0] === QUOTE ? (JSON.parse(text) as string) : text;
 }

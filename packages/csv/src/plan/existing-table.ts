@@ -1,6 +1,7 @@
 /** Matches the columns of a file to those of an existing table: by name where the header allows it, else by position. */
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
+import { isTimeName } from '../values/field-kind.ts';
 import {
   columnNamed,
   findTime,
@@ -142,6 +143,12 @@ function match(
       source,
       clock: clockOf(named.get(source)!),
     }));
+  const isTimeMissing = timeSlot !== undefined && ![...named.values()].includes(timeSlot);
+  const likelyTime = isTimeMissing ? unknown.find(({ heading }) => isTimeName(heading)) : undefined;
+  if (likelyTime !== undefined)
+    throw new ImportError(
+      `no column of the file is recognized as the timestamp ${timeSlot!.name}; if it is ${shown(likelyTime.heading)}, set time='${likelyTime.name}', and for numbers set time_unit to s, ms, us, ns or excel`,
+    );
   throw mismatch(rest, unknown, slots, context.separator);
 }
 

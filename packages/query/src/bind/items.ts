@@ -2,7 +2,7 @@
  * Expands the select list to one named item per result column, and resolves keys that refer to
  * items.
  */
-import { invalidOperation } from '@tdnode/common';
+import { SCHEMALESS_TIME, invalidOperation } from '@tdnode/common';
 import { someExpression } from '@tdnode/sql';
 import type { Call, Expression, SelectBranch, SelectItem } from '@tdnode/sql';
 import type { ExplicitItem, ExplicitSelect } from './explicit-select.ts';
@@ -24,6 +24,7 @@ export function expandedSelect(
   keepColumnName: boolean,
   isValue: boolean,
 ): ExplicitSelect {
+  scope.noteAliases(branch.items);
   const isGrouped = branch.distinct || isAggregated(branch);
   const items = branch.items.flatMap((item) => expand(item, scope, keepColumnName, isGrouped));
   const keysOf = (keys: readonly Expression[]): Expression[] =>
@@ -103,7 +104,9 @@ function expand(
   if (expression.kind === 'call' && definitionOf(expression)?.isExpandable === true)
     return expandCall(item, expression, scope, keepColumnName);
   const column = scope.find(expression);
-  const name = alias ?? (column === undefined || column.role === 'tbname' ? text : column.name);
+  const own = column === undefined || column.role === 'tbname' ? text : column.name;
+  const isTs = expression.kind === 'column' && expression.name === SCHEMALESS_TIME;
+  const name = alias ?? (isTs ? SCHEMALESS_TIME : own);
   return [
     explicit(
       item,

@@ -1,6 +1,13 @@
 /** What the names in a select mean. A scope has one member for each item of the `from` clause. */
-import { invalidOperation } from '@tdnode/common';
-import { printName, type ColumnReference, type Expression, type Span } from '@tdnode/sql';
+import { SCHEMALESS_TIME, invalidOperation } from '@tdnode/common';
+import {
+  printName,
+  someExpression,
+  type SelectItem,
+  type ColumnReference,
+  type Expression,
+  type Span,
+} from '@tdnode/sql';
 import type { Expr } from '../logical/expr.ts';
 import type { Source } from '../logical/nodes.ts';
 import type { PlanTable } from '../types/metadata.ts';
@@ -35,6 +42,7 @@ export class Scope {
   /** The columns that `join … using` has merged. They hide the members' columns of the same name, unless those are qualified. */
   readonly merged: readonly ScopeColumn[];
   readonly #pinned: ScopeColumn[] = [];
+  #isTimeNameTaken = false;
 
   constructor(
     members: readonly ScopeMember[],
@@ -95,6 +103,15 @@ export class Scope {
     throw invalidOperation(reason, `${owner} has no column ${name}`);
   }
 
+  /** `_ts` stands for a time column `ts`, unless the select list defines an alias `_ts` in other terms. */
+  noteAliases(items: readonly SelectItem[]): void {
+    const isUse = (part: Expression): boolean =>
+      part.kind === 'column' && part.name === SCHEMALESS_TIME;
+    this.#isTimeNameTaken = items.some(
+      ({ alias, expression }) => alias === SCHEMALESS_TIME && !someExpression(expression, isUse),
+    );
+  }
+
   /** Returns a reference to this column that no other column or alias can shadow. */
   pin(column: ScopeColumn, { start, end }: Span): ColumnReference {
     const name = PINNED + String(this.#pinned.push(column) - 1);
@@ -128,7 +145,7 @@ export class Scope {
     return undefined;
   }
 
-  #matches({ table, name }: ColumnReference): ScopeColumn[] {
+  #matches({ table, name }: Pick<ColumnReference, 'table' | 'name'>): ScopeColumn[] {
     const direct = name.startsWith(PINNED)
       ? this.#pinned[Number(name.slice(1))]
       : table === undefined && this.merged.find((one) => one.name === name);
@@ -138,7 +155,8 @@ export class Scope {
       const column = table === undefined || table === qualifier ? names.get(name) : undefined;
       if (column !== undefined) found.push(column);
     }
-    return found;
+    if (found.length > 0 || name !== SCHEMALESS_TIME || this.#isTimeNameTaken) return found;
+    return this.#matches({ table, name: 'ts' }).filter(({ role }) => role === 'time');
   }
 }
 

@@ -1,5 +1,6 @@
 import { invalidOperation, ticksOfStored, type Column } from '@tdnode/common';
 import {
+  conjunctsOf,
   expressionsOf,
   someExpression,
   type Expression,
@@ -27,7 +28,7 @@ import { planSelect } from './plan-select.ts';
  * it would give several rows per window, or read rows that no window bounds.
  */
 export interface StreamPlan {
-  /** The columns of the target table: `ts`, then the results. */
+  /** The columns of the target table: the window's start, then the results. */
   readonly columns: readonly PlanColumn[];
   /**
    * The tags of the target supertable, which has one child table per source table. The rows of
@@ -105,7 +106,7 @@ export function planStream(select: SelectStatement, environment: PlanEnvironment
   const column = scope.time!.name;
   return {
     columns: namesOf(
-      tags === undefined ? plan.columns : withoutPartitionColumns(plan.columns, tags),
+      tags === undefined ? plan.columns : withoutPartitionColumns(plan.columns, tags, branch),
     ),
     tags,
     hasStar: branch.items.some(expandsStar),
@@ -157,11 +158,6 @@ function countingBranch(branch: SelectBranch, scope: Scope): SelectBranch {
   const expression: Expression = { kind: 'call', name: 'count', args, ...span };
   const items = [{ expression, alias: undefined, text: 'count', ...span }];
   return { ...branch, items, where, fill: undefined };
-}
-
-function conjunctsOf(condition: Expression | undefined): Expression[] {
-  if (condition?.kind !== 'binary' || condition.op !== 'and') return condition ? [condition] : [];
-  return [...conjunctsOf(condition.left), ...conjunctsOf(condition.right)];
 }
 
 function expandsStar({ expression }: SelectItem): boolean {
@@ -249,12 +245,17 @@ function withPartitionColumns(branch: SelectBranch, tags: readonly Column[]): Se
   };
 }
 
+/** The window's start has its alias, unless a result or tag has that name, and otherwise `ts`. */
 function withoutPartitionColumns(
   resultColumns: readonly PlanColumn[],
   tags: readonly Column[],
+  { items }: SelectBranch,
 ): PlanColumn[] {
   const [start, ...results] = resultColumns.slice(0, resultColumns.length - 1 - tags.length);
-  return [{ ...start!, name: 'ts' }, ...results];
+  const alias = items.find(({ expression }) => windowPartOf(expression) === 'start')?.alias;
+  const name = columnName(alias ?? 'ts');
+  const isTaken = resultColumns.slice(1).some((other) => columnName(other.name) === name);
+  return [{ ...start!, name: isTaken ? 'ts' : name }, ...results];
 }
 
 function isFilledWithNull({ fill }: SelectBranch): boolean {

@@ -93,6 +93,12 @@ export function someExpression(
   return false;
 }
 
+/** The operands of a chain of `and`; none without a condition. */
+export function conjunctsOf(condition: Expression | undefined): Expression[] {
+  if (condition?.kind !== 'binary' || condition.op !== 'and') return condition ? [condition] : [];
+  return [...conjunctsOf(condition.left), ...conjunctsOf(condition.right)];
+}
+
 /** The expressions in all clauses of a select, without those of its subqueries. */
 export function expressionsOf(branch: SelectBranch): Expression[] {
   const { items, from, where, groupBy, partitionBy, having, qualify, orderBy } = branch;

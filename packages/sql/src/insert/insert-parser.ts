@@ -2,12 +2,14 @@ import {
   ErrorCode,
   SubmitWriter,
   TaosError,
+  exactText,
   invalidOperation,
   syntaxError,
   type SqlDialect,
   type TimeZone,
 } from '@tdnode/common';
 import { mayBeginStatement } from '../lexer/characters.ts';
+import { invisibleCharacterError } from '../lexer/invisible.ts';
 import { noTableComments } from '../parser/other-dialects.ts';
 import type { InsertCatalog, InsertNeeds } from './catalog.ts';
 import { GroupPool, RepeatedTable, type SubmitPart } from './group-pool.ts';
@@ -108,6 +110,19 @@ export class InsertParser {
     this.#order.begin(this.#sql);
     this.#rows.token.dialect = context.dialect ?? 2;
     try {
+      return this.#parseOnceOrTwice();
+    } catch (error) {
+      throw this.#invisibleCharacterError() ?? error;
+    }
+  }
+
+  #invisibleCharacterError(): TaosError | undefined {
+    const isAscii = this.#sql.every((byte) => byte < 0x80);
+    return isAscii ? undefined : invisibleCharacterError(exactText(this.#sql));
+  }
+
+  #parseOnceOrTwice(): InsertResult {
+    try {
       return this.#parseWith(false);
     } catch (error) {
       if (error !== RepeatedTable) throw error;
@@ -149,6 +164,8 @@ export class InsertParser {
     while (at < this.#end && this.#sql[at] === SEMICOLON) at = this.#skipBlanks(at + 1);
     if (at < this.#end && mayBeginStatement(this.#sql[at]!))
       throw syntaxError('only one statement per request is allowed: another follows the ;', at);
+    const hidden = at < this.#end ? this.#invisibleCharacterError() : undefined;
+    if (hidden !== undefined) throw hidden;
   }
 
   /** Reads `insert into` or `import into`. */

@@ -4,6 +4,7 @@ import type { ExplainBalance } from '../ast/operations.ts';
 import type { Statement } from '../ast/statement.ts';
 import { insertSelectForm } from '../insert/insert-select.ts';
 import { mayBeginStatement } from '../lexer/characters.ts';
+import { invisibleCharacterError } from '../lexer/invisible.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import { parseCreateAlert, parseDropAlert } from './alert.ts';
@@ -36,6 +37,14 @@ import * as user from './user.ts';
  */
 export function parseStatement(sql: string, options?: ParseOptions): Statement {
   const cursor = new Cursor(sql, options);
+  try {
+    return parseWhole(cursor, sql);
+  } catch (error) {
+    throw invisibleCharacterError(sql) ?? error;
+  }
+}
+
+function parseWhole(cursor: Cursor, sql: string): Statement {
   const isInsert = cursor.kind === Keyword.insert || cursor.kind === Keyword.import;
   const form = isInsert ? insertSelectForm(new TextEncoder().encode(sql)) : undefined;
   if (isInsert && form === undefined)
@@ -48,6 +57,8 @@ export function parseStatement(sql: string, options?: ParseOptions): Statement {
   if (!isEnded && cursor.kind !== TokenKind.END) cursor.fail('the end of the statement');
   if (mayBeginStatement(sql.charCodeAt(cursor.start)))
     cursor.fail('one statement per request, nothing after its ;');
+  const hidden = cursor.kind === TokenKind.ILLEGAL ? invisibleCharacterError(sql) : undefined;
+  if (hidden !== undefined) throw hidden;
   return statement;
 }
 

@@ -53,14 +53,20 @@ export async function planAlert(
   await requireRights(select, session, mnode);
   const planEnvironment = await planEnvironmentOf(select, session, environment);
   const columnNames = planSelect(select, planEnvironment).columns.map(({ name }) => name);
-  return { select, columnNames, columns: namedColumns(planIdentity(select, planEnvironment)) };
+  const columns = namedColumns(planIdentity(select, planEnvironment), source.what === 'select');
+  return { select, columnNames, columns };
 }
 
-function namedColumns(identities: readonly ColumnIdentity[]): AlertColumn[] {
+/** Without `takesAliases`, a column whose name is taken is named after its position. */
+function namedColumns(identities: readonly ColumnIdentity[], takesAliases: boolean): AlertColumn[] {
   const taken = new Map<string, ColumnIdentity>();
   return identities.flatMap((column, index) => {
-    const name = labelName(column.name) || `column_${index + 1}`;
-    const key = `${column.identifies ? 'label' : 'value'} ${name}`;
+    const role = column.identifies ? 'label' : 'value';
+    let name = labelName(column.name);
+    if (name === '' || (!takesAliases && taken.has(`${role} ${name}`)))
+      name = `column_${index + 1}`;
+    if (!takesAliases) while (taken.has(`${role} ${name}`)) name += '_';
+    const key = `${role} ${name}`;
     const earlier = taken.get(key);
     if (earlier?.origin === column.origin) return [];
     if (earlier !== undefined)

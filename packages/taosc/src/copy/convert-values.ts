@@ -97,7 +97,10 @@ function literalOf(
   type: SqlType,
   target: SqlType,
 ): Pick<Literal, 'form' | 'text'> {
-  if (value instanceof Uint8Array) return { form: 'string', text: stringText(value, type) };
+  if (value instanceof Uint8Array) {
+    const text = stringText(value, type);
+    return { form: type === SqlType.JSON ? formOfJson(value, text) : 'string', text };
+  }
   const isText = isTextType(target);
   if (type === SqlType.BOOL && isText) return { form: 'bool', text: String(value !== 0) };
   if (type === SqlType.FLOAT && isText)
@@ -105,6 +108,14 @@ function literalOf(
   if (value === Infinity || value === -Infinity) return { form: 'string', text: String(value) };
   const isInteger = typeof value === 'bigint' || Number.isSafeInteger(value);
   return { form: isInteger ? 'integer' : 'float', text: String(value) };
+}
+
+/** A JSON number or boolean converts like the same literal in SQL. */
+function formOfJson(json: Uint8Array, text: string): Literal['form'] {
+  if ('"{'.includes(String.fromCharCode(json[0]!))) return 'string';
+  if (text === 'true' || text === 'false') return 'bool';
+  if (text === 'null') return 'null';
+  return /^-?\d+$/u.test(text) ? 'integer' : 'float';
 }
 
 function rescaled(ticks: bigint, from: Precision, target: Column, to: Precision): TagValue {

@@ -2,8 +2,7 @@
  * Extracts constraints on names from a condition, to narrow a system table's scan. It only saves
  * work: the query still tests every row. Pure.
  */
-import { printLiteral, type Expression } from '@tdnode/sql';
-import { conjunctsOf } from '../delete-condition.ts';
+import { conjunctsOf, printLiteral, type Expression } from '@tdnode/sql';
 
 const NAME_COLUMNS: ReadonlySet<string> = new Set(['db_name', 'stable_name', 'table_name']);
 
@@ -14,7 +13,7 @@ export class Narrowing {
 
   /** Without a condition, everything is allowed. */
   constructor(condition: Expression | undefined) {
-    for (const part of condition === undefined ? [] : conjunctsOf(condition)) {
+    for (const part of conjunctsOf(condition)) {
       if (part.kind === 'in') this.#restrict(part.operand, part.items);
       if (part.kind !== 'binary') continue;
       const { op, left, right } = part;

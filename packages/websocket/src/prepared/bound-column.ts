@@ -141,8 +141,12 @@ export function literalAt(column: BoundColumn, row: number): Pick<Literal, 'form
   const { type, nulls, data, ends } = column;
   if (nulls[row] === 1) return { form: 'null', text: 'null' };
   if (isStringType(type)) {
-    const text = stringText(data.subarray(row === 0 ? 0 : ends![row - 1], ends![row]), type);
-    return { form: 'string', text };
+    const bytes = data.subarray(row === 0 ? 0 : ends![row - 1], ends![row]);
+    // Bound JSON has not been validated yet.
+    return {
+      form: 'string',
+      text: stringText(bytes, type === SqlType.JSON ? SqlType.NCHAR : type),
+    };
   }
   const view = viewOf(column);
   const value = numberAt(view, type, row);
