@@ -1,7 +1,10 @@
 import { assert, type Vector } from '@tdnode/common';
-import type { Program, ScanColumn } from '@tdnode/contracts';
-import { evaluate } from '../scalar/evaluate.ts';
+import type { Condition, Program, ScanColumn } from '@tdnode/contracts';
+import { BlockRowsFinder } from '../operators/block-rows.ts';
+import { filterOfTable } from '../operators/tag-filter.ts';
+import { attempt } from '../scalar/evaluate.ts';
 import { storedColumns } from '../scalar/program.ts';
+import type { Failures } from '../scalar/scalar-function.ts';
 import type {
   BlockCursor,
   ColumnStats,
@@ -17,11 +20,16 @@ import { ForwardingScan } from './forwarding-scan.ts';
 /**
  * Wraps a scan so that it also serves computed columns; returns it unchanged if there are none. A
  * fragment's filter, groups, functions and outputs can thus read expressions like stored columns. A
- * computed column is evaluated at most once per block, on first use.
+ * computed column is evaluated at most once per block, on first use. A row for which it fails is an
+ * error only if it is in the time range and passes the filter.
  */
-export function withComputed(scan: Scan, columns: readonly ScanColumn[]): Scan {
+export function withComputed(
+  scan: Scan,
+  columns: readonly ScanColumn[],
+  filter: Condition | undefined,
+): Scan {
   return columns.some(({ program }) => program !== undefined)
-    ? new ComputingScan(scan, columns)
+    ? new ComputingScan(scan, columns, filter)
     : scan;
 }
 
@@ -29,9 +37,13 @@ class ComputingScan extends ForwardingScan {
   readonly #programs: ReadonlyMap<number, Program>;
   /** The ids of the stored columns that must be read. */
   readonly #stored: readonly number[];
+  readonly #columns: readonly ScanColumn[];
+  readonly #filter: Condition | undefined;
 
-  constructor(scan: Scan, columns: readonly ScanColumn[]) {
+  constructor(scan: Scan, columns: readonly ScanColumn[], filter: Condition | undefined) {
     super(scan);
+    this.#columns = columns;
+    this.#filter = filter;
     this.#stored = storedColumns(columns);
     this.#programs = new Map(
       columns.flatMap(({ colId, program }) => (program === undefined ? [] : [[colId, program]])),
@@ -45,7 +57,14 @@ class ComputingScan extends ForwardingScan {
       next: () => {
         const block = cursor.next();
         if (block === undefined) return undefined;
-        return new ComputedBlock(block, { table, stored, spec, programs: this.#programs });
+        return new ComputedBlock(block, {
+          table,
+          stored,
+          spec,
+          programs: this.#programs,
+          columns: this.#columns,
+          filter: this.#filter,
+        });
       },
       close: () => cursor.close(),
     };
@@ -63,6 +82,19 @@ interface BlockContext {
   readonly stored: readonly number[];
   readonly spec: ScanSpec;
   readonly programs: ReadonlyMap<number, Program>;
+  /** The fragment's columns, by whose positions the filter names them. */
+  readonly columns: readonly ScanColumn[];
+  readonly filter: Condition | undefined;
+}
+
+/** The condition with every test of this column taken as true. */
+function withoutColumn(condition: Condition, index: number): Condition {
+  if (condition.kind === 'and' || condition.kind === 'or')
+    return { ...condition, parts: condition.parts.map((part) => withoutColumn(part, index)) };
+  const operand = condition.kind === 'test' ? condition.operand : undefined;
+  return operand?.source === 'column' && operand.index === index
+    ? { kind: 'constant', value: true }
+    : condition;
 }
 
 class ComputedBlock implements ScanBlock {
@@ -93,8 +125,12 @@ class ComputedBlock implements ScanBlock {
     const colId = this.#context.spec.colIds[i]!;
     const program = this.#context.programs.get(colId);
     if (program === undefined) return this.#stored(colId);
+    return (this.#computed[i] ??= this.#compute(colId, program));
+  }
+
+  #compute(colId: number, program: Program): Vector {
     const { table } = this.#context;
-    return (this.#computed[i] ??= evaluate(
+    const { vector, failures } = attempt(
       program,
       {
         column: (input) => this.#stored(input),
@@ -104,7 +140,26 @@ class ComputedBlock implements ScanBlock {
       },
       0,
       this.rows,
-    ));
+    );
+    if (failures !== undefined) this.#checkUnreached(colId, failures);
+    return vector;
+  }
+
+  /** Throws the failure of the first row that reaches the column. */
+  #checkUnreached(colId: number, failures: Failures): void {
+    const { table, spec, columns, filter: whole } = this.#context;
+    const colIds = columns.map((column) => column.colId);
+    const filter = whole && withoutColumn(whole, colIds.indexOf(colId));
+    const condition = filterOfTable(filter, table);
+    if (condition === false) return;
+    const { from, count, selection } = new BlockRowsFinder(
+      { columns, from: spec.from, to: spec.to },
+      condition === true ? undefined : condition,
+    ).find(new ComputedBlock(this.#block, { ...this.#context, spec: { ...spec, colIds }, filter }));
+    for (let i = 0; i < count; i++) {
+      const failure = failures[selection === undefined ? from + i : selection[i]!];
+      if (failure !== undefined) throw failure();
+    }
   }
 
   stats(i: number): ColumnStats | undefined {

@@ -176,7 +176,7 @@ class Probe {
     const column = (at: number): Vector => this.#column(at, left, leftRows, rightRows);
     const before = workDone();
     const flags = boundedStep('testing a join condition', () =>
-      evaluateOver(condition, pairs, column),
+      evaluateOver(condition, pairs, column, (pair) => rightRows[pair] !== NO_ROW),
     );
     this.units += workDone() - before;
     return asNumbers(flags, 0, pairs);

@@ -59,12 +59,14 @@ export function evaluateOver(
   program: Program,
   rows: number,
   column: (at: number) => Vector,
+  isNeeded?: (row: number) => boolean,
 ): Vector {
   return evaluate(
     program,
     { column, time: () => NO_TIMES, tag: () => null, tableName: '' },
     0,
     rows,
+    isNeeded,
   );
 }
 

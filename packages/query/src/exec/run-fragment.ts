@@ -43,7 +43,9 @@ function run(
   memory: QueryMemory,
 ): Generator<Uint8Array | undefined> {
   const scan =
-    'scan' in work ? withComputed(withShortBlocks(source, work), work.scan.columns) : source;
+    'scan' in work
+      ? withComputed(withShortBlocks(source, work), work.scan.columns, work.filter)
+      : source;
   switch (work.kind) {
     case 'rows':
       if (work.order !== 'time') return runRows(work, scan, memory);

@@ -17,9 +17,9 @@ import {
   type Step,
 } from '@tdnode/contracts';
 import { keyOf, type Key } from '../functions/value-key.ts';
-import { valueOfTable } from '../scalar/evaluate.ts';
+import { constantValue } from '../scalar/evaluate.ts';
 import { plannedName } from '../scalar/json-comparisons.ts';
-import type { ValueType } from '../scalar/scalar-function.ts';
+import type { ScalarFunction, ValueType } from '../scalar/scalar-function.ts';
 import { findScalar } from '../scalar/table.ts';
 import { BOOL, isText } from '../scalar/value-types.ts';
 
@@ -78,7 +78,8 @@ export function newField(name: string, { type, bytes }: ValueType): Field {
  * block, so longer ones would take hundreds of MB.
  */
 const MAX_TEXT_BYTES = 65_536;
-const NO_TABLE = { name: '', tag: (): null => null };
+
+const MAY_HOLD = 'may hold';
 
 /** An interned call, and the expression that represents it: itself or its folded value. */
 interface InternedCall {
@@ -99,6 +100,9 @@ export class Exprs {
    */
   readonly #constants = new Map<Key | null, Constant[]>();
   readonly #calls = new Map<number, InternedCall[]>();
+  /** Calls over constants that fail. They stay calls, since no row may reach them. */
+  #failed: Set<Expr> | undefined;
+  #weakened: Set<Expr> | undefined;
 
   readonly #featureLevel: number;
 
@@ -134,7 +138,7 @@ export class Exprs {
     for (let i = 0; i < args.length; i++) {
       const arg = args[i]!;
       hash = (Math.imul(hash, 0x01000193) + arg.id) & 0x3fffffff;
-      isConstant &&= arg.kind === 'constant';
+      isConstant &&= arg.kind === 'constant' || this.#failed?.has(arg) === true;
       if (arg.kind !== 'call') continue;
       height = Math.max(height, arg.height + 1);
       hasVolatile ||= arg.isVolatile;
@@ -156,14 +160,39 @@ export class Exprs {
       bytes,
       height,
       isVolatile: isOwnVolatile || hasVolatile,
-      canFail: definition?.neverFails !== true || args.some(canFail),
+      canFail: name !== MAY_HOLD && (args.some(canFail) || !neverFails(definition, args)),
     };
     if (isOwnVolatile) return call;
-    const result = isConstant
-      ? this.constant(valueOfTable(this.program(call, noLeaf), NO_TABLE), call)
-      : call;
+    const result = isConstant ? this.#folded(call) : call;
     known.push({ call, result });
     return result;
+  }
+
+  #folded(call: Call): Expr {
+    const value = constantValue(this.program(call, noLeaf));
+    if (value !== undefined) return this.constant(value, call);
+    const failed = { ...call, canFail: true };
+    (this.#failed ??= new Set()).add(failed);
+    return failed;
+  }
+
+  /** A condition that cannot fail, and keeps the rows for which this one is true or fails. */
+  weakened(condition: Expr): Expr {
+    if (!canFail(condition)) return condition;
+    if (!isJunction('and', condition) && !isJunction('or', condition))
+      return this.call(MAY_HOLD, [condition]);
+    const { name, args } = condition as Call;
+    return this.call(
+      name,
+      args.map((arg) => this.weakened(arg)),
+    );
+  }
+
+  /** `weakened`, but only the first time: rules are applied until they find nothing more to move. */
+  weakenedOnce(condition: Expr): Expr | undefined {
+    if (this.#weakened?.has(condition) === true) return undefined;
+    (this.#weakened ??= new Set()).add(condition);
+    return this.weakened(condition);
   }
 
   /** The conjunction as a balanced tree; undefined if there are no conditions. */
@@ -248,6 +277,11 @@ function listAt<K, T>(lists: Map<K, T[]>, key: K): T[] {
 
 function areSame(a: readonly Expr[], b: readonly Expr[]): boolean {
   return a.length === b.length && a.every((expr, i) => expr === b[i]);
+}
+
+function neverFails(definition: ScalarFunction | undefined, args: readonly Expr[]): boolean {
+  const declared = definition?.neverFails;
+  return declared === true || declared?.(args) === true;
 }
 
 function noLeaf(): undefined {

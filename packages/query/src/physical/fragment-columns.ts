@@ -1,6 +1,6 @@
 /** How a fragment reads the values of expressions: as stored columns, tags, or columns that it computes. */
 import type { GroupKey, Program, RowOutput, ScanColumn, Step, TagOutput } from '@tdnode/contracts';
-import type { Expr, Exprs } from '../logical/expr.ts';
+import { canFail, type Expr, type Exprs } from '../logical/expr.ts';
 import type { Source } from '../logical/nodes.ts';
 import { isPerTable } from '../logical/properties.ts';
 
@@ -45,7 +45,8 @@ export class FragmentColumns {
   rowOutput(expr: Expr): RowOutput {
     const kind = this.sources.get(expr)?.kind;
     if (kind === 'time') return { kind };
-    return kind !== 'column' && isPerTable(this, expr)
+    // A value per table is computed even if none of its rows pass.
+    return kind !== 'column' && isPerTable(this, expr) && !canFail(expr)
       ? this.tagOutput(expr)
       : { kind: 'column', index: this.index(expr) };
   }

@@ -5,7 +5,7 @@
  */
 import { isRepresentable } from '@tdnode/codec';
 import { BUILD_LEVEL, fragmentShape } from '@tdnode/contracts';
-import { fieldsIn, type Expr, type Exprs } from '../logical/expr.ts';
+import { canFail, fieldsIn, type Expr, type Exprs } from '../logical/expr.ts';
 import type {
   FillNode,
   FilterNode,
@@ -67,7 +67,9 @@ function lower(node: LogicalNode, wanted: readonly Expr[], lowering: Lowering): 
     case 'sort':
       return lowerSort(node, wanted, lowering);
     case 'limit':
-      return lowerLimit(node, wanted, lowering);
+      return wanted.some(canFail)
+        ? overFields(wanted, exprs, (fields) => lowerLimit(node, fields, lowering))
+        : lowerLimit(node, wanted, lowering);
     case 'aggregate':
       return overFields(wanted, exprs, (fields) => lowerAggregate(node, fields, lowering));
     case 'window':

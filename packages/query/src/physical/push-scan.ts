@@ -22,7 +22,12 @@ export function openScan(
   const columns = new FragmentColumns(scan.sources, exprs);
   return {
     columns,
-    filter: scanFilterOf(conjunctsOf(scan.filter), fieldOfScan(scan, 'time'), columns),
+    filter: scanFilterOf(
+      conjunctsOf(scan.filter),
+      fieldOfScan(scan, 'time'),
+      columns,
+      scan.tagsOnly,
+    ),
   };
 }
 

@@ -5,6 +5,7 @@
 import { exactText, isStringType } from '@tdnode/common';
 import type { Condition, Operand, Test, TimeRange } from '@tdnode/contracts';
 import {
+  canFail,
   conjunctsOf,
   isJunction,
   notNullOperand,
@@ -28,13 +29,46 @@ export function scanFilterOf(
   conditions: readonly Expr[],
   time: Expr | undefined,
   columns: FragmentColumns,
+  tagsOnly = false,
 ): ScanFilter {
   const times = time === undefined ? [] : [time];
   const { from, to, rest } = splitByTime(conditions, times, columns.exprs.precision);
   const parts = rest
-    .filter((one) => !isNotNullOf(one, times))
+    .filter((one) => !isNotNullOf(one, times) && !canFail(one))
     .map((one) => conditionOf(one, columns));
+  if (rest.some(canFail)) parts.push(...failingTests(rest.filter(canFail), columns, tagsOnly));
   return { from, to, condition: from > to ? NEVER : parts.length === 0 ? undefined : allOf(parts) };
+}
+
+/**
+ * The conditions that can fail are one test, the last, so that it is an error only for a row that passes
+ * all others. What tags and statistics say about them is tested before it.
+ */
+function failingTests(
+  conditions: readonly Expr[],
+  columns: FragmentColumns,
+  tagsOnly: boolean,
+): Condition[] {
+  const { exprs } = columns;
+  const all = exprs.and(conditions)!;
+  if (tagsOnly) return [{ kind: 'table', program: columns.program(all) }];
+  const cheapPart = (expr: Expr): Expr | undefined => {
+    if (!canFail(expr)) return expr;
+    if (isPerTable(columns, expr)) {
+      const weakened = exprs.weakened(expr);
+      return exprs.runsInVnodes(weakened) ? weakened : undefined;
+    }
+    if (isJunction('and', expr))
+      return exprs.and(conjunctsOf(expr).flatMap((one) => cheapPart(one) ?? []));
+    const sides = isJunction('or', expr)
+      ? (expr as Call).args.flatMap((one) => cheapPart(one) ?? [])
+      : [];
+    return sides.length === 2 ? exprs.call('or', sides) : undefined;
+  };
+  return [
+    ...conjunctsOf(cheapPart(all)).map((one) => conditionOf(one, columns)),
+    isTrue(all, columns),
+  ];
 }
 
 function conditionOf(expr: Expr, columns: FragmentColumns): Condition {
@@ -46,6 +80,10 @@ function conditionOf(expr: Expr, columns: FragmentColumns): Condition {
   const test = expr.kind === 'call' ? testOf(expr, columns) : undefined;
   if (test !== undefined) return test;
   if (isPerTable(columns, expr)) return { kind: 'table', program: columns.program(expr) };
+  return isTrue(expr, columns);
+}
+
+function isTrue(expr: Expr, columns: FragmentColumns): Condition {
   return {
     kind: 'test',
     operand: { source: 'column', index: columns.index(expr) },

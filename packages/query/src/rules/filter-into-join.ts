@@ -7,7 +7,7 @@ import type { Expr, Exprs } from '../logical/expr.ts';
 import { filtered } from '../logical/nodes.ts';
 import type { JoinNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
-import { dependsOnlyOn, partition } from './rule.ts';
+import { dependsOnlyOn, partition, splitMovable } from './rule.ts';
 import type { Rule } from './rule.ts';
 
 /**
@@ -19,10 +19,10 @@ export const filterIntoJoin: Rule = (node, exprs) => {
     return undefined;
   const join = node.input;
   const leftFields = new Set(fieldsOf(join.left));
-  const [moved, kept] = partition(
-    conjunctsOf(node.condition),
-    (one) => !isVolatile(one) && (isPlainInner(join) || readsOnly(one, leftFields)),
-  );
+  const conditions = conjunctsOf(node.condition);
+  const [moved, kept] = isPlainInner(join)
+    ? partition(conditions, (one) => !isVolatile(one))
+    : splitMovable(conditions, (one) => !isVolatile(one) && readsOnly(one, leftFields), exprs);
   if (moved.length === 0) return undefined;
   if (isPlainInner(join))
     return filtered(
@@ -61,7 +61,7 @@ export const pushJoinCondition: Rule = (node, exprs) => {
       return others.map((other) => exprs.call('=', [first!, other]));
     }),
   );
-  const [single, both] = partition(conditions, (one) => isLeft(one) || isRight(one));
+  const [single, both] = splitMovable(conditions, (one) => isLeft(one) || isRight(one), exprs);
   if (single.length === 0 && within.length === 0) return undefined;
   const pushed = [...new Set([...single, ...within, ...impliedBy(single, classes, exprs)])];
   const across = classes.flatMap((members) => {

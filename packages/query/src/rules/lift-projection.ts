@@ -16,8 +16,9 @@ const MAX_HEIGHT = 256;
 type Inline = (expr: Expr) => Expr;
 
 export const liftProjection: Rule = (node, exprs) => {
-  if (!('input' in node) || node.input.kind !== 'project' || !canInline(node.input))
-    return undefined;
+  if (!('input' in node) || node.input.kind !== 'project') return undefined;
+  const copiesNothing = node.kind === 'limit' && node.keys.length === 0;
+  if (!copiesNothing && !canInline(node.input)) return undefined;
   const { input, outputs } = node.input;
   const inline = exprs.inliner(outputs);
   const below = (inner: LogicalNode): ProjectNode => ({ kind: 'project', input: inner, outputs });

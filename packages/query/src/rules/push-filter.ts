@@ -6,7 +6,7 @@ import { conjunctsOf, isVolatile } from '../logical/expr.ts';
 import type { Expr, Exprs } from '../logical/expr.ts';
 import { filtered } from '../logical/nodes.ts';
 import type { FilterNode, LogicalNode } from '../logical/nodes.ts';
-import { dependsOnlyOn, partition } from './rule.ts';
+import { dependsOnlyOn, splitMovable } from './rule.ts';
 import type { Rule } from './rule.ts';
 
 export const pushFilter: Rule = (node, exprs) => {
@@ -23,13 +23,19 @@ export const pushFilter: Rule = (node, exprs) => {
       return { ...input, input: { kind: 'filter', input: input.input, condition } };
     case 'set': {
       if (isVolatile(condition)) return undefined;
+      // Only the result of a union has all rows of its inputs.
+      const [pushed, kept] =
+        input.operator === 'union'
+          ? [[condition], []]
+          : splitMovable(conjunctsOf(condition), () => true, exprs);
+      if (pushed.length === 0) return undefined;
       const inputs = input.inputs.map(({ node: one, columns }) => {
         const inline = exprs.inliner(
           input.fields.map((field, i) => ({ field, expr: columns[i]! })),
         );
-        return { node: filtered(one, [inline(condition)], exprs), columns };
+        return { node: filtered(one, pushed.map(inline), exprs), columns };
       });
-      return { ...input, inputs };
+      return filtered({ ...input, inputs }, kept, exprs);
     }
     case 'aggregate': {
       // Functions of consecutive rows would see other neighbours.
@@ -59,9 +65,10 @@ function belowKeys(
   push: (conditions: readonly Expr[]) => LogicalNode,
 ): LogicalNode | undefined {
   const fields = new Set(keys);
-  const [pushed, kept] = partition(
+  const [pushed, kept] = splitMovable(
     conjunctsOf(condition),
     (one) => !isVolatile(one) && dependsOnlyOn(one, fields),
+    exprs,
   );
   return pushed.length === 0 ? undefined : filtered(push(pushed), kept, exprs);
 }

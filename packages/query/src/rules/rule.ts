@@ -1,6 +1,6 @@
 /** The type of rewrite rules, and their shared helpers. */
 import type { Expr, Exprs } from '../logical/expr.ts';
-import { fieldsIn } from '../logical/expr.ts';
+import { canFail, fieldsIn } from '../logical/expr.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
 
 /**
@@ -23,6 +23,25 @@ export function belowFilters(
 export function dependsOnlyOn(expr: Expr, fields: { has(field: Expr): boolean }): boolean {
   const read = fieldsIn([expr]);
   return read.length > 0 && read.every((field) => fields.has(field));
+}
+
+/**
+ * The conditions to move to where they see more rows, and those that stay. One that can fail stays, and a
+ * weaker one moves in its place.
+ */
+export function splitMovable(
+  conditions: readonly Expr[],
+  isMovable: (condition: Expr) => boolean,
+  exprs: Exprs,
+): [moved: Expr[], kept: Expr[]] {
+  const [moved, kept]: [Expr[], Expr[]] = [[], []];
+  for (const condition of conditions) {
+    const moves = isMovable(condition);
+    const copy = canFail(condition) && moves ? exprs.weakenedOnce(condition) : undefined;
+    if (copy !== undefined) moved.push(copy);
+    (moves && !canFail(condition) ? moved : kept).push(condition);
+  }
+  return [moved, kept];
 }
 
 /** The items that pass a test, and the others. */

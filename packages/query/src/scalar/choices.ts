@@ -1,9 +1,16 @@
 /** `case`: the result of the first condition that is true. */
 import type { Vector } from '@tdnode/common';
 import { isFloatType, isNullString, isStringType } from '@tdnode/common';
+import { valueOf } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { ColumnBuilder } from '../column-builder.ts';
-import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
+import type {
+  Argument,
+  Evaluation,
+  Failure,
+  ScalarFunction,
+  ValueType,
+} from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
 import { commonType, isBool, isNumber } from './value-types.ts';
 
@@ -18,6 +25,7 @@ export const choose: ScalarFunction = {
   },
   arity: [3, Infinity],
   neverFails: true,
+  failureAt: failureOfChoice,
   result(args) {
     const conditions = args.filter((_, i) => i % 2 === 0 && i < args.length - 1);
     if (!conditions.every((condition) => isBool(condition) || isNumber(condition)))
@@ -43,6 +51,21 @@ export const choose: ScalarFunction = {
     );
   },
 };
+
+/** Whether a condition is true in a row. */
+export function holdsAt({ vector }: Argument, row: number): boolean {
+  return Number(valueOf(vector, row)) !== 0;
+}
+
+/** `case` needs its conditions up to the first that is true, and that one's result. */
+export function failureOfChoice(args: readonly Argument[], row: number): Failure | undefined {
+  for (let at = 0; at < args.length - 1; at += 2) {
+    const failure = args[at]!.failures?.[row];
+    if (failure !== undefined) return failure;
+    if (holdsAt(args[at]!, row)) return args[at + 1]!.failures?.[row];
+  }
+  return args.at(-1)!.failures?.[row];
+}
 
 /** For each row, the value of the vector whose index `chosen` gives. */
 export function pick(

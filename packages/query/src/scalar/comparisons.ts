@@ -7,6 +7,7 @@ import { isNullString, matchesLike } from '@tdnode/common';
 import { isNull, valueOf, wideValue } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { keyOf } from '../functions/value-key.ts';
+import { holdsAt } from './choices.ts';
 import { Pattern } from './pattern.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { BOOL, isBool, isNullLiteral, isNumber, isText, isTime } from './value-types.ts';
@@ -87,13 +88,23 @@ export function orderOf(left: Vector, right: Vector, row: number): number {
   return a[i]! < b[j]! ? 0 : 2;
 }
 
-/** `and` and `or` in three-valued logic: a decisive operand wins even if the other is NULL. */
+/**
+ * `and` and `or` in three-valued logic: a decisive operand wins even if the other is NULL. Whichever comes
+ * first, an operand is needed only if the other does not settle whether a filter keeps the row.
+ */
 function junction(name: 'and' | 'or'): ScalarFunction {
   const decisive = name === 'and' ? 0 : 1;
   return {
     name,
     arity: [2, 2],
     neverFails: true,
+    failureAt(args, row) {
+      const left = args[0]!.failures?.[row];
+      const right = args[1]!.failures?.[row];
+      if ((left === undefined) === (right === undefined)) return left;
+      const isSettled = holdsAt(args[left === undefined ? 0 : 1]!, row) === (name === 'or');
+      return isSettled ? undefined : (left ?? right);
+    },
     result: (args) => (args.every((arg) => isBool(arg) || isNumber(arg)) ? BOOL : undefined),
     evaluate([a, b], { from, to }) {
       const left = asNumbers(a!.vector, from, to);
@@ -123,6 +134,22 @@ const not: ScalarFunction = {
     const values = asNumbers(a!.vector, from, to);
     const data = new Float64Array(to);
     for (let i = from; i < to; i++) data[i] = 1 - truth(values[i]!);
+    return flags(data);
+  },
+};
+
+/** Whether a condition is true or fails. It can exclude rows early, where the condition itself must wait. */
+const mayHold: ScalarFunction = {
+  name: 'may hold',
+  arity: [1, 1],
+  neverFails: true,
+  failureAt: () => undefined,
+  result: () => BOOL,
+  evaluate([condition], { from, to }) {
+    const { vector, failures } = condition!;
+    const values = asNumbers(vector, from, to);
+    const data = new Float64Array(to);
+    for (let i = from; i < to; i++) data[i] = +(values[i] === 1 || failures?.[i] !== undefined);
     return flags(data);
   },
 };
@@ -236,6 +263,7 @@ export const comparisons: readonly ScalarFunction[] = [
   junction('and'),
   junction('or'),
   not,
+  mayHold,
   isNullTest,
   isDistinctFrom,
   isIn,

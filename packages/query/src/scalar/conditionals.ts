@@ -4,7 +4,7 @@ import type { TagValue, Vector } from '@tdnode/common';
 import { isNull } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { asText, textType } from './cast.ts';
-import { pick } from './choices.ts';
+import { failureOfChoice, pick } from './choices.ts';
 import { orderOf } from './comparisons.ts';
 import { badArgument, literalText } from './literals.ts';
 import type {
@@ -78,6 +78,13 @@ const coalesce: ScalarFunction = {
   },
   arity: [1, Infinity],
   neverFails: true,
+  failureAt(args, row) {
+    for (let at = 0; at < args.length; at++) {
+      const { vector, failures } = args[at]!;
+      if (failures?.[row] !== undefined || !isNull(vector, row)) return failures?.[row];
+    }
+    return undefined;
+  },
   result: unifiedType,
   evaluate(args, evaluation) {
     const { from, to } = evaluation;
@@ -101,6 +108,8 @@ const nvl2: ScalarFunction = {
   },
   arity: [3, 3],
   neverFails: true,
+  failureAt: (args, row) =>
+    args[0]!.failures?.[row] ?? args[isNull(args[0]!.vector, row) ? 2 : 1]!.failures?.[row],
   result: ([, ...results]) => unifiedType(results),
   evaluate([x, ...results], evaluation) {
     const { from, to } = evaluation;
@@ -121,6 +130,7 @@ const iif: ScalarFunction = {
   },
   arity: [3, 3],
   neverFails: true,
+  failureAt: failureOfChoice,
   result: ([condition, ...results]) =>
     isBool(condition!) || isNumber(condition!) ? unifiedType(results) : undefined,
   evaluate([condition, ...results], evaluation) {

@@ -1,4 +1,8 @@
-/** Evaluates a program over rows of a block, producing one vector per step. */
+/**
+ * Evaluates a program over rows of a block, producing one vector per step. Every step is computed for
+ * all rows, so a failure is a value: it passes from step to step, unless a step such as `case` does not
+ * need it, and is an error only if it arrives at the result of a row that is needed.
+ */
 import {
   SqlType,
   assert,
@@ -13,7 +17,7 @@ import type { Program, Step } from '@tdnode/contracts';
 import { valueOf } from '../functions/cells.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { READ_UNITS, VALUE_UNITS } from './cost.ts';
-import type { Argument } from './scalar-function.ts';
+import type { Argument, Failure, Failures, ScalarFunction } from './scalar-function.ts';
 import { findScalar } from './table.ts';
 
 /** The source of a program's leaf values. */
@@ -27,14 +31,32 @@ export interface ProgramInputs {
 
 const encoder = new TextEncoder();
 
-/** The program's value for rows `[from, to)`, at the same indexes of the result. */
+/** The program's value for rows `[from, to)`, at the same indexes of the result. Throws TaosError if a needed row fails. */
 export function evaluate(
   program: Program,
   inputs: ProgramInputs,
   from: number,
   to: number,
+  isNeeded?: (row: number) => boolean,
 ): Vector {
+  const { vector, failures } = attempt(program, inputs, from, to);
+  const failure = failures?.find((one, row) => one !== undefined && isNeeded?.(row) !== false);
+  if (failure !== undefined) throw failure();
+  return vector;
+}
+
+/** Like `evaluate`, but returns the failures, for a caller that finds the needed rows only if there are any. */
+export function attempt(
+  program: Program,
+  inputs: ProgramInputs,
+  from: number,
+  to: number,
+): Argument {
   const zone = timeZone(program.zone);
+  let failures: (Failure | undefined)[] | undefined;
+  const fail = (row: number, failure: Failure): void => {
+    (failures ??= new Array<Failure | undefined>(to))[row] ??= failure;
+  };
   const values: Argument[] = [];
   for (const step of program.steps) {
     if (step.kind !== 'call') {
@@ -47,6 +69,14 @@ export function evaluate(
     const { type, bytes } = step;
     const { precision } = program;
     const compiled = <T extends object>(make: () => T): T => compiledFor(step, make);
+    failures = undefined;
+    if (args.some(hasFailures)) {
+      const { failureAt = firstFailure }: ScalarFunction = definition;
+      for (let row = from; row < to; row++) {
+        const failure = failureAt(args, row);
+        if (failure !== undefined) fail(row, failure);
+      }
+    }
     const vector = definition.evaluate(args, {
       from,
       to,
@@ -55,15 +85,36 @@ export function evaluate(
       precision,
       zone,
       compiled,
+      fail,
     });
     let units = (to - from) * VALUE_UNITS + textBytes(vector, from, to);
     for (const arg of args)
       if (arg.constant === undefined && isStringType(arg.type))
         units += textBytes(arg.vector, from, to) * READ_UNITS;
     countWork(units);
-    values.push({ type, vector, constant: undefined });
+    values.push({ type, vector: withNulls(vector, failures), constant: undefined, failures });
   }
-  return values.at(-1)!.vector;
+  return values.at(-1)!;
+}
+
+function hasFailures({ failures }: Argument): boolean {
+  return failures !== undefined;
+}
+
+function firstFailure(args: readonly Argument[], row: number): Failure | undefined {
+  for (let i = 0; i < args.length; i++) {
+    const failure = args[i]!.failures?.[row];
+    if (failure !== undefined) return failure;
+  }
+  return undefined;
+}
+
+/** A condition that failed is NULL, so that it decides no `and`, `or` or `case`. */
+function withNulls(vector: Vector, failures: Failures | undefined): Vector {
+  if (failures === undefined || vector.kind !== 'f64') return vector;
+  const data = vector.data.slice(0, failures.length);
+  for (let row = 0; row < data.length; row++) if (failures[row] !== undefined) data[row] = NaN;
+  return { kind: 'f64', data, nullCount: -1 };
 }
 
 function textBytes(vector: Vector, from: number, to: number): number {
@@ -83,18 +134,31 @@ function compiledFor<T extends object>(step: Step, make: () => T): T {
 
 const NO_ROWS = { kind: 'f64', data: new Float64Array(1), nullCount: 0 } as const;
 
+interface Table {
+  readonly name: string;
+  readonly tag: (colId: number) => TagValue;
+}
+
 /** The value of a program that reads tags and the name only. */
-export function valueOfTable(
-  program: Program,
-  table: { readonly name: string; readonly tag: (colId: number) => TagValue },
-): TagValue {
-  const inputs: ProgramInputs = {
+export function valueOfTable(program: Program, table: Table): TagValue {
+  return valueOf(evaluate(program, inputsOf(table), 0, 1), 0);
+}
+
+/** The value of a program that reads nothing; undefined if it fails. */
+export function constantValue(program: Program): TagValue | undefined {
+  const { vector, failures } = attempt(program, NO_INPUTS, 0, 1);
+  return failures === undefined ? valueOf(vector, 0) : undefined;
+}
+
+const NO_INPUTS = inputsOf({ name: '', tag: () => null });
+
+function inputsOf(table: Table): ProgramInputs {
+  return {
     column: () => NO_ROWS,
     time: () => NO_ROWS.data,
     tag: (colId) => table.tag(colId),
     tableName: table.name,
   };
-  return valueOf(evaluate(program, inputs, 0, 1), 0);
 }
 
 /** An input value of a program. Its vector is created on first use. */

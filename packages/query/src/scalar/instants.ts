@@ -4,7 +4,7 @@
  */
 import { invalidOperation, ticksPerSecond } from '@tdnode/common';
 import type { I64Vector, Vector } from '@tdnode/common';
-import type { Argument, Evaluation, ValueType } from './scalar-function.ts';
+import type { Argument, Evaluation, Failure, ValueType } from './scalar-function.ts';
 import { ticksOf } from './times.ts';
 import { isNumber, isText, isTime } from './value-types.ts';
 
@@ -74,7 +74,7 @@ function splitWide(vector: I64Vector, { ms, ticks }: Instants, from: number, per
   }
 }
 
-/** The instants as a TIMESTAMP vector. Throws, naming the function, if one does not fit. */
+/** The instants as a TIMESTAMP vector. One that does not fit fails, naming the function. */
 export function timestampsOf(name: string, instants: Instants, evaluation: Evaluation): Vector {
   const { from, to } = evaluation;
   const { ms, ticks } = instants;
@@ -84,15 +84,21 @@ export function timestampsOf(name: string, instants: Instants, evaluation: Evalu
   let isWide = evaluation.precision === 'ns';
   for (let i = from; i < to; i++) {
     if (Math.abs(ms[i]!) > limit) {
-      throw invalidOperation(
-        'timestamp out of range',
-        `the result of ${name}, ${ms[i]} ms from 1970, overflows TIMESTAMP`,
-      );
+      evaluation.fail(i, overflow(name, ms[i]!));
+      ms[i] = NaN;
     }
     data[i] = ms[i]! * perMs + ticks[i]!;
     if (Math.abs(data[i]!) > Number.MAX_SAFE_INTEGER) isWide = true;
   }
   return isWide ? joinWide(instants, from, perMs) : { kind: 'f64', data, nullCount: -1 };
+}
+
+function overflow(name: string, ms: number): Failure {
+  return () =>
+    invalidOperation(
+      'timestamp out of range',
+      `the result of ${name}, ${ms} ms from 1970, overflows TIMESTAMP`,
+    );
 }
 
 function joinWide({ ms, ticks }: Instants, from: number, perMs: number): Vector {

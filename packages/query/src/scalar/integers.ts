@@ -13,10 +13,15 @@ interface Operation {
   readonly symbol: string;
   /** Fills `out` from row `from` on. A value outside the safe integers makes the block take the exact path. */
   readonly doubles: (x: Float64Array, y: Float64Array, out: Float64Array, from: number) => void;
-  readonly exact: (x: bigint, y: bigint) => bigint | null;
+  /** Undefined for a negative shift. */
+  readonly exact: (x: bigint, y: bigint) => bigint | null | undefined;
+  /** Whether operands within ±x and ±y always have a result. */
+  readonly isSafe: (x: number, y: number) => boolean;
 }
 
 const TWO_32 = 2 ** 32;
+/** Every result type holds integers of this size. */
+const SAFE_SIZE = 2 ** 62;
 const POWERS_OF_TWO = Float64Array.from({ length: 64 }, (_, i) => Number(1n << BigInt(i)));
 
 const add: Operation = {
@@ -25,6 +30,7 @@ const add: Operation = {
     for (let i = from; i < out.length; i++) out[i] = x[i]! + y[i]!;
   },
   exact: (x, y) => x + y,
+  isSafe: (x, y) => x + y <= SAFE_SIZE,
 };
 
 const subtract: Operation = {
@@ -33,6 +39,7 @@ const subtract: Operation = {
     for (let i = from; i < out.length; i++) out[i] = x[i]! - y[i]!;
   },
   exact: (x, y) => x - y,
+  isSafe: add.isSafe,
 };
 
 // Adding 0 turns -0 into 0.
@@ -42,6 +49,7 @@ const multiply: Operation = {
     for (let i = from; i < out.length; i++) out[i] = x[i]! * y[i]! + 0;
   },
   exact: (x, y) => x * y,
+  isSafe: (x, y) => x * y <= SAFE_SIZE,
 };
 
 const remainder: Operation = {
@@ -50,6 +58,7 @@ const remainder: Operation = {
     for (let i = from; i < out.length; i++) out[i] = (x[i]! % y[i]!) + 0;
   },
   exact: (x, y) => (y === 0n ? null : x % y),
+  isSafe: () => true,
 };
 
 function bitwise(symbol: '&' | '|' | '^'): Operation {
@@ -70,6 +79,7 @@ function bitwise(symbol: '&' | '|' | '^'): Operation {
       }
     },
     exact: (x, y) => (symbol === '&' ? x & y : symbol === '|' ? x | y : x ^ y),
+    isSafe: add.isSafe,
   };
 }
 
@@ -87,11 +97,11 @@ function shift(symbol: '<<' | '>>'): Operation {
       }
     },
     exact(x, y) {
-      if (y < 0n)
-        throw invalidOperation('invalid parameters', `${x} ${symbol} ${y}: the shift is negative`);
+      if (y < 0n) return undefined;
       const count = y > 64n ? 64n : y;
       return isLeft ? x << count : x >> count;
     },
+    isSafe: () => false,
   };
 }
 
@@ -112,7 +122,7 @@ function inDoubles(
 
 function inBigIntegers(
   [left, right]: readonly [Vector, Vector],
-  { from, to, type }: Evaluation,
+  { from, to, type, fail }: Evaluation,
   exact: Operation['exact'],
   describe: (x: bigint, y: bigint) => string,
 ): Vector {
@@ -123,11 +133,15 @@ function inBigIntegers(
     const x = valueAt(left, i);
     const y = valueAt(right, i);
     const value = x !== x || y !== y ? null : exact(BigInt(x), BigInt(y));
-    if (value !== null && (value < min || value > max)) {
-      throw invalidOperation(
-        'integer out of range',
-        `${describe(BigInt(x), BigInt(y))} overflows ${typeName(type)}`,
-      );
+    if (value === undefined || (value !== null && (value < min || value > max))) {
+      fail(i, () => {
+        const text = describe(BigInt(x), BigInt(y));
+        return value === undefined
+          ? invalidOperation('invalid parameters', `${text}: the shift is negative`)
+          : invalidOperation('integer out of range', `${text} overflows ${typeName(type)}`);
+      });
+      builder.appendNumber(NaN);
+      continue;
     }
     const number = value === null ? NaN : Number(value);
     if (Math.abs(number) > Number.MAX_SAFE_INTEGER) builder.appendValue(value, 1);
@@ -141,11 +155,17 @@ function binary(name: string, operation: Operation, keepsUnsigned = true): Scala
   return {
     name,
     arity: [2, 2],
+    neverFails: ([a, b]) => operation.isSafe(sizeOf(a!), sizeOf(b!)),
     result: (args) => integerResult(args, keepsUnsigned),
     evaluate: ([a, b], evaluation) =>
       inDoubles(operation, a!.vector, b!.vector, evaluation) ??
       inBigIntegers([a!.vector, b!.vector], evaluation, operation.exact, describe),
   };
+}
+
+/** The largest absolute value that an argument can have. */
+function sizeOf({ type, value }: ArgumentType): number {
+  return Math.abs(Number(value === undefined ? (sqlTypes[type].range?.[1] ?? 1) : value));
 }
 
 function integerResult(
@@ -180,6 +200,7 @@ function subtractFrom(
 const negative: ScalarFunction = {
   name: 'integer negative',
   arity: [1, 1],
+  neverFails: ([x]) => x!.type !== SqlType.UBIGINT,
   result: (args) => integerResult(args, false),
   evaluate: ([x], evaluation) => subtractFrom(0n, '-', x!, evaluation),
 };

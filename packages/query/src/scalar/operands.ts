@@ -9,6 +9,7 @@ export class Operand {
   readonly #strings: StrVector | undefined;
   readonly #numbers: Float64Array | undefined;
   readonly bytes: Uint8Array;
+  row = 0;
   start = 0;
   end = 0;
   integer = 0;
@@ -25,6 +26,7 @@ export class Operand {
 
   /** Moves to a row; false if the value there is NULL. */
   load(row: number): boolean {
+    this.row = row;
     const strings = this.#strings;
     if (strings === undefined) {
       this.integer = Math.trunc(this.#numbers![row]!);

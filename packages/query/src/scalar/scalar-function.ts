@@ -6,7 +6,7 @@
  * `evaluate` reads rows `[from, to)` of its arguments and returns a vector that is valid for the
  * same rows. Loops over numbers and bytes do not allocate per value.
  */
-import type { Precision, SqlType, TagValue, TimeZone, Vector } from '@tdnode/common';
+import type { Precision, SqlType, TagValue, TaosError, TimeZone, Vector } from '@tdnode/common';
 
 /** The static type of a value. The literal NULL has `bytes` 0. */
 export interface ValueType {
@@ -21,11 +21,19 @@ export interface ArgumentType extends ValueType {
   readonly value?: TagValue;
 }
 
+/** Why a row has no value. The error is created only if the row's value is needed. */
+export type Failure = () => TaosError;
+
+/** By row; undefined for a row that has a value. */
+export type Failures = readonly (Failure | undefined)[];
+
 export interface Argument {
   readonly type: SqlType;
   readonly vector: Vector;
   /** The value if the argument is a literal; otherwise undefined. */
   readonly constant: TagValue | undefined;
+  /** Undefined if every row has a value. */
+  readonly failures?: Failures | undefined;
 }
 
 /** The rows to evaluate, and what the result depends on besides the arguments. */
@@ -39,6 +47,8 @@ export interface Evaluation extends ValueType {
    * arguments.
    */
   readonly compiled: <T extends object>(make: () => T) => T;
+  /** Reports a row that has no value. The function gives it any value and goes on. */
+  readonly fail: (row: number, failure: Failure) => void;
 }
 
 export interface ScalarDoc {
@@ -60,8 +70,13 @@ export interface ScalarFunction {
   readonly literalsFrom?: number;
   /** Equal arguments may give different results: calls must not be folded, shared, or kept in a cached plan. */
   readonly isVolatile?: true;
-  /** No value of an argument that is not a literal makes `evaluate` throw. */
-  readonly neverFails?: true;
+  /** No row fails: at all, or with such arguments. */
+  readonly neverFails?: true | ((args: readonly ArgumentType[]) => boolean);
+  /**
+   * For a function that does not need all of its arguments: the failure of the first one that it needs in
+   * this row. Other functions fail wherever an argument does.
+   */
+  readonly failureAt?: (args: readonly Argument[], row: number) => Failure | undefined;
   /** The result type, or undefined if it does not take these types. Throws TaosError for an invalid literal. */
   result(args: readonly ArgumentType[]): ValueType | undefined;
   evaluate(args: readonly Argument[], evaluation: Evaluation): Vector;

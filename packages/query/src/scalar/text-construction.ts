@@ -6,7 +6,13 @@ import { asText, cast, textType } from './cast.ts';
 import { badArgument } from './literals.ts';
 import { measureRows, writeRows } from './operands.ts';
 import type { Operand } from './operands.ts';
-import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
+import type {
+  Argument,
+  Evaluation,
+  Failure,
+  ScalarFunction,
+  ValueType,
+} from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
 import { characters, joinedType, NCHAR_WIDTH } from './texts.ts';
 import { BIGINT, isNullLiteral, isNumber, isText, NULL } from './value-types.ts';
@@ -26,10 +32,9 @@ function sizeOf({ bytes, start, end }: Operand, { type }: Evaluation): number {
   return type === SqlType.NCHAR ? characters(bytes, start, end) : end - start;
 }
 
-function checkSize(name: string, size: number, { type, bytes }: Evaluation): void {
-  if (size <= bytes) return;
+function tooLong(name: string, size: number, { type, bytes }: Evaluation): Failure {
   const unit = type === SqlType.NCHAR ? 'characters' : 'bytes';
-  throw badArgument(`the result of ${name} has ${size} ${unit}, the limit is ${bytes}`);
+  return () => badArgument(`the result of ${name} has ${size} ${unit}, the limit is ${bytes}`);
 }
 
 function printed(arg: Argument, evaluation: Evaluation): Argument {
@@ -67,11 +72,14 @@ const replace: ScalarFunction = {
     const width = replacement!.type === SqlType.NCHAR ? NCHAR_WIDTH : 1;
     return grownType(text!, replacement!.bytes * width);
   },
+  neverFails: ([text, , replacement]) =>
+    text!.bytes * replacement!.bytes * NCHAR_WIDTH ** 2 <= MAX_GROWN_BYTES,
   evaluate: (args, rows) =>
     writeRows(args, rows, (builder, text, old, replacement) => {
       const count = old.length === 0 ? 0 : text.count(old);
       const growth = count * (sizeOf(replacement, rows) - sizeOf(old, rows));
-      if (growth > 0) checkSize('replace', sizeOf(text, rows) + growth, rows);
+      const size = growth > 0 ? sizeOf(text, rows) + growth : 0;
+      if (size > rows.bytes) return rows.fail(text.row, tooLong('replace', size, rows));
       let start = text.start;
       for (let i = 0; i < count; i++) {
         const at = text.find(old, start);
@@ -99,7 +107,8 @@ const repeat: ScalarFunction = {
   evaluate: (args, rows) =>
     writeRows(args, rows, (builder, text, { integer: count }) => {
       if (text.length === 0 || count < 1) return;
-      if (count > 1) checkSize('repeat', Math.max(1, sizeOf(text, rows)) * count, rows);
+      const size = count > 1 ? Math.max(1, sizeOf(text, rows)) * count : 0;
+      if (size > rows.bytes) return rows.fail(text.row, tooLong('repeat', size, rows));
       builder.append(text.bytes, text.start, text.end);
       builder.repeatLast(text.length, count);
     }),

@@ -118,6 +118,7 @@ function truncated(name: string, truncate: Truncation, time: Argument, rows: Eva
   return timestampsOf(name, times, rows);
 }
 
+/** Only a time within a year of the earliest one could fail to be truncated, and plans disregard that. */
 const dateTrunc: ScalarFunction = {
   name: 'date_trunc',
   doc: {
@@ -127,6 +128,7 @@ const dateTrunc: ScalarFunction = {
     example: "select date_trunc('week', ts), date_trunc('minute', ts) from t2 limit 1",
   },
   arity: [2, 2],
+  neverFails: true,
   result([unit, time]) {
     if (!isTextType(unit!.type) || !isTimeLike(time!)) return undefined;
     if (unit!.value !== undefined) findUnit<Truncation>('date_trunc', TRUNCATIONS, unit!.value);
@@ -148,6 +150,7 @@ const date: ScalarFunction = {
     example: "select date(ts), date('2024-03-01 12:30:00') from t2 limit 1",
   },
   arity: [1, 1],
+  neverFails: true,
   result: ([time]) => (isTimeLike(time!) ? TIMESTAMP : undefined),
   evaluate: ([time], evaluation) => truncated('date', TRUNCATIONS.day, time!, evaluation),
 };

@@ -5,7 +5,7 @@ import { asNumbers } from '../functions/ranges.ts';
 import { firstDayOfMonth } from './calendar.ts';
 import { ticksPerMs, timestampsOf } from './instants.ts';
 import { badArgument, literalOf, literalText } from './literals.ts';
-import type { Argument, Evaluation, ScalarFunction } from './scalar-function.ts';
+import type { Argument, Evaluation, Failure, ScalarFunction } from './scalar-function.ts';
 import { parseFormat } from './time-format.ts';
 import type { FormatItem } from './time-format.ts';
 import { isNumber, isText, TIMESTAMP } from './value-types.ts';
@@ -52,14 +52,17 @@ class TimeReader {
   #zoneMinute = 0;
   /** The fraction of the second of the last string. */
   nanosecond = 0;
+  /** Why the last string is not a time; undefined if it is one. */
+  failure: Failure | undefined;
 
   constructor(items: readonly FormatItem[]) {
     this.#items = items;
     this.#hasZoneMinute = items.some((item) => item.kind !== 'text' && item.field === 'zoneMinute');
   }
 
-  /** Milliseconds since 1970 of the whole seconds. Throws if the string does not match or names no valid time. */
+  /** Milliseconds since 1970 of the whole seconds. NaN if the string does not match or names no valid time. */
   read(bytes: Uint8Array, start: number, end: number, zone: TimeZone): number {
+    this.failure = undefined;
     this.#bytes = bytes;
     this.#at = this.#start = start;
     this.#end = end;
@@ -70,7 +73,7 @@ class TimeReader {
     this.#zoneSign = this.#zoneHour = this.#zoneMinute = 0;
     this.#isTwelveHour = this.#isAfternoon = false;
     const items = this.#items;
-    for (let i = 0; i < items.length; i++) {
+    for (let i = 0; i < items.length && this.failure === undefined; i++) {
       const item = items[i]!;
       this.#skipSpaces();
       // Fields after the end of the string keep their defaults, but an empty string is invalid.
@@ -80,6 +83,7 @@ class TimeReader {
       else this.#readNumber(item, startsWithDigit(items[i + 1]));
     }
     const local = this.#localMs();
+    if (this.failure !== undefined) return NaN;
     if (this.#zoneSign === 0) return localToUtcMs(zone, local);
     return local - this.#zoneSign * (this.#zoneHour * 60 + this.#zoneMinute) * 60_000;
   }
@@ -110,7 +114,7 @@ class TimeReader {
   #readName({ pattern, field, names }: Extract<FormatItem, { kind: 'name' }>): void {
     let index = 0;
     while (index < names.length && !this.#startsWith(names[index]!)) index++;
-    if (index === names.length) this.#refuse(`it has no match for ${pattern}`);
+    if (index === names.length) return this.#refuse(`it has no match for ${pattern}`);
     this.#at += names[index]!.length;
     if (field === 'month') this.#month = index + 1;
     else if (field === 'meridiem') {
@@ -215,9 +219,12 @@ class TimeReader {
     if (value < min || value > max) this.#refuse(`${field} ${value} is not from ${min} to ${max}`);
   }
 
-  #refuse(reason: string): never {
-    const text = literalText(this.#bytes.subarray(this.#start, this.#end));
-    throw badArgument(`to_timestamp cannot read '${text}': ${reason}`);
+  #refuse(reason: string): void {
+    const [bytes, start, end] = [this.#bytes, this.#start, this.#end];
+    this.failure ??= () =>
+      badArgument(
+        `to_timestamp cannot read '${literalText(bytes.subarray(start, end))}': ${reason}`,
+      );
   }
 }
 
@@ -231,6 +238,7 @@ function fromStrings({ vector }: Argument, format: Argument, evaluation: Evaluat
   for (let i = from; i < to; i++) {
     if (vector.kind !== 'str' || isNullString(vector, i)) continue;
     const whole = reader.read(vector.bytes, vector.offsets[i]!, vector.offsets[i + 1]!, zone);
+    if (reader.failure !== undefined) evaluation.fail(i, reader.failure);
     ms[i] = whole + Math.floor(reader.nanosecond / 1e6);
     ticks[i] = Math.floor((reader.nanosecond % 1e6) / tickNs);
   }
