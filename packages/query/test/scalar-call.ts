@@ -63,6 +63,9 @@ export function call(
     precision: context.precision ?? 'ms',
     zone: timeZone(context.zone ?? 'UTC'),
     compiled: (make) => make(),
+    fail(_, failure) {
+      throw failure();
+    },
   });
   return Array.from({ length: rows }, (_, i) => {
     const value = vectorValue(vector, i + 1);
