@@ -1,6 +1,6 @@
 /** The context of catalog statements, and `commit`, their only way to change the state. */
 import type { VgroupPlace } from './cluster/view.ts';
-import { ErrorCode, TaosError, type ResourcePool } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, type ResourcePool } from '@tdnode/common';
 import type {
   DnodeOperations,
   ImageService,
@@ -16,7 +16,7 @@ import type { StreamRuns } from './cluster/stream-runs.ts';
 import type { ChangeSender } from './delivery/change-sender.ts';
 import type { VgroupCommand } from './delivery/vnode-commands.ts';
 import type { DbState } from './sdb/db-state.ts';
-import type { SdbState } from './sdb/state.ts';
+import { levelInForce, type SdbState } from './sdb/state.ts';
 
 export interface Context extends ClusterContext {
   readonly sender: ChangeSender;
@@ -97,6 +97,16 @@ export function requireShownDb(
   throw new TaosError(ErrorCode.MND_DB_NOT_SELECTED, undefined, {
     detail: 'no database is in use; name one: show db.tables',
   });
+}
+
+/** Throws TSC_INVALID_OPERATION unless the cluster has the feature level that `what` needs. */
+export function requireLevel(context: Context, level: number, what: string): void {
+  const current = levelInForce(stateOf(context));
+  if (current < level)
+    throw invalidOperation(
+      'the cluster is not upgraded yet',
+      `${what} needs feature level ${level}, and the cluster has ${current}: upgrade all dnodes, and check maxFeatureLevel`,
+    );
 }
 
 export function noSuchTable(name: string): TaosError {

@@ -6,9 +6,10 @@ import { createAlert, dropAlert } from './alerts/alert-rules.ts';
 import { alterTable } from './catalog/alter-table.ts';
 import { createChildTables } from './catalog/child-tables.ts';
 import { dropDnode } from './catalog/drop-dnode.ts';
+import { dropTable } from './catalog/drop-table.ts';
 import { dropVgroup } from './catalog/drop-vgroup.ts';
 import { grantRights, revokeRights } from './catalog/grants.ts';
-import { createSupertable, createTable, dropTable } from './catalog/tables.ts';
+import { createSupertable, createTable } from './catalog/tables.ts';
 import { requireUser, type Context } from './context.ts';
 import { purgeObjects } from './dropped/purge.ts';
 import { undropObject } from './dropped/undrop.ts';
@@ -170,6 +171,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
     leadership.jobs.explainBalance(name),
 
   select: refuse,
+  showTags: refuse,
   explain: refuse,
   subscribe: refuse,
   insert: refuse,

@@ -58,6 +58,7 @@ export {
 export {
   databaseRecords,
   fillRecord,
+  commentRecords,
   schemaRecords,
   streamRecords,
   userRecords,

@@ -109,6 +109,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'showCreateDatabase':
     case 'showCreateTable':
     case 'showCreateUser':
+    case 'showTags':
     case 'createAccount':
     case 'alterAccount':
     case 'dropAccount':

@@ -73,6 +73,7 @@ import { RunningWork, type Client, type RunningQuery } from './running-work.ts';
 import { executeExplain, executeSelect, type SelectEnvironment } from './select.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
 import { isInsert, statementKind } from './statement-kind.ts';
+import { tagsSelect } from './system/show-tags.ts';
 import { isSystemDatabase } from './system/system-databases.ts';
 import { CurrentDatabases } from './current-databases.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
@@ -488,6 +489,11 @@ export class Coordinator implements DataService {
       case 'subscribe':
         await requireRights(statement, session, this.#options.mnode);
         return this.#executeQuery(statement, text, session, context);
+      case 'showTags': {
+        await requireRights(statement, session, this.#options.mnode);
+        const select = await tagsSelect(statement, session, this.#options.mnode);
+        return this.#executeQuery(select, text, session, context);
+      }
       case 'insert':
         throw syntaxError(
           'insert must be the first word of its statement, without a byte order mark before it',

@@ -276,11 +276,7 @@ describe('rename', () => {
     ['alter table m rename tag v h', 'not a tag'],
     ['alter table a rename column v w', 'super table'],
     ['alter table a rename to c', 'tables cannot be renamed'],
-    ["alter table a comment 'x'", 'table comments'],
-    ["create table c (ts timestamp, v int) comment 'x'", 'table comments'],
-    ["create table c (ts timestamp, v int) tags (g int) comment 'x'", 'table comments'],
-    ["create table c using m tags (1) comment 'x'", 'table comments'],
-    ["insert into a using m tags (1) comment 'x' values (now, 1, 1, '')", 'table comments'],
+    ["insert into a using m tags (1) comment 'x' values (now, 1, 1, '')", 'no table options'],
   ])('%s is refused', async (statement, why) => {
     expect(await refusal(statement)).toContain(why);
   });

@@ -34,3 +34,6 @@ export function rowBytes(columns: readonly Pick<Column, 'type' | 'bytes'>[]): nu
 
 /** TDengine 3's name for the timestamp of a schemaless table. Where no column has it, it stands for a timestamp named `ts`. */
 export const SCHEMALESS_TIME = '_ts';
+
+/** The maximum bytes of a table's comment. */
+export const TABLE_COMMENT_MAX = 1024;

@@ -18,6 +18,7 @@ import {
 } from '@tdnode/codec';
 import { SqlType, type DbOptions, type Schema } from '@tdnode/common';
 import { createPayload } from '../changes.ts';
+import { Level } from '../levels.ts';
 import { schema } from '../values.ts';
 
 const PRECISIONS = ['ms', 'us', 'ns'] as const;
@@ -110,6 +111,12 @@ export const databaseRecords = {
   dropTables: variant(13, { db: string, tables: list(droppedTable) }),
   /** Sets the number of days for which a supertable's rows are kept. */
   setStableKeep: variant(27, { db: string, uid: f64, days: u32 }),
+  /** Sets the comment of a table or supertable. An empty one removes it. */
+  setComment: variant(
+    61,
+    { db: string, uid: f64, comment: string },
+    { since: Level.declaredCalls },
+  ),
   /** Registers tables that their vnodes already have. */
   putTables: variant(40, { db: string, rows: bytes }),
 };

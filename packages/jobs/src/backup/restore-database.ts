@@ -23,6 +23,7 @@ import {
   placeableDnodes,
   requireFreeDbName,
   schemaChange,
+  commentRecords,
   schemaRecords,
   stateOf,
   streamRecords,
@@ -257,6 +258,19 @@ export class DatabaseRestore {
     return feed;
   }
 
+  #commentRecords(): SdbRecord[] {
+    const { point, selection, name } = this.#order;
+    const uids = new Set([...selection.schemas, ...selection.tables].map(({ uid }) => uid));
+    const records = commentRecords(name, point.db, uids)
+      .map((record) => ({ ...record, uid: this.#uids.get(record.uid)! }))
+      .filter(({ uid }) => !this.#missing.has(uid));
+    if (this.#isUpgraded || records.length === 0) return records;
+    this.remarks.push(
+      `table comments are left out, because they need feature level ${Level.declaredCalls}`,
+    );
+    return [];
+  }
+
   #renumbered(table: RestoredTable): RestoredTable {
     const schema = this.#schemas.get(table.schema) ?? table.schema;
     const { vgId } = this.#vgroups.get(table.vgId)!;
@@ -331,6 +345,7 @@ export class DatabaseRestore {
         vgroup.records(db, marksOf(vgroup.vgId), supertables),
       ),
       { kind: 'putTables', db, rows },
+      ...this.#commentRecords(),
       ...(target === undefined ? feedRecords(db, this.#feed) : []),
       ...this.#alertRecords(),
       ...streams.flatMap((stream) =>

@@ -25,9 +25,10 @@ import type {
   AlterTable,
   AlterTableAction,
   ColumnDefinition,
+  HintColumn,
   RenameColumn,
   RenameTag,
-  SetKeep,
+  SetOptions,
   SetTag,
   TagAssignment,
 } from '@tdnode/sql';
@@ -40,12 +41,15 @@ import {
   declaredLength,
   defineTag,
   isColumnName,
+  refuseTagHints,
   typeOf,
   unknownType,
 } from './column.ts';
+import { checkHints } from './column-hints.ts';
 import { done } from './databases.ts';
 import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
 import { requireNoStreamUses } from './stream-names.ts';
+import { checkTableOptions, setComment } from './table-options.ts';
 import { requireTable, awaitDelivery } from './tables.ts';
 import { tagValueOf } from './tag-literal.ts';
 
@@ -74,13 +78,8 @@ export async function alterTable(
       const current = requireDb(context, statement.table.db, session);
       return setTag(context, current, requireTable(current, table.name), action);
     });
-  if (action.kind === 'setKeep') {
-    const { days } = action;
-    checkSupertableKeep(db, days);
-    const { record, commands } = supertableKeep(context, db, { uid: table.uid, days });
-    await commit(context, [record], commands);
-    return done;
-  }
+  if (action.kind === 'setOptions') return setOptions(context, db, table, action);
+  if (action.kind === 'hintColumn') return hintColumn(table, action);
   const entry = db.schemaByUid.get(table.schemaUid)!;
   const change = changeSchema(action, entry);
   if (action.kind === 'renameColumn' || (action.kind === 'renameTag' && action.verb === 'rename'))
@@ -103,12 +102,7 @@ function checkTarget(action: AlterTableAction, table: TableMeta): void {
       if (table.kind !== 'stable')
         throw invalidOperation('manipulation of tag available for super table', table.name);
       return;
-    case 'setKeep':
-      if (table.kind !== 'stable')
-        throw invalidOperation(
-          'table is not super table',
-          `${table.name} inherits keep from its database`,
-        );
+    case 'setOptions':
       return;
     case 'setTag':
       if (table.kind === 'stable')
@@ -118,6 +112,31 @@ function checkTarget(action: AlterTableAction, table: TableMeta): void {
       if (table.kind === 'child')
         throw invalidOperation('column can only be modified by super table', table.name);
   }
+}
+
+async function setOptions(
+  context: Context,
+  db: DbState,
+  { uid, name, kind, schema }: TableMeta,
+  options: SetOptions,
+): Promise<AdminResult> {
+  const { keep: days, comment } = options;
+  checkTableOptions(context, options, { name, isSupertable: kind === 'stable', ...schema });
+  if (days !== undefined) checkSupertableKeep(db, days);
+  const kept = days === undefined ? undefined : supertableKeep(context, db, { uid, days });
+  const records = [...(kept === undefined ? [] : [kept.record]), ...setComment(db, uid, comment)];
+  if (records.length > 0) await commit(context, records, kept?.commands);
+  return done;
+}
+
+function hintColumn({ schema }: TableMeta, action: HintColumn): AdminResult {
+  const column = schema.columns.find(({ name }) => name === action.name);
+  if (column === undefined) {
+    if (isNamed(schema, action.name)) refuseTagHints(action);
+    throw invalidOperation('invalid column name', action.name);
+  }
+  checkHints(column, action.hints);
+  return done;
 }
 
 async function replaceSchema(
@@ -152,7 +171,7 @@ async function replaceSchema(
 }
 
 function changeSchema(
-  action: Exclude<AlterTableAction, SetTag | SetKeep>,
+  action: Exclude<AlterTableAction, SetTag | SetOptions | HintColumn>,
   entry: SchemaState,
 ): SchemaChange {
   switch (action.kind) {
@@ -237,6 +256,7 @@ function modifyColumn(definitions: readonly ColumnDefinition[], entry: SchemaSta
   const index = columns.findIndex((column) => column.name === definitions[0]!.name);
   if (index < 0) throw invalidOperation('invalid column name', definitions[0]!.name);
   const column = widened(columns[index]!, definitions[0]!);
+  checkHints(column, definitions[0]!.hints);
   const after = columns.with(index, column);
   if (rowBytes(after) > ROW_BYTES_MAX)
     throw invalidOperation('column length too long', column.name);
@@ -249,6 +269,7 @@ function modifyTag(definitions: readonly ColumnDefinition[], entry: SchemaState)
   const index = tags.findIndex((tag) => tag.name === definitions[0]!.name);
   if (index < 0) throw invalidOperation('invalid column name', definitions[0]!.name);
   const tag = widened(tags[index]!, definitions[0]!);
+  refuseTagHints(definitions[0]!);
   const after = tags.with(index, tag);
   if (rowBytes(after) > ROW_BYTES_MAX) throw invalidOperation('tag length too long', tag.name);
   return { ...unchanged(entry), tags: after, resultColumns: [tag] };

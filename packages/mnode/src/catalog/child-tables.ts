@@ -16,6 +16,7 @@ import { commit, noSuchTable, requireDb, stateOf, type Context } from '../contex
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
 import { vgroupsFullError, placeTables } from './place.ts';
+import { checkTableOptions, setComment } from './table-options.ts';
 import { tableExistsError, checkTableName, nameTaken, awaitDelivery } from './tables.ts';
 import { tagValueOf } from './tag-literal.ts';
 
@@ -29,6 +30,7 @@ export interface NewChild {
    */
   readonly schema: Schema;
   readonly tags: readonly TagValue[];
+  readonly comment?: string | undefined;
 }
 
 export async function createChildTables(
@@ -48,10 +50,17 @@ export async function createChildTables(
     if (supertable === undefined) throw noSuchTable(entry.stable.name);
     if (db.schemaByUid.get(supertable.uid) !== supertable)
       throw invalidOperation('a table and its supertable must be in the same database');
+    const { name } = entry.table;
+    checkTableOptions(context, entry, {
+      name,
+      isSupertable: false,
+      columns: supertable.schema.columns,
+    });
     let children = byDb.get(db);
     if (children === undefined) byDb.set(db, (children = []));
     children.push({
-      name: entry.table.name,
+      name,
+      comment: entry.comment,
       supertable,
       schema: supertable.schema,
       tags: tagsOf(entry, supertable, sql),
@@ -103,7 +112,8 @@ export async function addChildren(
 ): Promise<readonly unknown[]> {
   const places = placeTables(context, db, children.length);
   const runs: ChildRun[] = [];
-  let uid = stateOf(context).nextUid;
+  const firstUid = stateOf(context).nextUid;
+  let uid = firstUid;
   let at = 0;
   for (const { vgId, count } of places.runs) {
     const payload = encodeChanges(changesOf(children, at, at + count, uid));
@@ -115,8 +125,11 @@ export async function addChildren(
   if (runs.length > 0) {
     const created = context.clock.now();
     const record = { kind: 'putChildren' as const, db: db.name, created, fill: places.fill, runs };
+    const comments = children
+      .slice(0, at)
+      .flatMap(({ comment }, i) => setComment(db, firstUid + i, comment));
     try {
-      reasons = await commit(context, [...places.records, record], [], rowsFollow);
+      reasons = await commit(context, [...places.records, record, ...comments], [], rowsFollow);
     } finally {
       if (places.changesVgroups) context.notify({ db: db.name, table: undefined });
     }

@@ -19,6 +19,7 @@ import {
   type Column,
 } from '@tdnode/common';
 import { isIdentifier, type ColumnDefinition } from '@tdnode/sql';
+import { checkHints } from './column-hints.ts';
 
 /** Maximum size of one string value, including its length prefix. */
 const STRING_BYTES_MAX = ROW_BYTES_MAX - 8;
@@ -50,10 +51,11 @@ export function unknownType({ name, type }: ColumnDefinition): string {
     : `${name} ${type}`;
 }
 
-/** Returns the type of a data column. Throws TSC_INVALID_OPERATION if it is unknown or JSON. */
+/** Returns the type of a data column. Throws TSC_INVALID_OPERATION if it is unknown or JSON, or its hints do not fit it. */
 export function columnTypeOf(definition: ColumnDefinition): SqlType {
   const type = typeOf(definition);
   if (type === undefined) throw invalidOperation('invalid data type', unknownType(definition));
+  checkHints({ name: definition.name, type }, definition.hints);
   if (type !== SqlType.JSON) return type;
   throw invalidOperation(
     'invalid data type',
@@ -170,8 +172,18 @@ export function defineTag(definition: ColumnDefinition, colId: number): Column {
     throw invalidOperation('timestamp not allowed in tags', definition.name);
   if (type === undefined)
     throw invalidOperation('invalid data type in tags', unknownType(definition));
+  refuseTagHints(definition);
   const bytes = declaredLength(definition, type);
   if (bytes <= 0) throw invalidOperation('invalid binary/nchar tag length', definition.name);
   if (!isColumnName(definition)) throw invalidOperation('invalid tag name', definition.name);
   return { name: definition.name, type, bytes, colId };
+}
+
+/** Throws TSC_INVALID_OPERATION if a tag's definition has `encode`, `compress` or `level`. */
+export function refuseTagHints({ name, hints }: Pick<ColumnDefinition, 'name' | 'hints'>): void {
+  if (hints !== undefined)
+    throw invalidOperation(
+      'invalid column option',
+      `${name} is a tag, and takes no encode, compress or level`,
+    );
 }

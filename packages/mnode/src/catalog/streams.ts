@@ -71,7 +71,7 @@ export async function createStream(
   const definition = { ifNotExists, table, columns };
   return tags === undefined
     ? createTable(context, definition, session, recordsOf)
-    : createSupertable(context, { ...definition, tags, keep: undefined }, session, recordsOf);
+    : createSupertable(context, { ...definition, tags }, session, recordsOf);
 }
 
 function namedStream(context: Context, name: string): StreamDefinition | undefined {

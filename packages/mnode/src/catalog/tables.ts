@@ -1,5 +1,5 @@
 /**
- * `create table`, `create stable`, `drop table`, `drop stable`, and table lookup by name. Child
+ * `create table`, `create stable`, and table lookup by name. Child
  * tables are created in child-tables.ts.
  */
 import {
@@ -10,24 +10,15 @@ import {
   type Schema,
   type VgId,
 } from '@tdnode/common';
-import {
-  Level,
-  type AdminResult,
-  type SdbRecord,
-  type Session,
-  type TableMeta,
-} from '@tdnode/contracts';
-import type { CreateSupertable, CreateTable, DropTable } from '@tdnode/sql';
-import { holdersOf } from '../cluster/view.ts';
+import { type AdminResult, type SdbRecord, type Session, type TableMeta } from '@tdnode/contracts';
+import type { CreateSupertable, CreateTable } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
-import { removeHiddenVgroups } from '../dropped/hidden-vgroups.ts';
-import { schemaOfTable, vgroupOf, type DbState } from '../sdb/db-state.ts';
-import { levelInForce } from '../sdb/state.ts';
+import { schemaOfTable, type DbState } from '../sdb/db-state.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
 import { vgroupsFullError, placeTables } from './place.ts';
-import { softDropRecord } from './soft-drop.ts';
 import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
+import { checkTableOptions, setComment } from './table-options.ts';
 
 const NAME_BYTES_MAX = 192;
 /** A supertable belongs to no single vgroup. */
@@ -60,6 +51,7 @@ export async function createSupertable(
   checkTableName(name);
   const columns = defineColumns(statement.columns);
   const tags = defineTags(statement.tags, columns);
+  checkTableOptions(context, statement, { name, isSupertable: true, columns });
   const db = dbForNewTable(context, statement, session);
   if (db === undefined) return done;
   const { keep: days } = statement;
@@ -67,7 +59,12 @@ export async function createSupertable(
   const record = schemaRecord(context, db, name, { columns, tags });
   const { uid } = record;
   const kept = days === undefined ? undefined : supertableKeep(context, db, { uid, days });
-  const records = [record, ...(kept === undefined ? [] : [kept.record]), ...extraRecords(db, uid)];
+  const records = [
+    record,
+    ...(kept === undefined ? [] : [kept.record]),
+    ...setComment(db, uid, statement.comment),
+    ...extraRecords(db, uid),
+  ];
   await commit(context, records, kept?.commands);
   context.notify({ db: db.name, table: name });
   return done;
@@ -78,13 +75,14 @@ export async function createSupertable(
  */
 export async function createTable(
   context: Context,
-  statement: Pick<CreateTable, 'ifNotExists' | 'table' | 'columns'>,
+  statement: Omit<CreateTable, 'kind' | 'start' | 'end'>,
   session: Session,
   extraRecords: (db: DbState, uid: number) => readonly SdbRecord[] = () => [],
 ): Promise<AdminResult> {
   const { name } = statement.table;
   checkTableName(name);
   const columns = defineColumns(statement.columns);
+  checkTableOptions(context, statement, { name, isSupertable: false, columns });
   const db = dbForNewTable(context, statement, session);
   if (db === undefined) return done;
   const places = placeTables(context, db, 1);
@@ -93,7 +91,13 @@ export async function createTable(
   const record = schemaRecord(context, db, name, { columns, tags: [] });
   const { uid } = record;
   const table: SdbRecord = { kind: 'putNormal', db: db.name, uid, vgId, fill: places.fill };
-  await commit(context, [...places.records, record, table, ...extraRecords(db, uid)]);
+  await commit(context, [
+    ...places.records,
+    record,
+    table,
+    ...setComment(db, uid, statement.comment),
+    ...extraRecords(db, uid),
+  ]);
   context.notify({ db: db.name, table: places.changesVgroups ? undefined : name });
   return done;
 }
@@ -132,67 +136,6 @@ function schemaRecord(
     nextTagId: tags.length + 1,
     schema,
   };
-}
-
-export async function dropTable(
-  context: Context,
-  statement: DropTable,
-  session: Session,
-): Promise<AdminResult> {
-  const { name } = statement.table;
-  const db = requireDb(context, statement.table.db, session);
-  const supertable = db.supertables.get(name);
-  const ordinal = supertable === undefined ? db.tables.findText(name) : -1;
-  if (supertable === undefined && ordinal < 0) {
-    if (statement.ifExists) return done;
-    throw noSuchTable(name);
-  }
-  try {
-    if (supertable !== undefined) {
-      const final = { kind: 'dropStable', db: db.name, uid: supertable.uid } as const;
-      await commit(context, [softDropRecord(context, db.name, supertable) ?? final]);
-    } else {
-      if (statement.isSupertable) {
-        throw new TaosError(ErrorCode.MND_INVALID_TABLE_TYPE, undefined, {
-          detail: `${name} is not a supertable`,
-        });
-      }
-      await dropOne(context, db, name);
-    }
-  } finally {
-    context.notify({ db: db.name, table: name });
-  }
-  return done;
-}
-
-/**
- * Drops a child table or a normal table. Dropping a vgroup's last table hides the vgroup or, in a
- * cluster that is still being upgraded, closes it.
- */
-async function dropOne(context: Context, db: DbState, name: string): Promise<void> {
-  const ordinal = db.tables.findText(name);
-  const uid = db.tables.uid(ordinal);
-  const vgId = db.tables.vgId(ordinal);
-  const soft = softDropRecord(context, db.name, { name, uid });
-  const records: SdbRecord[] = [
-    soft ?? { kind: 'dropTables', db: db.name, tables: [{ name, uid, vgId }] },
-  ];
-  const vgroup = vgroupOf(db, vgId);
-  if (vgroup.tables > 1) {
-    await commit(context, records);
-    return;
-  }
-  try {
-    if (levelInForce(stateOf(context)) >= Level.declaredCalls) {
-      await commit(context, [{ kind: 'hideVgroup', db: db.name, vgId }, ...records]);
-      await removeHiddenVgroups(context, db);
-    } else {
-      if (soft === undefined) records.push({ kind: 'dropVgroup', db: db.name, vgId });
-      await commit(context, records, [{ kind: 'drop', vgId, dnodeIds: holdersOf(vgroup) }]);
-    }
-  } finally {
-    context.notify({ db: db.name, table: undefined });
-  }
 }
 
 /**

@@ -109,6 +109,10 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     const supertable = db.schemaByUid.get(uid);
     if (supertable !== undefined) supertable.keep = days;
   }),
+  setComment: inDb(({ comments }, { uid, comment }) => {
+    if (comment === '') comments.delete(uid);
+    else comments.set(uid, comment);
+  }),
   putTables: operation,
 
   addVgroup: inDb((db, record, state) => addVgroup(state, db, record)),
@@ -319,6 +323,7 @@ function dropTable(db: DbState, name: string): void {
   const schema = schemaOfTable(db, ordinal);
   schema.tables--;
   vgroupOf(db, db.tables.vgId(ordinal)).tables--;
+  db.comments.delete(db.tables.uid(ordinal));
   db.tables.remove(bytes);
   if (!schema.isStable) forgetSchema(db, schema);
 }
@@ -338,6 +343,7 @@ function dropTablesOf(db: DbState, vgId: number): void {
     if (db.tables.vgId(ordinal) !== vgId) return false;
     const schema = schemaOfTable(db, ordinal);
     schema.tables--;
+    db.comments.delete(db.tables.uid(ordinal));
     if (!schema.isStable) forgetSchema(db, schema);
     return true;
   });
@@ -351,10 +357,12 @@ function dropSupertable(db: DbState, uid: number): void {
     db.tables.removeWhere((ordinal) => {
       if (db.tables.schema(ordinal) !== supertable.ordinal) return false;
       vgroups.get(db.tables.vgId(ordinal))!.tables--;
+      db.comments.delete(db.tables.uid(ordinal));
       return true;
     });
   }
   db.supertables.delete(supertable.name);
+  db.comments.delete(uid);
   forgetSchema(db, supertable);
 }
 

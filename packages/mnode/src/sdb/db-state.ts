@@ -96,6 +96,8 @@ export interface DbState {
   readonly freeSchemas: number[];
   readonly schemaByUid: Map<number, SchemaState>;
   readonly tables: TableIndex;
+  /** By the uid of the table or supertable. */
+  readonly comments: Map<number, string>;
   /** By the uid of the table that they write. */
   readonly streams: Map<number, StreamState>;
   readonly feed: FeedState;
@@ -130,6 +132,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     freeSchemas: [],
     schemaByUid: new Map(),
     tables: new TableIndex(),
+    comments: new Map(),
     streams: new Map(),
     feed: emptyFeed(),
     alerts: new Map(),

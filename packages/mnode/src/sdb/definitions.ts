@@ -1,5 +1,5 @@
 /** Parts of the state as the records that would create them, for checkpoints, dropped objects and backups. */
-import type { FillMark, SdbRecord, StreamState, UserState } from '@tdnode/contracts';
+import type { FillMark, RecordOf, SdbRecord, StreamState, UserState } from '@tdnode/contracts';
 import { feedRecords } from './apply-feed.ts';
 import { NO_MARKS, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
 import { encodeTableRows, entryOf } from './table-rows.ts';
@@ -22,6 +22,7 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
     ...(id === undefined ? [] : [{ kind: 'setDbId', db: name, id } as const]),
     ...db.vgroups.flatMap((vgroup) => vgroupRecords(name, vgroup)),
     ...[...db.schemaByUid.values()].flatMap((entry) => schemaRecords(name, entry)),
+    ...commentRecords(name, db, db.comments.keys()),
     ...[...db.streams.values()].flatMap((stream) => streamRecords(name, stream)),
     ...feedRecords(name, db.feed),
     ...Array.from(db.alerts.values(), (rule) => ({ kind: 'putAlert' as const, db: name, rule })),
@@ -70,6 +71,20 @@ export function schemaRecords(
     },
   ];
   if (keep !== undefined) records.push({ kind: 'setStableKeep', db, uid, days: keep });
+  return records;
+}
+
+/** Returns the records that recreate the comments of those tables and supertables that have one. */
+export function commentRecords(
+  db: string,
+  { comments }: Pick<DbState, 'comments'>,
+  uids: Iterable<number>,
+): RecordOf<'setComment'>[] {
+  const records: RecordOf<'setComment'>[] = [];
+  for (const uid of uids) {
+    const comment = comments.get(uid);
+    if (comment !== undefined) records.push({ kind: 'setComment', db, uid, comment });
+  }
   return records;
 }
 

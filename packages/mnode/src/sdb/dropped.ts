@@ -21,7 +21,13 @@ import {
   type SchemaState,
   type VgroupState,
 } from './db-state.ts';
-import { databaseRecords, schemaRecords, streamRecords, vgroupRecords } from './definitions.ts';
+import {
+  commentRecords,
+  databaseRecords,
+  schemaRecords,
+  streamRecords,
+  vgroupRecords,
+} from './definitions.ts';
 import { findAlert, findTopic, type SdbState } from './state.ts';
 import { encodeTableRows, entryOf, visitTableRows, type TableEntry } from './table-rows.ts';
 
@@ -77,16 +83,19 @@ function dropSupertable(
   apply: Apply,
 ): void {
   const vgIds = new Set<number>();
+  const uids = [supertable.uid];
   const rows = encodeTableRows((add) =>
     db.tables.forEach((child, ordinal) => {
       if (db.tables.schema(ordinal) !== supertable.ordinal) return;
       vgIds.add(db.tables.vgId(ordinal));
+      uids.push(db.tables.uid(ordinal));
       add(entryOf(db, child, ordinal));
     }),
   );
   const records = encodeBatch([
     ...definitionOf(db, supertable),
     { kind: 'putTables', db: '', rows },
+    ...commentRecords('', db, uids),
   ]);
   const what = { id, what: 'stable', name, droppedAt, stableUid: 0 } as const;
   db.dropped.set(id, { ...what, tables: supertable.tables, vgIds: [...vgIds], records });
@@ -103,6 +112,7 @@ function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): 
   const records = encodeBatch([
     ...(schema.isStable ? [] : definitionOf(db, schema)),
     { kind: 'putTables', db: '', rows: encodeTableRows((add) => add(table)) },
+    ...commentRecords('', db, [uid]),
   ]).slice(); // Copied to shed the encoder's padding, because there may be very many dropped tables.
   const supertableUid = schema.isStable ? schema.uid : 0;
   const common = { droppedAt, vgIds: [vgId] };

@@ -41,19 +41,21 @@ export async function showCreateTable(
       detail: `${table.name} is not a supertable`,
     });
   }
+  const comment = db.comments.get(table.uid);
+  const keep = db.schemaByUid.get(table.uid)?.keep;
   const sql =
-    table.kind === 'child'
-      ? await childSql(context, table)
-      : tableSql(table, db.schemaByUid.get(table.uid)?.keep);
+    (table.kind === 'child' ? await childSql(context, table) : tableSql(table)) +
+    (comment === undefined ? '' : ` COMMENT ${printLiteral({ form: 'string', text: comment })}`) +
+    (keep === undefined ? '' : ` KEEP ${keep}`);
   return rowsResult(
     [text('Table', 64), text('Create Table', Buffer.byteLength(sql))],
     [[table.name, sql]],
   );
 }
 
-function tableSql({ name, schema }: TableMeta, keep: number | undefined): string {
+function tableSql({ name, schema }: TableMeta): string {
   const tags = schema.tags.length === 0 ? '' : ` TAGS (${schema.tags.map(columnSql).join(',')})`;
-  return `create table ${printName(name)} (${schema.columns.map(columnSql).join(',')})${tags}${keep === undefined ? '' : ` KEEP ${keep}`}`;
+  return `create table ${printName(name)} (${schema.columns.map(columnSql).join(',')})${tags}`;
 }
 
 function columnSql({ name, type, bytes }: Column): string {

@@ -13,7 +13,7 @@ import { showPrivileges } from './privileges.ts';
 import { rowsResult, text } from './rows.ts';
 import { showClusterStreams, showStreams } from './streams.ts';
 import { showTables } from './table-list.ts';
-import { showSupertables, showVgroups } from './tables.ts';
+import { showComments, showSupertables, showVgroups } from './tables.ts';
 import { showTokens } from './tokens.ts';
 import * as cluster from './cluster.ts';
 
@@ -43,6 +43,7 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   'normal tables': showTables,
   'child tables': showTables,
   stables: showSupertables,
+  comments: showComments,
   vgroups: showVgroups,
   dropped: forUser(showDropped),
   views: () => rowsResult([text('view_name', 192)], []), // there is no `create view`

@@ -1,4 +1,5 @@
-/** `show stables` and `show vgroups`. */
+/** `show stables`, `show comments` and `show vgroups`. */
+import { TABLE_COMMENT_MAX, exactText } from '@tdnode/common';
 import type { AdminResult, ReplicaRole, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
 import { tableMeta } from '../catalog/tables.ts';
@@ -25,6 +26,20 @@ export function showSupertables(context: Context, statement: Show, session: Sess
     rows.push([name, created, schema.columns.length, schema.tags.length, tables]);
   }
   return rowsResult(supertableColumns, rows);
+}
+
+/** One row per supertable or table that has a comment. */
+export function showComments(context: Context, statement: Show, session: Session): AdminResult {
+  const { comments, supertables, tables } = requireShownDb(context, statement.db, session);
+  const rows: Cell[][] = [];
+  for (const { uid, name } of supertables.values())
+    if (comments.has(uid)) rows.push([name, comments.get(uid)!]);
+  if (rows.length < comments.size)
+    tables.forEach((name, ordinal) => {
+      const comment = comments.get(tables.uid(ordinal));
+      if (comment !== undefined) rows.push([exactText(name), comment]);
+    });
+  return rowsResult([text('table_name', 193), text('comment', TABLE_COMMENT_MAX)], rows);
 }
 
 /** Roles of replicas that have all that their leader has committed. */

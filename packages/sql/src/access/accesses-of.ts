@@ -13,6 +13,7 @@ const LISTS_OF_DATABASE: ReadonlySet<ShowWhat> = new Set<ShowWhat>([
   'normal tables',
   'child tables',
   'stables',
+  'comments',
   'vgroups',
 ]);
 
@@ -58,9 +59,17 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'delete':
     case 'createStable':
     case 'createTable':
-    case 'dropTable':
     case 'alterTable':
       return to('write', statement.table);
+    case 'dropTable':
+      return to(
+        'write',
+        ...Array.from(new Set(statement.entries.map(({ table }) => table.db)), (one) => ({
+          db: one,
+        })),
+      );
+    case 'showTags':
+      return to(statement.items === undefined ? 'any' : 'read', statement.table);
     case 'createChildTables':
       return to('write', ...databasesOf(statement.entries));
     case 'flushDatabase':

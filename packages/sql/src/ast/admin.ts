@@ -76,6 +76,7 @@ export type ShowWhat =
   | 'cluster dnodes'
   | 'cluster streams'
   | 'cluster vnodes'
+  | 'comments'
   | 'connections'
   | 'consumers'
   | 'databases'

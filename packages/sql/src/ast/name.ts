@@ -41,6 +41,14 @@ export interface ColumnDefinition extends Span {
   readonly type: string;
   /** `(n)`: the number as written, may be negative; undefined without parentheses. */
   readonly length: number | undefined;
+  readonly hints?: ColumnHints;
+}
+
+/** How TDengine 3 would store a column. The values are in lower case, and not validated. */
+export interface ColumnHints {
+  readonly encode?: string;
+  readonly compress?: string;
+  readonly level?: string;
 }
 
 /** `cache 16`, `keep 10,20`, `precision 'us'`: name lower-cased, values unchecked. */

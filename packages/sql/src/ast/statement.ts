@@ -31,6 +31,7 @@ export type TableStatement =
   | table.CreateStream
   | table.DropTable
   | table.AlterTable
+  | table.ShowTags
   | table.Describe;
 
 /** Statements on databases. */

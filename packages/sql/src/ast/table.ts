@@ -1,21 +1,29 @@
 /** Statements that define tables: create, drop, alter, describe. */
-import type { ColumnDefinition, Literal, TableName } from './name.ts';
+import type { ColumnDefinition, ColumnHints, Literal, TableName } from './name.ts';
 import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 
+/** The options after a table's definition. `ttl 0`, the only `ttl` that parses, leaves no trace. */
+export interface TableOptions {
+  /** A supertable's retention in days. Default: that of the database. */
+  readonly keep?: number;
+  /** An empty comment is no comment. */
+  readonly comment?: string;
+  /** The columns for which TDengine 3 would keep block statistics. Only a hint. */
+  readonly sma?: readonly string[];
+}
+
 /** `create stable s (…) tags (…)`, also spelt `create table`. */
-export interface CreateSupertable extends Span {
+export interface CreateSupertable extends Span, TableOptions {
   readonly kind: 'createStable';
   readonly ifNotExists: boolean;
   readonly table: TableName;
   readonly columns: readonly ColumnDefinition[];
   readonly tags: readonly ColumnDefinition[];
-  /** The retention in days; undefined for that of the database. */
-  readonly keep: number | undefined;
 }
 
 /** `create table t (…)`: a table without a supertable. */
-export interface CreateTable extends Span {
+export interface CreateTable extends Span, TableOptions {
   readonly kind: 'createTable';
   readonly ifNotExists: boolean;
   readonly table: TableName;
@@ -29,7 +37,7 @@ export interface CreateChildTables extends Span {
 }
 
 /** One `[if not exists] [db.]c using [db.]s [(tag names)] tags (values)`. */
-export interface ChildTableEntry extends Span {
+export interface ChildTableEntry extends Span, TableOptions {
   readonly ifNotExists: boolean;
   readonly table: TableName;
   readonly stable: TableName;
@@ -67,6 +75,12 @@ export interface DropTable extends Span {
   readonly kind: 'dropTable';
   /** Written `drop stable`. */
   readonly isSupertable: boolean;
+  /** `drop stable` has one. */
+  readonly entries: readonly DropEntry[];
+}
+
+/** One `[if exists] [db.]t`. */
+export interface DropEntry {
   readonly ifExists: boolean;
   readonly table: TableName;
 }
@@ -91,7 +105,8 @@ export type AlterTableAction =
   | RenameColumn
   | RenameTag
   | SetTag
-  | SetKeep;
+  | HintColumn
+  | SetOptions;
 
 /** `add column a int[, …]`. Several columns parse, and are rejected later. */
 export interface AddColumn extends Span {
@@ -161,10 +176,26 @@ export interface TagAssignment extends Span {
   readonly value: Literal;
 }
 
-/** `keep 30`: a supertable's retention in days. */
-export interface SetKeep extends Span {
-  readonly kind: 'setKeep';
-  readonly days: number;
+/** `modify column c encode '…' compress '…' level '…'`: at least one of the three. */
+export interface HintColumn extends Span {
+  readonly kind: 'hintColumn';
+  readonly name: string;
+  readonly hints: ColumnHints;
+}
+
+/** `keep 30`, `comment '…'`, `ttl 0`. */
+export interface SetOptions extends Span, TableOptions {
+  readonly kind: 'setOptions';
+}
+
+/** `show tags from t`, and `show table tags [items] from t`, which has a row per child table. */
+export interface ShowTags extends Span {
+  readonly kind: 'showTags';
+  readonly table: TableName;
+  /** Undefined for `show tags`; empty for `tbname` and all tags. */
+  readonly items:
+    | readonly { readonly name: string; readonly alias: string | undefined }[]
+    | undefined;
 }
 
 /** `describe [db.]t`. */

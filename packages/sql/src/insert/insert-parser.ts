@@ -10,7 +10,6 @@ import {
 } from '@tdnode/common';
 import { mayBeginStatement } from '../lexer/characters.ts';
 import { invisibleCharacterError } from '../lexer/invisible.ts';
-import { noTableComments } from '../parser/other-dialects.ts';
 import type { InsertCatalog, InsertNeeds } from './catalog.ts';
 import { GroupPool, RepeatedTable, type SubmitPart } from './group-pool.ts';
 import { NameToken, decodeName, type InsertName } from './name-token.ts';
@@ -287,7 +286,8 @@ export class InsertParser {
     if (values >= 0) return this.#readRows(table, columns, values);
     if (!this.#needs.isEmpty) return -1;
     if (this.#keyword(pos, 'file') >= 0) throw noFile(pos);
-    if (this.#keyword(pos, 'comment') >= 0) throw noTableComments(pos);
+    if (this.#keyword(pos, 'comment') >= 0 || this.#keyword(pos, 'ttl') >= 0)
+      throw syntaxError('an insert takes no table options: use create table or alter table', pos);
     throw syntaxError('expected VALUES or FILE', pos);
   }
 

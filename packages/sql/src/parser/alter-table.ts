@@ -4,8 +4,15 @@ import type { ColumnDefinition } from '../ast/name.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
-import { parseColumn, parseName, parseSigned, parseTableName, parseTag } from './name.ts';
-import { refuseComment } from './other-dialects.ts';
+import {
+  isHintName,
+  parseColumn,
+  parseHints,
+  parseName,
+  parseTableName,
+  parseTag,
+} from './name.ts';
+import { parseTableOptions } from './table-options.ts';
 
 /** alterTable ::= tableName action */
 export function parseAlterTable(
@@ -25,29 +32,46 @@ export function parseAlterTable(
   };
 }
 
-/** action ::= add | drop | modify | change | rename | set | 'keep' signed */
+/** action ::= add | drop | modify | hint | change | rename | set | options */
 function parseAction(cursor: Cursor): ast.AlterTableAction {
   const start = cursor.start;
   switch (cursor.kind) {
     case Keyword.add:
       return parseDefinition(cursor, start, ['addColumn', 'addTag']);
     case Keyword.modify:
-      return parseDefinition(cursor, start, ['modifyColumn', 'modifyTag']);
+      return (
+        parseHintColumn(cursor, start) ??
+        parseDefinition(cursor, start, ['modifyColumn', 'modifyTag'])
+      );
     case Keyword.drop:
       return parseDrop(cursor, start);
     case Keyword.change:
       return parseChange(cursor, start);
     case Keyword.set:
       return parseSet(cursor, start);
-    case Keyword.keep: {
-      cursor.next();
-      return { kind: 'setKeep', days: parseSigned(cursor), start, end: cursor.previousEnd };
-    }
-    default:
+    default: {
       if (cursor.atWord('rename')) return parseRename(cursor, start);
-      refuseComment(cursor);
-      return cursor.fail('add, drop, modify, change, rename, set or keep');
+      const options = parseTableOptions(cursor);
+      if (cursor.start === start)
+        cursor.fail('add, drop, modify, change, rename, set, keep or comment');
+      return { kind: 'setOptions', ...options, start, end: cursor.previousEnd };
+    }
   }
+}
+
+/** hint ::= 'modify' 'column' name hints. Undefined, with nothing consumed, if a type follows the name. */
+function parseHintColumn(cursor: Cursor, start: number): ast.HintColumn | undefined {
+  const lexer = cursor.forkLexer();
+  lexer.advance();
+  if (lexer.kind !== Keyword.column) return undefined;
+  lexer.advance();
+  lexer.advance();
+  if (!isHintName(cursor.slice(lexer.start, lexer.end).toLowerCase())) return undefined;
+  cursor.next();
+  cursor.next();
+  const name = parseName(cursor, 'a column name');
+  const hints = parseHints(cursor)!;
+  return { kind: 'hintColumn', name, hints, start, end: cursor.previousEnd };
 }
 
 type Definition = ast.AddColumn | ast.AddTag | ast.ModifyColumn | ast.ModifyTag;

@@ -6,7 +6,7 @@ import {
   syntaxError,
   unsupportedType,
 } from '@tdnode/common';
-import type { ColumnDefinition, Literal, TableName, Word } from '../ast/name.ts';
+import type { ColumnDefinition, ColumnHints, Literal, TableName, Word } from '../ast/name.ts';
 import { isWord } from '../lexer/identifier.ts';
 import { isKeyword } from '../lexer/keyword.ts';
 import { dequote, dequoteName } from '../lexer/quoted.ts';
@@ -187,7 +187,9 @@ export function parseColumnList(cursor: Cursor): ColumnDefinition[] {
   return cursor.listInParens((one) => {
     const column = parseColumn(one);
     if (one.kind !== TokenKind.COMMA && one.kind !== TokenKind.RIGHT_PAREN)
-      one.fail('a comma or ) (a column has a name and a type, nothing else)');
+      one.fail(
+        'a comma or ) (a column has a name, a type, and only the options encode, compress and level)',
+      );
     return column;
   });
 }
@@ -198,7 +200,7 @@ const TYPE_ALIASES: ReadonlyMap<string, string> = new Map([
   ['integer', 'int'],
 ]);
 
-/** column ::= name name ('(' signed ')' | 'unsigned')? */
+/** column ::= name name ('(' signed ')' | 'unsigned')? hints */
 export function parseColumn(cursor: Cursor): ColumnDefinition {
   const start = cursor.start;
   const quoted = cursor.kind === TokenKind.QUOTED_NAME;
@@ -214,5 +216,35 @@ export function parseColumn(cursor: Cursor): ColumnDefinition {
   } else if (cursor.optionalKeyword('unsigned')) {
     type += ' unsigned';
   }
-  return { kind: 'columnDefinition', name, quoted, type, length, start, end: cursor.previousEnd };
+  const hints = parseHints(cursor);
+  const end = cursor.previousEnd;
+  return {
+    kind: 'columnDefinition',
+    name,
+    quoted,
+    type,
+    length,
+    ...(hints && { hints }),
+    start,
+    end,
+  };
+}
+
+/** Whether a lower-case word begins one of a column's `hints`. */
+export function isHintName(word: string): word is keyof ColumnHints {
+  return word === 'encode' || word === 'compress' || word === 'level';
+}
+
+/** hints ::= (('encode' | 'compress' | 'level') STRING)* — undefined if there is none */
+export function parseHints(cursor: Cursor): ColumnHints | undefined {
+  let hints: ColumnHints | undefined;
+  for (;;) {
+    const word = cursor.text().toLowerCase();
+    if (!isHintName(word)) return hints;
+    if (hints?.[word] !== undefined) cursor.fail(`${word} only once`);
+    cursor.next();
+    if (cursor.kind !== TokenKind.STRING) cursor.fail(`the value of ${word} in quotes`);
+    hints = { ...hints, [word]: cursor.stringValue().toLowerCase() };
+    cursor.next();
+  }
 }

@@ -1,6 +1,4 @@
 /** Error hints for statements and clauses of other databases. */
-import { syntaxError, type TaosError } from '@tdnode/common';
-import type { Cursor } from './cursor.ts';
 
 /** Hints by a statement's first word. */
 const HINTS: ReadonlyMap<string, string> = new Map([
@@ -20,14 +18,4 @@ const HINTS: ReadonlyMap<string, string> = new Map([
 export function expectedStatement(word: string): string {
   const hint = HINTS.get(word);
   return hint === undefined ? 'a statement' : `a statement (${hint})`;
-}
-
-/** The error for TDengine 3's table option `comment '…'`, which would not be stored. */
-export function noTableComments(position: number): TaosError {
-  return syntaxError('table comments are not supported: remove the comment option', position);
-}
-
-/** Throws that error if the option is next. */
-export function refuseComment(cursor: Cursor): void {
-  if (cursor.atWord('comment')) throw noTableComments(cursor.start);
 }

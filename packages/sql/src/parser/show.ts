@@ -1,5 +1,6 @@
 /** Productions for SHOW. */
 import type * as ast from '../ast/admin.ts';
+import type { ShowTags } from '../ast/table.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
@@ -32,6 +33,7 @@ const showByKind: ReadonlyMap<number, ast.ShowWhat> = new Map(
 const unreserved = [
   'alerts',
   'backups',
+  'comments',
   'consumers',
   'dropped',
   'jobs',
@@ -41,14 +43,20 @@ const unreserved = [
 
 const LISTS = 'tables, stables, databases, dnodes, queries or another list';
 
-type ShowStatement = ast.Show | ast.ShowCreateDatabase | ast.ShowCreateTable | ast.ShowCreateUser;
+type ShowStatement =
+  | ShowTags
+  | ast.Show
+  | ast.ShowCreateDatabase
+  | ast.ShowCreateTable
+  | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | user | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
+/** show ::= 'show' (create | user | tags | (name '.')? 'comments' | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');
   if (cursor.optionalKeyword('create')) return parseShowCreate(cursor, start);
   if (cursor.optionalKeyword('user')) return parseShowUser(cursor, start);
+  if (cursor.atKeyword('tags') || cursor.atKeyword('table')) return parseShowTags(cursor, start);
   let db: string | undefined;
   if (cursor.atName()) {
     const from = cursor.start;
@@ -74,6 +82,10 @@ export function parseShow(cursor: Cursor): ShowStatement {
     cursor.next();
     return parseViews(cursor, start, db);
   }
+  if (cursor.atWord('comments')) {
+    cursor.next();
+    return { ...plainShow(cursor, start, 'comments'), db };
+  }
   const what = showByKind.get(cursor.kind);
   if (what === undefined) return cursor.fail(LISTS);
   if (db !== undefined && !belongsToDatabase(what)) cursor.fail('tables, stables or vgroups');
@@ -91,6 +103,26 @@ export function parseShow(cursor: Cursor): ShowStatement {
   const isEndPoint = what === 'vnodes' && isBare && cursor.atName();
   const argument = isEndPoint ? parseWord(cursor) : undefined;
   return { kind: 'show', what, db, like, table, argument, start, end: cursor.previousEnd };
+}
+
+/** tags ::= ('tags' | 'table' 'tags' (item (',' item)*)?) 'from' (tableName | name 'from' name) */
+function parseShowTags(cursor: Cursor, start: number): ShowTags {
+  const isPerTable = cursor.optionalKeyword('table');
+  cursor.expect(Keyword.tags, 'tags (or write show tables)');
+  let items: ShowTags['items'];
+  if (isPerTable) items = cursor.atKeyword('from') ? [] : cursor.list(parseTagItem);
+  cursor.expectKeyword('from');
+  let table = parseTableName(cursor);
+  if (table.db === undefined && cursor.optionalKeyword('from'))
+    table = { ...table, db: parseName(cursor, 'a database name') };
+  return { kind: 'showTags', table, items, start, end: cursor.previousEnd };
+}
+
+/** item ::= name ('as'? name)? */
+function parseTagItem(cursor: Cursor): NonNullable<ShowTags['items']>[number] {
+  const name = parseName(cursor, 'a tag name');
+  const hasAlias = cursor.optionalKeyword('as') || cursor.atName();
+  return { name, alias: hasAlias ? parseName(cursor, 'an alias') : undefined };
 }
 
 /** tablesOfKind ::= ('normal' | 'child') (name '.')? 'tables' ('like' pattern)? */

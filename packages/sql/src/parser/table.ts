@@ -8,12 +8,11 @@ import {
   parseIfNotExists,
   parseName,
   parseNewTableName,
-  parseSigned,
   parseTableName,
   parseTag,
 } from './name.ts';
-import { noTableComments, refuseComment } from './other-dialects.ts';
 import { parseSelectStatement } from './select.ts';
+import { parseTableOptions } from './table-options.ts';
 
 type CreateStatement =
   | ast.CreateSupertable
@@ -21,7 +20,7 @@ type CreateStatement =
   | ast.CreateChildTables
   | ast.CreateStream;
 
-/** createTable ::= ifNotExists tableName (columns ('tags' columns keep?)? | (columns ('tags' columns)?)? stream | using children*) */
+/** createTable ::= ifNotExists tableName (columns ('tags' columns)? options | (columns ('tags' columns)?)? stream | using children*) */
 export function parseCreateTable(cursor: Cursor, start: number): CreateStatement {
   const entryStart = cursor.start;
   const ifNotExists = parseIfNotExists(cursor);
@@ -35,13 +34,21 @@ export function parseCreateTable(cursor: Cursor, start: number): CreateStatement
   if (cursor.atKeyword('as'))
     return parseStream(cursor, { ifNotExists, table, start }, { columns });
   if (!cursor.optionalKeyword('tags')) {
-    refuseComment(cursor);
-    return { kind: 'createTable', ifNotExists, table, columns, start, end: cursor.previousEnd };
+    const options = parseTableOptions(cursor);
+    return {
+      kind: 'createTable',
+      ifNotExists,
+      table,
+      columns,
+      ...options,
+      start,
+      end: cursor.previousEnd,
+    };
   }
   return parseTags(cursor, { ifNotExists, table, columns, start });
 }
 
-/** tags ::= columns (keep | stream)? */
+/** tags ::= columns (options | stream) */
 function parseTags(
   cursor: Cursor,
   head: Pick<ast.CreateSupertable, 'ifNotExists' | 'table' | 'columns' | 'start'>,
@@ -49,9 +56,8 @@ function parseTags(
   const { columns } = head;
   const tags = parseColumnList(cursor);
   if (cursor.atKeyword('as')) return parseStream(cursor, head, { columns, tags });
-  const keep = parseKeep(cursor);
-  refuseComment(cursor);
-  return { kind: 'createStable', ...head, tags, keep, end: cursor.previousEnd };
+  const options = parseTableOptions(cursor);
+  return { kind: 'createStable', ...head, tags, ...options, end: cursor.previousEnd };
 }
 /** stream ::= 'as' union */
 function parseStream(
@@ -64,11 +70,6 @@ function parseStream(
   const select = parseSelectStatement(cursor);
   const end = cursor.previousEnd;
   return { kind: 'createStream', ifNotExists, table, columns, tags, select, start, end };
-}
-
-/** keep ::= 'keep' signed */
-function parseKeep(cursor: Cursor): number | undefined {
-  return cursor.optionalKeyword('keep') ? parseSigned(cursor) : undefined;
 }
 
 /** createStable ::= ifNotExists tableName (stream | columns 'tags' tags) */
@@ -94,14 +95,12 @@ function parseMoreChildren(
     const entryStart = cursor.start;
     const ifNotExists = parseIfNotExists(cursor);
     const table = parseNewTableName(cursor);
-    if (table.name === 'comment' && cursor.kind === TokenKind.STRING)
-      throw noTableComments(entryStart);
     entries.push(parseUsing(cursor, { ifNotExists, table, start: entryStart }));
   }
   return { kind: 'createChildTables', entries, start, end: cursor.previousEnd };
 }
 
-/** using ::= 'using' tableName ('(' name (',' name)* ')')? 'tags' '(' tag (',' tag)* ')' */
+/** using ::= 'using' tableName ('(' name (',' name)* ')')? 'tags' '(' tag (',' tag)* ')' options */
 function parseUsing(
   cursor: Cursor,
   head: Pick<ast.ChildTableEntry, 'ifNotExists' | 'table' | 'start'>,
@@ -119,6 +118,7 @@ function parseUsing(
     stable: supertable,
     tagNames,
     tagValues,
+    ...parseTableOptions(cursor),
     start,
     end: cursor.previousEnd,
   };
@@ -128,18 +128,19 @@ function parseTagName(cursor: Cursor): string {
   return parseName(cursor, 'a tag name');
 }
 
-/** dropTable ::= ifExists tableName */
-export function parseDropTable(cursor: Cursor, start: number, supertable: boolean): ast.DropTable {
-  const ifExists = parseIfExists(cursor);
-  const table = parseTableName(cursor);
-  return {
-    kind: 'dropTable',
-    isSupertable: supertable,
-    ifExists,
-    table,
-    start,
-    end: cursor.previousEnd,
-  };
+/** dropTable ::= dropEntry (',' dropEntry)* — `drop stable` takes one */
+export function parseDropTable(
+  cursor: Cursor,
+  start: number,
+  isSupertable: boolean,
+): ast.DropTable {
+  const entries = isSupertable ? [parseDropEntry(cursor)] : cursor.list(parseDropEntry);
+  return { kind: 'dropTable', isSupertable, entries, start, end: cursor.previousEnd };
+}
+
+/** dropEntry ::= ifExists tableName */
+function parseDropEntry(cursor: Cursor): ast.DropEntry {
+  return { ifExists: parseIfExists(cursor), table: parseTableName(cursor) };
 }
 
 /** describe ::= ('describe' | 'desc') tableName */

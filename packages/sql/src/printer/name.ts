@@ -1,5 +1,12 @@
 /** Names, words, literals and definitions as SQL. */
-import type { ColumnDefinition, Literal, Option, TableName, Word } from '../ast/name.ts';
+import type {
+  ColumnDefinition,
+  ColumnHints,
+  Literal,
+  Option,
+  TableName,
+  Word,
+} from '../ast/name.ts';
 import { isIdentifier } from '../lexer/identifier.ts';
 import { fallsBackToName, keywordAt } from '../lexer/keyword.ts';
 import { quote, quoteEscaped, quoteName } from '../lexer/quoted.ts';
@@ -40,7 +47,14 @@ export function printLiteral({ form, text }: Pick<Literal, 'form' | 'text'>): st
 
 /** `(a int, b binary(8))` without the parentheses. */
 export function printColumns(columns: readonly ColumnDefinition[]): string {
-  return columns.map(printColumn).join(', ');
+  return columns.map((column) => printColumn(column) + printHints(column.hints)).join(', ');
+}
+
+/** Each hint with a leading space. */
+export function printHints(hints: ColumnHints = {}): string {
+  return Object.entries<string>({ ...hints })
+    .map(([name, value]) => ` ${name} ${quoteEscaped(value)}`)
+    .join('');
 }
 
 function printColumn({ name, quoted, type, length }: ColumnDefinition): string {

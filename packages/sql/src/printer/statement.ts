@@ -32,6 +32,7 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'createStream':
     case 'dropTable':
     case 'alterTable':
+    case 'showTags':
     case 'describe':
       return printTableStatement(statement);
     case 'createDatabase':

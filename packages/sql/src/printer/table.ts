@@ -1,30 +1,46 @@
 /** Prints statements on tables and supertables. */
 import type * as ast from '../ast/table.ts';
 import type { TableStatement } from '../ast/statement.ts';
-import { printColumns, printDefined, printLiteral, printName, printTableName } from './name.ts';
+import {
+  printColumns,
+  printDefined,
+  printHints,
+  printLiteral,
+  printName,
+  printTableName,
+} from './name.ts';
 import { printSelect } from './select.ts';
 
 /** SQL of a statement about tables. */
 export function printTableStatement(statement: TableStatement): string {
   switch (statement.kind) {
     case 'createStable': {
-      const { columns, tags, keep } = statement;
-      const kept = keep === undefined ? '' : ` keep ${keep}`;
-      return `create stable ${printNew(statement)} (${printColumns(columns)}) tags (${printColumns(tags)})${kept}`;
+      const { columns, tags } = statement;
+      return `create stable ${printNew(statement)} (${printColumns(columns)}) tags (${printColumns(tags)})${printTableOptions(statement)}`;
     }
     case 'createTable':
-      return `create table ${printNew(statement)} (${printColumns(statement.columns)})`;
+      return `create table ${printNew(statement)} (${printColumns(statement.columns)})${printTableOptions(statement)}`;
     case 'createChildTables':
       return `create table ${statement.entries.map(printEntry).join(' ')}`;
     case 'createStream':
       return `${printStreamHead(statement)} as ${printSelect(statement.select)}`;
     case 'dropTable': {
-      const condition = statement.ifExists ? 'if exists ' : '';
-      return `drop ${tableOrSupertable(statement)} ${condition}${printTableName(statement.table)}`;
+      const entries = statement.entries.map(
+        ({ ifExists, table }) => `${ifExists ? 'if exists ' : ''}${printTableName(table)}`,
+      );
+      return `drop ${tableOrSupertable(statement)} ${entries.join(', ')}`;
     }
     case 'alterTable': {
       const action = printAction(statement.action);
       return `alter ${tableOrSupertable(statement)} ${printTableName(statement.table)} ${action}`;
+    }
+    case 'showTags': {
+      const { table, items } = statement;
+      const list = items?.map(
+        ({ name, alias }) =>
+          ` ${printName(name)}${alias === undefined ? '' : ` as ${printName(alias)}`}`,
+      );
+      return `show ${list === undefined ? 'tags' : `table tags${list.join(',')}`} from ${printTableName(table)}`;
     }
     case 'describe':
       return `describe ${printTableName(statement.table)}`;
@@ -46,11 +62,20 @@ function printNew({
   return `${ifNotExists ? 'if not exists ' : ''}${printTableName(table)}`;
 }
 
+/** Each option with a leading space. */
+function printTableOptions({ keep, comment, sma }: ast.TableOptions): string {
+  return [
+    keep === undefined ? '' : ` keep ${keep}`,
+    comment === undefined ? '' : ` comment ${printLiteral({ form: 'string', text: comment })}`,
+    sma === undefined ? '' : ` sma(${sma.map(printName).join(', ')})`,
+  ].join('');
+}
+
 function printEntry(entry: ast.ChildTableEntry): string {
   const names =
     entry.tagNames === undefined ? '' : ` (${entry.tagNames.map(printName).join(', ')})`;
   const values = entry.tagValues.map(printLiteral).join(', ');
-  return `${printNew(entry)} using ${printTableName(entry.stable)}${names} tags (${values})`;
+  return `${printNew(entry)} using ${printTableName(entry.stable)}${names} tags (${values})${printTableOptions(entry)}`;
 }
 
 function printAction(action: ast.AlterTableAction): string {
@@ -71,8 +96,10 @@ function printAction(action: ast.AlterTableAction): string {
       return `rename column ${printName(action.name)} to ${printDefined(action.newName, action.quoted)}`;
     case 'renameTag':
       return `${action.verb} tag ${printName(action.name)} ${printDefined(action.newName, action.quoted)}`;
-    case 'setKeep':
-      return `keep ${action.days}`;
+    case 'hintColumn':
+      return `modify column ${printName(action.name)}${printHints(action.hints)}`;
+    case 'setOptions':
+      return printTableOptions(action).trimStart() || 'ttl 0';
     case 'setTag':
       return `set tag ${action.values.map(({ name, value }) => `${printName(name)} = ${printLiteral(value)}`).join(', ')}`;
   }

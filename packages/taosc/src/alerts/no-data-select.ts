@@ -1,5 +1,5 @@
 /** Rewrites `no data from t where … for 5m` as an ordinary select. */
-import { ErrorCode, TaosError, invalidOperation, type Schema } from '@tdnode/common';
+import { invalidOperation, type Schema } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
 import {
   millisecondsOf,
@@ -12,6 +12,7 @@ import {
   type NoDataSource,
   type SelectStatement,
 } from '@tdnode/sql';
+import { requireTable } from '../require-table.ts';
 import { requireRights } from '../rights.ts';
 
 /**
@@ -35,7 +36,7 @@ export async function noDataSelect(
     parseStatement(sql, { dialect: session.dialect }) as SelectStatement;
   const name = printTableName(table);
   await requireRights(parse(`select * from ${name}`), session, mnode);
-  const schema = await schemaOf(table.db ?? session.db, table.name, mnode);
+  const { schema } = await requireTable(table, session, mnode);
   if (where !== undefined) requireTagsOnly(where.condition, schema);
   const from = where === undefined ? name : `${name} where ${text.slice(where.start, where.end)}`;
   const keys = ['tbname', ...schema.tags.map((tag) => printName(tag.name))];
@@ -48,22 +49,6 @@ export async function noDataSelect(
      on listed.k0 = seen.k0
      where seen.newest is null or seen.newest < now - ${silenceMs}a`,
   );
-}
-
-async function schemaOf(
-  db: string | undefined,
-  name: string,
-  mnode: MnodeService,
-): Promise<Schema> {
-  if (db === undefined)
-    throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
-      detail: `no database is selected for ${name}: run use <database>, or write db.${name}`,
-    });
-  const [meta] = await mnode.tables(db, [name]);
-  if (meta !== undefined) return meta.schema;
-  throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
-    detail: `there is no table ${db}.${name}`,
-  });
 }
 
 /**

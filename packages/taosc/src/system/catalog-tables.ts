@@ -2,6 +2,7 @@
 import {
   ErrorCode,
   SqlType,
+  TABLE_COMMENT_MAX,
   TaosError,
   declaredType,
   shortestFloat,
@@ -9,7 +10,8 @@ import {
   type Column,
   type TagValue,
 } from '@tdnode/common';
-import type { TableMeta } from '@tdnode/contracts';
+import { Level, type TableMeta } from '@tdnode/contracts';
+import { printName } from '@tdnode/sql';
 import {
   DB_NAME_BYTES,
   TABLE_NAME_BYTES,
@@ -28,6 +30,7 @@ import {
 const tableName = text('table_name', TABLE_NAME_BYTES);
 const supertableName = text('stable_name', TABLE_NAME_BYTES);
 const dbName = text('db_name', DB_NAME_BYTES);
+const comment = text('table_comment', TABLE_COMMENT_MAX);
 const createTime = time('create_time', 'created_time');
 
 /** The maximum number of concurrent requests for tag values. */
@@ -49,8 +52,15 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
     pages: (scan) => shown(scan, 'show databases'),
   },
   ins_stables: {
-    columns: [{ ...supertableName, from: 'name' }, dbName, createTime, int('columns'), int('tags')],
-    pages: (scan) => shownPerDatabase(scan, 'stables'),
+    columns: [
+      { ...supertableName, from: 'name' },
+      dbName,
+      createTime,
+      int('columns'),
+      int('tags'),
+      comment,
+    ],
+    pages: (scan) => withComments(shownPerDatabase(scan, 'stables'), scan),
   },
   ins_tables: {
     columns: [
@@ -62,11 +72,15 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
       bigint('uid'),
       int('vgroup_id', 'vgId'),
       text('type', 21),
+      comment,
     ],
     pages: (scan) =>
-      extended(shownPerDatabase(scan, `tables${scan.narrowing.tablesLike}`), (row) => ({
-        type: row['stable_name'] === '' ? KINDS.normal : KINDS.child,
-      })),
+      extended(
+        withComments(shownPerDatabase(scan, `tables${scan.narrowing.tablesLike}`), scan),
+        (row) => ({
+          type: row['stable_name'] === '' ? KINDS.normal : KINDS.child,
+        }),
+      ),
   },
   ins_columns: {
     columns: [
@@ -97,6 +111,26 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
 };
 
 const KINDS = { stable: 'SUPER_TABLE', child: 'CHILD_TABLE', normal: 'NORMAL_TABLE' } as const;
+
+/** Adds `table_comment` to the pages of `shownPerDatabase`. An older mnode has no comments, and cannot list them. */
+async function* withComments(pages: AsyncIterable<Row[]>, scan: Scan): AsyncGenerator<Row[]> {
+  if (!scan.needs('table_comment') || scan.featureLevel() < Level.declaredCalls)
+    return yield* pages;
+  const comments = new Map<unknown, Row['comment']>();
+  let loaded: Row['db_name'];
+  for await (const rows of pages) {
+    const db = rows[0]?.['db_name'] ?? loaded;
+    if (db !== loaded) {
+      loaded = db;
+      comments.clear();
+      for await (const page of shown(scan, `show ${printName(String(db))}.comments`))
+        for (const row of page) comments.set(row['table_name'], row['comment']);
+    }
+    yield rows.map((row) =>
+      Object.assign(row, { table_comment: comments.get(row['table_name'] ?? row['name']) }),
+    );
+  }
+}
 
 async function* columnPages(scan: Scan): AsyncGenerator<Iterable<Row>> {
   for (const what of ['stables', 'tables'] as const)

@@ -22,7 +22,7 @@ const ROW_BYTES = 32;
 const CELL_BYTES = 12;
 
 /** The dependencies for reading system tables. */
-export interface ListingEnvironment extends Pick<Scan, 'mnode' | 'vnodes'> {
+export interface ListingEnvironment extends Pick<Scan, 'mnode' | 'vnodes' | 'featureLevel'> {
   readonly memoryBudgetBytes: number;
 }
 
@@ -39,7 +39,7 @@ export async function readListing(
   { db, name }: { readonly db: string; readonly name: string },
   statement: SelectStatement,
   session: Session,
-  { mnode, vnodes, memoryBudgetBytes }: ListingEnvironment,
+  { mnode, vnodes, featureLevel, memoryBudgetBytes }: ListingEnvironment,
   account: Account,
 ): Promise<Listing | undefined> {
   const table = DATABASES.get(db)?.get(name);
@@ -50,7 +50,14 @@ export async function readListing(
   const needs = (column: string): boolean => used.has(column) || used.has('*');
   const memory = new QueryMemory(memoryBudgetBytes, account);
   const rows: Cell[][] = [];
-  for await (const page of table.pages({ mnode, vnodes, session, narrowing, needs })) {
+  for await (const page of table.pages({
+    mnode,
+    vnodes,
+    featureLevel,
+    session,
+    narrowing,
+    needs,
+  })) {
     let bytes = 0;
     for (const row of page) {
       const cells = table.columns.map(({ from }) => row[from] ?? null);

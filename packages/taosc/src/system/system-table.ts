@@ -18,6 +18,7 @@ export type Row = Readonly<Record<string, Cell | undefined>>;
 export interface Scan {
   readonly mnode: MnodeService;
   readonly vnodes: Pick<VnodeService, 'tags'>;
+  readonly featureLevel: () => number;
   readonly session: Session;
   readonly narrowing: Narrowing;
   /** Whether the statement may use a column. */

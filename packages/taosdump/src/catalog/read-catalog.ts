@@ -5,6 +5,7 @@ import { DumpError } from '../dump-error.ts';
 import type { ColumnDef } from '../format/cell.ts';
 import type { DatabaseDef, DumpScope, TableSchemaDef } from '../format/manifest.ts';
 import type { CatalogReader, CatalogRow as Row } from './catalog-reader.ts';
+import { readComments } from './comments.ts';
 
 /**
  * Maps the columns of `show databases` (only root sees them all) to the options of
@@ -78,7 +79,22 @@ async function readDatabase(
   }
   const precision = String(row['precision']) as Precision;
   const options = [...optionsOf(row), ...(await futureOf(catalog, name))];
-  return { name, precision, options, tables: schemas };
+  const names = new Set(schemas.map((schema) => schema.name));
+  const comments = await readComments(catalog, name);
+  if (scope.tables !== undefined) {
+    const requested = new Set(scope.tables);
+    for (const { table_name: table, stable_name: supertable } of tables)
+      if (requested.has(String(table)) || requested.has(String(supertable)))
+        names.add(String(table));
+    for (const table of comments.keys()) if (!names.has(table)) comments.delete(table);
+  }
+  return {
+    name,
+    precision,
+    options,
+    tables: schemas,
+    ...(comments.size > 0 && { comments: [...comments] }),
+  };
 }
 
 /** Returns the supertables and normal tables to dump, in the order of `show`. */

@@ -32,6 +32,8 @@ export interface DatabaseDef {
   /** Options of `create database`, as `show databases` reports them. */
   readonly options: readonly (readonly [string, string | number])[];
   readonly tables: readonly TableSchemaDef[];
+  /** Absent if no table has one. */
+  readonly comments?: readonly (readonly [table: string, comment: string])[];
 }
 
 /** What the user asked to dump. A dump can be resumed only with the same scope. */

@@ -1,8 +1,9 @@
 /**
- * A restore: schemas, child tables, rows, continuous queries and users. Every step is idempotent.
+ * A restore: schemas, child tables, rows, comments, continuous queries and users. Every step is idempotent.
  */
 import type { ClusterClient } from '@tdnode/client';
 import type { RestoreCommand } from '../arguments.ts';
+import { restoreComments } from '../catalog/comments.ts';
 import { restoreStreams } from '../catalog/streams.ts';
 import { restoreUsers } from '../catalog/users.ts';
 import { DumpError } from '../dump-error.ts';
@@ -44,6 +45,8 @@ export async function runRestore(
       `skipped ${expired} row(s) older than keep; raise keep and restore again to get them`,
     );
   const problems = refused > 0 ? [`${refused} row(s) were refused`, ...refusals] : [];
+  for (const database of selection.databases)
+    problems.push(...(await restoreComments(client, database)));
   problems.push(...(await restoreQueries(client, selection, output)));
   if (command.databases === undefined && !selection.hasTableList && command.renames.length === 0)
     problems.push(...(await restoreUsers(client, dump.folder)));

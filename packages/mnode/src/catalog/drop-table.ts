@@ -1,0 +1,101 @@
+/** `drop table` and `drop stable`. All tables of a statement are dropped by one commit, or none is. */
+import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
+import {
+  Level,
+  type AdminResult,
+  type SdbRecord,
+  type Session,
+  type TableMeta,
+} from '@tdnode/contracts';
+import type { DropTable } from '@tdnode/sql';
+import { holdersOf } from '../cluster/view.ts';
+import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
+import type { VgroupCommand } from '../delivery/vnode-commands.ts';
+import { removeHiddenVgroups } from '../dropped/hidden-vgroups.ts';
+import { vgroupOf, type DbState, type VgroupState } from '../sdb/db-state.ts';
+import { levelInForce } from '../sdb/state.ts';
+import { done } from './databases.ts';
+import { softDropRecord } from './soft-drop.ts';
+import { tableMeta } from './tables.ts';
+
+/** A commit is applied without a pause. */
+const TABLES_MAX = 10_000;
+
+export async function dropTable(
+  context: Context,
+  { entries, isSupertable }: DropTable,
+  session: Session,
+): Promise<AdminResult> {
+  if (entries.length > TABLES_MAX)
+    throw invalidOperation(
+      'too many tables',
+      `${entries.length} are named, and one statement drops up to ${TABLES_MAX}`,
+    );
+  const tables = new Map<number, TableMeta>();
+  for (const { ifExists, table } of entries) {
+    const meta = tableMeta(requireDb(context, table.db, session), table.name);
+    if (meta === undefined) {
+      if (ifExists) continue;
+      throw noSuchTable(table.name);
+    }
+    if (meta.kind === 'stable' ? entries.length > 1 : isSupertable)
+      throw new TaosError(ErrorCode.MND_INVALID_TABLE_TYPE, undefined, {
+        detail: isSupertable
+          ? `${meta.name} is not a supertable`
+          : `${meta.name} is a supertable: drop it with a statement of its own`,
+      });
+    tables.set(meta.uid, meta);
+  }
+  if (tables.size > 0) await dropAll(context, [...tables.values()]);
+  return done;
+}
+
+/** Dropping a vgroup's last table hides the vgroup or, in a cluster that is still being upgraded, closes it. */
+async function dropAll(context: Context, tables: readonly TableMeta[]): Promise<void> {
+  const emptied = emptiedVgroups(context, tables);
+  const hides = levelInForce(stateOf(context)) >= Level.declaredCalls;
+  const records = tables.map(
+    (table) => softDropRecord(context, table.db, table) ?? finalDrop(table),
+  );
+  const commands: VgroupCommand[] = [];
+  for (const [vgroup, { name: db }] of emptied) {
+    const { vgId } = vgroup;
+    if (hides) {
+      records.unshift({ kind: 'hideVgroup', db, vgId });
+      continue;
+    }
+    if (context.config.dropGraceMs === 0) records.push({ kind: 'dropVgroup', db, vgId });
+    commands.push({ kind: 'drop', vgId, dnodeIds: holdersOf(vgroup) });
+  }
+  const dbs = new Set(emptied.values());
+  try {
+    await commit(context, records, commands);
+    if (hides) for (const db of dbs) await removeHiddenVgroups(context, db);
+  } finally {
+    for (const { name } of dbs) context.notify({ db: name, table: undefined });
+    if (tables.length === 1) context.notify({ db: tables[0]!.db, table: tables[0]!.name });
+    else
+      for (const db of new Set(tables.map((table) => table.db)))
+        context.notify({ db, table: undefined });
+  }
+}
+
+function finalDrop({ kind, db, name, uid, vgId }: TableMeta): SdbRecord {
+  return kind === 'stable'
+    ? { kind: 'dropStable', db, uid }
+    : { kind: 'dropTables', db, tables: [{ name, uid, vgId }] };
+}
+
+/** The vgroups that have only these child and normal tables, with their databases. */
+function emptiedVgroups(context: Context, tables: readonly TableMeta[]): Map<VgroupState, DbState> {
+  const left = new Map<VgroupState, number>();
+  const emptied = new Map<VgroupState, DbState>();
+  for (const table of tables) {
+    if (table.kind === 'stable') continue;
+    const db = stateOf(context).dbs.get(table.db)!;
+    const vgroup = vgroupOf(db, table.vgId);
+    left.set(vgroup, (left.get(vgroup) ?? vgroup.tables) - 1);
+    if (left.get(vgroup) === 0) emptied.set(vgroup, db);
+  }
+  return emptied;
+}

@@ -1,0 +1,41 @@
+/** Validation of the options of `create table` and `alter table`. */
+import { TABLE_COMMENT_MAX, invalidOperation, type Column } from '@tdnode/common';
+import { Level, type SdbRecord } from '@tdnode/contracts';
+import type { TableOptions } from '@tdnode/sql';
+import { requireLevel, type Context } from '../context.ts';
+import type { DbState } from '../sdb/db-state.ts';
+
+/** What options apply to. */
+interface OptionTarget {
+  readonly name: string;
+  readonly isSupertable: boolean;
+  readonly columns: readonly Column[];
+}
+
+/** Throws TSC_INVALID_OPERATION for options that the table cannot have. `checkSupertableKeep` checks the days. */
+export function checkTableOptions(
+  context: Context,
+  { keep, comment = '', sma = [] }: TableOptions,
+  { name, isSupertable, columns }: OptionTarget,
+): void {
+  if (keep !== undefined && !isSupertable)
+    throw invalidOperation('table is not super table', `${name} inherits keep from its database`);
+  const unknown = sma.find((listed) => !columns.some((column) => column.name === listed));
+  if (unknown !== undefined)
+    throw invalidOperation('invalid column name', `sma: ${name} has no column ${unknown}`);
+  if (comment === '') return;
+  const bytes = Buffer.byteLength(comment);
+  if (bytes > TABLE_COMMENT_MAX)
+    throw invalidOperation(
+      'comment too long',
+      `the comment of ${name} has ${bytes} bytes, the limit is ${TABLE_COMMENT_MAX}`,
+    );
+  requireLevel(context, Level.declaredCalls, 'a table comment');
+}
+
+/** Returns the record that sets a comment, or none if it is not given or stays the same. */
+export function setComment(db: DbState, uid: number, comment: string | undefined): SdbRecord[] {
+  if (comment === undefined || comment === (db.comments.get(uid) ?? '')) return [];
+  // A copy, because a slice of the statement would keep all of it in memory.
+  return [{ kind: 'setComment', db: db.name, uid, comment: Buffer.from(comment).toString() }];
+}

@@ -1,0 +1,46 @@
+/** Productions for the options that follow a table's definition. */
+import { syntaxError } from '@tdnode/common';
+import type { TableOptions } from '../ast/table.ts';
+import { TokenKind } from '../lexer/token-kind.ts';
+import type { Cursor } from './cursor.ts';
+import { parseName, parseSigned } from './name.ts';
+import { parseDays } from './tdengine3-options.ts';
+
+/**
+ * options ::= ('keep' (signed | DURATION) | 'comment' STRING | 'ttl' '0' | 'sma' '(' name (',' name)* ')')*
+ *
+ * Only `keep` is reserved: the other words may name the next table of a `create table`.
+ */
+export function parseTableOptions(cursor: Cursor): TableOptions {
+  const options: { -readonly [Name in keyof TableOptions]: TableOptions[Name] } = {};
+  for (;;) {
+    const { start } = cursor;
+    if (cursor.optionalKeyword('keep')) {
+      const isDuration = cursor.kind === TokenKind.DURATION;
+      options.keep = isDuration ? Number(parseDays(cursor).text) : parseSigned(cursor);
+    } else if (optionalOption(cursor, 'comment')) {
+      options.comment =
+        cursor.kind === TokenKind.STRING ? cursor.stringValue() : cursor.fail('a string');
+      cursor.next();
+    } else if (optionalOption(cursor, 'sma')) {
+      options.sma = cursor.listInParens((at) => parseName(at, 'a column name'));
+    } else if (optionalOption(cursor, 'ttl')) {
+      const days = parseSigned(cursor);
+      if (days !== 0)
+        throw syntaxError(
+          `ttl ${days} is not supported, because tables do not expire; the keep of a database or supertable makes rows expire`,
+          start,
+        );
+    } else {
+      return options;
+    }
+  }
+}
+
+function optionalOption(cursor: Cursor, word: string): boolean {
+  if (!cursor.atWord(word)) return false;
+  const next = cursor.peek();
+  if (next.kind === TokenKind.DOT || next.word === 'using') return false;
+  cursor.next();
+  return true;
+}
