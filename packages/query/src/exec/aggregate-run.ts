@@ -8,11 +8,10 @@ import {
   type RowWindow,
   type ScanPart,
 } from '@tdnode/contracts';
-import { grown, grownLength, type Aggregator } from '../functions/aggregator.ts';
+import { grown, grownInts, grownLength, type Aggregator } from '../functions/aggregator.ts';
 import { findFunction } from '../functions/table.ts';
 import type { SelectedRows } from '../operators/block-rows.ts';
 import { Gatherer } from '../operators/gather.ts';
-import { isSameRow } from '../operators/vectors.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { ColumnStats, ScanBlock, ScanTable } from '../scan.ts';
@@ -77,8 +76,9 @@ export class AggregateRun {
   /** The cutter of data-dependent windows, per group. */
   readonly #rowWindows: RowWindows[] = [];
   readonly #hasRowWindows: boolean;
-  /** The group keys that are columns, with their positions among all keys. */
-  readonly #columnKeys: readonly ColumnKey[];
+  /** Whether rows of one table may fall into several groups. */
+  readonly groupsByColumn: boolean;
+  readonly #keyGatherers: Gatherer[] = [];
   /** The group key of the current table. */
   readonly #tableKey: TagValue[] = [];
   #grownSlots = 0;
@@ -115,9 +115,7 @@ export class AggregateRun {
     this.#windows = isIntervalWindow(window) ? windowCutter(window) : undefined;
     if (fragment.windowLimit !== undefined && this.#windows !== undefined)
       this.bound = new WindowBound(this, this.#windows, fragment.windowLimit);
-    this.#columnKeys = fragment.groupBy.flatMap((key, at) =>
-      key.kind === 'column' ? [{ ...key, at }] : [],
-    );
+    this.groupsByColumn = fragment.groupBy.some(({ kind }) => kind === 'column');
     this.countsOnly =
       !this.groupsByColumn &&
       window === undefined &&
@@ -152,11 +150,6 @@ export class AggregateRun {
     return isOwn || this.groups.slots >= SHARED_SLOTS;
   }
 
-  /** Whether rows of one table may fall into several groups. */
-  get groupsByColumn(): boolean {
-    return this.#columnKeys.length > 0;
-  }
-
   /** Returns the slot of a group and window, growing every aggregator to cover it. */
   slot(group: number, window: number): number {
     const slot = this.groups.slot(group, window);
@@ -166,6 +159,12 @@ export class AggregateRun {
       for (const aggregator of this.aggregators) aggregator.grow(this.#grownSlots);
     }
     return slot;
+  }
+
+  /** Like `slot`, for a fragment without windows. */
+  onlySlot(group: number): number {
+    const slot = this.groups.onlySlot(group);
+    return slot >= 0 ? slot : this.slot(group, NO_WINDOW);
   }
 
   /**
@@ -319,6 +318,10 @@ export class AggregateRun {
     const stretches = this.#stretches;
     if (windows === undefined) stretches.take(this.#range, this.slot(group, NO_WINDOW));
     else stretches.cut(this.#range, windows, this, group);
+    this.#addAllStretches(block, rows, origin);
+  }
+
+  #addAllStretches(block: ScanBlock, rows: SelectedRows, origin: number): void {
     for (let i = 0; i < this.calls.length; i++)
       if (rows.selection !== undefined || !this.#addSums(i, block))
         this.#addStretches(i, this.#input(i, block, rows), origin);
@@ -379,24 +382,32 @@ export class AggregateRun {
 
   /** Adds each run of rows with equal keys to that key's group. */
   #addByColumn(block: ScanBlock, rows: SelectedRows, group: number, origin: number): void {
-    const keys = this.#columnKeys;
-    const vectors = keys.map((key) => block.column(key.index));
-    const { selection } = rows;
-    const first = selection === undefined ? rows.from : 0;
-    const end = first + rows.count;
-    const isPlain = this.#windows === undefined && !this.#hasRowWindows;
-    for (let i = first; i < end;) {
-      const row = selection === undefined ? i : selection[i]!;
-      const to = runEnd(vectors, selection, i, end);
-      const rowGroup = this.groups.groupWithColumns(group, keys, vectors, row);
-      this.#range.from = i;
-      this.#range.to = to;
-      if (isPlain) this.#addRange(block, rows, this.slot(rowGroup, NO_WINDOW), origin);
-      else this.#addGroup(block, rows, rowGroup, origin);
-      i = to;
+    const { selection, count } = rows;
+    const range = this.#range;
+    const { from, to } = range;
+    const vectors = this.fragment.groupBy.map((key, k) => {
+      if (key.kind !== 'column') return undefined;
+      const vector = block.column(key.index);
+      if (selection === undefined) return vector;
+      return (this.#keyGatherers[k] ??= new Gatherer()).vector(vector, selection, count);
+    });
+    const groups = (rowGroups = grownInts(rowGroups, to));
+    this.groups.groupAll(vectors, from, to, groups, group);
+    if (this.fragment.window === undefined) {
+      this.#stretches.cutByGroup(range, groups, this);
+      return this.#addAllStretches(block, rows, origin);
+    }
+    for (let row = from, end = from; row < to; row = end) {
+      while (end < to && groups[end] === groups[row]) end++;
+      range.from = row;
+      range.to = end;
+      this.#addGroup(block, rows, groups[row]!, origin);
     }
   }
 }
+
+/** The group of each row of the block that is being added. */
+let rowGroups: Int32Array = new Int32Array(0);
 
 /** A table's value for a group key; NULL for a column key. */
 function valueOfKey(key: GroupKey, table: ScanTable): TagValue {
@@ -408,28 +419,6 @@ function edgeOf(calls: readonly FunctionCall[]): AggregateRun['edge'] {
   if (calls.every(({ name }) => name === 'last' || name === 'last_max' || name === 'last_row'))
     return 'newest';
   return calls.every(({ name }) => name === 'first' || name === 'first_max') ? 'oldest' : undefined;
-}
-
-type ColumnKey = Extract<GroupKey, { kind: 'column' }> & { readonly at: number };
-
-/** The end of the run of rows that equal row `from`. */
-function runEnd(
-  vectors: readonly Vector[],
-  selection: Uint32Array | undefined,
-  from: number,
-  end: number,
-): number {
-  const first = vectors[0]!;
-  let to = from + 1;
-  if (vectors.length === 1 && first.kind === 'f64' && selection === undefined) {
-    const { data } = first;
-    const value = data[from]!;
-    while (to < end && data[to] === value) to++;
-    return to;
-  }
-  const row = selection === undefined ? from : selection[from]!;
-  while (to < end && isSameRow(vectors, row, selection === undefined ? to : selection[to]!)) to++;
-  return to;
 }
 
 const encoder = new TextEncoder();

@@ -1,8 +1,9 @@
-import { isNullString } from '@tdnode/common';
-import type { TagValue, Vector } from '@tdnode/common';
-import { isNull, wideValue } from '../functions/cells.ts';
-import { Dictionary } from '../operators/dictionary.ts';
-import { compareKeys } from '../sort/row-order.ts';
+import { isNullString, isStringType } from '@tdnode/common';
+import type { SqlType, TagValue, Vector } from '@tdnode/common';
+import { ColumnBuilder } from '../column-builder.ts';
+import { wideValue } from '../functions/cells.ts';
+import { DIGIT_BASE, Dictionary } from '../operators/dictionary.ts';
+import { NO_ROW, takeRows } from '../operators/vectors.ts';
 
 const MAX_EXACT = 2 ** 53;
 /**
@@ -26,43 +27,48 @@ export class KeyColumn {
     return (this.#strings?.byteSize ?? 0) + (this.#wide?.values.length ?? 0) * WIDE_BYTES;
   }
 
-  /** The code of row `row`. */
-  codeAt(vector: Vector, row: number): number {
+  get textBytes(): number {
+    return this.#strings?.textBytes ?? 0;
+  }
+
+  /** Whether the values are strings, whose codes count from 0 in order of appearance. */
+  get isText(): boolean {
+    return this.#strings !== undefined;
+  }
+
+  /** The code of row `row`. Without `adds`, an unseen value gets a code that no other has. */
+  codeAt(vector: Vector, row: number, adds: boolean): number {
     switch (vector.kind) {
       case 'f64':
         return vector.data[row]! + 0; // normalize -0
       case 'i64':
-        return this.#codeOfInteger(wideValue(vector.data[row]!, vector.unsigned));
-      case 'str':
+        return this.#codeOfInteger(wideValue(vector.data[row]!, vector.unsigned), adds);
+      case 'str': {
         if (isNullString(vector, row)) return NaN;
+        const { bytes, offsets } = vector;
         this.#strings ??= new Dictionary();
-        return this.#strings.intern(vector.bytes, vector.offsets[row]!, vector.offsets[row + 1]!);
+        return this.#strings.number(bytes, offsets[row]!, offsets[row + 1]!, adds);
+      }
     }
   }
 
-  /**
-   * Like `codeAt`, but adds nothing to the dictionary: an unseen value gets a code that matches no
-   * entry.
-   */
-  knownCodeAt(vector: Vector, row: number): number {
-    if (vector.kind === 'f64' || isNull(vector, row)) return this.codeAt(vector, row);
+  /** Writes the codes of `count` rows, at most `LOOK_UP_ROWS`, to the start of `into`. */
+  codesAt(vector: Vector, from: number, count: number, into: Float64Array, adds: boolean): void {
     if (vector.kind === 'str')
-      return (
-        this.#strings?.find(vector.bytes, vector.offsets[row]!, vector.offsets[row + 1]!) ?? -1
-      );
-    const value = BigInt(wideValue(vector.data[row]!, vector.unsigned));
-    return value >= -MAX_EXACT && value <= MAX_EXACT
-      ? Number(value)
-      : (this.#wide?.codes.get(value) ?? -FIRST_WIDE);
+      (this.#strings ??= new Dictionary()).numbers(vector, from, count, into, adds);
+    else if (vector.kind === 'f64') {
+      const { data } = vector;
+      for (let i = 0; i < count; i++) into[i] = data[from + i]! + 0;
+    } else for (let i = 0; i < count; i++) into[i] = this.codeAt(vector, from + i, adds);
   }
 
   /** The code of a single value. */
   codeOf(value: TagValue): number {
     if (value === null) return NaN;
     if (typeof value === 'number') return value + 0;
-    if (typeof value === 'bigint') return this.#codeOfInteger(value);
+    if (typeof value === 'bigint') return this.#codeOfInteger(value, true);
     this.#strings ??= new Dictionary();
-    return this.#strings.intern(value, 0, value.length);
+    return this.#strings.number(value, 0, value.length, true);
   }
 
   /** Decodes a code. A string is returned as a view. */
@@ -74,17 +80,41 @@ export class KeyColumn {
     return code;
   }
 
-  /** Compares the values of two codes: NULL first, numbers numerically, strings bytewise. */
-  compare(a: number, b: number): number {
-    if (a === b) return 0;
-    if (this.#wide === undefined && a === a && b === b)
-      return this.#strings === undefined ? a - b : this.#strings.compare(a, b);
-    return compareKeys(this.value(a), this.value(b));
+  /** Decodes codes into a vector, which may take over `codes`. */
+  vector(codes: Float64Array, type: SqlType): Vector {
+    if (isStringType(type)) {
+      const rows = new Int32Array(codes.length);
+      for (let i = 0; i < rows.length; i++) rows[i] = codes[i]! >= 0 ? codes[i]! : NO_ROW;
+      return takeRows((this.#strings ?? new Dictionary()).asVector(), rows);
+    }
+    if (this.#wide === undefined) return { kind: 'f64', data: codes, nullCount: -1 };
+    const builder = new ColumnBuilder(codes.length, type);
+    for (const code of codes) builder.appendValue(this.value(code), 1);
+    return builder.finish();
   }
 
-  #codeOfInteger(value: number | bigint): number {
+  /**
+   * Values sort like their sequences of sort keys, from depth 0: NULL first, numbers numerically,
+   * strings bytewise.
+   */
+  sortKey(code: number, depth: number): number {
+    if (code !== code) return -Infinity;
+    if (this.#strings !== undefined) return this.#strings.digits(code, depth);
+    if (this.#wide === undefined || code < FIRST_WIDE) return depth === 0 ? code : 0;
+    const value = this.value(code) as bigint;
+    return Number(depth === 0 ? value : value - BigInt(Number(value)));
+  }
+
+  /** Whether values that have this sort key may differ at the next depth. */
+  continues(key: number, depth: number): boolean {
+    if (this.#strings !== undefined) return key % DIGIT_BASE > 0;
+    return depth === 0 && (this.#wide !== undefined || key === -Infinity);
+  }
+
+  #codeOfInteger(value: number | bigint, adds: boolean): number {
     if (typeof value === 'number') return value;
     if (value >= -MAX_EXACT && value <= MAX_EXACT) return Number(value);
+    if (!adds) return this.#wide?.codes.get(value) ?? -FIRST_WIDE;
     this.#wide ??= { codes: new Map(), values: [] };
     const { codes, values } = this.#wide;
     let code = codes.get(value);

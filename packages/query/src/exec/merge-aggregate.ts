@@ -6,7 +6,7 @@ import {
   type TagValue,
   type Vector,
 } from '@tdnode/common';
-import { grown, grownLength } from '../functions/aggregator.ts';
+import { grown, grownInts, grownLength } from '../functions/aggregator.ts';
 import type { Aggregator } from '../functions/aggregator.ts';
 import { valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
@@ -26,6 +26,9 @@ const COMPANION_BYTES = 64;
 const ORDER_BYTES = 16;
 /** Rows or groups processed between two yield points. */
 export const ROWS_PER_STEP = 64;
+
+/** The group of each row of the batch that is being merged. */
+let rowGroups: Int32Array = new Int32Array(0);
 
 /**
  * Merges the partial states of aggregate fragments and produces the result rows, ordered by group
@@ -104,9 +107,10 @@ export class AggregateMerger {
     from: number,
   ): void {
     const to = Math.min(batch.rows, from + ROWS_PER_STEP);
+    const groups = (rowGroups = grownInts(rowGroups, to));
+    this.#groups.groupAll(batch.columns.slice(0, this.#shape.groupBy.length), from, to, groups);
     for (let row = from; row < to; row++) {
-      const group = this.#groups.groupAt(batch.columns, row);
-      const slot = this.#slot(group, windows?.[row] ?? 0);
+      const slot = this.#slot(groups[row]!, windows?.[row] ?? 0);
       if (this.#bounds !== undefined) this.#setBounds(this.#bounds, batch, slot, row);
       this.#addRow(batch, states, slot, row);
     }
@@ -187,7 +191,7 @@ export class AggregateMerger {
         columns: outputs.map((output, i) => source.column(output, columns[i]!, numbers)),
       };
     };
-    const numbers = order.groups === 'appearance' ? undefined : this.#groups.ordered();
+    const numbers = order.groups === 'appearance' ? undefined : yield* this.#groups.ordered();
     if (order.groups === 'descending') numbers?.reverse();
     let waiting: number[] = [];
     for (let i = 0; i < this.#groups.count; i++) {

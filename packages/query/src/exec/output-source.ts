@@ -96,8 +96,14 @@ export class OutputSource {
   /** The output's values in the listed rows. */
   column(output: AggregateOutput, column: PlanColumn, rows: Uint32Array): Vector {
     if (output.kind === 'function') return takeRows(this.#results[output.index]!, rows);
+    if (output.kind === 'group') {
+      const { slotGroup } = this.#groups;
+      const groups = new Int32Array(rows.length);
+      for (let i = 0; i < rows.length; i++) groups[i] = slotGroup[this.#slotOf(rows[i]!)]!;
+      return this.#groups.keyVector(groups, output.index, column.type);
+    }
     const builder = new ColumnBuilder(rows.length, column.type);
-    for (const row of rows) builder.appendValue(this.#value(output, row), 1);
+    for (let i = 0; i < rows.length; i++) builder.appendValue(this.#value(output, rows[i]!), 1);
     return builder.finish();
   }
 

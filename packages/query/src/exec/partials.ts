@@ -28,16 +28,9 @@ export function* emitPartials(run: AggregateRun, isPiece = false): Generator<Uin
       for (let row = from; row < to; row++) builder.appendValue(valueAt(row), 1);
       return builder.finish();
     };
-    const columns = groupBy.map((key, k) => {
-      const builder = new ColumnBuilder(to - from, typeOf(key));
-      const { slotGroup } = groups;
-      for (let row = from, end = from; row < to; row = end) {
-        const group = slotGroup[slotOf(row)]!;
-        while (end < to && slotGroup[slotOf(end)] === group) end++;
-        builder.appendValue(groups.key(group, k), end - row);
-      }
-      return builder.finish();
-    });
+    const rowGroups = new Int32Array(to - from);
+    for (let row = from; row < to; row++) rowGroups[row - from] = groups.slotGroup[slotOf(row)]!;
+    const columns = groupBy.map((key, k) => groups.keyVector(rowGroups, k, typeOf(key)));
     if (window !== undefined) {
       const starts = new Float64Array(to - from);
       for (let row = from; row < to; row++) starts[row - from] = groups.slotWindow[slotOf(row)]!;

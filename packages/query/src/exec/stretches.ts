@@ -4,6 +4,8 @@ import type { BlockRange } from './block-range.ts';
 /** Maps a group and a window start to a slot. */
 interface Slots {
   slot(group: number, start: number): number;
+  /** The slot of a group without windows. */
+  onlySlot(group: number): number;
 }
 
 /**
@@ -47,6 +49,15 @@ export class Stretches {
       const time = range.timeAt(from);
       if (time >= windows.end(start)) start = windows.first(time);
     }
+  }
+
+  /** Cuts the range into runs of one group, without windows. `groups` has the group of each row. */
+  cutByGroup({ from, to }: BlockRange, groups: Int32Array, slots: Slots): void {
+    this.bounds[0] = from;
+    this.count = 0;
+    for (let row = from + 1; row <= to; row++)
+      if (row === to || groups[row] !== groups[row - 1])
+        this.#add(row, slots.onlySlot(groups[row - 1]!));
   }
 
   #add(to: number, slot: number): void {

@@ -8,7 +8,13 @@
 import { SqlType, isFloatType, isUnsignedType, isWideType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
+import {
+  grown,
+  type Aggregator,
+  type FunctionDefinition,
+  type RowRange,
+  type SlotRanges,
+} from './aggregator.ts';
 import { wideValue } from './cells.ts';
 import { countValues, sumDense, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
@@ -30,6 +36,13 @@ class FloatSum implements Aggregator {
     if (input.kind !== 'f64') return;
     if (input.nullCount === 0) this.#plus(slot, sumDense(input.data, from, to));
     else if (countValues(input, from, to) > 0) this.#plus(slot, sumNumbers(input.data, from, to));
+  }
+
+  addRanges(input: Vector, { bounds, slots, count }: SlotRanges): boolean {
+    if (input.kind !== 'f64' || input.nullCount !== 0) return false;
+    for (let k = 0; k < count; k++)
+      this.#plus(slots[k]!, sumDense(input.data, bounds[k]!, bounds[k + 1]!));
+    return true;
   }
 
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {

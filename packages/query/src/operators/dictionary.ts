@@ -1,3 +1,17 @@
+import { isNullString, type StrVector } from '@tdnode/common';
+import { firstBucket, nextBucket, withEntry } from './hash-buckets.ts';
+
+/** The most rows that `numbers` takes at once. */
+export const LOOK_UP_ROWS = 512;
+
+/** The base of a `digits` value: a digit for each byte, and 0 beyond the string's end. */
+export const DIGIT_BASE = 257;
+const DIGITS = 6;
+
+const hashes = new Int32Array(LOOK_UP_ROWS);
+const candidates = new Int32Array(LOOK_UP_ROWS);
+const candidateStarts = new Uint32Array(LOOK_UP_ROWS);
+
 /**
  * Interns byte strings, numbering them from 0 in order of appearance. They are concatenated in one
  * buffer and found by open addressing, so a million strings are only a few objects to the garbage
@@ -7,43 +21,54 @@ export class Dictionary {
   #bytes = new Uint8Array(256);
   /** The start of each string, followed by the end of the last. */
   #starts = new Uint32Array(17);
-  #hashes = new Int32Array(16);
-  /**
-   * Hash table of number + 1, with 0 for a free bucket. Its length is a power of two, and it is at
-   * most half full.
-   */
-  #table = new Int32Array(32);
+  /** A table of `hash-buckets.ts`. */
+  #table: Int32Array = new Int32Array(64);
   #size = 0;
 
   get byteSize(): number {
-    const { length } = this.#hashes;
-    return this.#bytes.length + length * 8 + this.#table.length * 4;
+    return this.#bytes.length + this.#starts.byteLength + this.#table.byteLength;
   }
 
-  /** Returns the number of `source[from, to)`, adding a copy if it is new. */
-  intern(source: Uint8Array, from: number, to: number): number {
-    const hash = hashBytes(source, from, to);
-    const at = this.#findBucket(hash, source, from, to);
-    if (this.#table[at] !== 0) return this.#table[at]! - 1;
-    this.#table[at] = this.#size + 1;
-    return this.#add(hash, source.subarray(from, to));
+  /** The part of `byteSize` that holds the strings themselves. */
+  get textBytes(): number {
+    return this.#bytes.length;
   }
 
-  /** The number of `source[from, to)`, or -1 if it has none. */
-  find(source: Uint8Array, from: number, to: number): number {
-    return this.#table[this.#findBucket(hashBytes(source, from, to), source, from, to)]! - 1;
+  /** The number of `source[from, to)`. A new string is copied if `adds` is set, and is otherwise -1. */
+  number(source: Uint8Array, from: number, to: number, adds: boolean): number {
+    return this.#lookUp(hashBytes(source, from, to), source, from, to, adds);
   }
 
-  /** The bucket of the string, or the free bucket where it belongs. */
-  #findBucket(hash: number, source: Uint8Array, from: number, to: number): number {
+  /**
+   * Writes the `number` of `count` rows, or NaN for NULL, to the start of `into`. The buckets are
+   * read in a loop without branches, so that the cache misses of a large dictionary overlap.
+   */
+  numbers(vector: StrVector, from: number, count: number, into: Float64Array, adds: boolean): void {
+    const { bytes: source, offsets } = vector;
+    for (let i = 0; i < count; i++)
+      hashes[i] = hashBytes(source, offsets[from + i]!, offsets[from + i + 1]!);
     const table = this.#table;
-    const mask = table.length - 1;
-    let at = hash & mask;
-    for (let entry = table[at]!; entry !== 0; entry = table[at]!) {
-      if (this.#hashes[entry - 1] === hash && this.#equals(entry - 1, source, from, to)) break;
-      at = (at + 1) & mask;
-    }
-    return at;
+    for (let i = 0; i < count; i++) candidates[i] = table[firstBucket(table, hashes[i]!) + 1]!;
+    const [starts, bytes] = [this.#starts, this.#bytes];
+    for (let i = 0; i < count; i++) candidateStarts[i] = starts[Math.max(0, candidates[i]! - 1)]!;
+    for (let i = 0; i < count; i++)
+      candidates[i] = bytes[candidateStarts[i]! & (bytes.length - 1)]!;
+    for (let i = 0, row = from; i < count; i++, row++)
+      into[i] = isNullString(vector, row)
+        ? NaN
+        : this.#lookUp(hashes[i]!, source, offsets[row]!, offsets[row + 1]!, adds);
+  }
+
+  #lookUp(hash: number, source: Uint8Array, from: number, to: number, adds: boolean): number {
+    const table = this.#table;
+    let at = firstBucket(table, hash);
+    for (; table[at + 1] !== 0; at = nextBucket(table, at))
+      if (table[at] === hash && this.#equals(table[at + 1]! - 1, source, from, to))
+        return table[at + 1]! - 1;
+    if (!adds) return -1;
+    this.#append(source, from, to);
+    this.#table = withEntry(table, at, hash, this.#size);
+    return this.#size++;
   }
 
   /** The string with this number, as a view that must not be modified. */
@@ -51,16 +76,25 @@ export class Dictionary {
     return this.#bytes.subarray(this.#starts[id], this.#starts[id + 1]);
   }
 
-  /** Orders two strings by their bytes. */
-  compare(a: number, b: number): number {
-    const bytes = this.#bytes;
-    let at = this.#starts[a]!;
-    let other = this.#starts[b]!;
-    const end = this.#starts[a + 1]!;
-    const otherEnd = this.#starts[b + 1]!;
-    for (; at < end && other < otherEnd; at++, other++)
-      if (bytes[at] !== bytes[other]) return bytes[at]! - bytes[other]!;
-    return end - at - (otherEnd - other);
+  /** All strings by number, as a view that is valid until one is added. */
+  asVector(): StrVector {
+    return {
+      kind: 'str',
+      offsets: this.#starts,
+      bytes: this.#bytes,
+      nulls: undefined,
+      nullCount: 0,
+    };
+  }
+
+  /** Part `depth` of a string, as a number that sorts like the bytes. */
+  digits(id: number, depth: number): number {
+    const from = this.#starts[id]! + depth * DIGITS;
+    const end = this.#starts[id + 1]!;
+    let digits = 0;
+    for (let at = from; at < from + DIGITS; at++)
+      digits = digits * DIGIT_BASE + (at < end ? this.#bytes[at]! + 1 : 0);
+    return digits;
   }
 
   #equals(id: number, source: Uint8Array, from: number, to: number): boolean {
@@ -71,41 +105,23 @@ export class Dictionary {
     return true;
   }
 
-  #add(hash: number, value: Uint8Array): number {
-    const id = this.#size++;
-    if (id === this.#hashes.length) this.#growLists();
+  #append(source: Uint8Array, from: number, to: number): void {
+    const id = this.#size;
+    if (id + 1 === this.#starts.length) {
+      const starts = new Uint32Array(id * 2 + 1);
+      starts.set(this.#starts);
+      this.#starts = starts;
+    }
     const start = this.#starts[id]!;
-    const end = start + value.length;
+    const end = start + to - from;
     if (end > this.#bytes.length) {
-      const bytes = new Uint8Array(Math.max(end, this.#bytes.length * 2));
-      bytes.set(this.#bytes.subarray(0, start));
-      this.#bytes = bytes;
+      const larger = new Uint8Array(2 ** Math.ceil(Math.log2(end)));
+      larger.set(this.#bytes.subarray(0, start));
+      this.#bytes = larger;
     }
-    this.#bytes.set(value, start);
+    const bytes = this.#bytes;
+    for (let i = from; i < to; i++) bytes[start + i - from] = source[i]!;
     this.#starts[id + 1] = end;
-    this.#hashes[id] = hash;
-    if (this.#size * 2 > this.#table.length) this.#growTable();
-    return id;
-  }
-
-  #growLists(): void {
-    const hashes = new Int32Array(this.#hashes.length * 2);
-    hashes.set(this.#hashes);
-    this.#hashes = hashes;
-    const starts = new Uint32Array(hashes.length + 1);
-    starts.set(this.#starts);
-    this.#starts = starts;
-  }
-
-  #growTable(): void {
-    const table = new Int32Array(this.#table.length * 2);
-    const mask = table.length - 1;
-    for (let id = 0; id < this.#size; id++) {
-      let at = this.#hashes[id]! & mask;
-      while (table[at] !== 0) at = (at + 1) & mask;
-      table[at] = id + 1;
-    }
-    this.#table = table;
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Vector } from '@tdnode/common';
-import { isNull, stringVector } from '../functions/cells.ts';
+import { takeRows } from './vectors.ts';
 
 /** Shared and empty, since most gatherers never copy anything and a query may have thousands. */
 const NO_NUMBERS: Float64Array = new Float64Array(0);
@@ -26,20 +26,6 @@ export class Gatherer {
       const data = this.numbers(vector.data, selection, count);
       return { kind: 'f64', data, nullCount: vector.nullCount === 0 ? 0 : -1 };
     }
-    if (vector.kind === 'i64') {
-      const data = new BigInt64Array(count);
-      for (let i = 0; i < count; i++) data[i] = vector.data[selection[i]!]!;
-      return { kind: 'i64', data, unsigned: vector.unsigned, nullCount: -1 };
-    }
-    const values: (Uint8Array | undefined)[] = [];
-    for (let i = 0; i < count; i++) {
-      const row = selection[i]!;
-      values.push(
-        isNull(vector, row)
-          ? undefined
-          : vector.bytes.subarray(vector.offsets[row], vector.offsets[row + 1]),
-      );
-    }
-    return stringVector(values, count);
+    return takeRows(vector, selection.subarray(0, count));
   }
 }
