@@ -23,7 +23,12 @@ export { InsertParser } from './insert/insert-parser.ts';
 export type { InsertContext } from './insert/insert-parser.ts';
 export { isInsertSelect } from './insert/insert-select.ts';
 export { awaitsSelect, namesIn, outlineOf, soleCondition } from './parser/outline.ts';
-export { convertInserted, convertLiteral, type ValueContext } from './insert/value.ts';
+export {
+  convertInserted,
+  convertLiteral,
+  convertTagLiteral,
+  type ValueContext,
+} from './insert/value.ts';
 export { isValidQuotedName, decodeName } from './insert/name-token.ts';
 export type { InsertName } from './insert/name-token.ts';
 export type { ChildTable, InsertCatalog, InsertNeeds, TableSchema } from './insert/catalog.ts';

@@ -57,7 +57,7 @@ export async function fitResultTable(
   for (const action of actions) {
     const sql = `alter table ${printTableName(before)} ${action}`;
     try {
-      await mnode.execute(sql, session);
+      await mnode.execute(sql, { ...session, dialect: 3 }); // for TIMESTAMP tags
     } catch (error) {
       if (!(error instanceof TaosError) || error.code !== ErrorCode.TSC_INVALID_OPERATION)
         throw error;

@@ -49,9 +49,9 @@ import { checkHints } from './column-hints.ts';
 import { done } from './databases.ts';
 import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
 import { requireNoStreamUses } from './stream-names.ts';
-import { checkTableOptions, setComment } from './table-options.ts';
+import { checkTableOptions, checkTimestampTags, setComment } from './table-options.ts';
 import { requireTable, awaitDelivery } from './tables.ts';
-import { tagValueOf } from './tag-literal.ts';
+import { tagConverter, type TagConverter } from './tag-literal.ts';
 
 /** The altered schema, and the columns of the statement's result. */
 interface SchemaChange {
@@ -76,10 +76,11 @@ export async function alterTable(
   if (action.kind === 'setTag')
     return retryAfterSplit(() => {
       const current = requireDb(context, statement.table.db, session);
-      return setTag(context, current, requireTable(current, table.name), action);
+      return setTag(context, current, requireTable(current, table.name), { action, session });
     });
   if (action.kind === 'setOptions') return setOptions(context, db, table, action);
   if (action.kind === 'hintColumn') return hintColumn(table, action);
+  if (action.kind === 'addTag') checkTimestampTags(context, action.columns, session);
   const entry = db.schemaByUid.get(table.schemaUid)!;
   const change = changeSchema(action, entry);
   if (action.kind === 'renameColumn' || (action.kind === 'renameTag' && action.verb === 'rename'))
@@ -365,9 +366,10 @@ async function setTag(
   context: Context,
   db: DbState,
   table: TableMeta,
-  action: SetTag,
+  { action, session }: { readonly action: SetTag; readonly session: Session },
 ): Promise<AdminResult> {
-  const changes = action.values.map((assignment) => tagChange(table, assignment));
+  const convert = tagConverter(context, session, 'invalid tag value');
+  const changes = action.values.map((assignment) => tagChange(db, table, assignment, convert));
   const payload = encodeChanges(changes);
   const { cluster, vnodes } = context;
   const vgroup = vgroupOf(db, table.vgId);
@@ -380,7 +382,12 @@ async function setTag(
 }
 
 /** Builds the change for one assignment. If a tag is assigned twice, the later value wins. */
-function tagChange(table: TableMeta, { name, value }: TagAssignment): Change {
+function tagChange(
+  db: DbState,
+  table: TableMeta,
+  { name, value }: TagAssignment,
+  convert: TagConverter,
+): Change {
   const { tags, columns } = table.schema;
   const tag = tags.find((candidate) => candidate.name === name);
   if (tag === undefined) {
@@ -394,6 +401,6 @@ function tagChange(table: TableMeta, { name, value }: TagAssignment): Change {
     kind: 'setTag',
     uid: table.uid,
     colId: tag.colId,
-    value: tagValueOf(value, tag, 'invalid tag value'),
+    value: convert(value, tag, db),
   };
 }

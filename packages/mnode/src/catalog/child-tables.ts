@@ -2,7 +2,14 @@
  * Creation of child tables, any number per statement. All entries are validated before anything is
  * created. One WAL record then carries, for each vgroup, the exact payload that its vnodes receive.
  */
-import { ErrorCode, TaosError, invalidOperation, type Schema, type TagValue } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  invalidOperation,
+  type Column,
+  type Schema,
+  type TagValue,
+} from '@tdnode/common';
 import {
   encodeChanges,
   type AdminResult,
@@ -11,14 +18,14 @@ import {
   type NewTable,
   type Session,
 } from '@tdnode/contracts';
-import type { ChildTableEntry, CreateChildTables } from '@tdnode/sql';
+import type { ChildTableEntry, CreateChildTables, Literal } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
 import { vgroupsFullError, placeTables } from './place.ts';
 import { checkTableOptions, setComment } from './table-options.ts';
 import { tableExistsError, checkTableName, nameTaken, awaitDelivery } from './tables.ts';
-import { tagValueOf } from './tag-literal.ts';
+import { tagConverter } from './tag-literal.ts';
 
 /** A child table to create. */
 export interface NewChild {
@@ -41,6 +48,7 @@ export async function createChildTables(
 ): Promise<AdminResult> {
   const byDb = new Map<DbState, NewChild[]>();
   const { entries } = statement;
+  const convert = tagConverter(context, session, 'illegal value or data overflow');
   for (const entry of entries) {
     const db = requireDb(context, entry.table.db, session);
     checkTableName(entry.table.name);
@@ -63,7 +71,7 @@ export async function createChildTables(
       comment: entry.comment,
       supertable,
       schema: supertable.schema,
-      tags: tagsOf(entry, supertable, sql),
+      tags: tagsOf(entry, supertable, sql, (literal, tag) => convert(literal, tag, db)),
     });
   }
   for (const [db, children] of byDb) {
@@ -160,21 +168,23 @@ function changesOf(children: readonly NewChild[], from: number, to: number, uid:
   return changes;
 }
 
-const NO_VALUE = 'illegal value or data overflow';
-
 /**
  * Converts the entry's literals to one value per tag of the supertable. Throws
  * TSC_INVALID_OPERATION.
  */
-function tagsOf(entry: ChildTableEntry, supertable: SchemaState, sql: string): TagValue[] {
+function tagsOf(
+  entry: ChildTableEntry,
+  supertable: SchemaState,
+  sql: string,
+  convert: (literal: Literal, tag: Column) => TagValue,
+): TagValue[] {
   const { tags } = supertable.schema;
   const { tagNames, tagValues } = entry;
   if (tagValues.length !== (tagNames ?? tags).length)
     throw invalidOperation('tags number not matched', entry.table.name);
   const values: TagValue[] = [];
   if (tagNames === undefined) {
-    for (let i = 0; i < tags.length; i++)
-      values.push(tagValueOf(tagValues[i]!, tags[i]!, NO_VALUE));
+    for (let i = 0; i < tags.length; i++) values.push(convert(tagValues[i]!, tags[i]!));
     return values;
   }
   for (let i = 0; i < tags.length; i++) values.push(null);
@@ -183,7 +193,7 @@ function tagsOf(entry: ChildTableEntry, supertable: SchemaState, sql: string): T
     if (index < 0) throw unknownTag(entry, tagNames[i]!, sql);
     if (tagNames.indexOf(tagNames[i]!) < i)
       throw invalidOperation('duplicated tag names', `${tagNames[i]!} has two values`);
-    values[index] = tagValueOf(tagValues[i]!, tags[index]!, NO_VALUE);
+    values[index] = convert(tagValues[i]!, tags[index]!);
   }
   return values;
 }

@@ -168,8 +168,6 @@ export function defineTags(
 /** Validates one tag in isolation. Throws TSC_INVALID_OPERATION. */
 export function defineTag(definition: ColumnDefinition, colId: number): Column {
   const type = typeOf(definition);
-  if (type === SqlType.TIMESTAMP)
-    throw invalidOperation('timestamp not allowed in tags', definition.name);
   if (type === undefined)
     throw invalidOperation('invalid data type in tags', unknownType(definition));
   refuseTagHints(definition);

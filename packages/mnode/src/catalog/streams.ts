@@ -71,7 +71,8 @@ export async function createStream(
   const definition = { ifNotExists, table, columns };
   return tags === undefined
     ? createTable(context, definition, session, recordsOf)
-    : createSupertable(context, { ...definition, tags }, session, recordsOf);
+    : // The tags are those of the source, so any dialect may copy them.
+      createSupertable(context, { ...definition, tags }, { ...session, dialect: 3 }, recordsOf);
 }
 
 function namedStream(context: Context, name: string): StreamDefinition | undefined {

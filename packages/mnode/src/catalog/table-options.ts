@@ -1,9 +1,10 @@
-/** Validation of the options of `create table` and `alter table`. */
-import { TABLE_COMMENT_MAX, invalidOperation, type Column } from '@tdnode/common';
-import { Level, type SdbRecord } from '@tdnode/contracts';
-import type { TableOptions } from '@tdnode/sql';
+/** Validation of what TDengine 3 adds to `create table` and `alter table`. */
+import { SqlType, TABLE_COMMENT_MAX, invalidOperation, type Column } from '@tdnode/common';
+import { Level, type SdbRecord, type Session } from '@tdnode/contracts';
+import type { ColumnDefinition, TableOptions } from '@tdnode/sql';
 import { requireLevel, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
+import { typeOf } from './column.ts';
 
 /** What options apply to. */
 interface OptionTarget {
@@ -31,6 +32,22 @@ export function checkTableOptions(
       `the comment of ${name} has ${bytes} bytes, the limit is ${TABLE_COMMENT_MAX}`,
     );
   requireLevel(context, Level.declaredCalls, 'a table comment');
+}
+
+/** Throws TSC_INVALID_OPERATION for a new TIMESTAMP tag in dialect 2, or while a dnode may be unable to write it. */
+export function checkTimestampTags(
+  context: Context,
+  tags: readonly ColumnDefinition[],
+  { dialect }: Pick<Session, 'dialect'>,
+): void {
+  const tag = tags.find((definition) => typeOf(definition) === SqlType.TIMESTAMP);
+  if (tag === undefined) return;
+  if (dialect === 2)
+    throw invalidOperation(
+      'timestamp not allowed in tags',
+      `${tag.name}: a TIMESTAMP tag can be defined only in dialect 3`,
+    );
+  requireLevel(context, Level.declaredCalls, 'a TIMESTAMP tag');
 }
 
 /** Returns the record that sets a comment, or none if it is not given or stays the same. */

@@ -18,7 +18,7 @@ import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
 import { vgroupsFullError, placeTables } from './place.ts';
 import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
-import { checkTableOptions, setComment } from './table-options.ts';
+import { checkTableOptions, checkTimestampTags, setComment } from './table-options.ts';
 
 const NAME_BYTES_MAX = 192;
 /** A supertable belongs to no single vgroup. */
@@ -50,6 +50,7 @@ export async function createSupertable(
   const { name } = statement.table;
   checkTableName(name);
   const columns = defineColumns(statement.columns);
+  checkTimestampTags(context, statement.tags, session);
   const tags = defineTags(statement.tags, columns);
   checkTableOptions(context, statement, { name, isSupertable: true, columns });
   const db = dbForNewTable(context, statement, session);

@@ -1,14 +1,24 @@
 /** Tag values in `create table … using` and `alter table … set tag`, converted as in an insert. */
-import { invalidOperation, isTextType, type Column, type TagValue } from '@tdnode/common';
-import { convertLiteral, type Literal } from '@tdnode/sql';
+import { invalidOperation, isTextType, timeZone, type Column, type TagValue } from '@tdnode/common';
+import type { Session } from '@tdnode/contracts';
+import { convertTagLiteral, type Literal } from '@tdnode/sql';
+import type { Context } from '../context.ts';
+import type { DbState } from '../sdb/db-state.ts';
+
+/** Converts a literal to the type of a tag in a database. */
+export type TagConverter = (literal: Literal, tag: Column, db: DbState) => TagValue;
 
 /**
- * Converts a literal to the tag's type. On failure, throws TSC_INVALID_OPERATION with the message
+ * The converter for one statement. On failure, it throws TSC_INVALID_OPERATION with the message
  * "tag value too long" for a text tag, and with `refusal` for any other.
  */
-export function tagValueOf(literal: Literal, tag: Column, refusal: string): TagValue {
-  const converted = convertLiteral(literal, tag);
-  if (converted.reason === undefined) return converted.value;
-  const text = isTextType(tag.type) ? 'tag value too long' : refusal;
-  throw invalidOperation(text, `${tag.name}: ${converted.reason}`);
+export function tagConverter({ clock }: Context, session: Session, refusal: string): TagConverter {
+  const zone = timeZone(session.timezone);
+  const nowMs = clock.now();
+  return (literal, tag, { options: { precision } }) => {
+    const converted = convertTagLiteral(literal, tag, { zone, nowMs, precision });
+    if (converted.reason === undefined) return converted.value;
+    const text = isTextType(tag.type) ? 'tag value too long' : refusal;
+    throw invalidOperation(text, `${tag.name}: ${converted.reason}`);
+  };
 }

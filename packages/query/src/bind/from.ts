@@ -128,11 +128,14 @@ export function resultMember(
   qualifier: string | undefined,
   isJoined: boolean,
 ): ScopeMember {
-  const timeAt = columns.findIndex(({ field }) => field.type === SqlType.TIMESTAMP);
-  const star = columns.map(({ field, name, visibility }, i): ScopeColumn => ({
+  const timeAt = columns.findIndex(
+    ({ field, isTag }) => field.type === SqlType.TIMESTAMP && isTag !== true,
+  );
+  const star = columns.map(({ field, name, visibility, isTag }, i): ScopeColumn => ({
     name: visibility === 'nameless' ? '' : name,
     expr: field,
     role: i === timeAt ? 'time' : 'column',
+    isTag,
   }));
   const isWeak = (i: number): boolean => columns[i]!.visibility === 'weak' && !isJoined;
   const byRank = [

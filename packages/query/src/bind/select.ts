@@ -105,7 +105,7 @@ export function bindSelect(branch: SelectBranch, context: BindContext, outer?: S
   if (correlation.keys.length > 0 && hasOneRow(select, aggregate))
     return {
       node: aggregate,
-      columns: select.items.map((item, i) => resultField(item, items[i]!)),
+      columns: select.items.map((item, i) => resultField(item, items[i]!, parts.from.scope)),
       correlation: correlation.conditions,
       onlyRow: onlyRowOf(parts, aggregate, items[0]!, having),
     };
@@ -276,7 +276,9 @@ function finish(
   if (results.distinctOn.length > 0)
     node = limited(node, [...outerKeys, ...results.distinctOn], { ...NO_LIMIT, limit: 1 });
   node = limited(node, outerKeys, rowLimitOf(select.limit));
-  const columns = select.items.map((item, i) => resultField(item, results.items[i]!));
+  const columns = select.items.map((item, i) =>
+    resultField(item, results.items[i]!, parts.from.scope),
+  );
   const kept = correlation.kept.map((expr) => ({ field: newField('key', expr), expr }));
   const outputs: Named[] = [
     ...columns.map(({ field }, i) => ({ field, expr: lift(results.items[i]!) })),
@@ -318,8 +320,11 @@ function distinctOf(
   return { node, lift };
 }
 
-function resultField({ name, visibility, isComputed }: ExplicitItem, expr: Expr): ResultField {
+function resultField(item: ExplicitItem, expr: Expr, scope: Scope): ResultField {
+  const { name, visibility, isComputed } = item;
+  const column = expr.type === SqlType.TIMESTAMP ? scope.find(item.expression) : undefined;
   return {
+    isTag: column?.role === 'tag' || column?.isTag === true,
     field: newField(name, expr),
     name,
     visibility,

@@ -23,10 +23,11 @@ export interface TableName extends Span {
 /** A tag or option value: `1`, `-2.5`, `'x'`, `true`, `null`. */
 export interface Literal extends Span {
   readonly kind: 'literal';
-  readonly form: 'integer' | 'float' | 'string' | 'bool' | 'null';
+  readonly form: 'integer' | 'float' | 'string' | 'bool' | 'null' | 'time';
   /**
    * A number as written, with its minus sign but no plus; a string unquoted and unescaped; or
-   * `true`, `false`, `null`.
+   * `true`, `false`, `null`. A `time`, which only a tag can be, is `now()`, or `now` or an integer
+   * with an offset such as `-1d`.
    */
   readonly text: string;
 }

@@ -106,6 +106,7 @@ export class InsertParser {
     this.#sql = withSentinel(sql);
     this.#end = this.#sql.length;
     this.#context = context;
+    this.#tags.statement = context;
     this.#order.begin(this.#sql);
     this.#rows.token.dialect = context.dialect ?? 2;
     try {
@@ -336,7 +337,7 @@ export class InsertParser {
       return this.#skipBlanks(this.#skipGroup(pos));
     }
     const known = this.#catalog.schema(supertable);
-    const read = this.#tags.read(known.schema, this.#sql, { listed, values: pos, end: this.#end });
+    const read = this.#tags.read(known, this.#sql, { listed, values: pos, end: this.#end });
     if (table < 0)
       this.#needs.addChild(db, { table: name, supertable: supertableName }, known, read);
     return this.#skipBlanks(this.#tags.next);

@@ -181,7 +181,7 @@ export class SupertableRows {
       );
     this.#keepOnly('tag', roles, this.#onlyTags);
     const tags = roles.includes('tag')
-      ? this.#tags.read(schema.schema, this.#onlyTags, {
+      ? this.#tags.read(schema, this.#onlyTags, {
           listed: clause.list,
           values: row,
           end: this.#sql.length,

@@ -1,8 +1,9 @@
-import { syntaxError, type Schema, type TagValue } from '@tdnode/common';
+import { SqlType, syntaxError, type TagValue } from '@tdnode/common';
+import type { TableSchema } from './catalog.ts';
 import { readColumnList } from './column-list.ts';
 import { operationAt } from './skip.ts';
 import { isDigit, isNameByte, skipBlanks, TokenKind, type TokenReader } from './token.ts';
-import { convertTag } from './value.ts';
+import { convertTag, convertTimeTag, type Converted, type ValueContext } from './value.ts';
 
 /**
  * Reads `tags (1, 'a')` of an insert that creates its table, and converts the values to the
@@ -12,6 +13,8 @@ import { convertTag } from './value.ts';
 export class TagReader {
   /** The position after the last `read`. */
   next = 0;
+  /** Set by the parser for each statement. */
+  statement: Omit<ValueContext, 'precision'> | undefined;
   readonly #token: TokenReader;
 
   constructor(token: TokenReader) {
@@ -23,7 +26,7 @@ export class TagReader {
    * names, or 0. Returns one value per tag of the supertable; unlisted tags are NULL.
    */
   read(
-    schema: Schema,
+    { schema, precision }: TableSchema,
     sql: Uint8Array,
     at: { readonly listed: number; readonly values: number; readonly end: number },
   ): TagValue[] {
@@ -38,12 +41,26 @@ export class TagReader {
       if (sql[pos] === 41) throw syntaxError(`no value for tag '${schema.tags[index]!.name}'`, pos);
       const start = pos;
       pos = this.#token.readSigned(sql, pos, end);
-      const kind = this.#kindOfTag(sql, start, pos);
-      if (kind === TokenKind.ILLEGAL) throw syntaxError('expected a value for a tag', start);
-      const converted = convertTag(this.#token, schema.tags[index]!);
-      if (converted.reason !== undefined) {
-        throw operationAt(sql, kind === TokenKind.STRING ? start + 1 : start, converted.reason);
+      const tag = schema.tags[index]!;
+      let converted: Converted;
+      if (tag.type === SqlType.TIMESTAMP) {
+        const { zone, nowMs } = this.statement!;
+        ({ converted, next: pos } = convertTimeTag(
+          this.#token,
+          { sql, pos, end },
+          { zone, nowMs, precision },
+        ));
+      } else {
+        if (this.#kindOfTag(sql, start, pos) === TokenKind.ILLEGAL)
+          throw syntaxError('expected a value for a tag', start);
+        converted = convertTag(this.#token, tag);
       }
+      if (converted.reason !== undefined)
+        throw operationAt(
+          sql,
+          this.#token.kind === TokenKind.STRING ? start + 1 : start,
+          converted.reason,
+        );
       const { value } = converted;
       values[index] = value instanceof Uint8Array ? value.slice() : value;
       // As in TDengine, the comma after a value is optional, and allowed after the last one.

@@ -26,6 +26,7 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 import type { Literal } from '../ast/name.ts';
+import { readDuration } from './duration-reader.ts';
 import { LiteralBytes } from './literal-bytes.ts';
 import { TokenKind, TokenReader } from './token.ts';
 
@@ -76,7 +77,30 @@ function toInfinity(token: TokenReader, type: SqlType): Converted | undefined {
     : undefined;
 }
 
-/** Converts the token for a tag: as for a column, but `true` is the number 1, and quoted numbers take more forms. */
+/**
+ * Converts the token for a TIMESTAMP tag, with the offset that may follow it at `pos`. Unlike a
+ * column, a tag also takes a quoted integer or `'now'`. Returns the position after the value too.
+ */
+export function convertTimeTag(
+  token: TokenReader,
+  { sql, pos, end }: { readonly sql: Uint8Array; readonly pos: number; readonly end: number },
+  context: ValueContext,
+): { readonly converted: Converted; readonly next: number } {
+  const { kind } = token;
+  if (kind === TokenKind.NULL) return { converted: NULL_VALUE, next: pos };
+  if (kind === TokenKind.STRING && /^-?\d{1,19}$/.test(token.text()))
+    token.kind = TokenKind.INTEGER;
+  else if (kind === TokenKind.STRING && token.text().toLowerCase() === 'now')
+    token.kind = TokenKind.NOW;
+  const converted = toTimestamp(token, context);
+  if (converted.reason !== undefined) return { converted, next: pos };
+  const offset = takesDuration(kind) ? readDuration(sql, pos, end) : undefined;
+  return offset === undefined
+    ? { converted, next: pos }
+    : { converted: addDuration(converted.value, offset, context), next: offset.next };
+}
+
+/** Converts the token for any other tag: as for a column, but `true` is the number 1, and quoted numbers take more forms. */
 export function convertTag(token: TokenReader, tag: ValueType): Converted {
   const { kind } = token;
   if (isStringType(tag.type)) return convertTimeless(token, tag);
@@ -110,11 +134,26 @@ const kindOfForm = {
   float: TokenKind.FLOAT,
   string: TokenKind.STRING,
   null: TokenKind.NULL,
+  time: TokenKind.ILLEGAL,
 } as const;
+const encoder = new TextEncoder();
 const literalBytes = new LiteralBytes();
 const literalToken = new TokenReader();
 
-/** Converts a literal of a parsed statement as `convertTag` does: `create table … using`, `set tag`, `fill`. */
+/** Converts a tag's literal in a parsed statement, as the same value in an insert is converted. */
+export function convertTagLiteral(
+  literal: Literal,
+  tag: ValueType,
+  context: ValueContext,
+): Converted {
+  if (tag.type !== SqlType.TIMESTAMP) return convertLiteral(literal, tag);
+  const sql = encoder.encode(literal.form === 'time' ? `${literal.text} ` : '');
+  const token = tokenOf(literal);
+  const pos = literal.form === 'time' ? token.read(sql, 0, sql.length) : 0;
+  return convertTimeTag(token, { sql, pos, end: sql.length }, context).converted;
+}
+
+/** Converts a literal as `convertTag` does. It takes only integers for a TIMESTAMP. */
 export function convertLiteral({ form, text }: Literal, tag: ValueType): Converted {
   const plain = form === 'integer' ? plainInteger(text, tag.type) : undefined;
   if (plain !== undefined) return { value: plain };

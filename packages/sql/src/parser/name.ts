@@ -126,10 +126,30 @@ export function parseLiteral(cursor: Cursor): Literal {
 const HEX = /^0x[\da-f]{1,16}(?!\w)/i;
 
 /**
- * tag ::= literal | HEX | keyword — a bare word is a string, even if it is a keyword. `TagReader`
+ * tag ::= literal | HEX | keyword | ('now' ('(' ')')? | INTEGER) (('+' | '-') DURATION)? — a bare word is a string, even if it is a keyword. `TagReader`
  * accepts the same values in an INSERT.
  */
 export function parseTag(cursor: Cursor): Literal {
+  const isNow = cursor.atKeyword('now');
+  const literal = parsePlainTag(cursor);
+  if (!isNow && literal.form !== 'integer') return literal;
+  let { text } = literal;
+  if (isNow && cursor.optional(TokenKind.LEFT_PAREN)) {
+    cursor.expect(TokenKind.RIGHT_PAREN, ')');
+    text += '()';
+  }
+  if (cursor.kind === TokenKind.PLUS || cursor.kind === TokenKind.MINUS) {
+    text += cursor.text();
+    cursor.next();
+    text += cursor.text();
+    cursor.expect(TokenKind.DURATION, 'a duration');
+  }
+  return text === literal.text
+    ? literal
+    : { ...literal, form: 'time', text, end: cursor.previousEnd };
+}
+
+function parsePlainTag(cursor: Cursor): Literal {
   const { kind, start, end } = cursor;
   if (isKeyword(kind) && !cursor.atKeyword('null')) {
     const text = cursor.text();

@@ -1,10 +1,12 @@
 /** Creates and extends the databases and tables of a restore, once it is known that they will hold every value. */
 import type { ClusterClient } from '@tdnode/client';
-import { TaosError } from '@tdnode/common';
+import { TaosError, type SqlDialect } from '@tdnode/common';
 import { DumpError } from '../dump-error.ts';
 import { planRestore, type Planning, type RestorePlan, type SchemaPlan } from './plan-restore.ts';
 
 const CONFLICTS_SHOWN = 20;
+/** Dialect 2 refuses TIMESTAMP tags. */
+const TABLE_DIALECT = 3;
 
 /** Runs `dbs.sql` and the alterations; throws DumpError with all conflicts. */
 export async function restoreSchema(
@@ -17,13 +19,18 @@ export async function restoreSchema(
   if (plan !== undefined) requireNoConflict(plan, 'nothing was changed');
   for (const { place, sql, creates } of script.statements)
     if (creates === undefined || plan?.existing.has(creates) !== true)
-      await run(client, sql, place);
+      await run(
+        client,
+        sql,
+        place,
+        creates !== undefined && 'tables' in creates ? TABLE_DIALECT : 2,
+      );
   if (plan === undefined || script.hasEditedTables) {
     plan = await planRestore(planning);
     requireNoConflict(plan, 'dbs.sql was run, but no rows were written');
   }
   for (const sql of plan.schemas.flatMap(({ alterations }) => alterations)) {
-    await run(client, sql, sql);
+    await run(client, sql, sql, TABLE_DIALECT);
     print(sql);
   }
   return plan.schemas;
@@ -36,9 +43,14 @@ function requireNoConflict({ conflicts }: RestorePlan, state: string): void {
   throw new DumpError(`the dump cannot be restored exactly; ${state}:\n  ${lines.join('\n  ')}`);
 }
 
-async function run(client: ClusterClient, sql: string, place: string): Promise<void> {
+async function run(
+  client: ClusterClient,
+  sql: string,
+  place: string,
+  dialect: SqlDialect,
+): Promise<void> {
   try {
-    await client.execute(sql);
+    await client.execute(sql, { dialect });
   } catch (error) {
     if (!(error instanceof TaosError)) throw error;
     const detail = error.detail === undefined ? '' : `: ${error.detail}`;

@@ -3,17 +3,18 @@
  * by name. Unnamed columns are matched by position. Pure.
  */
 import {
+  exactText,
   invalidOperation,
   isStringType,
   sqlTypes,
   typeName,
   type Column,
   type Schema,
-  type SqlType,
+  SqlType,
   type TagValue,
 } from '@tdnode/common';
 import type { RowSet, RowSetTable } from '@tdnode/contracts';
-import { convertLiteral, type Literal } from '@tdnode/sql';
+import { convertTagLiteral, type ValueContext, type Literal } from '@tdnode/sql';
 import { convertTag } from '../rows/conversion.ts';
 
 /** A tag's value, or a constant of a prepared statement, which converts as in SQL. */
@@ -61,6 +62,7 @@ export function bindTags(
   { tagNames, supertable }: RowSet<TagInput>,
   table: RowSetTable<TagInput>,
   { tags }: Schema,
+  context: ValueContext,
 ): TagValue[] {
   const names = tagNames ?? tags.map(({ name }) => name);
   if (names.length !== table.tags.length)
@@ -73,14 +75,18 @@ export function bindTags(
   names.forEach((name, i) => {
     const at = tags.findIndex((tag) => tag.name === name);
     if (at < 0) throw misfit(`there is no tag "${name}" in "${supertable}"`);
-    values[at] = tagValueOf(table.tags[i]!, tags[at]!, table.name);
+    values[at] = tagValueOf(table.tags[i]!, tags[at]!, table.name, context);
   });
   return values;
 }
 
-function tagValueOf(given: TagInput, tag: Column, table: string): TagValue {
+function tagValueOf(input: TagInput, tag: Column, table: string, context: ValueContext): TagValue {
+  const given: TagInput =
+    input instanceof Uint8Array && tag.type === SqlType.TIMESTAMP
+      ? { kind: 'literal', form: 'string', text: exactText(input), start: 0, end: 0 }
+      : input;
   const isLiteral = typeof given === 'object' && given !== null && !(given instanceof Uint8Array);
-  const converted = isLiteral ? convertLiteral(given, tag) : convertTag(given, tag);
+  const converted = isLiteral ? convertTagLiteral(given, tag, context) : convertTag(given, tag);
   if (!('value' in converted))
     throw invalidOperation('invalid tag value', `table "${table}": ${converted.reason}`);
   // A literal's bytes are valid only until the next conversion.

@@ -10,6 +10,7 @@ import {
   type Account,
   type Column,
   type StopSignal,
+  type TimeZone,
 } from '@tdnode/common';
 import {
   MAX_ROW_REFUSALS,
@@ -37,6 +38,8 @@ export interface RowSetEnvironment {
   readonly payloads: Payloads;
   readonly account: Account;
   readonly nowMs: number;
+  /** For times in tags that are given as text. */
+  readonly zone: TimeZone;
   /** Stops the write before its rows are sent. */
   readonly signal: StopSignal | undefined;
 }
@@ -122,7 +125,10 @@ export class RowSetSource implements WriteSource<RowsWritten> {
             supertable: name,
             name: table.name,
             supertableSchema,
-            tags: bindTags(set, table, supertableSchema.schema),
+            tags: bindTags(set, table, supertableSchema.schema, {
+              ...this.#environment,
+              precision: supertableSchema.precision,
+            }),
           });
         }
       }

@@ -1,5 +1,5 @@
 /** Writes of typed rows, from prepared statements and tools. */
-import { Account, newOwner, type ResourcePool, type StopSignal } from '@tdnode/common';
+import { Account, newOwner, timeZone, type ResourcePool, type StopSignal } from '@tdnode/common';
 import type { RowWrite, RowsWritten, Session } from '@tdnode/contracts';
 import type { InsertEnvironment } from '../../insert.ts';
 import { requireWriteTo } from '../../rights.ts';
@@ -42,6 +42,7 @@ export class RowWriter {
       payloads,
       account,
       nowMs: clock.now(),
+      zone: timeZone(session.timezone),
       signal,
     });
     try {
