@@ -1,5 +1,6 @@
 /**
- * Random queries that combine clauses give DuckDB's results, even cases on one dnode and odd ones on three. Case n is made from the seed n alone;
+ * Random queries that combine clauses give DuckDB's results, both as generated and rewritten. Even
+ * cases run on one dnode and odd ones on three. Case n is made from the seed n alone;
  * `TDNODE_SEED` is the first case and `TDNODE_CASES` their number.
  */
 import { fileURLToPath } from 'node:url';
@@ -17,7 +18,7 @@ const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500
 /** The number of consecutive cases that share a data set. */
 const PER_DATA_SET = 500;
 const AT_ONCE = 4;
-const SHOWN_FAILURES = 20;
+const SHOWN_FAILURES = Number(process.env['TDNODE_SHOWN'] ?? 20);
 
 // One engine thread each: every thread compiles the same code anew.
 const settings = {
@@ -25,9 +26,14 @@ const settings = {
   maxVgroupsPerDb: 3,
   minTablesPerVnode: 4,
   tableIncStepPerVnode: 4,
+  restfulRowLimit: 1_000_000,
+  queryTimeout: 20,
 };
 const program = fileURLToPath(new URL('duckdb/taosd-no-opt', import.meta.url));
 const [single, triple] = [new TestCluster(settings, program), new TestCluster(settings, program)];
+/** Large cases also run here, one at a time, where they spill. */
+const cramped = new TestCluster({ ...settings, queryBufferSize: 1 }, program);
+const clusters = [single, triple, cramped];
 const dispatcher = new Agent();
 let instance: DuckDBInstance;
 let connections: DuckDBConnection[];
@@ -42,15 +48,15 @@ beforeAll(async () => {
   connections = await Promise.all(Array.from({ length: AT_ONCE }, () => instance.connect()));
   // On so few rows, optimizing takes longer than it saves.
   for (const duck of connections) await duck.run('pragma disable_optimizer');
-  for (const cluster of [single, triple, triple, triple]) await cluster.join();
+  for (const cluster of [...clusters, triple, triple]) await cluster.join();
 });
 afterAll(async () => {
-  await Promise.all([dispatcher.close(), single.dispose(), triple.dispose()]);
+  await Promise.all([dispatcher.close(), ...clusters.map((cluster) => cluster.dispose())]);
   for (const duck of connections) duck.closeSync();
   instance.closeSync();
 });
 
-async function duckRows(duck: DuckDBConnection, { duck: text }: Case): Promise<Row[]> {
+async function duckRows(duck: DuckDBConnection, text: string): Promise<Row[]> {
   const rows = (await duck.runAndReadAll(text)).getRows();
   return rows.map((row) =>
     row.map((value) => {
@@ -64,7 +70,8 @@ async function duckRows(duck: DuckDBConnection, { duck: text }: Case): Promise<R
 async function tdnodeRows(
   dnode: Taosd,
   db: string,
-  { td, dialect, columns }: Case,
+  td: string,
+  { dialect, columns }: Case,
   { ticksPerMs }: DataSet,
 ): Promise<Row[] | string> {
   const { body, headers } = await request(`${dnode.rest}/rest/sqlt/${db}?dialect=${dialect}`, {
@@ -92,32 +99,43 @@ test.each(slices)('cases %i to %i', async (from, to) => {
   const db = `d${number}`;
   const data = makeDataSet(number, db);
   for (const statement of data.duck) await connections[0]!.run(statement);
-  for (const { first } of [single, triple])
-    for (const statement of data.td) await sql(first, statement);
+  for (const { first } of clusters) for (const statement of data.td) await sql(first, statement);
   expect(await sql(single.first, `show ${db}.vgroups`)).toHaveLength(3);
   for (const dnode of triple.dnodes)
     expect((await triple.stateOf(dnode))?.vnodes).toBeGreaterThan(0);
 
   const failed: number[] = [];
   let nonEmpty = 0;
+  let lastCramped: Promise<unknown> = Promise.resolve();
   const check = async (duck: DuckDBConnection, seed: number): Promise<void> => {
     const one = makeCase(seed);
     // The last of three dnodes has no mnode, and one of the vgroups.
     const { dnodes } = seed % 2 === 0 ? single : triple;
-    const [expected, actual] = await Promise.all([
-      duckRows(duck, one).catch((error: unknown) => `DuckDB refused: ${String(error)}`),
-      tdnodeRows(dnodes.at(-1)!, db, one, data),
-    ]);
+    const run = (text: string, dnode = dnodes.at(-1)!): Promise<Row[] | string> =>
+      tdnodeRows(dnode, db, text, one, data);
+    const results = new Map([['as generated', run(one.td)]]);
+    if (one.rewritten !== one.td) results.set('rewritten', run(one.rewritten));
+    const answer =
+      one.duck === undefined
+        ? results.get('as generated')!
+        : duckRows(duck, one.duck).catch((error: unknown) => `DuckDB refused: ${String(error)}`);
+    if (one.isLarge) {
+      const result = lastCramped.then(() => run(one.td, cramped.first));
+      lastCramped = result;
+      results.set('with little memory', result);
+    }
+    const [expected] = await Promise.all([answer, ...results.values()]);
     if (expected.length > 0) nonEmpty++;
-    const fault =
-      typeof expected === 'string'
-        ? expected
-        : typeof actual === 'string'
-          ? actual
-          : difference(one, actual, expected);
-    if (fault !== undefined && failed.push(seed) <= SHOWN_FAILURES)
+    const faults = typeof expected === 'string' ? [expected] : [];
+    if (typeof expected !== 'string')
+      for (const [form, result] of results) {
+        const actual = await result;
+        const fault = typeof actual === 'string' ? actual : difference(one, actual, expected);
+        if (fault !== undefined) faults.push(`${form}: ${fault}`);
+      }
+    if (faults.length > 0 && failed.push(seed) <= SHOWN_FAILURES)
       process.stderr.write(
-        `TDNODE_SEED=${seed}, dialect ${one.dialect}, ${dnodes.length} dnodes: ${fault}\nTDnode:${one.td}\nDuckDB:${one.duck}\n\n`,
+        `TDNODE_SEED=${seed}, dialect ${one.dialect}, ${dnodes.length} dnodes\n${faults.join('\n')}\nTDnode:${one.td}\nRewritten:${one.rewritten}\nDuckDB:${one.duck ?? ' none'}\n\n`,
       );
   };
   let next = from;
@@ -126,7 +144,7 @@ test.each(slices)('cases %i to %i', async (from, to) => {
       while (next <= to) await check(duck, next++);
     }),
   );
-  for (const { first } of [single, triple]) await sql(first, `drop database ${db}`);
+  for (const { first } of clusters) await sql(first, `drop database ${db}`);
 
   expect(failed, 'the seeds of failed cases').toEqual([]);
   if (to - from >= 100) expect(nonEmpty / (to - from + 1)).toBeGreaterThan(0.5);

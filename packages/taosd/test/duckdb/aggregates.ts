@@ -3,7 +3,9 @@
  * correspond to TDnode's keys and calls.
  */
 import { anyValue, condition, expression, plainSite, type Site } from './expressions.ts';
+import { isColumn } from './joins.ts';
 import {
+  axisOf,
   clause,
   hasUniqueTimes,
   list,
@@ -16,6 +18,7 @@ import {
   type Type,
   type Value,
 } from './sql.ts';
+import { timeRange } from './time-ranges.ts';
 import { fillClause, intervalWindow, rowWindow, type TimeWindow } from './time-windows.ts';
 
 export interface Groups extends Shape {
@@ -25,8 +28,8 @@ export interface Groups extends Shape {
   readonly groupBy: readonly Value[];
   /** TDnode's window and fill clauses. */
   readonly window: string;
-  /** The time condition that `fill` requires, if there is a fill clause. */
-  readonly range: Sql | undefined;
+  /** The time conditions that `fill` requires, if there is a fill clause. */
+  readonly range: readonly Sql[] | undefined;
   /** Values that the select list must include. */
   readonly required: readonly Value[];
 }
@@ -62,18 +65,19 @@ function filtered(site: Site, call: Value): Value {
   return typed(call.type, sql`${call} filter (where ${condition(site, 0)})`);
 }
 
-/** `time` is given if it orders the rows of each group. */
-function groupCall(site: Site, time: Value | undefined): Value {
+/** `time` must order the rows of each group, except for rows with equal values. */
+function edgeCall(site: Site, time: Value): Value {
+  const { type, td, duck } = anyValue(site);
+  const [own, other] = site.maker.dice.pick([
+    ['first', 'arg_min'],
+    ['last', 'arg_max'],
+    ['last_row', 'arg_max_null'],
+  ]);
+  return { type, td: `${own}(${td})`, duck: `${other}(${duck}, ${time.duck})` };
+}
+
+function groupCall(site: Site): Value {
   const { dice } = site.maker;
-  if (time !== undefined && dice.chance(0.35)) {
-    const { type, td, duck } = anyValue(site);
-    const [own, other] = dice.pick([
-      ['first', 'arg_min'],
-      ['last', 'arg_max'],
-      ['last_row', 'arg_max_null'],
-    ]);
-    return { type, td: `${own}(${td})`, duck: `${other}(${duck}, ${time.duck})` };
-  }
   if (dice.chance(0.8)) return aggregateCall(site);
   const call = dice.either(
     () => typed('int', sql`count(distinct ${anyValue(site)})`),
@@ -96,7 +100,11 @@ export function groupsOf(
 ): Groups {
   const { dice, dialect } = maker;
   const plain = plainSite(maker, from.columns);
-  const time = !isWhole && dice.chance(0.55) ? from.time : undefined;
+  const axis = axisOf(from);
+  const timed = plainSite(maker, axis.columns);
+  const time = !isWhole && dice.chance(maker.theme === 'time' ? 0.7 : 0.55) ? from.time : undefined;
+  // Among tables with unrelated times, a window takes the time of the one that the aggregates read.
+  const isChoice = time !== undefined && from.columns.some((one) => !axis.columns.includes(one));
   const tbname = from.key?.find(({ isTag }) => isTag);
   const anyKey = (): Value => (tbname && dice.chance(0.35) ? tbname : anyValue(plain));
   const chosen = isWhole
@@ -104,25 +112,36 @@ export function groupsOf(
     : dice.several(time || dice.chance(0.2) ? 0 : 1, dice.chance(0.3) ? 2 : 1, anyKey);
   const keys = chosen.filter((key, i) => chosen.findIndex(({ td }) => td === key.td) === i);
   const isOrdered = hasUniqueTimes(from, keys);
+  const hasEdges = hasUniqueTimes({ key: axis.key, time: from.time }, keys);
   const id = maker.name('w');
   let window: TimeWindow | undefined;
   if (time)
-    window = dice.chance(0.5)
-      ? intervalWindow(dice, time, id)
-      : rowWindow(plain, time, keys, id, isOrdered);
+    window =
+      dice.chance(0.5) || !(isOrdered || isColumn(time))
+        ? intervalWindow(dice, time, id)
+        : rowWindow(timed, time, keys, id, isOrdered);
   const { interval } = window ?? {};
-  const fill =
-    interval && mayFill && dialect === 3 && dice.chance(0.45)
-      ? fillClause(dice, time!, interval, id)
+  const range =
+    interval && mayFill && dialect === 3 && dice.chance(0.5)
+      ? timeRange(maker, dice.pick(axis.times))
       : undefined;
+  const fill = range && fillClause(dice, range, interval!, id);
   const anyCall = (): Value => {
-    if (fill?.mode === 'linear') return typed('inexact', sql`avg(${expression(plain, 'int', 0)})`);
-    const call = groupCall(dice.chance(0.2) ? site : plain, isOrdered ? from.time : undefined);
+    const own = isChoice ? timed : plain;
+    if (fill?.mode === 'linear') return typed('inexact', sql`avg(${expression(own, 'int', 0)})`);
+    const mayNest = !from.isJoin && dice.chance(0.2);
+    const call =
+      hasEdges && dice.chance(from.isJoin ? 0.5 : 0.35)
+        ? edgeCall(mayNest ? site : timed, from.time!)
+        : groupCall(!isChoice && dice.chance(0.2) ? site : own);
     return fill && !['int', 'float', 'inexact'].includes(call.type) ? anyCall() : call;
   };
   const calls = dice.several(1, 3, anyCall);
   if (dialect === 2 || (!fill && calls.every(({ type }) => type === 'inexact')))
     calls.push(typed('int', sql`count(*)`));
+  // With `fill`, the bounds also choose the time.
+  const mustChoose = isChoice && !fill;
+  if (mustChoose) calls.unshift(typed('int', sql`count(${counted(timed)})`));
   const bounds =
     time && !interval
       ? [
@@ -150,7 +169,7 @@ export function groupsOf(
     const by = [...keys.map((_, i) => sql`${i + 1}`), ...(window ? [sql`${id}`] : [])];
     // Dialect 2 has no row for an aggregate of no rows, except as a value.
     const having = dialect === 2 && !isValue ? ' having count(*) > 0' : '';
-    const groups = `(select ${[...items, ...(window ? [id] : [])].join(', ')} from ${window?.numbered(rows) ?? rows}${clause('group by', by).duck}${having})`;
+    const groups = `(select ${[...items, ...(window ? [id] : [])].join(', ')} from ${window?.numbered(axis.isNullable ? `(from ${rows} where ${time!.duck} is not null)` : rows) ?? rows}${clause('group by', by).duck}${having})`;
     return fill?.filled(groups, keyColumns, callColumns) ?? groups;
   };
   // The groups of `group by` differ in dialect 2.
@@ -165,13 +184,15 @@ export function groupsOf(
     partitionBy: keyColumns.slice(0, partitioned),
     groupBy: keyColumns.slice(partitioned),
     window: list([sql`${window?.td ?? ''}`, sql`${fill?.td ?? ''}`], '').td,
-    range: fill?.range,
+    range: range?.conditions,
     // Only an aggregate makes groups of partitions. Without `_wstart`, dialect 2 adds a column; without `count(*)`, it drops rows of NULLs.
-    required:
-      dialect === 2
+    required: [
+      ...(mustChoose ? [callColumns[0]!] : []),
+      ...(dialect === 2
         ? [...(start ? [start] : []), callColumns.at(-1)!]
         : partitioned === keys.length && !window
           ? [dice.pick(callColumns)]
-          : [],
+          : []),
+    ],
   };
 }

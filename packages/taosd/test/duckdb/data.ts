@@ -1,9 +1,10 @@
 /** The tables that generated queries read, and seeded rows for them. */
 import { Dice, type Type } from './sql.ts';
 
-/** Rows lie in these 20 minutes, which cross the end of a month. */
-export const BEGIN_MS = Date.UTC(2021, 0, 31, 23, 50);
+/** Rows lie in these 20 minutes, which cross the end of a year. */
+export const BEGIN_MS = Date.UTC(2020, 11, 31, 23, 50);
 export const SECONDS = 1200;
+export const MIDNIGHT = 600;
 
 export const TEXTS = ['a', 'a', 'b', 'B', 'ab', 'abc', 'b中', '中', ''];
 
@@ -37,9 +38,16 @@ export interface Table {
   readonly sharesTimes: boolean;
 }
 
-/** The number of rows in each child table. No two rows of `sb` have the same time, and `se` has no tables. */
-const SUPERTABLES = { sa: [12, 9, 0, 14, 1, 8, 10], sb: [10, 0, 12, 6, 9], sc: [260, 30], se: [] };
-const NORMAL_TABLES = { na: 16, nb: 5, ne: 0 };
+/** The number of rows in each child table. No two rows of `sb` have the same time, and `se` has no tables. `sl` is large enough to spill. */
+const SUPERTABLES = {
+  sa: [12, 9, 0, 14, 1, 8, 10],
+  sb: [10, 0, 12, 6, 9],
+  sc: [260, 30],
+  se: [],
+  sl: [900, 900, 900, 900, 900, 900],
+};
+/** `nd` is a dimension table: its `i` is unique, and its times are hours before the others. The row of `n1` is at second 0. */
+const NORMAL_TABLES = { na: 16, nb: 5, nd: 7, ne: 0, n1: 1 };
 
 export const TABLES: readonly Table[] = [
   ...Object.entries(SUPERTABLES).flatMap(([name, sizes]: [string, number[]]): Table[] => [
@@ -112,14 +120,17 @@ export function makeDataSet(seed: number, db: string): DataSet {
   const parts: string[][] = [[], [], []];
   const fill = (name: string, size: number, tags: string, taken: Set<number>): void => {
     const nulls = dice.pick([0, 0.15, 0.15, 0.5]);
-    const step = size > 50 ? 2 : 20;
+    const step = size > 300 ? 1 : size > 50 ? 2 : 20;
     const onlyPart = dice.pick([0, 2, undefined, undefined]);
     const rows: string[] = [];
     while (rows.length < size) {
-      const second = step * dice.between(0, SECONDS / step - 1);
+      const second = name === 'n1' ? 0 : step * dice.between(0, SECONDS / step - 1);
       if (taken.has(second)) continue;
       taken.add(second);
-      const row = `${timeText(second)}, ${cells(COLUMNS, nulls)}`;
+      const row =
+        name === 'nd'
+          ? `${timeText(second - 7200)}, ${rows.length - 1}, ${cells(COLUMNS.slice(1), nulls)}`
+          : `${timeText(second)}, ${cells(COLUMNS, nulls)}`;
       parts[onlyPart ?? dice.between(0, 2)]!.push(`${db}.${name} values (${row})`);
       rows.push(`(${row}, ${tags}, '${name}')`);
     }

@@ -1,5 +1,6 @@
 /** Random scalar expressions and conditions, with subqueries in them. */
 import { duckType, literalText } from './data.ts';
+import { viaSubquery } from './rewrites.ts';
 import { isExact, list, sql, typed, type Maker, type Sql, type Type, type Value } from './sql.ts';
 
 /** The context in which an expression is generated. At least one of the columns is exact. */
@@ -9,10 +10,12 @@ export interface Site {
   /** The remaining subquery depth, and the columns that subqueries may reference. */
   readonly depth: number;
   readonly visible: readonly Value[];
+  /** Whether a literal may be rewritten as a subquery. */
+  readonly takesSubqueries: boolean;
 }
 
-export function plainSite(maker: Maker, columns: readonly Value[]): Site {
-  return { maker, columns, depth: 0, visible: [] };
+export function plainSite(maker: Maker, columns: readonly Value[], takesSubqueries = false): Site {
+  return { maker, columns, depth: 0, visible: [], takesSubqueries };
 }
 
 export function literal({ dice }: Maker, type: Type): Value {
@@ -22,11 +25,23 @@ export function literal({ dice }: Maker, type: Type): Value {
 }
 
 /** A literal in a comparison, where a string can be a time. */
-function compared(maker: Maker, { type, td }: Value): Sql {
+function compared({ maker, takesSubqueries }: Site, { type, td }: Value): Sql {
   const { dice } = maker;
-  if (td.endsWith('tbname')) return sql`'${dice.pick(['sa0', 'sa3', 'sa5', 'sb2', 'sb4', 'sc1'])}'`;
-  if (type === 'time') return sql`${literalText(dice, type)}`;
-  return literal(maker, type === 'int' && dice.chance(0.1) ? 'float' : type);
+  let text: Sql;
+  if (td.endsWith('tbname')) text = sql`'${dice.pick(['sa0', 'sa3', 'sa5', 'sb2', 'sb4', 'sc1'])}'`;
+  else if (type === 'time') text = sql`${literalText(dice, type)}`;
+  else text = literal(maker, type === 'int' && dice.chance(0.1) ? 'float' : type);
+  if (!takesSubqueries) return text;
+  return viaSubquery(maker, text, type === 'time' ? `cast(${text.td} as timestamp)` : text.td);
+}
+
+/** An expression that overflows, except in the rows that meet `guard`. */
+export function overflowing(value: Value): { readonly guard: Sql; readonly result: Value } {
+  const product = sql`${value}${{ td: '', duck: '::hugeint' }} * 4000000000000000000`;
+  return {
+    guard: sql`${value} between -2 and 2`,
+    result: typed('int', sql`((${product}) % 7)${{ td: '', duck: '::bigint' }}`),
+  };
 }
 
 /** One of the site's exact columns. */
@@ -58,6 +73,17 @@ export function expression(site: Site, type: Type, height: number): Value {
   const other = (wanted: Type): Sql => (dice.chance(0.5) ? literal(maker, wanted) : of(wanted));
   if (site.depth > 0 && dice.chance(0.12))
     return typed(type, sql`coalesce(${scalarSubquery(site, type)}, ${of(type)})`);
+  if (type === 'int' && maker.dialect === 3 && dice.chance(0.08)) {
+    const { guard, result } = overflowing(expression({ ...site, takesSubqueries: false }, type, 0));
+    return typed(
+      type,
+      dice.either(
+        () => sql`(case when ${guard} then ${result} end)`,
+        () => sql`(case when not (${guard}) then ${other(type)} else ${result} end)`,
+        () => sql`coalesce(case when not (${guard}) then 0 end, ${result})`,
+      ),
+    );
+  }
   if (type === 'bool' && dice.chance(0.8)) return condition(site, height - 1);
   if (type !== 'bool' && dice.chance(0.6)) return typed(type, operation(maker, type, of, other));
   const result = dice.either(
@@ -131,7 +157,7 @@ export function comparison({ dice, dialect }: Maker, left: Value, right: Sql): V
 
 function simpleTest(site: Site): Value {
   const column = anyColumn(site);
-  return comparison(site.maker, column, compared(site.maker, column));
+  return comparison(site.maker, column, compared(site, column));
 }
 
 export function condition(site: Site, height: number): Value {
@@ -154,7 +180,7 @@ export function condition(site: Site, height: number): Value {
     height > 0 && dice.chance(0.3) ? expression(site, anyColumn(site).type, 1) : anyColumn(site);
   const peer = (): Value => expression(site, value.type, 0);
   const item = (): Sql =>
-    dialect === 3 && dice.chance(0.1) ? dice.either(peer, () => sql`null`) : compared(maker, value);
+    dialect === 3 && dice.chance(0.1) ? dice.either(peer, () => sql`null`) : compared(site, value);
   if (value.type === 'text' && dice.chance(0.3)) {
     // In dialect 2, `_` may be one byte.
     const pattern = dice.pick([
@@ -169,8 +195,8 @@ export function condition(site: Site, height: number): Value {
   }
   if (value.type === 'bool' && dice.chance(0.3)) return value;
   const test = dice.either<Sql>(
-    () => comparison(maker, value, compared(maker, value)),
-    () => comparison(maker, value, compared(maker, value)),
+    () => comparison(maker, value, compared(site, value)),
+    () => comparison(maker, value, compared(site, value)),
     () => comparison(maker, value, peer()),
     () => sql`(${value} is ${dice.chance(0.8) ? 'not ' : ''}null)`,
     () => sql`(${value} is ${not()}distinct from ${item()})`,

@@ -1,5 +1,7 @@
 /** A whole random query for a seed: common table expressions, then a select or a set operation. */
+import { original, rewritten } from './rewrites.ts';
 import { select } from './select.ts';
+import { seriesSelect } from './series.ts';
 import {
   clause,
   Dice,
@@ -12,16 +14,26 @@ import {
 } from './sql.ts';
 import { direction } from './window-functions.ts';
 
-export interface Case extends Query {
+export interface Case extends Pick<Query, 'td' | 'columns' | 'orderedBy'> {
   readonly dialect: 2 | 3;
+  /** Another text for TDnode with the same result. */
+  readonly rewritten: string;
+  /** Undefined if DuckDB lacks a function of the query. */
+  readonly duck: string | undefined;
+  /** Whether it may read enough rows to spill. */
+  readonly isLarge: boolean;
 }
 
 export function makeCase(seed: number): Case {
   const dice = new Dice(seed);
   let names = 0;
+  const theme = dice.chance(0.02) ? 'size' : dice.chance(0.3) ? 'time' : 'any';
+  const isSeries = theme === 'time' && dice.chance(0.15);
   const maker: Maker = {
     dice,
-    dialect: dice.chance(0.15) ? 2 : 3,
+    dialect: !isSeries && dice.chance(0.15) ? 2 : 3,
+    theme,
+    wrappers: [],
     named: new Map(),
     name: (prefix) => prefix + String(++names),
     query: (wanted) =>
@@ -29,13 +41,24 @@ export function makeCase(seed: number): Case {
         ? setOperation(maker, wanted)
         : select(maker, wanted),
   };
-  while (maker.named.size < 2 && dice.chance(0.12)) {
+  while (theme === 'any' && maker.named.size < 2 && dice.chance(0.12)) {
     const query = maker.query({ depth: 0 });
     maker.named.set(maker.name('q'), query);
   }
-  const query = maker.query({ depth: dice.pick([0, 0, 1, 1, 1, 1, 1, 2]) });
+  const depth = dice.pick({ any: [0, 0, 1, 1, 1, 1, 1, 2], time: [0, 0, 0, 1], size: [0] }[theme]);
+  const query = isSeries ? { ...seriesSelect(maker), duck: '' } : maker.query({ depth });
   const definitions = [...maker.named].map(([name, one]) => sql`${name} as (${one})`);
-  return { ...query, ...sql`${clause('with', definitions)} ${query}`, dialect: maker.dialect };
+  const wrappers = maker.wrappers.map((text) => sql`${text}`);
+  const { td, duck } = sql`${clause('with', definitions)} ${query}`;
+  return {
+    td: original(td),
+    rewritten: rewritten(sql`${clause('with', [...wrappers, ...definitions])} ${query}`.td),
+    duck: isSeries ? undefined : duck,
+    columns: query.columns,
+    orderedBy: query.orderedBy,
+    dialect: maker.dialect,
+    isLarge: theme === 'size',
+  };
 }
 
 function setOperation(maker: Maker, wanted: Wanted): Query {

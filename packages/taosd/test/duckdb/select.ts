@@ -7,12 +7,15 @@ import {
   condition,
   expression,
   literal,
+  overflowing,
   plainSite,
   scalarSubquery,
   type Site,
 } from './expressions.ts';
+import { conjunction, original } from './rewrites.ts';
 import { relation } from './sources.ts';
 import {
+  axisOf,
   clause,
   EXACT_TYPES,
   isExact,
@@ -27,6 +30,7 @@ import {
   type Value,
   type Wanted,
 } from './sql.ts';
+import { timeRange } from './time-ranges.ts';
 import { direction, windowCall } from './window-functions.ts';
 
 /** A select up to its window functions. */
@@ -85,7 +89,8 @@ export function select(maker: Maker, wanted: Wanted): Query {
   const parts = { body, items, columns, having, qualify, arrangement };
   const outside = (value: Value): Value | undefined => columns[items.indexOf(value)];
   const key = arrangement.distinct ? columns : rows.key?.map(outside);
-  const time = rows.time && outside(rows.time);
+  const time =
+    rows.time && (groups || !axisOf(body.from).isNullable) ? outside(rows.time) : undefined;
   const sorted = arrangement.orderBy.map(({ value }) => items.indexOf(value));
   return {
     td: forTdnode(parts),
@@ -108,21 +113,28 @@ function bodyOf(maker: Maker, { depth, outer, atMostOneRow = false }: Wanted): B
     columns: from.columns,
     depth: from.size > 300 ? 0 : depth,
     visible: from.columns,
+    takesSubqueries: true,
   };
-  const where: Sql[] = dice.several(0, dice.pick([0, 1, 1, 1, 1, 2]), () =>
-    condition(rowSite, dice.pick([0, 0, 1, 1, 2])),
+  const where: Sql[] = dice.several(
+    0,
+    dice.pick(maker.theme === 'any' ? [0, 1, 1, 1, 1, 2] : [0, 1]),
+    () => condition(rowSite, dice.pick([0, 0, 1, 1, 2])),
   );
   const isCorrelated = outer !== undefined && outer.length > 0;
+  const passed = dialect === 3 && dice.chance(0.08) ? guarded(maker, from, where) : from;
+  const passedSite = { ...rowSite, columns: passed.columns };
   const isWhole = atMostOneRow && dice.chance(0.6);
   const groups =
-    isWhole || dice.chance(dialect === 2 && atMostOneRow ? 0 : 0.42)
-      ? groupsOf(maker, from, rowSite, {
+    isWhole || dice.chance(dialect === 2 && atMostOneRow ? 0 : maker.theme === 'time' ? 0.8 : 0.42)
+      ? groupsOf(maker, passed, passedSite, {
           isWhole,
           isValue: outer !== undefined,
-          mayFill: !isCorrelated && !atMostOneRow && !mayBoundTime(from, where),
+          mayFill: !isCorrelated && !atMostOneRow && !mayBoundTime(maker, from, where),
         })
       : undefined;
-  if (groups?.range) where.push(groups.range);
+  if (groups?.range) where.push(...groups.range);
+  else if (from.time && dice.chance(0.08))
+    where.push(...timeRange(maker, dice.pick(axisOf(from).times)).conditions);
   const isUnequal = isCorrelated && (!groups || isWhole) && dice.chance(0.4);
   if (isCorrelated) {
     const pair = (): [Value, Value] => {
@@ -141,8 +153,9 @@ function bodyOf(maker: Maker, { depth, outer, atMostOneRow = false }: Wanted): B
         visible: [...groups.partitionBy, ...groups.groupBy].filter(({ td }) =>
           /^\w+\.\w+$/.test(td),
         ),
+        takesSubqueries: false,
       }
-    : rowSite;
+    : passedSite;
   const isPlain = isUnequal || (isCorrelated && groups?.key?.length === 0);
   const tags =
     from.tables !== undefined && !isCorrelated ? from.columns.filter(({ isTag }) => isTag) : [];
@@ -153,7 +166,7 @@ function bodyOf(maker: Maker, { depth, outer, atMostOneRow = false }: Wanted): B
     where,
     groups,
     partitionBy,
-    rows: groups ?? from,
+    rows: groups ?? passed,
     site,
     isCorrelated,
     isUnequal,
@@ -162,10 +175,23 @@ function bodyOf(maker: Maker, { depth, outer, atMostOneRow = false }: Wanted): B
   };
 }
 
-/** Another condition on the time could narrow the range that `fill` covers. */
-function mayBoundTime(from: Relation, where: readonly Sql[]): boolean {
-  const { td } = list([from, ...where]);
-  return from.time !== undefined && td.includes(from.time.td) && td.includes("'2021-");
+/** Adds a condition to `where`, and to the columns an expression that fails for the rows that it excludes. */
+function guarded(maker: Maker, from: Relation, where: Sql[]): Relation {
+  const axis = axisOf(from);
+  const { guard, result } = overflowing(expression(plainSite(maker, axis.columns), 'int', 0));
+  where.push(guard);
+  const more = Array.from({ length: 6 }, () => result);
+  return {
+    ...from,
+    columns: [...from.columns, ...more],
+    axis: { ...axis, columns: [...axis.columns, ...more] },
+  };
+}
+
+/** Any other comparison with a time or a subquery could narrow the range that `fill` covers. */
+function mayBoundTime({ named }: Maker, from: Relation, where: readonly Sql[]): boolean {
+  const { td } = list([from, ...where, ...named.values()]);
+  return /'202\d-|year\(|(?:[<>=]|in|any|all) (?:coalesce)?\(+select /.test(original(td));
 }
 
 function itemsOf(
@@ -264,7 +290,7 @@ function arrangementOf(
     mayLimit && partition && !second && !isCorrelated && !distinct && dice.chance(0.3);
   const first = hasSlimit
     ? [partition]
-    : dice.several(dice.chance(0.7) ? 1 : 0, dice.chance(0.3) ? 2 : 1, anyKey);
+    : dice.several(dice.chance(0.7) ? 1 : 0, dice.pick([1, 1, 1, 2, 3]), anyKey);
   const byKey = !distinct && rows.key !== undefined && (dice.chance(0.7) || !items.every(isExact));
   const isTotal = (byKey || items.every(isExact)) && (atMostOneRow || dice.chance(0.7));
   const keys = [...new Set([...first, ...(isTotal ? (byKey ? rows.key : items) : [])])];
@@ -299,14 +325,9 @@ function limitText(words: readonly [string, string], cut: Arrangement['limit']):
     : ` ${words[0]} ${cut[0]}${cut[1] > 0 ? ` ${words[1]} ${cut[1]}` : ''}`;
 }
 
-function forTdnode({
-  body: { from, where, groups, partitionBy, site },
-  items,
-  columns,
-  having,
-  qualify,
-  arrangement,
-}: Parts): string {
+function forTdnode(parts: Parts): string {
+  const { body, items, columns, having, qualify, arrangement } = parts;
+  const { from, where, groups, partitionBy, site } = body;
   const { dice } = site.maker;
   const { distinct, distinctOn, orderBy, slimit, limit } = arrangement;
   // A listed value is written as its position, its alias or itself. Two subqueries are never the same value.
@@ -315,10 +336,12 @@ function forTdnode({
     if (at < 0 || (!/\(select | over \(/.test(value.td) && dice.chance(0.4))) return value;
     return dice.chance(0.5) ? sql`${at + 1}` : columns[at]!;
   };
+  // A subquery has no empty tables to list, and its rows need not be in time order.
+  const isDirect = listsTables(parts) || (arrangement.isPerPartition && !groups);
   const on = distinctOn > 0 ? `distinct on (${reference(orderBy[0]!.value).td}) ` : '';
-  return sql`select ${distinct ? 'distinct ' : on}${list(items.map((item, i) => sql`${item} as ${columns[i]!}`))} from ${from}${list(
+  return sql`select ${distinct ? 'distinct ' : on}${list(items.map((item, i) => sql`${item} as ${columns[i]!}`))} from ${isDirect ? original(from.td) : from}${list(
     [
-      clause('where', where, ' and '),
+      clause('where', where.length > 0 ? [conjunction(dice, where)] : []),
       clause('partition by', partitionBy.map(reference)),
       sql`${groups?.window ?? ''}`,
       clause('group by', groups?.groupBy.map(reference) ?? []),
@@ -383,13 +406,15 @@ function listsTables({
   arrangement,
 }: Parts): boolean {
   if (!arrangement.distinct || from.tables === undefined || groups || isCorrelated) return false;
-  const { td } = list([...items, ...where, ...qualify]);
+  const td = original(list([...items, ...where, ...qualify]).td);
   const reads = (text: string, column: Value): boolean =>
     new RegExp(`\\b${column.td}\\b`).test(text);
   return (
-    ![...items, ...qualify].some(({ td: text }) => withoutSubqueries(text).includes(' over (')) &&
+    ![...items, ...qualify].some(({ td: text }) =>
+      withoutSubqueries(original(text)).includes(' over ('),
+    ) &&
     from.columns.every((column) => column.isTag === true || !reads(td, column)) &&
-    from.columns.some((column) => reads(withoutSubqueries(list(items).td), column))
+    from.columns.some((column) => reads(withoutSubqueries(original(list(items).td)), column))
   );
 }
 

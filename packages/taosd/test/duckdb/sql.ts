@@ -33,7 +33,7 @@ export interface Shape {
   readonly columns: readonly Value[];
   /** No two rows have the same values in these. */
   readonly key: readonly Value[] | undefined;
-  /** The column that time windows use, if it is never NULL. */
+  /** The column that time windows use. It is never NULL, unless a relation's `axis` says so. */
   readonly time: Value | undefined;
   /** The estimated row count, used to keep joins small. */
   readonly size: number;
@@ -43,6 +43,25 @@ export interface Shape {
 export interface Relation extends Shape, Sql {
   /** For a supertable: a DuckDB clause that yields one row per child table. */
   readonly tables?: string;
+  /** An integer column without duplicates. */
+  readonly id?: Value | undefined;
+  readonly isJoin?: boolean;
+  /** For a join: what belongs to `time`. */
+  readonly axis?: Axis | undefined;
+}
+
+/** The tables of a join that share a time. */
+export interface Axis {
+  readonly columns: readonly Value[];
+  /** Their timestamps. A bound on any of them bounds the time. */
+  readonly times: readonly Value[];
+  /** Rows with the same values in these have the same values in `columns`. */
+  readonly key: readonly Value[] | undefined;
+  readonly isNullable: boolean;
+}
+
+export function axisOf({ axis, columns, time, key }: Relation): Axis {
+  return axis ?? { columns, times: time ? [time] : [], key, isNullable: false };
 }
 
 /** A select or a set operation. The columns' texts are their names. */
@@ -94,7 +113,10 @@ export function isExact({ type }: Value): boolean {
 }
 
 /** Whether rows with equal `keys` all have different times. */
-export function hasUniqueTimes({ key, time }: Shape, keys: readonly Value[]): boolean {
+export function hasUniqueTimes(
+  { key, time }: Pick<Shape, 'key' | 'time'>,
+  keys: readonly Value[],
+): boolean {
   return time !== undefined && key?.every((one) => one === time || keys.includes(one)) === true;
 }
 
@@ -118,6 +140,11 @@ export class Dice {
     return items[this.between(0, items.length - 1)]!;
   }
 
+  shuffled<T>(items: readonly T[]): T[] {
+    const rest = [...items];
+    return items.map(() => rest.splice(this.between(0, rest.length - 1), 1)[0]!);
+  }
+
   /** Calls one of the functions at random. */
   either<T>(...makers: readonly (() => T)[]): T {
     return this.pick(makers)();
@@ -133,6 +160,10 @@ export interface Maker {
   readonly dice: Dice;
   /** Queries in dialect 2 avoid most constructs that it interprets differently. */
   readonly dialect: 2 | 3;
+  /** What the case favors: `time` is time-series clauses over joins, and `size` the largest table. */
+  readonly theme: 'any' | 'time' | 'size';
+  /** The common table expressions that only the rewritten query has. */
+  readonly wrappers: string[];
   /** The common table expressions so far. */
   readonly named: Map<string, Query>;
   /** Returns a name that this case has not used yet. */

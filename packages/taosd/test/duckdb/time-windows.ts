@@ -1,7 +1,9 @@
 /** Random window clauses of TDnode, and the standard SQL that means the same. */
-import { BEGIN_MS, timeText } from './data.ts';
+import { BEGIN_MS } from './data.ts';
 import { condition, expression, type Site } from './expressions.ts';
+import { isColumn } from './joins.ts';
 import { clause, list, sql, type Dice, type Sql, type Value } from './sql.ts';
+import type { TimeRange } from './time-ranges.ts';
 
 /** A sliding window; all values are in ms. */
 export interface Interval {
@@ -31,7 +33,7 @@ export function intervalWindow(dice: Dice, time: Value, id: string): TimeWindow 
   };
 }
 
-/** A session window; or, if the rows of a group have different times, also a state, count or event window. */
+/** A session window, if the time is a column; or, if the rows of a group have different times, also a state, count or event window. */
 export function rowWindow(
   site: Site,
   time: Value,
@@ -44,7 +46,10 @@ export function rowWindow(
     `over (${clause('partition by', [...keys, ...more]).duck} order by ${time.duck}${frame})`;
   const runs = (starts: string, rows: string): string =>
     `(select *, count(*) filter (where ${id}_starts) ${over()} as ${id} from (select *, ${starts} as ${id}_starts from ${rows}))`;
-  const kind = hasUniqueTimes ? dice.pick(['session', 'state', 'count', 'event']) : 'session';
+  const kind = dice.pick([
+    ...(isColumn(time) ? ['session'] : []),
+    ...(hasUniqueTimes ? ['state', 'count', 'event'] : []),
+  ]);
   if (kind === 'session') {
     const gap = dice.pick([20, 40, 100]);
     const starts = `${time.duck} > lag(${time.duck}) ${over()} + interval ${gap} second`;
@@ -83,21 +88,17 @@ export function rowWindow(
 export interface Fill {
   readonly td: string;
   readonly mode: string;
-  /** The time range that it requires. */
-  readonly range: Sql;
   /** For DuckDB: adds the missing windows to rows with the columns `keys`, `id` and `values`. */
   readonly filled: (groups: string, keys: readonly Value[], values: readonly Value[]) => string;
 }
 
 export function fillClause(
   dice: Dice,
-  time: Value,
+  { from, to }: TimeRange,
   { width, step, offset }: Interval,
   id: string,
 ): Fill {
   const mode = dice.pick(['null', 'prev', 'next', 'linear', 'value']);
-  const from = dice.between(-100, 500);
-  const to = from + dice.between(200, 900);
   const first = (Math.floor((BEGIN_MS + from * 1000 - offset - width) / step) + 1) * step + offset;
   const filled: Fill['filled'] = (groups, keys, values) => {
     const nearest = (value: string, side: 'prev' | 'next'): string =>
@@ -110,7 +111,7 @@ export function fillClause(
       const [a, b] = [`(${nearest(point, 'prev')})`, `(${nearest(point, 'next')})`];
       return `case when ${id}_found then ${duck} else ${a}.y + (${b}.y - ${a}.y) * (${id} - ${a}.x) / (${b}.x - ${a}.x) end`;
     };
-    const grid = `(select distinct ${list([...keys, sql`1`]).duck} from ${id}_groups) cross join range(${first}, ${BEGIN_MS + to * 1000 + 1}, ${step}) ${id}_starts(${id})`;
+    const grid = `(select distinct ${list([...keys, sql`1`]).duck} from ${id}_groups) cross join range(${first}, ${BEGIN_MS + to * 1000}, ${step}) ${id}_starts(${id})`;
     const found = `(select ${[...keys.map(({ duck }) => `${duck} as ${duck}_own`), `${id} as ${id}_own`, list(values).duck].join(', ')}, true as ${id}_found from ${id}_groups)`;
     const on = [...keys.map(({ duck }) => duck), id].map(
       (name) => `${name} is not distinct from ${name}_own`,
@@ -125,7 +126,6 @@ export function fillClause(
   return {
     td: ` fill(${mode === 'value' ? 'value, 3' : mode})`,
     mode,
-    range: sql`${time} >= ${timeText(from)} and ${time} <= ${timeText(to)}`,
     filled,
   };
 }
