@@ -7,6 +7,7 @@ import {
   maybe,
   oneOf,
   optional,
+  since,
   struct,
   transient,
   union,
@@ -14,6 +15,7 @@ import {
   type Member,
   type TypeOf,
 } from '@tdnode/codec';
+import { Level } from '../levels.ts';
 import { sqlType, tagValue } from '../values.ts';
 import { condition } from './condition.ts';
 import { aggregateName } from './function-names.ts';
@@ -126,6 +128,16 @@ export type LookBackRange = TypeOf<typeof lookBack>;
 const windowLimit = struct({ count: f64, descending: bool });
 export type WindowLimit = TypeOf<typeof windowLimit>;
 
+/**
+ * The first `count` rows of a stable sort by some outputs. NULL is less than all values, or with
+ * `nullsHigh` greater.
+ */
+const topRows = struct({
+  count: f64,
+  keys: list(struct({ column: count, descending: bool, nullsHigh: bool })),
+});
+export type TopRows = TypeOf<typeof topRows>;
+
 const common = {
   tables,
   /**
@@ -150,8 +162,10 @@ const operators = {
     descending: bool,
     /** Maximum number of rows needed from this fragment. */
     limit: maybe(f64),
-    /** Maximum number of rows needed per table, unless the order is `time`. */
+    /** Maximum number of rows needed per table. */
     tableLimit: maybe(f64),
+    /** Only these rows are needed. More may be returned, and only ties keep their order. */
+    top: since(Level.declaredCalls, topRows),
   }),
   /** Functions of consecutive rows, computed per table, with other outputs of the same rows. */
   series: variant(1, {

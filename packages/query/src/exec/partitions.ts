@@ -15,7 +15,7 @@ import {
 } from '../operators/vectors.ts';
 import type { Partitioning } from '../physical/nodes.ts';
 import type { PlanColumn } from '../types/metadata.ts';
-import { RowOrder } from '../sort/row-order.ts';
+import { RowOrder, comparisonOf, inTurn } from '../sort/row-order.ts';
 import { sortWithPauses } from '../sort/sort-with-pauses.ts';
 import { sortRows } from './sort-rows.ts';
 import { Groups } from './groups.ts';
@@ -157,7 +157,7 @@ export async function arrange(
     await pauseIfLarge();
   }
   const { bounds, selection } = byGroup(groupOf, groups.count);
-  if (order.length > 0) await sortPartitions(rows, rowOrder, bounds, selection, pause);
+  if (order.length > 0) await sortPartitions(rows, order, bounds, selection, pause);
   for (const [at, vector] of columns.entries()) {
     columns[at] = takeRows(vector, selection);
     await pauseIfLarge();
@@ -225,18 +225,18 @@ function byGroup(
 
 async function sortPartitions(
   rows: Batch,
-  order: RowOrder,
+  order: Partitioning['order'],
   bounds: Uint32Array,
   selection: Uint32Array,
   pause: () => Promise<void>,
 ): Promise<void> {
-  const compare = order.within(rows);
+  const compare = inTurn(order.map((key) => comparisonOf(key, rows.columns[key.column]!)));
   for (let p = 0, paused = 0; p + 1 < bounds.length; p++) {
     const part = selection.subarray(bounds[p], bounds[p + 1]);
     if (!isInOrder(part, compare)) {
       const sorted = await sortWithPauses(
         part.length,
-        (a, b) => compare(part[a]!, part[b]!) || a - b,
+        (a, b) => compare(part[a]!, part[b]!),
         pause,
       );
       part.set(sorted.map((at) => part[at]!));

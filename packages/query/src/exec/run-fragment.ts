@@ -5,12 +5,12 @@ import { withComputed } from './computing-scan.ts';
 import { CountingScan, encodeCounts } from './counting-scan.ts';
 import { QueryMemory } from './query-memory.ts';
 import { runAggregate } from './run-aggregate.ts';
-import { hasSmallLimit, runEarliest } from './run-earliest.ts';
 import { runInterp } from './run-interp.ts';
 import { runOrdered } from './run-ordered.ts';
 import { runRows } from './run-rows.ts';
 import { runSeries } from './run-series.ts';
 import { runCountTables, runTags } from './run-tags.ts';
+import { runTop, topOf } from './run-top.ts';
 import { withShortBlocks } from './short-blocks.ts';
 
 /** `runFragment` with its account bound. */
@@ -47,9 +47,11 @@ function run(
       ? withComputed(withShortBlocks(source, work), work.scan.columns, work.filter)
       : source;
   switch (work.kind) {
-    case 'rows':
-      if (work.order !== 'time') return runRows(work, scan, memory);
-      return hasSmallLimit(work) ? runEarliest(work, scan, memory) : runOrdered(work, scan, memory);
+    case 'rows': {
+      const top = topOf(work);
+      if (top !== undefined) return runTop(work, top, scan, memory);
+      return work.order === 'time' ? runOrdered(work, scan, memory) : runRows(work, scan, memory);
+    }
     case 'counted':
       return runCounted(work, scan, memory);
     case 'tags':

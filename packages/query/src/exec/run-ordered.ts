@@ -17,6 +17,8 @@ class TableReader {
   readonly #cursor: BlockCursor;
   readonly #finder: BlockRowsFinder;
   readonly #descending: boolean;
+  /** Rows remaining under the limit per table. */
+  #left: number;
   block: ScanBlock | undefined;
   /** The selected rows of the block, in order; `[at, count)` remain. */
   selection: Uint32Array = new Uint32Array(0);
@@ -33,6 +35,7 @@ class TableReader {
     const colIds = columns.map((column) => column.colId);
     this.filtered = filtered;
     this.#descending = fragment.descending;
+    this.#left = fragment.tableLimit ?? Infinity;
     this.#finder = new BlockRowsFinder(fragment.scan, filtered.condition);
     this.#cursor = scan.open(filtered.table, { colIds, from, to, descending: fragment.descending });
   }
@@ -47,7 +50,7 @@ class TableReader {
    * units, or undefined at the end.
    */
   step(): number | undefined {
-    const block = this.#cursor.next();
+    const block = this.#left > 0 ? this.#cursor.next() : undefined;
     this.block = block;
     this.at = 0;
     this.count = 0;
@@ -62,7 +65,8 @@ class TableReader {
     }
     this.vectors = undefined;
     this.ts = block.ts();
-    this.count = rows.count;
+    this.count = Math.min(rows.count, this.#left);
+    this.#left -= this.count;
     return rows.units + block.rows;
   }
 
@@ -86,6 +90,9 @@ class TableReader {
 /** The cursors may hold this many rows even if buffers are short. */
 const FEW_ROWS = 16_384;
 
+/** With at most this many rows per table, sorting them costs less than a cursor for each table. */
+const FEW_ROWS_PER_TABLE = 256;
+
 /**
  * Runs a rows fragment over many tables in time order, as a k-way merge: each table has a cursor, a
  * heap picks the next one, and runs of rows from one table are copied together. If one block per
@@ -98,6 +105,8 @@ export function* runOrdered(
   scan: Scan,
   memory: QueryMemory,
 ): Generator<Uint8Array | undefined> {
+  if ((fragment.tableLimit ?? Infinity) <= FEW_ROWS_PER_TABLE)
+    return yield* runUnordered(fragment, scan, memory);
   const claim = memory.claim();
   const slice = new Slice();
   const readers: TableReader[] = [];
@@ -130,6 +139,14 @@ export function* runOrdered(
   }
   if (isOrdered) return;
   claim.set(0);
+  yield* runUnordered(fragment, scan, memory);
+}
+
+function* runUnordered(
+  fragment: RowsFragment,
+  scan: Scan,
+  memory: QueryMemory,
+): Generator<Uint8Array | undefined> {
   yield unorderedMarker();
   yield* runRows({ ...fragment, order: 'none', limit: undefined }, scan, memory);
 }

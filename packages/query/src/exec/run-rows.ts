@@ -1,4 +1,4 @@
-import type { TagValue } from '@tdnode/common';
+import { SqlType, type TagValue } from '@tdnode/common';
 import type { RowsFragment } from '@tdnode/contracts';
 import { BlockRowsFinder, type SelectedRows } from '../operators/block-rows.ts';
 import { Projector } from '../operators/project.ts';
@@ -61,12 +61,38 @@ function* runTable(
       const block = cursor.next();
       if (block === undefined) break;
       const rows = finder.find(block);
+      const edge = run.leftOfTable === 1 && rows.isWhole ? edgeRow(run, block, values) : undefined;
+      if (edge !== undefined) {
+        projector.append({ selection: undefined, from: 0, to: 1 }, [], edge);
+        run.left--;
+        if (projector.remainingCapacity === 0) yield projector.take();
+        return;
+      }
       if (rows.count > 0) yield* appendRows(run, block, rows, values);
       if (slice.spend(rows.units + block.rows * (spec.colIds.length + 1))) yield undefined;
     }
   } finally {
     cursor.close();
   }
+}
+
+/** The outputs of the block's first row in the order of reading, if its statistics have them all. */
+function edgeRow(
+  { fragment: { outputs, scan }, spec: { descending } }: Run,
+  block: ScanBlock,
+  values: readonly TagValue[],
+): TagValue[] | undefined {
+  const row = [...values];
+  for (const [at, output] of outputs.entries()) {
+    if (output.kind === 'time') row[at] = descending ? block.tsLast : block.tsFirst;
+    if (output.kind !== 'column') continue;
+    const stats = block.stats(output.index);
+    // A double in a column of nanoseconds would be taken for a stored time.
+    if (stats?.nullCount !== 0 || scan.columns[output.index]!.type === SqlType.TIMESTAMP)
+      return undefined;
+    row[at] = descending ? stats.last : stats.first;
+  }
+  return row;
 }
 
 function* appendRows(

@@ -94,10 +94,10 @@ const cells = fc.tuple(
 );
 
 test('sorts by any keys under any memory budget', async () => {
-  const key = fc.record({ column: fc.nat(2), descending: fc.boolean() });
+  const key = fc.record({ column: fc.nat(2), descending: fc.boolean(), nullsHigh: fc.boolean() });
   await fc.assert(
     fc.asyncProperty(
-      fc.array(fc.array(cells, { maxLength: 30 }), { maxLength: 12 }),
+      fc.array(fc.array(cells, { maxLength: 60, size: 'max' }), { maxLength: 12 }),
       fc.uniqueArray(key, { minLength: 1, maxLength: 3, selector: ({ column }) => column }),
       fc.record({ limit: fc.option(fc.nat(50), { nil: undefined }) }),
       fc.constantFrom(4_000, 20_000, MIB),
@@ -107,8 +107,9 @@ test('sorts by any keys under any memory budget', async () => {
         const thread = new Thread(budgetBytes);
         const found = await numbers(thread.sort(batches.map(batchOf), { keys, ...limit }));
         const sorted = batches.flat().sort((a, b) => {
-          for (const { column, descending } of keys) {
-            const difference = compare(a, b, column);
+          for (const { column, descending, nullsHigh } of keys) {
+            const isFlipped = nullsHigh && (a[column] === null || b[column] === null);
+            const difference = isFlipped ? compare(b, a, column) : compare(a, b, column);
             if (difference !== 0) return descending ? -difference : difference;
           }
           return a[3] - b[3];

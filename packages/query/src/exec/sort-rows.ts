@@ -1,12 +1,14 @@
-import { batchRows, MAX_BATCH_ROWS } from '@tdnode/common';
+import { batchRows } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
 import { LimitCut } from './limit-cut.ts';
 import type { RunningHost } from './plan-host.ts';
+import { takeBatch } from '../operators/vectors.ts';
 import { SortBuffer, type RowShape } from '../sort/sort-buffer.ts';
 import { SortedRuns } from '../sort/sorted-runs.ts';
+import { TopFilter } from '../sort/top-filter.ts';
 
-/** Rows buffered beyond the limit before the excess is discarded. */
-const SPARE_ROWS = 16 * MAX_BATCH_ROWS;
+/** Rows that are compared or copied between two pauses. */
+const ROWS_PER_PAUSE = 32_768;
 
 /**
  * The share of the query's budget that a run may use if the sort can spill. More gains little, and
@@ -24,7 +26,7 @@ export interface Sorting extends RowShape {
 
 /**
  * Sorts rows by any of their columns, applies the limit, and drops hidden columns. With a limit,
- * rows that can no longer be in the result are discarded periodically. Rows that do not fit in
+ * rows that can no longer be in the result are discarded on arrival. Rows that do not fit in
  * memory spill to disk as sorted runs, if the host has `newFile`.
  */
 export async function* sortRows(
@@ -33,17 +35,19 @@ export async function* sortRows(
   host: Pick<RunningHost, 'pause' | 'memory' | 'newFile'>,
 ): AsyncGenerator<Batch> {
   const { types, limit } = sorting;
+  if (limit === 0) return;
   const { memory, newFile, pause } = host;
   const size = batchRows(types.length);
   const maxRows = limit ?? Infinity;
-  const buffer = new SortBuffer(sorting, pause);
+  const buffer = new SortBuffer(sorting);
+  const top = limit === undefined ? undefined : new TopFilter(sorting.keys, limit);
   const claim = memory.claim();
   const memoryBytes = memory.budgetBytes * SHARE_OF_RUN;
   const runs = newFile && new SortedRuns(sorting, { newFile, pause, memoryBytes });
   try {
     for await (const batch of rows) {
-      buffer.add(batch);
-      if (buffer.rows > maxRows + SPARE_ROWS) await buffer.keepFirst(maxRows, size);
+      if (top === undefined) buffer.add(batch);
+      else await addFirst(batch, buffer, top, pause);
       if (runs === undefined) claim.set(buffer.bytes);
       else if (buffer.bytes > memoryBytes || !claim.trySet(buffer.bytes)) {
         await runs.add(buffer, maxRows);
@@ -51,8 +55,7 @@ export async function* sortRows(
       }
     }
     if (runs === undefined || runs.isEmpty) {
-      for await (const batch of buffer.sorted({ from: 0, to: maxRows, size }))
-        yield shownOf(batch, sorting);
+      for await (const batch of buffer.sorted(maxRows, size, pause)) yield shownOf(batch, sorting);
       return;
     }
     await runs.add(buffer, maxRows);
@@ -67,6 +70,29 @@ export async function* sortRows(
     claim.set(0);
     runs?.close();
   }
+}
+
+async function addFirst(
+  batch: Batch,
+  buffer: SortBuffer,
+  top: TopFilter,
+  pause: () => Promise<void>,
+): Promise<void> {
+  const rows = top.select(
+    { selection: undefined, from: 0, to: batch.rows },
+    { vectorOf: (column) => batch.columns[column], values: [] },
+  );
+  if (rows.length > 0) buffer.add(rows.length === batch.rows ? batch : takeBatch(batch, rows));
+  if (buffer.rows < top.maxRows) return;
+  const steps = buffer.keepFirst(top.count);
+  let step = steps.next();
+  for (let work = 0; step.done !== true; step = steps.next()) {
+    work += step.value;
+    if (work < ROWS_PER_PAUSE) continue;
+    work = 0;
+    await pause();
+  }
+  top.tighten(step.value);
 }
 
 function shownOf({ rows, columns }: Batch, { shown }: Sorting): Batch {

@@ -22,7 +22,7 @@ export interface BlockRows {
 }
 
 /** Type of an output of a rows fragment. */
-function outputType(output: RowOutput, columns: readonly ScanColumn[]): SqlType {
+export function outputType(output: RowOutput, columns: readonly ScanColumn[]): SqlType {
   switch (output.kind) {
     case 'time':
       return SqlType.TIMESTAMP;
@@ -42,7 +42,7 @@ function outputType(output: RowOutput, columns: readonly ScanColumn[]): SqlType 
 const TEXT_ROWS = 256;
 
 /** The bytes of string constants in each row. */
-export function constantBytes(outputs: readonly RowOutput[]): number {
+function constantBytes(outputs: readonly RowOutput[]): number {
   let bytes = 0;
   for (const output of outputs)
     if (output.kind === 'constant' && output.value instanceof Uint8Array)
@@ -57,25 +57,20 @@ export function constantBytes(outputs: readonly RowOutput[]): number {
 export class Projector {
   readonly #outputs: readonly RowOutput[];
   readonly #builders: readonly ColumnBuilder[];
-  /**
-   * The builders of string columns, whose size can end a batch early. Empty if the capacity is
-   * fixed.
-   */
+  /** The builders of string columns, whose size can end a batch early. */
   readonly #texts: readonly ColumnBuilder[];
   readonly #capacity: number;
   #rows = 0;
   /** The most rows to append at a time, which is less for tables with long tags. */
   #textRows = TEXT_ROWS;
 
-  /** `capacity` is the number of rows that must fit. If omitted, the limits of a batch apply. */
-  constructor(outputs: readonly RowOutput[], columns: readonly ScanColumn[], capacity?: number) {
+  constructor(outputs: readonly RowOutput[], columns: readonly ScanColumn[]) {
     this.#outputs = outputs;
-    const rows = capacity ?? batchRows(outputs.length, constantBytes(outputs));
+    const rows = batchRows(outputs.length, constantBytes(outputs));
     this.#capacity = rows;
     const types = outputs.map((output) => outputType(output, columns));
     this.#builders = types.map((type) => new ColumnBuilder(rows, type));
-    this.#texts =
-      capacity === undefined ? this.#builders.filter((_, i) => isStringType(types[i]!)) : [];
+    this.#texts = this.#builders.filter((_, i) => isStringType(types[i]!));
   }
 
   /** The number of rows that may be appended. At 0, `take` must be called. */
@@ -136,7 +131,8 @@ export class Projector {
   }
 }
 
-function valueOfTable(output: RowOutput, table: ScanTable): TagValue {
+/** The value of an output that is the same for all rows of a table. */
+export function valueOfTable(output: RowOutput, table: ScanTable): TagValue {
   switch (output.kind) {
     case 'computed':
       return computedOfTable(output.program, table);
@@ -151,7 +147,8 @@ function valueOfTable(output: RowOutput, table: ScanTable): TagValue {
   }
 }
 
-function vectorOfBlock(output: RowOutput, block: ScanBlock): Vector | undefined {
+/** The decoded values of an output; undefined if it is the same for all rows of a table. */
+export function vectorOfBlock(output: RowOutput, block: ScanBlock): Vector | undefined {
   switch (output.kind) {
     case 'time':
       return { kind: 'f64', data: block.ts(), nullCount: 0 };

@@ -1,7 +1,7 @@
 /** A plan as lines of text, for `explain`: one operator per line, with its inputs indented below it. */
 import type { FillMode, Program } from '@tdnode/contracts';
 import type { Frame, RowLimit, TimeMatch } from '../types/metadata.ts';
-import { FragmentText } from './fragment-text.ts';
+import { FragmentText, directionText } from './fragment-text.ts';
 import {
   inputsOf,
   type Gather,
@@ -98,9 +98,7 @@ function namesOf(input: PhysicalNode, columns: readonly number[]): string {
 }
 
 function orderText(input: PhysicalNode, keys: readonly SortColumn[]): string {
-  return keys
-    .map(({ column, descending }) => nameOf(input, column) + (descending ? ' desc' : ''))
-    .join(', ');
+  return keys.map((key) => nameOf(input, key.column) + directionText(key)).join(', ');
 }
 
 function limitText({ limit, offset }: RowLimit, unit: string): string {

@@ -15,6 +15,7 @@ import {
 } from '@tdnode/contracts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import type { PlanTable } from '../types/metadata.ts';
+import type { SortColumn } from './nodes.ts';
 import { programText } from './program-text.ts';
 
 type NameOf = (source: { readonly kind: 'column' | 'tag'; readonly colId: number }) => string;
@@ -57,6 +58,11 @@ export class FragmentText {
     if ('limit' in fragment && fragment.limit !== undefined) parts.push(`limit ${fragment.limit}`);
     if ('tableLimit' in fragment && fragment.tableLimit !== undefined)
       parts.push(`${fragment.tableLimit} per table`);
+    if (fragment.kind === 'rows' && fragment.top !== undefined) {
+      const { top, outputs } = fragment;
+      const keys = top.keys.map((key) => this.#output(outputs[key.column]!) + directionText(key));
+      parts.push(`the first ${top.count} by ${keys.join(', ')}`);
+    }
     return parts.filter((part) => part !== '').join(', ');
   }
 
@@ -142,6 +148,12 @@ export class FragmentText {
         return `(${condition.parts.map((part) => this.#condition(part)).join(` ${condition.kind} `)})`;
     }
   }
+}
+
+/** What follows the name of a sort key. */
+export function directionText({ descending, nullsHigh }: SortColumn): string {
+  if (nullsHigh === true) return descending ? ' desc nulls first' : ' nulls last';
+  return descending ? ' desc' : '';
 }
 
 function timesText({ from, to }: TimeRange): string {

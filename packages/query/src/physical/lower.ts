@@ -14,7 +14,6 @@ import type {
   ProjectNode,
   ScanNode,
   SetNode,
-  SortNode,
   ValuesNode,
   WindowNode,
 } from '../logical/nodes.ts';
@@ -22,6 +21,7 @@ import type { PlanEnvironment } from '../types/metadata.ts';
 import { canInline } from '../rules/lift-projection.ts';
 import { lowerAggregate } from './lower-aggregate.ts';
 import { lowerJoin } from './lower-join.ts';
+import { lowerSort, pushTop } from './lower-sort.ts';
 import {
   Layout,
   columnsOf,
@@ -37,7 +37,7 @@ import { pushScan } from './push-scan.ts';
 import { pushSeries } from './push-series.ts';
 import { pushTableCount } from './push-table-count.ts';
 
-const PUSH_DOWNS: readonly PushDown[] = [pushAggregate, pushTableCount, pushSeries];
+const PUSH_DOWNS: readonly PushDown[] = [pushAggregate, pushTableCount, pushSeries, pushTop];
 
 /** The physical planning of one statement. */
 export function loweringOf(environment: PlanEnvironment, exprs: Exprs): Lowering {
@@ -134,24 +134,6 @@ function lowerFilter(
     condition: program,
     shown: fields.map((_, i) => i),
     columns: columnsOf(fields),
-  };
-}
-
-function lowerSort(
-  { input, keys: sortKeys, limit }: SortNode,
-  wanted: readonly Expr[],
-  lowering: Lowering,
-): PhysicalNode {
-  const layout = new Layout();
-  const shown = wanted.map((expr) => layout.add(expr));
-  const keys = layout.sortColumns(sortKeys);
-  return {
-    kind: 'sort',
-    input: lowering.lower(input, layout.exprs),
-    keys,
-    shown,
-    limit,
-    columns: columnsOf(wanted),
   };
 }
 

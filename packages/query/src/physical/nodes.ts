@@ -135,6 +135,8 @@ export type FillRole =
 export interface SortColumn {
   readonly column: number;
   readonly descending: boolean;
+  /** NULL counts as greater than all values, instead of less. */
+  readonly nullsHigh?: boolean;
 }
 
 export interface Sort extends UnaryOperator {

@@ -2,7 +2,7 @@
  * Pushes a scan down as a rows or tags fragment, with its filter, order, limit and output
  * expressions.
  */
-import type { RowsFragment, TagsFragment } from '@tdnode/contracts';
+import type { RowsFragment, TagsFragment, TopRows } from '@tdnode/contracts';
 import { conjunctsOf, type Expr } from '../logical/expr.ts';
 import type { ScanNode } from '../logical/nodes.ts';
 import { fieldOfScan } from '../logical/properties.ts';
@@ -31,12 +31,16 @@ export function openScan(
   };
 }
 
-/** `skipsRepeats`: in a scan of one tag, the parent needs each value only once. */
+/**
+ * `skipsRepeats`: in a scan of one tag, the parent needs each value only once. `top`: the parent
+ * needs only these rows.
+ */
 export function pushScan(
   scan: ScanNode,
   wanted: readonly Expr[],
   lowering: Lowering,
   skipsRepeats = false,
+  top?: TopRows,
 ): Gather {
   const { table, order, limit, tableLimit } = scan;
   const { columns, filter } = openScan(scan, lowering);
@@ -76,5 +80,11 @@ export function pushScan(
     tableLimit,
     memoryBudgetBytes,
   };
-  return gathered(scan, fragment, merge, wanted, lowering);
+  return gathered(
+    scan,
+    top === undefined ? fragment : { ...fragment, top },
+    merge,
+    wanted,
+    lowering,
+  );
 }

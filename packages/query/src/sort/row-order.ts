@@ -1,10 +1,10 @@
 import { isNullString, type TagValue } from '@tdnode/common';
 import type { Batch, StrVector, Vector } from '@tdnode/common';
-import { valueOf } from '../functions/cells.ts';
+import { isNull, valueOf } from '../functions/cells.ts';
 import type { SortColumn } from '../physical/nodes.ts';
 
 /**
- * Compares rows by key columns: NULL first, numbers numerically, strings bytewise. Doubles and
+ * Compares rows by key columns: NULL lowest by default, numbers numerically, strings bytewise. Doubles and
  * strings are compared in place, without allocation.
  */
 export class RowOrder {
@@ -16,23 +16,11 @@ export class RowOrder {
 
   /** Negative if row `i` of `a` sorts before row `j` of `b`. */
   compare(a: Batch, i: number, b: Batch, j: number): number {
-    for (const { column, descending } of this.#keys) {
-      const difference = compareCells(a.columns[column]!, i, b.columns[column]!, j);
-      if (difference !== 0) return descending ? -difference : difference;
+    for (const key of this.#keys) {
+      const difference = compareByKey(key, a.columns[key.column]!, i, b.columns[key.column]!, j);
+      if (difference !== 0) return difference;
     }
     return 0;
-  }
-
-  /** Compares two rows of one batch. */
-  within(batch: Batch): (i: number, j: number) => number {
-    const [key, second] = this.#keys;
-    const vector = key && batch.columns[key.column];
-    if (second !== undefined || vector?.kind !== 'f64')
-      return (i, j) => this.compare(batch, i, batch, j);
-    const { data } = vector;
-    return key!.descending
-      ? (i, j) => compareDoubles(data[j]!, data[i]!)
-      : (i, j) => compareDoubles(data[i]!, data[j]!);
   }
 
   /** Whether the rows `[from, to)` are in this order. */
@@ -82,6 +70,39 @@ function strictRunEnd(data: Float64Array, sign: number, from: number, to: number
   return row;
 }
 
+/** Compares two rows, given by their numbers. */
+export type Comparison = (i: number, j: number) => number;
+
+/** Compares rows of one vector by a key. */
+export function comparisonOf(key: SortColumn, vector: Vector): Comparison {
+  if (vector.kind !== 'f64' || (key.nullsHigh === true && vector.nullCount !== 0))
+    return (i, j) => compareByKey(key, vector, i, vector, j);
+  const { data } = vector;
+  return key.descending
+    ? (i, j) => compareDoubles(data[j]!, data[i]!)
+    : (i, j) => compareDoubles(data[i]!, data[j]!);
+}
+
+/** Each comparison breaks the ties of those before it, and the row number breaks the rest. */
+export function inTurn(comparisons: readonly Comparison[]): Comparison {
+  const [first] = comparisons;
+  if (comparisons.length === 1) return (i, j) => first!(i, j) || i - j;
+  return (i, j) => {
+    for (let k = 0; k < comparisons.length; k++) {
+      const difference = comparisons[k]!(i, j);
+      if (difference !== 0) return difference;
+    }
+    return i - j;
+  };
+}
+
+/** Negative if row `i` of `a` precedes row `j` of `b` in the order of the key. */
+export function compareByKey(key: SortColumn, a: Vector, i: number, b: Vector, j: number): number {
+  const difference = compareCells(a, i, b, j);
+  const isFlipped = key.nullsHigh === true && (isNull(a, i) || isNull(b, j));
+  return key.descending === isFlipped ? difference : -difference;
+}
+
 /** Compares two values of the same column, whatever the kinds of their vectors. */
 export function compareCells(a: Vector, i: number, b: Vector, j: number): number {
   if (a.kind === 'f64' && b.kind === 'f64') return compareDoubles(a.data[i]!, b.data[j]!);
@@ -97,10 +118,12 @@ export function compareDoubles(x: number, y: number): number {
 }
 
 function compareStrings(a: StrVector, i: number, b: StrVector, j: number): number {
-  const isNull = isNullString(a, i);
-  if (isNull || isNullString(b, j)) return Number(isNullString(b, j)) - Number(isNull);
-  const [from, to] = [a.offsets[i]!, a.offsets[i + 1]!];
-  const [otherFrom, otherTo] = [b.offsets[j]!, b.offsets[j + 1]!];
+  const isMissing = isNullString(a, i);
+  if (isMissing || isNullString(b, j)) return Number(isNullString(b, j)) - Number(isMissing);
+  const from = a.offsets[i]!;
+  const to = a.offsets[i + 1]!;
+  const otherFrom = b.offsets[j]!;
+  const otherTo = b.offsets[j + 1]!;
   const shorter = Math.min(to - from, otherTo - otherFrom);
   for (let at = 0; at < shorter; at++) {
     const difference = a.bytes[from + at]! - b.bytes[otherFrom + at]!;

@@ -1,8 +1,10 @@
-import { BATCH_BYTES, decodeBatch, encodeBatch } from '@tdnode/common';
+import { BATCH_BYTES, batchRows, decodeBatch, encodeBatch } from '@tdnode/common';
 import type { Batch, SqlType } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
+import { concatColumn } from '../operators/vectors.ts';
 import type { SortColumn } from '../physical/nodes.ts';
-import { compareCells, compareDoubles } from './row-order.ts';
+import { compareByKey, comparisonOf, inTurn, type Comparison } from './row-order.ts';
+import { selectFirst } from './select-first.ts';
 import { sortWithPauses } from './sort-with-pauses.ts';
 
 /**
@@ -18,27 +20,25 @@ export interface RowShape {
   readonly types: readonly SqlType[];
 }
 
-/** A range of the sorted rows, and the most rows per batch. */
-export interface SortedRange {
-  readonly from: number;
-  readonly to: number;
-  readonly size: number;
+/** For each buffered row, its batch and its row number there. */
+interface RowIndex {
+  readonly batches: readonly Batch[];
+  readonly batchOf: Uint32Array;
+  readonly rowOf: Uint32Array;
 }
 
 /**
  * The in-memory part of a sort: buffers batches, and sorts an index over their rows without moving
- * them.
+ * them. Ties go to the earlier row.
  */
 export class SortBuffer {
   readonly #shape: RowShape;
-  readonly #pause: () => Promise<void>;
   #batches: Batch[] = [];
   #batchBytes = 0;
   rows = 0;
 
-  constructor(shape: RowShape, pause: () => Promise<void>) {
+  constructor(shape: RowShape) {
     this.#shape = shape;
-    this.#pause = pause;
   }
 
   /** The size of the rows, including the memory needed to sort them. */
@@ -48,76 +48,113 @@ export class SortBuffer {
 
   /** Adds a compact copy of the batch, which may be a view of a much larger one. */
   add(batch: Batch): void {
-    const bytes = encodeBatch(batch);
-    this.#batches.push(decodeBatch(bytes));
+    this.addEncoded(encodeBatch(batch));
+  }
+
+  addEncoded(bytes: Uint8Array): void {
+    const batch = decodeBatch(bytes);
+    this.#batches.push(batch);
     this.#batchBytes += bytes.length;
     this.rows += batch.rows;
   }
 
-  clear(): void {
+  /** Empties the buffer, and returns its rows in the order in which they were added. */
+  clear(): readonly Batch[] {
+    const batches = this.#batches;
     this.#batches = [];
     this.#batchBytes = 0;
     this.rows = 0;
+    return batches;
   }
 
-  /** Discards all but the first `count` rows in sort order. */
-  async keepFirst(count: number, size: number): Promise<void> {
-    const first: Batch[] = [];
-    for await (const batch of this.sorted({ from: 0, to: count, size })) first.push(batch);
+  /**
+   * Keeps the `count` rows that sort first, without sorting them, and returns the last of them.
+   * There must be that many. Yields the number of rows handled at each yield point.
+   */
+  *keepFirst(count: number): Generator<number, Batch> {
+    const index = this.#index();
+    const order = ascending(this.rows);
+    yield* selectFirst(order, count, this.#comparison(index));
+    const last = this.#take(index, order.subarray(count - 1, count));
+    if (count === this.rows) return last;
+    const isKept = new Uint8Array(this.rows);
+    for (let i = 0; i < count; i++) isKept[order[i]!] = 1;
+    for (let row = 0, at = 0; at < count; row++) if (isKept[row] === 1) order[at++] = row;
+    const size = this.#batchRows();
     this.clear();
-    for (const batch of first) this.add(batch);
+    for (const batch of this.#taken(index, order.subarray(0, count), size)) {
+      this.add(batch);
+      yield batch.rows * batch.columns.length;
+    }
+    return last;
   }
 
-  /** Yields a range of the rows in sort order. The sort is stable. */
-  async *sorted({ from, to, size: maxRows }: SortedRange): AsyncGenerator<Batch> {
-    const size = Math.min(maxRows, Math.ceil((BATCH_BYTES * this.rows) / this.#batchBytes));
-    const batches = this.#batches;
+  /** Yields the first `count` rows in sort order, at most `maxRows` per batch. */
+  async *sorted(count: number, maxRows: number, pause: () => Promise<void>): AsyncGenerator<Batch> {
+    const index = this.#index();
+    const order = await sortWithPauses(this.rows, this.#comparison(index), pause);
+    const size = Math.min(maxRows, this.#batchRows());
+    for (const batch of this.#taken(index, order.subarray(0, count), size)) {
+      yield batch;
+      await pause();
+    }
+  }
+
+  /** Like `sorted`, for a few thousand rows. */
+  sortedAtOnce(count: number): Iterable<Batch> {
+    const index = this.#index();
+    const order = ascending(this.rows).sort(this.#comparison(index));
+    return this.#taken(index, order.subarray(0, count), this.#batchRows());
+  }
+
+  #batchRows(): number {
+    const fitting = Math.ceil((BATCH_BYTES * this.rows) / this.#batchBytes);
+    return Math.min(batchRows(this.#shape.types.length), fitting);
+  }
+
+  #index(): RowIndex {
     const batchOf = new Uint32Array(this.rows);
     const rowOf = new Uint32Array(this.rows);
     let at = 0;
-    for (const [b, { rows }] of batches.entries())
+    for (const [b, { rows }] of this.#batches.entries())
       for (let row = 0; row < rows; row++, at++) {
         batchOf[at] = b;
         rowOf[at] = row;
       }
-    const order = await sortWithPauses(this.rows, this.#comparison(batchOf, rowOf), this.#pause);
-    const end = Math.min(to, order.length);
-    for (let first = from; first < end; first += size) {
-      const rows = order.subarray(first, Math.min(end, first + size));
-      const columns = this.#shape.types.map((type, c) => {
-        const builder = new ColumnBuilder(rows.length, type);
-        for (const row of rows) builder.appendRow(batches[batchOf[row]!]!.columns[c]!, rowOf[row]!);
-        return builder.finish();
-      });
-      yield { rows: rows.length, columns };
-      await this.#pause();
-    }
+    return { batches: this.#batches, batchOf, rowOf };
   }
 
-  #comparison(batchOf: Uint32Array, rowOf: Uint32Array): (a: number, b: number) => number {
-    const batches = this.#batches;
-    const comparisons = this.#shape.keys.map(({ column, descending }) => {
-      const vectors = batches.map(({ columns }) => columns[column]!);
-      // Numeric keys are extracted into one contiguous array.
-      const compare = vectors.every((vector) => vector.kind === 'f64')
-        ? compareNumbers(
-            Float64Array.from(batchOf, (b, i) => vectors[b]!.data[rowOf[i]!] as number),
-          )
-        : (a: number, b: number) =>
-            compareCells(vectors[batchOf[a]!]!, rowOf[a]!, vectors[batchOf[b]!]!, rowOf[b]!);
-      return descending ? (a: number, b: number) => compare(b, a) : compare;
+  *#taken(index: RowIndex, rows: Uint32Array, size: number): Generator<Batch> {
+    for (let from = 0; from < rows.length; from += size)
+      yield this.#take(index, rows.subarray(from, from + size));
+  }
+
+  #take({ batches, batchOf, rowOf }: RowIndex, rows: Uint32Array): Batch {
+    const columns = this.#shape.types.map((type, c) => {
+      const builder = new ColumnBuilder(rows.length, type);
+      for (const row of rows) builder.appendRow(batches[batchOf[row]!]!.columns[c]!, rowOf[row]!);
+      return builder.finish();
     });
-    return (a, b) => {
-      for (const compare of comparisons) {
-        const difference = compare(a, b);
-        if (difference !== 0) return difference;
-      }
-      return a - b;
-    };
+    return { rows: rows.length, columns };
+  }
+
+  #comparison({ batches, batchOf, rowOf }: RowIndex): Comparison {
+    const { keys, types } = this.#shape;
+    return inTurn(
+      keys.map((key): Comparison => {
+        const vectors = batches.map(({ columns }) => columns[key.column]!);
+        // Numeric keys are extracted into one contiguous array.
+        return vectors.every((vector) => vector.kind === 'f64')
+          ? comparisonOf(key, concatColumn(batches, key.column, types[key.column]!))
+          : (a, b) =>
+              compareByKey(key, vectors[batchOf[a]!]!, rowOf[a]!, vectors[batchOf[b]!]!, rowOf[b]!);
+      }),
+    );
   }
 }
 
-/** NULL, which is NaN, comes first. */
-function compareNumbers(numbers: Float64Array): (a: number, b: number) => number {
-  return (a, b) => compareDoubles(numbers[a]!, numbers[b]!);
+function ascending(length: number): Uint32Array {
+  const rows = new Uint32Array(length);
+  for (let row = 0; row < length; row++) rows[row] = row;
+  return rows;
 }

@@ -61,7 +61,7 @@ export class SortedRuns {
     const size = Math.min(MAX_BATCH_ROWS, Math.ceil((batchBytes * buffer.rows) / buffer.bytes));
     this.#size = Math.max(this.#size, size);
     this.#file ??= this.#host.newFile();
-    this.#runs.push(await this.#write(buffer.sorted({ from: 0, to: maxRows, size }), this.#file));
+    this.#runs.push(await this.#write(buffer.sorted(maxRows, size, this.#host.pause), this.#file));
     buffer.clear();
   }
 
