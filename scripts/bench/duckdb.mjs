@@ -12,10 +12,14 @@ export class DuckDb {
   #instance;
   #connection;
 
-  static async open() {
+  /** `settings` are DuckDB's, such as `threads`. */
+  static async open(settings = {}) {
     const duckdb = new DuckDb();
     duckdb.#folder = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
-    duckdb.#instance = await DuckDBInstance.create(path.join(duckdb.#folder, 'db'), NO_DOWNLOADS);
+    duckdb.#instance = await DuckDBInstance.create(path.join(duckdb.#folder, 'db'), {
+      ...NO_DOWNLOADS,
+      ...settings,
+    });
     duckdb.#connection = await duckdb.#instance.connect();
     const about = await duckdb.#connection.runAndReadAll(
       `select version() || ', ' || current_setting('threads') || ' threads'`,

@@ -27,7 +27,7 @@ const suites = {
   'fleet-wide': ofFleet('wide'),
   'fleet-dense': ofFleet('dense'),
 };
-const names = [...Object.keys(workloads), ...Object.keys(suites)];
+const names = [...Object.keys(workloads), ...Object.keys(suites), 'costs'];
 
 const HELP = `Measures servers that speak TDengine's REST (taos=) or InfluxDB's (influx=, victoria= for writes).
 
@@ -37,6 +37,12 @@ const HELP = `Measures servers that speak TDengine's REST (taos=) or InfluxDB's 
   --scale 0.1          fewer rows, to try it out
   --turns 30           how often a question is asked
 
+The part \`costs\` starts a server of this build itself, so \`--only costs\` needs no address.
+
+  --rows 50000000      its rows before --scale; by default 5000000
+  --queries top,asof   only these of its queries
+  --port 7030          the serverPort of its server
+
 It fills databases of its own, tdnode_bench_1, …, and leaves them there. CPU times are of servers on this machine.`;
 
 const { values, positionals } = parseArgs({
@@ -45,10 +51,13 @@ const { values, positionals } = parseArgs({
     only: { type: 'string', default: names.join(',') },
     scale: { type: 'string', default: '1' },
     turns: { type: 'string', default: '30' },
+    rows: { type: 'string', default: '5000000' },
+    queries: { type: 'string' },
+    port: { type: 'string', default: '7030' },
     help: { type: 'boolean', short: 'h' },
   },
 });
-if (values.help === true || positionals.length === 0) {
+if (values.help === true || (positionals.length === 0 && values.only !== 'costs')) {
   console.log(HELP);
   process.exit(values.help === true ? 0 : 2);
 }
@@ -121,10 +130,24 @@ async function runSuite(name, servers) {
 const servers = positionals.map(
   (word, i) => new Server(word, { db: `tdnode_bench_${i + 1}`, connections: WRITERS }),
 );
-console.log(`Rows a second and CPU seconds a million rows; median time and CPU ms a question.\n`);
-console.log(' '.repeat(38) + servers.map(({ name }) => name.padStart(WIDTH)).join(''));
+if (servers.length > 0) {
+  console.log(`Rows a second and CPU seconds a million rows; median time and CPU ms a question.\n`);
+  console.log(' '.repeat(38) + servers.map(({ name }) => name.padStart(WIDTH)).join(''));
+}
 for (const name of values.only.split(',')) {
   if (!names.includes(name)) throw new Error(`--only: there is no ${name}`);
+  if (name === 'costs') {
+    const { run } = await import('./costs.mjs');
+    const isRight = await run({
+      rows: Number(values.rows) * Number(values.scale),
+      only: values.queries?.split(','),
+      turns: Number(values.turns),
+      port: Number(values.port),
+      showProgress,
+    });
+    if (!isRight) process.exitCode = 1;
+    continue;
+  }
   if (Object.hasOwn(suites, name)) {
     await runSuite(name, servers);
     continue;
