@@ -81,7 +81,7 @@ export {
   hasInvalidBytes,
 } from './text/decode.ts';
 export type { DecodeOptions } from './text/decode.ts';
-export { matchesLike, withEscapedWildcards } from './names/like.ts';
+export { matchesLike, withEscape, withEscapedWildcards } from './names/like.ts';
 export { InFlightMap } from './in-flight/in-flight-map.ts';
 export { NameMap } from './names/name-map.ts';
 export type { NameList } from './names/name-map.ts';
@@ -93,6 +93,7 @@ export {
   parseNanosecondsBytes,
   parseTimestamp,
   parseTimestampBytes,
+  wasLocalIso,
 } from './time/timestamp-literal.ts';
 export {
   NS_TIME_MAX,

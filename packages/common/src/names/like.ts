@@ -6,6 +6,7 @@
  * Unicode noncharacters, so a parsed pattern means the same wherever it is sent or printed.
  */
 import { countWork } from '../accounts/work-meter.ts';
+import { invalidOperation } from '../errors/taos-error.ts';
 
 const PERCENT = 37;
 const UNDERSCORE = 95;
@@ -22,6 +23,29 @@ const RETRIES_PER_BYTE = 4;
  */
 export function withEscapedWildcards(pattern: string): string {
   return pattern.replaceAll('\\%', LITERAL_PERCENT).replaceAll('\\_', LITERAL_UNDERSCORE);
+}
+
+/**
+ * The same for a pattern with an `escape` clause, in which a backslash is ordinary. Throws TaosError if
+ * the pattern ends in the escape.
+ */
+export function withEscape(pattern: string, escape: string): string {
+  const written = pattern.replaceAll(LITERAL_PERCENT, '\\%').replaceAll(LITERAL_UNDERSCORE, '\\_');
+  let result = '';
+  let isEscaped = false;
+  for (const character of written) {
+    if (isEscaped)
+      result +=
+        character === '%' ? LITERAL_PERCENT : character === '_' ? LITERAL_UNDERSCORE : character;
+    else if (character !== escape) result += character;
+    isEscaped = !isEscaped && character === escape;
+  }
+  if (isEscaped)
+    throw invalidOperation(
+      'invalid parameters',
+      `the pattern '${written}' ends in its escape character`,
+    );
+  return result;
 }
 
 /** Text to be matched: `bytes[from, to)`. */

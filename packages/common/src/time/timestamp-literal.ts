@@ -1,8 +1,7 @@
 /**
  * Parses timestamp literals from bytes:
  *
- *   literal  := YYYY-M-D ' ' h:m:s [ fraction ] [ spaces ] [ zone ]
- *             | YYYY-M-D 'T' h:m:s [ fraction ] [ spaces ] zone
+ *   literal  := YYYY-M-D (' ' | 'T') h:m:s [ fraction ] [ spaces ] [ zone ]
  *             | YYYY-M-D                  midnight; the year must have four digits
  *   fraction := ('.' | ':') digits
  *   zone     := 'Z' | 'z' | ('+' | '-') hh [':'] [mm]
@@ -95,7 +94,7 @@ function readTimestamp(c: Cursor, precision: Precision, zone: TimeZone): number 
   while (peek(c) === SPACE || peek(c) === TAB) c.at++;
   const offset = readOffset(c);
   if (offset !== offset || !restIsBlank(c)) return NaN;
-  if (isIso && offset === LOCAL) return NaN;
+  isLocalIso = isIso && offset === LOCAL;
   wholeMs = offset === LOCAL ? localToUtcMs(zone, local) : local - offset;
   fractionTicks = fraction;
   return wholeMs * perMs + fraction;
@@ -103,6 +102,12 @@ function readTimestamp(c: Cursor, precision: Precision, zone: TimeZone): number 
 
 /** Whether the last `readCivil` found a `T` between date and time. */
 let isIso = false;
+let isLocalIso = false;
+
+/** Whether the last valid literal had a `T` but no zone, which an insert of dialect 2 refuses. */
+export function wasLocalIso(): boolean {
+  return isLocalIso;
+}
 
 /**
  * Reads the date and the time up to the seconds. Returns them as ms, as if they were UTC, or NaN.

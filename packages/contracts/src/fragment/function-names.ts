@@ -19,7 +19,7 @@ export const scalarName = nameFrom({
     starts_with, strpos, substr, substring, substring_index, tan, time_bucket, timediff,
     timetruncate, to_char, to_iso8601, to_json, to_timestamp, to_unixtimestamp, trim, trunc,
     truncate, upper, week, weekday, weekofyear, year, |, ||, ~`),
-  [Level.declaredCalls]: names(`may hold`),
+  [Level.declaredCalls]: names(`epoch time, lenient cast, may hold`),
 });
 
 /** From this level on, vnodes can compute any expression. */

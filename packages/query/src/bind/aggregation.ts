@@ -57,6 +57,10 @@ export class Aggregation {
     this.lift = exprs.mapper((part) => this.#lifted(part));
   }
 
+  isKey(expr: Expr): boolean {
+    return this.#grouping.keys.includes(expr);
+  }
+
   /** The field of a call's result. */
   call({ definition: { name }, input, parameters, result }: BoundCall): Field {
     const key = `${name} ${input?.id} ${parameters.join()}`;

@@ -50,6 +50,8 @@ export interface Dialect {
   readonly condition: (condition: Expression, scope: Scope) => Expression;
   /** Arithmetic on integers gives integers, not doubles. */
   readonly hasExactIntegers: boolean;
+  /** Strings and BOOL are numbers where a number is expected; see `conversions.ts`. */
+  readonly convertsOperands: boolean;
   /** `order by` and `limit` after `union all` belong to its last select. */
   readonly arrangesLastBranch: boolean;
   /** The shortest `interval` and `sliding`. */

@@ -3,11 +3,13 @@ import {
   durationTicks,
   invalidOperation,
   isCalendarUnit,
+  isTextType,
   localToUtcMs,
   MS_PER_DAY,
   SqlType,
   ticksPerSecond,
   timeArithmetic,
+  withEscape,
 } from '@tdnode/common';
 import { someExpression } from '@tdnode/sql';
 import type {
@@ -22,10 +24,12 @@ import type {
   Unary,
 } from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
+import { isNumeric } from '../functions/types.ts';
 import { conjunctsOf } from '../logical/expr.ts';
 import type { Expr } from '../logical/expr.ts';
 import { MIRRORED, timeConstant } from '../logical/ranges.ts';
-import { castType } from '../scalar/cast.ts';
+import { castType, textType } from '../scalar/cast.ts';
+import { literalText } from '../scalar/literals.ts';
 import { findScalar } from '../scalar/table.ts';
 import { BIGINT, DOUBLE, isNumber, NULL, TIMESTAMP } from '../scalar/value-types.ts';
 import {
@@ -37,12 +41,21 @@ import {
 } from './comparison.ts';
 import { foldNumber } from './constant.ts';
 import type { BindContext, Site } from './context.ts';
+import {
+  asArguments,
+  asCondition,
+  asInteger,
+  asNumber,
+  asResults,
+  comparedWith,
+} from './conversions.ts';
 import { explainUnknownFunction } from './unknown-function.ts';
 import { ARITHMETIC_REASON, bareInvalid } from './refuse.ts';
 import { sessionValue } from './session-values.ts';
 import { mentionsColumns } from './syntax.ts';
 
 const ARITHMETIC: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%']);
+const BITWISE: ReadonlySet<string> = new Set(['&', '|', '^', '<<', '>>']);
 const ORDERED: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
 
 /** Binds an expression. Throws TaosError if it is invalid. */
@@ -71,15 +84,20 @@ export function bindExpression(expression: Expression, site: Site): Expr {
     case 'binary':
       return bindBinary(expression, site);
     case 'between': {
+      refuseQuotedName(expression.operand, [expression.low, expression.high], site);
       const value = bindExpression(expression.operand, site);
       const [low, high] = [expression.low, expression.high].map((one) =>
         bindBeside(one, value, site),
       );
-      return exprs.call('and', [exprs.call('>=', [value, low!]), exprs.call('<=', [value, high!])]);
+      return exprs.call('and', [
+        compared('>=', value, low!, context),
+        compared('<=', value, high!, context),
+      ]);
     }
     case 'in':
       return bindIn(expression, site);
     case 'isNull': {
+      refuseQuotedName(expression.operand, [], site);
       const operand = bindExpression(expression.operand, site);
       return expression.negated ? exprs.isNotNull(operand) : exprs.call('is null', [operand]);
     }
@@ -157,9 +175,12 @@ function today({ environment, exprs }: BindContext): Expr {
 
 function bindUnary({ op, operand }: Unary, site: Site): Expr {
   const { context } = site;
-  const value = bindExpression(operand, site);
-  if (op === '+') return value;
-  if (op !== '-') return context.exprs.call(op, [value]);
+  const bound = bindExpression(operand, site);
+  if (op === '+') return bound;
+  if (op === 'not') return context.exprs.call(op, [bound]);
+  refuseQuotedName(operand, [], site);
+  if (op === '~') return context.exprs.call(op, [asInteger(bound, context)]);
+  const value = asNumber(bound, context);
   if (value.kind !== 'constant' || !isNumber(value) || value.value instanceof Uint8Array)
     return arithmetic('negative', [value], context);
   return value.value === null
@@ -172,12 +193,33 @@ function bindBinary(expression: Binary, site: Site): Expr {
   const { exprs } = site.context;
   if (ARITHMETIC.has(op)) return bindArithmetic(expression, site);
   if (op === 'nmatch') return exprs.call('not', [bindPattern('match', expression, site)]);
-  if (op === 'like' || op === 'match') return bindPattern(op, expression, site);
+  if (op === 'like' || op === 'ilike') return bindPattern('like', expression, site);
+  if (op === 'match') return bindPattern(op, expression, site);
+  if (BITWISE.has(op)) {
+    const operands = [left, right].map((one) => {
+      refuseQuotedName(one, [], site);
+      return asInteger(bindExpression(one, site), site.context);
+    });
+    return exprs.call(op, operands);
+  }
   if (!MIRRORED.has(op) && op !== 'is distinct from')
     return exprs.call(op, [bindExpression(left, site), bindExpression(right, site)]);
   if (ORDERED.has(op) && left.kind === 'binary' && MIRRORED.has(left.op))
     throw invalidOperation('invalid expression', 'a < b < c is written a < b and b < c');
-  return exprs.call(op, bindCompared(left, right, site));
+  const [first, second] = bindCompared(left, right, site);
+  return compared(op, first, second, site.context);
+}
+
+function compared(op: string, a: Expr, b: Expr, context: BindContext): Expr {
+  return context.exprs.call(op, [comparedWith(a, b, context), comparedWith(b, a, context)]);
+}
+
+/** A column's name in quotes is a string. It is taken for a mistake if only literals are tested against it. */
+function refuseQuotedName(operand: Expression, others: readonly Expression[], site: Site): void {
+  if (operand.kind !== 'string') return;
+  if (others.some((one) => mentionsColumns(one) || someExpression(one, isLookUp))) return;
+  const quoted = site.scope.quotedName(operand);
+  if (quoted !== undefined) throw invalidOperation('invalid expression', quoted);
 }
 
 function bindArithmetic(expression: Binary, site: Site): Expr {
@@ -191,7 +233,14 @@ function bindArithmetic(expression: Binary, site: Site): Expr {
     const months = right.amount * (right.unit === 'y' ? 12 : 1) * (op === '+' ? 1 : -1);
     return context.exprs.call('add months', [first, context.exprs.constant(months, BIGINT)]);
   }
-  const args = [first, bindExpression(right, site)];
+  const operands = [first, bindExpression(right, site)];
+  // Beside a time or a duration, a string is hardly meant as a number; nor is a column's name.
+  const isOfTime = isMoved || operands.some(({ type }) => type === SqlType.TIMESTAMP);
+  const args = [left, right].map((written, i) => {
+    const operand = operands[i]!;
+    const stays = isTextType(operand.type) && (isOfTime || scope.quotedName(written) !== undefined);
+    return stays ? operand : asNumber(operand, context);
+  });
   if (findScalar(op)?.result(args) === undefined) {
     const other = args.find((arg) => arg.kind === 'field' && !isNumber(arg));
     const cause = other?.kind === 'field' ? `: ${other.name} is not numeric` : '';
@@ -212,8 +261,10 @@ function arithmetic(op: string, args: readonly Expr[], { exprs, dialect }: BindC
 }
 
 /** The pattern must be a constant, so that an invalid one is rejected before execution. */
-function bindPattern(op: 'like' | 'match', { left, right, isBytewise }: Binary, site: Site): Expr {
+function bindPattern(op: 'like' | 'match', expression: Binary, site: Site): Expr {
+  const { left, right, isBytewise, escape } = expression;
   const { context } = site;
+  refuseQuotedName(left, [right], site);
   const text = bindExpression(left, site);
   const pattern =
     literalBeside(right, { type: SqlType.BINARY, bytes: 1 }, context) ??
@@ -223,20 +274,38 @@ function bindPattern(op: 'like' | 'match', { left, right, isBytewise }: Binary, 
   if (findScalar(op)?.result([text, pattern]) === undefined)
     throw invalidOperation('illegal column name', `${op} takes strings only`);
   const name = isBytewise && text.type === SqlType.BINARY ? 'bytewise like' : op;
-  return context.exprs.call(name, [text, pattern]);
+  if (escape === undefined && expression.op !== 'ilike')
+    return context.exprs.call(name, [text, pattern]);
+  const written = literalText(pattern.value);
+  const source = escape === undefined ? written : withEscape(written, escape);
+  const args = [text, textConstant(source, context)];
+  // `like` itself ignores the case of ASCII letters.
+  if (expression.op === 'like' || /^\p{ASCII}*$/u.test(source))
+    return context.exprs.call(name, args);
+  return context.exprs.call(
+    name,
+    args.map((arg) => caseFolded(arg, /[σς]/iu.test(source), context)),
+  );
+}
+
+/** Lower case has a second sigma for the end of a word. */
+function caseFolded(value: Expr, hasSigma: boolean, context: BindContext): Expr {
+  const { exprs } = context;
+  const text = value.type === SqlType.JSON ? exprs.call('cast', [value], textType(value)) : value;
+  const lower = exprs.call('lower', [text]);
+  if (!hasSigma) return lower;
+  const sigmas = ['ς', 'σ'].map((sigma) => textConstant(sigma, context));
+  return exprs.call('replace', [lower, ...sigmas], lower);
 }
 
 /** Binds both sides of a comparison. */
 function bindCompared(left: Expression, right: Expression, site: Site): [Expr, Expr] {
   const hasLeftColumns = mentionsColumns(left);
   const hasNoColumns = !hasLeftColumns && !mentionsColumns(right);
-  // Only a comparison of two literals is treated as a possible mistake.
-  const isLiteral =
-    hasNoColumns && !someExpression(left, isLookUp) && !someExpression(right, isLookUp);
-  const quoted = isLiteral
-    ? (site.scope.quotedName(left) ?? site.scope.quotedName(right))
-    : undefined;
-  if (quoted !== undefined) throw invalidOperation('invalid expression', quoted);
+  if (hasNoColumns) {
+    refuseQuotedName(left, [right], site);
+    refuseQuotedName(right, [left], site);
+  }
   const first = hasLeftColumns || hasNoColumns ? bindExpression(left, site) : undefined;
   if (first !== undefined && first.kind !== 'constant')
     return [first, bindBeside(right, first, site)];
@@ -255,20 +324,35 @@ function isLookUp(part: Expression): boolean {
 function bindBeside(expression: Expression, other: Expr, site: Site): Expr {
   const { context } = site;
   if (other.kind === 'constant' && other.value === null) return bindExpression(expression, site);
-  const bound = literalBeside(expression, other, context) ?? bindExpression(expression, site);
+  const keepsNumbers = context.dialect.convertsOperands && isTextType(other.type);
+  const literal =
+    keepsNumbers && expression.kind !== 'bool'
+      ? undefined
+      : literalBeside(expression, other, context);
+  const bound = literal ?? bindExpression(expression, site);
+  if (keepsNumbers && isNumeric(bound.type)) return bound;
   return bound.kind === 'constant' ? constantBeside(bound, other, context) : bound;
 }
 
 function bindIn({ operand, items }: InList, site: Site): Expr {
-  const { exprs } = site.context;
+  const { context } = site;
+  const { exprs } = context;
+  refuseQuotedName(operand, items, site);
   const value = bindExpression(operand, site);
   if (items.length === 0) return exprs.boolean(false);
   const list = items.map((item) => bindBeside(item, value, site));
-  const constants = list.filter(({ kind }) => kind === 'constant');
-  const tests = list.flatMap((item) =>
-    item.kind === 'constant' ? [] : exprs.call('=', [value, item]),
-  );
-  if (constants.length > 0) tests.unshift(exprs.call('in', [value, ...constants]));
+  const constants = new Map<Expr, Expr[]>();
+  for (const item of list) {
+    if (item.kind !== 'constant') continue;
+    const subject = comparedWith(value, item, context);
+    if (constants.get(subject)?.push(item) === undefined) constants.set(subject, [item]);
+  }
+  const tests = [
+    ...[...constants].map(([subject, some]) => exprs.call('in', [subject, ...some])),
+    ...list.flatMap((item) =>
+      item.kind === 'constant' ? [] : compared('=', value, item, context),
+    ),
+  ];
   const anyOf = (some: readonly Expr[]): Expr =>
     some.length === 1
       ? some[0]!
@@ -287,28 +371,47 @@ const TYPE_NAMES: ReadonlyMap<string, string> = new Map([
   ['timestamptz', 'timestamp'],
 ]);
 
-function bindCast({ operand, type, length }: Cast, site: Site): Expr {
+function bindCast({ operand, type, length, isTry }: Cast, site: Site): Expr {
   const { exprs } = site.context;
   const value = bindExpression(operand, site);
   if (type === 'date' && length === undefined) return exprs.call('date', [value]);
   const wanted = castType(TYPE_NAMES.get(type) ?? type, length, value);
   if (wanted === undefined)
     throw invalidOperation('invalid parameters', `cast to ${type} is not supported`);
+  const isToNumber = isNumeric(wanted.type) || wanted.type === SqlType.BOOL;
+  if (isToNumber && isTextType(value.type) && site.context.dialect.convertsOperands && !isTry)
+    return asNumber(value, site.context, wanted);
   const isSpelled =
     wanted.type === SqlType.VARBINARY && operand.kind === 'string' && value.kind === 'constant';
   return exprs.call('cast', [isSpelled ? varbinaryConstant(value, site.context) : value], wanted);
 }
 
 function bindCase({ subject, branches, otherwise }: Case, site: Site): Expr {
-  const { exprs } = site.context;
+  const { context } = site;
+  const { exprs } = context;
+  if (subject !== undefined)
+    refuseQuotedName(
+      subject,
+      branches.map(({ when }) => when),
+      site,
+    );
   const value = subject && bindExpression(subject, site);
-  const args = branches.flatMap(({ when, result }) => [
-    value === undefined
-      ? bindExpression(when, site)
-      : exprs.call('=', [value, bindBeside(when, value, site)]),
-    bindExpression(result, site),
-  ]);
-  args.push(otherwise === undefined ? exprs.constant(null, NULL) : bindExpression(otherwise, site));
+  const conditions: Expr[] = [];
+  const results = branches.map(({ when, result }) => {
+    if (value === undefined) refuseQuotedName(when, [], site);
+    conditions.push(
+      value === undefined
+        ? asCondition(bindExpression(when, site), context)
+        : compared('=', value, bindBeside(when, value, site), context),
+    );
+    return bindExpression(result, site);
+  });
+  results.push(
+    otherwise === undefined ? exprs.constant(null, NULL) : bindExpression(otherwise, site),
+  );
+  const args = asResults(results, context).flatMap((result, i) =>
+    i < conditions.length ? [conditions[i]!, result] : [result],
+  );
   return exprs.call('case', args);
 }
 
@@ -345,5 +448,6 @@ function bindCall(call: Call, site: Site): Expr {
       ? textConstant(`${argument.amount} ${argument.unit === 'n' ? 'months' : 'years'}`, context)
       : bindExpression(argument, site),
   );
-  return context.exprs.call(findScalar(name)!.name, bound);
+  const own = findScalar(name)!.name;
+  return context.exprs.call(own, asArguments(own, bound, context));
 }

@@ -1,12 +1,18 @@
 /** A whole query: its selects, and the set operations between them. */
-import { SqlType, countWork, invalidOperation, isFloatType } from '@tdnode/common';
+import { SqlType, countWork, invalidOperation } from '@tdnode/common';
 import type { SelectBranch, SelectStatement, SetOperator } from '@tdnode/sql';
 import { Exprs, newField } from '../logical/expr.ts';
 import type { Expr } from '../logical/expr.ts';
-import { aggregated, limited, sorted } from '../logical/nodes.ts';
+import { aggregated, limited, sorted, type LogicalNode } from '../logical/nodes.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
-import { commonType, isNullLiteral } from '../scalar/value-types.ts';
+import {
+  areMixedIntegers,
+  BIGINT,
+  commonType,
+  isNullLiteral,
+  UBIGINT,
+} from '../scalar/value-types.ts';
 import { plainSite } from './context.ts';
 import type { BindContext, BoundQuery } from './context.ts';
 import { rowLimitOf } from './explicit-select.ts';
@@ -122,8 +128,11 @@ function setOperation(
       'columns in select clause not identical',
       `one select has ${first.columns.length} columns, another has ${other.columns.length}`,
     );
+  const types = first.columns.map((_, i) =>
+    queries.map(({ node, columns: own }) => literalOf(node, own[i]!.field) ?? own[i]!.field),
+  );
   const columns = first.columns.map((column, i) => {
-    const type = commonType(queries.map((query) => query.columns[i]!.field));
+    const type = commonType(types[i]!);
     if (type === undefined)
       throw invalidOperation(
         'columns in select clause not identical',
@@ -134,7 +143,7 @@ function setOperation(
   const fields = columns.map(({ field }) => field);
   const inputs = queries.map(({ node, columns: own }) => ({
     node,
-    columns: own.map(({ field }, i) => converted(field, fields[i]!, exprs)),
+    columns: own.map(({ field }, i) => converted(field, fields[i]!, types[i]!, exprs)),
   }));
   return {
     node: { kind: 'set', operator: name, all, fields, inputs },
@@ -144,11 +153,25 @@ function setOperation(
   };
 }
 
+/** The literal that a select lists as this field. */
+function literalOf(node: LogicalNode, field: Expr): Expr | undefined {
+  if (node.kind !== 'project') return undefined;
+  const expr = node.outputs.find((output) => output.field === field)?.expr;
+  return expr?.kind === 'constant' ? expr : undefined;
+}
+
 /** Strings have one representation, and so have integers, so most conversions need no work. */
-function converted(value: Expr, wanted: ValueType, exprs: Exprs): Expr {
+function converted(value: Expr, wanted: ValueType, all: readonly Expr[], exprs: Exprs): Expr {
   if (isNullLiteral(value)) return exprs.constant(null, wanted);
-  const needsCast =
-    isFloatType(wanted.type) && (value.type === SqlType.BIGINT || value.type === SqlType.UBIGINT);
+  // `coalesce` converts without rounding.
+  if (areMixedIntegers(all))
+    return exprs.call('coalesce', [
+      value,
+      exprs.constant(null, BIGINT),
+      exprs.constant(null, UBIGINT),
+    ]);
+  const isWide = value.type === SqlType.BIGINT || value.type === SqlType.UBIGINT;
+  const needsCast = isWide && wanted.type !== value.type;
   return needsCast ? exprs.call('cast', [value], wanted) : value;
 }
 

@@ -21,7 +21,7 @@ import { WindowCalls, sortKeysOf } from './window-call.ts';
 
 /**
  * Whether a name may refer to an alias of the select list: never, only if no column has that name,
- * or in preference to columns.
+ * or in preference to columns that are not keys of the groups.
  */
 type Aliases = 'none' | 'last' | 'first';
 
@@ -146,8 +146,10 @@ export class SelectBinder {
 
   #ofName(reference: ColumnReference, aliases: Aliases): Expr | undefined {
     const isColumn = this.#scope.has(reference);
+    const column = aliases === 'first' && isColumn ? this.#scope.find(reference) : undefined;
+    const isKey = column !== undefined && this.aggregation?.isKey(column.expr) === true;
     const aliased =
-      aliases === 'first' || (aliases === 'last' && !isColumn)
+      (aliases === 'first' && !isKey) || (aliases === 'last' && !isColumn)
         ? this.#aliased(reference)
         : undefined;
     if (aliased !== undefined) return this.item(aliased);

@@ -30,6 +30,7 @@ export const dialect2: Dialect = {
   where: whereOf,
   condition: rewriteCondition,
   hasExactIntegers: false,
+  convertsOperands: false,
   arrangesLastBranch: true,
   minWindowTicks: 10,
 };

@@ -14,6 +14,7 @@ export const dialect3: Dialect = {
   where: ({ where }) => where,
   condition: (condition) => condition,
   hasExactIntegers: true,
+  convertsOperands: true,
   arrangesLastBranch: false,
   minWindowTicks: 1,
 };

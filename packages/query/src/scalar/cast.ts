@@ -6,7 +6,9 @@
 import {
   formatTimestamp,
   isFloatType,
+  isNullString,
   isStringType,
+  isTextType,
   MAX_TIMESTAMP_BYTES,
   shortestFloat,
   SqlType,
@@ -19,16 +21,16 @@ import {
   unsupportedType,
   varbinaryOf,
 } from '@tdnode/common';
-import type { TagValue, Vector } from '@tdnode/common';
+import type { StrVector, TagValue, Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
-import { isIntegral } from '../functions/types.ts';
+import { isIntegral, isNumeric } from '../functions/types.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { jsonValueOf } from './json-value.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { TextBuilder, mapTexts } from './text-builder.ts';
 import { afterCharacters, NCHAR_WIDTH } from './texts.ts';
 import { ticksOfText } from './times.ts';
-import { isText, typeOf } from './value-types.ts';
+import { DOUBLE, isText, typeOf } from './value-types.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -92,17 +94,64 @@ export const cast: ScalarFunction = {
   arity: [1, 1],
   neverFails: true,
   result: ([x]) => typeOf(x!),
-  evaluate([x], evaluation) {
-    const { from, to, type } = evaluation;
-    const { vector } = x!;
-    if (vector.kind === 'f64' && isFloatType(type) && x!.type !== SqlType.TIMESTAMP)
-      return type === SqlType.FLOAT ? rounded(vector.data, from, to) : vector;
-    const builder = new ColumnBuilder(to, type);
-    builder.appendValue(null, from);
-    for (let i = from; i < to; i++) builder.appendValue(converted(x!, i, evaluation), 1);
-    return builder.finish();
-  },
+  evaluate: ([x], evaluation) => castRows(x!, evaluation, false),
 };
+
+/** Dialect 3's cast of a string to a number: it reads the number that the string starts with, or 0. */
+export const lenientCast: ScalarFunction = {
+  name: 'lenient cast',
+  arity: [1, 1],
+  neverFails: true,
+  result: ([x]) => (isText(x!) ? DOUBLE : undefined),
+  evaluate: ([x], evaluation) => castRows(x!, evaluation, true),
+};
+
+function castRows(x: Argument, evaluation: Evaluation, isLenient: boolean): Vector {
+  const { from, to, type } = evaluation;
+  const { vector } = x;
+  if (vector.kind === 'f64' && isFloatType(type) && x.type !== SqlType.TIMESTAMP)
+    return type === SqlType.FLOAT ? rounded(vector.data, from, to) : vector;
+  if (vector.kind === 'f64' && x.type === SqlType.BOOL && isIntegral(type)) return vector;
+  const texts = vector.kind === 'str' && isTextType(x.type) && isNumeric(type) ? vector : undefined;
+  const builder = new ColumnBuilder(to, type);
+  builder.appendValue(null, from);
+  for (let i = from; i < to; i++) {
+    const number = texts === undefined ? NaN : plainDecimal(texts, i);
+    builder.appendValue(
+      number === number ? numberIn(type, number) : converted(x, i, evaluation, isLenient),
+      1,
+    );
+  }
+  return builder.finish();
+}
+
+/** Up to this many digits, and the power of ten that scales them, are exact in a double. */
+const EXACT_DIGITS = 15;
+const [MINUS, POINT, ZERO] = [45, 46, 48];
+
+/** Reads a short string such as `-12.5` without decoding it; NaN for any other. */
+function plainDecimal(texts: StrVector, row: number): number {
+  const { bytes, offsets } = texts;
+  const start = offsets[row]!;
+  const end = offsets[row + 1]!;
+  if (end - start > EXACT_DIGITS || isNullString(texts, row)) return NaN;
+  const isNegative = bytes[start] === MINUS;
+  let value = 0;
+  let scale = 0;
+  let digits = 0;
+  for (let at = isNegative ? start + 1 : start; at < end; at++) {
+    const digit = bytes[at]! - ZERO;
+    if (digit >= 0 && digit <= 9) {
+      value = value * 10 + digit;
+      scale *= 10;
+      digits++;
+    } else if (bytes[at] === POINT && scale === 0) scale = 1;
+    else return NaN;
+  }
+  return digits === 0 ? NaN : (isNegative ? 0 - value : value) / Math.max(1, scale);
+}
+
+const LEADING_NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?/i;
 
 function rounded(numbers: Float64Array, from: number, to: number): Vector {
   const data = new Float64Array(to);
@@ -123,7 +172,12 @@ function fromJson(text: Uint8Array, target: SqlType): number | Uint8Array {
   return value instanceof Uint8Array ? value : text;
 }
 
-function converted({ type: source, vector }: Argument, row: number, target: Evaluation): TagValue {
+function converted(
+  { type: source, vector }: Argument,
+  row: number,
+  target: Evaluation,
+  isLenient: boolean,
+): TagValue {
   const given = valueOf(vector, row);
   if (given === null) return null;
   const value = source === SqlType.JSON ? fromJson(given as Uint8Array, target.type) : given;
@@ -140,8 +194,10 @@ function converted({ type: source, vector }: Argument, row: number, target: Eval
     return ticksOfText(text, target.precision, target.zone) ?? null;
   if (target.type === SqlType.BOOL && /^(true|false)$/i.test(text))
     return text.toLowerCase() === 'true' ? 1 : 0;
-  if (text === '' || Number.isNaN(Number(text))) return null;
-  return numberIn(target.type, /^[+-]?\d+$/.test(text) ? BigInt(text) : Number(text));
+  const isNumber = text !== '' && !Number.isNaN(Number(text));
+  if (!isNumber && !isLenient) return null;
+  const digits = isNumber ? text : (LEADING_NUMBER.exec(text)?.[0] ?? '0');
+  return numberIn(target.type, /^[+-]?\d+$/.test(digits) ? BigInt(digits) : Number(digits));
 }
 
 /** Converts a number to a type; null if it is out of range. */

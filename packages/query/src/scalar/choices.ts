@@ -1,6 +1,6 @@
 /** `case`: the result of the first condition that is true. */
 import type { Vector } from '@tdnode/common';
-import { isFloatType, isNullString, isStringType } from '@tdnode/common';
+import { invalidOperation, isFloatType, isNullString, isStringType } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { ColumnBuilder } from '../column-builder.ts';
@@ -12,7 +12,7 @@ import type {
   ValueType,
 } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
-import { commonType, isBool, isNumber } from './value-types.ts';
+import { areMixedIntegers, commonType, isBool, isNumber } from './value-types.ts';
 
 /** The arguments are condition, result, condition, result, …, and finally the `else` result. */
 export const choose: ScalarFunction = {
@@ -24,7 +24,7 @@ export const choose: ScalarFunction = {
       "select a, case when a > 3 then 'high' when a > 1 then 'middle' else 'low' end from t1",
   },
   arity: [3, Infinity],
-  neverFails: true,
+  neverFails: (args) => !areMixedIntegers(resultsOf(args)),
   failureAt: failureOfChoice,
   result(args) {
     const conditions = args.filter((_, i) => i % 2 === 0 && i < args.length - 1);
@@ -48,6 +48,7 @@ export const choose: ScalarFunction = {
       results.map(({ vector }) => vector),
       chosen,
       evaluation,
+      results,
     );
   },
 };
@@ -67,12 +68,16 @@ export function failureOfChoice(args: readonly Argument[], row: number): Failure
   return args.at(-1)!.failures?.[row];
 }
 
-/** For each row, the value of the vector whose index `chosen` gives. */
+/** For each row, the value of the vector whose index `chosen` gives. The vectors are those of `args`, converted. */
 export function pick(
   vectors: readonly Vector[],
   chosen: Uint32Array,
-  { from, to, type }: Evaluation,
+  evaluation: Evaluation,
+  args: readonly Argument[],
 ): Vector {
+  const { from, to, type } = evaluation;
+  if (isFloatType(type) && !args.some((arg) => isFloatType(arg.type)))
+    failRounded(vectors, chosen, evaluation);
   if (isStringType(type)) return pickTexts(vectors, chosen, from);
   // The inputs of a DOUBLE result may mix 64-bit integers and fractions.
   if (isFloatType(type) || vectors.every((vector) => vector.kind === 'f64'))
@@ -81,6 +86,25 @@ export function pick(
   builder.appendValue(null, from);
   for (let i = from; i < to; i++) builder.appendRow(vectors[chosen[i]!]!, i);
   return builder.finish();
+}
+
+/** Integers are not rounded unless the statement asks for it. */
+function failRounded(
+  vectors: readonly Vector[],
+  chosen: Uint32Array,
+  { from, to, fail }: Evaluation,
+): void {
+  for (let i = from; i < to; i++) {
+    const vector = vectors[chosen[i]!]!;
+    const value = vector.kind === 'i64' ? valueOf(vector, i) : null;
+    if (typeof value !== 'bigint' || BigInt(Number(value)) === value) continue;
+    fail(i, () =>
+      invalidOperation(
+        'integer out of range',
+        `${value} would be rounded to DOUBLE, the common type of BIGINT UNSIGNED and signed integers; cast them to one type`,
+      ),
+    );
+  }
 }
 
 function pickTexts(vectors: readonly Vector[], chosen: Uint32Array, from: number): Vector {

@@ -16,7 +16,7 @@ import type {
 } from './scalar-function.ts';
 import { ticksOf, ticksOfText } from './times.ts';
 import {
-  areUnsigned,
+  areMixedIntegers,
   commonType,
   isBool,
   isInteger,
@@ -26,14 +26,13 @@ import {
   isTime,
   TIMESTAMP,
   typeOf,
-  UBIGINT,
 } from './value-types.ts';
 
 /** Results of `orderOf`. */
 const [LESS, EQUAL, GREATER, UNKNOWN] = [0, 1, 2, 3];
 
 /** Beside a timestamp, strings and integers are times. Beside a string, numbers and JSON values are strings. */
-function unifiedType(args: readonly ArgumentType[]): ValueType | undefined {
+export function unifiedType(args: readonly ArgumentType[]): ValueType | undefined {
   const known = args.filter((arg) => !isNullLiteral(arg));
   if (known.some(isTime)) {
     if (!known.every((arg) => isTime(arg) || isText(arg) || isInteger(arg))) return undefined;
@@ -42,7 +41,6 @@ function unifiedType(args: readonly ArgumentType[]): ValueType | undefined {
   }
   if (known.some(({ type }) => type === SqlType.VARBINARY)) return commonType(known);
   if (known.some(isText)) return commonType(known.map(textType));
-  if (known.some(({ type }) => type === SqlType.UBIGINT) && areUnsigned(known)) return UBIGINT;
   return commonType(known);
 }
 
@@ -77,7 +75,7 @@ const coalesce: ScalarFunction = {
     example: 'select a, coalesce(a, 0) from t1',
   },
   arity: [1, Infinity],
-  neverFails: true,
+  neverFails: (args) => !areMixedIntegers(args),
   failureAt(args, row) {
     for (let at = 0; at < args.length; at++) {
       const { vector, failures } = args[at]!;
@@ -95,7 +93,7 @@ const coalesce: ScalarFunction = {
       while (at < vectors.length - 1 && isNull(vectors[at]!, i)) at++;
       chosen[i] = at;
     }
-    return pick(vectors, chosen, evaluation);
+    return pick(vectors, chosen, evaluation, args);
   },
 };
 
@@ -107,7 +105,7 @@ const nvl2: ScalarFunction = {
     example: "select a, nvl2(a, 'measured', 'missing') from t1",
   },
   arity: [3, 3],
-  neverFails: true,
+  neverFails: (args) => !areMixedIntegers(args.slice(1)),
   failureAt: (args, row) =>
     args[0]!.failures?.[row] ?? args[isNull(args[0]!.vector, row) ? 2 : 1]!.failures?.[row],
   result: ([, ...results]) => unifiedType(results),
@@ -116,7 +114,7 @@ const nvl2: ScalarFunction = {
     const { vector } = x!;
     const chosen = new Uint32Array(to);
     for (let i = from; i < to; i++) chosen[i] = isNull(vector, i) ? 1 : 0;
-    return pick(unified(results, evaluation), chosen, evaluation);
+    return pick(unified(results, evaluation), chosen, evaluation, results);
   },
 };
 
@@ -129,7 +127,7 @@ const iif: ScalarFunction = {
     example: "select a, iif(a > 3, 'high', 'low') from t1",
   },
   arity: [3, 3],
-  neverFails: true,
+  neverFails: (args) => !areMixedIntegers(args.slice(1)),
   failureAt: failureOfChoice,
   result: ([condition, ...results]) =>
     isBool(condition!) || isNumber(condition!) ? unifiedType(results) : undefined,
@@ -138,7 +136,7 @@ const iif: ScalarFunction = {
     const values = asNumbers(condition!.vector, from, to);
     const chosen = new Uint32Array(to);
     for (let i = from; i < to; i++) chosen[i] = Math.abs(values[i]!) > 0 ? 0 : 1;
-    return pick(unified(results, evaluation), chosen, evaluation);
+    return pick(unified(results, evaluation), chosen, evaluation, results);
   },
 };
 
@@ -163,7 +161,7 @@ const nullif: ScalarFunction = {
         : other!;
     const chosen = new Uint32Array(to);
     for (let i = from; i < to; i++) chosen[i] = orderOf(left!, right, i) === EQUAL ? 1 : 0;
-    return pick([x!.vector, nulls(to)], chosen, evaluation);
+    return pick([x!.vector, nulls(to)], chosen, evaluation, args);
   },
 };
 
@@ -176,7 +174,7 @@ function extreme(name: string, better: number, description: string): ScalarFunct
       example: `select a, f, ${name}(a, f, 3) from t1`,
     },
     arity: [1, Infinity],
-    neverFails: true,
+    neverFails: (args) => !areMixedIntegers(args),
     result: (args) =>
       args.some(({ type }) => type === SqlType.JSON) ? undefined : unifiedType(args),
     evaluate(args, evaluation) {
@@ -190,7 +188,7 @@ function extreme(name: string, better: number, description: string): ScalarFunct
           if (order === better || (order === UNKNOWN && isNull(vector, i))) chosen[i] = at;
         }
       }
-      return pick(vectors, chosen, evaluation);
+      return pick(vectors, chosen, evaluation, args);
     },
   };
 }

@@ -1,5 +1,5 @@
 /** All scalar functions and operators by name. */
-import { cast } from './cast.ts';
+import { cast, lenientCast } from './cast.ts';
 import { choose } from './choices.ts';
 import { comparisons } from './comparisons.ts';
 import { conditionals } from './conditionals.ts';
@@ -34,6 +34,7 @@ export const allScalars: readonly ScalarFunction[] = [
   toTimestamp,
   ...conditionals,
   cast,
+  lenientCast,
   choose,
   regexpMatches,
   ...comparisons.map(withJson),

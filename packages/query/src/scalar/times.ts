@@ -97,6 +97,40 @@ function lengthOf(unit: Argument | undefined): number {
   return typeof unit?.constant === 'number' ? Math.max(1, Math.trunc(unit.constant)) : 1;
 }
 
+/** The units per second of an integer time, judged by its number of digits; 0 if that says nothing. */
+function unitsPerSecond(time: number | bigint): number {
+  if (time > -1e9 && time < 1e10) return 1;
+  if (time >= 1e12 && time < 1e13) return 1e3;
+  if (time >= 1e15 && time < 1e16) return 1e6;
+  return time >= 1e18 ? 1e9 : 0;
+}
+
+/** An integer of seconds, milliseconds, microseconds or nanoseconds since 1970 as a time. Any other is ticks. */
+const epochTime: ScalarFunction = {
+  name: 'epoch time',
+  arity: [1, 1],
+  neverFails: true,
+  result: ([x]) => (isNumber(x!) ? TIMESTAMP : undefined),
+  evaluate([x], { from, to, precision }) {
+    const perSecond = ticksPerSecond(precision);
+    const builder = new ColumnBuilder(to, SqlType.TIMESTAMP);
+    builder.appendValue(null, from);
+    for (let i = from; i < to; i++) {
+      const time = valueOf(x!.vector, i) as number | bigint | null;
+      const units = (time !== null && unitsPerSecond(time)) || perSecond;
+      const ticks = typeof time === 'number' ? time * (perSecond / units) : NaN;
+      if (time === null) builder.appendValue(null, 1);
+      else if (units <= perSecond && Number.isSafeInteger(ticks)) builder.appendNumber(ticks);
+      else {
+        const wide = (BigInt(time) * BigInt(perSecond)) / BigInt(units);
+        const isSafe = Number.isSafeInteger(Number(wide));
+        builder.appendValue(isSafe ? Number(wide) : wide < 2n ** 63n ? wide : null, 1);
+      }
+    }
+    return builder.finish();
+  },
+};
+
 const timediff: ScalarFunction = {
   name: 'timediff',
   doc: {
@@ -239,6 +273,7 @@ const toUnixTimestamp: ScalarFunction = {
 };
 
 export const times: readonly ScalarFunction[] = [
+  epochTime,
   timediff,
   timetruncate,
   toIso8601,

@@ -28,7 +28,7 @@ export function areUnsigned(args: readonly ArgumentType[]): boolean {
   const hasWide = args.some(({ type }) => type === SqlType.UBIGINT);
   return args.every(
     ({ type, value }) =>
-      isUnsignedType(type) || (hasWide && isIntegral(type) && Number(value) >= 0),
+      isUnsignedType(type) || (hasWide && isIntegral(type) && Number(value ?? -1) >= 0),
   );
 }
 
@@ -50,7 +50,7 @@ export function isBool(value: ValueType): boolean {
 }
 
 /** The type that can represent the values of all of these; undefined if there is none. */
-export function commonType(values: readonly ValueType[]): ValueType | undefined {
+export function commonType(values: readonly ArgumentType[]): ValueType | undefined {
   const known = values.filter((value) => !isNullLiteral(value));
   const [first, ...more] = known;
   if (first === undefined) return NULL;
@@ -58,7 +58,14 @@ export function commonType(values: readonly ValueType[]): ValueType | undefined 
   if (more.every((value) => value.type === first.type)) return { type: first.type, bytes };
   if (known.every(isText)) return { type: SqlType.NCHAR, bytes };
   if (!known.every((value) => isNumber(value) || isBool(value))) return undefined;
-  return known.some((value) => isFloatType(value.type) || value.type === SqlType.UBIGINT)
-    ? DOUBLE
-    : BIGINT;
+  const hasWide = known.some(({ type }) => type === SqlType.UBIGINT);
+  if (hasWide && areUnsigned(known.filter((value) => !isBool(value)))) return UBIGINT;
+  return known.some((value) => isFloatType(value.type)) || hasWide ? DOUBLE : BIGINT;
+}
+
+/** Whether these are integers that only a DOUBLE can hold all of: BIGINT UNSIGNED and signed ones. */
+export function areMixedIntegers(values: readonly ArgumentType[]): boolean {
+  return (
+    !values.some(({ type }) => isFloatType(type)) && commonType(values)?.type === SqlType.DOUBLE
+  );
 }

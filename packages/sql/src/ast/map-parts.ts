@@ -13,6 +13,8 @@ export function mapParts(expression: Expression, of: (part: Expression) => Expre
       return { ...expression, operand: of(expression.operand) };
     case 'binary': {
       const { kind, op, left, right, start, end } = expression;
+      if (expression.escape !== undefined)
+        return { ...expression, left: of(left), right: of(right) };
       return { kind, op, left: of(left), right: of(right), start, end };
     }
     case 'between': {

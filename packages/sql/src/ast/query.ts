@@ -321,6 +321,7 @@ export type BinaryOperator =
   | 'and'
   | 'or'
   | 'like'
+  | 'ilike'
   | 'match'
   | 'nmatch'
   | 'contains'
@@ -339,6 +340,8 @@ export interface Binary extends Span {
   readonly op: BinaryOperator;
   readonly left: Expression;
   readonly right: Expression;
+  /** For `like` and `ilike`: the character after which a wildcard stands for itself. */
+  readonly escape?: string;
   /** For `like`: `_` matches one byte of a BINARY value. Only the rewrites of dialect 2 set it. */
   readonly isBytewise?: true;
 }
@@ -371,6 +374,8 @@ export interface IsNull extends Span {
  */
 export interface Cast extends Span {
   readonly kind: 'cast';
+  /** Written as `try_cast`. */
+  readonly isTry?: true;
   readonly operand: Expression;
   readonly type: string;
   readonly length: number | undefined;

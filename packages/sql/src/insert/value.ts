@@ -20,6 +20,7 @@ import {
   INVALID_HEX,
   jsonTagOf,
   varbinaryOf,
+  wasLocalIso,
   type Column,
   type Precision,
   type TagValue,
@@ -266,10 +267,18 @@ function toTimestamp(token: TokenReader, context: ValueContext): Converted {
   if (kind !== TokenKind.STRING) return { reason: 'invalid timestamp' };
   if (context.precision === 'ns') {
     const exact = parseNanosecondsBytes(token.bytes, token, context.zone);
-    return exact === undefined ? { reason: 'invalid timestamp' } : { value: narrow(exact) };
+    return exact === undefined
+      ? { reason: 'invalid timestamp' }
+      : writtenTime(narrow(exact), token);
   }
   const ticks = parseTimestampBytes(token.bytes, token, context.precision, context.zone);
-  return ticks === ticks ? { value: ticks } : { reason: 'invalid timestamp' };
+  return ticks === ticks ? writtenTime(ticks, token) : { reason: 'invalid timestamp' };
+}
+
+function writtenTime(value: TagValue, token: TokenReader): Converted {
+  return wasLocalIso() && token.dialect === 2 && token !== literalToken
+    ? { reason: 'invalid timestamp' }
+    : { value };
 }
 
 const NANOSECONDS_PER_MS = 1_000_000n;

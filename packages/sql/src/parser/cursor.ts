@@ -105,7 +105,9 @@ export class Cursor {
   next(): void {
     const lexer = this.lexer;
     this.previousEnd = lexer.end;
-    if (this.kind !== TokenKind.LEFT_PAREN) this.isAfterLike = this.kind === Keyword.like;
+    if (this.kind !== TokenKind.LEFT_PAREN)
+      this.isAfterLike =
+        this.kind === Keyword.like || (this.end - this.start === 5 && this.atWord('ilike'));
     lexer.advance();
     this.kind = lexer.kind;
     this.start = lexer.start;

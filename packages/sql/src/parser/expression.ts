@@ -241,12 +241,11 @@ function parseEqualityTail(cursor: Cursor, left: Expression): Expression | undef
   }
 }
 
-/** test ::= ('like' | 'match' | 'nmatch' | 'regexp' | 'contains') comparison | between | in */
+/** test ::= like | ('match' | 'nmatch' | 'regexp' | 'contains') comparison | between | in */
 function parseTest(cursor: Cursor, left: Expression): Expression | undefined {
   switch (cursor.kind) {
     case Keyword.like:
-      cursor.next();
-      return binary('like', left, parseComparison(cursor));
+      return parseLike(cursor, left, 'like');
     case Keyword.match:
       return parseRegex(cursor, left, 'match');
     case Keyword.between:
@@ -255,12 +254,32 @@ function parseTest(cursor: Cursor, left: Expression): Expression | undefined {
       return parseIn(cursor, left);
     default:
       if (cursor.atWord('nmatch')) return parseRegex(cursor, left, 'nmatch');
+      if (cursor.atWord('ilike') && startsPattern(cursor.peek()))
+        return parseLike(cursor, left, 'ilike');
       if (!(cursor.atWord('contains') || cursor.atWord('regexp'))) return undefined;
       if (cursor.peek().kind !== TokenKind.STRING) return undefined;
       if (cursor.atWord('regexp')) return parseRegex(cursor, left, 'match');
       cursor.next();
       return binary('contains', left, parseComparison(cursor));
   }
+}
+
+/** Before any other token, `ilike` is an alias. */
+function startsPattern({ kind }: { readonly kind: number }): boolean {
+  return kind === TokenKind.STRING || kind === TokenKind.LEFT_PAREN || kind === TokenKind.ID;
+}
+
+/** like ::= ('like' | 'ilike') comparison ('escape' STRING)? */
+function parseLike(cursor: Cursor, left: Expression, op: 'like' | 'ilike'): Expression {
+  cursor.next();
+  const right = parseComparison(cursor);
+  if (!cursor.atWord('escape') || cursor.peek().kind !== TokenKind.STRING)
+    return binary(op, left, right);
+  cursor.next();
+  const escape = cursor.stringValue();
+  if (!/^.?$/su.test(escape)) cursor.fail('an escape of one character');
+  cursor.next();
+  return { kind: 'binary', op, left, right, escape, start: left.start, end: cursor.previousEnd };
 }
 
 /** regex ::= STRING | comparison — a string keeps its backslashes for the regular expression */
@@ -452,6 +471,7 @@ function parseReferenceOrCall(cursor: Cursor): Expression {
   if (cursor.kind === TokenKind.LEFT_PAREN && !isQuoted) {
     countOperation(cursor);
     if (name === 'cast') return parseCast(cursor, start, parseExpression);
+    if (name === 'try_cast') return { ...parseCast(cursor, start, parseExpression), isTry: true };
     return parseCallClauses(cursor, parseCall(cursor, name, start, OPERANDS), parseExpression);
   }
   if (cursor.kind === TokenKind.STRING && !isQuoted && isTypedTime(name, cursor.text())) {

@@ -217,6 +217,8 @@ function parseItem(cursor: Cursor): ast.SelectItem {
   }
   const expression = parseExpression(cursor);
   const text = defaultColumnName(cursor, expression);
+  if (cursor.start === cursor.previousEnd && /^\[[\d\s:+-]*\]$/.test(cursor.text()))
+    cursor.fail('an alias; there are no subscripts, so use substr for a part of a string');
   const alias = parseAlias(cursor);
   return { expression, alias, text, start, end: cursor.previousEnd };
 }

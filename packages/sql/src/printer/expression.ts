@@ -27,6 +27,7 @@ const levels: { readonly [Op in Binary['op']]: number } = {
   '=': Level.EQUALITY,
   '<>': Level.EQUALITY,
   like: Level.EQUALITY,
+  ilike: Level.EQUALITY,
   match: Level.EQUALITY,
   nmatch: Level.EQUALITY,
   contains: Level.EQUALITY,
@@ -74,8 +75,8 @@ export function printExpression(expression: Expression): string {
     case 'exists':
       return `exists ${expression.text}`;
     case 'cast': {
-      const { operand, type, length } = expression;
-      return `cast(${printExpression(operand)} as ${type}${length === undefined ? '' : `(${length})`})`;
+      const { operand, type, length, isTry } = expression;
+      return `${isTry ? 'try_' : ''}cast(${printExpression(operand)} as ${type}${length === undefined ? '' : `(${length})`})`;
     }
     case 'case':
       return printCase(expression);
@@ -156,7 +157,9 @@ function printOperation(expression: Operation): string {
       const level = levels[expression.op];
       const left = printAt(expression.left, level);
       const right = printRight(expression, level <= Level.AND ? level : level + 1);
-      return `${left} ${expression.op} ${right}`;
+      const escape =
+        expression.escape === undefined ? '' : ` escape ${quoteEscaped(expression.escape)}`;
+      return `${left} ${expression.op} ${right}${escape}`;
     }
     case 'between': {
       const low = printAt(expression.low, Level.OPERATION);

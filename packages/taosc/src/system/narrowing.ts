@@ -18,7 +18,12 @@ export class Narrowing {
       if (part.kind !== 'binary') continue;
       const { op, left, right } = part;
       if (op === '=') this.#restrict(left, [right]);
-      if (op === 'like' && nameOf(left) === 'table_name' && right.kind === 'string')
+      if (
+        op === 'like' &&
+        part.escape === undefined &&
+        nameOf(left) === 'table_name' &&
+        right.kind === 'string'
+      )
         this.#tablePattern = right.value;
     }
   }

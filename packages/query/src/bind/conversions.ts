@@ -1,0 +1,77 @@
+/** The conversions that dialect 3 makes without a cast. In dialect 2 each of these returns its input. */
+import { isTextType, SqlType } from '@tdnode/common';
+import { isIntegral, isNumeric } from '../functions/types.ts';
+import type { Expr } from '../logical/expr.ts';
+import { textType } from '../scalar/cast.ts';
+import { unifiedType } from '../scalar/conditionals.ts';
+import type { ValueType } from '../scalar/scalar-function.ts';
+import {
+  BIGINT,
+  commonType,
+  DOUBLE,
+  isBool,
+  isNullLiteral,
+  isText,
+} from '../scalar/value-types.ts';
+import type { BindContext } from './context.ts';
+
+const TINYINT: ValueType = { type: SqlType.TINYINT, bytes: 1 };
+
+/** A BOOL as 0 or 1, and a string as the number that it starts with, in the type `wanted`. */
+export function asNumber(value: Expr, { dialect, exprs }: BindContext, wanted = DOUBLE): Expr {
+  if (!dialect.convertsOperands || isNullLiteral(value)) return value;
+  if (isBool(value)) return exprs.call('cast', [value], TINYINT);
+  return isTextType(value.type) ? exprs.call('lenient cast', [value], wanted) : value;
+}
+
+/** A string as a condition: true if it starts with a number other than 0. */
+export function asCondition(value: Expr, context: BindContext): Expr {
+  return isTextType(value.type) ? asNumber(value, context) : value;
+}
+
+/** A value as it is compared with `other`: beside a number, a string is a number. */
+export function comparedWith(value: Expr, other: Expr, context: BindContext): Expr {
+  if (!isTextType(value.type) || !isNumeric(other.type)) return value;
+  // A DOUBLE would not tell a long integer from its neighbours.
+  const isLong = other.kind === 'constant' && typeof other.value === 'bigint';
+  const wanted = isLong ? { type: other.type, bytes: other.bytes } : DOUBLE;
+  return asNumber(
+    value,
+    context,
+    other.type === SqlType.FLOAT ? { type: other.type, bytes: 4 } : wanted,
+  );
+}
+
+/** The results of a `case`, converted as those of `iif` are if they have no common type. */
+export function asResults(
+  results: readonly Expr[],
+  { dialect, exprs }: BindContext,
+): readonly Expr[] {
+  if (!dialect.convertsOperands || commonType(results) !== undefined) return results;
+  const wanted = unifiedType(results);
+  if (wanted === undefined) return results;
+  return results.map((one) =>
+    isNullLiteral(one) || one.type === wanted.type
+      ? one
+      : exprs.call('cast', [one], isText(wanted) ? textType(one) : wanted),
+  );
+}
+
+/** The arguments of a scalar function. */
+export function asArguments(
+  name: string,
+  args: readonly Expr[],
+  context: BindContext,
+): readonly Expr[] {
+  if (!context.dialect.convertsOperands) return args;
+  if (name === 'iif') return args.map((arg, i) => (i === 0 ? asCondition(arg, context) : arg));
+  if (name !== 'timediff') return args;
+  return args.map((arg, i) =>
+    i < 2 && isIntegral(arg.type) ? context.exprs.call('epoch time', [arg]) : arg,
+  );
+}
+
+/** An operand of a bit operator. */
+export function asInteger(value: Expr, context: BindContext): Expr {
+  return asNumber(value, context, BIGINT);
+}
