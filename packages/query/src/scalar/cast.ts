@@ -86,9 +86,9 @@ export function varbinaryLiteral(literal: Uint8Array): Uint8Array {
 export const cast: ScalarFunction = {
   name: 'cast',
   doc: {
-    usage: 'cast(x as type)',
+    usage: 'cast(x as type), try_cast(x as type)',
     description:
-      'Converts to `int`, `bigint unsigned`, `double`, `bool`, `timestamp`, `varchar(20)`, `nchar(20)` and so on. Unconvertible and out-of-range values become NULL. Fractions and overlong strings are truncated.',
+      'Converts to `int`, `bigint unsigned`, `double`, `bool`, `timestamp`, `varchar(20)`, `nchar(20)` and so on. Unconvertible and out-of-range values become NULL, but in dialect 3 `cast` reads a string as the number that it starts with, or 0. Fractions and overlong strings are truncated.',
     example: "select cast(f as int), cast('12' as bigint), cast(a as varchar(8)) from t1 limit 1",
   },
   arity: [1, 1],
