@@ -1,7 +1,7 @@
 /** Splits the condition of a `delete` into a time range and a filter on child tables. Pure. */
-import { invalidOperation } from '@tdnode/common';
+import { invalidOperation, isTextType } from '@tdnode/common';
 import type { PlanTable } from '@tdnode/query';
-import { conjunctsOf, mapParts, printExpression, type Expression } from '@tdnode/sql';
+import { conjunctsOf, mapParts, partsOf, printExpression, type Expression } from '@tdnode/sql';
 
 /** Both parts must hold. An undefined part is always true. */
 export interface DeleteCondition {
@@ -36,6 +36,29 @@ export function splitDeleteCondition(where: Expression, table: PlanTable): Delet
     (tag === undefined ? time : tables).push(part);
   }
   return { time: allOf(time), tables: allOf(tables) };
+}
+
+/**
+ * Throws if the condition compares a string tag with a number. In dialect 3 that compares numbers, and
+ * `site = 0` would delete from every site whose name is a word.
+ */
+export function refuseNumbersForStrings(condition: Expression, table: PlanTable): void {
+  const parts = partsOf(condition);
+  const isString = (part: Expression): boolean =>
+    part.kind === 'column' &&
+    (part.name === 'tbname' ||
+      table.schema.tags.some(({ name, type }) => name === part.name && isTextType(type)));
+  const isNumber = (part: Expression): boolean =>
+    part.kind === 'number' || (part.kind === 'unary' && isNumber(part.operand));
+  const isComparison =
+    condition.kind === 'binary'
+      ? /^(?:[<>]=?|=|<>|is distinct from)$/.test(condition.op)
+      : condition.kind === 'in' || condition.kind === 'between';
+  if (isComparison && parts.some(isString) && parts.some(isNumber))
+    throw refused(
+      `${printExpression(condition)} compares a string with a number; quote the number or cast the string`,
+    );
+  for (const part of parts) refuseNumbersForStrings(part, table);
 }
 
 /**
