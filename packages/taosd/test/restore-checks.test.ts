@@ -1,11 +1,20 @@
 /** A restore takes the backup that was meant, and says what it lacks. */
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { clusterOf, endPoint, refusal, sql } from './cluster-harness.ts';
 import type { Settings, Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
 
 const ARCHIVING = { backupWal: 1, backupWalInterval: 1 };
 
@@ -222,6 +231,36 @@ test('a hidden vgroup and a dropped database move with drop dnode', async () => 
   expect(await run(first, 'undrop database gone', 'select v from gone.t')).toBe(2);
   expect(await run(first, 'undrop table gone.u', 'select v from gone.u')).toBe(3);
   expect(await sql(first, 'show topics')).toHaveLength(1);
+});
+
+test('drop dnode waits for the missing files of a dropped database, until it is purged', async () => {
+  const cluster = await clusterOf(1, { numOfMnodes: 1, balance: 0 });
+  const { first } = cluster;
+  await run(first, ...withRow('power', 1), ...withRow('water', 1));
+  const leaving = await cluster.join();
+  await run(first, ...withRow('away', 2), ...withRow('lost', 3));
+  const [away, lost] = await Promise.all(
+    ['away', 'lost'].map(async (db) => {
+      const [[vgId]] = (await sql(first, `show ${db}.vgroups`)) as [[number]];
+      await run(first, `drop database ${db}`);
+      return `${leaving.dataDir}/vnode_bak/vnode${vgId}`;
+    }),
+  );
+  await until(() => existsSync(away!) && existsSync(lost!));
+  const elsewhere = `${newTarget().folder}/away`;
+  renameSync(away!, elsewhere);
+  rmSync(lost!, { recursive: true });
+  await run(first, `drop dnode '${endPoint(leaving)}'`);
+  await waitForLog(first, /no copy in vnode_bak.* purge database away.* purge database lost/u);
+  expect(await cluster.stateOf(leaving)).toMatchObject({
+    status: 'dropping',
+    reason: 'dropped database to move',
+  });
+
+  renameSync(elsewhere, away!);
+  await run(first, 'purge database lost');
+  await until(async () => (await cluster.stateOf(leaving)) === undefined);
+  expect(await run(first, 'undrop database away', 'select v from away.t')).toBe(2);
 });
 
 test('with a schedule, a recovered cluster and its new databases are archived at once', async () => {

@@ -6,6 +6,7 @@
  * vgroup that can continue without it.
  */
 import { errorMessageOf } from '@tdnode/common';
+import { strandedOn } from '../sdb/stranded.ts';
 import {
   unavailabilityOf,
   dataOn,
@@ -80,6 +81,7 @@ export function shortReason({ kind, vgId }: Obstacle): string {
 export function leftOn(view: ClusterView, dnodeId: number): string {
   const vnodes = dataOn(view.state, dnodeId).length;
   if (vnodes > 0) return `${vnodes} ${vnodes === 1 ? 'vnode' : 'vnodes'} to move`;
+  if (strandedOn(view.state, dnodeId).length > 0) return 'dropped database to move';
   return view.state.mnodes.has(dnodeId) ? 'its mnode moves' : '';
 }
 

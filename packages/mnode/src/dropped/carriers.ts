@@ -25,7 +25,7 @@ const LEFT_OUT: ReadonlySet<SdbRecord['kind']> = new Set([
   'putAlert',
 ]);
 
-/** Opens a dropped database. Throws `CopiesGone` if it can no longer be undropped. */
+/** Opens a dropped database. Throws if too few of its copies can be opened. */
 export async function openCarrier(context: Context, entry: Dropped): Promise<void> {
   const staying = [...stateOf(context).dnodes.values()].filter(
     ({ isDropping }) => !isDropping,

@@ -1,4 +1,5 @@
 /** Makes drops irreversible: on request, when `dropGrace` has passed, and when a disk is full. */
+import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import { Level, type AdminResult, type Dropped, type Session } from '@tdnode/contracts';
 import type { Purge } from '@tdnode/sql';
 import { hasDiskSpace } from '../balance/score.ts';
@@ -9,7 +10,6 @@ import { droppedIn } from '../sdb/dropped.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { strandedOn } from '../sdb/stranded.ts';
 import { closeCarrier, hasArrived, openCarrier } from './carriers.ts';
-import { CopiesGone } from './reopen.ts';
 import { removeHiddenVgroups, removeVnodes } from './hidden-vgroups.ts';
 import { closedPart, findDropped } from './undrop.ts';
 
@@ -18,7 +18,7 @@ const PURGES_PER_RECORD = 10_000;
 /** Maximum number of objects that a log line names. */
 const NAMED = 10;
 
-type Reason = 'it was requested' | 'dropGrace has passed' | 'a disk is full' | 'its files are gone';
+type Reason = 'it was requested' | 'dropGrace has passed' | 'a disk is full';
 
 /** `purge …`; the result counts the objects. */
 export async function purgeObjects(
@@ -61,18 +61,25 @@ export async function purgeDue(context: Context, cutoff: number): Promise<void> 
   );
 }
 
-/** Moves the dropped databases off the dnodes that are being dropped, or purges those that are lost. */
+/**
+ * Moves the dropped databases off the dnodes that are being dropped. Throws if some cannot be opened.
+ * They are never purged for that, because files that seem gone may be on a disk that is not mounted.
+ */
 export async function drainDropped(context: Context): Promise<void> {
   const state = stateOf(context);
   for (const entry of state.dropped.values())
     if (hasArrived(context, entry)) await closeCarrier(context, entry);
   if (levelInForce(state) < Level.declaredCalls) return;
+  const problems: string[] = [];
   for (const { id, isDropping } of state.dnodes.values())
     for (const entry of isDropping ? strandedOn(state, id) : [])
-      await openCarrier(context, entry).catch(async (error: unknown) => {
-        if (!(error instanceof CopiesGone)) throw error;
-        await purge(context, undefined, [entry], 'its files are gone');
+      await openCarrier(context, entry).catch((error: unknown) => {
+        problems.push(
+          `dnode ${id} holds the dropped database ${entry.name}: ${errorMessageOf(error)}; correct that, or give it up with purge database ${entry.name}`,
+        );
       });
+  if (problems.length > 0)
+    throw new TaosError(ErrorCode.MND_VGROUP_NOT_READY, undefined, { detail: problems.join('. ') });
 }
 
 async function purgeWhere(
@@ -120,7 +127,7 @@ async function purge(
   await commit(context, [{ kind: 'purge', db: db?.name ?? '', ids }, ...marks]);
   const names = entries.slice(0, NAMED).map(({ name }) => (db ? `${db.name}.${name}` : name));
   const more = entries.length > NAMED ? ` and ${entries.length - NAMED} more` : '';
-  context.logger[reason === 'a disk is full' || reason === 'its files are gone' ? 'warn' : 'info'](
+  context.logger[reason === 'a disk is full' ? 'warn' : 'info'](
     'MND',
     `purged ${names.join(', ')}${more}, which can no longer be undropped: ${reason}`,
   );

@@ -8,9 +8,6 @@ import type { DbState, VgroupState } from '../sdb/db-state.ts';
 const NO_COPY =
   'has no copy in vnode_bak (vnodeBak is 0, the disk was full, or a dataDir is missing)';
 
-/** Thrown if too few replicas of a vgroup still have their files. */
-export class CopiesGone extends TaosError {}
-
 /** Reopens closed vgroups of `db`, and then runs `adopt`, which must add them to the catalog. */
 export async function withReopened(
   context: Context,
@@ -51,8 +48,7 @@ async function reopen(context: Context, db: DbState, vgroup: VgroupState): Promi
   const failed = replicas.filter((id) => problems.has(id));
   if (failed.length * 2 < replicas.length) return;
   const hosts = endPointsOf(stateOf(context), failed);
-  const isGone = failed.filter((id) => problems.get(id) === NO_COPY).length * 2 >= replicas.length;
-  throw new (isGone ? CopiesGone : TaosError)(ErrorCode.MND_VGROUP_NOT_READY, undefined, {
+  throw new TaosError(ErrorCode.MND_VGROUP_NOT_READY, undefined, {
     detail: `vgroup ${vgId} cannot be reopened: ${failed.map((id, i) => `${hosts[i]} ${problems.get(id)}`).join('; ')}`,
   });
 }
