@@ -18,6 +18,8 @@ const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500
 /** The number of consecutive cases that share a data set. */
 const PER_DATA_SET = 500;
 const AT_ONCE = 4;
+/** What does not spill, and may thus be refused for lack of memory. */
+const MUST_FIT = / over \(|median\(|\(distinct | (?:union|except|intersect) /;
 const SHOWN_FAILURES = Number(process.env['TDNODE_SHOWN'] ?? 20);
 
 // One engine thread each: every thread compiles the same code anew.
@@ -90,6 +92,10 @@ async function tdnodeRows(
   );
 }
 
+function isOutOfMemory(result: Row[] | string): boolean {
+  return typeof result === 'string' && result.startsWith('refused: Query buffer limit');
+}
+
 const slices: [from: number, to: number][] = [];
 for (let from = FIRST; from < END; from = slices.at(-1)![1] + 1)
   slices.push([from, Math.min(END, from - (from % PER_DATA_SET) + PER_DATA_SET) - 1]);
@@ -119,10 +125,12 @@ test.each(slices)('cases %i to %i', async (from, to) => {
       one.duck === undefined
         ? results.get('as generated')!
         : duckRows(duck, one.duck).catch((error: unknown) => `DuckDB refused: ${String(error)}`);
-    if (one.isLarge) {
-      const result = lastCramped.then(() => run(one.td, cramped.first));
-      lastCramped = result;
-      results.set('with little memory', result);
+    const crampedResult = one.isLarge
+      ? lastCramped.then(() => run(one.td, cramped.first))
+      : undefined;
+    if (crampedResult !== undefined) {
+      lastCramped = crampedResult;
+      results.set('with little memory', crampedResult);
     }
     const [expected] = await Promise.all([answer, ...results.values()]);
     if (expected.length > 0) nonEmpty++;
@@ -130,6 +138,7 @@ test.each(slices)('cases %i to %i', async (from, to) => {
     if (typeof expected !== 'string')
       for (const [form, result] of results) {
         const actual = await result;
+        if (result === crampedResult && isOutOfMemory(actual) && MUST_FIT.test(one.td)) continue;
         const fault = typeof actual === 'string' ? actual : difference(one, actual, expected);
         if (fault !== undefined) faults.push(`${form}: ${fault}`);
       }
