@@ -8,6 +8,7 @@ import {
   oneOf,
   optional,
   since,
+  string,
   struct,
   transient,
   union,
@@ -109,6 +110,10 @@ const interpolation = struct({
   mode: fillMode,
   /** For the mode `value`: the value of each function. */
   values: list(tagValue),
+  /** The points are this many months and days apart on the zone's clock, instead of `step`. */
+  clock: since(Level.declaredCalls, struct({ months: f64, days: f64, zone: string })),
+  /** For the mode `prev`: the next row is taken if it is nearer, or the only one. */
+  takesNearer: since(Level.declaredCalls, bool),
 });
 export type Interpolation = TypeOf<typeof interpolation>;
 

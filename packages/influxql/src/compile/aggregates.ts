@@ -14,8 +14,9 @@ const MAX_WINDOWS = 1_000_000n;
 
 /**
  * A marker for the standard deviation of one point, which is NULL but has a row and is not filled.
+ * It is so low that the values interpolated from it are negative too.
  */
-const ONE_POINT = -1;
+const ONE_POINT = '-1e300';
 
 /** Functions that have a different name in SQL. */
 const SQL_NAMES: Readonly<Record<string, string>> = {
@@ -49,7 +50,7 @@ export function accepted({ name }: Call, value: Value): Value {
   return TAKES_ANY_KIND.has(name) || isNumeric(value.kind) ? value : NULL;
 }
 
-function aggregateOf(call: Call, value: Value, { fill }: Scope): Value {
+function aggregateOf(call: Call, value: Value): Value {
   const { name } = call;
   const kind = RESULT_KINDS[name] ?? value.kind;
   const percent = name === 'percentile' ? numberArgument(call) : undefined;
@@ -60,7 +61,7 @@ function aggregateOf(call: Call, value: Value, { fill }: Scope): Value {
       sql: `nullif(count(${isCountDistinct(call) ? 'distinct ' : ''}${value.sql}), 0)`,
       kind,
     };
-  if (name === 'stddev' && fill !== 'linear')
+  if (name === 'stddev')
     return {
       sql: `case when count(${value.sql}) = 1 then ${ONE_POINT} else stddev_samp(${value.sql}) end`,
       kind,
@@ -82,7 +83,7 @@ function withDeviations(calls: readonly Call[], rows: Rows, { fill }: Scope): Ro
     const filled = typeof fill === 'number' ? `coalesce(${value.sql}, ${fill})` : value.sql;
     return {
       ...value,
-      sql: `case when ${value.sql} = ${ONE_POINT} then null else ${filled} end`,
+      sql: `case when ${value.sql} < 0 then null else ${filled} end`,
       isFilled: true,
     };
   });
@@ -92,7 +93,7 @@ function withDeviations(calls: readonly Call[], rows: Rows, { fill }: Scope): Ro
 /** The results of calls; `input` has the argument of each. */
 export function aggregateRows(calls: readonly Call[], input: Rows, scope: Scope): Rows {
   const args = calls.map((call, i) => accepted(call, input.values[i]!));
-  const results = calls.map((call, i) => aggregateOf(call, args[i]!, scope));
+  const results = calls.map((call, i) => aggregateOf(call, args[i]!));
   const used = args.filter((_, i) => !isNull(results[i]!));
   const rows = withDeviations(
     calls,
@@ -135,7 +136,7 @@ export function selectorRows(call: Call, input: Rows, scope: Scope): Rows {
     if (windows === undefined) return picked;
     return selectorRows({ ...call, name: 'max' }, picked, scope);
   }
-  const values = [aggregateOf(call, value, scope), ...beside];
+  const values = [aggregateOf(call, value), ...beside];
   if (windows !== undefined)
     return perWindow({ ...filtered(input, hasAny([value])), values }, scope);
   const rows = query.step(

@@ -141,15 +141,13 @@ function picked(call: Call, beside: readonly Operand[], points: PointSource, sco
 }
 
 /** Equal for operands that can be computed from the same rows. */
-function branchKey(operand: Operand, { fill }: Scope): string {
+function branchKey(operand: Operand): string {
   if (operand.kind === 'reference') return 'points';
   const family = familyOf(operand);
   const input = inputOf(operand);
   const isPointwise = arePointwise([input]);
   if (family === 'transform') return `${operand.name === 'cumulative_sum'} ${isPointwise}`;
-  if (family !== 'aggregate' || !isPointwise) return keyOf(operand);
-  // SQL interpolates only windows in which no field has a value.
-  return fill === 'linear' ? `aggregates ${keyOf(input)}` : 'aggregates';
+  return family === 'aggregate' && isPointwise ? 'aggregates' : keyOf(operand);
 }
 
 function branchOf(operands: readonly Operand[], points: PointSource, scope: Scope): Branch {
@@ -176,7 +174,7 @@ function branchOf(operands: readonly Operand[], points: PointSource, scope: Scop
 function joined(operands: readonly Operand[], points: PointSource, scope: Scope): Branch {
   const groups = new Map<string, Operand[]>();
   for (const operand of operands) {
-    const key = branchKey(operand, scope);
+    const key = branchKey(operand);
     if (groups.get(key)?.push(operand) === undefined) groups.set(key, [operand]);
   }
   const branches = Array.from(groups.values(), (group) => branchOf(group, points, scope));

@@ -56,6 +56,8 @@ export interface Dialect {
   readonly arrangesLastBranch: boolean;
   /** The shortest `interval` and `sliding`. */
   readonly minWindowTicks: number;
+  /** `fill(linear)` skips and fills the NULLs of windows that have a row. */
+  readonly interpolatesNulls: boolean;
 }
 
 /** Converts a limit clause. A negative limit means no limit. */

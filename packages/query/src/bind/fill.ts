@@ -16,7 +16,6 @@ import {
   newField,
   readsOnly,
   type Expr,
-  type Exprs,
   type Field,
   type Named,
 } from '../logical/expr.ts';
@@ -24,9 +23,10 @@ import type { AggregateNode, FillNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { narrowed } from '../logical/ranges.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
-import type { FillRange } from '../types/metadata.ts';
+import type { FillMethod, FillRange } from '../types/metadata.ts';
 import { varbinaryLiteral } from '../scalar/cast.ts';
 import { foldNumber } from './constant.ts';
+import type { BindContext } from './context.ts';
 
 /** The most windows that a query may fill, as in TDengine. */
 export const WINDOWS_MAX = 1_000_000;
@@ -37,57 +37,56 @@ const encoder = new TextEncoder();
 
 /** The options of a fill clause. */
 export interface FillOptions {
-  readonly mode: FillMode;
+  readonly mode: FillMode | 'near';
   /** `null_f` and `value_f`: a range without rows is filled too. */
   readonly isForced: boolean;
   /** `locf`: a window without a value takes the last known one, also from before the range. */
   readonly carries: boolean;
-  /** `null_open`, `prev_open` and so on: the range needs no lower bound. */
-  readonly allowsOpenStart: boolean;
+  /** `null_open`, `prev_open` and so on: a query without any bound is filled up to now. */
+  readonly reachesNow: boolean;
   readonly values: readonly Expression[];
 }
 
-const MODES: ReadonlySet<string> = new Set(['none', 'null', 'value', 'prev', 'next', 'linear']);
+const MODES = ['none', 'null', 'value', 'prev', 'next', 'near', 'linear'] as const;
 
 export function fillOptionsOf(clause: FillClause | undefined): FillOptions {
   const written = clause?.mode.toLowerCase() ?? 'none';
   const isForced = written === 'null_f' || written === 'value_f';
-  const allowsOpenStart = written.endsWith('_open');
-  const mode =
+  const reachesNow = written.endsWith('_open');
+  const name =
     written === 'locf' ? 'null' : isForced ? written.slice(0, -2) : written.replace(/_open$/u, '');
   const values = clause?.values ?? [];
-  if (!MODES.has(mode))
+  const mode = MODES.find((one) => one === name);
+  if (mode === undefined)
     throw invalidOperation(
       'invalid fill option',
-      'use fill(none), fill(null), fill(prev), fill(next), fill(linear), fill(locf) or fill(value, 0)',
+      'use fill(none), fill(null), fill(prev), fill(next), fill(near), fill(linear), fill(locf) or fill(value, 0)',
     );
   if (mode === 'value' && values.length === 0)
     throw invalidOperation('value is expected', 'use fill(value, 0)');
-  return { mode: mode as FillMode, isForced, carries: written === 'locf', allowsOpenStart, values };
+  return { mode, isForced, carries: written === 'locf', reachesNow, values };
 }
 
 /**
- * The range in which windows are filled: the time range of the where clause, up to now if it has no
- * upper bound.
+ * The range in which windows are filled: the time range of the where clause, up to now if it has only a
+ * lower bound.
  */
 export function fillRangeOf(
   range: TimeRange,
   window: IntervalWindow,
   now: number,
-  allowsOpenStart: boolean,
+  reachesNow: boolean,
 ): FillRange {
   const { from } = range;
-  const isOpen = range.to === MAX_TIME;
+  const isOpen = range.to === MAX_TIME && (from !== MIN_TIME || reachesNow);
   const to = isOpen ? now : range.to;
-  const isAllowed = allowsOpenStart && (from === MIN_TIME || from === to);
-  if (!isAllowed && !isSmallRange(from, to, window))
+  if (from !== MIN_TIME && !isSmallRange(from, to, window))
     throw invalidOperation('start(end) time of query range required or time range too large');
-  return { from, to, isOpen, allowsOpenStart };
+  return { from, to, isOpen, reachesNow };
 }
 
 function isSmallRange(from: number, to: number, window: IntervalWindow): boolean {
   if (from > to) return true; // The range is empty, so nothing is filled.
-  if (from === MIN_TIME) return false;
   const { precision } = window;
   const width =
     window.kind !== 'calendar'
@@ -104,16 +103,21 @@ function isSmallRange(from: number, to: number, window: IntervalWindow): boolean
 export class Filling {
   /** Restates an expression over the aggregate in terms of the filled rows. */
   readonly lift: (expr: Expr) => Expr;
+  /** Like `lift`, but a condition is never filled itself: it tests the filled items and calls. */
+  readonly liftCondition: (condition: Expr) => Expr;
+  readonly #method: FillMethod;
   readonly #aggregate: AggregateNode;
   readonly #options: FillOptions;
   readonly #fields: ReadonlySet<Field>;
   readonly #fixed: ReadonlySet<Field>;
   readonly #outputs: Named[] = [];
-  readonly #filled = new Map<Field, { mode: FillMode; value: TagValue }>();
+  readonly #filled = new Map<Field, { mode: FillMethod; value: TagValue }>();
   readonly #byExpr = new Map<Expr, Field>();
 
-  constructor(aggregate: AggregateNode, options: FillOptions, exprs: Exprs) {
+  constructor(aggregate: AggregateNode, options: FillOptions, { exprs, dialect }: BindContext) {
     const { keys, window } = aggregate;
+    const { mode } = options;
+    this.#method = mode === 'linear' && !dialect.interpolatesNulls ? 'linear between rows' : mode;
     this.#aggregate = aggregate;
     this.#options = options;
     this.#fields = new Set(fieldsOf(aggregate));
@@ -128,6 +132,9 @@ export class Filling {
       const isNumeric = values.length > 0 && !isStringType(part.type);
       return this.#byExpr.get(part) ?? this.#add(part, isNumeric ? values.at(-1) : undefined);
     });
+    this.liftCondition = exprs.mapper(
+      (part) => this.#byExpr.get(part) ?? (part.kind === 'field' ? this.lift(part) : undefined),
+    );
   }
 
   /**
@@ -168,7 +175,7 @@ export class Filling {
     const field = newField(fieldsIn([expr])[0]!.name, expr);
     // Companions of a selector are filled with NULL.
     const isCompanion = this.#aggregate.companions.some((companion) => companion.field === expr);
-    const mode = isCompanion ? 'null' : this.#options.mode;
+    const mode = isCompanion ? 'null' : this.#method;
     const value = mode === 'value' && written !== undefined ? fillValue(written, expr.type) : null;
     this.#outputs.push({ field, expr });
     this.#filled.set(field, { mode, value });

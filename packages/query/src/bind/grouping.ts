@@ -18,6 +18,7 @@ import { fillOptionsOf } from './fill.ts';
 import type { Relation } from './from.ts';
 import {
   bindInterp,
+  bindInterpCalls,
   bindLookBack,
   bindPoints,
   carrying,
@@ -119,13 +120,13 @@ export function finishAggregation(
   );
   const fill = fillOptionsOf(select.fill);
   const isInterp = built.calls.some(({ name }) => name === 'interp');
-  if (
-    select.range !== undefined &&
-    !built.calls.some(({ name, parameters }) => name === 'interp' && parameters.length === 0)
-  )
+  if (select.range !== undefined && !isInterp)
     throw invalidOperation('invalid parameters', 'range and every require interp');
-  if (select.fill !== undefined && !isInterp) checkFill(select, built, fill.mode !== 'none');
-  const node = fill.carries ? { ...built, calls: carrying(built.calls) } : built;
+  if (select.fill !== undefined && !isInterp) checkFill(built, fill.mode !== 'none');
+  const { calls, conditions } = isInterp
+    ? bindInterpCalls(built.calls, fill, exprs)
+    : { calls: built.calls, conditions: [] };
+  const node = { ...built, calls: fill.carries ? carrying(calls) : calls };
   const interp = isInterp ? bindInterp(node, bindPoints(select, context), where, fill) : undefined;
   const lookBack = bindLookBack(node, where, environment.now, tags);
   if (source.kind === 'join') checkJoinedSeries(node, source);
@@ -136,7 +137,7 @@ export function finishAggregation(
     node.calls.some(({ name }) => findFunction(name)!.needsTime === true);
   const isPerLeftRow =
     source.kind === 'join' && node.keys.some(({ expr }) => expr === source.rowNumber);
-  const input = rowsWhere(ownsRange ? where.rest : where.all);
+  const input = rowsWhere([...(ownsRange ? where.rest : where.all), ...conditions]);
   return {
     ...node,
     input:
@@ -154,20 +155,11 @@ export function finishAggregation(
   };
 }
 
-function checkFill(
-  { having }: ExplicitSelect,
-  { window, calls }: AggregateNode,
-  fills: boolean,
-): void {
+function checkFill({ window, calls }: AggregateNode, fills: boolean): void {
   if (!isIntervalWindow(window?.shape))
     throw invalidOperation('fill only available for interval query');
-  if (!fills) return;
-  if (calls.some(({ name }) => findFunction(name)!.family === 'entries'))
+  if (fills && calls.some(({ name }) => findFunction(name)!.family === 'entries'))
     throw invalidOperation('top/bottom not support fill');
-  if (having !== undefined)
-    throw invalidOperation(
-      'fill would restore the windows that having removes: filter the filled result with where in an outer query',
-    );
 }
 
 /** The condition of `true_for`, if the window clause has one. */

@@ -135,7 +135,10 @@ function expandCall(
   scope: Scope,
   keepColumnName: boolean,
 ): ExplicitItem[] {
-  const [first, second] = call.args;
+  const hasFlag = definitionOf(call)!.parameters.length > 0 && call.args[1]?.kind === 'number';
+  const constants = hasFlag ? call.args.slice(1) : [];
+  const listed = hasFlag ? call.args.slice(0, 1) : call.args;
+  const [first, second] = listed;
   if (first === undefined) throw invalidOperation('illegal column name');
   const computed = definitionOf(call)?.isSelector !== true;
   if (second === undefined && first.kind !== 'star') {
@@ -144,7 +147,7 @@ function expandCall(
   }
   if (item.alias !== undefined)
     throw invalidOperation('multi-columns selection does not support alias column name');
-  const args = call.args.flatMap((argument) => {
+  const args = listed.flatMap((argument) => {
     if (argument.kind !== 'star') return [argument];
     const columns = starOf(argument.table, scope).filter(
       ({ role }) => role !== 'tag' || scope.table === undefined,
@@ -157,7 +160,7 @@ function expandCall(
     const column = scope.find(argument)?.name ?? '';
     return explicit(
       item,
-      { ...call, args: [argument] },
+      { ...call, args: [argument, ...constants] },
       keepColumnName ? column : `${call.name}(${column})`,
       computed,
     );

@@ -1,9 +1,9 @@
 /** Aggregates that need rows outside of the queried range of time: `interp`, `increase`, functions of held values, and `fill(locf)`. */
-import { invalidOperation, timeArithmetic } from '@tdnode/common';
+import { invalidOperation, isCalendarUnit, timeArithmetic } from '@tdnode/common';
 import type { FixedWindow, Interpolation, TimeRange } from '@tdnode/contracts';
-import type { Expression, SelectBranch } from '@tdnode/sql';
+import type { DurationLiteral, Expression, SelectBranch } from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
-import { fieldsIn, readsOnly, type Expr, type Field } from '../logical/expr.ts';
+import { fieldsIn, readsOnly, type Expr, type Exprs, type Field } from '../logical/expr.ts';
 import type {
   AggregateCall,
   AggregateNode,
@@ -21,8 +21,13 @@ import { plainSite, type BindContext } from './context.ts';
 import { bindExpression, ticksOfDuration } from './expression.ts';
 import { WINDOWS_MAX, fillValue, type FillOptions } from './fill.ts';
 import { Scope } from './scope.ts';
+import { monthsOf } from './time-window.ts';
 
-type Points = NonNullable<Interpolation['points']>;
+type Points = NonNullable<Interpolation['points']> & Pick<Interpolation, 'clock'>;
+
+/** Parameters of the `interp` calls that stand for `_isfilled` and `_irowts_origin`. Written calls have 0, 1 or none. */
+export const IS_FILLED = 2;
+export const ORIGIN = 3;
 
 /** The times of `range(…) every(…)`; undefined if the select has no such clause. */
 export function bindPoints(
@@ -42,7 +47,7 @@ export function bindPoints(
       'invalid parameters',
       'usage: interp(x) ... range(from, to) every(1s), or range(time), without a window clause',
     );
-  const step = every === undefined ? 1 : ticksOfDuration(every, context);
+  const step = every === undefined ? 1 : ticksOfDuration(shortestOf(every), context);
   if (!(step >= 1))
     throw invalidOperation('invalid parameters', 'every takes a duration of at least one tick');
   if (timeArithmetic(context.environment.precision).between(from, to) / step >= WINDOWS_MAX)
@@ -50,7 +55,22 @@ export function bindPoints(
       'start(end) time of query range required or time range too large',
       `interp takes at most ${WINDOWS_MAX} points`,
     );
-  return { from, to, step };
+  const clock = every && clockOf(every, context);
+  return { from, to, step, ...(clock && { clock }) };
+}
+
+/** A month has at least 28 days. */
+function shortestOf(every: DurationLiteral): DurationLiteral {
+  return isCalendarUnit(every.unit) ? { ...every, amount: monthsOf(every) * 28, unit: 'd' } : every;
+}
+
+/** Days and longer units follow the local clock, as in `interval`. */
+function clockOf(every: DurationLiteral, { environment }: BindContext): Interpolation['clock'] {
+  const { amount, unit } = every;
+  const zone = environment.timeZone.name;
+  if (isCalendarUnit(unit)) return { months: monthsOf(every), days: 0, zone };
+  if (unit !== 'd' && unit !== 'w') return undefined;
+  return { months: 0, days: unit === 'w' ? amount * 7 : amount, zone };
 }
 
 /** Each point of `interp` is the start of a window. */
@@ -68,6 +88,38 @@ function timeOf(expression: Expression, context: BindContext): number {
     typeof time.value === 'number' ? Math.ceil(time.value) : time.value,
     context.environment.precision,
   );
+}
+
+/**
+ * The calls of `interp` as a fragment takes them, in which only `_isfilled` has a parameter, and the
+ * conditions on their rows: with `interp(x, 1)`, a row in which any argument is NULL is ignored.
+ */
+export function bindInterpCalls(
+  calls: readonly AggregateCall[],
+  { mode }: FillOptions,
+  exprs: Exprs,
+): { readonly calls: AggregateCall[]; readonly conditions: Expr[] } {
+  const written = calls.filter(({ parameters: [flag = 0] }) => flag <= 1);
+  if (written.length === 0)
+    throw invalidOperation('invalid parameters', 'range and every require interp');
+  const ignoring = written.filter(({ parameters }) => parameters[0] === 1);
+  if (ignoring.length > 0 && ignoring.length < written.length)
+    throw invalidOperation(
+      'invalid parameters',
+      'all calls of interp read the same rows: give the second argument 1 to each or to none',
+    );
+  const hasOrigin = calls.some(({ parameters }) => parameters[0] === ORIGIN);
+  if (hasOrigin && mode !== 'prev' && mode !== 'next' && mode !== 'near')
+    throw invalidOperation(
+      'invalid fill option',
+      '_irowts_origin requires fill(prev), fill(next) or fill(near)',
+    );
+  return {
+    calls: calls.map((call) =>
+      call.parameters[0] === IS_FILLED ? call : { ...call, parameters: [] },
+    ),
+    conditions: ignoring.map(({ input }) => exprs.isNotNull(input!)),
+  };
 }
 
 /**
@@ -91,7 +143,13 @@ export function bindInterp(
     const position = calls.slice(0, i).filter((call) => call.parameters.length === 0).length;
     return fillValue(fill.values[Math.min(position, fill.values.length - 1)]!, input.type);
   });
-  if (points !== undefined) return { points, extends: true, mode, values };
+  if (points !== undefined) {
+    const { clock, ...grid } = points;
+    const filling = mode === 'near' ? { mode: 'prev' as const, takesNearer: true } : { mode };
+    return { points: grid, extends: true, values, ...filling, ...(clock && { clock }) };
+  }
+  if (mode === 'near')
+    throw invalidOperation('invalid fill option', 'interp takes fill(near) only with range(…)');
   const { from, to } = range;
   const hasTime =
     window === undefined ? from === to : from > MIN_TIME && (to < MAX_TIME || mode !== 'none');

@@ -13,6 +13,7 @@ import type { BindContext, Site } from './context.ts';
 import type { ExplicitSelect } from './explicit-select.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
 import { itemOfKey } from './items.ts';
+import { IS_FILLED, ORIGIN } from './look-around.ts';
 import { MIXED_UP } from './refuse.ts';
 import { isPinned, type Scope } from './scope.ts';
 import { Subqueries } from './subquery.ts';
@@ -24,9 +25,6 @@ import { WindowCalls, sortKeysOf } from './window-call.ts';
  * or in preference to columns that are not keys of the groups.
  */
 type Aliases = 'none' | 'last' | 'first';
-
-/** The parameter of the `interp` call that stands for `_isfilled`. */
-const IS_FILLED = [1];
 
 /**
  * Binds the expressions of one select, over its input rows or its result rows, and collects the
@@ -169,8 +167,16 @@ export class SelectBinder {
       return aggregation.call({
         definition: findFunction('interp')!,
         input: exprs.boolean(false),
-        parameters: IS_FILLED,
+        parameters: [IS_FILLED],
         result: BOOL,
+      });
+    if (name === '_irowts_origin' && aggregation !== undefined && this.#select.range !== undefined)
+      return aggregation.call({
+        definition: findFunction('interp')!,
+        // Of the time column itself, `interp` returns the point; of a copy, the row's time.
+        input: exprs.call('coalesce', [this.#scope.time!.expr, exprs.constant(null, TIMESTAMP)]),
+        parameters: [ORIGIN],
+        result: TIMESTAMP,
       });
     const part = windowPartOf(reference);
     if (part === undefined) return undefined;

@@ -109,8 +109,8 @@ export function bindSelect(branch: SelectBranch, context: BindContext, outer?: S
       correlation: correlation.conditions,
       onlyRow: onlyRowOf(parts, aggregate, items[0]!, having),
     };
-  const filled = bindFill(parts, aggregate, results, correlation.keys);
-  const groups = filtered(binder.resultSubqueries.pending()(filled.node), having, exprs);
+  const filled = bindFill(parts, aggregate, { ...results, having }, correlation.keys);
+  const groups = filtered(binder.resultSubqueries.pending()(filled.node), filled.having, exprs);
   return finish(parts, filled.windows(groups), filled.results, correlation);
 }
 
@@ -206,10 +206,11 @@ function correlationOf(
 function bindFill(
   { select, binder, context }: SelectParts,
   aggregate: AggregateNode,
-  results: Results,
+  { having, ...results }: Results & { readonly having: readonly Expr[] },
   outerKeys: readonly Expr[],
 ): {
   readonly node: LogicalNode;
+  readonly having: readonly Expr[];
   readonly results: Results;
   readonly windows: (below: LogicalNode) => LogicalNode;
 } {
@@ -221,10 +222,21 @@ function bindFill(
     window === undefined ||
     !isIntervalWindow(window.shape)
   )
-    return { node: aggregate, results, windows: binder.windows.finish((expr) => expr, outerKeys) };
+    return {
+      node: aggregate,
+      having,
+      results,
+      windows: binder.windows.finish((expr) => expr, outerKeys),
+    };
   const { exprs, environment } = context;
-  const range = fillRangeOf(binder.range, window.shape, environment.now, options.allowsOpenStart);
-  const filling = new Filling(aggregate, options, exprs);
+  const range = fillRangeOf(binder.range, window.shape, environment.now, options.reachesNow);
+  const filling = new Filling(aggregate, options, context);
+  const tied = fieldsIn(binder.resultSubqueries.ties);
+  if (having.length > 0 && aggregate.calls.some(({ field }) => tied.includes(field)))
+    throw invalidOperation(
+      'invalid expression',
+      'with fill and having, a subquery cannot test an aggregate: use where in an outer query',
+    );
   const duration = exprs.call('-', [window.end, window.start]);
   const items = filling.items(
     results.items,
@@ -232,7 +244,13 @@ function bindFill(
   );
   const lifted = mapResults({ ...results, items: [] }, filling.lift);
   const windows = binder.windows.finish(filling.lift, outerKeys);
-  return { node: filling.build(range, window.shape), results: { ...lifted, items }, windows };
+  const tests = having.map(filling.liftCondition);
+  return {
+    node: filling.build(range, window.shape),
+    having: tests,
+    results: { ...lifted, items },
+    windows,
+  };
 }
 
 function mapResults(results: Results, map: (expr: Expr) => Expr): Results {

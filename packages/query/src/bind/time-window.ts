@@ -146,7 +146,8 @@ function bindCalendar(
   };
 }
 
-function monthsOf(duration: DurationLiteral): number {
+/** The months of a duration in months or years. */
+export function monthsOf(duration: DurationLiteral): number {
   return duration.unit === 'y' ? duration.amount * 12 : duration.amount;
 }
 

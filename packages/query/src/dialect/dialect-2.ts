@@ -33,6 +33,7 @@ export const dialect2: Dialect = {
   convertsOperands: false,
   arrangesLastBranch: true,
   minWindowTicks: 10,
+  interpolatesNulls: false,
 };
 
 /**

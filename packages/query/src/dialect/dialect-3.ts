@@ -17,6 +17,7 @@ export const dialect3: Dialect = {
   convertsOperands: true,
   arrangesLastBranch: false,
   minWindowTicks: 1,
+  interpolatesNulls: true,
 };
 
 /** `select distinct` of tags lists those of all tables, also of empty ones, unless it has a condition on the rows. */

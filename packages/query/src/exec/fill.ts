@@ -1,8 +1,8 @@
 /**
  * The fill operator: emits a row for every window of each group, and fills in missing values.
  *
- * Values come from windows of the same group; if there are none, the result stays NULL. `prev`,
- * `next` and `value` also fill the NULLs of windows that have a row; `linear` does not.
+ * Values come from windows of the same group; if there are none, the result stays NULL. The NULLs of
+ * windows that have a row are filled too, except by `linear between rows`.
  */
 import {
   SqlType,
@@ -13,16 +13,18 @@ import {
   timeArithmetic,
   type Batch,
   type TagValue,
+  type TimeArithmetic,
   type Vector,
 } from '@tdnode/common';
 import { WINDOWS_MAX } from '../bind/fill.ts';
 import { isNull, valueOf } from '../functions/cells.ts';
+import { lowerBound, upperBound } from '../functions/ranges.ts';
 import { isOnNumberLine } from '../functions/types.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { NO_ROW, concatBatches, isSameRow, takeRows } from '../operators/vectors.ts';
 import { windowCutter } from '../operators/window.ts';
 import type { Fill, FillRole } from '../physical/nodes.ts';
-import { MIN_TIME } from '../types/all-time.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { ticksOf } from './result-ticks.ts';
 import { timesOf } from './time-order.ts';
@@ -53,31 +55,48 @@ export function* fillRows(
     if (row === all.rows || !isSameRow(keys, row - 1, row)) bounds.push(row);
   if (all.rows === 0 && isForced && keys.length === 0) bounds.push(0);
   if (bounds.length === 1) return;
-  const last = range.isOpen
-    ? times.reduce((latest, time) => Math.max(latest, time), range.to)
-    : range.to;
-  const claim = memory.claim();
-  const starts: number[] = [];
   const hasOpenStart = range.from === MIN_TIME;
+  if (hasOpenStart && all.rows === 0) return;
   const first = hasOpenStart ? times.reduce((a, b) => Math.min(a, b)) : range.from;
+  const hasOpenEnd = range.to === MAX_TIME;
+  const last =
+    hasOpenEnd || range.isOpen
+      ? times.reduce((a, b) => Math.max(a, b), hasOpenEnd ? MIN_TIME : range.to)
+      : range.to;
+  const claim = memory.claim();
+  const listed: number[] = [];
   const counted = (): void => {
-    if (hasOpenStart && starts.length > WINDOWS_MAX)
+    if (hasOpenStart && listed.length > WINDOWS_MAX)
       throw invalidOperation(
         'start(end) time of query range required or time range too large',
         `more than ${WINDOWS_MAX} windows follow the first row: narrow the time range, or use fill(none)`,
       );
-    expect?.(starts.length * (bounds.length - 1));
-    claim.set(starts.length * (columns.length + 2) * 8);
+    if (!hasOpenStart) expect?.(listed.length * (bounds.length - 1));
+    claim.set(listed.length * (columns.length + 2) * 8);
   };
   const windows = windowCutter(window);
   for (let start = windows.first(first); start <= last; start = windows.next(start))
-    if (starts.push(start) % WINDOWS_PER_STEP === 0) counted();
+    if (listed.push(start) % WINDOWS_PER_STEP === 0) counted();
   counted();
-  const filler = new Filler(node, all, times, Float64Array.from(starts));
+  const starts = Float64Array.from(listed);
+  const startsOf = (group: number): Float64Array =>
+    starts.subarray(
+      hasOpenStart ? lowerBound(starts, times[bounds[group - 1]!]!, 0, starts.length) : 0,
+      hasOpenEnd ? upperBound(starts, times[bounds[group]! - 1]!, 0, starts.length) : undefined,
+    );
+  if (hasOpenStart)
+    expect?.(bounds.slice(1).reduce((sum, _, i) => sum + startsOf(i + 1).length, 0));
+  const filler = new Filler(node, all, times);
   for (let group = 1; group < bounds.length; group++)
-    yield* filler.add(bounds[group - 1]!, bounds[group]!);
+    yield* filler.add(bounds[group - 1]!, bounds[group]!, startsOf(group));
   yield* filler.finish();
   claim.set(0);
+}
+
+/** The start of each window of a group, and its input row or `NO_ROW`. */
+interface GroupWindows {
+  readonly starts: Float64Array;
+  readonly own: Int32Array;
 }
 
 /** Produces rows group by group, and combines those of short groups into one batch. */
@@ -85,16 +104,14 @@ class Filler {
   readonly #node: Fill;
   readonly #input: Batch;
   readonly #times: Float64Array;
-  readonly #starts: Float64Array;
   readonly #size: number;
   #waiting: Batch[] = [];
   #waitingRows = 0;
 
-  constructor(node: Fill, input: Batch, times: Float64Array, starts: Float64Array) {
+  constructor(node: Fill, input: Batch, times: Float64Array) {
     this.#node = node;
     this.#input = input;
     this.#times = times;
-    this.#starts = starts;
     const textBytes = node.columns.reduce(
       (sum, { type, bytes }) => sum + (isStringType(type) ? bytes : 0),
       0,
@@ -102,17 +119,15 @@ class Filler {
     this.#size = batchRows(node.columns.length, textBytes);
   }
 
-  /** Adds the group that consists of the input rows `[from, to)`. */
-  *add(from: number, to: number): Generator<Batch> {
-    const starts = this.#starts;
+  /** Adds the group that consists of the input rows `[from, to)`, for the windows at `starts`. */
+  *add(from: number, to: number, starts: Float64Array): Generator<Batch> {
     const own = new Int32Array(starts.length).fill(NO_ROW);
     for (let at = 0, row = from; at < starts.length; at++) {
       while (row < to && this.#times[row]! < starts[at]!) row++;
       if (row < to && this.#times[row] === starts[at]) own[at] = row;
     }
-    const makers = this.#node.roles.map((role, i) => this.#maker(role, i, own, from));
-    const skipped = this.#node.range.from === MIN_TIME ? own.indexOf(from) : 0;
-    for (let first = Math.max(0, skipped); first < starts.length;) {
+    const makers = this.#node.roles.map((role, i) => this.#maker(role, i, { starts, own }, from));
+    for (let first = 0; first < starts.length;) {
       const end = Math.min(starts.length, first + this.#size - this.#waitingRows);
       const start = first;
       this.#waiting.push({ rows: end - start, columns: makers.map((make) => make(start, end)) });
@@ -129,13 +144,13 @@ class Filler {
   }
 
   /**
-   * Returns a function that builds a column for the windows `[from, to)` of a group. `own` has the
-   * input row of each window, and `first` is the group's first row.
+   * Returns a function that builds a column for the windows `[from, to)` of a group. `first` is the
+   * group's first row.
    */
   #maker(
     role: FillRole,
     column: number,
-    own: Int32Array,
+    { starts, own }: GroupWindows,
     first: number,
   ): (from: number, to: number) => Vector {
     const { window, columns } = this.#node;
@@ -145,10 +160,10 @@ class Filler {
     if (role.kind !== 'filled') {
       const windows = windowCutter(window);
       return (from, to) => {
-        const starts = this.#starts.subarray(from, to);
+        const part = starts.subarray(from, to);
         const times: Vector = {
           kind: 'f64',
-          data: role.kind === 'start' ? starts : starts.map((start) => windows.end(start)),
+          data: role.kind === 'start' ? part : part.map((start) => windows.end(start)),
           nullCount: 0,
         };
         return window.precision === 'ns' ? ticksOf(times, to - from) : times;
@@ -156,56 +171,82 @@ class Filler {
     }
     const { mode, value } = role;
     const { type } = columns[column]!;
-    if (mode === 'linear' && isOnNumberLine(type)) return this.#linear(vector, type, own);
     if (mode === 'value')
       return (from, to) =>
         built(type, from, to, (at) =>
           own[at]! < 0 || isNull(vector, own[at]!) ? value : valueOf(vector, own[at]!),
         );
-    const rows =
+    const hasValue = (row: number): boolean =>
+      mode === 'linear between rows' || !isNull(vector, row);
+    const times = timeArithmetic(window.precision);
+    const sides = (): Sides => ({
+      befores: nearest(own, 1, hasValue),
+      afters: nearest(own, -1, hasValue),
+      starts,
+      times,
+    });
+    if ((mode === 'linear' || mode === 'linear between rows') && isOnNumberLine(type)) {
+      const both = sides();
+      return (from, to) => built(type, from, to, (at) => interpolated(vector, type, own, both, at));
+    }
+    const sources =
       mode === 'prev' || mode === 'next'
-        ? nearest(own, mode === 'prev' ? 1 : -1, (at) =>
-            isNull(vector, own[at]!) ? NO_ROW : own[at]!,
-          )
-        : own;
+        ? nearest(own, mode === 'prev' ? 1 : -1, hasValue)
+        : mode === 'near'
+          ? nearer(sides())
+          : undefined;
+    const rows = sources?.map((at) => (at === NO_ROW ? NO_ROW : own[at]!)) ?? own;
     return (from, to) => takeRows(vector, rows.subarray(from, to));
-  }
-
-  /**
-   * Windows without a row are interpolated between the windows on both sides, if these have values.
-   */
-  #linear(vector: Vector, type: SqlType, own: Int32Array): (from: number, to: number) => Vector {
-    const [befores, afters] = [nearest(own, 1, (at) => at), nearest(own, -1, (at) => at)];
-    const starts = this.#starts;
-    const times = timeArithmetic(this.#node.window.precision);
-    return (from, to) =>
-      built(type, from, to, (at) => {
-        const before = befores[at]!;
-        const after = afters[at]!;
-        if (before === NO_ROW || after === NO_ROW) return null;
-        const first = valueOf(vector, own[before]!);
-        if (before === after) return first;
-        const share =
-          times.between(starts[before]!, starts[at]!) /
-          times.between(starts[before]!, starts[after]!);
-        return onLine(first, valueOf(vector, own[after]!), share, type);
-      });
   }
 }
 
+/** For each window, the nearest earlier and later windows with a value, itself included. */
+interface Sides {
+  readonly befores: Int32Array;
+  readonly afters: Int32Array;
+  readonly starts: Float64Array;
+  readonly times: TimeArithmetic;
+}
+
 /**
- * For each window, the `pick` of the nearest window (itself included) that has a row and whose
- * `pick` is not `NO_ROW`. `step` 1 searches earlier windows, -1 later ones.
+ * For each window, the nearest window (itself included) whose row has a value, or `NO_ROW`. `step` 1
+ * searches earlier windows, -1 later ones.
  */
-function nearest(own: Int32Array, step: 1 | -1, pick: (at: number) => number): Int32Array {
+function nearest(own: Int32Array, step: 1 | -1, hasValue: (row: number) => boolean): Int32Array {
   const found = new Int32Array(own.length);
   let last = NO_ROW;
   for (let at = step === 1 ? 0 : own.length - 1; at >= 0 && at < own.length; at += step) {
-    const picked = own[at] === NO_ROW ? NO_ROW : pick(at);
-    if (picked !== NO_ROW) last = picked;
+    if (own[at] !== NO_ROW && hasValue(own[at]!)) last = at;
     found[at] = last;
   }
   return found;
+}
+
+/** For each window, the nearer of its two sides; the earlier one in a tie. */
+function nearer({ befores, afters, starts, times }: Sides): Int32Array {
+  return befores.map((before, at) => {
+    const after = afters[at]!;
+    if (before === NO_ROW || after === NO_ROW) return before === NO_ROW ? after : before;
+    const since = times.between(starts[before]!, starts[at]!);
+    return since <= times.between(starts[at]!, starts[after]!) ? before : after;
+  });
+}
+
+function interpolated(
+  vector: Vector,
+  type: SqlType,
+  own: Int32Array,
+  { befores, afters, starts, times }: Sides,
+  at: number,
+): TagValue {
+  const before = befores[at]!;
+  const after = afters[at]!;
+  if (before === NO_ROW || after === NO_ROW) return null;
+  const first = valueOf(vector, own[before]!);
+  if (before === after) return first;
+  const share =
+    times.between(starts[before]!, starts[at]!) / times.between(starts[before]!, starts[after]!);
+  return onLine(first, valueOf(vector, own[after]!), share, type);
 }
 
 function built(type: SqlType, from: number, to: number, valueAt: (at: number) => TagValue): Vector {

@@ -1,7 +1,11 @@
 import {
+  MS_PER_DAY,
+  addMonths,
   isFloatType,
+  localToUtcMs,
   precisionOfTicks,
   timeArithmetic,
+  timeZone,
   type TagValue,
   type TimeArithmetic,
   type Vector,
@@ -11,6 +15,7 @@ import {
   type AggregateFragment,
   type FunctionCall,
   type Interpolation,
+  type TimeRange,
 } from '@tdnode/contracts';
 import { valueOf } from '../functions/cells.ts';
 import { isOnNumberLine } from '../functions/types.ts';
@@ -50,6 +55,7 @@ export function* runInterp(
 ): Generator<Uint8Array | undefined> {
   const run = new AggregateRun(fragment, memory.claim());
   const slice = new Slice();
+  const grid = gridOf(interpolation, arithmeticOf(run.calls[0]!));
   for (const filtered of tablesOfFragment(fragment, scan, slice)) {
     if (filtered === undefined) {
       yield undefined;
@@ -57,23 +63,46 @@ export function* runInterp(
     }
     const origin = run.originOf(filtered.table);
     const points = new Points(run, interpolation, { filtered, origin });
-    if (interpolation.points === undefined)
-      yield* atWindows(run, points, { scan, slice, filtered });
-    else yield* atGrid(run, points, interpolation.points, { scan, slice, filtered });
+    if (grid === undefined) yield* atWindows(run, points, { scan, slice, filtered });
+    else yield* atGrid(run, points, grid, { scan, slice, filtered });
   }
   yield* emitPartials(run);
+}
+
+/** The points of a range. `next` returns point `number`, given the one before it. */
+interface Grid extends TimeRange {
+  readonly next: (previous: number, number: number) => number;
+}
+
+function gridOf({ points, clock }: Interpolation, times: TimeArithmetic): Grid | undefined {
+  if (points === undefined) return undefined;
+  const { from, to, step } = points;
+  if (clock === undefined) return { from, to, next: (previous) => times.add(previous, step) };
+  // Each point is counted from the first, so that a short month or a skipped hour moves no later one.
+  const zone = timeZone(clock.zone);
+  const ms = times.toMs(from);
+  const rest = times.between(times.fromMs(ms), from);
+  const local = ms + zone.offsetMs(ms);
+  const msOf = (number: number): number =>
+    clock.months > 0
+      ? addMonths(ms, number * clock.months, 'ms', zone)
+      : localToUtcMs(zone, local + number * clock.days * MS_PER_DAY);
+  // A step beyond the range could also be beyond the calendar.
+  if (step > 2 * times.between(from, to)) return { from, to, next: () => Infinity };
+  return { from, to, next: (_, number) => times.fromMs(msOf(number), rest) };
 }
 
 /** Reads the rows from the first point to the last, and one more on each side. */
 function* atGrid(
   run: AggregateRun,
   points: Points,
-  grid: NonNullable<Interpolation['points']>,
+  grid: Grid,
   context: TableContext,
 ): Generator<undefined> {
   const { scan, window } = run.fragment;
   const times = arithmeticOf(run.calls[0]!);
   let at = grid.from;
+  let number = 0;
   let before = yield* firstSample(run, context, {
     from: scan.from,
     to: Math.min(scan.to, times.add(at, -1)),
@@ -81,7 +110,7 @@ function* atGrid(
   });
   const takeUpTo = function* (after: Sample | undefined): Generator<undefined> {
     const last = Math.min(grid.to, after?.time ?? Infinity);
-    for (; at <= last; at = times.add(at, grid.step)) {
+    for (; at <= last; at = grid.next(at, ++number)) {
       points.take(window === undefined ? 0 : at, at, before, after);
       if (context.slice.spend(BLOCK_UNITS)) yield undefined;
     }
@@ -241,8 +270,9 @@ class Points {
   }
 
   #canFill(hasBefore: boolean, hasAfter: boolean): boolean {
-    const { mode, extends: isExtended } = this.#interpolation;
+    const { mode, extends: isExtended, takesNearer } = this.#interpolation;
     if (mode === 'none') return false;
+    if (takesNearer === true) return hasBefore || hasAfter;
     if (!isExtended || mode === 'linear') return hasBefore && hasAfter;
     return mode === 'prev' ? hasBefore : mode !== 'next' || hasAfter;
   }
@@ -253,11 +283,12 @@ class Points {
     before: Sample | undefined,
     after: Sample | undefined,
   ): TagValue {
-    const { mode, values } = this.#interpolation;
+    const { mode, values, takesNearer } = this.#interpolation;
     const call = this.#run.calls[index]!;
     // `_isfilled` is the call that has a parameter.
     if (call.parameters.length > 0) return 1;
     if (call.input === TIME_INPUT) return at;
+    if (takesNearer === true) return nearer(at, before, after, arithmeticOf(call)).values[index]!;
     if (mode === 'prev' || mode === 'next')
       return (mode === 'prev' ? before : after)!.values[index]!;
     if (mode !== 'linear') return values[index] ?? null;
@@ -270,6 +301,17 @@ class Points {
 
 function arithmeticOf(call: FunctionCall): TimeArithmetic {
   return timeArithmetic(precisionOfTicks(call.ticksPerSecond));
+}
+
+/** The earlier row in a tie. At least one must exist. */
+function nearer(
+  at: number,
+  before: Sample | undefined,
+  after: Sample | undefined,
+  times: TimeArithmetic,
+): Sample {
+  if (before === undefined || after === undefined) return (before ?? after)!;
+  return times.between(before.time, at) <= times.between(at, after.time) ? before : after;
 }
 
 function linear(

@@ -10,13 +10,14 @@ export const interp: FunctionDefinition = {
   isSelector: false,
   family: 'interp',
   isExpandable: true,
-  parameters: [],
+  parameters: ['flag'],
+  optional: 1,
   onSupertables: 'yes',
   needsTime: true,
   doc: {
-    usage: 'interp(column), interp(*)',
+    usage: 'interp(column), interp(column, 1), interp(*)',
     description:
-      'Value at the times given by `range(from, to) every(step)`, `range(time)` or `where ts = …`. Between rows, `fill` decides; without it there is no result. With `interval`, evaluated at each window start from the first row to the last. On a supertable without `group by tbname`, the first table with a value is used.',
+      'Value at the times given by `range(from, to) every(step)`, `range(time)` or `where ts = …`. Between rows, `fill` decides; without it there is no result. A second argument of 1 ignores the rows in which any interpolated column is NULL. With `interval`, evaluated at each window start from the first row to the last. On a supertable without `group by tbname`, the first table with a value is used.',
     statistics: 'none',
     example: 'select interp(a) from t1 where ts = 1609459206000 fill(linear)',
   },

@@ -61,7 +61,7 @@ const clauses: readonly (readonly [title: string, description: string, sql: stri
   ],
   [
     'fill',
-    'Returns a row for every window in the time range. The lower bound is required; without an upper bound, filling ends at the later of now and the last row. Modes: `none`, `null`, `prev`, `next`, `linear`, [`locf`](queries.md#gaps), `value, …` (one per column, the last repeats; string columns need strings). `null_f` and `value_f` also fill a range without any row. With the suffix `_open`, as in `prev_open`, the lower bound is optional; without one, each group starts at its first window.',
+    'Returns a row for every window in the time range. Without a lower bound, each group starts at its first window with rows. With only a lower bound, filling ends at the later of now and the last row; without any bound, each group ends at its last window with rows. Modes: `none`, `null`, `prev`, `next`, `near` (the nearer of the two, `prev` in a tie), `linear`, [`locf`](queries.md#gaps), `value, …` (one per column, the last repeats; string columns need strings). `null_f` and `value_f` also fill a range without any row. With the suffix `_open`, as in `prev_open`, a query without any bound is filled up to now too.',
     'select sum(a) from t1 where ts >= 1609459200000 and ts <= 1609459204000 interval(1s) fill(linear)',
   ],
   [

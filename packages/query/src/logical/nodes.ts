@@ -5,7 +5,6 @@
 import type { Member } from '@tdnode/codec';
 import type { TagValue } from '@tdnode/common';
 import type {
-  FillMode,
   Interpolation,
   IntervalWindow,
   TimeRange,
@@ -14,6 +13,7 @@ import type {
 } from '@tdnode/contracts';
 import type {
   AggregateOrder,
+  FillMethod,
   FillRange,
   Frame,
   JoinType,
@@ -164,7 +164,7 @@ export interface FillNode {
   /** Without keys, there are rows even if the input has none. */
   readonly isForced: boolean;
   /** Other fields are NULL in added rows. */
-  readonly filled: ReadonlyMap<Field, { readonly mode: FillMode; readonly value: TagValue }>;
+  readonly filled: ReadonlyMap<Field, { readonly mode: FillMethod; readonly value: TagValue }>;
 }
 
 /** The fields of both inputs, for the pairs of rows that meet the condition. Rows keep the order of the left input. */

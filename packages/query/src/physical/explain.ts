@@ -1,5 +1,5 @@
 /** A plan as lines of text, for `explain`: one operator per line, with its inputs indented below it. */
-import type { FillMode, Program } from '@tdnode/contracts';
+import type { Program } from '@tdnode/contracts';
 import type { Frame, RowLimit, TimeMatch } from '../types/metadata.ts';
 import { FragmentText, directionText } from './fragment-text.ts';
 import {
@@ -63,7 +63,7 @@ function operatorText(node: PhysicalNode): string {
       return `Limit ${counts.join(', ')}${node.keys.length === 0 ? '' : `, by ${namesOf(node.input, node.keys)}`}`;
     }
     case 'fill': {
-      const modes = new Set<FillMode>(
+      const modes = new Set(
         node.roles.flatMap((role) => (role.kind === 'filled' ? [role.mode] : [])),
       );
       return `Fill ${[...modes].join(', ')}`.trimEnd();

@@ -3,15 +3,10 @@
  * and can be sent to another thread. Columns are known by position, and times between operators are ticks.
  */
 import type { Precision, TagValue } from '@tdnode/common';
-import type {
-  AggregateFragment,
-  FillMode,
-  Fragment,
-  IntervalWindow,
-  Program,
-} from '@tdnode/contracts';
+import type { AggregateFragment, Fragment, IntervalWindow, Program } from '@tdnode/contracts';
 import type {
   AggregateOrder,
+  FillMethod,
   FillRange,
   Frame,
   JoinType,
@@ -130,7 +125,7 @@ export interface Fill extends UnaryOperator {
 
 export type FillRole =
   | { readonly kind: 'key' | 'start' | 'end' }
-  | { readonly kind: 'filled'; readonly mode: FillMode; readonly value: TagValue };
+  | { readonly kind: 'filled'; readonly mode: FillMethod; readonly value: TagValue };
 
 export interface SortColumn {
   readonly column: number;

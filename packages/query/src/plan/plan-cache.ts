@@ -91,7 +91,7 @@ export class PlanCache {
         return {
           ...old,
           input: refreshed(old.input),
-          range: fillRangeOf(filter, old.window, environment.now, old.range.allowsOpenStart),
+          range: fillRangeOf(filter, old.window, environment.now, old.range.reachesNow),
         };
       return 'input' in old ? { ...old, input: refreshed(old.input) } : old;
     };

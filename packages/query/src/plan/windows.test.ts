@@ -45,7 +45,7 @@ test.each<[string, string]>([
   [`select sum(a) from t ${RANGE} interval(1s) fill(value, 'x')`, 'illegal value or data overflow'],
   [`select top(a, 1) from t ${RANGE} interval(1s) fill(null)`, 'top/bottom not support fill'],
   [
-    'select sum(a) from t interval(1s) fill(prev)',
+    'select sum(a) from t where ts > 0 interval(1s) fill(prev)',
     'start(end) time of query range required or time range too large',
   ],
 ])('refuses %s', async (sql, reason) => {

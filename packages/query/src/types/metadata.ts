@@ -3,7 +3,7 @@
  * physical plans share.
  */
 import type { Precision, Schema, SqlDialect, SqlType, TableKind, TimeZone } from '@tdnode/common';
-import type { TimeRange } from '@tdnode/contracts';
+import type { FillMode, TimeRange } from '@tdnode/contracts';
 
 /** A table or supertable as the mnode describes it. */
 export interface PlanTable {
@@ -86,17 +86,23 @@ export interface AggregateOrder {
   readonly entries: readonly { readonly by: 'time' | 'value'; readonly descending: boolean }[];
 }
 
-/** The times whose windows are filled. */
+/**
+ * How a column is filled. `near` takes the nearer of `prev` and `next`. `linear` interpolates all
+ * NULLs, and `linear between rows` only the windows without a row, between the adjacent rows.
+ */
+export type FillMethod = FillMode | 'near' | 'linear between rows';
+
+/**
+ * The times whose windows are filled. If `from` is `MIN_TIME`, each group starts at its first
+ * window; if `to` is `MAX_TIME`, it ends at its last.
+ */
 export interface FillRange extends TimeRange {
   /**
    * The query has no upper bound: `to` is now, and windows extend to the last row if that is later.
    */
   readonly isOpen: boolean;
-  /**
-   * `fill(null_open)` and similar modes: `from` may be `MIN_TIME`, and then each group starts at
-   * its first window.
-   */
-  readonly allowsOpenStart: boolean;
+  /** `fill(null_open)` and similar modes: a query without any bound is filled up to now too. */
+  readonly reachesNow: boolean;
 }
 
 /** The rows that a window function sees. Offsets are from the current row, negative before it, and infinite if unbounded. */

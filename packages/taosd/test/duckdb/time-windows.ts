@@ -107,12 +107,12 @@ export function fillClause(
       if (mode === 'null') return duck;
       if (mode === 'value') return `coalesce(${duck}, 3)`;
       if (mode === 'prev' || mode === 'next') return nearest(duck, mode);
-      const point = `case when ${id}_found then {x: ${id}, y: ${duck}} end`;
+      const point = `case when ${duck} is not null then {x: ${id}, y: ${duck}} end`;
       const [a, b] = [`(${nearest(point, 'prev')})`, `(${nearest(point, 'next')})`];
-      return `case when ${id}_found then ${duck} else ${a}.y + (${b}.y - ${a}.y) * (${id} - ${a}.x) / (${b}.x - ${a}.x) end`;
+      return `case when ${duck} is not null then ${duck} else ${a}.y + (${b}.y - ${a}.y) * (${id} - ${a}.x) / (${b}.x - ${a}.x) end`;
     };
     const grid = `(select distinct ${list([...keys, sql`1`]).duck} from ${id}_groups) cross join range(${first}, ${BEGIN_MS + to * 1000}, ${step}) ${id}_starts(${id})`;
-    const found = `(select ${[...keys.map(({ duck }) => `${duck} as ${duck}_own`), `${id} as ${id}_own`, list(values).duck].join(', ')}, true as ${id}_found from ${id}_groups)`;
+    const found = `(select ${[...keys.map(({ duck }) => `${duck} as ${duck}_own`), `${id} as ${id}_own`, list(values).duck].join(', ')} from ${id}_groups)`;
     const on = [...keys.map(({ duck }) => duck), id].map(
       (name) => `${name} is not distinct from ${name}_own`,
     );
