@@ -37,6 +37,7 @@ const LONG = [
   'sim/src/sim',
   'sql/src/parse-cache/parse-cache',
   'sync/src/core/simulation',
+  'taosd/src/spilled-groups',
   'tsdb/src/store/store.crash',
   'tsdb/src/store/store.property',
   'vnode/src/integrity/damage',

@@ -77,10 +77,11 @@ async function stall(sql: string): Promise<IncomingMessage> {
   return response;
 }
 
-test('queries share one memory budget: one that does not fit is refused, and its memory is released', async () => {
+test('queries share one memory budget: groups that do not fit go to disk, and both are released', async () => {
   const responses: IncomingMessage[] = [];
   for (let i = 0; i < 4; i++) responses.push(await stall(GROUPS));
-  expect(JSON.parse(await text(responses[3]!))).toMatchObject({ code: 1803 });
+  expect((await taken())[1]).toBeGreaterThan(0);
+  expect(JSON.parse(await text(responses[3]!))).toMatchObject({ rows: ALL });
   expect(JSON.parse(await text(responses[0]!))).toMatchObject({ rows: ALL });
   for (const response of responses) response.destroy();
   await untilAllIsFree();

@@ -1,5 +1,6 @@
 /** A fragment is the part of a query that runs in one vnode. Package query plans and runs it. */
 import {
+  advisory,
   bool,
   count,
   f64,
@@ -143,6 +144,20 @@ const topRows = struct({
 });
 export type TopRows = TypeOf<typeof topRows>;
 
+/**
+ * How an aggregate sends its states when they outgrow its memory. Windows that depend on the rows
+ * may then be split, and have the start of their first piece and the end of their last.
+ */
+const pieces = struct({
+  /** The memory at which it sends a piece. */
+  bytes: f64,
+  /**
+   * Set if each group is one table, and the groups are needed in this order of their keys. A stream
+   * that starts with an empty batch has that order, with ascending windows.
+   */
+  order: maybe(oneOf('ascending', 'descending')),
+});
+
 const common = {
   tables,
   /**
@@ -217,6 +232,7 @@ const operators = {
     lookBack: maybe(lookBack),
     /** Only these windows of each group are needed, though more may be returned. */
     windowLimit: maybe(windowLimit),
+    pieces: advisory(Level.declaredCalls, pieces),
   }),
 };
 

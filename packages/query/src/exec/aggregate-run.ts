@@ -19,6 +19,7 @@ import { BlockRange } from './block-range.ts';
 import { Groups } from './groups.ts';
 import { nullsOnly } from './nulls-only.ts';
 import { Origins } from './origins.ts';
+import type { SlotStates } from './partials.ts';
 import { rowWindows, type RowWindows } from './row-windows.ts';
 import { BLOCK_UNITS } from './slice.ts';
 import { Stretches } from './stretches.ts';
@@ -36,10 +37,10 @@ const LOOK_UP_UNITS = 40;
 /** The average stretch length from which it pays to let the block compute the sums. */
 const MIN_SUMMED_ROWS = 16;
 
-/** Slots buffered before their states are sent, if later tables may add to the same slots. */
-const SHARED_SLOTS = 262_144;
-/** The same limit if later rows rarely hit existing slots, or if slots hold lists of values. */
+/** Slots buffered before their states are sent, if later rows rarely hit existing slots, or if slots hold lists of values. */
 const OWN_SLOTS = 32_768;
+/** Otherwise memory is the limit, and is checked each time this many slots have been added. */
+const SLOTS_PER_CHECK = 256;
 /** Bytes of retained values buffered before they are sent. */
 const HELD_BYTES = 4 * 1024 * 1024;
 
@@ -50,7 +51,7 @@ const HELD_BYTES = 4 * 1024 * 1024;
  * of one group, its statistics are used. Otherwise the selected rows are gathered, cut by window
  * and group, and passed to the aggregators as ranges.
  */
-export class AggregateRun {
+export class AggregateRun implements SlotStates {
   readonly fragment: AggregateFragment;
   /** The memory charged for this run. The next run of the fragment reuses the claim. */
   readonly claim: Claim;
@@ -74,7 +75,7 @@ export class AggregateRun {
   #ends: Float64Array = EMPTY;
   readonly #windows: WindowCutter | undefined;
   /** The cutter of data-dependent windows, per group. */
-  readonly #rowWindows: RowWindows[] = [];
+  readonly #rowWindows: (RowWindows | undefined)[] = [];
   readonly #hasRowWindows: boolean;
   /** Whether rows of one table may fall into several groups. */
   readonly groupsByColumn: boolean;
@@ -82,6 +83,10 @@ export class AggregateRun {
   /** The group key of the current table. */
   readonly #tableKey: TagValue[] = [];
   #grownSlots = 0;
+  #checkedSlots = 0;
+  #isOutOfMemory = false;
+  /** The memory at which the states are sent. */
+  readonly #pieceBytes: number;
   /** Bytes of values retained by the aggregators and origins. */
   #heldBytes = 0;
   readonly #range = new BlockRange();
@@ -95,6 +100,7 @@ export class AggregateRun {
     this.fragment = fragment;
     this.claim = claim;
     claim.set(0);
+    this.#pieceBytes = fragment.pieces?.bytes ?? fragment.memoryBudgetBytes / 8;
     // `ConsecutiveRows` adds the steps of a call as a column of their own.
     this.calls =
       fragment.lookBack === undefined
@@ -140,14 +146,53 @@ export class AggregateRun {
 
   /**
    * Whether the partial states should be sent and a new run started; the coordinator merges the
-   * pieces. Never true for data-dependent windows, which cannot be split.
+   * pieces. If not, the memory for the next block has been claimed.
    */
   get isFull(): boolean {
-    if (this.groups.slots < OWN_SLOTS && this.#heldBytes < HELD_BYTES) return false;
-    if (this.#hasRowWindows) return false;
-    const isOwn =
-      this.#heldBytes > 0 || this.fragment.groupBy.some(({ kind }) => kind === 'tbname');
-    return isOwn || this.groups.slots >= SHARED_SLOTS;
+    const { slots } = this.groups;
+    const isHeavy = this.#heldBytes >= Math.min(HELD_BYTES, this.#pieceBytes / 4);
+    if ((slots < SLOTS_PER_CHECK && !isHeavy) || !this.#canSplit) return false;
+    if (isHeavy || (slots >= OWN_SLOTS && this.#hasOwnSlots)) return true;
+    if (slots >= this.#checkedSlots + SLOTS_PER_CHECK) {
+      this.#checkedSlots = slots;
+      const bytes = this.groups.bytesToGrow(this.calls.length * STATE_BYTES) + this.#heldBytes;
+      this.#isOutOfMemory = bytes > this.#pieceBytes || !this.claim.trySet(bytes);
+    }
+    return this.#isOutOfMemory;
+  }
+
+  get #canSplit(): boolean {
+    if (!this.#hasRowWindows) return true;
+    const { pieces, lookBack } = this.fragment;
+    if (pieces === undefined || lookBack !== undefined) return false;
+    // The next run takes over the current table's groups, which must be worth the copy.
+    return !this.groupsByColumn || this.groups.slots > 2 * this.groups.count;
+  }
+
+  get #hasOwnSlots(): boolean {
+    const { groupBy, pieces } = this.fragment;
+    return (
+      this.#heldBytes > 0 ||
+      pieces?.order !== undefined ||
+      groupBy.some(({ kind }) => kind === 'tbname')
+    );
+  }
+
+  /**
+   * Returns an empty run for the remaining rows. In the middle of a table, `tableGroup` is its
+   * `groupOf`, and its open data-dependent windows continue in the new run.
+   */
+  next(tableGroup?: number): AggregateRun {
+    const next = new AggregateRun(this.fragment, this.claim);
+    for (let group = tableGroup ?? Infinity; group < this.#rowWindows.length; group++) {
+      const key = this.fragment.groupBy.map((_, k) => this.groups.key(group, k));
+      next.#rowWindows[next.groups.group(key)] = this.#rowWindows[group];
+    }
+    return next;
+  }
+
+  companion(index: number, origin: number, time: number): TagValue {
+    return this.origins.value(index, origin, time);
   }
 
   /** Returns the slot of a group and window, growing every aggregator to cover it. */
@@ -181,7 +226,7 @@ export class AggregateRun {
 
   #updateClaim(): void {
     const states = this.#grownSlots * this.calls.length * STATE_BYTES;
-    this.claim.set(this.groups.byteSize + states + this.#heldBytes);
+    this.claim.set(Math.max(this.claim.bytes, this.groups.byteSize + states + this.#heldBytes));
   }
 
   /**
@@ -410,7 +455,7 @@ export class AggregateRun {
 let rowGroups: Int32Array = new Int32Array(0);
 
 /** A table's value for a group key; NULL for a column key. */
-function valueOfKey(key: GroupKey, table: ScanTable): TagValue {
+export function valueOfKey(key: GroupKey, table: ScanTable): TagValue {
   if (key.kind === 'tag') return table.tag(key.colId);
   return key.kind === 'tbname' ? encoder.encode(table.name) : null;
 }

@@ -67,12 +67,14 @@ export class CountingScan extends ForwardingScan {
 
   openBatches(tids: readonly number[], spec: ScanSpec): Iterable<RunBatch | undefined> | undefined {
     const batches = this.scan.openBatches?.(tids, spec);
-    if (batches === undefined) return undefined;
-    this.#tables += tids.length;
-    return this.#countedBatches(batches);
+    return batches && this.#countedBatches(batches, tids.length);
   }
 
-  *#countedBatches(batches: Iterable<RunBatch | undefined>): Generator<RunBatch | undefined> {
+  *#countedBatches(
+    batches: Iterable<RunBatch | undefined>,
+    tables: number,
+  ): Generator<RunBatch | undefined> {
+    this.#tables += tables;
     for (const batch of batches) {
       if (batch !== undefined) this.#blocks++;
       yield batch && { ...batch, block: this.#counted(batch.block) };

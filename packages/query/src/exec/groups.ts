@@ -1,3 +1,4 @@
+import { MAX_BATCH_ROWS } from '@tdnode/common';
 import { grown, grownInts } from '../functions/aggregator.ts';
 import { KeyTable } from './key-table.ts';
 
@@ -47,6 +48,16 @@ export class Groups extends KeyTable {
   override get byteSize(): number {
     const tables = this.#slotTable.byteLength + this.#firstSlot.byteLength;
     return super.byteSize + tables + this.#slotGroup.length * 12;
+  }
+
+  /**
+   * The memory that is needed to take another batch of rows, if each slot has a state of
+   * `stateBytes`. Arrays grow by doubling.
+   */
+  bytesToGrow(stateBytes: number): number {
+    const capacity = this.#slotGroup.length;
+    const bytes = this.byteSize + capacity * stateBytes;
+    return this.#slots + MAX_BATCH_ROWS > capacity ? 2 * bytes : bytes + this.textBytes;
   }
 
   /** The slot of a group without windows, or -1 if it has none yet. */

@@ -1,11 +1,4 @@
-import {
-  batchRows,
-  decodeBatch,
-  type Batch,
-  type Claim,
-  type TagValue,
-  type Vector,
-} from '@tdnode/common';
+import { batchRows, type Batch, type Claim, type TagValue, type Vector } from '@tdnode/common';
 import { grown, grownInts, grownLength } from '../functions/aggregator.ts';
 import type { Aggregator } from '../functions/aggregator.ts';
 import { valueOf } from '../functions/cells.ts';
@@ -17,15 +10,17 @@ import { Groups } from './groups.ts';
 import type { GroupedSlots } from './groups.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { OutputSource } from './output-source.ts';
+import type { SlotStates } from './partials.ts';
 
 /** Estimated size of one function's state and result for one slot. */
 const STATE_BYTES = 32;
 /** Estimated size of one companion value. */
 const COMPANION_BYTES = 64;
 /** Bytes per slot needed to order the result. */
-const ORDER_BYTES = 16;
-/** Rows or groups processed between two yield points. */
+const ORDER_BYTES = 24;
+/** Rows merged, and slots output, between two yield points. */
 export const ROWS_PER_STEP = 64;
+const SLOTS_PER_STEP = 256;
 
 /** The group of each row of the batch that is being merged. */
 let rowGroups: Int32Array = new Int32Array(0);
@@ -34,37 +29,33 @@ let rowGroups: Int32Array = new Int32Array(0);
  * Merges the partial states of aggregate fragments and produces the result rows, ordered by group
  * and then by window.
  */
-export class AggregateMerger {
+export class AggregateMerger implements SlotStates {
   readonly #shape: AggregateShape;
   readonly #merge: AggregateMerge;
-  readonly #groups: Groups;
-  readonly #aggregators: readonly Aggregator[];
+  readonly groups: Groups;
+  readonly aggregators: readonly Aggregator[];
   readonly #partialAt: readonly number[];
   readonly #companionAt: number;
   /** Companion values by origin. Origin -1 has none. */
   readonly #companions: TagValue[][] = [];
-  readonly #memory: QueryMemory;
   readonly #claim: Claim;
   /** For data-dependent windows: the start and end of each slot. */
   readonly #bounds: { starts: Float64Array; ends: Float64Array } | undefined;
   #grownSlots = 0;
-  /** Bytes of values retained by the aggregators. */
-  #heldBytes = 0;
 
   constructor(merge: AggregateMerge, memory: QueryMemory) {
     const { shape } = merge;
-    this.#memory = memory;
     this.#claim = memory.claim();
     this.#shape = shape;
     this.#merge = merge;
-    this.#groups = new Groups(shape.groupBy.length);
+    this.groups = new Groups(shape.groupBy.length);
     const hasBounds = shape.window !== undefined && !isIntervalWindow(shape.window);
     this.#bounds = hasBounds
       ? { starts: new Float64Array(0), ends: new Float64Array(0) }
       : undefined;
     let at = shape.groupBy.length + (hasBounds ? 3 : shape.window === undefined ? 0 : 1);
     const partialAt: number[] = [];
-    this.#aggregators = shape.functions.map((call) => {
+    this.aggregators = shape.functions.map((call) => {
       const definition = findFunction(call.name)!;
       partialAt.push(at);
       at += definition.partialColumns;
@@ -75,13 +66,12 @@ export class AggregateMerger {
   }
 
   /**
-   * Merges one encoded batch of partial states. At each yield point, yields the number of rows
-   * merged since the last one.
+   * Merges a batch of partial states. At each yield point, yields the number of rows merged since
+   * the last one. The caller must then `charge` or `reserve` memory.
    */
-  *add(bytes: Uint8Array): Generator<number> {
-    const batch = decodeBatch(bytes);
+  *add(batch: Batch): Generator<number> {
     const keys = this.#shape.groupBy.length;
-    const states = this.#aggregators.map((_, i) =>
+    const states = this.aggregators.map((_, i) =>
       batch.columns.slice(this.#partialAt[i], this.#partialAt[i + 1] ?? this.#companionAt),
     );
     const starts = batch.columns[keys];
@@ -91,13 +81,50 @@ export class AggregateMerger {
       if (from > 0) yield ROWS_PER_STEP;
       this.#addRows(batch, states, windows, from);
     }
-    let held = 0;
-    for (const aggregator of this.#aggregators) held += aggregator.heldBytes?.() ?? 0;
-    if (held !== this.#heldBytes) {
-      this.#heldBytes = held;
-      this.#updateClaim();
-    }
     yield batch.rows % ROWS_PER_STEP || ROWS_PER_STEP;
+  }
+
+  /** Claims and returns the memory that the states take. Throws TaosError if it is refused. */
+  charge(): number {
+    this.#claim.set(this.#slotBytes + this.#heldBytes);
+    return this.#claim.bytes;
+  }
+
+  /**
+   * Claims the memory to merge another batch. Returns false if that is refused, or if the slots
+   * would take more than `maxBytes`.
+   */
+  reserve(maxBytes: number): boolean {
+    const bytes = this.groups.bytesToGrow(this.#stateBytes);
+    return bytes <= maxBytes && this.#claim.trySet(bytes + this.#heldBytes);
+  }
+
+  /** Gives back the memory. The merger must not be used afterwards. */
+  release(): void {
+    this.#claim.set(0);
+  }
+
+  boundsOf(slot: number): readonly [start: number, end: number] {
+    return [this.#bounds!.starts[slot]!, this.#bounds!.ends[slot]!];
+  }
+
+  companion(index: number, origin: number): TagValue {
+    return this.#companions[origin]?.[index] ?? null;
+  }
+
+  get #stateBytes(): number {
+    return this.aggregators.length * STATE_BYTES + ORDER_BYTES;
+  }
+
+  get #slotBytes(): number {
+    return this.groups.byteSize + this.#grownSlots * this.#stateBytes;
+  }
+
+  /** Bytes of the values that are retained beyond the fixed state per slot. */
+  get #heldBytes(): number {
+    let bytes = this.#companions.length * this.#shape.companions.length * COMPANION_BYTES;
+    for (const aggregator of this.aggregators) bytes += aggregator.heldBytes?.() ?? 0;
+    return bytes;
   }
 
   #addRows(
@@ -108,7 +135,7 @@ export class AggregateMerger {
   ): void {
     const to = Math.min(batch.rows, from + ROWS_PER_STEP);
     const groups = (rowGroups = grownInts(rowGroups, to));
-    this.#groups.groupAll(batch.columns.slice(0, this.#shape.groupBy.length), from, to, groups);
+    this.groups.groupAll(batch.columns.slice(0, this.#shape.groupBy.length), from, to, groups);
     for (let row = from; row < to; row++) {
       const slot = this.#slot(groups[row]!, windows?.[row] ?? 0);
       if (this.#bounds !== undefined) this.#setBounds(this.#bounds, batch, slot, row);
@@ -123,9 +150,10 @@ export class AggregateMerger {
     row: number,
   ): void {
     const at = this.#shape.groupBy.length + 1;
-    (bounds.starts = grown(bounds.starts, slot + 1, NaN))[slot] = Number(
-      valueOf(columns[at]!, row) ?? NaN,
-    );
+    bounds.starts = grown(bounds.starts, slot + 1, NaN);
+    // A window that is sent in pieces starts with the first and ends with the last.
+    if (Number.isNaN(bounds.starts[slot]))
+      bounds.starts[slot] = Number(valueOf(columns[at]!, row) ?? NaN);
     (bounds.ends = grown(bounds.ends, slot + 1, NaN))[slot] = Number(
       valueOf(columns[at + 1]!, row) ?? NaN,
     );
@@ -134,7 +162,7 @@ export class AggregateMerger {
   #addRow(batch: Batch, states: readonly Vector[][], slot: number, row: number): void {
     const origin = this.#companions.length;
     for (let i = 0; i < states.length; i++) {
-      const isTaken = this.#aggregators[i]!.merge(slot, states[i]!, row, origin);
+      const isTaken = this.aggregators[i]!.merge(slot, states[i]!, row, origin);
       if (!isTaken || i !== this.#shape.companionOf) continue;
       this.#companions.push(
         this.#shape.companions.map((_, c) =>
@@ -145,19 +173,13 @@ export class AggregateMerger {
   }
 
   #slot(group: number, window: number): number {
-    const slot = this.#groups.slot(group, window);
+    const slot = this.groups.slot(group, window);
     if (slot >= this.#grownSlots) {
       this.#grownSlots = grownLength(this.#grownSlots, slot + 1);
-      this.#updateClaim();
-      for (const aggregator of this.#aggregators) aggregator.grow(this.#grownSlots);
+      if (this.#slotBytes > this.#claim.bytes) this.#claim.set(this.#slotBytes);
+      for (const aggregator of this.aggregators) aggregator.grow(this.#grownSlots);
     }
     return slot;
-  }
-
-  #updateClaim(): void {
-    const companions = this.#companions.length * this.#shape.companions.length * COMPANION_BYTES;
-    const states = this.#grownSlots * this.#aggregators.length * STATE_BYTES;
-    this.#claim.set(this.#groups.byteSize + states + companions + this.#heldBytes);
   }
 
   /** Yields the result's batches, and undefined at yield points. */
@@ -165,41 +187,45 @@ export class AggregateMerger {
     const { groupBy, window } = this.#shape;
     // Without keys and windows there is one group, even if it has no rows.
     if (groupBy.length === 0 && window === undefined && !this.#merge.dropsEmptyRows)
-      this.#slot(this.#groups.group([]), 0);
-    const slots = this.#groups.slots;
+      this.#slot(this.groups.group([]), 0);
+    const slots = this.groups.slots;
     if (slots === 0) return;
     const isLong = slots > ROWS_PER_STEP;
-    this.#memory.claim().set(slots * ORDER_BYTES);
-    const grouped = this.#groups.grouped();
+    this.charge();
+    const grouped = this.groups.grouped();
     if (isLong) yield undefined;
     this.#linkWindows(grouped);
-    for (const aggregator of this.#aggregators) aggregator.settle?.();
+    for (const aggregator of this.aggregators) aggregator.settle?.();
     if (isLong) yield undefined;
-    const source = new OutputSource(this.#aggregators, this.#groups, this.#companions, {
+    const source = new OutputSource(this.aggregators, this.groups, this.#companions, {
       slots,
       companionOf: this.#shape.companionOf,
       window,
       bounds: this.#bounds,
     });
     if (isLong) yield undefined;
-    const { outputs, order } = this.#merge;
+    const { outputs, order, dropsEmptyRows } = this.#merge;
     const size = batchRows(columns.length);
     const take = (rows: readonly number[]): Batch => {
-      const numbers = Uint32Array.from(rows);
+      const numbers = new Uint32Array(rows);
       return {
         rows: rows.length,
         columns: outputs.map((output, i) => source.column(output, columns[i]!, numbers)),
       };
     };
-    const numbers = order.groups === 'appearance' ? undefined : yield* this.#groups.ordered();
+    const numbers = order.groups === 'appearance' ? undefined : yield* this.groups.ordered();
     if (order.groups === 'descending') numbers?.reverse();
-    let waiting: number[] = [];
-    for (let i = 0; i < this.#groups.count; i++) {
-      if ((i + 1) % ROWS_PER_STEP === 0) yield undefined;
-      for (const row of this.#rowsOfGroup(numbers?.[i] ?? i, grouped, source)) {
-        if (waiting.push(row) < size) continue;
-        yield take(waiting);
-        waiting = [];
+    const waiting: number[] = [];
+    for (let i = 0, visited = 0; i < this.groups.count; i++) {
+      const group = numbers?.[i] ?? i;
+      const from = grouped.starts[group]!;
+      const to = grouped.starts[group + 1]!;
+      for (let at = from; at < to; at++) {
+        if (++visited % SLOTS_PER_STEP === 0) yield undefined;
+        const slot = grouped.slots[order.windowsDescending ? to - 1 - (at - from) : at]!;
+        if (Number.isNaN(this.#bounds?.ends[slot])) continue;
+        if (!dropsEmptyRows || this.#hasResult(slot)) source.pushRows(slot, order, waiting);
+        while (waiting.length >= size) yield take(waiting.splice(0, size));
       }
     }
     if (waiting.length > 0) yield take(waiting);
@@ -208,12 +234,12 @@ export class AggregateMerger {
   /** Passes each group's windows, in order, to the functions that depend on adjacent windows. */
   #linkWindows({ starts, slots }: GroupedSlots): void {
     const { window } = this.#shape;
-    const linked = this.#aggregators.filter((aggregator) => aggregator.link !== undefined);
+    const linked = this.aggregators.filter((aggregator) => aggregator.link !== undefined);
     if (linked.length === 0 || !isIntervalWindow(window)) return;
     const windows = windowCutter(window);
     if (windows.overlaps) return;
-    const { slotWindow } = this.#groups;
-    for (let group = 0; group < this.#groups.count; group++) {
+    const { slotWindow } = this.groups;
+    for (let group = 0; group < this.groups.count; group++) {
       const ordered = [...slots.subarray(starts[group], starts[group + 1])];
       for (const aggregator of linked) {
         aggregator.link?.(ordered, (slot) => [slotWindow[slot]!, windows.end(slotWindow[slot]!)]);
@@ -221,21 +247,8 @@ export class AggregateMerger {
     }
   }
 
-  /** A group's rows, ordered by window; the entries of a slot are ordered by time or value. */
-  #rowsOfGroup(group: number, { starts, slots }: GroupedSlots, source: OutputSource): number[] {
-    const { order, dropsEmptyRows } = this.#merge;
-    const [from, to] = [starts[group]!, starts[group + 1]!];
-    const rows: number[] = [];
-    for (let i = from; i < to; i++) {
-      const slot = slots[order.windowsDescending ? to - 1 - (i - from) : i]!;
-      if (Number.isNaN(this.#bounds?.ends[slot])) continue;
-      if (!dropsEmptyRows || this.#hasResult(slot)) source.pushRows(slot, order, rows);
-    }
-    return rows;
-  }
-
   #hasResult(slot: number): boolean {
-    for (const aggregator of this.#aggregators) if (aggregator.hasResult(slot)) return true;
+    for (const aggregator of this.aggregators) if (aggregator.hasResult(slot)) return true;
     return false;
   }
 }

@@ -2,15 +2,10 @@
 import { batchRows, decodeOwnBatch } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
-import type { AggregateMerge, Gather, Values } from '../physical/nodes.ts';
-import type { PlanColumn } from '../types/metadata.ts';
-import { AggregateMerger, ROWS_PER_STEP } from './merge-aggregate.ts';
+import type { Gather, Values } from '../physical/nodes.ts';
 import { mergeOrdered } from './merge-ordered.ts';
-import { resultOfOneBatch } from './one-batch.ts';
+import { mergePartials } from './merge-partials.ts';
 import type { RunningHost } from './plan-host.ts';
-
-/** Partial states merged between two pauses if the host has no `isDue`: a few ms of work. */
-const ROWS_PER_PAUSE = 8192;
 
 /** The services that a merge needs from its host. */
 type MergeHost = Omit<RunningHost, 'open'>;
@@ -28,7 +23,8 @@ export async function* mergeResults(
   const iterators = streams.map((stream) => stream[Symbol.asyncIterator]());
   try {
     if (merge.kind === 'ordered') yield* mergeOrdered(iterators, merge, columns, host);
-    else if (merge.kind === 'aggregate') yield* mergeAggregate(columns, merge, iterators, host);
+    else if (merge.kind === 'aggregate')
+      yield* mergePartials(merge, columns, iterators, start(iterators), host);
     else {
       const started = start(iterators);
       for (const [i, iterator] of iterators.entries())
@@ -67,37 +63,4 @@ export function valueBatches({ rows, columns }: Values): Batch[] {
     batches.push({ rows: part.length, columns: vectors });
   }
   return batches;
-}
-
-async function* mergeAggregate(
-  columns: readonly PlanColumn[],
-  merge: AggregateMerge,
-  iterators: readonly Stream[],
-  { pause, isDue, memory }: MergeHost,
-): AsyncGenerator<Batch> {
-  const started = start(iterators);
-  let second: IteratorResult<Uint8Array> | undefined;
-  if (iterators.length === 1) {
-    const first = await started[0]!;
-    second = first.done ? undefined : await iterators[0]!.next();
-    const direct = second?.done === true ? resultOfOneBatch(merge, first.value) : undefined;
-    if (direct !== undefined) return yield* direct;
-  }
-  const merger = new AggregateMerger(merge, memory);
-  let rows = 0;
-  for (const [i, iterator] of iterators.entries()) {
-    let step = await started[i]!;
-    for (; !step.done; step = second ?? (await iterator.next()), second = undefined) {
-      for (const added of merger.add(step.value)) {
-        rows += added;
-        if (isDue === undefined ? rows < ROWS_PER_PAUSE : rows < ROWS_PER_STEP || !isDue())
-          continue;
-        rows = 0;
-        await pause();
-      }
-    }
-  }
-  for (const batch of merger.finish(columns))
-    if (batch !== undefined) yield batch;
-    else if (isDue?.() === true) await pause();
 }

@@ -3,7 +3,7 @@
  * with little output. Most dashboard queries qualify, and pulling their single batch through
  * asynchronous generators would cost more than computing it.
  */
-import { Account, assert, decodeOwnBatch, workDone, type Batch } from '@tdnode/common';
+import { Account, assert, decodeBatch, decodeOwnBatch, workDone, type Batch } from '@tdnode/common';
 import type { Gather, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { fillRows } from './fill.ts';
 import { AggregateMerger } from './merge-aggregate.ts';
@@ -100,7 +100,7 @@ function gathered(
   if (isLong) throw new InputTooLarge();
   const merger = new AggregateMerger(merge, memory);
   // The input is small, so the yield points of both generators are ignored.
-  for (const bytes of all) for (const _ of merger.add(bytes));
+  for (const bytes of all) for (const _ of merger.add(decodeBatch(bytes)));
   return [...merger.finish(columns)].filter((batch) => batch !== undefined);
 }
 

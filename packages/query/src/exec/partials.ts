@@ -1,22 +1,47 @@
-import { SqlType, batchRows, encodeBatch, type TagValue, type Vector } from '@tdnode/common';
-import type { GroupKey } from '@tdnode/contracts';
+import { SqlType, batchRows, encodeBatch } from '@tdnode/common';
+import type { Batch, TagValue, Vector } from '@tdnode/common';
+import type { AggregateFragment, GroupKey } from '@tdnode/contracts';
 import { ColumnBuilder } from '../column-builder.ts';
+import type { Aggregator } from '../functions/aggregator.ts';
 import { sliceVector } from '../operators/vectors.ts';
 import { isIntervalWindow } from '../operators/window.ts';
-import type { AggregateRun } from './aggregate-run.ts';
+import type { AggregateShape } from '../physical/nodes.ts';
+import type { Groups } from './groups.ts';
+
+/** The state of an aggregate, in a fragment or at the coordinator. */
+export interface SlotStates {
+  readonly groups: Groups;
+  readonly aggregators: readonly Aggregator[];
+  /** The start and end of a slot's data-dependent window. */
+  boundsOf(slot: number): readonly [start: number, end: number];
+  /** Companion `index` of the row that has this origin and time. */
+  companion(index: number, origin: number, time: number): TagValue;
+}
+
+/** Yields a run's partial states as encoded batches. */
+export function* emitPartials(
+  run: SlotStates & { readonly fragment: AggregateFragment },
+  isPiece = false,
+): Generator<Uint8Array> {
+  for (const batch of partialBatches(run, run.fragment, isPiece)) yield encodeBatch(batch);
+}
 
 /**
- * Yields a run's partial states as encoded batches; `AggregateFragment` describes the columns.
- * `isPiece` is true if the fragment may send further states for the same slots.
+ * Yields partial states; `AggregateFragment` describes the columns. `isPiece` is true if there may
+ * be further states of the same slots.
  */
-export function* emitPartials(run: AggregateRun, isPiece = false): Generator<Uint8Array> {
-  const { groups, aggregators, fragment } = run;
+export function* partialBatches(
+  run: SlotStates,
+  shape: AggregateShape,
+  isPiece: boolean,
+): Generator<Batch> {
+  const { groups, aggregators } = run;
   const slots = groups.slots;
   if (slots === 0) return;
   const entrySlots = aggregators[0]!.entrySlots?.(slots);
   const rows = entrySlots?.length ?? slots;
   const states = aggregators.flatMap((aggregator) => aggregator.partial(slots, isPiece));
-  const { companionOf, groupBy, companions, window } = fragment;
+  const { companionOf, groupBy, companions, window } = shape;
   const selector = companions.length === 0 ? undefined : aggregators[companionOf];
   const [origins, times] = [selector?.origins?.(slots), selector?.times?.(slots)];
   const slotOf = (row: number): number => (entrySlots === undefined ? row : entrySlots[row]!);
@@ -41,14 +66,12 @@ export function* emitPartials(run: AggregateRun, isPiece = false): Generator<Uin
     }
     for (const state of states) columns.push(sliceVector(state, from, to));
     companions.forEach((source, c) =>
-      columns.push(
-        column(typeOf(source), (row) => run.origins.value(c, origins![row]!, times![row]!)),
-      ),
+      columns.push(column(typeOf(source), (row) => run.companion(c, origins![row]!, times![row]!))),
     );
-    yield encodeBatch({ rows: to - from, columns });
+    yield { rows: to - from, columns };
   }
 }
 
-function typeOf(key: GroupKey): SqlType {
+export function typeOf(key: GroupKey): SqlType {
   return key.kind === 'tbname' ? SqlType.BINARY : key.type;
 }

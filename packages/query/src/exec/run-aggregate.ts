@@ -1,4 +1,4 @@
-import type { Vector } from '@tdnode/common';
+import { encodeBatch, type Vector } from '@tdnode/common';
 import { TIME_INPUT, type AggregateFragment } from '@tdnode/contracts';
 import { isNull } from '../functions/cells.ts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
@@ -11,6 +11,7 @@ import { emitPartials } from './partials.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
 import { tablesOfFragment, type FilteredTable } from './table-list.ts';
+import { tablesByKey } from './tables-by-key.ts';
 
 /**
  * Bounds on the tables read together: enough to pay for the setup, and few enough to keep their
@@ -34,9 +35,12 @@ export function* runAggregate(
   const first = new AggregateRun(fragment, memory.claim());
   const slice = new Slice();
   const finder = new BlockRowsFinder(fragment.scan, undefined, first.countsOnly);
-  const context = { scan, slice, finder };
+  const context = { scan, slice, finder, isOrdered: false };
   const tables = tablesOfFragment(fragment, scan, slice);
-  const run = yield* (takesBatches(fragment) ? runInChunks : runTables)(first, tables, context);
+  const sorted = fragment.pieces?.order && (yield* tablesByKey(first, tables, scan, memory));
+  context.isOrdered = sorted?.isSorted === true;
+  const read = takesBatches(fragment) && !context.isOrdered ? runInChunks : runTables;
+  const run = yield* read(first, sorted?.tables ?? tables, context);
   yield* emitPartials(run, run !== first);
 }
 
@@ -53,7 +57,7 @@ function* runTables(
       run = yield* runTable(run, filtered, context);
     else {
       if (context.slice.spend(BLOCK_UNITS)) yield undefined;
-      if (run.isFull) run = yield* emitAndRestart(run);
+      if (run.isFull) run = yield* emitAndRestart(run, context);
     }
   return run;
 }
@@ -100,7 +104,7 @@ function* runChunk(
     if (context.slice.spend(batch === undefined ? STEP_UNITS : aggregate.add(run, batch)))
       yield undefined;
     run.updateHeldBytes();
-    if (run.isFull) run = yield* emitAndRestart(run);
+    if (run.isFull) run = yield* emitAndRestart(run, context);
   }
   return yield* runTables(
     run,
@@ -132,14 +136,17 @@ interface TableContext {
   readonly scan: Scan;
   readonly slice: Slice;
   readonly finder: BlockRowsFinder;
+  /** Whether the tables come in the order of their groups, and the coordinator does not know yet. */
+  isOrdered: boolean;
 }
 
 /** Reads one table. Returns the run to continue with. */
 function* runTable(
   first: AggregateRun,
   filtered: FilteredTable,
-  { scan, slice, finder }: TableContext,
+  context: TableContext,
 ): Generator<Uint8Array | undefined, AggregateRun> {
+  const { scan, slice, finder } = context;
   let run = first;
   let origin = run.originOf(filtered.table);
   const reading = filtered.condition === undefined ? run.edge : undefined;
@@ -170,7 +177,7 @@ function* runTable(
       if (slice.spend(units + BLOCK_UNITS)) yield undefined;
       if (reading !== undefined && rows.count > 0 && hasFoundAllRows(run, block)) break;
       if (!run.isFull) continue;
-      run = yield* emitAndRestart(run);
+      run = yield* emitAndRestart(run, context, group);
       origin = run.originOf(filtered.table);
       group = undefined;
     }
@@ -178,13 +185,19 @@ function* runTable(
     cursor.close();
   }
   if (consecutive !== undefined) yield* consecutive.end(run);
-  return run.isFull ? yield* emitAndRestart(run) : run;
+  return run.isFull ? yield* emitAndRestart(run, context) : run;
 }
 
 /** Sends a run's partial states, and returns a new run for the remaining rows. */
-function* emitAndRestart(run: AggregateRun): Generator<Uint8Array, AggregateRun> {
+function* emitAndRestart(
+  run: AggregateRun,
+  context: TableContext,
+  tableGroup?: number,
+): Generator<Uint8Array, AggregateRun> {
+  if (context.isOrdered) yield encodeBatch({ rows: 0, columns: [] });
+  context.isOrdered = false;
   yield* emitPartials(run, true);
-  return new AggregateRun(run.fragment, run.claim);
+  return run.next(tableGroup);
 }
 
 /** Whether every call has found its row of this table in the block just read. */

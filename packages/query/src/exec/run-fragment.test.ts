@@ -161,7 +161,7 @@ test('no function produces unbounded strings', async () => {
 });
 
 test('fragments share a pool and release their memory', () => {
-  const pool = ResourcePool.of({ queries: 20 << 20, buffers: 0, disk: 0 });
+  const pool = ResourcePool.of({ queries: 4 << 20, buffers: 0, disk: 0 });
   const rows = Array.from({ length: 250_000 }, (_, i) => ({ ts: i * 10, values: [i] }));
   const large = { ...world, tables: [{ name: 't0', tags: [0], vgId: 2, rows }] };
   const statement = parseStatement('select count(*) from st interval(10a)');
@@ -173,14 +173,18 @@ test('fragments share a pool and release their memory', () => {
     while (work.next().value === undefined);
     return work;
   };
-  const first = begin();
-  expect(begin).toThrow(
+  const running: Generator<Uint8Array | undefined>[] = [];
+  // Each sends its states earlier than the one before, until not even one block fits.
+  expect(() => {
+    while (running.length < 100) running.push(begin());
+  }).toThrow(
     expect.objectContaining({
       code: ErrorCode.QRY_NOT_ENOUGH_BUFFER,
       detail: expect.stringContaining('queryBufferSize'),
     }),
   );
-  first.return(undefined);
+  expect(running.length).toBeGreaterThan(2);
+  for (const work of running) work.return(undefined);
   expect(pool.takenBytes('queries')).toBe(0);
   begin().return(undefined);
 });

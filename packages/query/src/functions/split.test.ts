@@ -173,6 +173,12 @@ test.each(cases.flatMap(([name, types]) => types.map((type): [string, SqlType] =
             for (let row = 0; row < part.rows; row++) merged.merge(0, part.columns, row, 0);
           }
           expect(roundedIfFloat(plain(merged))).toEqual(roundedIfFloat(plain(whole)));
+          // A merge that spills passes its states on in the same way.
+          const spilled = sent(merged);
+          const again = findFunction(name)!.create(call);
+          again.grow(1);
+          for (let row = 0; row < spilled.rows; row++) again.merge(0, spilled.columns, row, 0);
+          expect(roundedIfFloat(plain(again))).toEqual(roundedIfFloat(plain(whole)));
         },
       ),
       { seed: 20_210 },

@@ -62,6 +62,7 @@ export function lowerAggregate(
     windowLimit: undefined,
     interp,
     lookBack: lookBack && { from: MIN_TIME, heldTo: lookBack.heldTo },
+    pieces: { bytes: environment.memoryBudgetBytes / 4, order: undefined },
     ...merge.shape,
   };
   const order = time === undefined ? [] : [{ expr: time, descending: false }];

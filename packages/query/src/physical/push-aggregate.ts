@@ -1,10 +1,13 @@
 /** An aggregate over a scan runs in the vnodes, which send partial states. */
-import type { AggregateFragment } from '@tdnode/contracts';
+import type { AggregateFragment, Window } from '@tdnode/contracts';
 import { fieldsIn, type Expr } from '../logical/expr.ts';
 import type { AggregateCall, AggregateNode, ScanNode } from '../logical/nodes.ts';
 import { fieldOfScan, separatesTables } from '../logical/properties.ts';
+import { isIntervalWindow, windowCutter } from '../operators/window.ts';
+import type { PlanEnvironment } from '../types/metadata.ts';
 import { aggregateMergeOf, neededCalls, needsWholeGroups } from './aggregate-shape.ts';
 import { gathered, overFields, selectorOf, type PushDown } from './lowering.ts';
+import type { AggregateShape } from './nodes.ts';
 import { openScan } from './push-scan.ts';
 
 export const pushAggregate: PushDown = (node, wanted, lowering) => {
@@ -27,11 +30,42 @@ export const pushAggregate: PushDown = (node, wanted, lowering) => {
       windowLimit,
       interp,
       lookBack: lookBack && { from: filter.from, heldTo: lookBack.heldTo },
+      pieces: piecesOf(node, scan, merge.shape, lowering.environment),
       ...merge.shape,
     };
     return gathered(scan, fragment, merge, fields, lowering);
   });
 };
+
+/** The fragments of all vgroups together may hold as much as the coordinator. */
+function piecesOf(
+  { order, interp, lookBack, windowLimit }: AggregateNode,
+  { table }: ScanNode,
+  { groupBy, window }: AggregateShape,
+  environment: PlanEnvironment,
+): NonNullable<AggregateFragment['pieces']> {
+  const isOneTable = table.kind !== 'stable';
+  const vgroups = isOneTable ? 1 : Math.max(1, environment.vgroups(table.db).length);
+  const isByTable =
+    groupBy.every(({ kind }) => kind !== 'column') &&
+    (isOneTable ||
+      (order.groups !== 'appearance' && groupBy.some(({ kind }) => kind === 'tbname')));
+  const hasAscendingWindows =
+    window !== undefined &&
+    !order.windowsDescending &&
+    (interp ?? lookBack ?? windowLimit) === undefined &&
+    !windowsOverlap(window);
+  const direction = order.groups === 'descending' ? 'descending' : 'ascending';
+  return {
+    bytes: environment.memoryBudgetBytes / vgroups,
+    order: isByTable && hasAscendingWindows ? direction : undefined,
+  };
+}
+
+function windowsOverlap(window: Window): boolean {
+  if (isIntervalWindow(window)) return windowCutter(window).overlaps;
+  return window.kind === 'count' && window.step < window.rows;
+}
 
 function canPush(node: AggregateNode, scan: ScanNode, calls: readonly AggregateCall[]): boolean {
   const { keys, window, time, interp, lookBack, followsTables } = node;

@@ -23,6 +23,12 @@ export class RowOrder {
     return 0;
   }
 
+  /** Whether a row differs from the one before it, which may be the last of the `previous` batch. */
+  startsRun(previous: Batch | undefined, batch: Batch, row: number): boolean {
+    if (row > 0) return this.compare(batch, row - 1, batch, row) !== 0;
+    return previous === undefined || this.compare(previous, previous.rows - 1, batch, 0) !== 0;
+  }
+
   /** Whether the rows `[from, to)` are in this order. */
   isSorted(batch: Batch, from: number, to: number): boolean {
     const key = this.#keys[0];

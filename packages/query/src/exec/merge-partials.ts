@@ -1,0 +1,190 @@
+/**
+ * Turns the partial states that an aggregate's fragments send into its result.
+ *
+ * The states are merged in memory if they fit. Otherwise they are brought into the order of the
+ * result, and merged a few slots at a time. Fragments may send them in that order; others go through
+ * a sort, which spills to disk.
+ */
+import { batchRows, decodeBatch, type Batch } from '@tdnode/common';
+import { findFunction } from '../functions/table.ts';
+import { sliceBatch } from '../operators/vectors.ts';
+import { isIntervalWindow, windowCutter } from '../operators/window.ts';
+import type { AggregateMerge } from '../physical/nodes.ts';
+import { mergeInOrder } from '../sort/merge-in-order.ts';
+import { RowOrder } from '../sort/row-order.ts';
+import type { PlanColumn } from '../types/metadata.ts';
+import { AggregateMerger, ROWS_PER_STEP } from './merge-aggregate.ts';
+import { resultOfOneBatch } from './one-batch.ts';
+import { partialBatches } from './partials.ts';
+import type { RunningHost } from './plan-host.ts';
+import { partialTypes, slotKeys, sortPartials } from './sort-partials.ts';
+
+/** Partial states merged between two pauses if the host has no `isDue`: a few ms of work. */
+const ROWS_PER_PAUSE = 8192;
+/** The share of the query's budget that slots may take before they spill. Other operators need memory too. */
+const SHARE_IN_MEMORY = 3 / 4;
+/** The slots, and the share of the budget, at which ordered states are turned into results. */
+const SLOTS_AT_ONCE = 8192;
+const SHARE_AT_ONCE = 1 / 8;
+
+type Host = Omit<RunningHost, 'open'>;
+type Stream = AsyncIterator<Uint8Array>;
+type Step = IteratorResult<Uint8Array>;
+
+/** `started` has the first step of each stream. */
+export async function* mergePartials(
+  merge: AggregateMerge,
+  columns: readonly PlanColumn[],
+  streams: readonly Stream[],
+  started: readonly Promise<Step>[],
+  host: Host,
+): AsyncGenerator<Batch> {
+  const ordered: Source[] = [];
+  const others: Source[] = [];
+  for (const [i, stream] of streams.entries()) {
+    const first = await started[i]!;
+    if (first.done === true) continue;
+    const batch = decodeBatch(first.value);
+    const second = batch.rows === 0 || streams.length === 1 ? await stream.next() : undefined;
+    const direct = second?.done === true ? resultOfOneBatch(merge, first.value) : undefined;
+    if (direct !== undefined) return yield* direct;
+    const read = second?.done === false ? [batch, decodeBatch(second.value)] : [batch];
+    if (batch.rows === 0) ordered.push({ read: read.slice(1), stream });
+    else others.push({ read, stream });
+  }
+  const merging = new Merging(merge, columns, host);
+  if (ordered.length === 0) return yield* merging.ofAny(batchesOf(others));
+  // So many results are not for the thread that serves requests.
+  host.expect?.(Infinity);
+  const types = partialTypes(merge.shape, ordered[0]!.read[0]!);
+  const sources = ordered.map((source) => batchesOf([source]));
+  if (others.length > 0) sources.push(sortPartials(batchesOf(others), merge, types, host));
+  const output = { types, size: batchRows(types.length), pause: host.pause };
+  try {
+    yield* merging.ofOrdered(
+      sources.length === 1
+        ? sources[0]!
+        : mergeInOrder(sources, new RowOrder(slotKeys(merge)), output),
+    );
+  } finally {
+    for (const source of sources) void source.return(undefined);
+  }
+}
+
+/** A stream, and the batches that have been read from it already. */
+interface Source {
+  readonly read: Batch[];
+  readonly stream: Stream;
+}
+
+async function* batchesOf(sources: readonly Source[]): AsyncGenerator<Batch> {
+  for (const { read, stream } of sources) {
+    for (let batch = read.shift(); batch !== undefined; batch = read.shift()) yield batch;
+    for (let step = await stream.next(); step.done !== true; step = await stream.next())
+      yield decodeBatch(step.value);
+  }
+}
+
+class Merging {
+  readonly #merge: AggregateMerge;
+  readonly #columns: readonly PlanColumn[];
+  readonly #host: Host;
+  #merger: AggregateMerger;
+  /** Rows merged since the last pause. */
+  #rows = 0;
+
+  constructor(merge: AggregateMerge, columns: readonly PlanColumn[], host: Host) {
+    this.#merge = merge;
+    this.#columns = columns;
+    this.#host = host;
+    this.#merger = new AggregateMerger(merge, host.memory);
+  }
+
+  /** The result of states in any order. */
+  async *ofAny(partials: AsyncGenerator<Batch>): AsyncGenerator<Batch> {
+    const host = this.#host;
+    for await (const batch of partials) {
+      await this.#add(batch);
+      if (this.#merger.reserve(host.memory.budgetBytes * SHARE_IN_MEMORY)) continue;
+      // Only another thread may have the disk.
+      host.expect?.(Infinity);
+      if (host.newFile === undefined || this.#merger.groups.slots < 2) this.#merger.charge();
+      else {
+        const types = partialTypes(this.#merge.shape, batch);
+        return yield* this.ofOrdered(
+          sortPartials(this.#spilled(partials), this.#merge, types, host),
+        );
+      }
+    }
+    yield* this.#results();
+  }
+
+  /** The result of states that are in its order. */
+  async *ofOrdered(partials: AsyncIterable<Batch>): AsyncGenerator<Batch> {
+    const keys = slotKeys(this.#merge);
+    const together = new RowOrder(
+      linksWindows(this.#merge) ? keys.slice(0, this.#merge.shape.groupBy.length) : keys,
+    );
+    const maxBytes = this.#host.memory.budgetBytes * SHARE_AT_ONCE;
+    let last: Batch | undefined;
+    let isFull = false;
+    for await (const batch of partials) {
+      let cut = 0;
+      if (isFull) {
+        while (cut < batch.rows && !together.startsRun(last, batch, cut)) cut++;
+        if (cut > 0) await this.#add(sliceBatch(batch, 0, cut));
+        if (cut < batch.rows) {
+          yield* this.#results();
+          this.#restart();
+        }
+      }
+      if (cut < batch.rows) await this.#add(sliceBatch(batch, cut, batch.rows));
+      last = batch;
+      isFull = this.#merger.charge() > maxBytes || this.#merger.groups.slots >= SLOTS_AT_ONCE;
+    }
+    yield* this.#results();
+  }
+
+  async #add(batch: Batch): Promise<void> {
+    const { isDue, pause } = this.#host;
+    for (const added of this.#merger.add(batch)) {
+      this.#rows += added;
+      if (
+        isDue === undefined ? this.#rows < ROWS_PER_PAUSE : this.#rows < ROWS_PER_STEP || !isDue()
+      )
+        continue;
+      this.#rows = 0;
+      await pause();
+    }
+  }
+
+  /** Yields the results of the states that have been merged, and gives back their memory. */
+  async *#results(): AsyncGenerator<Batch> {
+    const { isDue, pause } = this.#host;
+    for (const batch of this.#merger.finish(this.#columns))
+      if (batch !== undefined) yield batch;
+      else if (isDue?.() === true) await pause();
+    this.#merger.release();
+  }
+
+  /** Yields and forgets the states that have been merged, and then yields the remaining ones. */
+  async *#spilled(rest: AsyncIterable<Batch>): AsyncGenerator<Batch> {
+    yield* partialBatches(this.#merger, this.#merge.shape, true);
+    this.#restart();
+    yield* rest;
+  }
+
+  #restart(): void {
+    this.#merger.release();
+    this.#merger = new AggregateMerger(this.#merge, this.#host.memory);
+  }
+}
+
+/** Whether the result of a window depends on the other windows of its group. */
+function linksWindows({ shape: { window, functions } }: AggregateMerge): boolean {
+  return (
+    isIntervalWindow(window) &&
+    !windowCutter(window).overlaps &&
+    functions.some((call) => findFunction(call.name)!.create(call).link !== undefined)
+  );
+}
