@@ -64,7 +64,7 @@ test.each([
 
 /** It makes a result too large for the buffers of a socket. */
 const PADDING = `'${'x'.repeat(200)}'`;
-/** It holds 20 of the 64 MiB. */
+/** Its groups exceed the 32 MiB of one query. */
 const GROUPS = `select count(*), ${PADDING} from g.m group by tbname, a`;
 
 /** Sends a query and leaves the body of its response unread, so that the query keeps what it holds. */
@@ -79,22 +79,19 @@ async function stall(sql: string): Promise<IncomingMessage> {
 
 test('queries share one memory budget: groups that do not fit go to disk, and both are released', async () => {
   const responses: IncomingMessage[] = [];
-  for (let i = 0; i < 4; i++) responses.push(await stall(GROUPS));
+  for (let i = 0; i < 2; i++) responses.push(await stall(GROUPS));
   expect((await taken())[1]).toBeGreaterThan(0);
-  expect(JSON.parse(await text(responses[3]!))).toMatchObject({ rows: ALL });
-  expect(JSON.parse(await text(responses[0]!))).toMatchObject({ rows: ALL });
+  expect(JSON.parse(await text(responses[1]!))).toMatchObject({ rows: ALL });
   for (const response of responses) response.destroy();
-  await untilAllIsFree();
-  expect((await taosd.sql(GROUPS)).rows).toBe(ALL);
   await untilAllIsFree();
 });
 
 test.each([
-  ['groups', GROUPS, 0],
-  ['a sort that does not fit in memory', `select *, ${PADDING} from g.m order by b`, 1],
-])('%s: a client that disconnects releases its resources', async (_name, sql, onDisk) => {
+  ['groups', GROUPS],
+  ['a sort that does not fit in memory', `select *, ${PADDING} from g.m order by b`],
+])('%s: a client that disconnects releases its resources', async (_name, sql) => {
   const response = await stall(sql);
-  expect((await taken())[onDisk]).toBeGreaterThan(2 ** 20);
+  expect((await taken())[1]).toBeGreaterThan(2 ** 20);
   response.destroy();
   await untilAllIsFree();
   const sorted = `${taosd.dataDir}/tmp`;

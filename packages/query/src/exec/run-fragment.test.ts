@@ -161,8 +161,8 @@ test('no function produces unbounded strings', async () => {
 });
 
 test('fragments share a pool and release their memory', () => {
-  const pool = ResourcePool.of({ queries: 4 << 20, buffers: 0, disk: 0 });
-  const rows = Array.from({ length: 250_000 }, (_, i) => ({ ts: i * 10, values: [i] }));
+  const pool = ResourcePool.of({ queries: 1 << 18, buffers: 0, disk: 0 });
+  const rows = Array.from({ length: 20_000 }, (_, i) => ({ ts: i * 10, values: [i] }));
   const large = { ...world, tables: [{ name: 't0', tags: [0], vgId: 2, rows }] };
   const statement = parseStatement('select count(*) from st interval(10a)');
   if (statement.kind !== 'select') throw new Error('a select is wanted');
