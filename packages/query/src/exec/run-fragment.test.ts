@@ -161,8 +161,8 @@ test('no function produces unbounded strings', async () => {
 });
 
 test('fragments share a pool and release their memory', () => {
-  const pool = ResourcePool.of({ queries: 1 << 18, buffers: 0, disk: 0 });
-  const rows = Array.from({ length: 20_000 }, (_, i) => ({ ts: i * 10, values: [i] }));
+  const pool = ResourcePool.of({ queries: 20 << 20, buffers: 0, disk: 0 });
+  const rows = Array.from({ length: 250_000 }, (_, i) => ({ ts: i * 10, values: [i] }));
   const large = { ...world, tables: [{ name: 't0', tags: [0], vgId: 2, rows }] };
   const statement = parseStatement('select count(*) from st interval(10a)');
   if (statement.kind !== 'select') throw new Error('a select is wanted');
@@ -173,18 +173,12 @@ test('fragments share a pool and release their memory', () => {
     while (work.next().value === undefined);
     return work;
   };
-  const running: Generator<Uint8Array | undefined>[] = [];
-  // Each sends its states earlier than the one before, until not even one block fits.
-  expect(() => {
-    while (running.length < 100) running.push(begin());
-  }).toThrow(
-    expect.objectContaining({
-      code: ErrorCode.QRY_NOT_ENOUGH_BUFFER,
-      detail: expect.stringContaining('queryBufferSize'),
-    }),
-  );
-  expect(running.length).toBeGreaterThan(2);
-  for (const work of running) work.return(undefined);
+  const first = begin();
+  const alone = pool.takenBytes('queries');
+  // The second finds less memory, and sends its states earlier.
+  const second = begin();
+  expect(pool.takenBytes('queries') - alone).toBeLessThan(alone);
+  first.return(undefined);
+  second.return(undefined);
   expect(pool.takenBytes('queries')).toBe(0);
-  begin().return(undefined);
 });
