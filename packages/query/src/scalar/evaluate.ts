@@ -55,7 +55,7 @@ export function attempt(
   const zone = timeZone(program.zone);
   let failures: (Failure | undefined)[] | undefined;
   const fail = (row: number, failure: Failure): void => {
-    (failures ??= new Array<Failure | undefined>(to))[row] ??= failure;
+    (failures ??= Array.from<Failure | undefined>({ length: to }))[row] ??= failure;
   };
   const values: Argument[] = [];
   for (const step of program.steps) {
