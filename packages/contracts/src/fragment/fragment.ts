@@ -197,6 +197,8 @@ const operators = {
     outputs: list(union({ ...rowOutputs, series: variant(6, { index: count }) })),
     /** Maximum number of rows needed per table. */
     limit: maybe(f64),
+    /** From this position in each table on, rows without a result are returned too. 0 or 1. */
+    keepsFrom: since(Level.declaredCalls, count),
   }),
   /** One row per table, of tags and names only. */
   tags: variant(2, {

@@ -33,4 +33,5 @@ export const aggregateName = nameFrom({
     last, last_max, last_row, leastsquares, mavg, max, median, min, mode, percentile,
     percentile_nearest, rate, sample, spread, statecount, stateduration, std, stddev, stddev_pop,
     stddev_samp, sum, tail, time_in_state, top, twa, twa_step, unique, var_pop, var_samp, variance`),
+  [Level.declaredCalls]: names(`unique with null`),
 });

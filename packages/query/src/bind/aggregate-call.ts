@@ -21,6 +21,8 @@ export interface BoundCall {
   readonly input: Expr | undefined;
   readonly parameters: readonly number[];
   readonly result: ValueType;
+  /** For series functions: see `WindowNode.keepsFrom`. */
+  readonly keepsFrom?: number | undefined;
 }
 
 /** Binds a call of a function in `functions/table.ts`; `site` is that of its arguments. */
@@ -29,7 +31,9 @@ export function bindAggregateCall(written: Call, site: Site): BoundCall {
   const { context, scope } = site;
   if (call.distinct && (call.name !== 'count' || call.args.length !== 1))
     throw invalidOperation('invalid parameters', 'only count takes distinct, of one expression');
-  const definition = findFunction(call.distinct ? 'count distinct' : call.name)!;
+  const { keepsNullRows } = context.dialect;
+  const name = call.name === 'unique' && keepsNullRows ? 'unique with null' : call.name;
+  const definition = findFunction(call.distinct ? 'count distinct' : name)!;
   if (call.ignoresNulls && SEES_NULL.has(call.name))
     throw invalidOperation('invalid parameters', `${call.name} takes no ignore nulls: use where`);
   const [argument, ...constants] = call.args;
@@ -43,10 +47,11 @@ export function bindAggregateCall(written: Call, site: Site): BoundCall {
       `${definition.name} needs timestamps, and the subquery returns none`,
       'also select a timestamp column in the subquery',
     );
-  const input = withFilter(bindArgument(argument, definition, site), call, definition, site);
+  const input = withFilter(bindArgument(argument, definition, site), call, site);
   const parameters = bindParameters(definition, constants, context.environment);
   const { type, bytes } = input ?? BIGINT;
-  return { definition, input, parameters, result: definition.result(type, bytes) };
+  const keepsFrom = keepsNullRows ? definition.keepsFrom?.(parameters) : undefined;
+  return { definition, input, parameters, result: definition.result(type, bytes), keepsFrom };
 }
 
 /** `percentile_cont(0.9) within group (order by x)` is `percentile(x, 90)`. */
@@ -95,7 +100,7 @@ function bindArgument(
   if (!definition.accepts(input.type, isTime))
     throw invalidOperation(
       definition.refusal?.(input.type) ?? 'not support column types',
-      `${definition.name} does not take ${input.kind === 'field' ? input.name : 'this expression'}`,
+      `${definition.name.split(' ')[0]} does not take ${input.kind === 'field' ? input.name : 'this expression'}`,
     );
   return input;
 }
@@ -104,12 +109,7 @@ function bindArgument(
 const SEES_NULL: ReadonlySet<string> = new Set(['last_row', 'tail', 'unique', 'interp', 'elapsed']);
 
 /** `f(x) filter (where c)` is `f(case when c then x end)`. */
-function withFilter(
-  input: Expr | undefined,
-  { filter }: Call,
-  { name }: FunctionDefinition,
-  site: Site,
-): Expr | undefined {
+function withFilter(input: Expr | undefined, { name, filter }: Call, site: Site): Expr | undefined {
   const { exprs } = site.context;
   const condition = exprs.and(bindConjuncts(filter, site, 'filter'));
   if (condition === undefined) return input;

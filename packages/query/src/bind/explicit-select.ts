@@ -58,6 +58,11 @@ export interface Dialect {
   readonly minWindowTicks: number;
   /** `fill(linear)` skips and fills the NULLs of windows that have a row. */
   readonly interpolatesNulls: boolean;
+  /** `diff`, `statecount`, `stateduration` and `unique` return rows of NULL. */
+  readonly keepsNullRows: boolean;
+  readonly hasTailNewestFirst: boolean;
+  /** Over a window join, functions such as `csum` start again for each left row. */
+  readonly hasSeriesPerLeftRow: boolean;
 }
 
 /** Converts a limit clause. A negative limit means no limit. */

@@ -50,7 +50,9 @@ export function startAggregation(
   const keys = [...outerKeys, ...binder.partitionKeys, ...groups];
   const points = bindPoints(select, context);
   const shape =
-    points === undefined ? bindWindowShape(select, binder.rows) : windowOfPoints(points, context);
+    points === undefined
+      ? bindWindowShape(select, binder.rows, () => binder.range)
+      : windowOfPoints(points, context);
   const determined = determinedBy(keys, scope, select.window !== undefined || keys.length > 0);
   // The aggregates of a window join are those of each left row.
   if (
@@ -137,6 +139,12 @@ export function finishAggregation(
     node.calls.some(({ name }) => findFunction(name)!.needsTime === true);
   const isPerLeftRow =
     source.kind === 'join' && node.keys.some(({ expr }) => expr === source.rowNumber);
+  const order = groupOrderOf(
+    node.keys.map(({ expr }) => expr),
+    scope,
+  );
+  const isNewestFirst =
+    context.dialect.hasTailNewestFirst && calls.some(({ name }) => name === 'tail');
   const input = rowsWhere([...(ownsRange ? where.rest : where.all), ...conditions]);
   return {
     ...node,
@@ -145,10 +153,7 @@ export function finishAggregation(
         ? filtered(input, [exprs.isNotNull(time)], exprs)
         : input,
     dropsEmptyRows: (select.dropsEmptyRows && !isPerLeftRow) || isInterp,
-    order: groupOrderOf(
-      node.keys.map(({ expr }) => expr),
-      scope,
-    ),
+    order: isNewestFirst ? { ...order, entries: [{ by: 'time', descending: true }] } : order,
     followsTables: tags !== undefined && interp?.extends !== true,
     interp,
     lookBack,

@@ -40,6 +40,8 @@ export class SelectBinder {
   aggregation: Aggregation | undefined;
   partitionKeys: readonly Expr[] = [];
   range: TimeRange = { from: MIN_TIME, to: MAX_TIME };
+  /** For series over a window join: the number of the left row, and the time of its matches. */
+  joinWindow: { readonly row: Expr; readonly time: Expr } | undefined;
   /** Whether an expression needs the rows' times. */
   usesTime = false;
   readonly #select: ExplicitSelect;
@@ -201,6 +203,9 @@ export class SelectBinder {
     const bound = bindAggregateCall(call, site);
     this.usesTime ||= definition.needsTime === true;
     if (aggregation !== undefined) return aggregation.call(bound);
+    const { joinWindow } = this;
+    if (joinWindow !== undefined)
+      return this.windows.addSeries(call, bound, [joinWindow.row], joinWindow.time);
     return this.windows.addSeries(call, bound, this.partitionKeys, this.#scope.time!.expr);
   }
 
@@ -217,7 +222,7 @@ export class SelectBinder {
     const bound = bindAggregateCall(call, this.#results('none', false));
     return this.windows.addSeries(
       call,
-      { ...bound, input: bound.input && this.lift(bound.input) },
+      { ...bound, input: bound.input && this.lift(bound.input), keepsFrom: undefined },
       keyFields,
       window.start,
     );

@@ -67,6 +67,9 @@ export function bindSelect(branch: SelectBranch, context: BindContext, outer?: S
   const source = binder.rowSubqueries.pending()(select.tagsOnly ? tagScan(from) : from.node);
   binder.range = split;
   binder.partitionKeys = select.partitionBy.map((key) => binder.key(key, 'invalid column name'));
+  const join = from.node.kind === 'join' && select.partitionBy.length === 0 ? from.node : undefined;
+  if (dialect.hasSeriesPerLeftRow && join?.rowNumber !== undefined)
+    binder.joinWindow = { row: join.rowNumber, time: join.near!.right };
   const isGrouped = isAggregated(select) && scope.members.length > 0;
   if (!isGrouped) refuseWindowClauses(select);
   if (isGrouped)

@@ -2,16 +2,24 @@
 import {
   MS_PER_DAY,
   SqlType,
+  civilDay,
+  civilFromDays,
+  civilMonth,
+  civilYear,
   durationTicks,
   invalidOperation,
   isCalendarUnit,
   isFloatType,
+  ticksOfStored,
   ticksPerSecond,
+  timeArithmetic,
+  timeZone,
 } from '@tdnode/common';
-import type { IntervalWindow } from '@tdnode/contracts';
+import type { IntervalWindow, TimeRange } from '@tdnode/contracts';
 import type { DurationLiteral, Expression, SelectBranch, WindowClause } from '@tdnode/sql';
 import type { Expr } from '../logical/expr.ts';
 import type { WindowShape } from '../logical/nodes.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 import type { BindContext, Site } from './context.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
@@ -25,6 +33,7 @@ type IntervalClause = Extract<WindowClause, { kind: 'interval' }>;
 export function bindWindowShape(
   { window, sliding }: SelectBranch,
   site: Site,
+  rangeOf: () => TimeRange,
 ): WindowShape | undefined {
   if (sliding !== undefined && window?.kind !== 'interval')
     throw invalidOperation('sliding cannot be used without interval');
@@ -36,8 +45,12 @@ export function bindWindowShape(
       'interval query not supported, since the result of sub query not include valid timestamp column',
     );
   switch (window.kind) {
-    case 'interval':
-      return bindInterval(window, sliding, context);
+    case 'interval': {
+      const shape = bindInterval(window, sliding, context);
+      const from = window.isAuto ? rangeOf().from : MIN_TIME;
+      // An empty range may start after all times.
+      return from > MIN_TIME && from < MAX_TIME ? startingAt(shape, from) : shape;
+    }
     case 'session': {
       if (scope.resolve(window.column, 'invalid column name').role !== 'time')
         throw invalidOperation(
@@ -109,6 +122,34 @@ function bindInterval(
   if (window.isLocal || isOfDays(window.width) || isOfDays(sliding))
     return { kind: 'days', width, step, offset, zone: timeZone.name, precision };
   return { kind: 'fixed', width, step, phase: offset, precision };
+}
+
+/** The same windows, with the offset at which one of them starts at `from`. */
+function startingAt(window: IntervalWindow, from: number): IntervalWindow {
+  const { precision } = window;
+  const ticks = precision === 'ns' ? ticksOfStored(from) : BigInt(from);
+  if (window.kind === 'fixed') return { ...window, phase: modulo(ticks, window.step) };
+  const perMs = ticksPerSecond(precision) / 1000;
+  const ms = timeArithmetic(precision).toMs(from);
+  const ahead = timeZone(window.zone).offsetMs(ms);
+  const clock = ticks + BigInt(ahead * perMs);
+  if (window.kind === 'days') return { ...window, offset: modulo(clock, window.step) };
+  const civil = civilFromDays(Math.floor((ms + ahead) / MS_PER_DAY));
+  const day = civilDay(civil);
+  if (day > 28)
+    throw invalidOperation(
+      OFFSET_TOO_LONG,
+      `auto cannot start windows of months on day ${day}, which some months lack`,
+    );
+  const month = BigInt(civilYear(civil) * 12 + civilMonth(civil) - 1);
+  const perDay = MS_PER_DAY * perMs;
+  const offset = (day - 1) * perDay + modulo(clock, perDay);
+  return { ...window, offsetMonths: modulo(month, window.months), offset };
+}
+
+function modulo(value: bigint, divisor: number): number {
+  const by = BigInt(divisor);
+  return Number(((value % by) + by) % by);
 }
 
 function isOfDays(duration: DurationLiteral | undefined): boolean {

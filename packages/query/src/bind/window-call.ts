@@ -44,6 +44,8 @@ export class WindowCalls {
   readonly #named: readonly NamedWindow[];
   readonly #fields = new Map<Call, Field>();
   readonly #nodes = new Map<string, Layout & { readonly calls: WindowCall[] }>();
+  /** The least `keepsFrom` of the series functions without `over`. */
+  #keepsFrom: number | undefined;
 
   constructor(named: readonly NamedWindow[] = []) {
     this.#named = named;
@@ -85,6 +87,8 @@ export class WindowCalls {
       orderBy: [{ expr: time, descending: false }],
       dropsEmptyRows: true,
     };
+    if (bound.keepsFrom !== undefined)
+      this.#keepsFrom = Math.min(bound.keepsFrom, this.#keepsFrom ?? Infinity);
     return this.#fields.get(call) ?? this.#add(call, layout, callOf(bound));
   }
 
@@ -105,6 +109,7 @@ export class WindowCalls {
       orderBy: orderBy.map(({ expr, descending }) => ({ expr: lift(expr), descending })),
       calls: calls.map((call) => ({ ...call, args: call.args.map(lift) })),
       dropsEmptyRows,
+      keepsFrom: dropsEmptyRows ? this.#keepsFrom : undefined,
     }));
     return (below) =>
       parts.reduce<LogicalNode>(

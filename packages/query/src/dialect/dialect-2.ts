@@ -34,6 +34,9 @@ export const dialect2: Dialect = {
   arrangesLastBranch: true,
   minWindowTicks: 10,
   interpolatesNulls: false,
+  keepsNullRows: false,
+  hasTailNewestFirst: false,
+  hasSeriesPerLeftRow: false,
 };
 
 /**

@@ -8,7 +8,10 @@ export const dialect3: Dialect = {
   explicit(written, scope) {
     const select = withSeriesPartitions(written);
     const { partitionBy, groupBy } = select;
-    const limited = withLimits(select, partitionBy.length > 0 ? partitionBy : groupBy, scope);
+    const keys = partitionBy.length > 0 ? partitionBy : groupBy;
+    // With `interp`, `limit` counts the points of all partitions, unless `slimit` counts these.
+    const isTotal = select.range !== undefined && select.slimit === undefined;
+    const limited = isTotal ? select : withLimits(select, keys, scope);
     return listsTags(select, scope) ? { ...limited, tagsOnly: true } : limited;
   },
   where: ({ where }) => where,
@@ -18,6 +21,9 @@ export const dialect3: Dialect = {
   arrangesLastBranch: false,
   minWindowTicks: 1,
   interpolatesNulls: true,
+  keepsNullRows: true,
+  hasTailNewestFirst: true,
+  hasSeriesPerLeftRow: true,
 };
 
 /** `select distinct` of tags lists those of all tables, also of empty ones, unless it has a condition on the rows. */

@@ -19,7 +19,7 @@ interface Run {
 
 /**
  * Runs series functions such as `diff` table by table, computing each row's values from the
- * preceding rows. A row in which no function has a value is omitted. Yields encoded batches, and
+ * preceding rows. A row in which no function has a value is omitted, up to `keepsFrom`. Yields encoded batches, and
  * undefined at the end of each time slice.
  */
 export function* runSeries(
@@ -50,11 +50,15 @@ function* runTable(run: Run, filtered: FilteredTable): Generator<Uint8Array | un
   const colIds = columns.map((column) => column.colId);
   const cursor = scan.open(filtered.table, { colIds, from, to, descending: false });
   let left = fragment.limit ?? Infinity;
+  let seen = 0;
   try {
     for (let block = cursor.next(); block !== undefined && left > 0; block = cursor.next()) {
       const rows = finder.find(block);
       const made = seriesOfBlock(fragment, series, block, rows);
-      const end = Math.min(made.count, left);
+      const { keepsFrom = Infinity } = fragment;
+      const count = withEmptyRows(made, rows, Math.max(0, keepsFrom - seen));
+      seen += rows.count;
+      const end = Math.min(count, left);
       left -= end;
       const vectors = projector.vectorsOf(made.block);
       for (let at = 0; at < end;) {
@@ -101,6 +105,19 @@ function seriesOfBlock(
     selection,
     count,
   };
+}
+
+/** Selects all rows from the `first`th on, after the earlier ones that have a value. Returns the count. */
+function withEmptyRows(
+  { selection, count }: { readonly selection: Uint32Array; readonly count: number },
+  rows: SelectedRows,
+  first: number,
+): number {
+  if (first >= rows.count) return count;
+  let at = 0;
+  while (at < count && selection[at]! < rowAt(rows, first)) at++;
+  for (let i = first; i < rows.count; i++) selection[at++] = rowAt(rows, i);
+  return at;
 }
 
 interface Rows {

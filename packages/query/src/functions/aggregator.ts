@@ -162,6 +162,11 @@ export interface FunctionDefinition {
   readonly resultOf?: (state: readonly Vector[], rows: number) => Vector | undefined;
   /** For series functions: creates the state for one table. */
   readonly start?: (call: FunctionCall) => Series;
+  /**
+   * For series functions, in a dialect that keeps rows of NULL: the position in a series from which
+   * a row without a result is returned. Undefined: none is.
+   */
+  readonly keepsFrom?: (parameters: readonly number[]) => number | undefined;
 }
 
 /** Arrays below this length grow fourfold, since the allocation costs more than the space. */

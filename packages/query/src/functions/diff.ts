@@ -1,17 +1,25 @@
 /** `diff(column)`: the difference from the previous value. */
-import { isFloatType, isUnsignedType, SqlType, typeWidth } from '@tdnode/common';
+import { invalidOperation, isFloatType, isUnsignedType, SqlType, typeWidth } from '@tdnode/common';
 import { seriesFunction } from './series.ts';
 import { isNumeric } from './types.ts';
 import { checkedInteger } from './checked-integer.ts';
 
 export const diff = seriesFunction({
   name: 'diff',
-  parameters: ['flag'],
+  parameters: ['number'],
   optional: 1,
+  // The parameters are two flags: negative results are NULL, and rows of NULL are omitted.
+  parse([option]) {
+    if (option === undefined) return [];
+    if (option === 0 || option === 1) return [option];
+    if (option === 2 || option === 3) return [option - 2, 1];
+    throw invalidOperation('invalid parameters', `the option of diff is 0 to 3, not ${option}`);
+  },
+  keepsFrom: ([, omitsNulls]) => (omitsNulls === 1 ? undefined : 1),
   doc: {
-    usage: 'diff(column), diff(column, 1)',
+    usage: 'diff(column), diff(column, option)',
     description:
-      'Difference between consecutive signed integer or floating-point values. A second argument of 1 omits negative results. TINYINT and SMALLINT give INT; integer overflow is an error.',
+      'Difference between consecutive signed integer or floating-point values. With option 1 or 3, negative results are NULL. The first row is omitted, and so are other rows without a result in dialect 2, or with option 2 or 3. TINYINT and SMALLINT give INT; integer overflow is an error.',
     example: 'select diff(a) from t1',
   },
   accepts: (type) => isNumeric(type) && !isUnsignedType(type),

@@ -56,7 +56,7 @@ const world: World = {
 const clauses: readonly (readonly [title: string, description: string, sql: string])[] = [
   [
     'interval',
-    'Fixed-width time windows; empty ones return no row. Units: b (ns), u, a (ms), s, m, h, d, w, n (month), y. A second duration is the offset; `sliding(…)` sets the step. Days and longer units follow the local clock; with a last argument `local`, as in `interval(6h, local)`, so do widths from an hour up.',
+    'Fixed-width time windows; empty ones return no row. Units: b (ns), u, a (ms), s, m, h, d, w, n (month), y. A second duration is the offset; `auto` in its place starts a window at the lower time bound, if there is one. `sliding(…)` sets the step. Days and longer units follow the local clock; with a last argument `local`, as in `interval(6h, local)`, so do widths from an hour up.',
     'select count(*), avg(f) from st interval(2s)',
   ],
   [

@@ -41,7 +41,7 @@ class RowList implements Aggregator {
   readonly #rule: RowRule;
   /** Ascending by rank. */
   readonly #rows: Row[][] = [];
-  readonly #byValue: Map<Key, Row>[] = [];
+  readonly #byValue: Map<Key | null, Row>[] = [];
   #held = 0;
 
   constructor(call: FunctionCall, rule: RowRule) {
@@ -121,8 +121,8 @@ class RowList implements Aggregator {
     const { maxRows, rank, isDistinct, takesNull } = this.#rule;
     if (value === null && !takesNull) return false;
     const rowRank = rank(time, value);
-    if (isDistinct && value !== null) {
-      const key = keyOf(value);
+    if (isDistinct) {
+      const key = value === null ? null : keyOf(value);
       const rows = this.#byValue[slot]!;
       const known = rows.get(key);
       if (known !== undefined && known.rank <= rowRank) return false;

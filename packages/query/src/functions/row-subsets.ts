@@ -2,26 +2,35 @@
  * `unique`, `tail` and `sample`: functions that return a subset of the rows, each with its time.
  */
 import type { TagValue } from '@tdnode/common';
-import { rowListFunction } from './row-list.ts';
+import { rowListFunction, type RowRule } from './row-list.ts';
 import { keyOf } from './value-key.ts';
 
 const COMPANIONS_NOTE = 'Only tags and `tbname` may accompany it.';
+
+const FIRST_OF_EACH: Omit<RowRule, 'takesNull'> = {
+  maxRows: Infinity,
+  skipped: 0,
+  rank: (time) => time,
+  isDistinct: true,
+};
 
 export const unique = rowListFunction({
   name: 'unique',
   parameters: [],
   doc: {
     usage: 'unique(column)',
-    description: `Each distinct value with the timestamp of its first occurrence. ${COMPANIONS_NOTE}`,
+    description: `Each distinct value with the timestamp of its first occurrence; in dialect 3 also NULL. ${COMPANIONS_NOTE}`,
     example: 'select unique(s) from t1',
   },
-  rule: () => ({
-    maxRows: Infinity,
-    skipped: 0,
-    rank: (time) => time,
-    isDistinct: true,
-    takesNull: false,
-  }),
+  rule: () => ({ ...FIRST_OF_EACH, takesNull: false }),
+});
+
+/** `unique` in a dialect in which NULL is one of the values. */
+export const uniqueWithNull = rowListFunction({
+  name: 'unique with null',
+  parameters: [],
+  doc: unique.doc,
+  rule: () => ({ ...FIRST_OF_EACH, takesNull: true }),
 });
 
 export const tail = rowListFunction({
@@ -30,7 +39,7 @@ export const tail = rowListFunction({
   optional: 1,
   doc: {
     usage: 'tail(column, k), tail(column, k, skipped)',
-    description: `The last k values including NULL, 1 ≤ k ≤ 100, after skipping the newest rows if asked. ${COMPANIONS_NOTE}`,
+    description: `The last k values including NULL, 1 ≤ k ≤ 100, after skipping the newest rows if asked. Dialect 3 returns the newest first. ${COMPANIONS_NOTE}`,
     example: 'select tail(a, 2, 1) from t1',
   },
   rule: ([count = 1, skipped = 0]) => ({

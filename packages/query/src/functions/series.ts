@@ -8,7 +8,7 @@ import type { FunctionDefinition, FunctionDoc, ParameterKind, Series } from './a
 import { isNumeric } from './types.ts';
 
 /** The parts of a definition that differ between series functions. */
-export interface SeriesParts {
+export interface SeriesParts extends Pick<FunctionDefinition, 'parse' | 'keepsFrom'> {
   readonly name: string;
   readonly parameters?: readonly ParameterKind[];
   readonly optional?: number;
@@ -22,6 +22,7 @@ export interface SeriesParts {
 /** Defines a series function. */
 export function seriesFunction(parts: SeriesParts): FunctionDefinition {
   const { name, doc, parameters = [], optional = 0, accepts = isNumeric, refusal } = parts;
+  const { parse, keepsFrom } = parts;
   return {
     name,
     isSelector: false,
@@ -35,6 +36,8 @@ export function seriesFunction(parts: SeriesParts): FunctionDefinition {
     partialColumns: 0,
     accepts: (type) => accepts(type),
     ...(refusal === undefined ? {} : { refusal }),
+    ...(parse === undefined ? {} : { parse }),
+    ...(keepsFrom === undefined ? {} : { keepsFrom }),
     result: parts.result,
     start: parts.start,
     create: () => {

@@ -27,6 +27,7 @@ function testOf({ parameters, type }: FunctionCall): (value: number | bigint) =>
 export const statecount = seriesFunction({
   name: 'statecount',
   parameters: ['operator', 'number'],
+  keepsFrom: () => 0,
   doc: {
     usage: "statecount(column, 'gt', value)",
     description: `Number of consecutive rows that have met the condition, or -1 if this row does not. Operators: ${OPERATORS}.`,
@@ -49,6 +50,7 @@ export const stateduration = seriesFunction({
   name: 'stateduration',
   parameters: ['operator', 'number', 'duration'],
   optional: 1,
+  keepsFrom: () => 0,
   doc: {
     usage: "stateduration(column, 'gt', value, unit)",
     description:

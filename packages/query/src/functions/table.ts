@@ -27,7 +27,7 @@ import { min } from './min.ts';
 import { mode } from './mode.ts';
 import { percentile, percentileNearest } from './percentile.ts';
 import { rate } from './rate.ts';
-import { sample, tail, unique } from './row-subsets.ts';
+import { sample, tail, unique, uniqueWithNull } from './row-subsets.ts';
 import { spread } from './spread.ts';
 import { statecount, stateduration } from './state-series.ts';
 import { stddev, stddevSamp, varPop, varSamp } from './stddev.ts';
@@ -85,8 +85,12 @@ export const allFunctions: readonly FunctionDefinition[] = [
   varPop,
   varSamp,
 ];
+
+/** Forms of these functions that the binder chooses. They have no entry in the reference. */
+export const functionForms: readonly FunctionDefinition[] = [uniqueWithNull];
+
 const byName = new Map<string, FunctionDefinition>(
-  allFunctions.flatMap((one) =>
+  [...allFunctions, ...functionForms].flatMap((one) =>
     [one.name, ...(one.aliases ?? [])].map((name) => [name, one] as const),
   ),
 );

@@ -142,6 +142,8 @@ export interface WindowNode {
   readonly calls: readonly WindowCall[];
   /** A row in which every result is NULL is dropped, as series functions such as `diff` require. */
   readonly dropsEmptyRows: boolean;
+  /** From this position in each partition on, such rows are kept all the same. */
+  readonly keepsFrom: number | undefined;
   /** The most rows that are needed per partition. */
   readonly limit: number | undefined;
 }

@@ -3,7 +3,7 @@ import { SqlType } from '@tdnode/common';
 import { BUILD_LEVEL, Level, aggregateName, scalarName } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { column, query, queryAt, text } from '../../test/world.ts';
-import { allFunctions } from '../functions/table.ts';
+import { allFunctions, functionForms } from '../functions/table.ts';
 import { allScalars } from '../scalar/table.ts';
 
 const row = (seconds, a, s) => ({ ts: 1_609_459_200_000 + seconds * 1000, values: [a, text(s)] });
@@ -25,7 +25,7 @@ test('every function has a level', () => {
   const unlisted = (shape, functions) =>
     functions.map(({ name }) => name).filter((name) => shape.levelOf(name) > BUILD_LEVEL);
   expect(unlisted(scalarName, allScalars)).toEqual([]);
-  expect(unlisted(aggregateName, allFunctions)).toEqual([]);
+  expect(unlisted(aggregateName, [...allFunctions, ...functionForms])).toEqual([]);
 });
 
 /** No function has this level, so each stands for one that is newer than the cluster. `queryAt` encodes the fragments at its level. */

@@ -5,7 +5,7 @@
  */
 import { isRepresentable } from '@tdnode/codec';
 import { BUILD_LEVEL, fragmentShape } from '@tdnode/contracts';
-import { canFail, fieldsIn, type Expr, type Exprs } from '../logical/expr.ts';
+import { canFail, fieldsIn, newField, type Expr, type Exprs } from '../logical/expr.ts';
 import type {
   FillNode,
   FilterNode,
@@ -19,6 +19,7 @@ import type {
 } from '../logical/nodes.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 import { canInline } from '../rules/lift-projection.ts';
+import { BIGINT } from '../scalar/value-types.ts';
 import { lowerAggregate } from './lower-aggregate.ts';
 import { lowerJoin } from './lower-join.ts';
 import { lowerSort, pushTop } from './lower-sort.ts';
@@ -157,10 +158,17 @@ function lowerLimit(
 }
 
 function lowerWindow(node: WindowNode, wanted: readonly Expr[], lowering: Lowering): PhysicalNode {
-  const { input, partitionBy, orderBy, dropsEmptyRows } = node;
+  const { input, partitionBy, orderBy, keepsFrom } = node;
+  const dropsEmptyRows = node.dropsEmptyRows && keepsFrom !== 0;
   const { exprs } = lowering;
   const read = new Set<Expr>(fieldsIn(wanted));
   const needed = node.calls.filter(({ field }) => dropsEmptyRows || read.has(field));
+  const empties = needed.map(({ field }) => exprs.call('is null', [field]));
+  if (dropsEmptyRows && keepsFrom !== undefined) {
+    const field = newField('row', BIGINT);
+    needed.push({ ...needed[0]!, field, name: 'row_number', args: [], parameters: [] });
+    empties.push(exprs.call('<=', [field, exprs.constant(keepsFrom, BIGINT)]));
+  }
   for (const { field } of needed) read.delete(field);
   const layout = new Layout([...read]);
   const partitioning = partitioningOf(input, partitionBy, orderBy, layout);
@@ -175,8 +183,7 @@ function lowerWindow(node: WindowNode, wanted: readonly Expr[], lowering: Loweri
   const columns = columnsOf(layout.exprs);
   const window: PhysicalNode = { kind: 'window', input: rows, partitioning, calls, columns };
   if (!dropsEmptyRows) return projected(window, layout, wanted, exprs);
-  const isEmpty = exprs.and(needed.map(({ field }) => exprs.call('is null', [field])))!;
-  const condition = layout.program(exprs.call('not', [isEmpty]), exprs);
+  const condition = layout.program(exprs.call('not', [exprs.and(empties)!]), exprs);
   return projected(
     { kind: 'filter', input: window, condition, shown: columns.map((_, i) => i), columns },
     layout,

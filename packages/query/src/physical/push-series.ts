@@ -11,7 +11,7 @@ import { openScan } from './push-scan.ts';
 export const pushSeries: PushDown = (node, wanted, lowering) => {
   if (node.kind !== 'window' || !node.dropsEmptyRows || node.input.kind !== 'scan')
     return undefined;
-  const { input: scan, partitionBy, orderBy, calls, limit } = node;
+  const { input: scan, partitionBy, orderBy, calls, limit, keepsFrom } = node;
   const isByTable =
     separatesTables(scan, partitionBy) && partitionBy.every((key) => isPerTable(scan, key));
   if (!isByTable || orderBy[0]?.expr !== fieldOfScan(scan, 'time')) return undefined;
@@ -31,6 +31,7 @@ export const pushSeries: PushDown = (node, wanted, lowering) => {
       }),
       scan: { columns: columns.list, from: filter.from, to: filter.to },
       limit,
+      ...(keepsFrom !== undefined && { keepsFrom }),
       memoryBudgetBytes: lowering.environment.memoryBudgetBytes,
     };
     return gathered(scan, fragment, { kind: 'concat' }, fields, lowering);

@@ -178,7 +178,8 @@ function isRepeatable(branch: SelectBranch): boolean {
   const mentionsKeys = (part: Expression): boolean =>
     part.kind === 'column' ||
     (definitionOf(part) === undefined && partsOf(part).some(mentionsKeys));
-  const { where, having, qualify } = branch;
+  const { where, having, qualify, window } = branch;
+  if (window?.kind === 'interval' && window.isAuto) return false;
   if (qualify !== undefined || (having !== undefined && mentionsKeys(having))) return false;
   return !expressionsOf(branch).some(
     (expression) => expression !== where && someExpression(expression, changes),

@@ -80,6 +80,8 @@ export function planStream(select: SelectStatement, environment: PlanEnvironment
   const branch = onlyBranch(select);
   const source = bindTable(onlyTable(branch), environment);
   const { scope } = source;
+  if (branch.window?.kind === 'interval' && branch.window.isAuto)
+    throw invalidOperation('invalid time window', 'a continuous query takes an offset, not auto');
   const fillsNull = isFilledWithNull(branch);
   const tags = branch.partitionBy.length > 0 ? partitionTags(branch, scope) : undefined;
   const bare =

@@ -120,6 +120,8 @@ export interface IntervalWindow extends Span {
   readonly offset: DurationLiteral | undefined;
   /** `interval(6h, local)`: the windows follow the local clock, as days do. */
   readonly isLocal?: true;
+  /** `auto` in place of the offset: a window starts at the query's lower time bound. */
+  readonly isAuto?: true;
 }
 
 /** `session(column, gap)`. */

@@ -28,19 +28,22 @@ export function parseWindow(cursor: Cursor): ast.WindowClause {
   return { ...window, trueFor: parseDurationClause(cursor), end: cursor.previousEnd };
 }
 
-/** interval ::= 'interval' '(' DURATION (',' DURATION)? ')' */
+/** interval ::= 'interval' '(' DURATION (',' (DURATION | 'auto'))? (',' 'local')? ')' */
 function parseInterval(cursor: Cursor): ast.IntervalWindow {
   const start = cursor.start;
   cursor.expectKeyword('interval');
   cursor.expect(TokenKind.LEFT_PAREN, '(');
   const width = parseDuration(cursor);
   const hasMore = cursor.optional(TokenKind.COMMA);
-  const offset = hasMore && !cursor.optionalKeyword('local') ? parseDuration(cursor) : undefined;
-  const isLocal = offset === undefined ? hasMore : cursor.optional(TokenKind.COMMA);
-  if (isLocal && offset !== undefined) cursor.expectKeyword('local');
+  const hasOffset = hasMore && !cursor.atKeyword('local');
+  const isAuto = hasOffset && cursor.atWord('auto');
+  if (isAuto) cursor.next();
+  const offset = hasOffset && !isAuto ? parseDuration(cursor) : undefined;
+  const isLocal = hasOffset ? cursor.optional(TokenKind.COMMA) : hasMore;
+  if (isLocal) cursor.expectKeyword('local');
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
   const window = { kind: 'interval', width, offset, start, end: cursor.previousEnd } as const;
-  return isLocal ? { ...window, isLocal } : window;
+  return { ...window, ...(isLocal && { isLocal }), ...(isAuto && { isAuto }) };
 }
 
 /** session ::= 'session' '(' reference ',' DURATION ')' */

@@ -88,7 +88,7 @@ function printWindow(window: ast.WindowClause): string {
   switch (window.kind) {
     case 'interval': {
       const offset = window.offset === undefined ? '' : `, ${printDuration(window.offset)}`;
-      return `interval(${printDuration(window.width)}${offset}${window.isLocal ? ', local' : ''})`;
+      return `interval(${printDuration(window.width)}${window.isAuto ? ', auto' : offset}${window.isLocal ? ', local' : ''})`;
     }
     case 'session':
       return `session(${printReference(window.column)}, ${printDuration(window.gap)})`;
