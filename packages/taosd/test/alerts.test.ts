@@ -156,6 +156,30 @@ describe('one dnode', () => {
     await until(() => expect(chat.eventsOf(db).slice(2)).toEqual(['resolved d3']));
   });
 
+  test('a label has a JSON string without quotes, and no data takes any tag names', async () => {
+    await sql(dnode, 'create database named');
+    await sql(dnode, 'create stable named.j (ts timestamp, v int) tags (info json)');
+    await sql(
+      dnode,
+      `insert into named.j1 using named.j tags ('{"site":"north"}') values (now, 1)`,
+    );
+    await sql(dnode, 'create stable named.m (ts timestamp, v int) tags (`产线1` int, `工位1` int)');
+    await sql(dnode, 'create table named.m1 using named.m tags (7, 8)');
+    for (const [alertname, query, labels] of [
+      [
+        'of_json',
+        `select info->'site' site, max(v) from named.j partition by info->'site'`,
+        { site: 'north' },
+      ],
+      ['of_chinese', 'no data from named.m for 1s', { tbname: 'm1', _1: '7', column_3: '8' }],
+    ] as const) {
+      await sql(dnode, `create alert ${alertname} every 1h for 1h as ${query}`);
+      await until(async () => expect(await statesOf(dnode, alertname)).toHaveLength(1));
+      const [state] = await statesOf(dnode, alertname);
+      expect(JSON.parse(String(state!['labels']))).toEqual({ alertname, ...labels });
+    }
+  });
+
   test('no data of one table fires as time passes', async () => {
     await sql(dnode, 'create database alerts');
     await sql(dnode, 'create table alerts.alert (`Time` timestamp, v int)');

@@ -85,6 +85,11 @@ function bindArgument(
     if (!isCount)
       throw invalidOperation('invalid parameters', `${definition.name} requires a column`);
     if (argument.table === undefined) return undefined;
+    if (!scope.hasDatabaseOf(argument))
+      throw invalidOperation(
+        'invalid column name',
+        `${argument.db}.${argument.table} is not in the from clause`,
+      );
     const member = scope.members.find(({ qualifier }) => qualifier === argument.table);
     if (member === undefined)
       throw invalidOperation('illegal column name', `${argument.table} is not in the from clause`);

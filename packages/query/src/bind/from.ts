@@ -40,7 +40,7 @@ export function bindTable(
       position: from.start,
     });
   const sources = new Map<Expr, Source>();
-  const member = tableMember(table, from.alias ?? from.name, sources);
+  const member = tableMember(table, from.alias, sources);
   const node: ScanNode = {
     kind: 'scan',
     table,
@@ -54,7 +54,11 @@ export function bindTable(
   return { node, scope: new Scope([member], table) };
 }
 
-function tableMember(table: PlanTable, qualifier: string, sources: Map<Expr, Source>): ScopeMember {
+function tableMember(
+  table: PlanTable,
+  alias: string | undefined,
+  sources: Map<Expr, Source>,
+): ScopeMember {
   const names = new Map<string, ScopeColumn>();
   const add = (head: Listing['columns'][number], source: Source): ScopeColumn => {
     const column = { name: head.name, expr: newField(head.name, head), role: source.kind };
@@ -70,7 +74,13 @@ function tableMember(table: PlanTable, qualifier: string, sources: Map<Expr, Sou
     add(column, i === 0 ? { kind: 'time' } : { kind: 'column', colId: column.colId }),
   );
   nameTime(names, columns[0]!);
-  return { qualifier, names, star: kind === 'stable' ? [...columns, ...tags] : columns };
+  const db = alias === undefined ? table.db : undefined;
+  return {
+    qualifier: alias ?? table.name,
+    db,
+    names,
+    star: kind === 'stable' ? [...columns, ...tags] : columns,
+  };
 }
 
 function nameTime(names: Map<string, ScopeColumn>, time: ScopeColumn): void {

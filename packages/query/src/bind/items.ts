@@ -4,7 +4,7 @@
  */
 import { SCHEMALESS_TIME, invalidOperation } from '@tdnode/common';
 import { someExpression } from '@tdnode/sql';
-import type { Call, Expression, SelectBranch, SelectItem } from '@tdnode/sql';
+import type { Call, Expression, SelectBranch, SelectItem, Star } from '@tdnode/sql';
 import type { ExplicitItem, ExplicitSelect } from './explicit-select.ts';
 import { bareInvalid } from './refuse.ts';
 import type { Scope, ScopeColumn } from './scope.ts';
@@ -98,7 +98,7 @@ function expand(
 ): ExplicitItem[] {
   const { expression, alias, text } = item;
   if (expression.kind === 'star')
-    return starOf(expression.table, scope).map((column) =>
+    return starOf(expression, scope).map((column) =>
       explicit(item, scope.pin(column, item), column.name, column.role === 'tag'),
     );
   if (expression.kind === 'call' && definitionOf(expression)?.isExpandable === true)
@@ -117,8 +117,10 @@ function expand(
   ];
 }
 
-function starOf(qualifier: string | undefined, scope: Scope): readonly ScopeColumn[] {
-  const star = scope.star(qualifier);
+function starOf(expression: Star, scope: Scope): readonly ScopeColumn[] {
+  const { db, table } = expression;
+  const qualifier = db === undefined ? table : `${db}.${table}`;
+  const star = scope.hasDatabaseOf(expression) ? scope.star(table) : undefined;
   if (star !== undefined) return star;
   if (qualifier === undefined)
     throw invalidOperation(
@@ -149,7 +151,7 @@ function expandCall(
     throw invalidOperation('multi-columns selection does not support alias column name');
   const args = listed.flatMap((argument) => {
     if (argument.kind !== 'star') return [argument];
-    const columns = starOf(argument.table, scope).filter(
+    const columns = starOf(argument, scope).filter(
       ({ role }) => role !== 'tag' || scope.table === undefined,
     );
     return columns.map((column) => scope.pin(column, argument));

@@ -25,6 +25,8 @@ export interface ScopeColumn {
 export interface ScopeMember {
   /** The alias or table name that qualifies its columns. */
   readonly qualifier: string | undefined;
+  /** The database of a table without an alias, which may precede the qualifier. */
+  readonly db?: string | undefined;
   readonly names: ReadonlyMap<string, ScopeColumn>;
   /** What `*` stands for, in order. */
   readonly star: readonly ScopeColumn[];
@@ -86,6 +88,11 @@ export class Scope {
     return this.#matches(reference).length > 0;
   }
 
+  /** False if a name begins with `db.table`, and that is not a member. */
+  hasDatabaseOf({ db, table }: Pick<ColumnReference, 'db' | 'table'>): boolean {
+    return db === undefined || this.members.some((one) => one.db === db && one.qualifier === table);
+  }
+
   /** Resolves a reference. Throws with `reason` if it is unknown or ambiguous. */
   resolve(reference: ColumnReference, reason: string): ScopeColumn {
     const found = this.#matches(reference);
@@ -93,6 +100,8 @@ export class Scope {
     const { table, name } = reference;
     if (found.length > 1)
       throw invalidOperation(reason, `several tables have a column ${name}: write table.${name}`);
+    if (!this.hasDatabaseOf(reference))
+      throw invalidOperation(reason, `${reference.db}.${table} is not in the from clause`);
     if (table !== undefined && this.star(table) === undefined)
       throw invalidOperation(reason, `${table} is not in the from clause`);
     if (this.members.length === 0)
@@ -147,7 +156,9 @@ export class Scope {
     return undefined;
   }
 
-  #matches({ table, name }: Pick<ColumnReference, 'table' | 'name'>): ScopeColumn[] {
+  #matches(reference: ColumnReference): ScopeColumn[] {
+    const { table, name } = reference;
+    if (!this.hasDatabaseOf(reference)) return [];
     const direct = name.startsWith(PINNED)
       ? this.#pinned[Number(name.slice(1))]
       : table === undefined && this.merged.find((one) => one.name === name);
@@ -158,7 +169,7 @@ export class Scope {
       if (column !== undefined) found.push(column);
     }
     if (found.length > 0 || name !== SCHEMALESS_TIME || this.#isTimeNameTaken) return found;
-    return this.#matches({ table, name: 'ts' }).filter(({ role }) => role === 'time');
+    return this.#matches({ ...reference, name: 'ts' }).filter(({ role }) => role === 'time');
   }
 }
 

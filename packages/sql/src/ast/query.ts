@@ -233,16 +233,18 @@ export interface NowLiteral extends Span {
   readonly kind: 'now';
 }
 
-/** `a`, `t.a`, `_c0`, `tbname`: qualifier and name. */
+/** `a`, `t.a`, `db.t.a`, `_c0`, `tbname`: qualifier and name. */
 export interface ColumnReference extends Span {
   readonly kind: 'column';
+  readonly db?: string;
   readonly table: string | undefined;
   readonly name: string;
 }
 
-/** `*` or `t.*`. */
+/** `*`, `t.*` or `db.t.*`. */
 export interface Star extends Span {
   readonly kind: 'star';
+  readonly db?: string;
   readonly table: string | undefined;
 }
 

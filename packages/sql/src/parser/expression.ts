@@ -480,11 +480,22 @@ function parseReferenceOrCall(cursor: Cursor): Expression {
   }
   if (!cursor.optional(TokenKind.DOT))
     return { kind: 'column', table: undefined, name, start, end };
+  return parseQualified(cursor, { table: name }, start);
+}
+
+/** qualified ::= (name '.')? name '.' (name | '*') — continues after a dot */
+function parseQualified(
+  cursor: Cursor,
+  owner: { readonly db?: string; readonly table: string },
+  start: number,
+): Expression {
   if (cursor.optional(TokenKind.STAR))
-    return { kind: 'star', table: name, start, end: cursor.previousEnd };
+    return { kind: 'star', ...owner, start, end: cursor.previousEnd };
   if (!cursor.atName()) cursor.fail('a column name');
-  const column = takeReferenceName(cursor);
-  return { kind: 'column', table: name, name: column, start, end: cursor.previousEnd };
+  const name = takeReferenceName(cursor);
+  if (owner.db === undefined && cursor.optional(TokenKind.DOT))
+    return parseQualified(cursor, { db: owner.table, table: name }, start);
+  return { kind: 'column', ...owner, name, start, end: cursor.previousEnd };
 }
 
 /** `timestamp '2026-03-29 08:00'` and `date '2026-03-29'`; before any other string the word is a column with an alias. */

@@ -65,7 +65,7 @@ export function parseTableName(cursor: Cursor): TableName {
     if (db === '' || name === '') throw invalidOperation('invalid table name', first);
     return { kind: 'tableName', db, name, start, end };
   }
-  const name = parseAfterDot(cursor);
+  const name = parseAfterDot(cursor, first === 'information_schema');
   return { kind: 'tableName', db: first, name, start, end: cursor.previousEnd };
 }
 
@@ -80,11 +80,12 @@ export function parseNewTableName(cursor: Cursor): TableName {
 }
 
 /** '.' name — as in 2.1.2, a space after the dot is error 512, and one before it 866 */
-export function parseAfterDot(cursor: Cursor): string {
+export function parseAfterDot(cursor: Cursor, isSystem = false): string {
   const blankBefore = cursor.start > cursor.previousEnd;
   cursor.expect(TokenKind.DOT, '.');
   const blankAfter = cursor.start > cursor.previousEnd;
-  const name = parseName(cursor, 'a table name');
+  const name =
+    isSystem && cursor.optionalKeyword('tables') ? 'tables' : parseName(cursor, 'a table name');
   if (blankBefore) throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME);
   if (blankAfter) throw invalidOperation('invalid table name', 'no space may follow the dot');
   return name;

@@ -65,9 +65,9 @@ export function printExpression(expression: Expression): string {
     case 'duration':
       return `${expression.amount}${expression.unit}`;
     case 'column':
-      return qualified(expression.table, printName(expression.name));
+      return qualified(expression.db, qualified(expression.table, printName(expression.name)));
     case 'star':
-      return qualified(expression.table, '*');
+      return qualified(expression.db, qualified(expression.table, '*'));
     case 'call':
       return printCall(expression);
     case 'subquery':

@@ -178,7 +178,10 @@ async function tagRows(table: TableMeta, { vnodes, needs }: Scan): Promise<Row[]
  * The metadata of the tables that `show` lists and the query's condition allows, without those that
  * have been dropped since the `show`.
  */
-async function* wantedTables(scan: Scan, what: 'stables' | 'tables'): AsyncGenerator<TableMeta[]> {
+export async function* wantedTables(
+  scan: Scan,
+  what: 'stables' | 'tables',
+): AsyncGenerator<TableMeta[]> {
   const { mnode, narrowing } = scan;
   for await (const rows of shownPerDatabase(scan, what + narrowing.tablesLike)) {
     const names = rows

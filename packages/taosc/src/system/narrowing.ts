@@ -4,7 +4,12 @@
  */
 import { conjunctsOf, printLiteral, type Expression } from '@tdnode/sql';
 
-const NAME_COLUMNS: ReadonlySet<string> = new Set(['db_name', 'stable_name', 'table_name']);
+const NAME_COLUMNS: ReadonlySet<string> = new Set([
+  'db_name',
+  'stable_name',
+  'table_name',
+  'table_schema',
+]);
 
 /** The databases, supertables and tables that a scan must return. */
 export class Narrowing {
@@ -44,6 +49,20 @@ export class Narrowing {
     const pattern = other === undefined ? (name ?? this.#tablePattern?.replaceAll('_', '%')) : '';
     if (pattern === undefined || pattern === '' || pattern.includes('\\')) return '';
     return ` like ${printLiteral({ form: 'string', text: pattern })}`;
+  }
+
+  /** A copy for tables in which `table_schema` names the database. */
+  bySchema(): Narrowing {
+    const copy = new Narrowing(undefined);
+    copy.#tablePattern = this.#tablePattern;
+    for (const [from, to] of [
+      ['table_schema', 'db_name'],
+      ['table_name', 'table_name'],
+    ] as const) {
+      const values = this.#values.get(from);
+      if (values !== undefined) copy.#values.set(to, values);
+    }
+    return copy;
   }
 
   #restrict(operand: Expression, items: readonly Expression[]): void {

@@ -10,10 +10,14 @@ import { afterProgress } from '../partial-failure.ts';
 import { catalogTables } from './catalog-tables.ts';
 import { clusterTables, performanceTables } from './cluster-tables.ts';
 import { Narrowing } from './narrowing.ts';
+import { standardTables } from './standard-tables.ts';
 import type { Cell, Scan, SystemTable } from './system-table.ts';
 
 const DATABASES: ReadonlyMap<string, ReadonlyMap<string, SystemTable>> = new Map([
-  ['information_schema', new Map(Object.entries({ ...catalogTables, ...clusterTables }))],
+  [
+    'information_schema',
+    new Map(Object.entries({ ...catalogTables, ...clusterTables, ...standardTables })),
+  ],
   ['performance_schema', new Map(Object.entries(performanceTables))],
 ]);
 
