@@ -152,7 +152,7 @@ test.each(words)('insert, create and alter read the tag %s alike', (word) => {
     const schema = { tags: [tag(type, 16)], columns: [] } as unknown as Schema;
     const sql = new TextEncoder().encode(`(${word})`);
     const inserted = valueOr(() => ({
-      value: new TagReader(new TokenReader()).read(schema, sql, {
+      value: new TagReader(new TokenReader()).read({ schema, precision: 'ms' }, sql, {
         listed: 0,
         values: 0,
         end: sql.length,
@@ -185,6 +185,6 @@ test.each([
   const schema = { tags: [tag(SqlType.BINARY), tag(SqlType.INT)] } as unknown as Schema;
   const sql = bytes(list);
   const reader = new TagReader(new TokenReader());
-  const values = reader.read(schema, sql, { listed: 0, values: 0, end: sql.length });
+  const values = reader.read({ schema, precision: 'ms' }, sql, { listed: 0, values: 0, end: sql.length });
   expect([values, reader.next]).toEqual([[bytes('a'), -1], sql.length]);
 });

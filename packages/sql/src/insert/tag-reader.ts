@@ -26,7 +26,7 @@ export class TagReader {
    * names, or 0. Returns one value per tag of the supertable; unlisted tags are NULL.
    */
   read(
-    { schema, precision }: TableSchema,
+    { schema, precision }: Pick<TableSchema, 'schema' | 'precision'>,
     sql: Uint8Array,
     at: { readonly listed: number; readonly values: number; readonly end: number },
   ): TagValue[] {

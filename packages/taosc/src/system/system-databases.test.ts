@@ -1,5 +1,5 @@
 import { Account, SqlType } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/contracts';
+import { Level, type AdminResult, type Session } from '@tdnode/contracts';
 import { stringVector } from '@tdnode/query';
 import { expect, test } from 'vitest';
 import { parseSelect } from '../parse-select.ts';
@@ -27,7 +27,7 @@ async function read(rest: string, memoryBudgetBytes = 64 << 20) {
       Array.from({ length: TABLES }, (_, i) => `t${i}`),
     );
   };
-  const environment = { mnode: { execute }, memoryBudgetBytes };
+  const environment = { mnode: { execute }, featureLevel: () => Level.base, memoryBudgetBytes };
   const listing = await readListing(
     { db: 'information_schema', name: 'ins_tables' },
     parseSelect(`select * from ${rest.replaceAll('$', 'information_schema.ins_tables')}`),
