@@ -4,6 +4,7 @@ export { TABLE_NAME } from './scan.ts';
 export { spellingsOf } from './dialect/dialect-2-conditions.ts';
 export { PlanCache } from './plan/plan-cache.ts';
 export { planInSteps, planSelect } from './plan/plan-select.ts';
+export type { ResultRows } from './plan/plan-steps.ts';
 export type { Listing, PlanColumn, PlanEnvironment, PlanTable } from './types/metadata.ts';
 export { isPassedThrough, partsOfPlan, targetsOfPlan } from './physical/nodes.ts';
 export type { PlanTarget, QueryPlan } from './physical/nodes.ts';

@@ -32,10 +32,11 @@ import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
 import { emptyIfDropped } from './dropped-vgroups.ts';
 import { EXPLAIN_COLUMNS, explain, explainAnalyze } from './explain.ts';
 import type { MergeThreads } from './merge/merge-threads.ts';
-import { planInSlices, planRequestOf } from './merge/planning.ts';
+import { planInSlices, planRequestOf, type RunForPlanner } from './merge/planning.ts';
 import { runMerge } from './merge/run-merge.ts';
 import { namedTables } from './named-tables.ts';
 import { placedVnodes, type PlacedVnodes } from './placed-vnodes.ts';
+import { readForPlanner } from './planner-rows.ts';
 import { QueryFragments } from './query-fragments.ts';
 import type { SqlResult } from './sql-service.ts';
 import { readListing } from './system/system-databases.ts';
@@ -76,7 +77,23 @@ export async function executeSelect(
   account: Account,
 ): Promise<SelectResult> {
   const planEnvironment = await planEnvironmentOf(statement, session, environment, account);
-  const plan = await makePlan(statement, planEnvironment, environment, account);
+  const run = { statement, session, planEnvironment, environment, account };
+  return startPlan(await makePlan(run), run);
+}
+
+/** One execution of a SELECT. */
+interface SelectRun {
+  readonly statement: SelectStatement;
+  readonly session: Session;
+  readonly planEnvironment: PlanEnvironment & { readonly vnodes: PlacedVnodes };
+  readonly environment: SelectEnvironment;
+  readonly account: Account;
+}
+
+async function startPlan(
+  plan: QueryPlan,
+  { statement, session, planEnvironment, environment, account }: SelectRun,
+): Promise<SelectResult> {
   const { columns, precision } = plan;
   const fragments = new QueryFragments(planEnvironment.vnodes, account);
   try {
@@ -120,7 +137,13 @@ export async function executeExplain(
   account: Account,
 ): Promise<SelectResult> {
   const planEnvironment = await planEnvironmentOf(select, session, environment, account);
-  const plan = await makePlan(select, planEnvironment, environment, account);
+  const plan = await makePlan({
+    statement: select,
+    session,
+    planEnvironment,
+    environment,
+    account,
+  });
   const batches = analyze
     ? explainAnalyze(plan, { ...environment, vnodes: planEnvironment.vnodes }, account)
     : explain(plan);
@@ -133,12 +156,9 @@ const WIDE_ITEMS = 500;
 const LOCAL_STEP_UNITS = 4_000_000;
 
 /** Returns the cached plan, or plans the SELECT. */
-async function makePlan(
-  statement: SelectStatement,
-  planEnvironment: PlanEnvironment,
-  { plans, merges }: SelectEnvironment,
-  account: Account,
-): Promise<QueryPlan> {
+async function makePlan(selectRun: SelectRun): Promise<QueryPlan> {
+  const { statement, planEnvironment, environment, account } = selectRun;
+  const { plans, merges } = environment;
   const maxUnits = merges && LOCAL_STEP_UNITS;
   let plan: QueryPlan | undefined;
   try {
@@ -151,7 +171,9 @@ async function makePlan(
     if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
       await account.pause(SHORT_STATEMENT_ITERATIONS);
     account.resume();
-    plan = await planInSlices(statement, planEnvironment, account, maxUnits);
+    const run: RunForPlanner = async (part) =>
+      readForPlanner((await startPlan(part, selectRun)).batches, part, account);
+    plan = await planInSlices(statement, planEnvironment, account, { run, maxStepUnits: maxUnits });
   } catch (error) {
     if (merges === undefined || !isTooComplex(error)) throw error;
     plan = await merges.plan(planRequestOf(statement, planEnvironment), account);

@@ -26,9 +26,12 @@ const ROWS_PER_INSERT = 2000;
 /** Tables are spread over three vgroups. */
 const CONFIG = {
   ...defaultMnodeConfig,
-  maxVgroupsPerDb: 3,
-  minTablesPerVnode: 1,
-  tableIncStepPerVnode: 1,
+  placement: {
+    ...defaultMnodeConfig.placement,
+    maxVgroupsPerDb: 3,
+    minTablesPerVnode: 1,
+    tableIncStepPerVnode: 1,
+  },
 };
 
 /** The state of one script. */

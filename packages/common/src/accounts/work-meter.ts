@@ -45,17 +45,18 @@ export function boundedStep<T>(step: string, work: () => T, maxUnits = MAX_STEP_
 }
 
 /** Runs a generator, with `boundedStep` around each of its steps. */
-export function* boundedSteps<T, Result>(
+export function* boundedSteps<T, Result, Sent>(
   step: string,
-  steps: Generator<T, Result>,
+  steps: Generator<T, Result, Sent | undefined>,
   maxUnits = MAX_STEP_UNITS,
-): Generator<T, Result> {
-  const next = (): IteratorResult<T, Result> => steps.next();
+): Generator<T, Result, Sent | undefined> {
+  let sent: Sent | undefined;
+  const next = (): IteratorResult<T, Result> => steps.next(sent);
   try {
     for (;;) {
       const { done, value } = boundedStep(step, next, maxUnits);
       if (done === true) return value;
-      yield value;
+      sent = yield value;
     }
   } finally {
     steps.return(undefined as Result);

@@ -4,13 +4,18 @@ import type { Expr, Exprs, Field } from '../logical/expr.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 import type { Dialect, Visibility } from './explicit-select.ts';
+import type { PlanReuse } from './plan-reuse.ts';
 import type { Scope } from './scope.ts';
+import type { SubqueryValues } from './subquery-values.ts';
 
 /** The state for binding one statement. */
 export interface BindContext {
   readonly environment: PlanEnvironment;
   readonly exprs: Exprs;
   readonly dialect: Dialect;
+  readonly reuse: PlanReuse;
+  /** Undefined if the plan only describes the result, and will not run. */
+  readonly subqueryValues: SubqueryValues | undefined;
   /** Binds a subquery. Its `where` may use the names of `outer`. */
   readonly bindQuery: (select: SelectStatement, outer?: Scope) => BoundQuery;
 }

@@ -121,7 +121,9 @@ export function bindConjuncts(
   clause: string,
 ): Expr[] {
   if (condition === undefined) return [];
-  const bound = bindExpression(condition, site);
+  const { exprs, subqueryValues } = site.context;
+  const written = bindExpression(condition, site);
+  const bound = subqueryValues?.inline(written, exprs) ?? written;
   const isCondition = (expr: Expr): boolean =>
     expr.type === SqlType.BOOL &&
     (expr.kind !== 'call' ||

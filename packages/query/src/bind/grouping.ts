@@ -6,7 +6,6 @@ import type { Expr, Field } from '../logical/expr.ts';
 import { filtered } from '../logical/nodes.ts';
 import type { AggregateNode, LogicalNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
-import type { TimeSplit } from '../logical/ranges.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import type { AggregateOrder } from '../types/metadata.ts';
 import { BIGINT } from '../scalar/value-types.ts';
@@ -28,6 +27,7 @@ import {
 import { isTagOrName } from './scope.ts';
 import type { Scope } from './scope.ts';
 import type { SelectBinder } from './select-binder.ts';
+import { requireKnownBounds, type SelectRange } from './time-range.ts';
 import { bindWindowShape } from './time-window.ts';
 
 /** The state of one select during binding. */
@@ -109,12 +109,16 @@ export function groupOrderOf(keys: readonly Expr[], scope: Scope): AggregateOrde
 export function finishAggregation(
   { select, from: { scope, node: source }, context }: SelectParts,
   aggregation: Aggregation,
-  where: TimeSplit & { readonly all: readonly Expr[] },
+  where: SelectRange & { readonly all: readonly Expr[]; readonly isOptional: boolean },
   rowsWhere: (conditions: readonly Expr[]) => LogicalNode,
 ): AggregateNode {
   const { exprs, environment } = context;
   const tags = tagsOf(scope);
-  const time = select.tagsOnly ? undefined : scope.time?.expr;
+  const isPerLeftRow =
+    source.kind === 'join' && source.rowNumber !== undefined && aggregation.isKey(source.rowNumber);
+  // The rows in the window of a window join follow the time of the right side.
+  const rowTime = isPerLeftRow ? source.near?.right : scope.time?.expr;
+  const time = select.tagsOnly ? undefined : rowTime;
   const built = aggregation.build(
     rowsWhere([]),
     time,
@@ -130,15 +134,23 @@ export function finishAggregation(
     : { calls: built.calls, conditions: [] };
   const node = { ...built, calls: fill.carries ? carrying(calls) : calls };
   const interp = isInterp ? bindInterp(node, bindPoints(select, context), where, fill) : undefined;
-  const lookBack = bindLookBack(node, where, environment.now, tags);
+  const now = context.reuse.rebound(() => environment.now);
+  const lookBack = bindLookBack(node, where, now, tags);
+  if (lookBack !== undefined || interp?.extends === false) {
+    context.reuse.forbid();
+    requireKnownBounds(where, node.calls[0]!.name);
+  }
   if (source.kind === 'join') checkJoinedSeries(node, source);
   // These functions read beyond the range and apply it themselves.
   const ownsRange = lookBack !== undefined || (interp?.points !== undefined && !interp.extends);
   const needsTime =
-    node.window !== undefined ||
-    node.calls.some(({ name }) => findFunction(name)!.needsTime === true);
-  const isPerLeftRow =
-    source.kind === 'join' && node.keys.some(({ expr }) => expr === source.rowNumber);
+    (node.window ?? lookBack ?? interp) !== undefined ||
+    node.calls.some(
+      // A row that an outer join has added has NULL in each column, and keeps its group.
+      ({ name, input }) =>
+        findFunction(name)!.needsTime === true &&
+        !((where.isOptional || isPerLeftRow) && input?.kind === 'field'),
+    );
   const order = groupOrderOf(
     node.keys.map(({ expr }) => expr),
     scope,

@@ -1,22 +1,14 @@
 /** The `from` clause as a tree of joins, in the order in which they are written. */
-import { invalidOperation, SqlType } from '@tdnode/common';
-import type { Expression, FromItem, JoinClause } from '@tdnode/sql';
-import { fieldsIn, newField, readsOnly } from '../logical/expr.ts';
-import type { Expr, Field } from '../logical/expr.ts';
-import { filtered, joined } from '../logical/nodes.ts';
-import type { JoinNode } from '../logical/nodes.ts';
-import { fieldsOf } from '../logical/properties.ts';
-import { MIRRORED } from '../logical/ranges.ts';
-import type { TimeMatch } from '../types/metadata.ts';
-import { BIGINT } from '../scalar/value-types.ts';
-import { plainSite } from './context.ts';
-import type { BindContext } from './context.ts';
-import { bindConjuncts, ticksOfDuration } from './expression.ts';
-import { bindSource } from './from.ts';
-import type { Relation } from './from.ts';
-import { Scope } from './scope.ts';
-import type { ScopeColumn } from './scope.ts';
+import { invalidOperation } from '@tdnode/common';
+import { someExpression, type Expression, type FromItem, type JoinClause } from '@tdnode/sql';
+import { joined } from '../logical/nodes.ts';
+import { plainSite, type BindContext, type Site } from './context.ts';
+import { bindConjuncts } from './expression.ts';
+import { bindSource, type Relation } from './from.ts';
+import { Scope, type ScopeColumn } from './scope.ts';
+import { constantOfSubquery } from './subquery.ts';
 import { both, columnNamed } from './syntax.ts';
+import { bindTimeJoin } from './time-join.ts';
 
 /** The rows of a `from` clause. */
 export interface BoundFrom extends Relation {
@@ -24,36 +16,71 @@ export interface BoundFrom extends Relation {
   readonly on: Expression | undefined;
 }
 
-/** The most matches that `jlimit` may ask for, as in TDengine. */
-const MAX_MATCHES = 1024;
-
 export function bindFrom(from: readonly FromItem[], context: BindContext): BoundFrom {
-  const [first, ...others] = from;
-  if (first === undefined)
+  if (from.length === 0)
     return {
       node: { kind: 'values', fields: [], rows: [[]] },
       scope: new Scope([]),
       on: undefined,
     };
-  let relation = bindSource(first, context, others.length > 0);
-  const areInner = others.every(
+  const sources = from.map((item) => bindSource(item, context, from.length > 1));
+  const areInner = from.every(
     ({ join }) =>
       join === undefined ||
       (join.mode === undefined && (join.side === 'inner' || join.side === 'cross')),
   );
   let on: Expression | undefined;
-  for (const item of others) {
-    const clause = item.join ?? CROSS;
+  const joinedTo = (left: Relation, at: number): Relation => {
+    const clause = from[at]!.join ?? CROSS;
     if (areInner && clause.on !== undefined) on = both(on, clause.on);
-    relation = bindJoin(
-      relation,
-      bindSource(item, context, true),
-      areInner ? { ...clause, on: undefined } : clause,
-      context,
-    );
+    return bindJoin(left, sources[at]!, areInner ? { ...clause, on: undefined } : clause, context);
+  };
+  let relation = sources[0]!;
+  for (let at = 1; at < from.length; at++) {
+    const end = areInner ? at : ownJoinsEnd(from, sources, at);
+    if (end === at) relation = joinedTo(relation, at);
+    else {
+      let part = sources[at]!;
+      while (at < end) part = joinedTo(part, ++at);
+      relation = bindJoin(relation, part, CROSS, context);
+    }
   }
   return { node: relation.node, scope: relation.scope, on };
 }
+
+/**
+ * The last item of the joins that follow a comma, if they must be joined first; otherwise `first`.
+ * A comma binds less tightly than `join`, which matters only to right and full joins. Joins that
+ * name a table before the comma stay in the written order.
+ */
+function ownJoinsEnd(
+  from: readonly FromItem[],
+  sources: readonly Relation[],
+  first: number,
+): number {
+  if (from[first]!.join !== undefined) return first;
+  const clauses: JoinClause[] = [];
+  for (
+    let next = from[first + 1]?.join;
+    next !== undefined;
+    next = from[first + 1 + clauses.length]?.join
+  )
+    clauses.push(next);
+  const scopeOf = (count: number): Scope =>
+    new Scope(sources.slice(first, first + count).flatMap(({ scope }) => scope.members));
+  const isOwn = ({ on, using }: JoinClause, i: number): boolean => {
+    const [before, scope] = [scopeOf(i + 1), scopeOf(i + 2)];
+    const isForeign = (part: Expression): boolean => part.kind === 'column' && !scope.has(part);
+    return (
+      using.every((name) => before.has(columnNamed(name, NOWHERE))) &&
+      (on === undefined || !someExpression(on, isForeign))
+    );
+  };
+  const matters = clauses.some(({ side }) => side === 'right' || side === 'full');
+  return matters && clauses.every(isOwn) ? first + clauses.length : first;
+}
+
+const NOWHERE = { start: 0, end: 0 };
 
 const CROSS: JoinClause = {
   side: 'cross',
@@ -73,15 +100,15 @@ function bindJoin(
   const { exprs, dialect } = context;
   const { side, mode, on, using } = clause;
   const members = [...left.scope.members, ...right.scope.members];
-  const { qualifier } = members.at(-1)!;
-  if (qualifier !== undefined && left.scope.star(qualifier) !== undefined)
-    throw invalidOperation(
-      'self join not allowed',
-      `${qualifier} is named twice: give each an alias of its own`,
-    );
+  for (const { qualifier } of right.scope.members)
+    if (qualifier !== undefined && left.scope.star(qualifier) !== undefined)
+      throw invalidOperation(
+        'self join not allowed',
+        `${qualifier} is named twice: give each an alias of its own`,
+      );
   const pairs = using.map((name) =>
     [left, right].map(({ scope }) =>
-      scope.resolve(columnNamed(name, { start: 0, end: 0 }), 'illegal column name'),
+      scope.resolve(columnNamed(name, NOWHERE), 'illegal column name'),
     ),
   );
   const merged = pairs.map(([a, b]): ScopeColumn => {
@@ -91,7 +118,12 @@ function bindJoin(
   const scope = new Scope(members, undefined, [
     ...merged,
     ...left.scope.merged.filter(({ name }) => !using.includes(name)),
+    ...right.scope.merged,
   ]);
+  const site: Site = {
+    ...plainSite(context, scope, 'illegal column name'),
+    special: (part) => ('select' in part ? constantOfSubquery(part, site) : undefined),
+  };
   const conditions = [
     ...pairs.map((pair) =>
       exprs.call(
@@ -99,11 +131,7 @@ function bindJoin(
         pair.map(({ expr }) => expr),
       ),
     ),
-    ...bindConjuncts(
-      on && dialect.condition(on, scope),
-      plainSite(context, scope, 'illegal column name'),
-      'on',
-    ),
+    ...bindConjuncts(on && dialect.condition(on, scope), site, 'on'),
   ];
   // A right join is a left join with the inputs swapped.
   const [kept, other] = side === 'right' ? [right, left] : [left, right];
@@ -118,89 +146,4 @@ function bindJoin(
         : outer;
   const node = joined(type, kept.node, other.node, exprs.and(conditions));
   return { node: mode === 'semi' ? { ...node, limit: 1 } : node, scope };
-}
-
-function bindTimeJoin(
-  left: Relation,
-  right: Relation,
-  clause: JoinClause,
-  conditions: readonly Expr[],
-  context: BindContext,
-): JoinNode {
-  const { exprs } = context;
-  const { mode, side, limit = mode === 'asof' ? 1 : undefined } = clause;
-  if (limit !== undefined && (limit < 0 || limit > MAX_MATCHES))
-    throw invalidOperation('invalid parameters', `jlimit ${limit} is not from 0 to ${MAX_MATCHES}`);
-  const rightFields = new Set(fieldsOf(right.node));
-  const written = mode === 'asof' ? asofCondition(conditions, rightFields) : undefined;
-  const [leftTime, rightTime] =
-    written?.times ?? [left, right].map(({ scope }) => scope.time?.expr);
-  if (leftTime === undefined || rightTime === undefined)
-    throw invalidOperation(
-      'timestamp join condition missing',
-      `both sides of ${mode} joins need a timestamp column`,
-    );
-  const match: TimeMatch =
-    mode === 'asof'
-      ? { kind: 'asof', op: written?.op ?? '>=' }
-      : windowMatch(clause.offsets, context);
-  const rest = conditions.filter((condition) => condition !== written?.condition);
-  // Conditions on the right rows alone are applied before the nearest rows are chosen.
-  const isOfRight = (condition: Expr): boolean => readsOnly(condition, rightFields);
-  const candidates = filtered(
-    right.node,
-    [exprs.isNotNull(rightTime), ...rest.filter(isOfRight)],
-    exprs,
-  );
-  const condition = exprs.and(rest.filter((one) => !isOfRight(one)));
-  return {
-    ...joined(side === 'inner' ? 'inner' : 'left', left.node, candidates, condition),
-    near: { left: leftTime, right: rightTime, match },
-    limit,
-    rowNumber: mode === 'window' ? newField('row', BIGINT) : undefined,
-  };
-}
-
-type AsofOperator = Extract<TimeMatch, { kind: 'asof' }>['op'];
-
-/**
- * The comparison of a left and a right time, as `left op right`. An inequality takes precedence
- * over an equality.
- */
-function asofCondition(
-  conditions: readonly Expr[],
-  rightFields: ReadonlySet<Field>,
-):
-  | { readonly condition: Expr; readonly times: readonly Expr[]; readonly op: AsofOperator }
-  | undefined {
-  const isRight = (expr: Expr): boolean => expr.kind !== 'constant' && readsOnly(expr, rightFields);
-  const isLeft = (expr: Expr): boolean =>
-    expr.kind !== 'constant' && !fieldsIn([expr]).some((field) => rightFields.has(field));
-  const found = conditions.flatMap((condition) => {
-    if (condition.kind !== 'call' || !MIRRORED.has(condition.name) || condition.name === '<>')
-      return [];
-    const [a, b] = condition.args as readonly [Expr, Expr];
-    if (a.type !== SqlType.TIMESTAMP) return [];
-    if (isLeft(a) && isRight(b))
-      return [{ condition, times: [a, b], op: condition.name as AsofOperator }];
-    return isRight(a) && isLeft(b)
-      ? [{ condition, times: [b, a], op: MIRRORED.get(condition.name) as AsofOperator }]
-      : [];
-  });
-  return found.find(({ op }) => op !== '=') ?? found[0];
-}
-
-function windowMatch(offsets: readonly Expression[], context: BindContext): TimeMatch {
-  const ticksOf = (offset: Expression): number => {
-    if (offset.kind === 'duration') return ticksOfDuration(offset, context);
-    if (offset.kind !== 'unary' || (offset.op !== '-' && offset.op !== '+')) return NaN;
-    return offset.op === '-' ? 0 - ticksOf(offset.operand) : ticksOf(offset.operand);
-  };
-  const [from = NaN, to = NaN] = offsets.map(ticksOf);
-  if (offsets.length !== 2 || !(from <= to))
-    throw invalidOperation(
-      'invalid parameters',
-      'window_offset takes two durations, the earlier one first: window_offset(-1s, 1s)',
-    );
-  return { kind: 'window', from, to };
 }

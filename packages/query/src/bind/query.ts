@@ -19,8 +19,10 @@ import { rowLimitOf } from './explicit-select.ts';
 import type { Dialect } from './explicit-select.ts';
 import { bindExpression } from './expression.ts';
 import { resultMember } from './from.ts';
+import { PlanReuse } from './plan-reuse.ts';
 import { Scope } from './scope.ts';
 import { bindSelect } from './select.ts';
+import type { SubqueryValues } from './subquery-values.ts';
 import { ordinalOf } from './syntax.ts';
 import { sortKeysOf } from './window-call.ts';
 
@@ -38,11 +40,18 @@ function counted(query: BoundQuery): BoundQuery {
 }
 
 /** The context for binding one statement. */
-export function bindContext(environment: PlanEnvironment, dialect: Dialect): BindContext {
+export function bindContext(
+  environment: PlanEnvironment,
+  dialect: Dialect,
+  reuse = new PlanReuse(),
+  subqueryValues?: SubqueryValues,
+): BindContext {
   const context: BindContext = {
     environment,
     exprs: new Exprs(environment.precision, environment.timeZone.name, environment.featureLevel),
     dialect,
+    reuse,
+    subqueryValues,
     bindQuery: (select, outer) => {
       const steps = bindInSteps(select, context, outer);
       for (;;) {
@@ -59,7 +68,7 @@ export function* bindInSteps(
   select: SelectStatement,
   context: BindContext,
   outer?: Scope,
-): Generator<void, BoundQuery> {
+): Generator<readonly never[], BoundQuery> {
   const { branches, operators, tail } = select;
   const last = branches.at(-1)!;
   if (branches.length === 1 && tail === undefined) return counted(bindSelect(last, context, outer));
@@ -74,7 +83,7 @@ export function* bindInSteps(
       context,
     );
     queries.push(counted(query));
-    yield;
+    yield [];
   }
   const whole = combined(queries, operators ?? branches.slice(1).map(() => UNION_ALL), context);
   const arrangement = isLastOwn ? tail : last;

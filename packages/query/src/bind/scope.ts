@@ -46,6 +46,7 @@ export class Scope {
   /** The columns that `join … using` has merged. They hide the members' columns of the same name, unless those are qualified. */
   readonly merged: readonly ScopeColumn[];
   readonly #pinned: ScopeColumn[] = [];
+  #time: ScopeColumn | undefined;
   #isTimeNameTaken = false;
 
   constructor(
@@ -56,6 +57,7 @@ export class Scope {
     this.members = members;
     this.table = table;
     this.merged = merged;
+    if (table !== undefined) this.#time = this.times[0];
   }
 
   get isSupertable(): boolean {
@@ -67,10 +69,28 @@ export class Scope {
     return this.members.flatMap(({ names }) => names.get('_c0') ?? []);
   }
 
-  /** The time column used by windows and time-series functions. */
+  /**
+   * The time column used by windows and time-series functions. Unless the scope is that of one
+   * stored table, `useTime` sets it.
+   */
   get time(): ScopeColumn | undefined {
-    const first = this.members.find(({ names }) => names.has('_c0'))?.names.get('_c0');
-    return this.merged.find(({ name }) => name === first?.name) ?? first;
+    return this.#time;
+  }
+
+  useTime(expr: Expr | undefined): void {
+    const columns = [...this.merged, ...this.members.flatMap(({ star }) => star)];
+    const name = columns.find((column) => column.expr === expr)?.name ?? 'ts';
+    this.#time = expr && { name, expr, role: 'time' };
+  }
+
+  /** The name of a column that is one of these expressions, for messages. */
+  nameOf(exprs: readonly Expr[]): string {
+    for (const { qualifier, star } of this.members) {
+      const column = star.find(({ expr }) => exprs.includes(expr));
+      if (column !== undefined)
+        return (qualifier === undefined ? '' : `${qualifier}.`) + column.name;
+    }
+    return 'the time';
   }
 
   /**

@@ -1,11 +1,10 @@
 import { invalidOperation } from '@tdnode/common';
-import type { TimeRange } from '@tdnode/contracts';
 import type { Call, ColumnReference, Expression, OrderItem } from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
 import type { Expr } from '../logical/expr.ts';
 import type { SortKey } from '../logical/nodes.ts';
-import { timeConstant } from '../logical/ranges.ts';
-import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
+import { ALL_TIME, timeConstant } from '../logical/ranges.ts';
+import { MAX_TIME } from '../types/all-time.ts';
 import { BOOL, TIMESTAMP } from '../scalar/value-types.ts';
 import { bindAggregateCall } from './aggregate-call.ts';
 import type { Aggregation } from './aggregation.ts';
@@ -18,6 +17,7 @@ import { MIXED_UP } from './refuse.ts';
 import { isPinned, type Scope } from './scope.ts';
 import { Subqueries } from './subquery.ts';
 import { bareName, definitionOf, hasAggregate, ordinalOf, windowPartOf } from './syntax.ts';
+import type { SelectRange } from './time-range.ts';
 import { WindowCalls, sortKeysOf } from './window-call.ts';
 
 /**
@@ -39,7 +39,7 @@ export class SelectBinder {
   /** Set before result expressions are bound: the aggregate, the keys of `partition by`, and the time range of `where`. */
   aggregation: Aggregation | undefined;
   partitionKeys: readonly Expr[] = [];
-  range: TimeRange = { from: MIN_TIME, to: MAX_TIME };
+  #range: SelectRange = { ...ALL_TIME, rest: [], isInDoubt: () => false };
   /** For series over a window join: the number of the left row, and the time of its matches. */
   joinWindow: { readonly row: Expr; readonly time: Expr } | undefined;
   /** Whether an expression needs the rows' times. */
@@ -56,6 +56,16 @@ export class SelectBinder {
     this.#context = context;
     this.windows = new WindowCalls(select.namedWindows);
     this.rows = this.#site('invalid column name', (part) => this.#ofRows(part, this.rows, 'none'));
+  }
+
+  /** A plan that depends on it cannot be reused with another where clause. */
+  get range(): SelectRange {
+    this.#context.reuse.forbid();
+    return this.#range;
+  }
+
+  set range(range: SelectRange) {
+    this.#range = range;
   }
 
   /** Restates an expression over the input rows in terms of the result rows. */
@@ -158,13 +168,14 @@ export class SelectBinder {
 
   #pseudoColumn(reference: ColumnReference): Expr | undefined {
     const { exprs } = this.#context;
-    const { aggregation, range } = this;
+    const { aggregation } = this;
     const name = bareName(reference);
     const bound = (time: number): Expr =>
       Math.abs(time) === MAX_TIME ? exprs.constant(null, TIMESTAMP) : timeConstant(time, exprs);
-    if (name === '_qstart') return bound(range.from);
-    if (name === '_qend') return bound(range.to);
-    if (name === '_qduration') return exprs.call('-', [bound(range.to), bound(range.from)]);
+    if (name === '_qstart') return bound(this.range.from);
+    if (name === '_qend') return bound(this.range.to);
+    if (name === '_qduration')
+      return exprs.call('-', [bound(this.range.to), bound(this.range.from)]);
     if (name === '_isfilled' && aggregation !== undefined && this.#select.range !== undefined)
       return aggregation.call({
         definition: findFunction('interp')!,

@@ -9,7 +9,6 @@ import type { Expr, Exprs, Field, Named } from '../logical/expr.ts';
 import { aggregated, filtered, limited, NO_LIMIT, sorted } from '../logical/nodes.ts';
 import type { AggregateNode, LogicalNode, SortKey } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
-import { splitByTime } from '../logical/ranges.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import type { BindContext, BoundQuery, ResultField } from './context.ts';
 import { unsupportedCorrelation } from './dependent-join.ts';
@@ -31,7 +30,8 @@ import { hasOneRow, onlyRowOf } from './only-row.ts';
 import type { Scope } from './scope.ts';
 import { SelectBinder } from './select-binder.ts';
 import { both, isAggregated } from './syntax.ts';
-import { timeAxisOf } from './time-axis.ts';
+import { chooseTimeAxis } from './time-axis.ts';
+import { bindTimeRange, requireKnownBounds } from './time-range.ts';
 import { bindWhere } from './where.ts';
 import type { BoundWhere } from './where.ts';
 
@@ -54,16 +54,15 @@ export function bindSelect(branch: SelectBranch, context: BindContext, outer?: S
     on === undefined
       ? branch
       : { ...branch, where: branch.where === undefined ? on : both(on, branch.where) };
+  const axis = scope.table === undefined ? chooseTimeAxis(written, from, context) : undefined;
+  if (scope.table === undefined) scope.useTime(axis?.time);
   const expanded = expandedSelect(written, scope, environment.keepColumnName, outer !== undefined);
   const select = dialect.explicit(expanded, scope);
   const binder = new SelectBinder(select, scope, context);
   const parts: SelectParts = { select, from, binder, context };
-  const where = bindWhere(select.where, binder.rows, outer);
-  const split = splitByTime(
-    where.conditions,
-    timeAxisOf(from, where.conditions),
-    environment.precision,
-  );
+  const where = context.reuse.rebound(() => bindWhere(select.where, binder.rows, outer));
+  context.reuse.where = where.conditions;
+  const split = bindTimeRange(from, axis, where.conditions, context);
   const source = binder.rowSubqueries.pending()(select.tagsOnly ? tagScan(from) : from.node);
   binder.range = split;
   binder.partitionKeys = select.partitionBy.map((key) => binder.key(key, 'invalid column name'));
@@ -101,7 +100,7 @@ export function bindSelect(branch: SelectBranch, context: BindContext, outer?: S
   const aggregate = finishAggregation(
     parts,
     aggregation,
-    { all: where.conditions, ...split },
+    { all: where.conditions, isOptional: axis?.isOptional === true, ...split },
     rowsWhere,
   );
   if (select.tagsOnly) checkTagsOnly(parts, inputsOf(aggregate));
@@ -232,7 +231,11 @@ function bindFill(
       windows: binder.windows.finish((expr) => expr, outerKeys),
     };
   const { exprs, environment } = context;
-  const range = fillRangeOf(binder.range, window.shape, environment.now, options.reachesNow);
+  const { shape } = window;
+  const range = context.reuse.rebound(() => {
+    requireKnownBounds(binder.range, 'fill');
+    return fillRangeOf(binder.range, shape, environment.now, options.reachesNow);
+  });
   const filling = new Filling(aggregate, options, context);
   const tied = fieldsIn(binder.resultSubqueries.ties);
   if (having.length > 0 && aggregate.calls.some(({ field }) => tied.includes(field)))

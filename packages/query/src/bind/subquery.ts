@@ -1,9 +1,10 @@
 /** Subqueries in expressions. Each becomes a join that adds its value to the rows as a field. */
 import { invalidOperation } from '@tdnode/common';
 import type { Expression, InSubquery, Subquery } from '@tdnode/sql';
+import { findFunction } from '../functions/table.ts';
 import { newField } from '../logical/expr.ts';
-import type { Expr } from '../logical/expr.ts';
-import { joined, limited } from '../logical/nodes.ts';
+import type { Expr, Exprs, Field } from '../logical/expr.ts';
+import { aggregated, joined, limited } from '../logical/nodes.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
 import { BOOL, NULL } from '../scalar/value-types.ts';
 import type { BoundQuery, OnlyRow, Site } from './context.ts';
@@ -44,6 +45,8 @@ export class Subqueries {
   #bind(expression: Subquery | InSubquery, site: Site): Expr {
     const { context, scope } = site;
     const { exprs } = context;
+    const known = knownValueOf(expression, site);
+    if (known !== undefined) return known;
     const query = context.bindQuery(expression.select, scope);
     const condition = exprs.and(query.correlation.map(this.#lift));
     this.ties.push(...query.correlation);
@@ -66,8 +69,7 @@ export class Subqueries {
           )
         : undefined;
     if (test !== undefined) this.ties.push(test);
-    const needsOneRow = test === undefined && condition === undefined;
-    const right = needsOneRow ? limited(query.node, [], { limit: 1, offset: 0 }) : query.node;
+    const right = condition === undefined ? decidingRows(expression, query, exprs) : query.node;
     const mark = { field: newField('exists', BOOL), test };
     this.#joins.push((left) => ({ ...joined('mark', left, right, condition), mark }));
     return mark.field;
@@ -81,10 +83,68 @@ export class Subqueries {
       this.#joins.push(dependent.join);
       return dependent.value;
     }
-    const right = condition === undefined ? limited(node, [], { limit: 2, offset: 0 }) : node;
+    const literal = literalOf(query);
+    if (literal !== undefined) return literal;
+    const right = condition === undefined ? firstRows(node, 2) : node;
     this.#joins.push((left) => joined('single', left, right, condition));
     return value;
   }
+}
+
+/** The value of a subquery where no join can add it; undefined unless it is known at planning. */
+export function constantOfSubquery(
+  expression: Subquery | InSubquery,
+  site: Site,
+): Expr | undefined {
+  const known = knownValueOf(expression, site);
+  if (known !== undefined || expression.kind !== 'subquery') return known;
+  return literalOf(site.context.bindQuery(expression.select, site.scope));
+}
+
+/** The value of a subquery that has been run before planning; undefined for any other. */
+function knownValueOf(expression: Subquery | InSubquery, site: Site): Expr | undefined {
+  const { exprs, subqueryValues } = site.context;
+  const operand = (): Expr => bindExpression((expression as InSubquery).operand, site);
+  return subqueryValues?.bind(expression, operand, exprs);
+}
+
+/** The constant of `(select 5)`. */
+export function literalOf({ node }: BoundQuery): Expr | undefined {
+  if (node.kind !== 'project' || node.input.kind !== 'values') return undefined;
+  const value = node.outputs[0]?.expr;
+  return node.input.rows.length === 1 && value?.kind === 'constant' ? value : undefined;
+}
+
+export function firstRows(node: LogicalNode, limit: number): LogicalNode {
+  return limited(node, [], { limit, offset: 0 });
+}
+
+/**
+ * The rows of an uncorrelated subquery that decide `exists` or a comparison with `any`. An
+ * inequality needs only the extreme value, and whether there is a NULL.
+ */
+export function decidingRows(
+  expression: Subquery | InSubquery,
+  query: BoundQuery,
+  exprs: Exprs,
+): LogicalNode {
+  if (expression.kind === 'exists') return firstRows(query.node, 1);
+  if (expression.kind !== 'inSubquery' || expression.op === '=') return query.node;
+  const field = onlyColumn(query);
+  const value = newField(field.name, field);
+  const as = (input: LogicalNode): LogicalNode => ({
+    kind: 'project',
+    input,
+    outputs: [{ field, expr: value }],
+  });
+  // Any value differs from one of two, and a third may be NULL.
+  if (expression.op === '<>')
+    return as(firstRows(aggregated(query.node, [{ field: value, expr: field }], []), 3));
+  const name = expression.op.startsWith('>') ? 'min' : 'max';
+  if (!findFunction(name)!.accepts(field.type, false)) return query.node;
+  const isNull = { field: newField('null', BOOL), expr: exprs.call('is null', [field]) };
+  const call = { field: value, name, input: field, parameters: [], carries: false };
+  return as(aggregated(query.node, [isNull], [call]));
 }
 
 function valueOfRow(
@@ -103,7 +163,7 @@ function valueOfRow(
   return exists === exprs.boolean(true) ? result : exprs.call('case', [exists, result, otherwise]);
 }
 
-function onlyColumn({ columns }: BoundQuery): Expr {
+export function onlyColumn({ columns }: BoundQuery): Field {
   const listed = columns.filter(({ visibility }) => visibility === 'listed');
   if (listed.length !== 1)
     throw invalidOperation(

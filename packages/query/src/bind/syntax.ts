@@ -89,3 +89,14 @@ export function both(left: Expression | undefined, right: Expression): Expressio
   if (left === undefined) return right;
   return { kind: 'binary', op: 'and', left, right, start: left.start, end: right.end };
 }
+
+/** The operands of a run of `and`. */
+export function conjunctsIn(condition: Expression | undefined): Expression[] {
+  const conjuncts: Expression[] = [];
+  for (const open = [condition]; open.length > 0;) {
+    const part = open.pop();
+    if (part?.kind === 'binary' && part.op === 'and') open.push(part.right, part.left);
+    else if (part !== undefined) conjuncts.push(part);
+  }
+  return conjuncts;
+}

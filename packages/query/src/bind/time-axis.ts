@@ -1,32 +1,133 @@
-/**
- * Finds the columns whose conditions bound a select's time range: its time column, and those that a
- * join equates with it.
- */
-import { conjunctsOf, fieldsIn } from '../logical/expr.ts';
+/** Chooses the time axis of a select among those of its `from` clause. */
+import { invalidOperation, type TaosError } from '@tdnode/common';
+import { someExpression, type Expression, type SelectBranch } from '@tdnode/sql';
+import type { FunctionDefinition } from '../functions/aggregator.ts';
 import type { Expr } from '../logical/expr.ts';
-import type { LogicalNode } from '../logical/nodes.ts';
+import { filtered } from '../logical/nodes.ts';
+import { axesReadBy, timeAxesOf, type TimeAxis } from '../logical/time-axes.ts';
+import { plainSite, type BindContext } from './context.ts';
+import { bindConjuncts } from './expression.ts';
 import type { Relation } from './from.ts';
+import type { Scope } from './scope.ts';
+import { callsOf, conjunctsIn } from './syntax.ts';
 
-/** The time column of the rows that meet `where`, and all that equal it there. */
-export function timeAxisOf({ node, scope }: Relation, where: readonly Expr[]): Expr[] {
-  const time = scope.time?.expr;
-  if (time === undefined) return [];
-  if (scope.members.length === 1) return [time];
-  // The time of `full join … using` is that of either side.
-  const times = new Set([time, ...fieldsIn([time])]);
-  const pairs = [...where, ...joinConditionsOf(node)].flatMap((one) =>
-    one.kind === 'call' && one.name === '=' && one.args.every(({ kind }) => kind === 'field')
-      ? [one.args]
-      : [],
+/** Besides those that need times, these functions depend on the order of their rows. */
+const ORDERED: ReadonlySet<string> = new Set('first last last_row elapsed tail unique'.split(' '));
+
+const WINDOW = 'the window';
+
+/**
+ * The axis that the select's functions and windows use; undefined if its rows have no time. It does
+ * not depend on the order of the tables. Throws TaosError if a time is needed and is ambiguous.
+ */
+export function chooseTimeAxis(
+  select: SelectBranch,
+  from: Relation,
+  context: BindContext,
+): TimeAxis | undefined {
+  const { node, scope } = from;
+  const conditions = conjunctsIn(select.where);
+  const unlinked = timeAxesOf(node, context.exprs);
+  if (unlinked.length < 2) return unlinked[0];
+  const axes = timeAxesOf(
+    filtered(node, equalitiesIn(conditions, scope, context), context.exprs),
+    context.exprs,
   );
-  // The loop also visits the members that it adds.
-  for (const known of times)
-    for (const pair of pairs) if (pair.includes(known)) for (const one of pair) times.add(one);
-  return [...times];
+  if (axes.length < 2) return axes[0];
+  const readBy = (parts: readonly Expression[]): TimeAxis[] =>
+    axesReadBy(columnsIn(parts, scope), axes);
+  const { window } = select;
+  const session = window?.kind === 'session' ? readBy([window.column]) : [];
+  const calls = callsOf(select);
+  const timed = calls.filter(({ definition }) => isOrdered(definition));
+  const hasWindow = window !== undefined;
+  const deciding = hasWindow || timed.length === 0 ? calls : timed;
+  const named = readBy([...deciding.map(({ call }) => call), ...partsOf(window)]);
+  const bounded = axes.filter(({ equal }) =>
+    conditions.some((one) => isOnly(columnsIn([one], scope), equal)),
+  );
+  const axis = session[0] ?? decide(axes, named, bounded, hasWindow);
+  if (!hasWindow && timed.length === 0) return axis ?? axes[0];
+  if (axis === undefined) throw ambiguous(hasWindow ? WINDOW : timed[0]!.call.name, axes, scope);
+  for (const { call } of timed) {
+    const own = readBy([call]);
+    if (own.length === 1 && own[0] !== axis && !own[0]!.isLookUp)
+      throw ambiguous(call.name, axes, scope);
+  }
+  return axis;
 }
 
-function joinConditionsOf(node: LogicalNode): Expr[] {
-  if (node.kind !== 'join') return [];
-  const { left, right, condition } = node;
-  return [...conjunctsOf(condition), ...joinConditionsOf(left), ...joinConditionsOf(right)];
+/** `named`: the axes of the functions' arguments. `bounded`: those whose time has a condition. */
+function decide(
+  axes: readonly TimeAxis[],
+  named: readonly TimeAxis[],
+  bounded: readonly TimeAxis[],
+  hasWindow: boolean,
+): TimeAxis | undefined {
+  if (named.length === 1 && !(hasWindow && named[0]!.isLookUp)) return named[0];
+  // `count(distinct owner)` per hour may well mean the hours of the table that is looked up for.
+  if (named.length === 1) return only(bounded);
+  const candidates = named.length > 1 ? named : axes;
+  return (
+    only(candidates.filter(({ isLookUp }) => !isLookUp)) ??
+    only(candidates.filter((axis) => bounded.includes(axis))) ??
+    only(candidates.filter(({ isOptional }) => !isOptional))
+  );
+}
+
+function only(axes: readonly TimeAxis[]): TimeAxis | undefined {
+  return axes.length === 1 ? axes[0] : undefined;
+}
+
+function isOnly(columns: readonly Expr[], times: readonly Expr[]): boolean {
+  return columns.length > 0 && columns.every((column) => times.includes(column));
+}
+
+function isOrdered({ name, needsTime }: FunctionDefinition): boolean {
+  return needsTime === true || ORDERED.has(name);
+}
+
+function partsOf(window: SelectBranch['window']): Expression[] {
+  if (window?.kind === 'state') return [window.state];
+  return window?.kind === 'event' ? [window.opens, window.closes] : [];
+}
+
+/** The columns that the expressions name, also through `table.*`. */
+function columnsIn(parts: readonly Expression[], scope: Scope): Expr[] {
+  const columns: Expr[] = [];
+  const visit = (part: Expression): boolean => {
+    const isStar = part.kind === 'star' && part.table !== undefined;
+    const column = isStar ? scope.star(part.table)?.[0] : scope.find(part);
+    if (column !== undefined) columns.push(column.expr);
+    return false;
+  };
+  for (const part of parts) someExpression(part, visit);
+  return columns;
+}
+
+/** The conditions that equate columns of this scope, bound. */
+function equalitiesIn(
+  conditions: readonly Expression[],
+  scope: Scope,
+  context: BindContext,
+): Expr[] {
+  const isForeign = (part: Expression): boolean =>
+    'select' in part || (part.kind === 'column' && !scope.has(part));
+  const hasColumns = (part: Expression): boolean => columnsIn([part], scope).length > 0;
+  const site = plainSite(context, scope, 'illegal column name');
+  return conditions.flatMap((one) => {
+    const isEquality =
+      one.kind === 'binary' && one.op === '=' && [one.left, one.right].every(hasColumns);
+    if (!isEquality || someExpression(one, isForeign)) return [];
+    return bindConjuncts(context.dialect.condition(one, scope), site, 'where');
+  });
+}
+
+function ambiguous(what: string, axes: readonly TimeAxis[], scope: Scope): TaosError {
+  const [a, b] = axes.map(({ equal }) => scope.nameOf(equal));
+  const advice =
+    what === WINDOW
+      ? 'put a condition on the one that you mean, or select from a subquery that returns only that one'
+      : 'join the tables on their times, or aggregate each table in a subquery and join those';
+  return invalidOperation('ambiguous time', `${what} could use ${a} or ${b}: ${advice}`);
 }

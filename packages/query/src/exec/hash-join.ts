@@ -1,297 +1,180 @@
 /**
- * The hash join, which also serves as the asof, window and nested loop join. The right rows are
- * buffered, partitioned by key and sorted by time, so the candidates of each left row are one
- * contiguous run. Left rows stream through and keep their order.
+ * The hash join, which also serves as the asof, window and nested loop join. If the right rows fit
+ * in memory, the left ones stream through them. Otherwise the left rows are taken in parts, and the
+ * right ones are read once for each part. Either way, rows keep the order of the left input.
  */
-import {
-  batchBytes,
-  batchRows,
-  boundedStep,
-  invalidOperation,
-  workDone,
-  type Batch,
-  type Precision,
-  type Vector,
-} from '@tdnode/common';
-import type { Program } from '@tdnode/contracts';
-import { asNumbers } from '../functions/ranges.ts';
-import { NO_ROW, concatBatches, takeRows } from '../operators/vectors.ts';
+import { SqlType, type Batch, type Claim, type Precision } from '@tdnode/common';
 import type { HashJoin } from '../physical/nodes.ts';
-import { JoinCandidates, type Runs } from './join-candidates.ts';
-import { narrowToMatches } from './nearest-matches.ts';
-import { allPartitions } from './partitions.ts';
-import { UNITS_PER_ROW, type RunningHost } from './plan-host.ts';
-import { RowCost, rowsPerPart } from '../scalar/cost.ts';
-import { evaluateOver } from './row-steps.ts';
+import { keepsRightRows } from '../types/metadata.ts';
+import { PartJoiner, bytesToJoin } from './join-in-parts.ts';
+import { Probe, unmatchedRight } from './join-probe.ts';
+import { KeyRanges } from './key-ranges.ts';
+import { NearbyRows } from './nearby-rows.ts';
+import type { RunningHost } from './plan-host.ts';
+import { claimOrSpill, RowStore } from './row-store.ts';
 
-/** The joined rows. The left input starts when the right one has ended. */
+/** The shares of the query's budget for all right rows if they can go to disk, and for a part of the left rows. */
+const SHARE_OF_RIGHT = 1 / 2;
+const SHARE_OF_PART = 1 / 8;
+/** The size of a part of left rows in time order: larger ones would only delay the result. */
+const NEARBY_PART_BYTES = 1024 * 1024;
+
+/** The joined rows. */
 export async function* hashJoin(
   node: HashJoin,
-  left: AsyncIterable<Batch>,
-  right: AsyncIterable<Batch>,
+  leftRows: AsyncIterable<Batch>,
+  rightRows: AsyncIterable<Batch>,
   precision: Precision,
   host: RunningHost,
 ): AsyncGenerator<Batch> {
-  const { rightKeys: keys, near, type } = node;
-  const claim = host.memory.claim();
-  const order = near === undefined ? [] : [{ column: near.right, descending: false }];
-  const held = await allPartitions(
-    right,
-    node.right.columns,
-    { keys, order, contiguous: [] },
-    claim,
-    host,
-  );
-  if (held.rows.rows === 0 && type === 'inner') return;
-  const probe = new Probe(node, held.rows, new JoinCandidates(node, held, precision));
-  // A condition that is costly for even one pair should not run where others wait for it.
-  host.expect?.(probe.unitsPerPair / UNITS_PER_ROW);
-  for await (const batch of left)
-    for (const joined of probe.join(batch)) {
-      host.expect?.(Math.max(probe.pairs, probe.units / UNITS_PER_ROW));
-      if (joined.rows > 0) yield joined;
-      if (host.isDue?.() ?? probe.isDue()) await host.pause();
-    }
-  for (const rest of probe.unmatchedRight()) yield rest;
-  claim.set(0);
+  const [left, right] = [new Input(leftRows, host), new Input(rightRows, host)];
+  const run = { node, left, right, precision, host };
+  const { budgetBytes } = host.memory;
+  try {
+    if (node.holds === 'nearby') return yield* joinNearby(run);
+    if (node.holds === 'left' && (await left.buffer(budgetBytes * SHARE_OF_PART)))
+      return yield* new PartJoiner(node, precision, host).join(left.take(), right.rest());
+    const fits = await right.buffer(
+      host.newFile === undefined ? Infinity : budgetBytes * SHARE_OF_RIGHT,
+    );
+    yield* fits ? joinInMemory(run) : joinStored(run);
+  } finally {
+    await Promise.all([left.close(), right.close()]);
+  }
 }
 
-/** Pairs tested between two pauses if the host has no `isDue`. */
-const PAIRS_PER_PAUSE = 65_536;
+interface JoinRun {
+  readonly node: HashJoin;
+  readonly left: Input;
+  readonly right: Input;
+  readonly precision: Precision;
+  readonly host: RunningHost;
+}
 
-/** Joins left batches to the buffered right rows, a bounded number of pairs at a time. */
-class Probe {
-  /** The number of pairs examined. */
-  pairs = 0;
-  /** The work that the condition has counted. */
-  units = 0;
-  readonly #node: HashJoin;
-  readonly #right: Batch;
-  readonly #candidates: JoinCandidates;
-  /** For a full join: which right rows have matched. */
-  readonly #matched: Uint8Array | undefined;
-  /** The number of matches after which a left row needs no further tests. */
-  readonly #enough: number;
-  readonly #rightRowBytes: number;
-  /** The cost of the condition for one pair. */
-  readonly #cost = new RowCost();
-  #pausedAt = 0;
-  #leftRows = 0;
-  /** The matches of the left row whose pairs are being decided, and whether its condition has been NULL. */
-  #matches = 0;
-  #sawNull = false;
+async function* joinInMemory({
+  node,
+  left,
+  right,
+  precision,
+  host,
+}: JoinRun): AsyncGenerator<Batch> {
+  const probe = await Probe.over(node, right.take(), precision, host);
+  right.claim.set(probe.byteSize);
+  if (probe.right.rows === 0 && (node.type === 'inner' || node.type === 'right')) return;
+  yield* probe.join(left.rest(), host);
+  const { used } = probe;
+  if (used !== undefined) yield* unmatchedRight(node, probe.right, (row) => used[row] === 1);
+}
 
-  constructor(node: HashJoin, right: Batch, candidates: JoinCandidates) {
-    const { type, limit = Infinity } = node;
-    this.#node = node;
-    this.#right = right;
-    if (node.condition !== undefined) this.#cost.addProgram(node.condition);
-    this.#candidates = candidates;
-    this.#matched = type === 'full' ? new Uint8Array(right.rows) : undefined;
-    this.#enough = type === 'mark' || type === 'anti' ? 1 : limit;
-    this.#rightRowBytes = batchBytes(right) / Math.max(1, right.rows);
-  }
+async function* joinNearby({ node, left, right, precision, host }: JoinRun): AsyncGenerator<Batch> {
+  const joiner = new PartJoiner(node, precision, host);
+  const nearby = new NearbyRows(node, right.rest(), precision, right.claim);
+  for await (const part of left.parts(
+    Math.min(NEARBY_PART_BYTES, host.memory.budgetBytes * SHARE_OF_PART),
+  ))
+    yield* joiner.join(part, nearby.upTo(part.at(-1)!));
+}
 
-  /** An upper estimate, without the lengths of stored strings. */
-  get unitsPerPair(): number {
-    return this.#cost.units;
-  }
-
-  isDue(): boolean {
-    const isDue = this.pairs - this.#pausedAt >= PAIRS_PER_PAUSE;
-    if (isDue) this.#pausedAt = this.pairs;
-    return isDue;
-  }
-
-  /** The joined rows of a left batch. Batches may be empty. */
-  *join(left: Batch): Generator<Batch> {
-    const runs = this.#candidates.of(left);
-    const { from, to } = runs;
-    const rowBytes = batchBytes(left) / left.rows + this.#rightRowBytes;
-    let { units } = this.#cost;
-    for (const perByte of this.#cost.columns.values()) units += perByte * rowBytes;
-    const size = Math.min(batchRows(this.#node.outputs.length, rowBytes), rowsPerPart(units));
-    const { type, condition } = this.#node;
-    const isDecidedByKeys = condition === undefined;
-    if (!isDecidedByKeys) yield* this.#findNearest(left, runs, condition, size);
-    const takesFirst =
-      isDecidedByKeys && this.#enough === 1 && (type === 'left' || type === 'inner');
-    if (takesFirst && left.rows <= size) {
-      yield this.#withFirstCandidates(left, from, to);
-      this.#leftRows += left.rows;
-      return;
+/** Writes the right rows to disk. For each part of the left ones, reads the batches whose keys can match. */
+async function* joinStored({ node, left, right, precision, host }: JoinRun): AsyncGenerator<Batch> {
+  const isNumbered = keepsRightRows(node.type);
+  const store = new RowStore(0, host);
+  const ranges: KeyRanges[] = [];
+  try {
+    let count = 0;
+    for await (const batch of right.rest()) {
+      store.add(isNumbered ? numbered(batch, count) : batch);
+      ranges.push(new KeyRanges([batch], node.rightKeys, node.right.columns));
+      count += batch.rows;
     }
-    const [leftRows, rightRows, isLast] = [
-      new Int32Array(size),
-      new Int32Array(size),
-      new Uint8Array(size),
-    ];
-    for (let row = 0; row < left.rows;) {
-      // A row whose pairs continue from the last round may already have enough matches.
-      if (this.#matches > 0 && this.#matches >= this.#enough) from[row] = to[row]!;
-      let count = 0;
-      for (; row < left.rows && count < size; row++) {
-        let next = from[row]!;
-        const end = isDecidedByKeys ? Math.min(to[row]!, next + this.#enough) : to[row]!;
-        do {
-          leftRows[count] = row;
-          rightRows[count] = next < end ? next : NO_ROW;
-          isLast[count++] = Number(++next >= end);
-        } while (next < end && count < size);
-        from[row] = next;
-        if (next < end) break;
-      }
-      this.pairs += count;
-      yield this.#decide(left, leftRows.subarray(0, count), rightRows.subarray(0, count), isLast);
-    }
-    this.#leftRows += left.rows;
-  }
-
-  /**
-   * For an asof join: narrows the runs to the nearest rows that meet the condition. Yields only
-   * empty batches.
-   */
-  *#findNearest(left: Batch, runs: Runs, condition: Program, size: number): Generator<Batch> {
-    const match = this.#node.near?.match;
-    if (match?.kind !== 'asof' || match.op === '=') return;
-    const steps = narrowToMatches(runs, {
-      limit: this.#enough,
-      isBackwards: match.op.startsWith('>'),
-      size,
-      test: (leftRows, rightRows) => this.#test(condition, left, leftRows, rightRows),
-    });
-    for (const pairs of steps) {
-      this.pairs += pairs;
-      yield { rows: 0, columns: [] };
-    }
-  }
-
-  #test(
-    condition: Program,
-    left: Batch,
-    leftRows: Int32Array,
-    rightRows: Int32Array,
-  ): Float64Array {
-    const pairs = leftRows.length;
-    const column = (at: number): Vector => this.#column(at, left, leftRows, rightRows);
-    const before = workDone();
-    const flags = boundedStep('testing a join condition', () =>
-      evaluateOver(condition, pairs, column, (pair) => rightRows[pair] !== NO_ROW),
+    right.claim.set(isNumbered ? count : 0);
+    const matched = isNumbered ? new Uint8Array(count) : undefined;
+    const columns = [...node.right.columns, ...(isNumbered ? [ROW_NUMBER] : [])];
+    const joiner = new PartJoiner(
+      { ...node, right: { ...node.right, columns } },
+      precision,
+      host,
+      matched,
     );
-    this.units += workDone() - before;
-    return asNumbers(flags, 0, pairs);
-  }
-
-  /** The right rows of a full join that matched nothing. */
-  *unmatchedRight(): Generator<Batch> {
-    const matched = this.#matched;
+    for await (const part of left.parts(host.memory.budgetBytes * SHARE_OF_PART)) {
+      const own = new KeyRanges(part, node.leftKeys, node.left.columns);
+      // The mark of `in` also depends on rows whose keys match nothing.
+      yield* joiner.join(
+        part,
+        store.read((at) => node.isNullAware || own.overlaps(ranges[at]!)),
+      );
+    }
     if (matched === undefined) return;
-    const noRows = concatBatches([], this.#node.left.columns);
-    const size = batchRows(this.#node.outputs.length, this.#rightRowBytes);
-    for (let row = 0; row < matched.length;) {
-      const rows = new Int32Array(size);
-      let count = 0;
-      for (; row < matched.length && count < size; row++)
-        if (matched[row] === 0) rows[count++] = row;
-      if (count > 0)
-        yield this.#output(
-          noRows,
-          new Int32Array(count).fill(NO_ROW),
-          rows.subarray(0, count),
-          undefined,
-        );
+    let first = 0;
+    for await (const batch of store.read()) {
+      const flags = matched.subarray(first, (first += batch.rows));
+      yield* unmatchedRight(node, batch, (row) => flags[row] === 1);
     }
-  }
-
-  /** The plain asof join: pairs each left row with its first candidate. Reuses both arrays. */
-  #withFirstCandidates(left: Batch, from: Int32Array, to: Int32Array): Batch {
-    const keepsUnmatched = this.#node.type === 'left';
-    let count = 0;
-    for (let row = 0; row < left.rows; row++) {
-      const isMatched = from[row]! < to[row]!;
-      if (!isMatched && !keepsUnmatched) continue;
-      from[count] = isMatched ? from[row]! : NO_ROW;
-      to[count++] = row;
-    }
-    this.pairs += left.rows;
-    return this.#output(left, to.subarray(0, count), from.subarray(0, count), undefined);
-  }
-
-  /** Tests the pairs, and compacts those that the join type keeps in place. */
-  #decide(left: Batch, leftRows: Int32Array, rightRows: Int32Array, isLast: Uint8Array): Batch {
-    const { type, condition, isNullAware } = this.#node;
-    const pairs = leftRows.length;
-    const flags = condition && this.#test(condition, left, leftRows, rightRows);
-    const marks = type === 'mark' ? new Float64Array(pairs) : undefined;
-    const keepsMatches = type !== 'mark' && type !== 'anti';
-    let count = 0;
-    for (let i = 0; i < pairs; i++) {
-      const leftRow = leftRows[i]!;
-      const rightRow = rightRows[i]!;
-      const flag = rightRow === NO_ROW ? 0 : flags === undefined ? 1 : flags[i]!;
-      if (flag !== flag) this.#sawNull = true;
-      if (flag === 1 && ++this.#matches <= this.#enough && keepsMatches) {
-        if (type === 'single' && this.#matches > 1)
-          throw invalidOperation(
-            'invalid expression',
-            'a subquery that is used as a value returned more than one row',
-          );
-        if (this.#matched !== undefined) this.#matched[rightRow] = 1;
-        leftRows[count] = leftRow;
-        rightRows[count++] = rightRow;
-      }
-      if (isLast[i] === 0) continue;
-      if (marks !== undefined) {
-        const isUnknown =
-          this.#sawNull || (isNullAware && this.#candidates.meetsNull(left, leftRow));
-        marks[count] = this.#matches > 0 ? 1 : isUnknown ? NaN : 0;
-      }
-      if (marks !== undefined || (this.#matches === 0 && type !== 'inner')) {
-        leftRows[count] = leftRow;
-        rightRows[count++] = NO_ROW;
-      }
-      this.#matches = 0;
-      this.#sawNull = false;
-    }
-    return this.#output(
-      left,
-      leftRows.subarray(0, count),
-      rightRows.subarray(0, count),
-      marks?.subarray(0, count),
-    );
-  }
-
-  #column(at: number, left: Batch, leftRows: Int32Array, rightRows: Int32Array): Vector {
-    const width = left.columns.length;
-    return at < width
-      ? takeRows(left.columns[at]!, leftRows)
-      : takeRows(this.#right.columns[at - width]!, rightRows);
-  }
-
-  #output(
-    left: Batch,
-    leftRows: Int32Array,
-    rightRows: Int32Array,
-    marks: Float64Array | undefined,
-  ): Batch {
-    const isEachOnce = leftRows.length === left.rows && isCounting(leftRows);
-    const columns = this.#node.outputs.map((output): Vector => {
-      if (output === 'mark') return { kind: 'f64', data: marks!, nullCount: -1 };
-      if (output === 'rowNumber')
-        return {
-          kind: 'f64',
-          data: Float64Array.from(leftRows, (row) => this.#leftRows + row),
-          nullCount: 0,
-        };
-      return isEachOnce && output < left.columns.length
-        ? left.columns[output]!
-        : this.#column(output, left, leftRows, rightRows);
-    });
-    return { rows: leftRows.length, columns };
+  } finally {
+    store.close();
   }
 }
 
-function isCounting(rows: Int32Array): boolean {
-  for (let i = 0; i < rows.length; i++) if (rows[i] !== i) return false;
-  return true;
+const ROW_NUMBER = { name: 'row', type: SqlType.DOUBLE, bytes: 8 } as const;
+
+function numbered({ rows, columns }: Batch, first: number): Batch {
+  const data = new Float64Array(rows).map((_, row) => first + row);
+  return { rows, columns: [...columns, { kind: 'f64', data, nullCount: 0 }] };
+}
+
+/** One input of a join, with the batches that have been read ahead. */
+class Input {
+  /** Pays for those batches, and for what is made of them. */
+  readonly claim: Claim;
+  readonly #source: AsyncIterator<Batch>;
+  readonly #host: RunningHost;
+  #batches: Batch[] = [];
+
+  constructor(rows: AsyncIterable<Batch>, host: RunningHost) {
+    this.claim = host.memory.claim();
+    this.#source = rows[Symbol.asyncIterator]();
+    this.#host = host;
+  }
+
+  /** Reads ahead until it holds more than `maxBytes`, or memory is short. Returns whether that is all rows. */
+  async buffer(maxBytes: number): Promise<boolean> {
+    let bytes = this.#batches.reduce((sum, batch) => sum + bytesToJoin(batch), 0);
+    while (bytes <= maxBytes) {
+      const step = await this.#source.next();
+      if (step.done === true) return true;
+      this.#batches.push(step.value);
+      bytes += bytesToJoin(step.value);
+      if (!claimOrSpill(this.claim, bytes, this.#host)) break;
+    }
+    return false;
+  }
+
+  /** Removes the batches that have been read ahead. */
+  take(): Batch[] {
+    return this.#batches.splice(0);
+  }
+
+  /** All remaining rows, in lists of about `maxBytes`. */
+  async *parts(maxBytes: number): AsyncGenerator<Batch[]> {
+    for (let isLast = false; !isLast;) {
+      isLast = await this.buffer(maxBytes);
+      if (this.#batches.length > 0) yield this.take();
+    }
+  }
+
+  /** All remaining rows. */
+  async *rest(): AsyncGenerator<Batch> {
+    if (this.#batches.length > 0) {
+      for (let batch = this.#batches.shift(); batch !== undefined; batch = this.#batches.shift())
+        yield batch;
+      this.claim.set(0);
+    }
+    for (let step = await this.#source.next(); step.done !== true; step = await this.#source.next())
+      yield step.value;
+  }
+
+  async close(): Promise<void> {
+    this.claim.set(0);
+    await this.#source.return?.();
+  }
 }

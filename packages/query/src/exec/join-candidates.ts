@@ -4,6 +4,7 @@ import type { Batch, Precision, Vector } from '@tdnode/common';
 import { isNull } from '../functions/cells.ts';
 import { sameRowsEnd } from '../operators/vectors.ts';
 import type { HashJoin } from '../physical/nodes.ts';
+import { offsetsOf } from '../types/time-match.ts';
 import type { Partitions } from './partitions.ts';
 import { NULL_TIME, timesOf } from './time-order.ts';
 
@@ -70,16 +71,16 @@ export class JoinCandidates {
     const most = (condition === undefined ? Math.min(limit, times.length) : times.length) | 0;
     for (let row = 0; row < own.length; row++)
       if (own[row] === NULL_TIME || most === 0) runs.to[row] = runs.from[row]!;
+    const { from, to } = offsetsOf(match);
+    const arithmetic = timeArithmetic(this.#precision);
+    const shifted = (ticks: number): Float64Array =>
+      ticks === 0
+        ? own
+        : own.map((time) => (time === NULL_TIME ? time : arithmetic.add(time, ticks)));
+    if (Number.isFinite(to - from)) keepBetween(times, shifted(from), shifted(to), runs);
     const op = match.kind === 'asof' ? match.op : undefined;
     if (op === '>=' || op === '>') keepLatest(times, own, op === '>=', most, runs);
     else if (op === '<=' || op === '<') keepEarliest(times, own, op === '<', most, runs);
-    else if (match.kind !== 'window') keepBetween(times, own, own, runs);
-    else {
-      const arithmetic = timeArithmetic(this.#precision);
-      const shifted = (offset: typeof match.from): Float64Array =>
-        own.map((time) => (time === NULL_TIME ? time : arithmetic.add(time, offset)));
-      keepBetween(times, shifted(match.from), shifted(match.to), runs);
-    }
   }
 }
 

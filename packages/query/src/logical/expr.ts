@@ -94,6 +94,8 @@ interface InternedCall {
 export class Exprs {
   readonly precision: Precision;
   readonly zone: string;
+  /** Whether any expression of the statement is volatile. */
+  hasVolatile = false;
   /**
    * Constants are interned by value and calls by a hash of their arguments; string keys would add a
    * third to the time of binding a condition.
@@ -162,6 +164,7 @@ export class Exprs {
       isVolatile: isOwnVolatile || hasVolatile,
       canFail: name !== MAY_HOLD && (args.some(canFail) || !neverFails(definition, args)),
     };
+    this.hasVolatile ||= isOwnVolatile;
     if (isOwnVolatile) return call;
     const result = isConstant ? this.#folded(call) : call;
     known.push({ call, result });

@@ -1,5 +1,7 @@
 /** The equalities in a join's condition that have a left value on one side and a right value on the other. */
-import { isFloatType, isWideType, SqlType } from '@tdnode/common';
+import { isFloatType, isTextType, isWideType, SqlType } from '@tdnode/common';
+import type { ValueType } from '../scalar/scalar-function.ts';
+import { isNumber, isTime } from '../scalar/value-types.ts';
 import { conjunctsOf, fieldsIn, isVolatile } from './expr.ts';
 import type { Expr } from './expr.ts';
 import type { JoinNode } from './nodes.ts';
@@ -41,4 +43,12 @@ export function joinKeysOf(
 function hashAlike(a: SqlType, b: SqlType): boolean {
   const isWide = (type: SqlType): boolean => isWideType(type) && type !== SqlType.DOUBLE;
   return !(isFloatType(a) && isWide(b)) && !(isFloatType(b) && isWide(a));
+}
+
+/** Whether `in`, which looks values up by their keys, agrees with `=` for these types. */
+export function haveSameKeys(a: ValueType, b: ValueType): boolean {
+  const isWhole = (one: ValueType): boolean =>
+    (isNumber(one) || isTime(one)) && !isFloatType(one.type);
+  if (a.type === b.type) return a.type !== SqlType.JSON;
+  return (isWhole(a) && isWhole(b)) || (isTextType(a.type) && isTextType(b.type));
 }

@@ -19,8 +19,8 @@ import type {
   JoinType,
   PlanTable,
   RowLimit,
-  TimeMatch,
 } from '../types/metadata.ts';
+import type { TimeMatch } from '../types/time-match.ts';
 import type { Expr, Exprs, Field, Named } from './expr.ts';
 
 export type LogicalNode =
@@ -186,6 +186,8 @@ export interface JoinNode {
   readonly mark: { readonly field: Field; readonly test: Expr | undefined } | undefined;
   /** The number of the left row. */
   readonly rowNumber: Field | undefined;
+  /** The left input is expected to be far smaller than the right one. */
+  readonly isLeftSmall: boolean;
   /** Both inputs are sorted by these times, which the condition requires to be equal. */
   readonly merge:
     | { readonly left: Expr; readonly right: Expr; readonly descending: boolean }
@@ -301,6 +303,7 @@ export function joined(
     limit: undefined,
     mark: undefined,
     rowNumber: undefined,
+    isLeftSmall: false,
     merge: undefined,
   };
 }
@@ -323,4 +326,18 @@ export function mapInputs(
   }
   const input = map(node.input);
   return input === node.input ? node : { ...node, input };
+}
+
+/** The nodes that a node reads from. */
+export function inputsOf(node: LogicalNode): readonly LogicalNode[] {
+  if (node.kind === 'scan' || node.kind === 'values') return [];
+  if (node.kind === 'join') return [node.left, node.right];
+  return node.kind === 'set' ? node.inputs.map((input) => input.node) : [node.input];
+}
+
+/** All nodes of a plan, each once. */
+export function nodesOf(root: LogicalNode): LogicalNode[] {
+  const nodes = new Set([root]);
+  for (const node of nodes) for (const input of inputsOf(node)) nodes.add(input);
+  return [...nodes];
 }

@@ -2,6 +2,7 @@
  * Derived properties of a logical node: its fields, their nullability, and the order of its rows.
  */
 import { findFunction } from '../functions/table.ts';
+import { keepsRightRows } from '../types/metadata.ts';
 import { conjunctsOf, fieldsIn, isVolatile, notNullOperand } from './expr.ts';
 import type { Expr, Field, Named } from './expr.ts';
 import type { AggregateNode, LogicalNode, ScanNode, SortKey } from './nodes.ts';
@@ -51,7 +52,7 @@ export function isNeverNull(node: LogicalNode, expr: Expr): boolean {
     case 'fill':
       return isBound(node, expr);
     case 'join':
-      if (node.type === 'full') return false;
+      if (keepsRightRows(node.type)) return false;
       return (
         isNeverNull(node.left, expr) || (node.type === 'inner' && isNeverNull(node.right, expr))
       );
@@ -106,7 +107,7 @@ export function orderOf(node: LogicalNode): RowOrder {
       return { groups: partitionBy, keys: orderBy, isUnique: false };
     }
     case 'join': {
-      if (node.type === 'full') return UNORDERED;
+      if (keepsRightRows(node.type)) return UNORDERED;
       const order = orderOf(node.left);
       const hasOneMatch = node.merge !== undefined && isUniqueBy(node.right, node.merge.right);
       return hasOneMatch ? order : { ...order, isUnique: false };

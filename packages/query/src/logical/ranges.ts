@@ -1,12 +1,9 @@
-/**
- * Converts comparisons with constants to closed ranges, and derives the time range that conditions
- * imply.
- */
+/** Converts between comparisons with constants and closed ranges. */
 import { isFloatType, storedNanoseconds, ticksOfStored, type Precision } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
-import { conjunctsOf, isJunction, notNullOperand, type Expr, type Exprs } from './expr.ts';
+import { notNullOperand, type Expr, type Exprs } from './expr.ts';
 
 type Numeric = number | bigint;
 
@@ -95,58 +92,6 @@ function nextDouble(value: number, direction: 1 | -1): number {
 }
 
 export const ALL_TIME: TimeRange = { from: MIN_TIME, to: MAX_TIME };
-
-/** A range of time, and the conditions that it does not express. */
-export interface TimeSplit extends TimeRange {
-  readonly rest: readonly Expr[];
-}
-
-/** The stored times outside of which the conditions fail. All of `times` count as the same time. */
-export function splitByTime(
-  conditions: readonly Expr[],
-  times: readonly Expr[],
-  precision: Precision,
-): TimeSplit {
-  let { from, to } = ALL_TIME;
-  const rest: Expr[] = [];
-  for (const condition of conditions) {
-    const range = rangeOf(condition);
-    const isExact = range !== undefined && !range.negated && times.includes(range.operand);
-    const part = isExact
-      ? { from: storedOf(range.low, precision), to: storedOf(range.high, precision) }
-      : hullOf(condition, times, precision);
-    from = Math.max(from, part.from);
-    to = Math.min(to, part.to);
-    if (!isExact) rest.push(condition);
-  }
-  return { from, to, rest };
-}
-
-/** The range around all alternatives of `or` or `in`. */
-function hullOf(condition: Expr, times: readonly Expr[], precision: Precision): TimeRange {
-  if (condition.kind !== 'call') return ALL_TIME;
-  let parts: readonly TimeRange[] = [];
-  if (condition.name === 'in' && times.includes(condition.args[0]!)) {
-    parts = condition.args.flatMap((item) => {
-      if (item.kind !== 'constant' || item.value === null || item.value instanceof Uint8Array)
-        return [];
-      const time = storedOf(
-        typeof item.value === 'number' ? Math.floor(item.value) : item.value,
-        precision,
-      );
-      return [{ from: time, to: time }];
-    });
-  } else if (isJunction('or', condition)) {
-    const hullOfSide = (at: number): TimeRange =>
-      splitByTime(conjunctsOf(condition.args[at]), times, precision);
-    // The right side first: a long chain of `or` nests to the left, and usually does not bound the
-    // time.
-    const right = hullOfSide(1);
-    if (right.from > MIN_TIME || right.to < MAX_TIME) parts = [hullOfSide(0), right];
-  }
-  if (parts.length === 0) return ALL_TIME;
-  return parts.reduce((a, b) => ({ from: Math.min(a.from, b.from), to: Math.max(a.to, b.to) }));
-}
 
 /** The stored time of ticks, within the range that rows can have. */
 export function storedOf(ticks: Numeric, precision: Precision): number {

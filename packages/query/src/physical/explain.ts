@@ -1,6 +1,7 @@
 /** A plan as lines of text, for `explain`: one operator per line, with its inputs indented below it. */
 import type { Program } from '@tdnode/contracts';
-import type { Frame, RowLimit, TimeMatch } from '../types/metadata.ts';
+import type { Frame, RowLimit } from '../types/metadata.ts';
+import type { TimeMatch } from '../types/time-match.ts';
 import { FragmentText, directionText } from './fragment-text.ts';
 import {
   inputsOf,
@@ -121,6 +122,8 @@ function keysText({ left, right, leftKeys, rightKeys }: HashJoin | MergeJoin): s
   return leftKeys.map((key, i) => `${nameOf(left, key)} = ${nameOf(right, rightKeys[i]!)}`);
 }
 
+const HOLDING = { right: '', left: ', holding the left rows', nearby: ', in time order' } as const;
+
 function hashJoinText(node: HashJoin): string {
   const { type, left, right, near, condition, limit } = node;
   const conditions = keysText(node);
@@ -136,11 +139,11 @@ function hashJoinText(node: HashJoin): string {
           ? 'Hash'
           : 'Nested loop'
         : 'Window';
-  return `${name} join (${type})${conditions.length === 0 ? '' : ` on ${conditions.join(' and ')}`}${limit === undefined ? '' : `, at most ${limit} per row`}`;
+  return `${name} join (${type})${conditions.length === 0 ? '' : ` on ${conditions.join(' and ')}`}${limit === undefined ? '' : `, at most ${limit} per row`}${HOLDING[node.holds]}`;
 }
 
 function nearText(left: string, right: string, match: TimeMatch): string {
   return match.kind === 'asof'
-    ? `${left} ${match.op} ${right}`
+    ? `${left} ${match.op} ${right}${match.tolerance === Infinity ? '' : ` within ${match.tolerance}`}`
     : `${right} - ${left} in [${match.from}, ${match.to}]`;
 }

@@ -4,8 +4,9 @@ import type { Expr } from '../logical/expr.ts';
 import { joinKeysOf } from '../logical/join-keys.ts';
 import type { JoinKey } from '../logical/join-keys.ts';
 import type { JoinNode } from '../logical/nodes.ts';
-import { fieldsOf, isUniqueBy } from '../logical/properties.ts';
+import { fieldsOf, isSortedBy, isUniqueBy } from '../logical/properties.ts';
 import { BOOL } from '../scalar/value-types.ts';
+import { offsetsOf } from '../types/time-match.ts';
 import { columnsOf, Layout } from './lowering.ts';
 import type { Lowering } from './lowering.ts';
 import type { HashJoin, MergeJoin, PhysicalNode } from './nodes.ts';
@@ -119,6 +120,7 @@ function hashJoinOf(node: JoinNode, fields: readonly Expr[], lowering: Lowering)
   const both = sides.both();
   return {
     kind: 'hashJoin',
+    holds: movesThroughTime(node) ? 'nearby' : node.isLeftSmall ? 'left' : 'right',
     type,
     outputs: fields.map((field) =>
       field === mark?.field ? 'mark' : field === rowNumber ? 'rowNumber' : both.add(field),
@@ -130,4 +132,15 @@ function hashJoinOf(node: JoinNode, fields: readonly Expr[], lowering: Lowering)
     columns: columnsOf(fields),
     ...inputs,
   };
+}
+
+/** Whether both inputs ascend in time, and the matches of a row are within a known reach of it. */
+function movesThroughTime({ left, right, near, condition }: JoinNode): boolean {
+  if (near === undefined) return false;
+  const { from, to } = offsetsOf(near.match);
+  return (
+    (condition === undefined || Number.isFinite(to - from)) &&
+    isSortedBy(left, [{ expr: near.left, descending: false }]) &&
+    isSortedBy(right, [{ expr: near.right, descending: false }])
+  );
 }

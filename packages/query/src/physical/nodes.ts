@@ -13,8 +13,8 @@ import type {
   PlanColumn,
   PlanTable,
   RowLimit,
-  TimeMatch,
 } from '../types/metadata.ts';
+import type { TimeMatch } from '../types/time-match.ts';
 
 /** A planned query. */
 export interface QueryPlan {
@@ -22,6 +22,8 @@ export interface QueryPlan {
   readonly precision: Precision;
   readonly root: PhysicalNode;
   readonly memoryBudgetBytes: number;
+  /** Another where clause, or another run, changes only the scan's filter and the range of a fill. */
+  readonly isReusable?: true;
 }
 
 export type PhysicalNode =
@@ -189,9 +191,14 @@ interface Join extends Operator {
   readonly outputs: readonly (number | 'mark' | 'rowNumber')[];
 }
 
-/** Holds the right input in memory, and streams the left one. */
+/** Looks up the right rows of each left row by its keys and time. Rows keep the order of the left input. */
 export interface HashJoin extends Join {
   readonly kind: 'hashJoin';
+  /**
+   * What it tries to keep in memory: all right rows, all left rows, or, of inputs that are both in
+   * time order, the rows near the current time.
+   */
+  readonly holds: 'right' | 'left' | 'nearby';
   readonly type: JoinType;
   /** Over the left columns followed by the right ones. A mark is NULL if no pair passes and one gives NULL. */
   readonly condition: Program | undefined;

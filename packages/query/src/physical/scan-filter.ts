@@ -14,7 +14,8 @@ import {
   type Expr,
 } from '../logical/expr.ts';
 import { isPerTable } from '../logical/properties.ts';
-import { isNotNullOf, rangeOf, splitByTime } from '../logical/ranges.ts';
+import { isNotNullOf, rangeOf } from '../logical/ranges.ts';
+import { splitByTime } from '../logical/time-range.ts';
 import type { FragmentColumns } from './fragment-columns.ts';
 
 export interface ScanFilter extends TimeRange {
@@ -32,7 +33,7 @@ export function scanFilterOf(
   tagsOnly = false,
 ): ScanFilter {
   const times = time === undefined ? [] : [time];
-  const { from, to, rest } = splitByTime(conditions, times, columns.exprs.precision);
+  const { from, to, rest } = splitByTime(conditions, times, columns.exprs);
   const parts = rest
     .filter((one) => !isNotNullOf(one, times) && !canFail(one))
     .map((one) => conditionOf(one, columns));

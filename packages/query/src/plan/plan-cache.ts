@@ -1,24 +1,11 @@
-import {
-  ALL_SCALARS_LEVEL,
-  BUILD_LEVEL,
-  type AggregateFragment,
-  type RowsFragment,
-} from '@tdnode/contracts';
-import {
-  expressionsOf,
-  partsOf,
-  someExpression,
-  type Expression,
-  type SelectBranch,
-  type SelectStatement,
-} from '@tdnode/sql';
+import type { AggregateFragment, RowsFragment } from '@tdnode/contracts';
+import type { Expression, SelectStatement } from '@tdnode/sql';
 import { plainSite } from '../bind/context.ts';
 import { bindConjuncts } from '../bind/expression.ts';
 import { fillRangeOf } from '../bind/fill.ts';
 import { bindTable, type Relation } from '../bind/from.ts';
 import { expandedSelect } from '../bind/items.ts';
 import { bindContext } from '../bind/query.ts';
-import { bareName, definitionOf } from '../bind/syntax.ts';
 import { DIALECTS } from '../dialect/dialects.ts';
 import { isSeries } from '../dialect/shared.ts';
 import { isVolatile } from '../logical/expr.ts';
@@ -98,23 +85,14 @@ export class PlanCache {
     return { ...plan, root: refreshed(plan.root) };
   }
 
-  /**
-   * Caches the plan of a select, provided that the where clause determines only its filter and time
-   * range.
-   */
+  /** Caches the plan of a select, if the planner has found it reusable. */
   add({ shape, branches }: SelectStatement, environment: PlanEnvironment, plan: QueryPlan): void {
     const [branch] = branches;
     const [from] = branch?.from ?? [];
     if (shape === undefined || branch === undefined || from?.kind !== 'table') return;
     const fragment = onlyGather(plan.root)?.targets[0]?.fragment;
-    if (
-      fragment?.kind !== 'rows' &&
-      (fragment?.kind !== 'aggregate' || (fragment.interp ?? fragment.lookBack) !== undefined)
-    )
+    if (plan.isReusable !== true || (fragment?.kind !== 'rows' && fragment?.kind !== 'aggregate'))
       return;
-    // Until the cluster has all scalar functions, a part of the where clause may be a filter at the coordinator.
-    const isLimited = (environment.featureLevel ?? BUILD_LEVEL) < ALL_SCALARS_LEVEL;
-    if (!isRepeatable(branch) || (isLimited && hasFilter(plan.root))) return;
     const relation = bindTable(from, environment);
     const select = expandedSelect(branch, relation.scope, environment.keepColumnName, false);
     const groupBy = isSeries(select) ? [] : select.groupBy;
@@ -142,46 +120,8 @@ function isCompatibleTable(table: PlanTable, cached: PlanTable): boolean {
   return table.kind === 'child' && cached.kind === 'child' && table.schema === cached.schema;
 }
 
-/**
- * The leaf of a plan without branches. Undefined also if a coordinator aggregate has the time range
- * in its own fragment.
- */
+/** The leaf of a plan without branches. */
 function onlyGather(node: PhysicalNode): Gather | undefined {
   if (node.kind === 'gather') return node;
-  const hasRange =
-    node.kind === 'aggregate' && (node.fragment.interp ?? node.fragment.lookBack) !== undefined;
-  return 'input' in node && !hasRange ? onlyGather(node.input) : undefined;
-}
-
-function hasFilter(node: PhysicalNode): boolean {
-  return node.kind === 'filter' || ('input' in node && hasFilter(node.input));
-}
-
-const VOLATILE_NAMES: ReadonlySet<string | undefined> = new Set([
-  'current_date',
-  'current_timestamp',
-  '_qstart',
-  '_qend',
-]);
-
-/**
- * Whether the clauses other than `where` mean the same on every run, and add nothing to the scan's
- * filter.
- */
-function isRepeatable(branch: SelectBranch): boolean {
-  const changes = (part: Expression): boolean =>
-    part.kind === 'now' ||
-    (part.kind === 'call' &&
-      part.over === undefined &&
-      (part.args.length === 0 || part.name === 'rand')) ||
-    VOLATILE_NAMES.has(bareName(part));
-  const mentionsKeys = (part: Expression): boolean =>
-    part.kind === 'column' ||
-    (definitionOf(part) === undefined && partsOf(part).some(mentionsKeys));
-  const { where, having, qualify, window } = branch;
-  if (window?.kind === 'interval' && window.isAuto) return false;
-  if (qualify !== undefined || (having !== undefined && mentionsKeys(having))) return false;
-  return !expressionsOf(branch).some(
-    (expression) => expression !== where && someExpression(expression, changes),
-  );
+  return 'input' in node ? onlyGather(node.input) : undefined;
 }

@@ -7,7 +7,7 @@ import { bindConjuncts } from '../bind/expression.ts';
 import { bindTable, type Relation } from '../bind/from.ts';
 import { bindContext } from '../bind/query.ts';
 import { DIALECTS } from '../dialect/dialects.ts';
-import { splitByTime, type TimeSplit } from '../logical/ranges.ts';
+import { splitByTime, type TimeSplit } from '../logical/time-range.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 
 export interface DeletePlan extends TimeRange {
@@ -61,6 +61,6 @@ export function timeRangeOf(
   return splitByTime(
     conditions,
     scope.times.map(({ expr }) => expr),
-    environment.precision,
+    context.exprs,
   );
 }

@@ -1,17 +1,28 @@
-/** From statement to plan: bind, rewrite, lower. */
+/** From statement to plan: run subqueries, bind, arrange joins, rewrite, lower. */
 import { boundedSteps, countWork } from '@tdnode/common';
 import type { SelectStatement } from '@tdnode/sql';
-import type { ResultField } from '../bind/context.ts';
+import type { BindContext, ResultField } from '../bind/context.ts';
+import { PlanReuse } from '../bind/plan-reuse.ts';
 import { bindContext, bindInSteps } from '../bind/query.ts';
+import { SubqueryValues } from '../bind/subquery-values.ts';
 import { DIALECTS } from '../dialect/dialects.ts';
+import { conjunctsOf, type Expr } from '../logical/expr.ts';
+import type { LogicalNode } from '../logical/nodes.ts';
 import { loweringOf, lowerSetInput } from '../physical/lower.ts';
+import { columnsOf } from '../physical/lowering.ts';
 import type { PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { rewriter } from '../rules/rewriter.ts';
 import type { PlanColumn, PlanEnvironment } from '../types/metadata.ts';
+import { planJoins } from './plan-joins.ts';
+import type { PlanOf, PlanSteps } from './plan-steps.ts';
+import { runSubqueries } from './run-subqueries.ts';
 
-/** Plans a SELECT. Throws TaosError if it is invalid. */
+/**
+ * Plans a SELECT without reading any data, so its subqueries and joins stay as they are written.
+ * Throws TaosError if it is invalid.
+ */
 export function planSelect(select: SelectStatement, environment: PlanEnvironment): QueryPlan {
-  const steps = planInSteps(select, environment);
+  const steps = boundedSteps('planning a select', stepsOf(select, environment, undefined));
   for (;;) {
     const { done, value } = steps.next();
     if (done === true) return value;
@@ -19,43 +30,58 @@ export function planSelect(select: SelectStatement, environment: PlanEnvironment
 }
 
 /**
- * Like `planSelect`, one select of a union per step, so that the caller can pause in between. A
- * step that takes more than `maxUnits` of work is refused.
+ * Plans a SELECT in steps, between which the caller can pause, and runs the plans that a step asks
+ * for. A step that takes more than `maxUnits` of work is refused.
  */
 export function planInSteps(
   select: SelectStatement,
   environment: PlanEnvironment,
   maxUnits?: number,
-): Generator<void, QueryPlan> {
-  return boundedSteps('planning a select', stepsOf(select, environment), maxUnits);
+): PlanSteps<QueryPlan> {
+  const steps = stepsOf(select, environment, new SubqueryValues());
+  return boundedSteps('planning a select', steps, maxUnits);
 }
 
 function* stepsOf(
   select: SelectStatement,
   environment: PlanEnvironment,
-): Generator<void, QueryPlan> {
+  values: SubqueryValues | undefined,
+): PlanSteps<QueryPlan> {
   const { precision, memoryBudgetBytes, dialect } = environment;
-  const context = bindContext(environment, DIALECTS[dialect]);
+  const reuse = new PlanReuse();
+  // A select with a shape reads one table, and has no subqueries.
+  const isPlain = select.shape !== undefined;
+  const watched = isPlain ? reuse.watch(environment) : environment;
+  const context = bindContext(watched, DIALECTS[dialect], reuse, values);
+  const { exprs } = context;
+  const rewrite = rewriter(exprs);
+  const lowering = loweringOf(environment, exprs);
+  const planned = (node: LogicalNode, wanted: readonly Expr[]): QueryPlan => {
+    const root = lowering.lower(rewrite(node), wanted);
+    return { columns: columnsOf(wanted), precision, root, memoryBudgetBytes };
+  };
+  function* arranged(node: LogicalNode, wanted: readonly Expr[]): PlanSteps<LogicalNode> {
+    return values === undefined || isPlain ? node : yield* planJoins(node, wanted, exprs, planned);
+  }
+  const planOf: PlanOf = function* (node, wanted) {
+    return planned(yield* arranged(node, wanted), wanted);
+  };
+  if (values !== undefined && !isPlain) yield* runSubqueries(select, context, values, planOf);
   const query = yield* bindInSteps(select, context);
-  const rewrite = rewriter(context.exprs);
-  const lowering = loweringOf(environment, context.exprs);
   const columns = query.columns.map(planColumnOf);
   const fields = query.columns.map(({ field }) => field);
   const { node } = query;
-  if (node.kind !== 'set' || node.operator !== 'union')
-    return { columns, precision, root: lowering.lower(rewrite(node), fields), memoryBudgetBytes };
+  if (node.kind !== 'set' || node.operator !== 'union') {
+    const rewritten = rewrite(yield* arranged(node, fields));
+    const plan = { columns, precision, root: lowering.lower(rewritten, fields), memoryBudgetBytes };
+    return isPlain && isReusable(rewritten, context) ? { isReusable: true, ...plan } : plan;
+  }
   const inputs: PhysicalNode[] = [];
   for (const input of node.inputs) {
-    inputs.push(
-      lowerSetInput(
-        { ...node, inputs: [{ ...input, node: rewrite(input.node) }] },
-        0,
-        fields,
-        lowering,
-      ),
-    );
+    const own = { ...input, node: rewrite(yield* arranged(input.node, input.columns)) };
+    inputs.push(lowerSetInput({ ...node, inputs: [own] }, 0, fields, lowering));
     countWork(fields.length);
-    yield;
+    yield [];
   }
   return {
     columns,
@@ -63,6 +89,15 @@ function* stepsOf(
     root: { kind: 'set', operator: 'union', all: true, inputs, columns },
     memoryBudgetBytes,
   };
+}
+
+/** Whether the where clause is all of the scan's filter, and nothing else differs between runs. */
+function isReusable(root: LogicalNode, { reuse, exprs }: BindContext): boolean {
+  let node = root;
+  while ('input' in node) node = node.input;
+  if (!reuse.isAllowed || exprs.hasVolatile || node.kind !== 'scan') return false;
+  const filter = new Set(conjunctsOf(node.filter));
+  return filter.size === reuse.where.length && reuse.where.every((one) => filter.has(one));
 }
 
 function planColumnOf({ name, field: { type, bytes }, isComputed }: ResultField): PlanColumn {

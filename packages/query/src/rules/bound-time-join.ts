@@ -1,37 +1,41 @@
-/** A range of time on the left rows of an asof or window join bounds the right rows too, which the join holds in memory. */
+/** A range of time on the left rows of an asof or window join bounds the right rows too. */
 import { timeArithmetic } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import { conjunctsOf, newField, type Expr, type Exprs } from '../logical/expr.ts';
 import { joinKeysOf } from '../logical/join-keys.ts';
 import { aggregated, filtered, type JoinNode, type LogicalNode } from '../logical/nodes.ts';
 import { fieldOfScan, fieldsOf } from '../logical/properties.ts';
-import { ALL_TIME, splitByTime, timeConstant, withinRange } from '../logical/ranges.ts';
+import { timeConstant, withinRange } from '../logical/ranges.ts';
+import { splitByTime } from '../logical/time-range.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
+import { offsetsOf } from '../types/time-match.ts';
 import type { Rule } from './rule.ts';
 
 export const boundTimeJoin: Rule = (node, exprs) => {
   if (node.kind !== 'filter' || node.input.kind !== 'join' || node.input.near === undefined)
     return undefined;
   const join = node.input;
-  const { left: time, right: rightTime, match } = node.input.near;
-  const { from, to, rest } = splitByTime(conjunctsOf(node.condition), [time], exprs.precision);
-  const exact = conjunctsOf(node.condition).filter((one) => !rest.includes(one));
+  const conditions = conjunctsOf(node.condition);
+  const { rest, ...range } = splitByTime(conditions, [node.input.near.left], exprs);
+  const exact = conditions.filter((one) => !rest.includes(one));
   if (exact.length === 0) return undefined;
-  let range: TimeRange = { from, to };
-  if (match.kind === 'window') {
-    const times = timeArithmetic(exprs.precision);
-    range = {
-      from: from === MIN_TIME ? from : times.add(from, match.from),
-      to: to === MAX_TIME ? to : times.add(to, match.to),
-    };
-  } else if (match.op !== '=')
-    range = match.op.startsWith('>') ? { ...ALL_TIME, to } : { ...ALL_TIME, from };
-  const needsLastRow =
-    match.kind === 'asof' && match.op.startsWith('>') && from > MIN_TIME && from <= to;
-  const rows = (needsLastRow && fromLastRowBefore(join, from, exprs)) || join.right;
-  const right = filtered(rows, withinRange(rightTime, range, exprs), exprs);
-  return filtered({ ...join, left: filtered(join.left, exact, exprs), right }, rest, exprs);
+  const left = filtered(join.left, exact, exprs);
+  return filtered({ ...join, left, right: rightRowsNear(join, range, exprs) }, rest, exprs);
 };
+
+/** The right rows that can match left rows of this range. */
+export function rightRowsNear(join: JoinNode, { from, to }: TimeRange, exprs: Exprs): LogicalNode {
+  const { right: time, match } = join.near!;
+  const offsets = offsetsOf(match);
+  const moved = (bound: number, ticks: number, open: number): number =>
+    Math.abs(bound) === MAX_TIME || !Number.isFinite(ticks)
+      ? open
+      : timeArithmetic(exprs.precision).add(bound, ticks);
+  const range = { from: moved(from, offsets.from, MIN_TIME), to: moved(to, offsets.to, MAX_TIME) };
+  const needsLastRow = offsets.from === -Infinity && from > MIN_TIME && from <= to;
+  const rows = (needsLastRow && fromLastRowBefore(join, from, exprs)) || join.right;
+  return filtered(rows, withinRange(time, range, exprs), exprs);
+}
 
 /** The right rows from a time on, and the last one before it of each key: no earlier row can be the nearest. */
 function fromLastRowBefore(join: JoinNode, from: number, exprs: Exprs): LogicalNode | undefined {

@@ -7,6 +7,7 @@ import type { Expr, Exprs } from '../logical/expr.ts';
 import { filtered } from '../logical/nodes.ts';
 import type { JoinNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
+import { keepsRightRows } from '../types/metadata.ts';
 import { dependsOnlyOn, partition, splitMovable } from './rule.ts';
 import type { Rule } from './rule.ts';
 
@@ -15,7 +16,7 @@ import type { Rule } from './rule.ts';
  * conditions on the left rows alone move below the join.
  */
 export const filterIntoJoin: Rule = (node, exprs) => {
-  if (node.kind !== 'filter' || node.input.kind !== 'join' || node.input.type === 'full')
+  if (node.kind !== 'filter' || node.input.kind !== 'join' || keepsRightRows(node.input.type))
     return undefined;
   const join = node.input;
   const leftFields = new Set(fieldsOf(join.left));
@@ -47,7 +48,8 @@ export const filterIntoJoin: Rule = (node, exprs) => {
 
 /** The parts of a join's condition that concern one input only filter that input, unless the join keeps its unmatched rows. */
 export const pushJoinCondition: Rule = (node, exprs) => {
-  if (node.kind !== 'join' || node.type === 'full' || node.near !== undefined) return undefined;
+  if (node.kind !== 'join' || keepsRightRows(node.type) || node.near !== undefined)
+    return undefined;
   const [leftFields, rightFields] = [new Set(fieldsOf(node.left)), new Set(fieldsOf(node.right))];
   const isLeft = (one: Expr): boolean =>
     node.type === 'inner' && !isVolatile(one) && readsOnly(one, leftFields);

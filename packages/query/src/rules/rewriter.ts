@@ -8,6 +8,7 @@ import { filterIntoJoin, pushJoinCondition } from './filter-into-join.ts';
 import { filterIntoScan } from './filter-into-scan.ts';
 import { liftProjection } from './lift-projection.ts';
 import { limitIntoInput } from './limit-into-input.ts';
+import { narrowOuterJoin } from './narrow-outer-join.ts';
 import { pushFilter } from './push-filter.ts';
 import { removeSort } from './remove-sort.ts';
 import type { Rule } from './rule.ts';
@@ -15,9 +16,18 @@ import { sortIntoAggregate } from './sort-into-aggregate.ts';
 import { sortIntoJoin } from './sort-into-join.ts';
 import { sortIntoScan } from './sort-into-scan.ts';
 
-/** The rules by the kind of node that they match, in the order in which they are tried. */
-const RULES: { readonly [Kind in LogicalNode['kind']]?: readonly Rule[] } = {
-  filter: [liftProjection, filterIntoScan, boundTimeJoin, filterIntoJoin, pushFilter],
+/** Rules by the kind of node that they match, in the order in which they are tried. */
+type Rules = { readonly [Kind in LogicalNode['kind']]?: readonly Rule[] };
+
+const RULES: Rules = {
+  filter: [
+    liftProjection,
+    filterIntoScan,
+    narrowOuterJoin,
+    boundTimeJoin,
+    filterIntoJoin,
+    pushFilter,
+  ],
   project: [liftProjection],
   aggregate: [liftProjection],
   window: [liftProjection],
@@ -26,17 +36,24 @@ const RULES: { readonly [Kind in LogicalNode['kind']]?: readonly Rule[] } = {
   limit: [liftProjection, limitIntoInput],
 };
 
+/** The rules that do not rely on the order of a join's rows, so that its inputs can still be exchanged. */
+export const FILTER_RULES: Rules = {
+  ...RULES,
+  join: RULES.join!.filter((rule) => rule !== chooseMergeJoin),
+  sort: [liftProjection],
+};
+
 /**
  * Returns a function that rewrites plans of one statement. It memoizes the nodes that it has
  * rewritten.
  */
-export function rewriter(exprs: Exprs): (node: LogicalNode) => LogicalNode {
+export function rewriter(exprs: Exprs, rules = RULES): (node: LogicalNode) => LogicalNode {
   const done = new Map<LogicalNode, LogicalNode>();
   const rewrite = (original: LogicalNode): LogicalNode => {
     const known = done.get(original);
     if (known !== undefined) return known;
     let node = mapInputs(original, rewrite);
-    for (const rule of RULES[node.kind] ?? []) {
+    for (const rule of rules[node.kind] ?? []) {
       const changed = rule(node, exprs);
       if (changed === undefined) continue;
       node = rewrite(changed);

@@ -2,6 +2,7 @@
 import { sorted } from '../logical/nodes.ts';
 import type { JoinNode, LogicalNode, SortKey } from '../logical/nodes.ts';
 import { isUniqueBy } from '../logical/properties.ts';
+import { keepsRightRows } from '../types/metadata.ts';
 import { belowFilters } from './rule.ts';
 import type { Rule } from './rule.ts';
 
@@ -14,7 +15,7 @@ export const sortIntoJoin: Rule = (node) => {
 
 function inOrder(join: JoinNode, [key, second]: readonly SortKey[]): LogicalNode | undefined {
   const { merge, left, right, type } = join;
-  if (key === undefined || type === 'full') return undefined;
+  if (key === undefined || keepsRightRows(type)) return undefined;
   if (merge === undefined) {
     const isOfScan = left.kind === 'scan' && left.sources.get(key.expr)?.kind === 'time';
     return isOfScan && second === undefined ? { ...join, left: sorted(left, [key]) } : undefined;

@@ -114,12 +114,13 @@ export interface Frame {
 }
 
 /**
- * `anti`: the left rows without a match. `single`: a left join that fails if a row has several matches. `mark`: each left row once,
- * with whether it has a match.
+ * `anti`: the left rows without a match. `single`: a left join that fails if a row has several
+ * matches. `mark`: each left row once, with whether it has a match. `right` arises only when the
+ * planner exchanges the inputs of a left join.
  */
-export type JoinType = 'inner' | 'left' | 'full' | 'anti' | 'single' | 'mark';
+export type JoinType = 'inner' | 'left' | 'right' | 'full' | 'anti' | 'single' | 'mark';
 
-/** Which right rows are near a left row: the nearest with `left op right`, or those within offsets in ticks. */
-export type TimeMatch =
-  | { readonly kind: 'asof'; readonly op: '>=' | '>' | '=' | '<' | '<=' }
-  | { readonly kind: 'window'; readonly from: number; readonly to: number };
+/** Whether a join ends with the right rows that have no match. Its rows are then in no order. */
+export function keepsRightRows(type: JoinType): boolean {
+  return type === 'right' || type === 'full';
+}

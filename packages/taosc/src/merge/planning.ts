@@ -12,6 +12,7 @@ import {
   type PlanEnvironment,
   type PlanTable,
   type QueryPlan,
+  type ResultRows,
 } from '@tdnode/query';
 import { tablesOf, type SelectStatement } from '@tdnode/sql';
 
@@ -20,21 +21,31 @@ const SLICE_UNITS = 250_000;
 /** The memory that planning holds per unit of work. */
 const BYTES_PER_UNIT = 1 / 2;
 
+/** Runs a plan whose result the planner needs. Resolves with undefined if that is too large. */
+export type RunForPlanner = (plan: QueryPlan) => Promise<ResultRows | undefined>;
+
 /** Plans a select at the account's expense. Throws TaosError if a step exceeds `maxStepUnits`. */
 export async function planInSlices(
   statement: SelectStatement,
   environment: PlanEnvironment,
   account: Account,
-  maxStepUnits?: number,
+  {
+    run,
+    maxStepUnits,
+  }: { readonly run?: RunForPlanner; readonly maxStepUnits?: number | undefined } = {},
 ): Promise<QueryPlan> {
   const steps = planInSteps(statement, environment, maxStepUnits);
   const memory = account.claim();
+  let results: (ResultRows | undefined)[] | undefined;
   for (let units = 0; ;) {
     const before = workDone();
-    const { done, value } = steps.next();
+    const { done, value } = steps.next(results);
     const spent = workDone() - before;
     memory.set(memory.bytes + spent * BYTES_PER_UNIT);
     if (done === true) return value;
+    results =
+      run === undefined || value.length === 0 ? undefined : await Promise.all(value.map(run));
+    if (results !== undefined) account.resume();
     units += spent;
     if (units < SLICE_UNITS) continue;
     units = 0;

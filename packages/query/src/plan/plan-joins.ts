@@ -1,0 +1,183 @@
+/**
+ * Arranges the joins of a plan by the sizes of their inputs. The vnodes count the rows of each scan
+ * from block statistics. An input that is far smaller than the other is then read at once, so that
+ * its keys and times can filter the other's scan.
+ */
+import { canFail, newField, type Expr, type Exprs } from '../logical/expr.ts';
+import { joinKeysOf } from '../logical/join-keys.ts';
+import { aggregated, inputsOf, limited, mapInputs, nodesOf } from '../logical/nodes.ts';
+import type { JoinNode, LogicalNode, ScanNode, ValuesNode } from '../logical/nodes.ts';
+import { fieldsOf } from '../logical/properties.ts';
+import { countable, expectedRows } from '../logical/sizes.ts';
+import type { QueryPlan } from '../physical/nodes.ts';
+import { nearTimes, withKeys } from '../rules/filter-by-keys.ts';
+import { isExchangeable, orderJoins } from '../rules/order-joins.ts';
+import { FILTER_RULES, rewriter } from '../rules/rewriter.ts';
+import { BIGINT } from '../scalar/value-types.ts';
+import type { PlanSteps, ResultRows } from './plan-steps.ts';
+
+/** Any plan is fast enough for fewer rows, so such joins stay as they are written. */
+const LARGE_ROWS = 32_768;
+/** One input is far smaller than the other if it has this share of its rows. */
+const SMALL_SHARE = 1 / 8;
+/** The most values of an input that is read during planning. */
+const MAX_KNOWN_VALUES = 131_072;
+/** A plan with more scans is not worth a request for each. */
+const MAX_COUNTED_SCANS = 64;
+
+/** Plans these values of each row of a node, with its joins as they are. */
+type PlanOf = (node: LogicalNode, values: readonly Expr[]) => QueryPlan;
+
+/** An equivalent plan that is cheaper to run. `wanted` are the values that its caller needs. */
+export function* planJoins(
+  root: LogicalNode,
+  wanted: readonly Expr[],
+  exprs: Exprs,
+  planOf: PlanOf,
+): PlanSteps<LogicalNode> {
+  if (!nodesOf(root).some(({ kind }) => kind === 'join')) return root;
+  const pushFilters = rewriter(exprs, FILTER_RULES);
+  const node = pushFilters(root);
+  const scans = nodesOf(node).filter((one) => one.kind === 'scan');
+  if (scans.length > MAX_COUNTED_SCANS) return root;
+  const sizes = yield* countRows(scans, exprs, planOf);
+  if (sizes === undefined || ![...sizes.values()].some((rows) => rows >= LARGE_ROWS)) return root;
+  const planner = new JoinPlanner(sizes, fieldsReadIn([node, wanted]), {
+    exprs,
+    planOf,
+    pushFilters,
+  });
+  return yield* planner.arranged(planner.ordered(node));
+}
+
+function* countRows(
+  scans: readonly ScanNode[],
+  exprs: Exprs,
+  planOf: PlanOf,
+): PlanSteps<Map<LogicalNode, number> | undefined> {
+  const counted = scans.map((scan) => countable(scan, exprs));
+  const field = newField('count', BIGINT);
+  const count = { field, name: 'count', input: undefined, parameters: [], carries: false };
+  const results = yield counted.map(({ scan }) => planOf(aggregated(scan, [], [count]), [field]));
+  if (results === undefined) return undefined;
+  return new Map(
+    scans.map((scan, i) => [scan, Number(results[i]?.[0]?.[0] ?? 0) * counted[i]!.share]),
+  );
+}
+
+/** The fields that any part of a plan reads, whatever its kind of node. */
+function fieldsReadIn(plan: object): ReadonlySet<object> {
+  const parts = new Set<object>([plan]);
+  for (const part of parts)
+    for (const [name, value] of Object.entries(part) as [string, unknown][]) {
+      const isDefinition = name === 'field' || name === 'sources' || name === 'table';
+      if (typeof value !== 'object' || value === null || isDefinition) continue;
+      if (name !== 'rows' && name !== 'value') parts.add(value);
+    }
+  return parts;
+}
+
+interface Tools {
+  readonly exprs: Exprs;
+  readonly planOf: PlanOf;
+  readonly pushFilters: (node: LogicalNode) => LogicalNode;
+}
+
+class JoinPlanner {
+  readonly #sizes: Map<LogicalNode, number>;
+  readonly #read: ReadonlySet<object>;
+  readonly #tools: Tools;
+
+  constructor(sizes: Map<LogicalNode, number>, read: ReadonlySet<object>, tools: Tools) {
+    this.#sizes = sizes;
+    this.#read = read;
+    this.#tools = tools;
+  }
+
+  readonly #rowsOf = (node: LogicalNode): number => {
+    let rows = this.#sizes.get(node);
+    if (rows === undefined && node.kind !== 'scan')
+      this.#sizes.set(node, (rows = expectedRows(node, this.#rowsOf)));
+    return rows!;
+  };
+
+  /** The plan with each tree of inner joins in a good order. */
+  ordered(node: LogicalNode): LogicalNode {
+    const withinTree = (part: LogicalNode): LogicalNode =>
+      isExchangeable(part) ? mapInputs(part, withinTree) : this.ordered(part);
+    return isExchangeable(node)
+      ? orderJoins(withinTree(node), this.#rowsOf, this.#tools.exprs)
+      : mapInputs(node, (input) => this.ordered(input));
+  }
+
+  /** The plan with the small input of each join known or held. */
+  *arranged(node: LogicalNode): PlanSteps<LogicalNode> {
+    // These functions follow the tables of a scan, which must therefore stay one.
+    if (node.kind === 'aggregate' && node.followsTables && node.lookBack !== undefined) return node;
+    const inputs = new Map<LogicalNode, LogicalNode>();
+    for (const input of inputsOf(node)) inputs.set(input, yield* this.arranged(input));
+    const own = mapInputs(node, (input) => inputs.get(input)!);
+    const result = own.kind === 'join' ? yield* this.#arrangeJoin(own) : own;
+    this.#sizes.set(result, this.#rowsOf(node));
+    return result;
+  }
+
+  *#arrangeJoin(join: JoinNode): PlanSteps<LogicalNode> {
+    const [left, right] = [this.#rowsOf(join.left), this.#rowsOf(join.right)];
+    if (left >= LARGE_ROWS && right <= left * SMALL_SHARE)
+      return isExchangeable(join) ? yield* this.#filteredBy(join, 'right') : join;
+    if (right < LARGE_ROWS || left > right / 2) return join;
+    const { type, near, limit, rowNumber, mark } = join;
+    // The mark of `in` also depends on rows whose keys match nothing.
+    const canFilter =
+      type !== 'full' &&
+      left <= right * SMALL_SHARE &&
+      (mark?.test === undefined || join.condition !== undefined);
+    const known = canFilter ? yield* this.#filteredBy(join, 'left') : join;
+    if ((type === 'left' || type === 'full') && (near ?? limit ?? rowNumber) === undefined)
+      return {
+        ...known,
+        type: type === 'left' ? 'right' : type,
+        left: known.right,
+        right: known.left,
+      };
+    return { ...known, isLeftSmall: true };
+  }
+
+  /** The join with one input replaced by its rows, and the other filtered by them. */
+  *#filteredBy(join: JoinNode, side: 'left' | 'right'): PlanSteps<JoinNode> {
+    const { exprs, pushFilters } = this.#tools;
+    const other = side === 'left' ? 'right' : 'left';
+    const keys = joinKeysOf(join).keys.filter((key) => !canFail(key[side]) && !canFail(key[other]));
+    const time = join.near === undefined || canFail(join.near.left) ? [] : [join.near.left];
+    if (keys.length + time.length === 0) return join;
+    const fields = fieldsOf(join[side]).filter((field) => this.#read.has(field));
+    const rows = yield* this.#rows(join[side], [
+      ...fields,
+      ...keys.map((key) => key[side]),
+      ...time,
+    ]);
+    if (rows === undefined) return join;
+    const column = (at: number): ResultRows[number] => rows.map((row) => row[fields.length + at]!);
+    const known = keys.map((key, i) => ({ key: key[other], known: key[side], values: column(i) }));
+    const values: ValuesNode = { kind: 'values', fields, rows };
+    const result: JoinNode = {
+      ...join,
+      [side]: values,
+      [other]: pushFilters(withKeys(join[other], known, exprs)),
+    };
+    return time.length === 0
+      ? result
+      : { ...result, right: nearTimes(result, column(keys.length), exprs) };
+  }
+
+  /** Undefined if the input has too many rows, or values that must be computed only for rows that match. */
+  *#rows(input: LogicalNode, values: readonly Expr[]): PlanSteps<ResultRows | undefined> {
+    const limit = Math.floor(MAX_KNOWN_VALUES / values.length);
+    const mayFail = input.kind === 'project' && input.outputs.some(({ expr }) => canFail(expr));
+    if (mayFail || this.#rowsOf(input) > limit) return undefined;
+    const plan = this.#tools.planOf(limited(input, [], { limit: limit + 1, offset: 0 }), values);
+    const [rows] = (yield [plan]) ?? [];
+    return rows !== undefined && rows.length <= limit ? rows : undefined;
+  }
+}

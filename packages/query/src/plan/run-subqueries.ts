@@ -1,0 +1,72 @@
+/** Runs the uncorrelated subqueries in a statement's conditions, before it is bound. */
+import { isTooComplex, TaosError } from '@tdnode/common';
+import {
+  expressionsOf,
+  someExpression,
+  type Expression,
+  type InSubquery,
+  type SelectStatement,
+  type Subquery,
+} from '@tdnode/sql';
+import type { BindContext, BoundQuery } from '../bind/context.ts';
+import { Scope } from '../bind/scope.ts';
+import { decidingRows, firstRows, literalOf, onlyColumn } from '../bind/subquery.ts';
+import type { SubqueryValues } from '../bind/subquery-values.ts';
+import type { PlanOf, PlanSteps } from './plan-steps.ts';
+
+/** A subquery of `in` with more rows stays a join. */
+const MAX_LISTED = 1024;
+
+/** Adds the results to `values`, innermost first. */
+export function* runSubqueries(
+  select: SelectStatement,
+  context: BindContext,
+  values: SubqueryValues,
+  planOf: PlanOf,
+): PlanSteps<void> {
+  const found = new Map<SelectStatement, Subquery | InSubquery>();
+  collect(select, found, new Set());
+  for (const expression of found.values()) {
+    const query = boundAlone(expression.select, context);
+    if (query === undefined || (expression.kind === 'subquery' && literalOf(query))) continue;
+    const value = expression.kind === 'exists' ? context.exprs.boolean(true) : onlyColumn(query);
+    const most = expression.kind === 'inSubquery' ? MAX_LISTED : 1;
+    const node = firstRows(decidingRows(expression, query, context.exprs), most + 1);
+    const [rows] = (yield [yield* planOf(node, [value])]) ?? [];
+    // A scalar subquery with several rows fails only if a row reaches it.
+    if (rows === undefined || rows.length > most) continue;
+    values.add(expression.select, { type: value, values: rows.map(([first = null]) => first) });
+  }
+}
+
+function collect(
+  select: SelectStatement,
+  found: Map<SelectStatement, Subquery | InSubquery>,
+  seen: Set<SelectStatement>,
+): void {
+  if (seen.has(select)) return;
+  seen.add(select);
+  for (const branch of select.branches) {
+    for (const item of branch.from) if (item.kind === 'subquery') collect(item.select, found, seen);
+    for (const clause of expressionsOf(branch)) {
+      const isCondition =
+        clause === branch.where || branch.from.some(({ join }) => join?.on === clause);
+      someExpression(clause, (part: Expression) => {
+        if (!('select' in part)) return false;
+        collect(part.select, found, seen);
+        if (isCondition) found.set(part.select, part);
+        return false;
+      });
+    }
+  }
+}
+
+/** Undefined if the select needs outer columns or is invalid, which binding it in its place tells apart. */
+function boundAlone(select: SelectStatement, context: BindContext): BoundQuery | undefined {
+  try {
+    return context.bindQuery(select, new Scope([]));
+  } catch (error) {
+    if (error instanceof TaosError && !isTooComplex(error)) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,44 @@
+import {
+  batchBytes,
+  SqlType,
+  vectorValue,
+  type Account,
+  type Batch,
+  type TagValue,
+} from '@tdnode/common';
+import type { QueryPlan, ResultRows } from '@tdnode/query';
+
+/** The planner does without a larger result. */
+const MAX_BYTES = 4 * 1024 * 1024;
+/** The memory that a value takes in a row, besides its bytes. */
+const VALUE_BYTES = 48;
+
+/** Reads a result that the planner has asked for; undefined if it is too large. The account pays for it until it closes. */
+export async function readForPlanner(
+  batches: AsyncIterable<Batch> | Iterable<Batch>,
+  { columns, precision }: QueryPlan,
+  account: Account,
+): Promise<ResultRows | undefined> {
+  const claim = account.claim();
+  const rows: TagValue[][] = [];
+  let bytes = 0;
+  // As in the planner's constants, only nanoseconds and integers beyond 2⁵³ are bigints.
+  const areWide = columns.map(({ type }) => type === SqlType.TIMESTAMP && precision === 'ns');
+  for await (const batch of batches) {
+    bytes += batchBytes(batch);
+    if (bytes > MAX_BYTES) {
+      claim.set(0);
+      return undefined;
+    }
+    claim.set(bytes + (rows.length + batch.rows) * columns.length * VALUE_BYTES);
+    for (let row = 0; row < batch.rows; row++)
+      rows.push(
+        batch.columns.map((vector, i) => {
+          const value = vectorValue(vector, row);
+          const isSafe = typeof value === 'bigint' && Number.isSafeInteger(Number(value));
+          return isSafe && !areWide[i]! ? Number(value) : value;
+        }),
+      );
+  }
+  return rows;
+}
