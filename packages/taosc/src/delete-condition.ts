@@ -39,10 +39,11 @@ export function splitDeleteCondition(where: Expression, table: PlanTable): Delet
 }
 
 /**
- * Throws if the condition compares a string tag with a number. In dialect 3 that compares numbers, and
- * `site = 0` would delete from every site whose name is a word.
+ * The condition with the numbers that a string tag must equal as strings. Throws if it compares a
+ * string tag with a number in another way. Dialect 3 would compare numbers, so that `site = 0` would
+ * delete from every site whose name is a word.
  */
-export function refuseNumbersForStrings(condition: Expression, table: PlanTable): void {
+export function withoutNumbersForStrings(condition: Expression, table: PlanTable): Expression {
   const parts = partsOf(condition);
   const isString = (part: Expression): boolean =>
     part.kind === 'column' &&
@@ -54,11 +55,17 @@ export function refuseNumbersForStrings(condition: Expression, table: PlanTable)
     condition.kind === 'binary'
       ? /^(?:[<>]=?|=|<>|is distinct from)$/.test(condition.op)
       : condition.kind === 'in' || condition.kind === 'between';
-  if (isComparison && parts.some(isString) && parts.some(isNumber))
+  if (!isComparison || !parts.some(isString) || !parts.some(isNumber))
+    return mapParts(condition, (part) => withoutNumbersForStrings(part, table));
+  if (condition.kind !== 'in' && (condition.kind !== 'binary' || condition.op !== '='))
     throw refused(
       `${printExpression(condition)} compares a string with a number; quote the number or cast the string`,
     );
-  for (const part of parts) refuseNumbersForStrings(part, table);
+  return mapParts(condition, (part) =>
+    isNumber(part)
+      ? { kind: 'string', value: printExpression(part), start: part.start, end: part.end }
+      : part,
+  );
 }
 
 /**

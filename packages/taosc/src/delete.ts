@@ -15,7 +15,7 @@ import {
   type Delete,
   type Expression,
 } from '@tdnode/sql';
-import { refuseNumbersForStrings, splitDeleteCondition } from './delete-condition.ts';
+import { splitDeleteCondition, withoutNumbersForStrings } from './delete-condition.ts';
 import { readScalarNumber } from './scalar-query.ts';
 import { parseSelect } from './parse-select.ts';
 import { afterProgress } from './partial-failure.ts';
@@ -78,10 +78,10 @@ async function deleteOnce(attempt: Omit<Deletion, 'vnodes'>): Promise<number> {
     table === undefined ? { time: where, tables: undefined } : splitDeleteCondition(where, table);
   if (table === undefined || tables === undefined)
     return deleteRange(planDelete(statement, planEnvironment), deletion);
-  if (planEnvironment.dialect === 3) refuseNumbersForStrings(tables, table);
+  const chosen = planEnvironment.dialect === 3 ? withoutNumbersForStrings(tables, table) : tables;
   const range =
     time === undefined ? ALL_TIMES : planDelete({ ...statement, where: time }, planEnvironment);
-  const targets = await findTargets(table, tables, deletion);
+  const targets = await findTargets(table, chosen, deletion);
   return range.from > range.to ? 0 : deleteFromTables(targets, range, deletion);
 }
 

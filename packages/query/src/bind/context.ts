@@ -51,8 +51,6 @@ export interface ResultField {
   readonly visibility: Visibility;
   /** A computed DOUBLE, whose last digits may be rounding error. */
   readonly isComputed: boolean;
-  /** A selected tag, which is never the time axis. */
-  readonly isTag?: boolean;
 }
 
 /**

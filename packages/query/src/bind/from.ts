@@ -4,6 +4,7 @@ import type { FromItem, FromSelect, FromTable } from '@tdnode/sql';
 import { newField } from '../logical/expr.ts';
 import type { Expr } from '../logical/expr.ts';
 import type { LogicalNode, ScanNode, Source } from '../logical/nodes.ts';
+import { firstTimeOf } from '../logical/time-axes.ts';
 import type { Listing, PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import type { BindContext, ResultField } from './context.ts';
 import { Scope } from './scope.ts';
@@ -109,7 +110,7 @@ function bindListing(
     name: field.name,
     visibility: 'listed' as const,
   }));
-  return { node, scope: new Scope([resultMember(results, qualifier, false)]) };
+  return { node, scope: new Scope([resultMember(node, results, qualifier, false)]) };
 }
 
 function bindSubquery(
@@ -126,7 +127,7 @@ function bindSubquery(
   const named = columns.map((column, i) =>
     i < names.length ? { ...column, name: names[i]!, visibility: 'listed' as const } : column,
   );
-  return { node, scope: new Scope([resultMember(named, alias, isJoined)]) };
+  return { node, scope: new Scope([resultMember(node, named, alias, isJoined)]) };
 }
 
 /**
@@ -134,18 +135,17 @@ function bindSubquery(
  * start even if it is `weak`.
  */
 export function resultMember(
+  node: LogicalNode,
   columns: readonly Omit<ResultField, 'isComputed'>[],
   qualifier: string | undefined,
   isJoined: boolean,
 ): ScopeMember {
-  const timeAt = columns.findIndex(
-    ({ field, isTag }) => field.type === SqlType.TIMESTAMP && isTag !== true,
-  );
-  const star = columns.map(({ field, name, visibility, isTag }, i): ScopeColumn => ({
+  const time = firstTimeOf(node);
+  const timeAt = columns.findIndex(({ field }) => field === time);
+  const star = columns.map(({ field, name, visibility }, i): ScopeColumn => ({
     name: visibility === 'nameless' ? '' : name,
     expr: field,
     role: i === timeAt ? 'time' : 'column',
-    isTag,
   }));
   const isWeak = (i: number): boolean => columns[i]!.visibility === 'weak' && !isJoined;
   const byRank = [

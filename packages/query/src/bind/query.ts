@@ -202,7 +202,7 @@ function arranged(
   const { node, columns } = query;
   const site = plainSite(
     context,
-    new Scope([resultMember(columns, undefined, false)]),
+    new Scope([resultMember(node, columns, undefined, false)]),
     'invalid column name',
   );
   const keys = orderBy.flatMap((item) => {

@@ -17,8 +17,6 @@ export interface ScopeColumn {
   readonly name: string;
   readonly expr: Expr;
   readonly role: Source['kind'];
-  /** A subquery's column that selects a tag. */
-  readonly isTag?: boolean | undefined;
 }
 
 /** The names of one item of the `from` clause. */

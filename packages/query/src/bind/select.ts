@@ -107,7 +107,7 @@ export function bindSelect(branch: SelectBranch, context: BindContext, outer?: S
   if (correlation.keys.length > 0 && hasOneRow(select, aggregate))
     return {
       node: aggregate,
-      columns: select.items.map((item, i) => resultField(item, items[i]!, parts.from.scope)),
+      columns: select.items.map((item, i) => resultField(item, items[i]!)),
       correlation: correlation.conditions,
       onlyRow: onlyRowOf(parts, aggregate, items[0]!, having),
     };
@@ -300,9 +300,7 @@ function finish(
   if (results.distinctOn.length > 0)
     node = limited(node, [...outerKeys, ...results.distinctOn], { ...NO_LIMIT, limit: 1 });
   node = limited(node, outerKeys, rowLimitOf(select.limit));
-  const columns = select.items.map((item, i) =>
-    resultField(item, results.items[i]!, parts.from.scope),
-  );
+  const columns = select.items.map((item, i) => resultField(item, results.items[i]!));
   const kept = correlation.kept.map((expr) => ({ field: newField('key', expr), expr }));
   const outputs: Named[] = [
     ...columns.map(({ field }, i) => ({ field, expr: lift(results.items[i]!) })),
@@ -344,11 +342,8 @@ function distinctOf(
   return { node, lift };
 }
 
-function resultField(item: ExplicitItem, expr: Expr, scope: Scope): ResultField {
-  const { name, visibility, isComputed } = item;
-  const column = expr.type === SqlType.TIMESTAMP ? scope.find(item.expression) : undefined;
+function resultField({ name, visibility, isComputed }: ExplicitItem, expr: Expr): ResultField {
   return {
-    isTag: column?.role === 'tag' || column?.isTag === true,
     field: newField(name, expr),
     name,
     visibility,

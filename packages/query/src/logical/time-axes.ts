@@ -5,7 +5,13 @@
  */
 import { SqlType } from '@tdnode/common';
 import { conjunctsOf, fieldsIn, readsOnly, type Expr, type Exprs, type Field } from './expr.ts';
-import type { JoinNode, LogicalNode, ProjectNode, ScanNode } from './nodes.ts';
+import {
+  inputsOf,
+  type JoinNode,
+  type LogicalNode,
+  type ProjectNode,
+  type ScanNode,
+} from './nodes.ts';
 import { fieldOfScan, fieldsOf, isPerTable } from './properties.ts';
 
 /** A time, and the values that belong to it. */
@@ -55,7 +61,7 @@ function derived(node: LogicalNode, exprs: Exprs): readonly TimeAxis[] {
     case 'aggregate':
     case 'fill':
     case 'set':
-      return ofFirstTimestamp(fieldsOf(node));
+      return ofFirstTime(node);
   }
 }
 
@@ -71,14 +77,35 @@ function ofScan(scan: ScanNode): TimeAxis[] {
   return time === undefined ? [] : [axisOf(time, fields, tags)];
 }
 
-function ofFirstTimestamp(fields: readonly Field[]): TimeAxis[] {
-  const time = fields.find(({ type }) => type === SqlType.TIMESTAMP);
-  return time === undefined ? [] : [axisOf(time, fields)];
+function ofFirstTime(node: LogicalNode): TimeAxis[] {
+  const time = firstTimeOf(node);
+  return time === undefined ? [] : [axisOf(time, fieldsOf(node))];
 }
 
-function ofProjection({ input, outputs }: ProjectNode, exprs: Exprs): readonly TimeAxis[] {
-  const all = outputs.map(({ field }) => field);
-  const [first] = ofFirstTimestamp(all);
+/** The first timestamp column of a node that does not pass on a tag. */
+export function firstTimeOf(node: LogicalNode): Field | undefined {
+  return fieldsOf(node).find((field) => field.type === SqlType.TIMESTAMP && !isTag(node, field));
+}
+
+function isTag(node: LogicalNode, expr: Expr): boolean {
+  if (node.kind === 'scan') return node.sources.get(expr)?.kind === 'tag';
+  if (node.kind === 'set')
+    return node.inputs.every(({ node: input, columns }) =>
+      node.fields.some((field, i) => field === expr && isTag(input, columns[i]!)),
+    );
+  const named =
+    node.kind === 'aggregate'
+      ? [...node.keys, ...node.companions]
+      : node.kind === 'project'
+        ? node.outputs
+        : [];
+  const source = named.find(({ field }) => field === expr)?.expr ?? expr;
+  return inputsOf(node).some((input) => isTag(input, source));
+}
+
+function ofProjection(node: ProjectNode, exprs: Exprs): readonly TimeAxis[] {
+  const { input, outputs } = node;
+  const [first] = ofFirstTime(node);
   if (first === undefined) return [];
   const within = (fields: ReadonlySet<Expr>): Field[] =>
     outputs.flatMap(({ field, expr }) =>

@@ -39,9 +39,9 @@ export function* planJoins(
   const pushFilters = rewriter(exprs, FILTER_RULES);
   const node = pushFilters(root);
   const scans = nodesOf(node).filter((one) => one.kind === 'scan');
-  if (scans.length > MAX_COUNTED_SCANS) return root;
+  if (scans.length > MAX_COUNTED_SCANS) return node;
   const sizes = yield* countRows(scans, exprs, planOf);
-  if (sizes === undefined || ![...sizes.values()].some((rows) => rows >= LARGE_ROWS)) return root;
+  if (sizes === undefined || ![...sizes.values()].some((rows) => rows >= LARGE_ROWS)) return node;
   const planner = new JoinPlanner(sizes, fieldsReadIn([node, wanted]), {
     exprs,
     planOf,

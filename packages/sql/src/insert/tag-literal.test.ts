@@ -185,6 +185,10 @@ test.each([
   const schema = { tags: [tag(SqlType.BINARY), tag(SqlType.INT)] } as unknown as Schema;
   const sql = bytes(list);
   const reader = new TagReader(new TokenReader());
-  const values = reader.read({ schema, precision: 'ms' }, sql, { listed: 0, values: 0, end: sql.length });
+  const values = reader.read({ schema, precision: 'ms' }, sql, {
+    listed: 0,
+    values: 0,
+    end: sql.length,
+  });
   expect([values, reader.next]).toEqual([[bytes('a'), -1], sql.length]);
 });
