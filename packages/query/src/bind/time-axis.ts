@@ -43,9 +43,7 @@ export function chooseTimeAxis(
   const hasWindow = window !== undefined;
   const deciding = hasWindow || timed.length === 0 ? calls : timed;
   const named = readBy([...deciding.map(({ call }) => call), ...partsOf(window)]);
-  const bounded = axes.filter(({ equal }) =>
-    conditions.some((one) => isOnly(columnsIn([one], scope), equal)),
-  );
+  const bounded = mostBounded(axes, conditions, scope);
   const axis = session[0] ?? decide(axes, named, bounded, hasWindow);
   if (!hasWindow && timed.length === 0) return axis ?? axes[0];
   if (axis === undefined) throw ambiguous(hasWindow ? WINDOW : timed[0]!.call.name, axes, scope);
@@ -57,7 +55,25 @@ export function chooseTimeAxis(
   return axis;
 }
 
-/** `named`: the axes of the functions' arguments. `bounded`: those whose time has a condition. */
+/** The axes whose time has a condition. If some are bounded from both sides, only those. */
+function mostBounded(
+  axes: readonly TimeAxis[],
+  conditions: readonly Expression[],
+  scope: Scope,
+): TimeAxis[] {
+  const sidesOf = (one: Expression): boolean[] =>
+    one.kind === 'binary' && ['<', '<=', '>', '>='].includes(one.op)
+      ? [one.op.startsWith('<') === columnsIn([one.left], scope).length > 0]
+      : [false, true];
+  const counts = axes.map(({ equal }) => {
+    const own = conditions.filter((one) => isOnly(columnsIn([one], scope), equal));
+    return new Set(own.filter(({ kind }) => kind !== 'isNull').flatMap(sidesOf)).size;
+  });
+  const most = Math.max(1, ...counts);
+  return axes.filter((_, i) => counts[i] === most);
+}
+
+/** `named`: the axes of the functions' arguments. `bounded`: see `mostBounded`. */
 function decide(
   axes: readonly TimeAxis[],
   named: readonly TimeAxis[],
@@ -127,7 +143,7 @@ function ambiguous(what: string, axes: readonly TimeAxis[], scope: Scope): TaosE
   const [a, b] = axes.map(({ equal }) => scope.nameOf(equal));
   const advice =
     what === WINDOW
-      ? 'put a condition on the one that you mean, or select from a subquery that returns only that one'
+      ? 'give a range to the one that you mean, or select from a subquery that returns only that one'
       : 'join the tables on their times, or aggregate each table in a subquery and join those';
   return invalidOperation('ambiguous time', `${what} could use ${a} or ${b}: ${advice}`);
 }

@@ -83,6 +83,6 @@ async function* withFirstNumbers(
       data[row] = number;
     }
     last = batch;
-    yield { rows, columns: columns.with(-1, { kind: 'f64', data, nullCount: 0 }) };
+    yield { rows, columns: [...columns.slice(0, -1), { kind: 'f64', data, nullCount: 0 }] };
   }
 }

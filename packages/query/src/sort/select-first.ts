@@ -1,9 +1,12 @@
+import { seededRandom } from '@tdnode/common';
 import type { Comparison } from './row-order.ts';
 
 /** Comparisons between two yield points. */
 const STEP_SIZE = 8192;
 /** The most rows that are sampled for a pivot. */
 const MAX_SAMPLES = 31;
+/** Pivots affect only the time taken, so all calls share one sequence. */
+const random = seededRandom(1);
 
 /**
  * Moves the `count` rows that sort first to the front, in no order except that the last of them is
@@ -32,7 +35,7 @@ export function* selectFirst(
   }
 }
 
-/** The position of a row whose rank is probably near `wanted`. Random, so that no input is slow. */
+/** The position of a row whose rank is probably near `wanted`. Random, so that no pattern of input is slow. */
 function pivotOf(
   rows: Uint32Array,
   from: number,
@@ -43,7 +46,7 @@ function pivotOf(
   const length = to - from;
   const samples = Array.from(
     { length: Math.min(MAX_SAMPLES, 1 + (length >> 5)) },
-    () => from + Math.floor(Math.random() * length),
+    () => from + Math.floor(random.next() * length),
   );
   samples.sort((a, b) => compare(rows[a]!, rows[b]!));
   // A little towards the middle, so that the wanted row is likely to be in the smaller part.
