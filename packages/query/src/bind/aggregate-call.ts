@@ -13,6 +13,7 @@ import { foldNumber } from './constant.ts';
 import type { Site } from './context.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
 import { bindParameters, checkCount } from './parameters.ts';
+import { sortKeysOf } from './sort-keys.ts';
 
 /** A call with its arguments bound. */
 export interface BoundCall {
@@ -29,14 +30,12 @@ export interface BoundCall {
 export function bindAggregateCall(written: Call, site: Site): BoundCall {
   const call = withoutWithinGroup(written);
   const { context, scope } = site;
-  if (call.distinct && (call.name !== 'count' || call.args.length !== 1))
-    throw invalidOperation('invalid parameters', 'only count takes distinct, of one expression');
   const { keepsNullRows } = context.dialect;
-  const name = call.name === 'unique' && keepsNullRows ? 'unique with null' : call.name;
-  const definition = findFunction(call.distinct ? 'count distinct' : name)!;
+  const definition = formOf(call, keepsNullRows);
   if (call.ignoresNulls && SEES_NULL.has(call.name))
     throw invalidOperation('invalid parameters', `${call.name} takes no ignore nulls: use where`);
-  const [argument, ...constants] = call.args;
+  const [argument] = call.args;
+  const constants = call.args.slice(definition.packs === 'number pair' ? 2 : 1);
   if (call.name === 'count' && call.args.length !== 1)
     throw invalidOperation('invalid parameters', 'use count(*) or count(column)');
   checkCount(definition, constants.length);
@@ -47,26 +46,62 @@ export function bindAggregateCall(written: Call, site: Site): BoundCall {
       `${definition.name} needs timestamps, and the subquery returns none`,
       'also select a timestamp column in the subquery',
     );
-  const input = withFilter(bindArgument(argument, definition, site), call, site);
+  const first = bindArgument(argument, definition, site);
+  const input = withFilter(first && packed(first, call, definition, site), call, site);
   const parameters = bindParameters(definition, constants, context.environment);
-  const { type, bytes } = input ?? BIGINT;
+  const { type, bytes } = (definition.packs === undefined ? input : first) ?? BIGINT;
   const keepsFrom = keepsNullRows ? definition.keepsFrom?.(parameters) : undefined;
   return { definition, input, parameters, result: definition.result(type, bytes), keepsFrom };
 }
 
+function formOf({ name, distinct }: Call, keepsNullRows: boolean): FunctionDefinition {
+  if (!distinct || name === 'min' || name === 'max')
+    return findFunction(name === 'unique' && keepsNullRows ? 'unique with null' : name)!;
+  const form = findFunction(`${name} distinct`);
+  if (form !== undefined) return form;
+  throw invalidOperation(
+    'invalid parameters',
+    `${name} takes no distinct: apply it to a subquery with select distinct`,
+  );
+}
+
+/** The one input of a call, given its first argument. */
+function packed(
+  first: Expr,
+  { name, args, within }: Call,
+  definition: FunctionDefinition,
+  site: Site,
+): Expr {
+  const { exprs } = site.context;
+  const { packs, doc } = definition;
+  if (packs === 'keyed text') {
+    const keys = (within ?? [])
+      .flatMap((item) => sortKeysOf(item, bindExpression(item.expression, site), exprs))
+      .flatMap(({ expr, descending }) => [expr, exprs.boolean(descending)]);
+    return exprs.call(packs, [first, ...keys]);
+  }
+  if (within !== undefined)
+    throw invalidOperation('invalid parameters', `${name} takes no order by`);
+  if (packs === undefined) return first;
+  if (args[1] === undefined) throw invalidOperation('invalid parameters', `usage: ${doc.usage}`);
+  return exprs.call(packs, [first, bindArgument(args[1], definition, site)!]);
+}
+
 /** `percentile_cont(0.9) within group (order by x)` is `percentile(x, 90)`. */
 function withoutWithinGroup(call: Call): Call {
-  const { name, args, within, start, end } = call;
-  if (name !== 'percentile_cont' && within === undefined) return call;
+  if (call.name !== 'percentile_cont') return call;
+  const { within: keys, ...plain } = call;
+  const { args, start, end } = call;
+  const within = keys?.length === 1 ? keys[0] : undefined;
   const share = args.length === 1 ? Number(foldNumber(args[0]!)?.value) : NaN;
-  if (name !== 'percentile_cont' || within === undefined || !(share >= 0 && share <= 1))
+  if (within === undefined || !(share >= 0 && share <= 1))
     throw invalidOperation(
       'invalid parameters',
       'usage: percentile_cont(0.5) within group (order by x), with a fraction from 0 to 1',
     );
   const text = String((within.descending ? 1 - share : share) * 100);
   return {
-    ...call,
+    ...plain,
     name: 'percentile',
     args: [within.expression, { kind: 'number', form: 'float', text, start, end }],
   };

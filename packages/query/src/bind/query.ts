@@ -24,7 +24,7 @@ import { Scope } from './scope.ts';
 import { bindSelect } from './select.ts';
 import type { SubqueryValues } from './subquery-values.ts';
 import { ordinalOf } from './syntax.ts';
-import { sortKeysOf } from './window-call.ts';
+import { sortKeysOf } from './sort-keys.ts';
 
 type Arrangement = Pick<SelectBranch, 'orderBy' | 'limit'>;
 

@@ -15,10 +15,11 @@ import { itemOfKey } from './items.ts';
 import { IS_FILLED, ORIGIN } from './look-around.ts';
 import { MIXED_UP } from './refuse.ts';
 import { isPinned, type Scope } from './scope.ts';
+import { sortKeysOf } from './sort-keys.ts';
 import { Subqueries } from './subquery.ts';
 import { bareName, definitionOf, hasAggregate, ordinalOf, windowPartOf } from './syntax.ts';
 import type { SelectRange } from './time-range.ts';
-import { WindowCalls, sortKeysOf } from './window-call.ts';
+import { WindowCalls } from './window-call.ts';
 
 /**
  * Whether a name may refer to an alias of the select list: never, only if no column has that name,

@@ -13,6 +13,7 @@ const REPLACEMENTS: ReadonlyMap<string, string> = new Map(
     'now()': ['current_timestamp', 'getdate', 'sysdate'],
     'server_version()': ['version'],
     'stddev_samp(x)': ['stdev'],
+    "string_agg(x, ',')": ['group_concat', 'listagg'],
     'substr(x, from, length)': ['mid'],
     'timediff(a, b, 1s)': ['datediff', 'timestampdiff'],
     'time_bucket(1h, ts)': ['date_bin'],

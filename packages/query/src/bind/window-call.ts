@@ -3,11 +3,11 @@
  * each partition in time order.
  */
 import { invalidOperation, SqlType } from '@tdnode/common';
-import type { Call, FrameBound, NamedWindow, OrderItem, Over } from '@tdnode/sql';
+import type { Call, FrameBound, NamedWindow, Over } from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
 import { isOnNumberLine } from '../functions/types.ts';
 import { newField } from '../logical/expr.ts';
-import type { Expr, Exprs, Field } from '../logical/expr.ts';
+import type { Expr, Field } from '../logical/expr.ts';
 import type { LogicalNode, SortKey, WindowCall } from '../logical/nodes.ts';
 import type { Frame } from '../types/metadata.ts';
 import { findScalar } from '../scalar/table.ts';
@@ -17,6 +17,7 @@ import type { BoundCall } from './aggregate-call.ts';
 import { foldNumber } from './constant.ts';
 import type { Site } from './context.ts';
 import { bindExpression, ticksOfDuration } from './expression.ts';
+import { sortKeysOf } from './sort-keys.ts';
 import { explainUnknownFunction } from './unknown-function.ts';
 import { bareInvalid } from './refuse.ts';
 
@@ -28,16 +29,6 @@ interface Layout {
 }
 
 const UP_TO_PEERS: Frame = { unit: 'range', from: -Infinity, to: 0 };
-
-/** The keys of one `order by` item. NULL sorts before all values, so the other placement takes a key of its own. */
-export function sortKeysOf({ descending, nulls }: OrderItem, expr: Expr, exprs: Exprs): SortKey[] {
-  const key = {
-    expr: expr.type === SqlType.JSON ? exprs.call('json sort key', [expr]) : expr,
-    descending,
-  };
-  if (nulls === undefined || (nulls === 'last') === descending) return [key];
-  return [{ expr: exprs.call('is null', [expr]), descending }, key];
-}
 
 /** Collects the window functions of one select, and builds a node for each layout. */
 export class WindowCalls {

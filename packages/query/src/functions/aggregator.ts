@@ -129,6 +129,8 @@ export interface FunctionDefinition {
   readonly family: FunctionFamily;
   /** Several arguments, or `*`, expand to one call per column. */
   readonly isExpandable: boolean;
+  /** The function of `scalar/packing.ts` that makes one input of its arguments. */
+  readonly packs?: 'number pair' | 'keyed text';
   /** The constant arguments after the column. */
   readonly parameters: readonly ParameterKind[];
   /** How many trailing parameters may be omitted. */

@@ -90,7 +90,7 @@ export const avg: FunctionDefinition = {
   onSupertables: 'yes',
   ignoresOrder: true,
   doc: {
-    usage: 'avg(column)',
+    usage: 'avg([distinct] column)',
     description: 'Arithmetic mean, as DOUBLE.',
     statistics: 'block sums',
     example: 'select avg(a) from t1',

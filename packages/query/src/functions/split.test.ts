@@ -50,6 +50,8 @@ const cases: [string, readonly SqlType[]][] = [
   ['rate', numeric],
   ['irate', numeric],
   ['count distinct', [...numeric, ...wide, SqlType.BINARY, SqlType.BOOL]],
+  ['sum distinct', [...numeric, ...wide]],
+  ['avg distinct', numeric],
   ['mode', [...numeric, ...wide, SqlType.NCHAR, SqlType.BOOL]],
   ['hyperloglog', [...numeric, ...wide, SqlType.BINARY]],
   ['unique', [...numeric, ...wide, SqlType.BINARY]],
@@ -89,7 +91,7 @@ function inputOf(name: string, type: SqlType): fc.Arbitrary<TagValue> {
       return typeof value === 'bigint' ? fixed : Number(fixed);
     });
   }
-  return name === 'sum'
+  return name.startsWith('sum')
     ? values.map((value) => (typeof value === 'bigint' ? value / BigInt(ROWS_MAX) : value))
     : values;
 }

@@ -210,7 +210,7 @@ export const sum: FunctionDefinition = {
   onSupertables: 'yes',
   ignoresOrder: true,
   doc: {
-    usage: 'sum(column)',
+    usage: 'sum([distinct] column)',
     description:
       'Sum: BIGINT for integers (overflow is an error), DOUBLE for floating-point values.',
     statistics: 'block sums',

@@ -5,11 +5,12 @@ import { avg } from './avg.ts';
 import { bitAnd, bitOr, boolAnd, boolOr } from './bits.ts';
 import { bottom } from './bottom.ts';
 import { increase, timeInState, twaStep } from './consecutive.ts';
-import { countDistinct } from './count-distinct.ts';
 import { count } from './count.ts';
+import { corr, covarPop, covarSamp } from './covariance.ts';
 import { csum } from './csum.ts';
 import { derivative } from './derivative.ts';
 import { diff } from './diff.ts';
+import { avgDistinct, countDistinct, sumDistinct } from './distinct.ts';
 import { firstMax, lastMax } from './edge-max.ts';
 import { elapsed } from './elapsed.ts';
 import { first } from './first.ts';
@@ -31,6 +32,7 @@ import { sample, tail, unique, uniqueWithNull } from './row-subsets.ts';
 import { spread } from './spread.ts';
 import { statecount, stateduration } from './state-series.ts';
 import { stddev, stddevSamp, varPop, varSamp } from './stddev.ts';
+import { stringAgg, stringAggDistinct } from './string-agg.ts';
 import { sum } from './sum.ts';
 import { top } from './top.ts';
 import { twa } from './twa.ts';
@@ -44,8 +46,11 @@ export const allFunctions: readonly FunctionDefinition[] = [
   boolAnd,
   boolOr,
   bottom,
+  corr,
   count,
   countDistinct,
+  covarPop,
+  covarSamp,
   csum,
   derivative,
   diff,
@@ -75,6 +80,7 @@ export const allFunctions: readonly FunctionDefinition[] = [
   stateduration,
   stddev,
   stddevSamp,
+  stringAgg,
   sum,
   tail,
   timeInState,
@@ -87,7 +93,12 @@ export const allFunctions: readonly FunctionDefinition[] = [
 ];
 
 /** Forms of these functions that the binder chooses. They have no entry in the reference. */
-export const functionForms: readonly FunctionDefinition[] = [uniqueWithNull];
+export const functionForms: readonly FunctionDefinition[] = [
+  avgDistinct,
+  stringAggDistinct,
+  sumDistinct,
+  uniqueWithNull,
+];
 
 const byName = new Map<string, FunctionDefinition>(
   [...allFunctions, ...functionForms].flatMap((one) =>

@@ -8,6 +8,7 @@ import { integerOperators } from './integers.ts';
 import { withJson } from './json-comparisons.ts';
 import { jsonFunctions } from './json.ts';
 import { mathematics } from './mathematics.ts';
+import { packingFunctions } from './packing.ts';
 import { rand } from './rand.ts';
 import { regexpMatches } from './re2.ts';
 import type { ScalarFunction } from './scalar-function.ts';
@@ -41,6 +42,7 @@ export const allScalars: readonly ScalarFunction[] = [
   ...jsonFunctions,
   ...arithmeticOperators,
   ...integerOperators,
+  ...packingFunctions,
 ];
 const byName = new Map<string, ScalarFunction>(
   allScalars.flatMap((one) =>

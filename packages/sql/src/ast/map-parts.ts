@@ -46,7 +46,10 @@ function mapCall(call: Call, of: (part: Expression) => Expression): Call {
   let mapped: Call = { ...call, args: args.map(of) };
   if (filter !== undefined) mapped = { ...mapped, filter: of(filter) };
   if (within !== undefined)
-    mapped = { ...mapped, within: { ...within, expression: of(within.expression) } };
+    mapped = {
+      ...mapped,
+      within: within.map((item) => ({ ...item, expression: of(item.expression) })),
+    };
   if (over === undefined) return mapped;
   const partitionBy = over.partitionBy.map(of);
   const orderBy = over.orderBy.map((item) => ({ ...item, expression: of(item.expression) }));
@@ -61,7 +64,8 @@ export function partsOf(expression: Expression): readonly Expression[] {
     case 'call': {
       const { args, filter, within, over } = expression;
       if ((filter ?? within ?? over) === undefined) return args;
-      return [...args, filter, within?.expression, ...partsOfOver(over)].filter(isWritten);
+      const keys = within?.map((item) => item.expression) ?? NONE;
+      return [...args, filter, ...keys, ...partsOfOver(over)].filter(isWritten);
     }
     case 'unary':
     case 'isNull':

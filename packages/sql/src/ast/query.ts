@@ -259,8 +259,8 @@ export interface Call extends Span {
   readonly ignoresNulls?: true;
   /** `filter (where …)`. */
   readonly filter?: Expression;
-  /** `within group (order by …)`. */
-  readonly within?: OrderItem;
+  /** `within group (order by …)`, or `order by` after the arguments. */
+  readonly within?: readonly OrderItem[];
   readonly over?: Over;
 }
 

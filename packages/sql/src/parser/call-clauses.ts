@@ -8,7 +8,7 @@ import { parseName } from './name.ts';
 
 type Parse = (cursor: Cursor) => Expression;
 
-/** callClauses ::= ('within' 'group' '(' 'order' 'by' orderItem ')')? ('filter' '(' 'where' expression ')')? ('over' (name | window))? */
+/** callClauses ::= ('within' 'group' '(' 'order' 'by' orderItem, … ')')? ('filter' '(' 'where' expression ')')? ('over' (name | window))? */
 export function parseCallClauses(cursor: Cursor, call: Call, parseExpression: Parse): Call {
   if (cursor.kind !== TokenKind.ID) return call;
   let { height } = cursor;
@@ -18,13 +18,16 @@ export function parseCallClauses(cursor: Cursor, call: Call, parseExpression: Pa
     return part;
   };
   let full = call;
-  if (cursor.atWord('within') && cursor.peek().kind === Keyword.group) {
+  if (
+    call.within === undefined &&
+    cursor.atWord('within') &&
+    cursor.peek().kind === Keyword.group
+  ) {
     cursor.next();
     cursor.next();
     cursor.expect(TokenKind.LEFT_PAREN, '(');
     cursor.expectKeyword('order');
-    cursor.expectKeyword('by');
-    full = { ...full, within: parseOrderItem(cursor, parsePart) };
+    full = { ...full, within: parseBy(cursor, (at) => parseOrderItem(at, parsePart)) };
     cursor.expect(TokenKind.RIGHT_PAREN, ')');
   }
   if (cursor.atClause('filter')) {

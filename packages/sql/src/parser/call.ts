@@ -2,6 +2,7 @@
 import type { Call, Expression } from '../ast/query.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
+import { parseBy, parseOrderItem } from './keys.ts';
 
 type Parse = (cursor: Cursor) => Expression;
 
@@ -14,7 +15,7 @@ export interface Operands {
 type Parts = Pick<Call, 'name' | 'args' | 'distinct'>;
 type NextArgument = (form?: keyof Operands) => Expression;
 
-/** call ::= ID '(' ('*' | 'distinct'? expression, … | extract | position | substring | trim)? nulls? ')' nulls? */
+/** call ::= ID '(' ('*' | 'distinct'? expression, … | extract | position | substring | trim)? order? nulls? ')' nulls? */
 export function parseCall(cursor: Cursor, name: string, start: number, operands: Operands): Call {
   cursor.expect(TokenKind.LEFT_PAREN, '(');
   let height = -1;
@@ -24,6 +25,9 @@ export function parseCall(cursor: Cursor, name: string, start: number, operands:
     return argument;
   };
   const parts = parseParts(cursor, name, next);
+  const within = cursor.optionalKeyword('order')
+    ? parseBy(cursor, (at) => parseOrderItem(at, () => next()))
+    : undefined;
   const isInside = parseNullTreatment(cursor);
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
   const ignoresNulls = isInside ?? parseNullTreatment(cursor);
@@ -31,6 +35,7 @@ export function parseCall(cursor: Cursor, name: string, start: number, operands:
   const { args, distinct } = parts;
   let call: Call = { kind: 'call', name: parts.name, args, start, end: cursor.previousEnd };
   if (distinct) call = { ...call, distinct };
+  if (within !== undefined) call = { ...call, within };
   return ignoresNulls === true ? { ...call, ignoresNulls } : call;
 }
 

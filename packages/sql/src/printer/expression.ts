@@ -93,7 +93,8 @@ function printCall({ name, distinct, args, ignoresNulls, within, filter, over }:
       ? `${printAt(first, Level.COMPARISON)}, ${printList(others)}`
       : printList(args);
   let text = `${name}(${distinct ? 'distinct ' : ''}${list}${ignoresNulls ? ' ignore nulls' : ''})`;
-  if (within !== undefined) text += ` within group (order by ${printOrderItem(within)})`;
+  if (within !== undefined)
+    text += ` within group (order by ${within.map((item) => printOrderItem(item)).join(', ')})`;
   if (filter !== undefined) text += ` filter (where ${printExpression(filter)})`;
   return over === undefined ? text : `${text} over ${printOver(over)}`;
 }

@@ -1,14 +1,25 @@
-/** `count(distinct x)`: the exact number of distinct non-NULL values, from one set per slot. */
+/** `count`, `sum` and `avg` of the distinct non-NULL values, from one set per slot. */
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
+import { ColumnBuilder } from '../column-builder.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import { avg } from './avg.ts';
 import { stringVector, valueOf } from './cells.ts';
-import { keyBytes, keyOf, decodeKey, encodeKey } from './value-key.ts';
+import { sum } from './sum.ts';
+import { keyBytes, keyOf, decodeKey, encodeKey, valueOfKey } from './value-key.ts';
 import type { Key } from './value-key.ts';
 
-class CountDistinct implements Aggregator {
+/** The result of each set. */
+type Finish = (sets: readonly ReadonlySet<Key>[]) => Vector;
+
+class Distinct implements Aggregator {
+  readonly #finish: Finish;
   readonly #sets: Set<Key>[] = [];
   #held = 0;
+
+  constructor(finish: Finish) {
+    this.#finish = finish;
+  }
 
   grow(slots: number): void {
     while (this.#sets.length < slots) this.#sets.push(new Set());
@@ -63,8 +74,7 @@ class CountDistinct implements Aggregator {
   }
 
   result(slots: number): Vector {
-    const data = Float64Array.from(this.#sets.slice(0, slots), (set) => set.size);
-    return { kind: 'f64', data, nullCount: 0 };
+    return this.#finish(this.#sets.slice(0, slots));
   }
 
   heldBytes(): number {
@@ -89,5 +99,42 @@ export const countDistinct: FunctionDefinition = {
   partialColumns: 1,
   accepts: () => true,
   result: () => ({ type: SqlType.BIGINT, bytes: 8 }),
-  create: () => new CountDistinct(),
+  create: () =>
+    new Distinct((sets) => ({
+      kind: 'f64',
+      data: Float64Array.from(sets, (set) => set.size),
+      nullCount: 0,
+    })),
 };
+
+/** The form of a function, which must ignore times, that takes each value once. */
+function ofDistinct(plain: FunctionDefinition): FunctionDefinition {
+  return {
+    ...countDistinct,
+    name: `${plain.name} distinct`,
+    doc: { ...plain.doc, statistics: 'none' },
+    accepts: (type, isTime) => plain.accepts(type, isTime),
+    result: (type, bytes) => plain.result(type, bytes),
+    create: (call) =>
+      new Distinct((sets) => {
+        const builder = new ColumnBuilder(
+          sets.reduce((rows, set) => rows + set.size, 0),
+          call.type,
+        );
+        for (const set of sets) for (const key of set) builder.appendValue(valueOfKey(key), 1);
+        const values = builder.finish();
+        const aggregator = plain.create(call);
+        aggregator.grow(sets.length);
+        const range = { ts: new Float64Array(0), from: 0, to: 0 };
+        sets.forEach(({ size }, slot) => {
+          range.from = range.to;
+          range.to += size;
+          if (size > 0) aggregator.add(slot, values, range, 0);
+        });
+        return aggregator.result(sets.length);
+      }),
+  };
+}
+
+export const sumDistinct = ofDistinct(sum);
+export const avgDistinct = ofDistinct(avg);

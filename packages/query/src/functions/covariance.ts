@@ -1,0 +1,124 @@
+/**
+ * Correlation and covariance. The input is a `number pair`. The state is the count, both means, and
+ * the sums of squares and products of deviations, which merge as those of `stddev` do.
+ */
+import { SqlType, type F64Vector, type Vector } from '@tdnode/common';
+import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
+import { isNull } from './cells.ts';
+import { isNumeric } from './types.ts';
+
+/** The columns of a state. */
+const [COUNT, MEAN_X, MEAN_Y, XX, YY, XY, COLUMNS] = [0, 1, 2, 3, 4, 5, 6];
+
+/** NaN if the measure is undefined. */
+type Measure = (count: number, xx: number, yy: number, xy: number) => number;
+
+class Moments implements Aggregator {
+  readonly #measure: Measure;
+  #state: Float64Array[] = Array.from({ length: COLUMNS }, () => new Float64Array(0));
+
+  constructor(measure: Measure) {
+    this.#measure = measure;
+  }
+
+  grow(slots: number): void {
+    this.#state = this.#state.map((column) => grown(column, slots, 0));
+  }
+
+  add(slot: number, input: Vector, { from, to }: RowRange): void {
+    if (input.kind !== 'str') return;
+    const view = new DataView(input.bytes.buffer, input.bytes.byteOffset);
+    for (let row = from; row < to; row++) {
+      if (isNull(input, row)) continue;
+      const x = view.getFloat64(input.offsets[row]!, true);
+      const y = view.getFloat64(input.offsets[row]! + 8, true);
+      if (x === x && y === y) this.#addPoint(slot, 1, x, y);
+    }
+  }
+
+  addStats(): boolean {
+    return false;
+  }
+
+  partial(slots: number): Vector[] {
+    return this.#state.map((all) => ({ kind: 'f64', data: all.subarray(0, slots), nullCount: -1 }));
+  }
+
+  merge(slot: number, partial: readonly Vector[], row: number): boolean {
+    const other = partial as readonly F64Vector[];
+    const count = other[COUNT]!.data[row]!;
+    if (count === 0) return false;
+    this.#addPoint(slot, count, other[MEAN_X]!.data[row]!, other[MEAN_Y]!.data[row]!);
+    for (let at = XX; at <= XY; at++) this.#state[at]![slot]! += other[at]!.data[row]!;
+    return false;
+  }
+
+  hasResult(slot: number): boolean {
+    return this.#state[COUNT]![slot]! > 0;
+  }
+
+  result(slots: number): Vector {
+    const state = this.#state;
+    const data = state[COUNT]!.subarray(0, slots).map((count, slot) =>
+      this.#measure(count, state[XX]![slot]!, state[YY]![slot]!, state[XY]![slot]!),
+    );
+    return { kind: 'f64', data, nullCount: -1 };
+  }
+
+  /** Adds `count` rows that all have these values. */
+  #addPoint(slot: number, count: number, x: number, y: number): void {
+    const state = this.#state;
+    const before = state[COUNT]![slot]!;
+    const share = count / (before + count);
+    const dx = x - state[MEAN_X]![slot]!;
+    const dy = y - state[MEAN_Y]![slot]!;
+    state[COUNT]![slot] = before + count;
+    state[MEAN_X]![slot]! += dx * share;
+    state[MEAN_Y]![slot]! += dy * share;
+    state[XX]![slot]! += before * share * dx * dx;
+    state[YY]![slot]! += before * share * dy * dy;
+    state[XY]![slot]! += before * share * dx * dy;
+  }
+}
+
+function define(name: string, description: string, measure: Measure): FunctionDefinition {
+  return {
+    name,
+    isSelector: false,
+    family: 'aggregate',
+    isExpandable: false,
+    packs: 'number pair',
+    parameters: [],
+    onSupertables: 'yes',
+    ignoresOrder: true,
+    doc: {
+      usage: `${name}(x, y)`,
+      description: `${description} Only rows with both values count.`,
+      statistics: 'none',
+      example: `select round(${name}(a, f), 3) from t1`,
+    },
+    partialColumns: COLUMNS,
+    accepts: isNumeric,
+    result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
+    create: () => new Moments(measure),
+  };
+}
+
+export const corr = define(
+  'corr',
+  "Pearson's correlation coefficient; NULL if either value is constant.",
+  (_, xx, yy, xy) => {
+    const scale = Math.sqrt(xx) * Math.sqrt(yy);
+    return scale > 0 && scale < Infinity ? Math.max(-1, Math.min(1, xy / scale)) : NaN;
+  },
+);
+export const covarPop = define(
+  'covar_pop',
+  'Population covariance.',
+  (count, _xx, _yy, xy) => xy / count,
+);
+export const covarSamp = define(
+  'covar_samp',
+  'Sample covariance; NULL for a single row.',
+  (count, _xx, _yy, xy) => (count > 1 ? xy / (count - 1) : NaN),
+);

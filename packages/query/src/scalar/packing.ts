@@ -1,0 +1,102 @@
+/**
+ * An aggregate has one input. These functions pack the arguments of one that takes several into a
+ * byte string per row, so that gathering, windows and spilling treat it like any other.
+ */
+import { isNullString, SqlType, type Vector } from '@tdnode/common';
+import { isNull, wideValue } from '../functions/cells.ts';
+import { asNumbers } from '../functions/ranges.ts';
+import { asText, textType } from './cast.ts';
+import type { ScalarFunction, ValueType } from './scalar-function.ts';
+import { TextBuilder } from './text-builder.ts';
+import { NCHAR_WIDTH } from './texts.ts';
+import { isNumber } from './value-types.ts';
+
+const PAIR_BYTES = 16;
+/** The bytes that give the length of a keyed text. */
+export const LENGTH_BYTES = 4;
+
+/** Two little-endian doubles; NaN is NULL. */
+const numberPair: ScalarFunction = {
+  name: 'number pair',
+  arity: [2, 2],
+  neverFails: true,
+  result: (args) =>
+    args.every(isNumber) ? { type: SqlType.VARBINARY, bytes: PAIR_BYTES } : undefined,
+  evaluate(args, { from, to }) {
+    const [x, y] = args.map(({ vector }) => asNumbers(vector, from, to));
+    const offsets = new Uint32Array(to + 1);
+    const view = new DataView(new ArrayBuffer((to - from) * PAIR_BYTES));
+    for (let row = from, at = 0; row < to; offsets[++row] = at += PAIR_BYTES) {
+      view.setFloat64(at, x![row]!, true);
+      view.setFloat64(at + 8, y![row]!, true);
+    }
+    const bytes = new Uint8Array(view.buffer);
+    return { kind: 'str', offsets, bytes, nulls: undefined, nullCount: 0 };
+  },
+};
+
+const scratch = Buffer.alloc(8);
+
+/**
+ * Takes a value, then each sort key with whether it descends. Returns the length of the value's text,
+ * that text, and bytes that sort as the keys do; NULL if the value is.
+ */
+const keyedText: ScalarFunction = {
+  name: 'keyed text',
+  arity: [1, Infinity],
+  neverFails: true,
+  result: (args) => ({
+    type: SqlType.VARBINARY,
+    bytes: args.reduce((sum, arg) => sum + 2 * maxBytes(textType(arg)) + LENGTH_BYTES, 0),
+  }),
+  evaluate([value, ...keys], rows) {
+    const { from, to } = rows;
+    const texts = asText(value!, rows);
+    const builder = new TextBuilder(from, to, (to - from) * 32);
+    for (let row = from; row < to; row++) {
+      if (texts.kind !== 'str' || isNullString(texts, row)) {
+        builder.endNull();
+        continue;
+      }
+      scratch.writeUInt32LE(texts.offsets[row + 1]! - texts.offsets[row]!);
+      builder.append(scratch, 0, LENGTH_BYTES);
+      builder.append(texts.bytes, texts.offsets[row]!, texts.offsets[row + 1]!);
+      for (let k = 0; k < keys.length; k += 2)
+        appendKey(builder, keys[k]!.vector, row, keys[k + 1]!.constant === 1 ? 0xff : 0);
+      builder.end();
+    }
+    return builder.finish();
+  },
+};
+
+function maxBytes({ type, bytes }: ValueType): number {
+  return type === SqlType.NCHAR ? bytes * NCHAR_WIDTH : bytes;
+}
+
+/** No key's bytes are a prefix of another's, so inverting them with `mask` reverses the order. */
+function appendKey(builder: TextBuilder, vector: Vector, row: number, mask: number): void {
+  if (isNull(vector, row)) return builder.appendByte(mask);
+  builder.appendByte(1 ^ mask);
+  if (vector.kind === 'str') {
+    for (let at = vector.offsets[row]!; at < vector.offsets[row + 1]!; at++) {
+      builder.appendByte(vector.bytes[at]! ^ mask);
+      if (vector.bytes[at] === 0) builder.appendByte(1 ^ mask);
+    }
+    builder.appendByte(mask);
+    builder.appendByte(mask);
+    return;
+  }
+  // One column may come as doubles and as 64-bit integers: write the double, then its error.
+  const value =
+    vector.kind === 'f64' ? vector.data[row]! : wideValue(vector.data[row]!, vector.unsigned);
+  const rounded = Number(value);
+  appendDouble(builder, rounded, mask);
+  appendDouble(builder, typeof value === 'bigint' ? Number(value - BigInt(rounded)) : 0, mask);
+}
+
+function appendDouble(builder: TextBuilder, value: number, mask: number): void {
+  scratch.writeDoubleBE(-Math.abs(value));
+  for (let i = 0; i < 8; i++) builder.appendByte(scratch[i]! ^ (value < 0 ? ~mask : mask));
+}
+
+export const packingFunctions: readonly ScalarFunction[] = [numberPair, keyedText];
