@@ -1,17 +1,32 @@
 /**
  * Aggregates over frames. `count`, `sum`, `avg`, `min` and `max` of doubles slide in constant time
- * per row. Any other aggregate is computed once per distinct frame, by its own aggregator.
+ * per row. Any other aggregate uses its own aggregator: once per distinct frame, or through a tree of
+ * partial states if the frames are long and it retains no values.
  */
-import { isFloatType, isStringType, type Batch, type SqlType, type Vector } from '@tdnode/common';
+import {
+  batchBytes,
+  isFloatType,
+  isStringType,
+  type Batch,
+  type SqlType,
+  type Vector,
+} from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import { isNull } from '../functions/cells.ts';
+import { ColumnBuilder } from '../column-builder.ts';
+import { isNull, valueOf } from '../functions/cells.ts';
+import { checkedInteger, type IntegerResultType } from '../functions/checked-integer.ts';
 import { findFunction } from '../functions/table.ts';
 import { concatColumn, takeRows } from '../operators/vectors.ts';
 import type { Frames } from './frames.ts';
+import { mergedFrames } from './merged-frames.ts';
 
 /** Rows aggregated between two yield points, and the most frames that have a state at once. */
 const ROWS_PER_STEP = 65_536;
 const FRAMES_PER_STEP = 1024;
+/** A tree is cheaper if the distinct frames cover each row more often than this. */
+const TREE_FROM_OVERLAP = 64;
+/** A tree holds up to two and a half states per row. */
+const TREE_BYTES_PER_COLUMN = 20;
 
 /**
  * The result for each row; `input` is undefined for `count(*)`. Yields its current memory use at
@@ -25,6 +40,8 @@ export function* framedAggregate(
 ): Generator<number, Vector> {
   const { name } = call;
   if (name === 'count' || input === undefined) return numbers(counts(input, frames));
+  if (name === 'sum' && !isFloatType(type) && !isSummedExactly(input, frames.from.length))
+    return yield* wideSums(input, frames, type as IntegerResultType);
   if (input.kind !== 'f64' || isStringType(type))
     return yield* byAggregator(call, input, frames, type);
   if (name === 'min' || name === 'max')
@@ -32,16 +49,35 @@ export function* framedAggregate(
   if (name !== 'sum' && name !== 'avg') return yield* byAggregator(call, input, frames, type);
   const sums = slide(input.data, frames, (a, b) => a + b);
   if (name === 'avg') return numbers(counts(input, frames).map((count, row) => sums[row]! / count));
-  return isFloatType(type) || isSummedExactly(input.data, frames.from.length)
-    ? numbers(sums)
-    : yield* byAggregator(call, input, frames, type);
+  return numbers(sums);
 }
 
 function numbers(data: Float64Array): Vector {
   return { kind: 'f64', data, nullCount: -1 };
 }
 
-function isSummedExactly(data: Float64Array, rows: number): boolean {
+/** Sums beyond 2⁵³. Integers are exact, so a row that leaves the frame can be subtracted. */
+function* wideSums(
+  input: Vector,
+  frames: Frames,
+  type: IntegerResultType,
+): Generator<number, Vector> {
+  const { from, to } = frames;
+  const values = counts(input, frames);
+  const at = (row: number): bigint => BigInt((valueOf(input, row) as number | bigint | null) ?? 0);
+  const builder = new ColumnBuilder(from.length, type);
+  for (let row = 0, first = 0, end = 0, sum = 0n, steps = 1; row < from.length; steps++) {
+    if (end < to[row]!) sum += at(end++);
+    else if (first < from[row]!) sum -= at(first++);
+    else builder.appendValue(values[row++] === 0 ? null : checkedInteger('sum', sum, type), 1);
+    if (steps % ROWS_PER_STEP === 0) yield 16 * from.length;
+  }
+  return builder.finish();
+}
+
+function isSummedExactly(input: Vector, rows: number): boolean {
+  if (input.kind !== 'f64') return false;
+  const { data } = input;
   let total = 0;
   for (let row = 0; row < rows; row++) total += Math.abs(data[row]!) || 0;
   return total <= Number.MAX_SAFE_INTEGER;
@@ -82,6 +118,15 @@ function slide(
   return result;
 }
 
+/** The rows of all distinct frames together. */
+function coveredRows({ from, to }: Frames): number {
+  let sum = 0;
+  for (let row = 0; row < from.length; row++)
+    if (row === 0 || from[row] !== from[row - 1] || to[row] !== to[row - 1])
+      sum += to[row]! - from[row]!;
+  return sum;
+}
+
 function* byAggregator(
   call: FunctionCall,
   input: Vector,
@@ -92,9 +137,18 @@ function* byAggregator(
   const rows = from.length;
   // The position of a row stands for its time.
   const range = { ts: Float64Array.from(from, (_, row) => row), from: 0, to: 0 };
+  const hasFixedState = !isStringType(type) && definition.create(call).heldBytes === undefined;
+  if (hasFixedState && coveredRows({ from, to }) > TREE_FROM_OVERLAP * rows) {
+    const bytes = rows * (definition.partialColumns + 1) * TREE_BYTES_PER_COLUMN;
+    yield bytes;
+    const steps = mergedFrames(() => definition.create(call), input, range, { from, to });
+    for (let step = steps.next(); ; step = steps.next())
+      if (step.done === true) return step.value;
+      else yield bytes;
+  }
   const resultOf = new Int32Array(rows);
   const results: Batch[] = [];
-  for (let row = 0, known = 0; row < rows;) {
+  for (let row = 0, known = 0, resultBytes = 0; row < rows;) {
     const [partial, merged] = [definition.create(call), definition.create(call)];
     partial.grow(FRAMES_PER_STEP);
     merged.grow(FRAMES_PER_STEP);
@@ -106,12 +160,17 @@ function* byAggregator(
       do resultOf[row++] = known + slots;
       while (row < rows && from[row] === from[row - 1] && to[row] === to[row - 1]);
     }
-    yield 2 * (partial.heldBytes?.() ?? 0);
+    yield 2 * (resultBytes + (partial.heldBytes?.() ?? 0));
     const states = partial.partial(slots);
     for (let slot = 0; slot < slots; slot++) merged.merge(slot, states, slot, 0);
     merged.settle?.();
     results.push({ rows: slots, columns: [merged.result(slots)] });
     known += slots;
+    resultBytes += batchBytes(results.at(-1)!);
   }
-  return takeRows(concatColumn(results, 0, type), resultOf);
+  const column = concatColumn(results, 0, type);
+  // Each row gets its own copy of a string.
+  if (column.kind === 'str')
+    yield resultOf.reduce((sum, at) => sum + column.offsets[at + 1]! - column.offsets[at]!, 0);
+  return takeRows(column, resultOf);
 }
