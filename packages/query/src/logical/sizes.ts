@@ -6,6 +6,8 @@ import { fieldOfScan, isPerTable } from './properties.ts';
 import { isNotNullOf, withinRange } from './ranges.ts';
 import { splitByTime } from './time-range.ts';
 
+/** One input is far smaller than another if it has this share of its rows. */
+export const SMALL_SHARE = 1 / 8;
 /** The share of rows that is assumed to pass a condition on their values. */
 const SELECTIVITY = 1 / 4;
 /** The rows that a group is assumed to have, and a group of whole tables. */

@@ -8,8 +8,9 @@ import { joinKeysOf } from '../logical/join-keys.ts';
 import { aggregated, inputsOf, limited, mapInputs, nodesOf } from '../logical/nodes.ts';
 import type { JoinNode, LogicalNode, ScanNode, ValuesNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
-import { countable, expectedRows } from '../logical/sizes.ts';
+import { countable, expectedRows, SMALL_SHARE } from '../logical/sizes.ts';
 import type { QueryPlan } from '../physical/nodes.ts';
+import { aggregateBelowJoin } from '../rules/aggregate-below-join.ts';
 import { nearTimes, withKeys } from '../rules/filter-by-keys.ts';
 import { isExchangeable, orderJoins } from '../rules/order-joins.ts';
 import { FILTER_RULES, rewriter } from '../rules/rewriter.ts';
@@ -18,8 +19,8 @@ import type { PlanSteps, ResultRows } from './plan-steps.ts';
 
 /** Any plan is fast enough for fewer rows, so such joins stay as they are written. */
 const LARGE_ROWS = 32_768;
-/** One input is far smaller than the other if it has this share of its rows. */
-const SMALL_SHARE = 1 / 8;
+/** A query with little memory has fewer rows to spare: one for this many bytes. */
+const BUDGET_PER_ROW = 16_384;
 /** The most values of an input that is read during planning. */
 const MAX_KNOWN_VALUES = 131_072;
 /** A plan with more scans is not worth a request for each. */
@@ -34,6 +35,7 @@ export function* planJoins(
   wanted: readonly Expr[],
   exprs: Exprs,
   planOf: PlanOf,
+  memoryBudgetBytes: number,
 ): PlanSteps<LogicalNode> {
   if (!nodesOf(root).some(({ kind }) => kind === 'join')) return root;
   const pushFilters = rewriter(exprs, FILTER_RULES);
@@ -41,13 +43,12 @@ export function* planJoins(
   const scans = nodesOf(node).filter((one) => one.kind === 'scan');
   if (scans.length > MAX_COUNTED_SCANS) return node;
   const sizes = yield* countRows(scans, exprs, planOf);
-  if (sizes === undefined || ![...sizes.values()].some((rows) => rows >= LARGE_ROWS)) return node;
-  const planner = new JoinPlanner(sizes, fieldsReadIn([node, wanted]), {
-    exprs,
-    planOf,
-    pushFilters,
-  });
-  return yield* planner.arranged(planner.ordered(node));
+  const largeRows = Math.min(LARGE_ROWS, memoryBudgetBytes / BUDGET_PER_ROW);
+  if (sizes === undefined || ![...sizes.values()].some((rows) => rows >= largeRows)) return node;
+  return yield* new JoinPlanner(sizes, { largeRows, exprs, planOf, pushFilters }).plan(
+    node,
+    wanted,
+  );
 }
 
 function* countRows(
@@ -78,6 +79,7 @@ function fieldsReadIn(plan: object): ReadonlySet<object> {
 }
 
 interface Tools {
+  readonly largeRows: number;
   readonly exprs: Exprs;
   readonly planOf: PlanOf;
   readonly pushFilters: (node: LogicalNode) => LogicalNode;
@@ -85,12 +87,11 @@ interface Tools {
 
 class JoinPlanner {
   readonly #sizes: Map<LogicalNode, number>;
-  readonly #read: ReadonlySet<object>;
+  #read: ReadonlySet<object> = new Set();
   readonly #tools: Tools;
 
-  constructor(sizes: Map<LogicalNode, number>, read: ReadonlySet<object>, tools: Tools) {
+  constructor(sizes: Map<LogicalNode, number>, tools: Tools) {
     this.#sizes = sizes;
-    this.#read = read;
     this.#tools = tools;
   }
 
@@ -101,21 +102,38 @@ class JoinPlanner {
     return rows!;
   };
 
+  *plan(root: LogicalNode, wanted: readonly Expr[]): PlanSteps<LogicalNode> {
+    const node = this.#aggregatedEarly(this.#ordered(root));
+    this.#read = fieldsReadIn([node, wanted]);
+    return yield* this.#arranged(node);
+  }
+
+  #aggregatedEarly(original: LogicalNode): LogicalNode {
+    const { exprs, largeRows } = this.#tools;
+    const node = mapInputs(original, (input) => this.#aggregatedEarly(input));
+    const eager =
+      node.kind === 'aggregate' ? aggregateBelowJoin(node, this.#rowsOf, exprs) : undefined;
+    if (eager === undefined || this.#rowsOf(eager.table) < largeRows) return node;
+    // The groups cost as much as their rows, so the other inputs should still filter them.
+    this.#sizes.set(eager.groups, this.#rowsOf(eager.table));
+    return eager.plan;
+  }
+
   /** The plan with each tree of inner joins in a good order. */
-  ordered(node: LogicalNode): LogicalNode {
+  #ordered(node: LogicalNode): LogicalNode {
     const withinTree = (part: LogicalNode): LogicalNode =>
-      isExchangeable(part) ? mapInputs(part, withinTree) : this.ordered(part);
+      isExchangeable(part) ? mapInputs(part, withinTree) : this.#ordered(part);
     return isExchangeable(node)
       ? orderJoins(withinTree(node), this.#rowsOf, this.#tools.exprs)
-      : mapInputs(node, (input) => this.ordered(input));
+      : mapInputs(node, (input) => this.#ordered(input));
   }
 
   /** The plan with the small input of each join known or held. */
-  *arranged(node: LogicalNode): PlanSteps<LogicalNode> {
+  *#arranged(node: LogicalNode): PlanSteps<LogicalNode> {
     // These functions follow the tables of a scan, which must therefore stay one.
     if (node.kind === 'aggregate' && node.followsTables && node.lookBack !== undefined) return node;
     const inputs = new Map<LogicalNode, LogicalNode>();
-    for (const input of inputsOf(node)) inputs.set(input, yield* this.arranged(input));
+    for (const input of inputsOf(node)) inputs.set(input, yield* this.#arranged(input));
     const own = mapInputs(node, (input) => inputs.get(input)!);
     const result = own.kind === 'join' ? yield* this.#arrangeJoin(own) : own;
     this.#sizes.set(result, this.#rowsOf(node));
@@ -124,9 +142,9 @@ class JoinPlanner {
 
   *#arrangeJoin(join: JoinNode): PlanSteps<LogicalNode> {
     const [left, right] = [this.#rowsOf(join.left), this.#rowsOf(join.right)];
-    if (left >= LARGE_ROWS && right <= left * SMALL_SHARE)
+    if (left >= this.#tools.largeRows && right <= left * SMALL_SHARE)
       return isExchangeable(join) ? yield* this.#filteredBy(join, 'right') : join;
-    if (right < LARGE_ROWS || left > right / 2) return join;
+    if (right < this.#tools.largeRows || left > right / 2) return join;
     const { type, near, limit, rowNumber, mark } = join;
     // The mark of `in` also depends on rows whose keys match nothing.
     const canFilter =

@@ -61,7 +61,9 @@ function* stepsOf(
     return { columns: columnsOf(wanted), precision, root, memoryBudgetBytes };
   };
   function* arranged(node: LogicalNode, wanted: readonly Expr[]): PlanSteps<LogicalNode> {
-    return values === undefined || isPlain ? node : yield* planJoins(node, wanted, exprs, planned);
+    return values === undefined || isPlain
+      ? node
+      : yield* planJoins(node, wanted, exprs, planned, memoryBudgetBytes);
   }
   const planOf: PlanOf = function* (node, wanted) {
     return planned(yield* arranged(node, wanted), wanted);

@@ -1,0 +1,94 @@
+import { SqlType } from '@tdnode/common';
+import { findFunction } from '../functions/table.ts';
+import { newField, type Expr, type Exprs, type Field, type Named } from '../logical/expr.ts';
+import type { AggregateCall } from '../logical/nodes.ts';
+import { BIGINT, DOUBLE } from '../scalar/value-types.ts';
+
+/** Functions that ignore duplicates, and give their result again when applied to partial results. */
+const IDEMPOTENT: ReadonlySet<string> = new Set(['min', 'max', 'bool_and', 'bool_or']);
+const EDGES: ReadonlySet<string> = new Set(['first', 'last', 'last_row']);
+
+/** Splits aggregate calls into those below a join, and those above it that combine their results. */
+export class CallSplitter {
+  readonly below: AggregateCall[] = [];
+  readonly above: AggregateCall[] = [];
+  /** Whether the first call below selects a row by time, which the call above then needs. */
+  selectsRow = false;
+  readonly #isMovable: (expr: Expr) => boolean;
+  readonly #time: Expr | undefined;
+  readonly #exprs: Exprs;
+
+  /** `isMovable`: an input can be computed below. `time`: the time axis, if it is known there. */
+  constructor(isMovable: (expr: Expr) => boolean, time: Expr | undefined, exprs: Exprs) {
+    this.#isMovable = isMovable;
+    this.#time = time;
+    this.#exprs = exprs;
+  }
+
+  /** The call's result over the calls above; undefined if it cannot be split. */
+  split({ field, name, input }: AggregateCall): Named | undefined {
+    const expr = input === undefined ? this.#count(input) : this.#resultOf(name, input);
+    return expr && { field, expr };
+  }
+
+  #resultOf(name: string, input: Expr): Expr | undefined {
+    const exprs = this.#exprs;
+    const isMovable = this.#isMovable(input);
+    if (name === 'count distinct' || (IDEMPOTENT.has(name) && !isMovable))
+      return added(this.above, name, input);
+    if (!isMovable) return undefined;
+    if (name === 'count') return this.#count(input);
+    if (EDGES.has(name)) return this.#edge(name, input);
+    // Such a sum could overflow in a group that the join would have dropped.
+    const isWide = input.type === SqlType.BIGINT || input.type === SqlType.UBIGINT;
+    if (name === 'avg') {
+      const addend = isWide ? exprs.call('cast', [input], DOUBLE) : input;
+      return exprs.call('/', [this.#twice('sum', addend), this.#count(input)], DOUBLE);
+    }
+    return IDEMPOTENT.has(name) || (name === 'sum' && !isWide)
+      ? this.#twice(name, input)
+      : undefined;
+  }
+
+  #twice(name: string, input: Expr): Field {
+    return added(this.above, name, added(this.below, name, input));
+  }
+
+  #count(input: Expr | undefined): Expr {
+    const exprs = this.#exprs;
+    const zero = exprs.constant(0, BIGINT);
+    const count = added(this.below, 'count', input);
+    // A row that an outer join adds counts once. A count of 0 must remain "no result".
+    const addend =
+      input === undefined
+        ? exprs.call('coalesce', [count, exprs.constant(1, BIGINT)])
+        : exprs.call('nullif', [count, zero]);
+    return exprs.call('coalesce', [added(this.above, 'sum', addend), zero]);
+  }
+
+  /** A group has one time, so all such calls must select the same row. */
+  #edge(name: string, input: Expr): Expr | undefined {
+    if (this.#time === undefined) return undefined;
+    if (input === this.#time && name !== 'last_row')
+      return added(this.above, name === 'first' ? 'min' : 'max', added(this.below, name, input));
+    if (this.selectsRow)
+      return name === 'last_row' && this.below[0]!.name === name
+        ? this.#twice(name, input)
+        : undefined;
+    this.selectsRow = true;
+    const result = this.#twice(name, input);
+    this.below.unshift(this.below.pop()!);
+    return result;
+  }
+}
+
+/** The field of a call, which is appended unless the list has it. */
+function added(calls: AggregateCall[], name: string, input: Expr | undefined): Field {
+  const known = calls.find((call) => call.name === name && call.input === input);
+  if (known !== undefined) return known.field;
+  const { type, bytes } = input ?? BIGINT;
+  const text = input === undefined ? '*' : input.kind === 'field' ? input.name : '…';
+  const field = newField(`${name}(${text})`, findFunction(name)!.result(type, bytes));
+  calls.push({ field, name, input, parameters: [], carries: false });
+  return field;
+}
