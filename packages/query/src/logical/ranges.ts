@@ -20,10 +20,18 @@ export const MIRRORED: ReadonlyMap<string, string> = new Map(
   Object.entries({ '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' }),
 );
 
-/** The range of a comparison with a number or time; undefined for any other condition. */
-export function rangeOf(condition: Expr): Range | undefined {
-  if (condition.kind !== 'call' || !MIRRORED.has(condition.name)) return undefined;
-  const { name, args } = condition;
+/** Each comparison, and the one that is true where it is false. */
+export const OPPOSITE: ReadonlyMap<string, string> = new Map(
+  Object.entries({ '=': '<>', '<>': '=', '<': '>=', '<=': '>', '>': '<=', '>=': '<' }),
+);
+
+/** The range of a comparison with a number or time, or of its negation; undefined for any other condition. */
+export function rangeOf(condition: Expr, isNegated = false): Range | undefined {
+  if (condition.kind !== 'call') return undefined;
+  const { args } = condition;
+  if (condition.name === 'not') return rangeOf(args[0]!, !isNegated);
+  if (!MIRRORED.has(condition.name)) return undefined;
+  const name = isNegated ? OPPOSITE.get(condition.name)! : condition.name;
   const isMirrored = args[0]!.kind === 'constant';
   const operand = args[isMirrored ? 1 : 0]!;
   const constant = args[isMirrored ? 0 : 1]!;

@@ -141,7 +141,8 @@ function ofJoin(node: JoinNode, exprs: Exprs): readonly TimeAxis[] {
   const right = timeAxesOf(node.right, exprs).map((axis) => ({
     ...axis,
     isOptional: axis.isOptional || type !== 'inner',
-    isLookUp: axis.isLookUp || type === 'anti' || limit !== undefined,
+    // Rows that only filter the left ones are not described by them either.
+    ...((type === 'anti' || limit !== undefined) && { isLookUp: true, tags: new Set<Expr>() }),
   }));
   const rightFields = new Set<Expr>(fieldsOf(node.right));
   const isAcross = (one: Expr): boolean =>

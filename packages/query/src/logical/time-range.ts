@@ -5,7 +5,7 @@ import { conjunctsOf, fieldsIn, isJunction, type Call, type Expr, type Exprs } f
 import { isPeriodic, solveInequality, type TimeBounds } from './monotonic.ts';
 import type { LogicalNode } from './nodes.ts';
 import { fieldsOf } from './properties.ts';
-import { ALL_TIME, MIRRORED, rangeOf, storedOf } from './ranges.ts';
+import { ALL_TIME, MIRRORED, OPPOSITE, rangeOf, storedOf } from './ranges.ts';
 
 /** A range of time, and the conditions that it does not express. */
 export interface TimeSplit extends TimeRange {
@@ -15,10 +15,6 @@ export interface TimeSplit extends TimeRange {
 const UNBOUNDED: TimeBounds = { ...ALL_TIME, isExact: false };
 const NEVER: TimeBounds = { from: MAX_TIME, to: MIN_TIME, isExact: false };
 
-/** Each comparison, and the one that is true where it is false. */
-const OPPOSITE: ReadonlyMap<string, string> = new Map(
-  Object.entries({ '=': '<>', '<>': '=', '<': '>=', '<=': '>', '>': '<=', '>=': '<' }),
-);
 /** The longest `in` list over a function of the time that is solved, item by item. */
 const MAX_SOLVED_ITEMS = 32;
 
@@ -71,6 +67,8 @@ export function hasUnknownBound(
     return false;
   const grows = (expr: Expr): boolean =>
     times.includes(expr) || (expr.kind === 'call' && !isPeriodic(expr) && expr.args.some(grows));
+  // Times that are compared with each other, as in a join, can be any time.
+  if (MIRRORED.has(condition.name) && condition.args.every(grows)) return false;
   return (
     grows(condition) && new Solver(times, ALL_TIME, exprs).boundsOf(condition, false) === UNBOUNDED
   );
