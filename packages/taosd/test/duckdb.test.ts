@@ -19,7 +19,7 @@ const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500
 const PER_DATA_SET = 500;
 const AT_ONCE = 4;
 /** What does not spill, and may thus be refused for lack of memory. */
-const MUST_FIT = / over \(|median\(|\(distinct | (?:union|except|intersect) /;
+const MUST_FIT = / over \(|median\(|string_agg|\(distinct /;
 const SHOWN_FAILURES = Number(process.env['TDNODE_SHOWN'] ?? 20);
 
 // One engine thread each: every thread compiles the same code anew.
@@ -33,7 +33,7 @@ const settings = {
 };
 const program = fileURLToPath(new URL('duckdb/taosd-no-opt', import.meta.url));
 const [single, triple] = [new TestCluster(settings, program), new TestCluster(settings, program)];
-/** Large cases also run here, one at a time, where they spill. */
+/** Large cases and joins also run here, one at a time. They spill, and even small joins are arranged by size. */
 const cramped = new TestCluster({ ...settings, queryBufferSize: 1 }, program);
 const clusters = [single, triple, cramped];
 const dispatcher = new Agent();
@@ -50,6 +50,7 @@ beforeAll(async () => {
   connections = await Promise.all(Array.from({ length: AT_ONCE }, () => instance.connect()));
   // On so few rows, optimizing takes longer than it saves.
   for (const duck of connections) await duck.run('pragma disable_optimizer');
+  for (const duck of connections) await duck.run('set order_by_non_integer_literal = true');
   for (const cluster of [...clusters, triple, triple]) await cluster.join();
 });
 afterAll(async () => {
@@ -96,6 +97,10 @@ function isOutOfMemory(result: Row[] | string): boolean {
   return typeof result === 'string' && result.startsWith('refused: Query buffer limit');
 }
 
+function isAmbiguous(result: Row[] | string): boolean {
+  return typeof result === 'string' && result.includes('ambiguous time: the window could use');
+}
+
 const slices: [from: number, to: number][] = [];
 for (let from = FIRST; from < END; from = slices.at(-1)![1] + 1)
   slices.push([from, Math.min(END, from - (from % PER_DATA_SET) + PER_DATA_SET) - 1]);
@@ -111,7 +116,7 @@ test.each(slices)('cases %i to %i', async (from, to) => {
     expect((await triple.stateOf(dnode))?.vnodes).toBeGreaterThan(0);
 
   const failed: number[] = [];
-  let nonEmpty = 0;
+  let [nonEmpty, ambiguous] = [0, 0];
   let lastCramped: Promise<unknown> = Promise.resolve();
   const check = async (duck: DuckDBConnection, seed: number): Promise<void> => {
     const one = makeCase(seed);
@@ -125,14 +130,17 @@ test.each(slices)('cases %i to %i', async (from, to) => {
       one.duck === undefined
         ? results.get('as generated')!
         : duckRows(duck, one.duck).catch((error: unknown) => `DuckDB refused: ${String(error)}`);
-    const crampedResult = one.isLarge
-      ? lastCramped.then(() => run(one.td, cramped.first))
-      : undefined;
+    const crampedResult =
+      one.isLarge || / join |exists| in \(select/.test(one.td)
+        ? lastCramped.then(() => run(seed % 4 < 2 ? one.td : one.rewritten, cramped.first))
+        : undefined;
     if (crampedResult !== undefined) {
       lastCramped = crampedResult;
       results.set('with little memory', crampedResult);
     }
-    const [expected] = await Promise.all([answer, ...results.values()]);
+    const [expected, ...actuals] = await Promise.all([answer, ...results.values()]);
+    // The generator does not know which tables are joined to tags, and so leave a window's time open.
+    if (actuals.every(isAmbiguous)) return void ambiguous++;
     if (expected.length > 0) nonEmpty++;
     const faults = typeof expected === 'string' ? [expected] : [];
     if (typeof expected !== 'string')
@@ -156,5 +164,6 @@ test.each(slices)('cases %i to %i', async (from, to) => {
   for (const { first } of clusters) await sql(first, `drop database ${db}`);
 
   expect(failed, 'the seeds of failed cases').toEqual([]);
+  expect(ambiguous).toBeLessThan(PER_DATA_SET / 50);
   if (to - from >= 100) expect(nonEmpty / (to - from + 1)).toBeGreaterThan(0.5);
 });

@@ -49,6 +49,8 @@ export function aggregateCall(site: Site, mayFilter = true): Value {
     () => call(dice.pick(['min', 'max']), anyValue(site)),
     () => call(dice.pick(['min', 'max']), number()),
     () => call(dice.pick(['avg', 'avg', 'stddev_pop', 'var_samp']), number(), 'inexact'),
+    () =>
+      typed('inexact', sql`${dice.pick(['covar_pop', 'covar_samp'])}(${number()}, ${number()})`),
   );
   return mayFilter && dice.chance(0.15) ? filtered(site, chosen) : chosen;
 }
@@ -76,12 +78,31 @@ function edgeCall(site: Site, time: Value): Value {
   return { type, td: `${own}(${td})`, duck: `${other}(${duck}, ${time.duck})` };
 }
 
+/** Without `distinct`, the result of many rows would be too long. */
+function stringAgg(site: Site): Value {
+  const { dice, theme } = site.maker;
+  const text = expression(site, 'text', 0);
+  const direction = (): string =>
+    `${dice.pick(['asc', 'desc'])} nulls ${dice.pick(['first', 'last'])}`;
+  const [distinct, key] =
+    theme === 'size' || dice.chance(0.3)
+      ? ['distinct ', '']
+      : ['', sql`${anyValue(site)} ${direction()}, `];
+  const call = sql`string_agg(${distinct}${text}, '|' order by ${key}${text} ${direction()})`;
+  return typed('text', sql`cast(left(${call}, 100) as nchar(100))`);
+}
+
 function groupCall(site: Site): Value {
   const { dice } = site.maker;
   if (dice.chance(0.8)) return aggregateCall(site);
+  if (dice.chance(0.2)) return stringAgg(site);
   const call = dice.either(
     () => typed('int', sql`count(distinct ${anyValue(site)})`),
-    () => typed('int', sql`count(distinct ${anyValue(site)})`),
+    () =>
+      typed(
+        'inexact',
+        sql`${dice.pick(['sum', 'avg'])}(distinct ${expression(site, dice.pick(['int', 'float']), 0)})`,
+      ),
     () => typed('float', sql`median(${expression(site, 'float', 0)})`),
     () => typed('bool', sql`${dice.pick(['bool_and', 'bool_or'])}(${condition(site, 0)})`),
   );
