@@ -61,9 +61,10 @@ export class PlanInputs {
 
   /**
    * Keeps the merge on this thread and drops the buffers. Called once the first result rows are
-   * produced.
+   * produced. Throws TooLargeHere if an input that was read ahead has already moved the merge.
    */
   settle(): void {
+    if (this.#state === 'moved') throw new TooLargeHere();
     if (this.#state === 'settled') return;
     this.#state = 'settled';
     for (const stream of this.#streams.values()) stream.dropBuffer();
