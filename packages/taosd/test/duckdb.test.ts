@@ -34,7 +34,7 @@ const settings = {
 const program = fileURLToPath(new URL('duckdb/taosd-no-opt', import.meta.url));
 const [single, triple] = [new TestCluster(settings, program), new TestCluster(settings, program)];
 /** Large cases and joins also run here, one at a time. They spill, and even small joins are arranged by size. */
-const cramped = new TestCluster({ ...settings, queryBufferSize: 1 }, program);
+const cramped = new TestCluster({ ...settings, queryBufferSize: 2 }, program);
 const clusters = [single, triple, cramped];
 const dispatcher = new Agent();
 let instance: DuckDBInstance;

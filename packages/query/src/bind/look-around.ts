@@ -13,6 +13,7 @@ import type {
 } from '../logical/nodes.ts';
 import { separatesTables } from '../logical/properties.ts';
 import { storedOf } from '../logical/ranges.ts';
+import { isTag } from '../logical/time-axes.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
@@ -209,13 +210,14 @@ export function bindLookBack(
 export function checkJoinedSeries({ calls, keys }: AggregateNode, join: LogicalNode): void {
   const values = keys.map(({ expr }) => expr);
   const scans = joinedScans(join);
-  const isTag = (field: Expr): boolean =>
-    scans.some(({ sources }) => ['tag', 'tbname'].includes(sources.get(field)?.kind ?? ''));
   for (const { name, input } of calls) {
     if (input === undefined || findFunction(name)!.consecutive === undefined) continue;
     const read = scans.filter(({ sources }) => fieldsIn([input]).some((one) => sources.has(one)));
     if (read.length === 0) continue;
-    if (read.some((scan) => separatesTables(scan, values)) && fieldsIn(values).every(isTag))
+    if (
+      read.some((scan) => separatesTables(scan, values)) &&
+      fieldsIn(values).every((field) => isTag(join, field))
+    )
       continue;
     throw invalidOperation(
       'invalid parameters',

@@ -84,11 +84,12 @@ function decide(
   // `count(distinct owner)` per hour may well mean the hours of the table that is looked up for.
   if (named.length === 1) return only(bounded);
   const candidates = named.length > 1 ? named : axes;
-  return (
-    only(candidates.filter(({ isLookUp }) => !isLookUp)) ??
-    only(candidates.filter((axis) => bounded.includes(axis))) ??
-    only(candidates.filter(({ isOptional }) => !isOptional))
-  );
+  const described = only(candidates.filter(({ isLookUp }) => !isLookUp));
+  const ranged = only(candidates.filter((axis) => bounded.includes(axis)));
+  // Readings in a plain table may just as well be joined to the tags of their devices.
+  if (hasWindow && described && ranged && described !== ranged && !ranged.onlyFilters)
+    return undefined;
+  return described ?? ranged ?? only(candidates.filter(({ isOptional }) => !isOptional));
 }
 
 function only(axes: readonly TimeAxis[]): TimeAxis | undefined {
@@ -143,7 +144,7 @@ function ambiguous(what: string, axes: readonly TimeAxis[], scope: Scope): TaosE
   const [a, b] = axes.map(({ equal }) => scope.nameOf(equal));
   const advice =
     what === WINDOW
-      ? 'give a range to the one that you mean, or select from a subquery that returns only that one'
+      ? 'give a range to the one that you mean and aggregate a column of its table, or select from a subquery that returns only that time'
       : 'join the tables on their times, or aggregate each table in a subquery and join those';
   return invalidOperation('ambiguous time', `${what} could use ${a} or ${b}: ${advice}`);
 }

@@ -24,6 +24,8 @@ export interface TimeAxis {
   readonly tags: ReadonlySet<Expr>;
   /** Its rows describe those of another axis: they are joined to its tags, or only filter it. */
   readonly isLookUp: boolean;
+  /** It is the right side of a semi or anti join. */
+  readonly onlyFilters?: true;
   /** An outer join adds rows that lack this time. */
   readonly isOptional: boolean;
 }
@@ -87,8 +89,9 @@ export function firstTimeOf(node: LogicalNode): Field | undefined {
   return fieldsOf(node).find((field) => field.type === SqlType.TIMESTAMP && !isTag(node, field));
 }
 
-function isTag(node: LogicalNode, expr: Expr): boolean {
-  if (node.kind === 'scan') return node.sources.get(expr)?.kind === 'tag';
+/** Whether a field of the node passes on a tag or a table's name. */
+export function isTag(node: LogicalNode, expr: Expr): boolean {
+  if (node.kind === 'scan') return node.sources.has(expr) && isPerTable(node, expr);
   if (node.kind === 'set')
     return node.inputs.every(({ node: input, columns }) =>
       node.fields.some((field, i) => field === expr && isTag(input, columns[i]!)),
@@ -141,8 +144,7 @@ function ofJoin(node: JoinNode, exprs: Exprs): readonly TimeAxis[] {
   const right = timeAxesOf(node.right, exprs).map((axis) => ({
     ...axis,
     isOptional: axis.isOptional || type !== 'inner',
-    // Rows that only filter the left ones are not described by them either.
-    ...((type === 'anti' || limit !== undefined) && { isLookUp: true, tags: new Set<Expr>() }),
+    ...((type === 'anti' || limit !== undefined) && { isLookUp: true, onlyFilters: true as const }),
   }));
   const rightFields = new Set<Expr>(fieldsOf(node.right));
   const isAcross = (one: Expr): boolean =>
@@ -174,7 +176,7 @@ function linked(
       const [first, second] = result.indexOf(a) < result.indexOf(b) ? [a, b] : [b, a];
       const one = merge(first, areEqual ? second : { ...second, equal: [], isOptional: true });
       result = result.flatMap((axis) => (axis === second ? [] : [axis === first ? one : axis]));
-    } else if (readsOnly(x, a.tags) !== readsOnly(y, b.tags)) {
+    } else if (readsOnly(x, a.tags) !== readsOnly(y, b.tags) && !a.onlyFilters && !b.onlyFilters) {
       const lookUp = readsOnly(x, a.tags) ? b : a;
       result = result.map((axis) => (axis === lookUp ? { ...axis, isLookUp: true } : axis));
     }

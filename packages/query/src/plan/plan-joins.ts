@@ -20,7 +20,7 @@ import type { PlanSteps, ResultRows } from './plan-steps.ts';
 /** Any plan is fast enough for fewer rows, so such joins stay as they are written. */
 const LARGE_ROWS = 32_768;
 /** A query with little memory has fewer rows to spare: one for this many bytes. */
-const BUDGET_PER_ROW = 16_384;
+const BUDGET_PER_ROW = 32_768;
 /** The most values of an input that is read during planning. */
 const MAX_KNOWN_VALUES = 131_072;
 /** A plan with more scans is not worth a request for each. */
