@@ -42,6 +42,11 @@ export class ColumnBuilder {
       this.#rows += to - from;
       return;
     }
+    if (vector.kind === 'str' && vector.nullCount === 0) {
+      this.#part().appendRange(this.#rows, vector, from, to);
+      this.#rows += to - from;
+      return;
+    }
     for (let i = from; i < to; i++) this.appendRow(vector, i);
   }
 
@@ -171,6 +176,14 @@ class StringPart {
       this.length += value.length;
     }
     this.#offsets[row + 1] = this.length;
+  }
+
+  /** Appends the rows `[from, to)` of a vector without NULLs, in one copy. */
+  appendRange(row: number, { bytes, offsets }: StrVector, from: number, to: number): void {
+    if (from >= to) return;
+    const shift = this.length - offsets[from]!;
+    this.append(row, bytes.subarray(offsets[from], offsets[to]));
+    for (let i = 1; i <= to - from; i++) this.#offsets[row + i] = offsets[from + i]! + shift;
   }
 
   /** Appends one value `count` times, doubling the copied region at each step. */

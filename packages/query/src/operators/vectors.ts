@@ -162,6 +162,13 @@ function firstOther(vector: Vector, row: number, from: number, to: number): numb
     const { data } = vector;
     const value = data[row]!;
     while (at < to && data[at] === value) at++;
+  } else if (vector.kind === 'str' && vector.nullCount === 0) {
+    const { offsets, bytes } = vector;
+    const start = offsets[row]!;
+    const length = offsets[row + 1]! - start;
+    for (; at < to && offsets[at + 1]! - offsets[at]! === length; at++)
+      for (let i = 0, own = offsets[at]!; i < length; i++)
+        if (bytes[own + i] !== bytes[start + i]) return at;
   } else while (at < to && isSameValue(vector, row, at)) at++;
   return at;
 }

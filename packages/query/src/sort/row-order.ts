@@ -64,7 +64,12 @@ export class RowOrder {
       else while (i < to && sign * (column.data[i]! - value) < 0) i++;
       return i;
     }
-    while (i < to && this.compare(a, i, b, j) < threshold) i++;
+    // Gallop: the step doubles within the run, and halves beyond it.
+    for (let step = 1; step > 0;)
+      if (i + step <= to && this.compare(a, i + step - 1, b, j) < threshold) {
+        i += step;
+        step *= 2;
+      } else step >>= 1;
     return i;
   }
 }
