@@ -69,6 +69,22 @@ test.each<[dialect: number, sql: string]>([
   [3, 'select _wstart, _wend, sum(v) from long count_window(3, 1)'],
   [3, 'select s, count(*), sum(n) from (select s, z, count(*) n from m group by s, z) group by s'],
   [3, 'select a.k, count(*), max(long.s) from long join a on long.ts = a.ts group by a.k, long.k'],
+  [
+    3,
+    'select k, lag(s, 3) over w, lead(v, 700) over w, sum(v) over (w rows between 900 preceding and 2 following) from m window w as (order by ts, k)',
+  ],
+  [
+    3,
+    'select k, count(*) over (w range between 20s preceding and 5s preceding), last_value(s) over (w range between 1s following and 3s following) from m window w as (partition by z order by ts desc) order by z, ts, k',
+  ],
+  [
+    3,
+    'select z, tbname, _wstart, sum(v) from m where ts < 1700012000000 partition by z, tbname interval(1s) fill(prev)',
+  ],
+  [
+    3,
+    'select k % 9000, _wstart, sum(v) from m where ts >= 1700000000000 partition by k % 9000 interval(60d) fill(prev)',
+  ],
   [3, 'select s, k from long union select s, k from m'],
   [3, 'select s, z from long except select s, z from m where g <> 5'],
   [3, 'select s, z from m except select s, z from d'],

@@ -1,6 +1,6 @@
 import { MAX_BATCH_ROWS } from '@tdnode/common';
 import { grown, grownInts } from '../functions/aggregator.ts';
-import { KeyTable } from './key-table.ts';
+import { KeyTable } from '../operators/key-table.ts';
 
 /** Slots arranged by group: those of group `g` are `slots[starts[g], starts[g + 1])`. */
 export interface GroupedSlots {

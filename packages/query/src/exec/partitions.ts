@@ -2,9 +2,9 @@
  * Arranges rows in memory so that each partition is contiguous and sorted, as window functions,
  * hash joins and order-dependent aggregates require. Input whose partitions are already contiguous
  * is processed in pieces. Other input that does not fit is sorted on disk first. Each partition
- * must fit in the query's memory.
+ * must fit in the query's memory, unless the caller can split it.
  */
-import { batchBytes, type Batch, type Claim, type Vector } from '@tdnode/common';
+import { batchBytes, type Batch, type Vector } from '@tdnode/common';
 import { grownInts } from '../functions/aggregator.ts';
 import {
   concatColumn,
@@ -28,30 +28,37 @@ export interface Partitions {
   readonly bounds: Uint32Array;
   /** Finds the number of a partition by its keys. */
   readonly groups: Groups;
+  /** If partitions are split: the rows that have all the neighbours that they need. */
+  readonly complete?: readonly [from: number, to: number];
 }
 
 /** Rows that are arranged together, and that are processed between two pauses. */
 export const PIECE_ROWS = 32_768;
+/** The share of the query's budget that rows may take if they can spill. Their results need memory too. */
+const SHARE_IN_MEMORY = 3 / 4;
 
 /**
  * Arranging needs two copies of the rows and a few numbers per row, as do the operators that
  * follow.
  */
-function bytesToArrange(batch: Batch): number {
+export function bytesToArrange(batch: Batch): number {
   return 2 * batchBytes(batch) + 24 * batch.rows;
 }
 
-/** Yields the partitions of the input, several at a time. */
+/** Yields the partitions of the input, several at a time. If memory is short, `split` gets the remaining rows, sorted. */
 export async function* partitionsOf(
   input: AsyncIterable<Batch>,
   columns: readonly PlanColumn[],
   partitioning: Partitioning,
   host: RunningHost,
+  split?: (sorted: AsyncIterable<Batch>) => AsyncIterable<Partitions>,
 ): AsyncGenerator<Partitions> {
-  const { keys, contiguous } = partitioning;
+  const { keys, order, contiguous } = partitioning;
   const source = input[Symbol.asyncIterator]();
   const claim = host.memory.claim();
-  const canSpill = host.newFile !== undefined && keys.length > 0 && contiguous.length === 0;
+  const canSpill =
+    host.newFile !== undefined &&
+    (split !== undefined || (keys.length > 0 && contiguous.length === 0));
   let held: Batch[] = [];
   let [rows, bytes] = [0, 0];
   try {
@@ -67,10 +74,17 @@ export async function* partitionsOf(
       rows += batch.rows;
       bytes += bytesToArrange(batch);
       if (!canSpill) claim.set(bytes);
-      else if (!claim.trySet(bytes)) {
+      else if (bytes > host.memory.budgetBytes * SHARE_IN_MEMORY || !claim.trySet(bytes)) {
         claim.set(0);
-        const sorted = sortRows(followedBy(held, source), byKeys(keys, columns), host);
-        yield* partitionsOf(sorted, columns, { ...partitioning, contiguous: keys }, host);
+        const sorted = sortRows(
+          followedBy(held, source),
+          byKeys(keys, split ? order : [], columns),
+          host,
+        );
+        yield* (
+          split?.(sorted) ??
+          partitionsOf(sorted, columns, { ...partitioning, contiguous: keys }, host)
+        );
         return;
       }
     }
@@ -79,27 +93,6 @@ export async function* partitionsOf(
     claim.set(0);
     await source.return?.();
   }
-}
-
-/**
- * Arranges all rows at once and charges them to `claim`. Throws TaosError 1803 if they do not fit.
- */
-export async function allPartitions(
-  input: AsyncIterable<Batch>,
-  columns: readonly PlanColumn[],
-  partitioning: Partitioning,
-  claim: Claim,
-  host: RunningHost,
-): Promise<Partitions> {
-  const held: Batch[] = [];
-  let bytes = 0;
-  for await (const batch of input) {
-    held.push(batch);
-    claim.set((bytes += bytesToArrange(batch)));
-  }
-  const partitions = await arrange(held, columns, partitioning, host);
-  claim.set(batchBytes(partitions.rows) + partitions.groups.byteSize + 16 * partitions.rows.rows);
-  return partitions;
 }
 
 /** Where the last run of equal values in these columns starts; 0 if there are no columns, or only one run. */
@@ -114,11 +107,12 @@ function lastRunStart({ rows, columns }: Batch, keys: readonly number[]): number
 
 function byKeys(
   keys: readonly number[],
+  order: Partitioning['order'],
   columns: readonly PlanColumn[],
 ): Parameters<typeof sortRows>[1] {
   const types = columns.map(({ type }) => type);
   return {
-    keys: keys.map((column) => ({ column, descending: false })),
+    keys: [...keys.map((column) => ({ column, descending: false })), ...order],
     types,
     shown: types.map((_, i) => i),
     limit: undefined,

@@ -1,15 +1,14 @@
 import {
   Account,
   SHORT_STATEMENT_ITERATIONS,
-  batchBytes,
   workDone,
   type Batch,
   type Precision,
 } from '@tdnode/common';
-import type { Fill, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
+import type { PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { sortRows } from './sort-rows.ts';
 import { runWindowFunctions } from './run-window.ts';
-import { fillRows } from './fill.ts';
+import { runFill } from './run-fill.ts';
 import { hashJoin } from './hash-join.ts';
 import { localPartials } from './local-aggregate.ts';
 import { mergeJoin } from './merge-join.ts';
@@ -70,7 +69,7 @@ function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Ro
     case 'project':
       return stepped(rowStepOf(node, host.memory), read(node.input), host);
     case 'fill':
-      return filled(node, read(node.input), host);
+      return runFill(node, read(node.input), host);
     case 'sort': {
       const { keys, shown, limit, input } = node;
       return sortRows(
@@ -141,20 +140,4 @@ async function* stepped(step: RowStep, input: Rows, host: RunningHost): AsyncGen
     }
     if (step.isDone) return;
   }
-}
-
-async function* filled(
-  node: Fill,
-  input: Rows,
-  { memory, expect }: RunningHost,
-): AsyncGenerator<Batch> {
-  const claim = memory.claim();
-  const held: Batch[] = [];
-  let bytes = 0;
-  for await (const batch of input) {
-    held.push(batch);
-    claim.set((bytes += 2 * batchBytes(batch)));
-  }
-  for (const batch of fillRows(node, held, memory, expect)) yield batch;
-  claim.set(0);
 }

@@ -1,4 +1,4 @@
-/** The window function operator: reads whole partitions, and appends one column per call. */
+/** The window function operator: reads partitions, and appends one column per call. */
 import {
   SqlType,
   batchBytes,
@@ -9,6 +9,7 @@ import {
   type Vector,
 } from '@tdnode/common';
 import { NO_INPUT, type FunctionCall } from '@tdnode/contracts';
+import { overlappingPieces, reachOf } from './overlapping-pieces.ts';
 import { PIECE_ROWS, partitionsOf } from './partitions.ts';
 import type { RunningHost } from './plan-host.ts';
 import { timesOf } from './time-order.ts';
@@ -28,11 +29,13 @@ export async function* runWindowFunctions(
   host: RunningHost,
 ): AsyncGenerator<Batch> {
   const claim = host.memory.claim();
-  for await (const { rows, bounds } of partitionsOf(
+  const reach = reachOf(node);
+  for await (const { rows, bounds, complete } of partitionsOf(
     input,
     node.input.columns,
     node.partitioning,
     host,
+    reach && ((sorted) => overlappingPieces(sorted, node, reach, host)),
   )) {
     const windowRows = new WindowRows(rows, bounds, node.partitioning.order);
     const columns = [...rows.columns];
@@ -51,8 +54,9 @@ export async function* runWindowFunctions(
     }
     const all = { rows: rows.rows, columns };
     const size = batchRows(0, batchBytes(all) / all.rows);
-    for (let from = 0; from < all.rows; from += size)
-      yield sliceBatch(all, from, Math.min(all.rows, from + size));
+    const [first, end] = complete ?? [0, all.rows];
+    for (let from = first; from < end; from += size)
+      yield sliceBatch(all, from, Math.min(end, from + size));
   }
   claim.set(0);
 }

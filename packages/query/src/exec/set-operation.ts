@@ -15,7 +15,7 @@ import { grown, grownInts } from '../functions/aggregator.ts';
 import { takeBatch } from '../operators/vectors.ts';
 import type { SetOperation } from '../physical/nodes.ts';
 import { RowOrder } from '../sort/row-order.ts';
-import { KeyTable } from './key-table.ts';
+import { KeyTable } from '../operators/key-table.ts';
 import type { RunningHost } from './plan-host.ts';
 import { sortRows } from './sort-rows.ts';
 

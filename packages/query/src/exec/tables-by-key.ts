@@ -1,6 +1,6 @@
 import type { Scan } from '../scan.ts';
 import { valueOfKey, type AggregateRun } from './aggregate-run.ts';
-import { KeyTable } from './key-table.ts';
+import { KeyTable } from '../operators/key-table.ts';
 import type { QueryMemory } from './query-memory.ts';
 import type { FilteredTable } from './table-list.ts';
 

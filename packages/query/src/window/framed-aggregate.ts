@@ -1,7 +1,7 @@
 /**
  * Aggregates over frames. `count`, `sum`, `avg`, `min` and `max` of doubles slide in constant time
- * per row. Any other aggregate uses its own aggregator: once per distinct frame, or through a tree of
- * partial states if the frames are long and it retains no values.
+ * per row. Over long frames, most others use a tree of ranks or of partial states. The rest are
+ * computed once per distinct frame.
  */
 import {
   batchBytes,
@@ -16,9 +16,10 @@ import { ColumnBuilder } from '../column-builder.ts';
 import { isNull, valueOf } from '../functions/cells.ts';
 import { checkedInteger, type IntegerResultType } from '../functions/checked-integer.ts';
 import { findFunction } from '../functions/table.ts';
-import { concatColumn, takeRows } from '../operators/vectors.ts';
+import { concatColumn } from '../operators/vectors.ts';
 import type { Frames } from './frames.ts';
 import { mergedFrames } from './merged-frames.ts';
+import { copiesOf, RANKED, rankedFrames } from './ranked-frames.ts';
 
 /** Rows aggregated between two yield points, and the most frames that have a state at once. */
 const ROWS_PER_STEP = 65_536;
@@ -135,10 +136,12 @@ function* byAggregator(
 ): Generator<number, Vector> {
   const definition = findFunction(call.name)!;
   const rows = from.length;
+  const areLong = coveredRows({ from, to }) > TREE_FROM_OVERLAP * rows;
+  if (areLong && RANKED.has(call.name)) return yield* rankedFrames(call, input, { from, to });
   // The position of a row stands for its time.
   const range = { ts: Float64Array.from(from, (_, row) => row), from: 0, to: 0 };
   const hasFixedState = !isStringType(type) && definition.create(call).heldBytes === undefined;
-  if (hasFixedState && coveredRows({ from, to }) > TREE_FROM_OVERLAP * rows) {
+  if (areLong && hasFixedState) {
     const bytes = rows * (definition.partialColumns + 1) * TREE_BYTES_PER_COLUMN;
     yield bytes;
     const steps = mergedFrames(() => definition.create(call), input, range, { from, to });
@@ -168,9 +171,5 @@ function* byAggregator(
     known += slots;
     resultBytes += batchBytes(results.at(-1)!);
   }
-  const column = concatColumn(results, 0, type);
-  // Each row gets its own copy of a string.
-  if (column.kind === 'str')
-    yield resultOf.reduce((sum, at) => sum + column.offsets[at + 1]! - column.offsets[at]!, 0);
-  return takeRows(column, resultOf);
+  return yield* copiesOf(concatColumn(results, 0, type), resultOf);
 }

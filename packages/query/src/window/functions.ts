@@ -35,6 +35,8 @@ export interface WindowFunction {
         readonly parameters: readonly number[];
       }
     | undefined;
+  /** The rows that a result depends on. Undefined: any of its partition. */
+  readonly reach?: (frame: Frame, parameters: readonly number[]) => Frame | undefined;
   /** A value for every row. */
   readonly evaluate: (input: WindowInput) => Vector;
 }
@@ -157,6 +159,8 @@ function shifted(name: string, sign: 1 | -1): [string, WindowFunction] {
     {
       usage: `${name}(x [, constant offset [, default]]) over (order by …)`,
       bind,
+      reach: (_, [offset = 0, ignoresNulls]) =>
+        ignoresNulls === 1 ? undefined : { unit: 'rows', from: offset, to: offset },
       evaluate: evaluateShifted,
     },
   ];
@@ -235,7 +239,12 @@ function framed(name: string, position: number | undefined): [string, WindowFunc
   };
   return [
     name,
-    { usage: `${name}(x${position === undefined ? ', constant n' : ''}) over (…)`, bind, evaluate },
+    {
+      usage: `${name}(x${position === undefined ? ', constant n' : ''}) over (…)`,
+      bind,
+      reach: (frame) => frame,
+      evaluate,
+    },
   ];
 }
 

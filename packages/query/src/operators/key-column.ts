@@ -2,8 +2,8 @@ import { isNullString, isStringType } from '@tdnode/common';
 import type { SqlType, TagValue, Vector } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
 import { wideValue } from '../functions/cells.ts';
-import { DIGIT_BASE, Dictionary } from '../operators/dictionary.ts';
-import { NO_ROW, takeRows } from '../operators/vectors.ts';
+import { DIGIT_BASE, Dictionary } from './dictionary.ts';
+import { NO_ROW, takeRows } from './vectors.ts';
 
 const MAX_EXACT = 2 ** 53;
 /**

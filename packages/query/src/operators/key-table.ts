@@ -1,8 +1,8 @@
 import type { SqlType, TagValue, Vector } from '@tdnode/common';
 import { grown, grownLength } from '../functions/aggregator.ts';
-import { LOOK_UP_ROWS } from '../operators/dictionary.ts';
-import { firstBucket, nextBucket, withEntry } from '../operators/hash-buckets.ts';
-import { sameRowsEnd } from '../operators/vectors.ts';
+import { LOOK_UP_ROWS } from './dictionary.ts';
+import { firstBucket, nextBucket, withEntry } from './hash-buckets.ts';
+import { sameRowsEnd } from './vectors.ts';
 import { KeyColumn } from './key-column.ts';
 import { orderByKeys } from './key-order.ts';
 
