@@ -4,10 +4,11 @@
  */
 import { invalidOperation, SqlType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import { LENGTH_BYTES } from '../scalar/packing.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { isNull, stringVector } from './cells.ts';
 
+/** The bytes that give the length of a keyed text. */
+export const LENGTH_BYTES = 4;
 /** Two results can be concatenated within the limit of expressions. */
 const MAX_BYTES = 32_000;
 const MAX_SEPARATOR_BYTES = 256;

@@ -166,7 +166,7 @@ function firstOther(vector: Vector, row: number, from: number, to: number): numb
     const { offsets, bytes } = vector;
     const start = offsets[row]!;
     const length = offsets[row + 1]! - start;
-    for (; at < to && offsets[at + 1]! - offsets[at]! === length; at++)
+    for (; at < to && length === offsets[at + 1]! - offsets[at]!; at++)
       for (let i = 0, own = offsets[at]!; i < length; i++)
         if (bytes[own + i] !== bytes[start + i]) return at;
   } else while (at < to && isSameValue(vector, row, at)) at++;

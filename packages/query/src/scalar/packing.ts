@@ -5,6 +5,7 @@
 import { isNullString, SqlType, type Vector } from '@tdnode/common';
 import { isNull, wideValue } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
+import { LENGTH_BYTES } from '../functions/string-agg.ts';
 import { asText, textType } from './cast.ts';
 import type { ScalarFunction, ValueType } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
@@ -12,8 +13,6 @@ import { NCHAR_WIDTH } from './texts.ts';
 import { isNumber } from './value-types.ts';
 
 const PAIR_BYTES = 16;
-/** The bytes that give the length of a keyed text. */
-export const LENGTH_BYTES = 4;
 
 /** Two little-endian doubles; NaN is NULL. */
 const numberPair: ScalarFunction = {
