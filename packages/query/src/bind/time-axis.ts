@@ -80,7 +80,12 @@ function decide(
   bounded: readonly TimeAxis[],
   hasWindow: boolean,
 ): TimeAxis | undefined {
-  if (named.length === 1 && !(hasWindow && named[0]!.isLookUp)) return named[0];
+  if (named.length === 1 && !hasWindow) return named[0];
+  if (named.length === 1 && !named[0]!.isLookUp) {
+    // With a range on the readings only, `sum(price)` per day may well mean their days.
+    const agrees = bounded.includes(named[0]!) || bounded.every(({ isLookUp }) => isLookUp);
+    return agrees ? named[0] : undefined;
+  }
   // `count(distinct owner)` per hour may well mean the hours of the table that is looked up for.
   if (named.length === 1) return only(bounded);
   const candidates = named.length > 1 ? named : axes;

@@ -138,10 +138,18 @@ function nearestBy(
   const [best, ...others] = comparisons.filter((one) => rankOf(one) === top);
   if (best === undefined || best.op === '=') return best;
   if (others.every(({ op, right }) => op[0] === best.op[0] && right === best.right)) return best;
+  const lagging = [best, ...others].find(isOneSided);
+  if (lagging !== undefined && others.every(({ right }) => right === best.right)) return lagging;
   throw invalidOperation(
     'ambiguous time',
     'an asof join needs one comparison of two plain times that says which row is the nearest, as b.ts <= a.ts does in: b.ts <= a.ts and b.ts > a.ts - 1h',
   );
+}
+
+/** Whether a comparison, such as `b.ts <= a.ts - 1h`, allows only earlier rows or only later ones. */
+function isOneSided({ condition, left, right, op }: TimeComparison): boolean {
+  const [later, earlier] = fieldsIn(op.startsWith('>') ? [right, left] : [left, right]);
+  return earlier !== undefined && (toleranceOf(condition, later!, earlier) ?? Infinity) <= 0;
 }
 
 /** The greatest `later - earlier` that a condition allows; undefined if it is another kind of condition. */

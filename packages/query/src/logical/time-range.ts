@@ -65,10 +65,13 @@ export function hasUnknownBound(
     return false;
   if (fieldsIn([condition]).some((field) => ofRows.has(field) && !times.includes(field)))
     return false;
-  const grows = (expr: Expr): boolean =>
-    times.includes(expr) || (expr.kind === 'call' && !isPeriodic(expr) && expr.args.some(grows));
-  // Times that are compared with each other, as in a join, can be any time.
-  if (MIRRORED.has(condition.name) && condition.args.every(grows)) return false;
+  const grows = (expr: Expr): boolean => {
+    if (times.includes(expr)) return true;
+    if (expr.kind !== 'call' || isPeriodic(expr)) return false;
+    // Two times cancel out, as in `a.ts = b.ts` and `ts - date(ts)`.
+    const cancels = MIRRORED.has(expr.name) || expr.name.endsWith('-') || expr.name === 'timediff';
+    return cancels ? expr.args.filter(grows).length === 1 : expr.args.some(grows);
+  };
   return (
     grows(condition) && new Solver(times, ALL_TIME, exprs).boundsOf(condition, false) === UNBOUNDED
   );

@@ -266,7 +266,12 @@ function parseTest(cursor: Cursor, left: Expression): Expression | undefined {
 
 /** Before any other token, `ilike` is an alias. */
 function startsPattern({ kind }: { readonly kind: number }): boolean {
-  return kind === TokenKind.STRING || kind === TokenKind.LEFT_PAREN || kind === TokenKind.ID;
+  return (
+    kind === TokenKind.STRING ||
+    kind === TokenKind.LEFT_PAREN ||
+    kind === TokenKind.ID ||
+    kind === Keyword.null
+  );
 }
 
 /** like ::= ('like' | 'ilike') comparison ('escape' STRING)? */
