@@ -107,7 +107,10 @@ function tableNamesOf(item: Expression, scope: Scope): readonly Expression[] {
   const { start, end } = item;
   const names = spellingsOf(item);
   if (names !== undefined) return names.map((value) => ({ kind: 'string', value, start, end }));
-  if (foldNumber(item) === undefined && (scope.find(item) !== undefined || item.kind === 'call'))
+  if (
+    foldNumber(item) === undefined &&
+    (scope.find(item) !== undefined || item.kind === 'call' || item.kind === 'subquery')
+  )
     return [item];
   throw invalidOperation('invalid table name list');
 }
