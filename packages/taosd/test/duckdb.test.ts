@@ -19,7 +19,7 @@ const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500
 const PER_DATA_SET = 500;
 const AT_ONCE = 4;
 /** What does not spill, and may thus be refused for lack of memory. */
-const MUST_FIT = / over \(|median\(|string_agg|\(distinct /;
+const MUST_FIT = / over \(|median\(|string_agg|session\(|_window|\(distinct /;
 const SHOWN_FAILURES = Number(process.env['TDNODE_SHOWN'] ?? 20);
 
 // One engine thread each: every thread compiles the same code anew.

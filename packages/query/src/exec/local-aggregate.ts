@@ -11,6 +11,9 @@ import type { RunningHost } from './plan-host.ts';
 import { runFragment } from './run-fragment.ts';
 import { timesOf } from './time-order.ts';
 
+/** The share of the query's budget for rows that wait. The merge of their states needs the rest. */
+const SHARE_OF_PIECE = 1 / 8;
+
 /** The partial states of an aggregate over the rows of its input. */
 export async function* localPartials(
   node: Aggregate,
@@ -75,7 +78,12 @@ async function* piecesOf(
     held.push(batch);
     rows += batch.rows;
     bytes += 2 * batchBytes(batch);
-    if (rows < PIECE_ROWS && claim.trySet(bytes)) continue;
+    if (
+      rows < PIECE_ROWS &&
+      bytes <= host.memory.budgetBytes * SHARE_OF_PIECE &&
+      claim.trySet(bytes)
+    )
+      continue;
     yield await arrange(held, columns, partitioning, host);
     [rows, bytes] = [0, 0];
     claim.set(0);

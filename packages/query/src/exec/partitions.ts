@@ -17,6 +17,7 @@ import type { Partitioning } from '../physical/nodes.ts';
 import type { PlanColumn } from '../types/metadata.ts';
 import { RowOrder, comparisonOf, inTurn } from '../sort/row-order.ts';
 import { sortWithPauses } from '../sort/sort-with-pauses.ts';
+import { claimOrSpill } from './row-store.ts';
 import { sortRows } from './sort-rows.ts';
 import { Groups } from './groups.ts';
 import type { RunningHost } from './plan-host.ts';
@@ -56,9 +57,9 @@ export async function* partitionsOf(
   const { keys, order, contiguous } = partitioning;
   const source = input[Symbol.asyncIterator]();
   const claim = host.memory.claim();
-  const canSpill =
-    host.newFile !== undefined &&
-    (split !== undefined || (keys.length > 0 && contiguous.length === 0));
+  const canSpill = split !== undefined || (keys.length > 0 && contiguous.length === 0);
+  const maxBytes =
+    host.newFile === undefined ? Infinity : host.memory.budgetBytes * SHARE_IN_MEMORY;
   let held: Batch[] = [];
   let [rows, bytes] = [0, 0];
   try {
@@ -74,7 +75,7 @@ export async function* partitionsOf(
       rows += batch.rows;
       bytes += bytesToArrange(batch);
       if (!canSpill) claim.set(bytes);
-      else if (bytes > host.memory.budgetBytes * SHARE_IN_MEMORY || !claim.trySet(bytes)) {
+      else if (bytes > maxBytes || !claimOrSpill(claim, bytes, host)) {
         claim.set(0);
         const sorted = sortRows(
           followedBy(held, source),

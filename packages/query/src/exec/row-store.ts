@@ -12,7 +12,11 @@ import type { RunningHost } from './plan-host.ts';
  * Charges the bytes, or returns false if they should go to disk instead. A host without a disk is
  * first asked to run the plan where there is one. Throws TaosError 1803 if neither is possible.
  */
-export function claimOrSpill(claim: Claim, bytes: number, host: RunningHost): boolean {
+export function claimOrSpill(
+  claim: Claim,
+  bytes: number,
+  host: Pick<RunningHost, 'newFile' | 'expect'>,
+): boolean {
   if (claim.trySet(bytes)) return true;
   if (host.newFile !== undefined) return false;
   host.expect?.(Infinity);

@@ -2,6 +2,7 @@ import { batchRows } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
 import { LimitCut } from './limit-cut.ts';
 import type { RunningHost } from './plan-host.ts';
+import { claimOrSpill } from './row-store.ts';
 import { takeBatch } from '../operators/vectors.ts';
 import { SortBuffer, type RowShape } from '../sort/sort-buffer.ts';
 import { SortedRuns } from '../sort/sorted-runs.ts';
@@ -32,7 +33,7 @@ export interface Sorting extends RowShape {
 export async function* sortRows(
   rows: AsyncIterable<Batch>,
   sorting: Sorting,
-  host: Pick<RunningHost, 'pause' | 'memory' | 'newFile'>,
+  host: Pick<RunningHost, 'pause' | 'memory' | 'newFile' | 'expect'>,
 ): AsyncGenerator<Batch> {
   const { types, limit } = sorting;
   if (limit === 0) return;
@@ -48,7 +49,7 @@ export async function* sortRows(
     for await (const batch of rows) {
       if (top === undefined) buffer.add(batch);
       else await addFirst(batch, buffer, top, pause);
-      if (runs === undefined) claim.set(buffer.bytes);
+      if (runs === undefined) claimOrSpill(claim, buffer.bytes, host);
       else if (buffer.bytes > memoryBytes || !claim.trySet(buffer.bytes)) {
         await runs.add(buffer, maxRows);
         claim.set(0);

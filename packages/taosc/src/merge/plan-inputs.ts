@@ -82,6 +82,7 @@ export class PlanInputs {
    * limit and the merge can still move.
    */
   expect(rows: number): void {
+    if (this.isMoved) throw new TooLargeHere();
     if (rows > MAX_LOCAL_ROWS) this.#abortLocalMerge();
   }
 

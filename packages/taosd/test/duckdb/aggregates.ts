@@ -67,7 +67,7 @@ function filtered(site: Site, call: Value): Value {
   return typed(call.type, sql`${call} filter (where ${condition(site, 0)})`);
 }
 
-/** `time` must order the rows of each group, except for rows with equal values. */
+/** `time` must order the rows of each group, except for rows with equal values. A missing time is the earliest. */
 function edgeCall(site: Site, time: Value): Value {
   const { type, td, duck } = anyValue(site);
   const [own, other] = site.maker.dice.pick([
@@ -75,7 +75,11 @@ function edgeCall(site: Site, time: Value): Value {
     ['last', 'arg_max'],
     ['last_row', 'arg_max_null'],
   ]);
-  return { type, td: `${own}(${td})`, duck: `${other}(${duck}, ${time.duck})` };
+  return {
+    type,
+    td: `${own}(${td})`,
+    duck: `${other}(${duck}, coalesce(${time.duck}, timestamp '1900-01-01'))`,
+  };
 }
 
 /** Without `distinct`, the result of many rows would be too long. */
