@@ -1,34 +1,27 @@
 /**
  * The web console, in Chromium against a cluster of real processes. It must show vnodes moving
- * under load, and run, cancel, chart and import, in both languages and by keyboard alone. It must
+ * under load, and run, cancel and chart statements, also by keyboard alone. It must
  * respect privileges and display any name or value safely.
  */
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { LIMIT_MS, pause, until } from '@tdnode/testkit';
-import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { AWKWARD_COLUMNS, AWKWARD_ROWS } from './awkward-values.ts';
+import { pause, until } from '@tdnode/testkit';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
-import { skipUnless, type Taosd } from './harness.ts';
+import { CHROMIUM, HOSTILE, ask, confirm, logIn, useBrowser } from './console-harness.ts';
+import type { Taosd } from './harness.ts';
 
-const CHROMIUM = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(
-  (file) => existsSync(file),
-);
 const [TABLES, VNODES] = [40, 10];
-const HOSTILE = '<img src=x onerror="document.title=1">';
 const ROWS = 300_000;
 
 let cluster: TestCluster;
-let browser: Browser;
-/** Errors that pages reported. */
-const faults: string[] = [];
+const open = useBrowser(() => cluster.first);
 
 beforeAll(async () => {
   if (CHROMIUM === undefined) return;
@@ -44,45 +37,9 @@ beforeAll(async () => {
   await sql(first, 'create table d.s (ts timestamp, v double) tags (city binary(60))');
   for (let i = 0; i < TABLES; i++)
     await sql(first, `create table d.t${i} using d.s tags ('${i % 2 === 0 ? 'a' : HOSTILE}')`);
-  browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox'] });
 });
 
-beforeEach((context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
-  // An open page keeps polling the cluster.
-  return () => Promise.all(browser.contexts().map((one) => one.close()));
-});
-afterAll(async () => {
-  await browser?.close();
-  await cluster?.dispose();
-});
-
-async function open(
-  options: BrowserContextOptions = {},
-  path = '/',
-  dnode = cluster.first,
-): Promise<Page> {
-  const context = await browser.newContext({ locale: 'en-US', ...options });
-  context.setDefaultTimeout(LIMIT_MS);
-  const page = await context.newPage();
-  page.on('pageerror', (error) => faults.push(error.message));
-  page.on('dialog', (dialog) => faults.push(dialog.message()));
-  await page.goto(`http://localhost:${dnode.port + 11}${path}`);
-  return page;
-}
-
-/** Logs in by keyboard alone; the first field has the focus. */
-async function logIn(page: Page, user = 'root', password = 'taosdata'): Promise<void> {
-  await page.locator('input[name=user]:focus').waitFor();
-  await page.keyboard.type(user);
-  await page.keyboard.press('Tab');
-  await page.keyboard.type(password);
-  await page.keyboard.press('Enter');
-  await page
-    .locator(page.url().endsWith('#query') ? '.editor' : '.house')
-    .first()
-    .waitFor();
-}
+afterAll(() => cluster?.dispose());
 
 /**
  * Writes single rows into all tables until `isOver`. Resolves with the number of acknowledged rows.
@@ -98,13 +55,6 @@ async function write(dnode: Taosd, isOver: () => boolean): Promise<number> {
     await pause(5);
   }
   return turns * TABLES;
-}
-
-async function ask(page: Page, text: string): Promise<void> {
-  await page.locator('.editor .cm-content').click();
-  await page.keyboard.press('Control+a');
-  await page.keyboard.insertText(text);
-  await page.keyboard.press('Control+Enter');
 }
 
 test('the page shows ten vnodes rebalancing from 10:0 to 5:5, and no row is lost', async () => {
@@ -258,102 +208,6 @@ test('a long result scrolls to its end, and cancelling stops it on the server', 
   await page.getByText('the server has stopped too').waitFor();
   await until(async () => (await sql(first, 'show queries')).length === 0);
 });
-
-test('a pasted table is previewed and imported', async () => {
-  const page = await open({
-    locale: 'zh-CN',
-    viewport: { width: 390, height: 844 },
-    colorScheme: 'dark',
-  });
-  await logIn(page);
-  await page.getByRole('link', { name: '导入' }).click();
-  await page
-    .getByLabel('数据', { exact: true })
-    .fill(`time,place,t\n2026-12-18 17:00:00,"${HOSTILE.replaceAll('"', '""')}",3.5\nnever,x,1`);
-  await page.getByText('第 3 行：').waitFor();
-  await page.getByRole('combobox', { name: '数据库' }).fill('d');
-  await page.getByRole('button', { name: '写入' }).click();
-  await page.getByText('已写入 1 行').waitFor();
-  expect(await sql(cluster.first, 'select place, t from d.imported')).toEqual([[HOSTILE, 3.5]]);
-});
-
-test('a file with devices gets tags and types from the preview', async () => {
-  const page = await open();
-  await logIn(page);
-  await page.getByRole('link', { name: 'Import' }).click();
-  await page.getByRole('combobox', { name: 'Database' }).fill('files');
-  const buffer = Buffer.from(
-    'Zeit;Gerät;v\n02.01.2012 08:00;Süd;1,5\n02.01.2012 08:00;Nord;2\n',
-    'latin1',
-  );
-  await page
-    .locator('input[type=file]')
-    .setInputFiles({ name: 'm.csv', mimeType: 'text/csv', buffer });
-  await page.getByText('line 2 is not valid UTF-8').waitFor();
-  await page.locator('input[name=encoding]').fill('windows-1252');
-  await page.getByText('1 rows have the same time').waitFor();
-  await page.getByLabel('Type of v').fill('float');
-  await page.getByLabel('Type of v').blur();
-  await page.getByLabel('gerät is a tag').check();
-  await page.getByText('2 rows can be written').waitFor();
-  await page.getByRole('button', { name: 'Write' }).click();
-  await page.getByText('2 rows written').waitFor();
-  const stored = await sql(cluster.first, 'select `gerät`, v from files.m order by v');
-  expect(stored).toEqual([
-    ['Süd', 1.5],
-    ['Nord', 2],
-  ]);
-  expect(await sql(cluster.first, 'describe files.m')).toContainEqual(['v', 'FLOAT', 4, '']);
-  await sql(cluster.first, 'drop database files');
-});
-
-test.for([10_000, 3])(
-  'the CSV button exports all rows with restfulRowLimit %i, and they import back',
-  async (restfulRowLimit, context) => {
-    const own = new TestCluster({ restfulRowLimit });
-    context.onTestFinished(() => own.dispose());
-    const dnode = await own.join();
-    await sql(dnode, "create database d keep 36500 precision 'ns'");
-    for (const table of ['a', 'b'])
-      await sql(dnode, `create table d.${table} (${AWKWARD_COLUMNS})`);
-    await sql(dnode, `insert into d.a values ${AWKWARD_ROWS}`);
-    const page = await open({ timezoneId: 'Europe/Berlin' }, '/#query', dnode);
-    await logIn(page);
-    await ask(page, 'select * from d.a');
-    const [download] = await Promise.all([
-      page.waitForEvent('download'),
-      page.getByRole('button', { name: 'CSV' }).click(),
-    ]);
-    const buffer = readFileSync(await download.path());
-    expect(buffer.toString()).toContain(`,"'=1+1",`);
-    await page.getByRole('link', { name: 'Import' }).click();
-    await page.getByRole('combobox', { name: 'Database' }).fill('d');
-    await page
-      .locator('input[type=file]')
-      .setInputFiles({ name: 'b.csv', mimeType: 'text/csv', buffer });
-    await page.getByRole('button', { name: 'Write' }).click();
-    await page.getByText('rows written').waitFor();
-    const exported = async (table: string): Promise<string> => {
-      const headers = { authorization: `Basic ${btoa('root:taosdata')}`, accept: 'text/csv' };
-      return (
-        await fetch(`${dnode.rest}/rest/sqlt`, {
-          method: 'POST',
-          headers,
-          body: `select * from d.${table}`,
-        })
-      ).text();
-    };
-    expect(await exported('b')).toBe(await exported('a'));
-    await page.close();
-  },
-);
-
-/** Confirms the dialog that has this title. */
-async function confirm(page: Page, title: string): Promise<void> {
-  const dialog = page.getByRole('dialog', { name: title, exact: true });
-  await dialog.getByRole('button', { name: 'Run' }).press('Enter');
-  await dialog.waitFor({ state: 'detached' });
-}
 
 async function droppedNames(db: string): Promise<unknown[]> {
   const rows = await sql(cluster.first, 'show dropped');
@@ -548,7 +402,6 @@ test('live rows are appended up to a limit, and stay when the subscription ends'
   await sql(first, 'drop topic notes');
   await page.getByRole('alert').getByText(/topic/iu).waitFor();
   expect(await page.getByRole('gridcell').allTextContents()).toEqual(['1', 'late']);
-  expect(faults).toEqual([]);
 });
 
 test('alert rules and what is firing are listed as text', async () => {
@@ -650,5 +503,4 @@ test('the page survives a restart of its server', async () => {
   await page.getByText('No connection to this dnode').waitFor();
   await cluster.first.start();
   await page.getByText('No connection to this dnode').waitFor({ state: 'detached' });
-  expect(faults).toEqual([]);
 });

@@ -1,4 +1,5 @@
 /** The chart fits the result, and downsampling loses no peak. */
+import { timeZone } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { shapeOf, downsample } from './chart-shape.ts';
 import { csvOf } from './csv.ts';
@@ -8,7 +9,7 @@ function table(columns: Record<string, readonly (number | string | null)[]>): Ta
   const rows = Object.values(columns)[0]!.length;
   const made = Object.entries(columns).map(([name, values]) => {
     const isText = values.some((value) => typeof value === 'string');
-    const column = new Column(name, name === 'ts' ? 9 : isText ? 8 : 7);
+    const column = new Column(name, name === 'ts' ? 9 : isText ? 8 : 7, timeZone('UTC'));
     column.reserve(rows);
     for (const [row, value] of values.entries())
       if (isText) column.texts[row] = value as string | null;
@@ -48,6 +49,6 @@ test('downsampling keeps the peak', () => {
 });
 
 test('CSV quotes only where needed', () => {
-  const text = [...csvOf(table({ 'a,b': ['x"y', null] }))].join('');
+  const text = [...csvOf(table({ 'a,b': ['x"y', null] }), undefined)].join('');
   expect(text).toBe('"a,b"\r\n"x""y"\r\n\r\n');
 });

@@ -1,4 +1,4 @@
-/** Formats numbers, sizes and times for display. Pure. */
+/** Formats numbers, sizes and durations for display. Pure. */
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'] as const;
 
@@ -35,14 +35,6 @@ export function durationText(ms: number): string {
   if (ms < 1000) return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;
   if (ms < 60_000) return `${(ms / 1000).toFixed(1)} s`;
   return `${Math.round(ms / 60_000)} min`;
-}
-
-/** `17:05:09`, in the browser's zone. */
-export function clockText(ms: number): string {
-  const at = new Date(ms);
-  return [at.getHours(), at.getMinutes(), at.getSeconds()]
-    .map((n) => String(n).padStart(2, '0'))
-    .join(':');
 }
 
 const SPANS = [

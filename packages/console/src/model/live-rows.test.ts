@@ -1,4 +1,5 @@
 /** The buffer of a subscription keeps exactly its newest rows, and `subscribe` becomes the right request. */
+import { timeZone } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { verbOf } from './first-tokens.ts';
 import { LiveRows, MAX_LIVE_ROWS, type ColumnMeta } from './live-rows.ts';
@@ -15,16 +16,19 @@ function line(rows: readonly string[], meta = META): string {
 }
 
 function textsOf(live: LiveRows, row: number): string[] {
-  return live.table().columns.map((column) => column.textAt(row));
+  return live.table(timeZone('UTC')).columns.map((column) => column.textAt(row));
 }
 
 test('only the newest rows are kept, with their exact values', () => {
   const live = new LiveRows(META);
-  expect(live.table()).toMatchObject({ rows: 0, columns: [{ name: 'n' }, { name: 's' }] });
+  expect(live.table(timeZone('UTC'))).toMatchObject({
+    rows: 0,
+    columns: [{ name: 'n' }, { name: 's' }],
+  });
   for (let from = 0; from < 21_000; from += 3000)
     live.add(line(Array.from({ length: 3000 }, (_, i) => `[${from + i},"r${from + i}"]`)));
   live.add(line(['[9007199254740993,"]:,\\"data\\":["]']));
-  expect([live.received, live.table().rows]).toEqual([21_001, MAX_LIVE_ROWS]);
+  expect([live.received, live.table(timeZone('UTC')).rows]).toEqual([21_001, MAX_LIVE_ROWS]);
   expect(textsOf(live, 0)).toEqual(['11001', 'r11001']);
   expect(textsOf(live, MAX_LIVE_ROWS - 1)).toEqual(['9007199254740993', ']:,"data":[']);
 });
@@ -32,9 +36,9 @@ test('only the newest rows are kept, with their exact values', () => {
 test('wide rows are dropped earlier, and new columns replace the old rows', () => {
   const live = new LiveRows(META);
   for (let i = 0; i < 30; i++) live.add(line([`[${i},"${'x'.repeat(1_000_000)}"]`]));
-  expect(live.table().rows).toBe(19);
+  expect(live.table(timeZone('UTC')).rows).toBe(19);
   live.add(line(['[7]'], [['v', 4, 4]]));
-  expect([live.table().rows, textsOf(live, 0)]).toEqual([1, ['7']]);
+  expect([live.table(timeZone('UTC')).rows, textsOf(live, 0)]).toEqual([1, ['7']]);
 });
 
 test.for([

@@ -1,4 +1,5 @@
 /** The newest rows of a subscription, bounded in number and size. Pure. */
+import type { TimeZone } from '@tdnode/common';
 import { ResultReader, DATA } from './result-reader.ts';
 import type { Table } from './table.ts';
 
@@ -50,8 +51,8 @@ export class LiveRows {
   }
 
   /** The kept rows, oldest first, as a new table. */
-  table(): Table {
-    const reader = new ResultReader();
+  table(zone: TimeZone): Table {
+    const reader = new ResultReader(zone);
     const head = this.#meta.map(([name]) => name);
     reader.push(`${JSON.stringify({ head, column_meta: this.#meta }).slice(0, -1)}${DATA}`);
     for (const { line } of this.#messages)

@@ -1,3 +1,4 @@
+import type { TimeZone } from '@tdnode/common';
 import { Column, JSON_TYPE, VARBINARY, type Table } from './table.ts';
 
 /** Separates a response's column metadata from its rows. */
@@ -28,6 +29,12 @@ export class ResultReader {
   #hasHeader = false;
   #hasRows = true;
   #textBytes = 0;
+  readonly #zone: TimeZone;
+
+  /** `zone` is that of the request. */
+  constructor(zone: TimeZone) {
+    this.#zone = zone;
+  }
 
   /** Approximate memory used by the columns. */
   get bytes(): number {
@@ -65,7 +72,7 @@ export class ResultReader {
     const end = text.indexOf(DATA);
     if (end < 0) return -1;
     const { head, column_meta: meta } = JSON.parse(`${text.slice(0, end)}}`) as ResultHeader;
-    this.columns = head.map((name, i) => new Column(name, meta?.[i]?.[1] ?? 0));
+    this.columns = head.map((name, i) => new Column(name, meta?.[i]?.[1] ?? 0, this.#zone));
     this.#hasHeader = true;
     return end + DATA.length;
   }
@@ -150,7 +157,7 @@ function putNumber(column: Column, row: number, digits: string): void {
     column.exact.set(row, digits);
 }
 
-const SECONDS_END = 19;
+const MINUTE_MS = 60_000;
 
 /** A timestamp of a response. */
 export interface ServerTime {
@@ -159,38 +166,36 @@ export interface ServerTime {
   readonly nanos: number;
   /** Digits after the second. */
   readonly digits: number;
-  /** The offset of the server's zone, east of UTC. */
-  readonly offsetMinutes: number;
+  /** Whether the server's offset differs from the one that the browser knows for the zone. */
+  readonly isForeign: boolean;
 }
 
-/** Parses `2021-01-01T08:00:00.123456+0800`, and RFC 3339's `+08:00` and `Z`. */
-export function readTime(text: string): ServerTime {
-  const zone = text.search(/[+-]\d\d:?\d\d$|Z$/u);
-  const fraction = text.slice(SECONDS_END + 1, zone < 0 ? undefined : zone);
-  const hhmm = zone < 0 || text.endsWith('Z') ? 0 : Number(text.slice(zone).replace(':', ''));
-  const offsetMinutes = Math.trunc(hhmm / 100) * 60 + (hhmm % 100);
-  const seconds = Date.parse(`${text.slice(0, SECONDS_END)}Z`) - offsetMinutes * 60_000;
-  const nanos = Number(fraction.slice(3).padEnd(6, '0'));
+/** Parses `2021-01-01T08:00:00.123456+0800`, and RFC 3339's `+08:00` and `Z`, as printed in `zone`. */
+export function readTime(text: string, zone: TimeZone): ServerTime {
+  const dot = text.indexOf('.');
+  const end = text.search(/[+-]\d\d:?\d\d$|Z$/u);
+  const fraction = text.slice(dot + 1, end);
+  const hhmm = text.endsWith('Z') ? 0 : Number(text.slice(end).replace(':', ''));
+  const printed = (Math.trunc(hhmm / 100) * 60 + (hhmm % 100)) * MINUTE_MS;
+  const local = Date.parse(`${text.slice(0, dot)}Z`) + Number(fraction.slice(0, 3));
+  const known = Number.isNaN(local) ? printed : zone.offsetMs(local - printed);
+  // The server omits the seconds of historical offsets.
+  const isForeign = Math.abs(known - printed) >= MINUTE_MS;
   return {
-    ms: seconds + Number(fraction.slice(0, 3)),
-    nanos,
+    ms: local - (isForeign ? printed : known),
+    nanos: Number(fraction.slice(3).padEnd(6, '0')),
     digits: fraction.length,
-    offsetMinutes,
+    isForeign,
   };
 }
 
-/** Whether the browser's zone differs from the server's at that time. */
-export function isForeignOffset({ ms, offsetMinutes }: ServerTime): boolean {
-  return offsetMinutes !== -new Date(ms).getTimezoneOffset();
-}
-
 function putTime(column: Column, row: number, text: string): void {
-  const time = readTime(text);
+  const time = readTime(text, column.zone);
   if (time.digits > column.digits) {
     column.digits = time.digits;
     column.nanos = new Int32Array(column.numbers.length);
   }
   column.numbers[row] = time.ms;
   if (column.digits > 3) column.nanos[row] = time.nanos;
-  column.hasForeignOffset ||= isForeignOffset(time);
+  column.hasForeignOffset ||= time.isForeign;
 }

@@ -2,6 +2,8 @@
  * A query result in memory. Each column is a typed array that grows by doubling, so a million rows
  * stay compact and fast to draw. Integers that a double cannot represent are also kept as strings.
  */
+import type { TimeZone } from '@tdnode/common';
+import { timeText } from './time-text.ts';
 
 /** How a column's values are stored. */
 export type ColumnKind = 'number' | 'time' | 'text';
@@ -30,10 +32,16 @@ export class Column {
   readonly exact = new Map<number, string>();
   /** Fractional digits with which timestamps are printed. */
   digits = MS_DIGITS;
-  /** Whether the browser's zone differs from the server's at any of its times. */
+  /** The zone in which the statement ran, and in which times are printed. */
+  readonly zone: TimeZone;
+  /**
+   * Whether the server and the browser have different rules for the zone at any of its times. They
+   * are then printed with their offset.
+   */
   hasForeignOffset = false;
 
-  constructor(name: string, type: number) {
+  constructor(name: string, type: number, zone: TimeZone) {
+    this.zone = zone;
     this.name = name;
     this.type = type;
     this.kind = type === TIMESTAMP ? 'time' : TEXTS.has(type) ? 'text' : 'number';
@@ -54,7 +62,7 @@ export class Column {
 
   /** A copy without the rows before `start`. */
   from(start: number): Column {
-    const copy = new Column(this.name, this.type);
+    const copy = new Column(this.name, this.type, this.zone);
     copy.numbers = this.numbers.slice(start);
     copy.nanos = this.nanos.slice(start);
     for (const text of this.texts.slice(start)) copy.texts.push(text);
@@ -75,12 +83,17 @@ export class Column {
     return this.kind === 'text' ? this.texts[row] === null : Number.isNaN(this.numbers[row]!);
   }
 
-  /** A value as text; '' for NULL. Times are in the browser's zone. */
-  textAt(row: number): string {
+  /** A value as text; '' for NULL. `withOffset` applies to times. */
+  textAt(row: number, withOffset = false): string {
     if (this.kind === 'text') return this.texts[row] ?? '';
     const value = this.numbers[row]!;
     if (Number.isNaN(value)) return '';
-    if (this.kind === 'time') return timeText(value, this.nanos[row] ?? 0, this.digits);
+    if (this.kind === 'time')
+      return timeText(value, this.zone, {
+        digits: this.digits,
+        nanos: this.nanos[row] ?? 0,
+        withOffset: withOffset || this.hasForeignOffset,
+      });
     return this.exact.get(row) ?? String(value);
   }
 }
@@ -93,19 +106,3 @@ export interface Table {
 
 /** A row of a small result, by column name. */
 export type Row = Readonly<Record<string, string | number | null>>;
-
-/** `2026-12-18 17:05`, in the browser's zone. */
-export function minuteText(ms: number): string {
-  return timeText(ms, 0, 0).slice(0, 16);
-}
-
-/** `2026-12-18 17:05:09.123`, with `digits` fractional digits, in the browser's zone. */
-export function timeText(ms: number, nanos: number, digits: number): string {
-  const at = new Date(ms);
-  const two = (n: number): string => (n < 10 ? `0${n}` : String(n));
-  const fraction = `${String(at.getMilliseconds()).padStart(3, '0')}${String(nanos).padStart(6, '0')}`;
-  return (
-    `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())} ` +
-    `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}.${fraction.slice(0, digits)}`
-  );
-}

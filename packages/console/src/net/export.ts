@@ -12,11 +12,12 @@ export async function exportCsv(
   { table, truncatedBy, sql, dialect }: Extract<StatementResult, { readonly kind: 'rows' }>,
   { signal, onRows }: { readonly signal: AbortSignal; readonly onRows: (rows: number) => void },
 ): Promise<Blob> {
-  if (truncatedBy === undefined) return new Blob([BOM, ...csvOf(table)], { type: 'text/csv' });
+  if (truncatedBy === undefined)
+    return new Blob([BOM, ...csvOf(table, session.serverZone)], { type: 'text/csv' });
   const body = await postSql(session, sql, { dialect, signal, accept: 'text/csv' });
   // Browsers keep large blobs on disk.
   const parts = [new Blob([BOM])];
-  for await (const piece of spreadsheetCsv(body, table.columns, onRows))
+  for await (const piece of spreadsheetCsv(body, table.columns, session.serverZone, onRows))
     parts.push(new Blob([piece]));
   return new Blob(parts, { type: 'text/csv' });
 }

@@ -38,7 +38,7 @@ export async function followRows(
   { dialect, signal, words, onResult }: LiveOptions,
 ): Promise<never> {
   const { parameters, body } = liveSourceOf(sql, words.usage);
-  const query = new URLSearchParams({ ...parameters, time: 'utc' });
+  const query = new URLSearchParams({ ...parameters, time: 'utc', tz: session.zone.name });
   if (dialect !== undefined) query.set('dialect', String(dialect));
   const started = performance.now();
   let live: LiveRows | undefined;
@@ -53,7 +53,7 @@ export async function followRows(
       kind: 'rows',
       sql,
       dialect,
-      table: live.table(),
+      table: live.table(session.zone),
       elapsedMs,
       truncatedBy: undefined,
       received,

@@ -2,30 +2,97 @@
  * The current login. The password stays in this browser tab: in memory, and in `sessionStorage` so
  * that it survives a reload. It is sent only in a header, never in a URL.
  */
+import { TaosError, timeZone, type TimeZone } from '@tdnode/common';
+import { serverErrorOf } from './server-error.ts';
 
 /** A login that the server has accepted. */
 export interface Session {
   readonly user: string;
   /** The value of `Authorization`. */
   readonly authorization: string;
+  /** Every statement runs in this zone, and every time is shown in it. Choosing another makes a new `Session`. */
+  readonly zone: TimeZone;
+  /** The zone of clients that name none; undefined if the browser does not know it. */
+  readonly serverZone: TimeZone | undefined;
+}
+
+/** A session in storage. Older consoles stored no zones. */
+interface SavedSession extends Pick<Session, 'user' | 'authorization'> {
+  readonly zone?: string;
+  readonly serverZone?: string | undefined;
 }
 
 const KEY = 'tdnode-session';
+const ZONE_KEY = 'tdnode-zone';
 
-/** Builds the session for a user and password. */
-export function sessionOf(user: string, password: string): Session {
+function findZone(name: string | null | undefined): TimeZone | undefined {
+  try {
+    return typeof name === 'string' ? timeZone(name) : undefined;
+  } catch (error) {
+    if (error instanceof TaosError) return undefined;
+    throw error;
+  }
+}
+
+/** Undefined if the system's zone has no name. */
+export function browserZone(): TimeZone | undefined {
+  return findZone(new Intl.DateTimeFormat().resolvedOptions().timeZone);
+}
+
+function selectZone(authorization: string, tz: string): Promise<Response> {
+  return fetch(`/rest/sqlutc?${new URLSearchParams({ tz })}`, {
+    method: 'POST',
+    headers: { Authorization: authorization },
+    body: 'select timezone()',
+  });
+}
+
+/**
+ * Verifies a login, or throws ServerError. The session gets the zone last chosen in this browser,
+ * or else the browser's. If the server does not know that zone, it gets the server's.
+ */
+export async function logIn(user: string, password: string): Promise<Session> {
   const bytes = new TextEncoder().encode(`${user}:${password}`);
-  return { user, authorization: `Basic ${btoa(String.fromCodePoint(...bytes))}` };
+  const authorization = `Basic ${btoa(String.fromCodePoint(...bytes))}`;
+  const response = await selectZone(authorization, '');
+  if (!response.ok) throw await serverErrorOf(response);
+  const { data } = (await response.json()) as { readonly data: readonly [readonly [string]] };
+  const serverZone = findZone(data[0][0]);
+  const wanted = findZone(localStorage.getItem(ZONE_KEY)) ?? browserZone();
+  const isKnown = wanted !== undefined && (await selectZone(authorization, wanted.name)).ok;
+  return {
+    user,
+    authorization,
+    zone: isKnown ? wanted : (serverZone ?? timeZone('UTC')),
+    serverZone,
+  };
+}
+
+/** Returns the session in another zone, which later logins in this browser also start with. */
+export function chooseZone(session: Session, name: string): Session {
+  localStorage.setItem(ZONE_KEY, name);
+  return { ...session, zone: timeZone(name) };
 }
 
 /** Returns the session that this tab saved before a reload. */
 export function savedSession(): Session | undefined {
   const text = sessionStorage.getItem(KEY);
-  return text === null ? undefined : (JSON.parse(text) as Session);
+  if (text === null) return undefined;
+  const saved = JSON.parse(text) as SavedSession;
+  const zone = findZone(saved.zone);
+  return zone && { ...saved, zone, serverZone: findZone(saved.serverZone) };
 }
 
 /** Saves the session for this tab, or clears it if undefined. */
 export function saveSession(session: Session | undefined): void {
-  if (session === undefined) sessionStorage.removeItem(KEY);
-  else sessionStorage.setItem(KEY, JSON.stringify(session));
+  if (session === undefined) {
+    sessionStorage.removeItem(KEY);
+    return;
+  }
+  const saved: SavedSession = {
+    ...session,
+    zone: session.zone.name,
+    serverZone: session.serverZone?.name,
+  };
+  sessionStorage.setItem(KEY, JSON.stringify(saved));
 }

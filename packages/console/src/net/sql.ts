@@ -38,7 +38,7 @@ export interface RunOptions {
 /** Memory limit for one result. */
 const MAX_RESULT_BYTES = 100_000_000;
 
-/** Sends a statement; resolves with the text of a successful response. */
+/** Sends a statement to run in the session's zone; resolves with the text of a successful response. */
 export async function postSql(
   session: Session,
   sql: string,
@@ -50,7 +50,9 @@ export async function postSql(
   }: Pick<RunOptions, 'db' | 'dialect'> & { readonly signal: AbortSignal; readonly accept: string },
 ): Promise<AsyncIterable<string>> {
   const path = db === undefined ? '/rest/sqlutc' : `/rest/sqlutc/${encodeURIComponent(db)}`;
-  const response = await fetch(dialect === undefined ? path : `${path}?dialect=${dialect}`, {
+  const query = new URLSearchParams({ tz: session.zone.name });
+  if (dialect !== undefined) query.set('dialect', String(dialect));
+  const response = await fetch(`${path}?${query}`, {
     method: 'POST',
     headers: {
       Authorization: session.authorization,
@@ -75,7 +77,7 @@ export async function runSql(
   const either =
     signal === undefined ? limitAbort.signal : AbortSignal.any([signal, limitAbort.signal]);
   const body = await postSql(session, sql, { db, dialect, signal: either, accept: '*/*' });
-  const reader = new ResultReader();
+  const reader = new ResultReader(session.zone);
   let truncatedBy: 'server' | 'page' | undefined;
   for await (const piece of body) {
     reader.push(piece);

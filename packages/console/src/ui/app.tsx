@@ -37,7 +37,13 @@ export function App() {
       {session === undefined ? (
         <Login isExpired={isExpired} onEnter={enter} language={language} onLanguage={choose} />
       ) : (
-        <Frame session={session} onLeave={leave} language={language} onLanguage={choose} />
+        <Frame
+          session={session}
+          onSession={enter}
+          onLeave={leave}
+          language={language}
+          onLanguage={choose}
+        />
       )}
     </WordsContext.Provider>
   );

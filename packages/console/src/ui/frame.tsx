@@ -14,6 +14,7 @@ import { QueryPage } from './query/query-page.tsx';
 import { DropNotices } from './recovery/drop-notice.tsx';
 import { RecoveryPage } from './recovery/recovery-page.tsx';
 import { useCluster, type Live } from './use-cluster.ts';
+import { ZoneChoice } from './zone-choice.tsx';
 
 /** In navigation order. */
 const PAGES = [
@@ -30,6 +31,7 @@ type Page = (typeof PAGES)[number];
 
 interface Props extends LanguageChoice {
   readonly session: Session;
+  readonly onSession: (session: Session) => void;
   /** `wasRefused`: the server has rejected the login. */
   readonly onLeave: (wasRefused: boolean) => void;
 }
@@ -51,7 +53,7 @@ function usePage(): Page {
 }
 
 /** The layout around every page: navigation, the current user and the connection status. */
-export function Frame({ session, onLeave, ...choice }: Props) {
+export function Frame({ session, onSession, onLeave, ...choice }: Props) {
   const words = useWords();
   const page = usePage();
   const live = useCluster(session, () => onLeave(true));
@@ -85,6 +87,7 @@ export function Frame({ session, onLeave, ...choice }: Props) {
               );
             })}
           </nav>
+          <ZoneChoice session={session} onSession={onSession} />
           <Preferences {...choice} />
           <button
             type="button"

@@ -1,4 +1,4 @@
-/** A small table component, and a hook that polls a statement for its rows. */
+/** Loads rows for the console's panels, and shows them or the reason why they are missing. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Row } from '../model/table.ts';
@@ -6,43 +6,86 @@ import { errorMessageOf } from '../net/server-error.ts';
 import type { Session } from '../net/session.ts';
 import { queryRows } from '../net/sql.ts';
 
-/**
- * Runs a statement on mount, every `everyMs` if given, and when `version` changes. `rows` is
- * undefined until the first result.
- */
+/** Rows together with the state of their query, so that a list cannot show a failure as "none". */
+export interface Listing<T> {
+  /** Undefined until the first result. After a failure, the rows of the last success. */
+  readonly rows: readonly T[] | undefined;
+  /** Why the rows are missing or out of date; '' if they are not. */
+  readonly errorMessage: string;
+}
+
+/** A listing that can be loaded again. */
+export interface LoadedListing<T> extends Listing<T> {
+  readonly reload: () => void;
+}
+
+/** Filters, sorts or converts the rows of a listing. */
+export function mapRows<T, U>(
+  { rows, errorMessage }: Listing<T>,
+  convert: (rows: readonly T[]) => readonly U[],
+): Listing<U> {
+  return { rows: rows && convert(rows), errorMessage };
+}
+
+/** Calls `load` on mount, when one of `inputs` changes, and every `everyMs` if given. */
+export function useListing<T>(
+  load: (signal: AbortSignal) => Promise<readonly T[]>,
+  inputs: readonly unknown[],
+  everyMs?: number,
+): LoadedListing<T> {
+  const [listing, setListing] = useState<Listing<T>>({ rows: undefined, errorMessage: '' });
+  const [reloads, setReloads] = useState(0);
+  useEffect(() => {
+    const abort = new AbortController();
+    let timer = 0;
+    const update = async (): Promise<void> => {
+      const [result] = await Promise.allSettled([load(abort.signal)]);
+      if (abort.signal.aborted) return;
+      if (result.status === 'fulfilled') setListing({ rows: result.value, errorMessage: '' });
+      else setListing(({ rows }) => ({ rows, errorMessage: errorMessageOf(result.reason) }));
+      if (everyMs !== undefined) timer = setTimeout(() => void update(), everyMs);
+    };
+    void update();
+    return () => {
+      abort.abort();
+      clearTimeout(timer);
+    };
+  }, [...inputs, everyMs, reloads]);
+  return { ...listing, reload: () => setReloads((before) => before + 1) };
+}
+
+/** Runs a statement on mount, every `everyMs` if given, and when `version` changes. */
 export function useRows(
   session: Session,
   sql: string,
   everyMs?: number,
   version = 0,
-): {
-  readonly rows: readonly Row[] | undefined;
-  readonly errorMessage: string;
-  readonly reload: () => void;
-} {
-  const [rows, setRows] = useState<readonly Row[] | undefined>();
-  const [errorMessage, setErrorMessage] = useState('');
-  const [reloads, setReloads] = useState(0);
-  useEffect(() => {
-    const abort = new AbortController();
-    let timer = 0;
-    const load = async (): Promise<void> => {
-      try {
-        setRows(await queryRows(session, sql, { signal: abort.signal }));
-        setErrorMessage('');
-      } catch (error) {
-        if (abort.signal.aborted) return;
-        setErrorMessage(errorMessageOf(error));
-      }
-      if (everyMs !== undefined) timer = setTimeout(() => void load(), everyMs);
-    };
-    void load();
-    return () => {
-      abort.abort();
-      clearTimeout(timer);
-    };
-  }, [session, sql, everyMs, reloads, version]);
-  return { rows, errorMessage, reload: () => setReloads(reloads + 1) };
+): LoadedListing<Row> {
+  return useListing(
+    (signal) => queryRows(session, sql, { signal }),
+    [session, sql, version],
+    everyMs,
+  );
+}
+
+/** Renders a listing's error, and its rows if it has any. `empty` appears only after a success. */
+export function Loaded<T>({
+  listing: { rows, errorMessage },
+  empty,
+  children,
+}: {
+  readonly listing: Listing<T>;
+  readonly empty: string;
+  readonly children: (rows: readonly T[]) => ComponentChildren;
+}) {
+  const hasRows = rows !== undefined && rows.length > 0;
+  return (
+    <>
+      {errorMessage !== '' && <p class="trouble">{errorMessage}</p>}
+      {errorMessage === '' && !hasRows && <p class="hint">{rows === undefined ? '…' : empty}</p>}
+      {hasRows && children(rows)}
+    </>
+  );
 }
 
 /** A column of a list. */
@@ -55,19 +98,16 @@ export interface ListColumn<T> {
 /** A titled table with one row per item. */
 export function List<T>({
   title,
-  rows,
+  listing,
   columns,
   empty,
-  errorMessage = '',
   children,
 }: {
   readonly title: string;
-  readonly rows: readonly T[];
+  readonly listing: Listing<T>;
   readonly columns: readonly ListColumn<T>[];
   /** Shown if there are no rows. */
   readonly empty: string;
-  /** Why the rows are missing or out of date. */
-  readonly errorMessage?: string;
   /** Shown next to the title. */
   readonly children?: ComponentChildren;
 }) {
@@ -77,35 +117,38 @@ export function List<T>({
         <h2>{title}</h2>
         {children}
       </header>
-      {errorMessage !== '' && <p class="trouble">{errorMessage}</p>}
-      {rows.length === 0 ? (
-        errorMessage === '' && <p class="hint">{empty}</p>
-      ) : (
-        <div class="scroll" tabIndex={0} role="group" aria-label={title}>
-          <table>
-            <thead>
-              <tr>
-                {columns.map(({ header, isNumber }) => (
-                  <th key={header} scope="col" class={isNumber === true ? 'number' : ''}>
-                    {header}
-                  </th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {rows.map((row, i) => (
-                <tr key={i}>
-                  {columns.map(({ header, cell, isNumber }) => (
-                    <td key={header} class={isNumber === true ? 'number' : ''}>
-                      {cell(row)}
-                    </td>
+      <Loaded listing={listing} empty={empty}>
+        {(rows) => (
+          <div class="scroll" tabIndex={0} role="group" aria-label={title}>
+            <table>
+              <thead>
+                <tr>
+                  {columns.map(({ header, isNumber }) => (
+                    <th key={header} scope="col" class={isNumber === true ? 'number' : ''}>
+                      {header}
+                    </th>
                   ))}
                 </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-      )}
+              </thead>
+              <tbody>
+                {rows.map((row, i) => (
+                  <tr key={i}>
+                    {columns.map(({ header, cell, isNumber }) => (
+                      <td
+                        key={header}
+                        data-label={header}
+                        class={isNumber === true ? 'number' : ''}
+                      >
+                        {cell(row)}
+                      </td>
+                    ))}
+                  </tr>
+                ))}
+              </tbody>
+            </table>
+          </div>
+        )}
+      </Loaded>
     </section>
   );
 }

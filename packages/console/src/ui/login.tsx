@@ -1,8 +1,7 @@
 import type { TargetedSubmitEvent } from 'preact';
 import { useState } from 'preact/hooks';
 import { isAuthError, errorMessageOf } from '../net/server-error.ts';
-import { sessionOf, type Session } from '../net/session.ts';
-import { runSql } from '../net/sql.ts';
+import { logIn, type Session } from '../net/session.ts';
 import { useWords } from '../words/choose.ts';
 import { Mark } from './icons.tsx';
 import { Preferences, type LanguageChoice } from './preferences.tsx';
@@ -18,7 +17,7 @@ interface Fields {
   readonly password: HTMLInputElement;
 }
 
-/** The login form. It verifies the credentials by running a trivial query. */
+/** The login form. It calls `onEnter` once the server has accepted the credentials. */
 export function Login({ isExpired, onEnter, ...choice }: Props) {
   const words = useWords();
   const [errorMessage, setErrorMessage] = useState('');
@@ -26,11 +25,9 @@ export function Login({ isExpired, onEnter, ...choice }: Props) {
   const submit = async (event: TargetedSubmitEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
     const { user, password } = event.currentTarget.elements as unknown as Fields;
-    const session = sessionOf(user.value, password.value);
     setIsBusy(true);
     try {
-      await runSql(session, 'select server_version()', { dialect: 2 });
-      onEnter(session);
+      onEnter(await logIn(user.value, password.value));
     } catch (error) {
       setErrorMessage(isAuthError(error) ? words.login.wrong : errorMessageOf(error));
     } finally {

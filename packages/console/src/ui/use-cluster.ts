@@ -6,6 +6,8 @@ import { noRates, withState, type RateHistory } from '../model/ingest-rate.ts';
 import { withSample, type CountSample } from '../model/statement-rates.ts';
 import { followEvents } from '../net/events.ts';
 import type { Session } from '../net/session.ts';
+import { useWords } from '../words/choose.ts';
+import type { Listing } from './list.tsx';
 
 /** The latest cluster state, the data derived from it, and the connection status. */
 export interface Live {
@@ -61,6 +63,12 @@ export function useCluster(session: Session, onRefused: () => void): Live {
       abort.signal,
     );
     return () => abort.abort();
-  }, [session]);
+  }, [session.authorization]);
   return live;
+}
+
+/** Rows derived from the event stream, marked as out of date while it is disconnected. */
+export function useLiveListing<T>({ state, isLost }: Live, rows: readonly T[]): Listing<T> {
+  const { connection } = useWords();
+  return { rows: state && rows, errorMessage: isLost ? connection.stale : '' };
 }

@@ -1,12 +1,10 @@
 import { inLargestUnit } from '../model/format.ts';
+import { durationEn } from './duration.ts';
+import { importEn } from './import.ts';
+import { operationsEn } from './operations.ts';
 
 function vnodes(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'vnode' : 'vnodes'} ${ids.join(', ')}`;
-}
-
-function duration(ms: number): string {
-  const [amount, unit] = inLargestUnit(ms);
-  return `${amount} ${unit}${amount === 1 ? '' : 's'}`;
 }
 
 /** The English UI strings. Their type defines what every other dictionary must contain. */
@@ -33,9 +31,17 @@ export const en = {
     first: 'On a new cluster, log in as root with the password taosdata.',
   },
   theme: { light: 'Light', dark: 'Dark', switch: 'Light or dark' },
+  zone: {
+    label: 'Time zone',
+    help: 'Times are shown in this zone, and times in SQL and imports are read in it.',
+    browser: 'This browser',
+    server: 'The server',
+    others: 'Other zones',
+  },
   skip: 'Skip to content',
   connection: {
     waiting: 'Connecting …',
+    stale: 'Out of date: the connection is lost.',
     lost: 'No connection to this dnode. Showing the last known state and retrying.',
   },
   run: 'Run',
@@ -225,29 +231,7 @@ export const en = {
       'The tables of a database have different columns. Subscribe to a select, or to the topic of a supertable.',
     ended: 'The server has closed the subscription.',
   },
-  alerts: {
-    active: 'Firing and pending',
-    noneActive: 'Nothing is firing.',
-    first: (shown: string, all: string) => `The first ${shown} of ${all}`,
-    rules: 'Rules',
-    noRules:
-      'No rules yet. Create one on the Query page: create alert hot every 10s for 1m as select tbname, last(v) as v from d.m group by tbname having last(v) > 80',
-    name: 'Alert',
-    status: 'Status',
-    labels: 'Labels',
-    value: 'Value',
-    since: 'Since',
-    evaluated: 'Last evaluated',
-    schedule: (everyMs: number, forMs: number) =>
-      `every ${duration(everyMs)}${forMs === 0 ? '' : `, fires after ${duration(forMs)}`}`,
-    statuses: {
-      waiting: 'Waiting',
-      ok: 'OK',
-      pending: 'Pending',
-      firing: 'Firing',
-      failing: 'Failing',
-    },
-  },
+  ...operationsEn,
   health: {
     running: 'Running queries',
     noQueries: 'No queries are running.',
@@ -334,10 +318,7 @@ export const en = {
     purge: 'Purge',
     purgeAll: 'Purge all',
     undo: 'Undo',
-    grace: (ms: number) => {
-      const [amount, unit] = inLargestUnit(ms);
-      return `You can undo this within ${amount} ${unit}${amount === 1 ? '' : 's'} (dropGrace).`;
-    },
+    grace: (ms: number) => `You can undo this within ${durationEn(ms)} (dropGrace).`,
     noGrace: 'This cannot be undone, because dropGrace is 0.',
     graceUnknown:
       'You can undo this within dropGrace, one day by default. If dropGrace is 0, it cannot be undone.',
@@ -358,13 +339,6 @@ export const en = {
     kind: 'Kind',
     droppedAt: 'Dropped',
     purgeAt: 'Kept until',
-    backups: 'Backups',
-    noBackups: 'None. Take one with “backup database” or “backup cluster”.',
-    noTarget: 'Backups are not configured. Set backupTarget in taos.cfg.',
-    takenAt: 'Taken',
-    restorableUntil: 'Restorable up to',
-    status: 'Status',
-    complete: 'complete',
   },
   people: {
     users: 'Users',
@@ -391,38 +365,7 @@ export const en = {
     until: 'Until',
     dropToken: 'Drop token',
   },
-  import: {
-    data: 'Data',
-    placeholder:
-      'Paste rows of a table or a CSV file with a time in each row, or line protocol. Or drop a file here.',
-    file: 'File',
-    database: 'Database',
-    table: 'Table',
-    write: 'Write',
-    stop: 'Stop',
-    done: (rows: string) => `${rows} rows written.`,
-    failed: (rows: string, why: string) => `Stopped after ${rows} rows: ${why}`,
-    counts: (read: string, repeated: string, refused: string) =>
-      ` Read: ${read}, repeated: ${repeated}, refused: ${refused}.`,
-    scanning: (rows: string) => `Detecting types: ${rows} rows`,
-    writing: (rows: string) => `${rows} rows`,
-    options: 'Options',
-    automatic: 'automatic',
-    tag: 'tag',
-    isTag: (column: string) => `${column} is a tag`,
-    typeOf: (column: string) => `Type of ${column}`,
-    lines:
-      'This is line protocol: it names its tables and tags itself, and missing ones are created.',
-    partial: (rows: string) => `Of the first ${rows} rows, `,
-    found: (rows: string, bad: string) =>
-      `${rows} rows can be written.${bad === '0' ? '' : ` Lines that cannot: ${bad}.`}`,
-    repeated: (rows: string) =>
-      `${rows} rows have the same time as an earlier row, and a table keeps only one. If the file has several devices, import it into a new table and mark the columns that identify them as tags.`,
-    line: (line: number, reason: string) => `Line ${line}: ${reason}`,
-    preview: 'First rows',
-    programs: 'From a program',
-    readOnly: 'This user is read-only.',
-  },
+  import: importEn,
 };
 
 /** The shape of a dictionary. */

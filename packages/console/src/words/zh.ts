@@ -1,13 +1,8 @@
 /** The Chinese UI strings. */
-import { inLargestUnit } from '../model/format.ts';
+import { durationZh } from './duration.ts';
 import type { Words } from './en.ts';
-
-const UNITS = { day: '天', hour: '小时', minute: '分钟', second: '秒' } as const;
-
-function duration(ms: number): string {
-  const [amount, unit] = inLargestUnit(ms);
-  return `${amount} ${UNITS[unit]}`;
-}
+import { importZh } from './import.ts';
+import { operationsZh } from './operations.ts';
 
 export const zh: Words = {
   language: '中文',
@@ -32,9 +27,17 @@ export const zh: Words = {
     first: '新集群的用户名是 root，密码是 taosdata。',
   },
   theme: { light: '浅色', dark: '深色', switch: '浅色或深色' },
+  zone: {
+    label: '时区',
+    help: '时间按此时区显示，SQL 和导入数据中的时间也按此时区解析。',
+    browser: '本浏览器',
+    server: '服务器',
+    others: '其他时区',
+  },
   skip: '跳到内容',
   connection: {
     waiting: '正在连接……',
+    stale: '连接已断开，数据不是最新的。',
     lost: '与此 dnode 的连接已断开。页面显示断开前的状态，并在重试。',
   },
   run: '执行',
@@ -169,10 +172,7 @@ export const zh: Words = {
     saveHelp: '保存在本浏览器的“历史”中。第一行的注释就是它的名称。',
     saved: '已保存',
     range: '时间',
-    last: (ms) => {
-      const [amount, unit] = inLargestUnit(ms);
-      return `最近 ${amount} ${UNITS[unit]}`;
-    },
+    last: (ms) => `最近 ${durationZh(ms)}`,
     dialect: 'SQL 方言',
     defaultDialect: '默认方言',
     dialectNumber: (dialect) => `方言 ${dialect}`,
@@ -206,29 +206,7 @@ export const zh: Words = {
     database: '数据库中各表的列不同。请订阅 select 语句或超级表的主题。',
     ended: '服务器已关闭订阅。',
   },
-  alerts: {
-    active: '触发中和待触发',
-    noneActive: '没有触发中的告警。',
-    first: (shown, all) => `共 ${all} 条，显示前 ${shown} 条`,
-    rules: '规则',
-    noRules:
-      '还没有规则。可在“查询”页创建：create alert hot every 10s for 1m as select tbname, last(v) as v from d.m group by tbname having last(v) > 80',
-    name: '告警',
-    status: '状态',
-    labels: '标签',
-    value: '值',
-    since: '开始时间',
-    evaluated: '上次评估',
-    schedule: (everyMs, forMs) =>
-      `每 ${duration(everyMs)}${forMs === 0 ? '' : `，持续 ${duration(forMs)}后触发`}`,
-    statuses: {
-      waiting: '等待评估',
-      ok: '正常',
-      pending: '待触发',
-      firing: '触发中',
-      failing: '评估失败',
-    },
-  },
+  ...operationsZh,
   health: {
     running: '正在执行的查询',
     noQueries: '当前没有耗时的查询。',
@@ -312,10 +290,7 @@ export const zh: Words = {
     purge: '彻底清除',
     purgeAll: '全部清除',
     undo: '撤销',
-    grace: (ms) => {
-      const [amount, unit] = inLargestUnit(ms);
-      return `可在 ${amount} ${UNITS[unit]}内撤销（dropGrace）。`;
-    },
+    grace: (ms) => `可在 ${durationZh(ms)}内撤销（dropGrace）。`,
     noGrace: 'dropGrace 为 0，此操作无法撤销。',
     graceUnknown: '可在 dropGrace（默认一天）内撤销。如果 dropGrace 为 0，则无法撤销。',
     undropHelp: '其数据将一并恢复。如果此名称已被占用，请输入其他名称。',
@@ -332,13 +307,6 @@ export const zh: Words = {
     kind: '类型',
     droppedAt: '删除时间',
     purgeAt: '保留至',
-    backups: '备份',
-    noBackups: '没有备份。可用“backup database”或“backup cluster”创建。',
-    noTarget: '尚未配置备份。请在 taos.cfg 中设置 backupTarget。',
-    takenAt: '备份时间',
-    restorableUntil: '可还原至',
-    status: '状态',
-    complete: '完整',
   },
   people: {
     users: '用户',
@@ -364,33 +332,5 @@ export const zh: Words = {
     until: '有效期至',
     dropToken: '删除令牌',
   },
-  import: {
-    data: '数据',
-    placeholder: '粘贴表格、每行带时间的 CSV 或行协议数据，也可以把文件拖到这里。',
-    file: '文件',
-    database: '数据库',
-    table: '表',
-    write: '写入',
-    stop: '停止',
-    done: (rows) => `已写入 ${rows} 行。`,
-    failed: (rows, why) => `写入 ${rows} 行后停止：${why}`,
-    counts: (read, repeated, refused) =>
-      `读取 ${read} 行，时间重复 ${repeated} 行，拒绝 ${refused} 行。`,
-    scanning: (rows) => `正在识别类型：${rows} 行`,
-    writing: (rows) => `${rows} 行`,
-    options: '选项',
-    automatic: '自动',
-    tag: '标签',
-    isTag: (column) => `将 ${column} 设为标签`,
-    typeOf: (column) => `${column} 的类型`,
-    lines: '这是行协议：其中已包含表名和标签，缺少的表会自动创建。',
-    partial: (rows) => `前 ${rows} 行中，`,
-    found: (rows, bad) => `可写入 ${rows} 行。${bad === '0' ? '' : `无法写入：${bad} 行。`}`,
-    repeated: (rows) =>
-      `有 ${rows} 行与前面的行时间相同，而一张表对每个时间只保留一行。如果文件包含多台设备，请导入新表，并把区分设备的列设为标签。`,
-    line: (line, reason) => `第 ${line} 行：${reason}`,
-    preview: '前几行',
-    programs: '从程序写入',
-    readOnly: '此用户只有读权限。',
-  },
+  import: importZh,
 };

@@ -1,10 +1,11 @@
 /** What is firing or pending, and the alert rules. */
 import { byUrgency, membersText } from '../../model/alerts.ts';
 import { countText } from '../../model/format.ts';
-import { timeText, type Row } from '../../model/table.ts';
+import type { Row } from '../../model/table.ts';
+import { timeCell } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
-import { List, useRows, type ListColumn } from '../list.tsx';
+import { List, mapRows, useRows, type ListColumn } from '../list.tsx';
 
 interface Props {
   readonly session: Session;
@@ -26,10 +27,6 @@ export function AlertsPage({ session }: Props) {
   );
 }
 
-function secondText(time: Row[string] | undefined): string {
-  return typeof time === 'number' ? timeText(time, 0, 0).slice(0, -1) : '–';
-}
-
 function Status({ status }: { readonly status: string }) {
   const names: Readonly<Record<string, string>> = useWords().alerts.statuses;
   return (
@@ -41,24 +38,23 @@ function Status({ status }: { readonly status: string }) {
 
 function ActiveList({ session }: Props) {
   const { alerts } = useWords();
-  const { rows, errorMessage } = useRows(session, 'show alert states', EVERY_MS);
+  const listing = useRows(session, 'show alert states', EVERY_MS);
   const columns: ListColumn<Row>[] = [
     { header: alerts.name, cell: (row) => row['alert_name'] },
     { header: alerts.status, cell: (row) => <Status status={String(row['state'])} /> },
     { header: alerts.labels, cell: (row) => <code>{membersText(String(row['labels']))}</code> },
     { header: alerts.value, cell: (row) => <code>{membersText(String(row['value']))}</code> },
-    { header: alerts.since, cell: (row) => secondText(row['active_since']) },
+    { header: alerts.since, cell: (row) => timeCell(row['active_since'], session.zone) },
   ];
   return (
     <List
       title={alerts.active}
-      rows={byUrgency(rows ?? [], 'state').slice(0, MAX_SHOWN)}
+      listing={mapRows(listing, (rows) => byUrgency(rows, 'state').slice(0, MAX_SHOWN))}
       columns={columns}
-      empty={rows === undefined ? '…' : alerts.noneActive}
-      errorMessage={errorMessage}
+      empty={alerts.noneActive}
     >
-      {rows !== undefined && rows.length > MAX_SHOWN && (
-        <p class="hint">{alerts.first(countText(MAX_SHOWN), countText(rows.length))}</p>
+      {listing.rows !== undefined && listing.rows.length > MAX_SHOWN && (
+        <p class="hint">{alerts.first(countText(MAX_SHOWN), countText(listing.rows.length))}</p>
       )}
     </List>
   );
@@ -66,7 +62,7 @@ function ActiveList({ session }: Props) {
 
 function RuleList({ session }: Props) {
   const { alerts } = useWords();
-  const { rows, errorMessage } = useRows(session, 'show alerts', EVERY_MS);
+  const listing = useRows(session, 'show alerts', EVERY_MS);
   const countColumn = (name: 'firing' | 'pending'): ListColumn<Row> => ({
     header: alerts.statuses[name],
     cell: (row) => countText(Number(row[name])),
@@ -78,15 +74,14 @@ function RuleList({ session }: Props) {
     { header: 'SQL', cell: (row) => <Rule rule={row} /> },
     countColumn('firing'),
     countColumn('pending'),
-    { header: alerts.evaluated, cell: (row) => secondText(row['last_evaluation']) },
+    { header: alerts.evaluated, cell: (row) => timeCell(row['last_evaluation'], session.zone) },
   ];
   return (
     <List
       title={alerts.rules}
-      rows={byUrgency(rows ?? [], 'status')}
+      listing={mapRows(listing, (rows) => byUrgency(rows, 'status'))}
       columns={columns}
-      empty={rows === undefined ? '…' : alerts.noRules}
-      errorMessage={errorMessage}
+      empty={alerts.noRules}
     />
   );
 }

@@ -6,7 +6,7 @@ import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { useOpenAction } from '../action.tsx';
-import { List, useRows, type ListColumn } from '../list.tsx';
+import { List, mapRows, useRows, type ListColumn } from '../list.tsx';
 import type { Live } from '../use-cluster.ts';
 
 interface Props {
@@ -47,19 +47,8 @@ export function DatabaseBalance({ db, live, session, onStarted }: Props) {
   const words = useWords();
   const { balance } = words;
   const act = useOpenAction();
-  const { rows, errorMessage } = useRows(
-    session,
-    `explain balance database ${quoteName(db)}`,
-    EVERY_MS,
-  );
-  if (rows === undefined)
-    return (
-      <p class={errorMessage === '' ? 'hint' : 'trouble'}>
-        {errorMessage === '' ? '…' : errorMessage}
-      </p>
-    );
-  if (rows.length === 0) return <p class="hint">{balance.noVgroups}</p>;
-  const { vgroups, dnodes, steps } = balanceOf(rows);
+  const listing = useRows(session, `explain balance database ${quoteName(db)}`, EVERY_MS);
+  const { vgroups, dnodes, steps } = balanceOf(listing.rows ?? []);
   const isRoot = live.state?.here['dnode']?.privilege === 'super';
   const start = (): void =>
     act({
@@ -87,15 +76,24 @@ export function DatabaseBalance({ db, live, session, onStarted }: Props) {
     <>
       <List
         title={balance.dnodes}
-        rows={dnodes}
+        listing={mapRows(listing, () => dnodes)}
         columns={ofDnodes}
-        empty="–"
-        errorMessage={errorMessage}
+        empty={balance.noVgroups}
       >
         <p class="hint">{balance.skewHelp}</p>
       </List>
-      <List title={balance.vgroups} rows={vgroups} columns={ofVgroups} empty="–" />
-      <List title={balance.plan} rows={steps} columns={ofSteps} empty={balance.noSteps}>
+      <List
+        title={balance.vgroups}
+        listing={mapRows(listing, () => vgroups)}
+        columns={ofVgroups}
+        empty={balance.noVgroups}
+      />
+      <List
+        title={balance.plan}
+        listing={mapRows(listing, () => steps)}
+        columns={ofSteps}
+        empty={balance.noSteps}
+      >
         {steps.length > 0 &&
           (isRoot ? (
             <button type="button" class="primary" onClick={start}>

@@ -1,10 +1,11 @@
 /** Balancing, split, backup and restore jobs, newest first, with their progress. */
 import { bytesText } from '../../model/format.ts';
-import { minuteText, type Row } from '../../model/table.ts';
+import type { Row } from '../../model/table.ts';
+import { timeCell } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { useOpenAction } from '../action.tsx';
-import { List, useRows, type ListColumn } from '../list.tsx';
+import { List, mapRows, useRows, type ListColumn } from '../list.tsx';
 
 interface Props {
   readonly session: Session;
@@ -36,7 +37,7 @@ function Progress({ job }: { readonly job: Row }) {
 export function JobList({ session, started }: Props) {
   const { jobs, health } = useWords();
   const act = useOpenAction();
-  const { rows = [], errorMessage, reload } = useRows(session, 'show jobs', EVERY_MS, started);
+  const listing = useRows(session, 'show jobs', EVERY_MS, started);
   const states: Readonly<Record<string, string>> = jobs.states;
   const kill = (job: Row): void =>
     act({
@@ -44,12 +45,12 @@ export function JobList({ session, started }: Props) {
       help: jobs.killHelp,
       sql: () => [`kill job ${job['job_id']}`],
       isDangerous: true,
-      onDone: reload,
+      onDone: listing.reload,
     });
   const columns: ListColumn<Row>[] = [
     { header: 'SQL', cell: (job) => <code>{job['statement']}</code> },
     { header: health.user, cell: (job) => job['user'] },
-    { header: health.when, cell: (job) => minuteText(Number(job['created_time'])) },
+    { header: health.when, cell: (job) => timeCell(job['created_time'], session.zone) },
     { header: jobs.state, cell: ({ state }) => states[String(state)] ?? state },
     { header: jobs.progress, cell: (job) => <Progress job={job} /> },
     {
@@ -65,10 +66,9 @@ export function JobList({ session, started }: Props) {
   return (
     <List
       title={jobs.title}
-      rows={rows.toReversed()}
+      listing={mapRows(listing, (rows) => rows.toReversed())}
       columns={columns}
       empty={jobs.none}
-      errorMessage={errorMessage}
     />
   );
 }

@@ -63,7 +63,7 @@ export function ClusterPage({ live, session }: Props) {
           isRoot={isRoot}
           mayMove={isRoot && variables?.get('balance') === '0'}
         />
-        <EventList events={live.events} />
+        <EventList events={live.events} zone={session.zone} />
         <Placement state={state} variables={variables} />
       </div>
     </div>

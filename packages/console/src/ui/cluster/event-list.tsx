@@ -1,5 +1,6 @@
-import { clockText } from '../../model/format.ts';
+import type { TimeZone } from '@tdnode/common';
 import type { ClusterEvent } from '../../model/cluster-events.ts';
+import { timeText } from '../../model/time-text.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 
@@ -22,7 +23,13 @@ function eventText({ happened }: Words, event: ClusterEvent): string {
 }
 
 /** Lists recent cluster events, newest first. */
-export function EventList({ events }: { readonly events: readonly ClusterEvent[] }) {
+export function EventList({
+  events,
+  zone,
+}: {
+  readonly events: readonly ClusterEvent[];
+  readonly zone: TimeZone;
+}) {
   const words = useWords();
   return (
     <section class="happenings" aria-live="off">
@@ -31,7 +38,7 @@ export function EventList({ events }: { readonly events: readonly ClusterEvent[]
       <ol>
         {events.map((event, i) => (
           <li key={`${events.length - i}${event.at}`}>
-            <time>{clockText(event.at)}</time>
+            <time>{timeText(event.at, zone)}</time>
             <span>{eventText(words, event)}</span>
           </li>
         ))}

@@ -1,12 +1,13 @@
 import { useMemo } from 'preact/hooks';
 import { bytesText, countText, durationText, shortCount } from '../../model/format.ts';
 import { ratesOf, type KindRate } from '../../model/statement-rates.ts';
-import { timeText, type Row } from '../../model/table.ts';
+import type { Row } from '../../model/table.ts';
+import { timeCell } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { useOpenAction } from '../action.tsx';
 import { List, useRows, type ListColumn } from '../list.tsx';
-import type { Live } from '../use-cluster.ts';
+import { useLiveListing, type Live } from '../use-cluster.ts';
 import { MemoryList } from './memory-list.tsx';
 
 interface Props {
@@ -32,6 +33,7 @@ export function HealthPage({ live, session }: Props) {
   const isRoot = live.state?.here['dnode']?.privilege === 'super';
   const hasLog = live.state?.databases['log'] !== undefined;
   const rates = useMemo(() => ratesOf(live.samples, live.at), [live.samples, live.at]);
+  const statements = useLiveListing(live, rates);
   const { health } = words;
   const columns: ListColumn<KindRate>[] = [
     { header: health.kind, cell: ({ kind }) => kind },
@@ -47,8 +49,13 @@ export function HealthPage({ live, session }: Props) {
       <KeyMetrics live={live} rates={rates} />
       {isRoot && <Running session={session} />}
       {hasLog && <Slow session={session} />}
-      <List title={health.statements} rows={rates} columns={columns} empty={health.noStatements} />
-      <MemoryList parts={live.state?.memory ?? {}} />
+      <List
+        title={health.statements}
+        listing={statements}
+        columns={columns}
+        empty={health.noStatements}
+      />
+      <MemoryList live={live} />
       {isRoot && <Connections session={session} />}
       {hasLog ? <Events session={session} /> : <p class="hint">{health.noLog}</p>}
     </div>
@@ -81,13 +88,13 @@ function KeyMetrics({ live, rates }: { readonly live: Live; readonly rates: read
 function Running({ session }: { readonly session: Session }) {
   const { health } = useWords();
   const act = useOpenAction();
-  const { rows = [], reload } = useRows(session, 'show queries', FAST_POLL_MS);
+  const listing = useRows(session, 'show queries', FAST_POLL_MS);
   const kill = (row: Row): void =>
     act({
       title: health.kill,
       help: String(row['sql']),
       sql: () => [`kill query ${row['query_id']}`],
-      onDone: reload,
+      onDone: listing.reload,
     });
   const columns: ListColumn<Row>[] = [
     { header: health.user, cell: (row) => row['user'] },
@@ -106,20 +113,29 @@ function Running({ session }: { readonly session: Session }) {
       ),
     },
   ];
-  return <List title={health.running} rows={rows} columns={columns} empty={health.noQueries} />;
+  return (
+    <List title={health.running} listing={listing} columns={columns} empty={health.noQueries} />
+  );
 }
 
 function Connections({ session }: { readonly session: Session }) {
   const { health } = useWords();
   const act = useOpenAction();
-  const { rows = [], reload } = useRows(session, 'show connections', SLOW_POLL_MS);
+  const listing = useRows(session, 'show connections', SLOW_POLL_MS);
   const end = (row: Row): void =>
-    act({ title: health.end, sql: () => [`kill connection ${row['connId']}`], onDone: reload });
+    act({
+      title: health.end,
+      sql: () => [`kill connection ${row['connId']}`],
+      onDone: listing.reload,
+    });
   const columns: ListColumn<Row>[] = [
     { header: health.user, cell: (row) => row['user'] },
     { header: health.program, cell: (row) => row['program'] },
     { header: health.address, cell: (row) => row['ip:port'] },
-    { header: health.lastAccess, cell: (row) => timeText(Number(row['last_access']), 0, 3) },
+    {
+      header: health.lastAccess,
+      cell: (row) => timeCell(row['last_access'], session.zone, { digits: 3 }),
+    },
     {
       header: '',
       cell: (row) => (
@@ -129,34 +145,34 @@ function Connections({ session }: { readonly session: Session }) {
       ),
     },
   ];
-  return <List title={health.connections} rows={rows} columns={columns} empty="–" />;
+  return <List title={health.connections} listing={listing} columns={columns} empty="–" />;
 }
 
 function Slow({ session }: { readonly session: Session }) {
   const { health } = useWords();
-  const { rows = [] } = useRows(session, SLOW_SQL, SLOW_POLL_MS);
+  const listing = useRows(session, SLOW_SQL, SLOW_POLL_MS);
   const columns: ListColumn<Row>[] = [
     {
       header: health.time,
       cell: (row) => durationText(Number(row['time']) / 1000),
       isNumber: true,
     },
-    { header: health.when, cell: (row) => timeText(Number(row['ts']), 0, 3) },
+    { header: health.when, cell: (row) => timeCell(row['ts'], session.zone, { digits: 3 }) },
     { header: health.user, cell: (row) => row['username'] },
     { header: 'SQL', cell: (row) => <code>{row['sql']}</code> },
   ];
-  return <List title={health.slow} rows={rows} columns={columns} empty={health.noSlow} />;
+  return <List title={health.slow} listing={listing} columns={columns} empty={health.noSlow} />;
 }
 
 function Events({ session }: { readonly session: Session }) {
   const { health } = useWords();
-  const { rows = [] } = useRows(session, EVENT_SQL, SLOW_POLL_MS);
+  const listing = useRows(session, EVENT_SQL, SLOW_POLL_MS);
   const levels: Readonly<Record<string, string>> = health.levels;
   const columns: ListColumn<Row>[] = [
-    { header: health.when, cell: (row) => timeText(Number(row['ts']), 0, 3) },
+    { header: health.when, cell: (row) => timeCell(row['ts'], session.zone, { digits: 3 }) },
     { header: health.level, cell: (row) => levels[String(row['level'])] ?? row['level'] },
     { header: health.where, cell: (row) => row['ipaddr'] },
     { header: health.event, cell: (row) => row['content'] },
   ];
-  return <List title={health.events} rows={rows} columns={columns} empty="–" />;
+  return <List title={health.events} listing={listing} columns={columns} empty="–" />;
 }

@@ -25,7 +25,7 @@ function databasesOf(row: Row): string {
 export function RightsList({ session, isRoot, users, dbs }: Props) {
   const { people } = useWords();
   const act = useOpenAction();
-  const { rows = [], reload } = useRows(session, 'show user privileges', EVERY_MS);
+  const listing = useRows(session, 'show user privileges', EVERY_MS);
   const grant = (): void =>
     act({
       title: people.grant,
@@ -38,7 +38,7 @@ export function RightsList({ session, isRoot, users, dbs }: Props) {
       sql: ({ user = '', right = '', db = ALL }) => [
         `grant ${right} on ${db === ALL ? ALL : quoteName(db)}.* to ${quoteName(user)}`,
       ],
-      onDone: reload,
+      onDone: listing.reload,
     });
   const revoke = (row: Row): void =>
     act({
@@ -46,7 +46,7 @@ export function RightsList({ session, isRoot, users, dbs }: Props) {
       sql: () => [
         `revoke ${row['privilege']} on ${databasesOf(row)}.* from ${quoteName(String(row['user_name']))}`,
       ],
-      onDone: reload,
+      onDone: listing.reload,
     });
   const columns: ListColumn<Row>[] = [
     { header: people.name, cell: (row) => row['user_name'] },
@@ -64,7 +64,7 @@ export function RightsList({ session, isRoot, users, dbs }: Props) {
     },
   ];
   return (
-    <List title={people.rights} rows={rows} columns={columns} empty="–">
+    <List title={people.rights} listing={listing} columns={columns} empty="–">
       {isRoot && users.length > 0 && (
         <button type="button" onClick={grant}>
           {people.grant}

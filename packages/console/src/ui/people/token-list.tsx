@@ -1,5 +1,6 @@
 import { quoteName } from '../../model/quote.ts';
-import { timeText, type Row } from '../../model/table.ts';
+import type { Row } from '../../model/table.ts';
+import { timeCell } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { useOpenAction } from '../action.tsx';
@@ -17,7 +18,7 @@ const EVERY_MS = 15_000;
 export function TokenList({ session, isRoot, users }: Props) {
   const { people } = useWords();
   const act = useOpenAction();
-  const { rows = [], reload } = useRows(session, 'show tokens', EVERY_MS);
+  const listing = useRows(session, 'show tokens', EVERY_MS);
   const create = (): void =>
     act({
       title: people.addToken,
@@ -30,24 +31,21 @@ export function TokenList({ session, isRoot, users }: Props) {
       sql: ({ name = '', user = '', days = '' }) => [
         `create token ${quoteName(name)} from user ${quoteName(user)} ttl ${days} days`,
       ],
-      onDone: reload,
+      onDone: listing.reload,
     });
   const drop = (row: Row): void =>
     act({
       title: people.dropToken,
       sql: () => [`drop token ${quoteName(String(row['name']))}`],
       isDangerous: true,
-      onDone: reload,
+      onDone: listing.reload,
     });
   const columns: ListColumn<Row>[] = [
     { header: people.token, cell: (row) => row['name'] },
     { header: people.name, cell: (row) => row['user'] },
     {
       header: people.until,
-      cell: (row) =>
-        Number(row['expire_time']) === 0
-          ? '–'
-          : timeText(Number(row['expire_time']), 0, 0).slice(0, 16),
+      cell: (row) => timeCell(row['expire_time'], session.zone),
     },
     {
       header: people.dropToken,
@@ -60,7 +58,7 @@ export function TokenList({ session, isRoot, users }: Props) {
     },
   ];
   return (
-    <List title={people.tokens} rows={rows} columns={columns} empty={people.noTokens}>
+    <List title={people.tokens} listing={listing} columns={columns} empty={people.noTokens}>
       {isRoot && (
         <button type="button" onClick={create}>
           {people.addToken}

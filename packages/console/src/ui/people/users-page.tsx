@@ -1,5 +1,6 @@
 import { quoteName, quoteText } from '../../model/quote.ts';
-import { timeText, type Row } from '../../model/table.ts';
+import type { Row } from '../../model/table.ts';
+import { timeCell } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
@@ -49,7 +50,7 @@ export function UsersPage({ live, session }: Props) {
   const words = useWords();
   const { people } = words;
   const act = useOpenAction();
-  const { rows = [], reload } = useRows(session, 'show users', EVERY_MS);
+  const listing = useRows(session, 'show users', EVERY_MS);
   const isRoot = live.state?.here['dnode']?.privilege === 'super';
   const mayChange = (name: unknown): boolean =>
     (isRoot && !INTERNAL_USERS.has(name)) || name === session.user;
@@ -70,7 +71,7 @@ export function UsersPage({ live, session }: Props) {
                 title: `${people.drop}: ${name}`,
                 sql: () => [`drop user ${quoteName(name)}`],
                 isDangerous: true,
-                onDone: reload,
+                onDone: listing.reload,
               })
             }
           >
@@ -80,22 +81,24 @@ export function UsersPage({ live, session }: Props) {
       </div>
     );
   };
-  const names = rows.map((row) => String(row['name'])).filter((name) => !INTERNAL_USERS.has(name));
+  const names = (listing.rows ?? [])
+    .map((row) => String(row['name']))
+    .filter((name) => !INTERNAL_USERS.has(name));
   const columns: ListColumn<Row>[] = [
     { header: people.name, cell: (row) => row['name'] },
     { header: people.right, cell: (row) => row['privilege'] },
     {
       header: people.since,
-      cell: (row) => timeText(Number(row['create_time']), 0, 0).slice(0, 10),
+      cell: (row) => timeCell(row['create_time'], session.zone),
     },
     { header: '', cell: tools },
   ];
   return (
     <div class="people page">
       <h1>{words.pages.people}</h1>
-      <List title={people.users} rows={rows} columns={columns} empty="–">
+      <List title={people.users} listing={listing} columns={columns} empty="–">
         {isRoot && (
-          <button type="button" onClick={() => act(addUser(words, reload))}>
+          <button type="button" onClick={() => act(addUser(words, listing.reload))}>
             {people.add}
           </button>
         )}

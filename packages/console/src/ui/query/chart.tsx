@@ -1,8 +1,10 @@
+import type { TimeZone } from '@tdnode/common';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { valueAxes, type ValueAxis } from '../../model/chart-axes.ts';
 import { shapeOf, type Shape } from '../../model/chart-shape.ts';
-import { timeText, type Table } from '../../model/table.ts';
+import type { Table } from '../../model/table.ts';
+import { timeText } from '../../model/time-text.ts';
 import { useWords } from '../../words/choose.ts';
 import type { RangeControl } from './use-time-range.ts';
 
@@ -33,7 +35,7 @@ export function Chart({
     );
   return (
     <figure class="chart">
-      <Plot shape={shape} range={range} />
+      <Plot zone={table.columns[0]!.zone} shape={shape} range={range} />
       {shape.omitted > 0 && <figcaption class="hint">{words.query.moreLines}</figcaption>}
     </figure>
   );
@@ -73,9 +75,11 @@ function axisOptions(axes: readonly ValueAxis[], base: uPlot.Axis): uPlot.Axis[]
 }
 
 function Plot({
+  zone,
   shape,
   range,
 }: {
+  readonly zone: TimeZone;
   readonly shape: Extract<Shape, { kind: 'lines' }>;
   readonly range: RangeControl | undefined;
 }) {
@@ -113,7 +117,11 @@ function Plot({
           ],
         },
         series: [
-          { label: '', value: (_, at) => (at === null ? '' : timeText(at * MS, 0, 3)) },
+          {
+            label: '',
+            value: (_, at) =>
+              at === null ? '' : timeText(Math.round(at * MS), zone, { digits: 3 }),
+          },
           ...shape.lines.map(({ name }, i) => ({
             label: name,
             scale: `y${axes.findIndex(({ lines }) => lines.includes(i))}`,

@@ -21,7 +21,9 @@ const MAX_COPIED_ROWS = 100_000;
  * requires HTTPS.
  */
 function copy({ columns, rows }: Table): void {
-  const text = [...csvOf({ columns, rows: Math.min(rows, MAX_COPIED_ROWS) }, '\t')].join('');
+  const text = [...csvOf({ columns, rows: Math.min(rows, MAX_COPIED_ROWS) }, undefined, '\t')].join(
+    '',
+  );
   const listen = (event: ClipboardEvent): void => {
     event.clipboardData?.setData('text/plain', text);
     event.preventDefault();

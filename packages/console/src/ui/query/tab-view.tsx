@@ -131,6 +131,7 @@ export function TabView({
     <div class="sheet" hidden={!isActive}>
       <div class="editor" ref={host} />
       <Bar
+        session={session}
         runner={runner}
         text={text}
         range={range}
@@ -152,6 +153,7 @@ export function TabView({
 
 /** The toolbar: run or cancel, the status, and the options. */
 function Bar({
+  session,
   runner,
   text,
   range,
@@ -159,6 +161,7 @@ function Bar({
   onRun,
   onText,
 }: {
+  readonly session: Session;
   readonly runner: RefreshingRunner;
   readonly text: string;
   readonly range: RangeControl;
@@ -190,7 +193,7 @@ function Bar({
       )}
       <OutcomeText outcome={outcome} />
       <div class="choices">
-        {usesRange(text) && <RangeChoice control={range} />}
+        {usesRange(text) && <RangeChoice control={range} zone={session.zone} />}
         {runner.mayRepeat && <RefreshChoice ms={runner.refreshMs} onChoose={runner.setRefreshMs} />}
         <DialectChoice state={dialect} />
         <HistoryChoice text={text} onChoose={onText} />

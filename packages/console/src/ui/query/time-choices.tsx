@@ -1,23 +1,20 @@
 /** Selectors for the time range and the refresh interval. */
-import { timeText } from '../../model/table.ts';
+import type { TimeZone } from '@tdnode/common';
 import { LAST_MS } from '../../model/time-range.ts';
+import { timeText } from '../../model/time-text.ts';
 import { useWords } from '../../words/choose.ts';
 import type { RangeControl } from './use-time-range.ts';
 
 const REFRESH_MS = [0, 5000, 15_000, 60_000] as const;
 
-/** `07-14 02:40:00 – 02:41:00`: omits the year, and the second date if it is the same. */
-function betweenText(from: number, to: number): string {
-  const [begin, end] = [from, to].map((at) => timeText(at, 0, 0).slice('2026-'.length, -1)) as [
-    string,
-    string,
-  ];
-  const day = begin.slice(0, 'MM-DD '.length);
-  return `${begin} – ${end.startsWith(day) ? end.slice(day.length) : end}`;
-}
-
 /** Offers the preset ranges, and shows a range that was selected in a chart. */
-export function RangeChoice({ control: { range, choose } }: { readonly control: RangeControl }) {
+export function RangeChoice({
+  control: { range, choose },
+  zone,
+}: {
+  readonly control: RangeControl;
+  readonly zone: TimeZone;
+}) {
   const { query } = useWords();
   return (
     <select
@@ -25,7 +22,9 @@ export function RangeChoice({ control: { range, choose } }: { readonly control: 
       value={range.kind === 'last' ? range.ms : ''}
       onChange={({ currentTarget }) => choose({ kind: 'last', ms: Number(currentTarget.value) })}
     >
-      {range.kind === 'between' && <option value="">{betweenText(range.from, range.to)}</option>}
+      {range.kind === 'between' && (
+        <option value="">{`${timeText(range.from, zone)} – ${timeText(range.to, zone)}`}</option>
+      )}
       {LAST_MS.map((ms) => (
         <option key={ms} value={ms}>
           {query.last(ms)}

@@ -3,7 +3,7 @@ import { createContext, type ComponentChildren } from 'preact';
 import { useContext, useMemo, useState } from 'preact/hooks';
 import type { Dropped } from '../../model/dropped.ts';
 import { fullName, undropSql } from '../../model/removal.ts';
-import { minuteText } from '../../model/table.ts';
+import { timeText } from '../../model/time-text.ts';
 import { errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
 import { runSql } from '../../net/sql.ts';
@@ -31,13 +31,13 @@ export function useDrops(): Drops {
   return useContext(DropsContext);
 }
 
-function textOf({ recovery }: Words, notice: Notice): string {
+function textOf({ recovery }: Words, session: Session, notice: Notice): string {
   if (notice.kind === 'lookupFailed') return recovery.lookupFailed(notice.errorMessage);
   const { dropped } = notice;
   const name = `${recovery.kinds[dropped.kind]} ${fullName(dropped)}`;
   if (notice.kind === 'undoFailed') return recovery.undoFailed(name, notice.errorMessage);
   if (notice.kind === 'undone') return recovery.undone(name);
-  return recovery.wasDropped(name, minuteText(dropped.purgeAt));
+  return recovery.wasDropped(name, timeText(dropped.purgeAt, session.zone));
 }
 
 /** Shows the notice for drops that `children` report. */
@@ -71,7 +71,7 @@ export function DropNotices({
       <div class="notice" role="status">
         {notice !== undefined && (
           <>
-            <p class={hasFailed ? 'trouble' : ''}>{textOf(words, notice)}</p>
+            <p class={hasFailed ? 'trouble' : ''}>{textOf(words, session, notice)}</p>
             {hasFailed && <a href="#recovery">{words.pages.recovery}</a>}
             {(notice.kind === 'dropped' || notice.kind === 'undoing') && (
               <button

@@ -3,11 +3,11 @@ import { droppedOf, latestDrop, type Dropped } from '../../model/dropped.ts';
 import { countText } from '../../model/format.ts';
 import { fullName, purgeSql, undropSql } from '../../model/removal.ts';
 import { mayWrite } from '../../model/rights.ts';
-import { minuteText } from '../../model/table.ts';
+import { timeText } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { useOpenAction } from '../action.tsx';
-import { List, useRows, type ListColumn } from '../list.tsx';
+import { List, mapRows, useRows, type ListColumn } from '../list.tsx';
 import { useDrops } from './drop-notice.tsx';
 
 const EVERY_MS = 15_000;
@@ -18,9 +18,9 @@ export function DroppedList({ session }: { readonly session: Session }) {
   const { recovery, cluster, people } = useWords();
   const act = useOpenAction();
   const { changes, report } = useDrops();
-  const { rows, errorMessage } = useRows(session, 'show dropped', EVERY_MS, changes);
+  const listing = useRows(session, 'show dropped', EVERY_MS, changes);
   const { rows: privileges = [] } = useRows(session, 'show user privileges', EVERY_MS);
-  const all = droppedOf((rows ?? []).slice(0, MAX_ROWS));
+  const all = droppedOf((listing.rows ?? []).slice(0, MAX_ROWS));
   const purgeAll = (): void =>
     act({
       title: recovery.purgeAll,
@@ -33,8 +33,8 @@ export function DroppedList({ session }: { readonly session: Session }) {
     { header: people.name, cell: fullName },
     { header: recovery.kind, cell: ({ kind }) => recovery.kinds[kind] },
     { header: cluster.tables, cell: ({ tables }) => countText(tables), isNumber: true },
-    { header: recovery.droppedAt, cell: ({ droppedAt }) => minuteText(droppedAt) },
-    { header: recovery.purgeAt, cell: ({ purgeAt }) => minuteText(purgeAt) },
+    { header: recovery.droppedAt, cell: ({ droppedAt }) => timeText(droppedAt, session.zone) },
+    { header: recovery.purgeAt, cell: ({ purgeAt }) => timeText(purgeAt, session.zone) },
     {
       header: '',
       cell: (dropped) => {
@@ -47,12 +47,13 @@ export function DroppedList({ session }: { readonly session: Session }) {
   return (
     <List
       title={recovery.dropped}
-      rows={all}
+      listing={mapRows(listing, () => all)}
       columns={columns}
-      empty={rows === undefined ? '…' : recovery.nothingDropped}
-      errorMessage={errorMessage}
+      empty={recovery.nothingDropped}
     >
-      {(rows?.length ?? 0) > MAX_ROWS && <p class="hint">{recovery.newestOnly(MAX_ROWS)}</p>}
+      {(listing.rows?.length ?? 0) > MAX_ROWS && (
+        <p class="hint">{recovery.newestOnly(MAX_ROWS)}</p>
+      )}
       {all.length > 0 && mayWrite(privileges, session.user, undefined) && (
         <button type="button" onClick={purgeAll}>
           {recovery.purgeAll}

@@ -1,0 +1,64 @@
+/** The strings of the Import page. */
+
+export const importEn = {
+  data: 'Data',
+  placeholder:
+    'Paste rows of a table or a CSV file with a time in each row, or line protocol. Or drop a file here.',
+  file: 'File',
+  database: 'Database',
+  table: 'Table',
+  write: 'Write',
+  stop: 'Stop',
+  done: (rows: string) => `${rows} rows written.`,
+  failed: (rows: string, why: string) => `Stopped after ${rows} rows: ${why}`,
+  counts: (read: string, repeated: string, refused: string) =>
+    ` Read: ${read}, repeated: ${repeated}, refused: ${refused}.`,
+  scanning: (rows: string) => `Detecting types: ${rows} rows`,
+  writing: (rows: string) => `${rows} rows`,
+  options: 'Options',
+  automatic: 'automatic',
+  tag: 'tag',
+  isTag: (column: string) => `${column} is a tag`,
+  typeOf: (column: string) => `Type of ${column}`,
+  lines:
+    'This is line protocol: it names its tables and tags itself, and missing ones are created.',
+  partial: (rows: string) => `Of the first ${rows} rows, `,
+  found: (rows: string, bad: string) =>
+    `${rows} rows can be written.${bad === '0' ? '' : ` Lines that cannot: ${bad}.`}`,
+  repeated: (rows: string) =>
+    `${rows} rows have the same time as an earlier row, and a table keeps only one. If the file has several devices, import it into a new table and mark the columns that identify them as tags.`,
+  line: (line: number, reason: string) => `Line ${line}: ${reason}`,
+  preview: 'First rows',
+  programs: 'From a program',
+  readOnly: 'This user is read-only.',
+};
+
+export const importZh: typeof importEn = {
+  data: '数据',
+  placeholder: '粘贴表格、每行带时间的 CSV 或行协议数据，也可以把文件拖到这里。',
+  file: '文件',
+  database: '数据库',
+  table: '表',
+  write: '写入',
+  stop: '停止',
+  done: (rows) => `已写入 ${rows} 行。`,
+  failed: (rows, why) => `写入 ${rows} 行后停止：${why}`,
+  counts: (read, repeated, refused) =>
+    `读取 ${read} 行，时间重复 ${repeated} 行，拒绝 ${refused} 行。`,
+  scanning: (rows) => `正在识别类型：${rows} 行`,
+  writing: (rows) => `${rows} 行`,
+  options: '选项',
+  automatic: '自动',
+  tag: '标签',
+  isTag: (column) => `将 ${column} 设为标签`,
+  typeOf: (column) => `${column} 的类型`,
+  lines: '这是行协议：其中已包含表名和标签，缺少的表会自动创建。',
+  partial: (rows) => `前 ${rows} 行中，`,
+  found: (rows, bad) => `可写入 ${rows} 行。${bad === '0' ? '' : `无法写入：${bad} 行。`}`,
+  repeated: (rows) =>
+    `有 ${rows} 行与前面的行时间相同，而一张表对每个时间只保留一行。如果文件包含多台设备，请导入新表，并把区分设备的列设为标签。`,
+  line: (line, reason) => `第 ${line} 行：${reason}`,
+  preview: '前几行',
+  programs: '从程序写入',
+  readOnly: '此用户只有读权限。',
+};
