@@ -1,8 +1,9 @@
 /**
  * The statements for the `log` database, with the tables and columns of TDengine 2.1.2: `dn` (one
  * row per dnode and interval), `log` (events) and `slowquery`. `acct` exists but stays empty, as in
- * the community build. Timestamps are microseconds.
+ * the community build. `dn_activity` is TDnode's own. Timestamps are microseconds.
  */
+import type { Activity } from './activity.ts';
 import type { DnodeSample } from './sample.ts';
 
 /** One event for `log.log`. */
@@ -54,6 +55,10 @@ export function schemaStatements({ dnodeId, endPoint }: Writer): string[] {
       `time bigint, sql binary(${SQL_BYTES}))`,
     `create table if not exists log.log (ts timestamp, level tinyint, content binary(${CONTENT_BYTES}), ` +
       `ipaddr binary(${ADDRESS_BYTES}))`,
+    'create table if not exists log.dn_activity (ts timestamp, seconds double, rows_written bigint, ' +
+      'inserts bigint, insert_ms double, selects bigint, select_ms double) ' +
+      `tags (dnodeid int, fqdn binary(${ADDRESS_BYTES}))`,
+    `create table if not exists log.dn_activity${dnodeId} using log.dn_activity tags (${dnodeId}, ${quoted(endPoint, ADDRESS_BYTES)})`,
   ];
 }
 
@@ -73,6 +78,17 @@ export function sampleStatement({ dnodeId }: Writer, atMs: number, sample: Dnode
     s.reqInsert,
   ];
   return `insert into log.dn${dnodeId} values (${atMs * US_PER_MS}, ${values.join(', ')})`;
+}
+
+/** Returns the insert for the activity of an interval that lasted `seconds`. */
+export function activityStatement(
+  { dnodeId }: Writer,
+  atMs: number,
+  seconds: number,
+  { rowsWritten, inserts, insertMs, selects, selectMs }: Activity,
+): string {
+  const values = [float(seconds), rowsWritten, inserts, float(insertMs), selects, float(selectMs)];
+  return `insert into log.dn_activity${dnodeId} values (${atMs * US_PER_MS}, ${values.join(', ')})`;
 }
 
 /**

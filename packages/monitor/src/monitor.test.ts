@@ -28,6 +28,7 @@ class Bench {
   readonly clock = new ManualClock(1_600_000_000_000);
   readonly statements: string[] = [];
   readonly warnings: string[] = [];
+  points = 0;
   failure: TaosError | undefined;
   /** While this is set, statements do not complete. */
   hanging: Promise<void> | undefined;
@@ -48,6 +49,7 @@ class Bench {
       service: service as SqlService,
       writer: () => ({ dnodeId: 3, endPoint: 'h3:6030' }),
       intervalSeconds: () => 600,
+      points: () => this.points,
     });
   }
 
@@ -70,13 +72,14 @@ const slow: StatementEvent = {
   rows: 1,
 };
 
-test('the tables are created first, then one row is written per interval', async () => {
+test('the tables are created first, then their rows are written per interval', async () => {
   const bench = new Bench();
   const first = await bench.interval();
   expect(first.every((sql) => sql.startsWith('create '))).toBe(true);
   expect(first).toContain("create table if not exists log.dn3 using log.dn tags (3, 'h3:6030')");
   expect(await bench.interval()).toEqual([
     'insert into log.dn3 values (1600000060000000, 0.000, 0.000, 2, 0.000, 0.000, 0, 0.000, 0, 0.000, 0.000, 0.000, 0, 0, 0)',
+    'insert into log.dn_activity3 values (1600000060000000, 30.000, 0, 0, 0.000, 0, 0.000)',
   ]);
   await bench.monitor.close();
 });
@@ -88,10 +91,27 @@ test('statements are counted in the row, and slow ones are stored with their tex
   bench.monitor.note({ ...slow, kind: 'insert', elapsedMs: 1 });
   const written = await bench.interval();
   expect(written[0]).toMatch(/, 2, 1, 1\)$/);
-  expect(written[1]).toBe(
+  expect(written[2]).toBe(
     "insert into log.slowquery values (1600000030000000, 'root', 1600000000000000, 3500250, 'select it\\'s')",
   );
   expect(bench.warnings).toEqual(["slow: 3.500 s, user root: select it's"]);
+  await bench.monitor.close();
+});
+
+test('the activity of an interval has its own rows, points and latencies only', async () => {
+  const bench = new Bench();
+  const work = (): void => {
+    bench.monitor.note({ ...slow, kind: 'insert', elapsedMs: 1.5, rows: 40 });
+    bench.monitor.note({ ...slow, kind: 'insert', elapsedMs: 2, rows: 0, code: -1 });
+    bench.monitor.note({ ...slow, elapsedMs: 7, rows: 1000 });
+    bench.points += 5;
+  };
+  work();
+  await bench.interval();
+  work();
+  expect(await bench.interval()).toContain(
+    'insert into log.dn_activity3 values (1600000060000000, 30.000, 45, 2, 3.500, 1, 7.000)',
+  );
   await bench.monitor.close();
 });
 
@@ -101,7 +121,7 @@ test('errors and cluster changes are events; debug and other info lines are not'
   bench.monitor.logger.error('VND', 'vgroup 2 is gone');
   bench.monitor.logger.info('MND', 'dnode 4 is created');
   bench.monitor.logger.info('TDB', 'commit');
-  const [, events] = await bench.interval();
+  const [, , events] = await bench.interval();
   expect(events).toBe(
     "insert into log.log values (1600000030000000, 1, 'VND vgroup 2 is gone', 'h3:6030') " +
       "(1600000030000001, 4, 'MND dnode 4 is created', 'h3:6030')",
@@ -124,7 +144,7 @@ test('events beyond the limit are counted and dropped', async () => {
   const bench = new Bench();
   await bench.interval();
   for (let i = 0; i < 250; i++) bench.monitor.logger.error('VND', `event ${i}`);
-  const [, events] = await bench.interval();
+  const [, , events] = await bench.interval();
   expect(events).not.toContain("'VND event 49'");
   expect(events).toContain("'VND event 50'");
   expect(events).toContain('MON 50 events exceeded the limit');

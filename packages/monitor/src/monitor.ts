@@ -1,9 +1,11 @@
 import { errorMessageOf, type Clock, type Logger } from '@tdnode/common';
 import type { SqlService, StatementEvent } from '@tdnode/taosc';
+import { activityBetween, activityOf, type Activity } from './activity.ts';
 import { BoundedQueue } from './bounded-queue.ts';
 import { eventLogger } from './event-logger.ts';
 import type { HostCounters } from './host-counters.ts';
 import {
+  activityStatement,
   eventStatement,
   sampleStatement,
   schemaStatements,
@@ -48,13 +50,22 @@ export interface MonitorTarget {
   readonly writer: () => Writer | undefined;
   /** Read before each interval, so that `alter dnode` takes effect immediately. */
   readonly intervalSeconds: () => number;
+  /** The schemaless points that all threads have stored since the start. */
+  readonly points: () => number;
+}
+
+/** The counters at the monotonic time `at`. */
+interface Reading {
+  readonly counters: HostCounters;
+  readonly activity: Activity;
+  readonly at: number;
 }
 
 /**
  * The monitor of one dnode (`monitor 1`). Every `monitorInterval` it writes a row of host
- * statistics, and the queued events and slow queries, to the database `log` with ordinary
- * statements. The queues are bounded and keep filling while the database is unavailable. A repeated
- * failure is logged only once.
+ * statistics, one of its activity, and the queued events and slow queries, to the database `log`
+ * with ordinary statements. The queues are bounded and keep filling while the database is
+ * unavailable. A repeated failure is logged only once.
  */
 export class Monitor {
   readonly meter = new StatementMeter();
@@ -66,8 +77,7 @@ export class Monitor {
   readonly #slow = new BoundedQueue<SlowQuery>(QUEUE_LIMIT);
   #target: MonitorTarget | undefined;
   #timer: NodeJS.Timeout | undefined;
-  #before: { readonly counters: HostCounters; readonly at: number } | undefined;
-  #counted = { http: 0, select: 0, insert: 0 };
+  #before: Reading | undefined;
   #hasSchema = false;
   #lastFailure = '';
   #running: Promise<void> | undefined;
@@ -151,14 +161,25 @@ export class Monitor {
       for (const statement of schemaStatements(writer)) await this.#execute(statement);
       this.#hasSchema = true;
     }
-    const now = { counters: await counters(), at: clock.monotonic() };
-    const { before, requests } = { before: this.#before, requests: this.#requests() };
+    const now: Reading = {
+      counters: await counters(),
+      activity: activityOf(this.meter, this.#target!.points()),
+      at: clock.monotonic(),
+    };
+    const before = this.#before;
     this.#before = now;
     if (before !== undefined) {
       const seconds = (now.at - before.at) / MS_PER_SECOND;
+      const activity = activityBetween(before.activity, now.activity);
+      const requests = {
+        http: activity.statements,
+        select: activity.selects,
+        insert: activity.inserts,
+      };
       const sample = sampleOf(before.counters, now.counters, { seconds, requests });
       await this.#execute(sampleStatement(writer, clock.now(), sample));
       this.#isNew = false;
+      await this.#execute(activityStatement(writer, clock.now(), seconds, activity));
     }
     await this.#writeQueues(writer);
   }
@@ -172,23 +193,6 @@ export class Monitor {
     if (events.items.length > 0) await this.#execute(eventStatement(writer, events.items));
     const slow = this.#slow.take();
     if (slow.items.length > 0) await this.#execute(slowQueryStatement(slow.items));
-  }
-
-  /** Returns the number of statements since the last call. */
-  #requests(): { http: number; select: number; insert: number } {
-    const { meter } = this;
-    const now = {
-      http: meter.totalOfAll(),
-      select: meter.total('select'),
-      insert: meter.total('insert'),
-    };
-    const before = this.#counted;
-    this.#counted = now;
-    return {
-      http: now.http - before.http,
-      select: now.select - before.select,
-      insert: now.insert - before.insert,
-    };
   }
 
   async #execute(sql: string): Promise<void> {

@@ -58,6 +58,7 @@ export function startMonitor(
   monitor: Monitor,
   service: SqlService,
   { dnode, settings }: { readonly dnode: Dnode; readonly settings: { readonly config: Config } },
+  points: () => number,
 ): void {
   const { fqdn, serverPort } = settings.config;
   monitor.start({
@@ -67,6 +68,7 @@ export function startMonitor(
         ? { dnodeId: dnode.dnodeId, endPoint: `${fqdn}:${serverPort}` }
         : undefined,
     intervalSeconds: () => settings.config.monitorInterval,
+    points,
   });
 }
 

@@ -22,13 +22,15 @@ export interface RestParts extends Omit<HttpWorkersOptions, 'metrics' | 'follow'
   readonly progress: ReadonlyMap<number, StreamProgress>;
 }
 
-/**
- * Opens the REST port, unless `http` is 0, and returns a handle that closes it. Throws
- * StartupError.
- */
-export async function startRest(
-  parts: RestParts,
-): Promise<{ readonly close: () => Promise<void> } | undefined> {
+/** The open REST port. */
+interface RestPort {
+  /** The schemaless points that its HTTP workers have reported as stored. */
+  readonly workerPoints: () => number;
+  readonly close: () => Promise<void>;
+}
+
+/** Opens the REST port, unless `http` is 0. Throws StartupError. */
+export async function startRest(parts: RestParts): Promise<RestPort | undefined> {
   const { config, monitor, service, protocols, console, isReady } = parts;
   if (config.http !== 1) return undefined;
   const settings = restSettings(config, 1, parts.certificates.tls); // validates the settings before any worker starts
@@ -61,5 +63,8 @@ export async function startRest(
   rest.loadFramework(waitUntilIdle).catch((error: unknown) => {
     logger.error('HTP', `HTTP requests cannot be served: ${reasonOf(error)}`);
   });
-  return { close: async () => void (await Promise.all([rest.close(), workers?.close()])) };
+  return {
+    workerPoints: () => workers?.counts.points ?? 0,
+    close: async () => void (await Promise.all([rest.close(), workers?.close()])),
+  };
 }

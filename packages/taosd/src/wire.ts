@@ -105,7 +105,8 @@ export async function startServices(
     const served = { console, service, certificates, work, isReady, progress };
     const rest = await startRest({ ...own, ...parts, ...served });
     await openPorts(protocols, config);
-    startMonitor(monitor, service, { dnode, settings });
+    const points = (): number => protocols.counts.points + (rest?.workerPoints() ?? 0);
+    startMonitor(monitor, service, { dnode, settings }, points);
     void warnOfDefaultPassword(dnode.mnode, logger);
     const isOn = (): boolean => settings.config.stream === 1;
     streams = startStreams(config, dnode, { logger, isOn, progress, pool, merges, service });

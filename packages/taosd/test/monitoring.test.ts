@@ -38,9 +38,23 @@ test('the log database gets one row of host metrics per interval', async () => {
   expect((await rows('show log.tables')).map(([name]) => name).toSorted()).toEqual([
     'acct_root',
     'dn1',
+    'dn_activity1',
     'log',
     'slowquery',
   ]);
+});
+
+test('the activity of the dnode includes schemaless points', async () => {
+  await rows('create database points keep 36500');
+  const response = await fetch(`${taosd.rest}/influxdb/v1/write?db=points&precision=ms`, {
+    method: 'POST',
+    headers: { Authorization: `Basic ${btoa('root:taosdata')}` },
+    body: Array.from({ length: 5000 }, (_, i) => `cpu v=1 ${1_700_000_000_000 + i}`).join('\n'),
+  });
+  expect(response.status).toBe(204);
+  // The monitor's own rows count too.
+  const sql = 'select count(*) from log.dn_activity where rows_written between 5000 and 5500';
+  await until(async () => expect(await rows(sql)).toEqual([[1]]));
 });
 
 test('errors are recorded as events', async () => {
