@@ -26,11 +26,12 @@ function sharedModules(root) {
       page.onResolve({ filter: /^console:placement$/ }, () => ({
         path: path.join(root, 'packages/mnode/dist/allocate/placement.js'),
       }));
-      // The page uses only pure modules of `common`. The others, and the libraries that they
-      // import, are dropped as unused.
-      const common = path.join(root, 'packages/common/dist');
+      // The page uses only pure modules of `common` and `sql`. The others, and the libraries that
+      // they import, are dropped as unused.
+      const shared = ['common', 'sql'].map((name) => path.join(root, 'packages', name, 'dist'));
       page.onResolve({ filter: /./ }, ({ path: name, resolveDir }) => {
-        if (!resolveDir.startsWith(common)) return undefined;
+        if (!shared.some((folder) => resolveDir.startsWith(folder))) return undefined;
+        if (name.startsWith('@tdnode/')) return undefined;
         if (!name.startsWith('.')) return { external: true, sideEffects: false };
         return { path: path.join(resolveDir, name), sideEffects: false };
       });

@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { pause, until } from '@tdnode/testkit';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import { CHROMIUM, HOSTILE, ask, confirm, logIn, useBrowser } from './console-harness.ts';
@@ -248,6 +249,120 @@ test('a drop in the editor is confirmed and can be undone', async () => {
   await until(async () => (await droppedNames('oops')).length === 0);
 });
 
+async function expectCells(page: Page, cells: readonly string[]): Promise<void> {
+  await until(async () => {
+    expect(await page.getByRole('gridcell').allTextContents()).toEqual(cells);
+  });
+}
+
+test("a displayed time selects its own row, in the browser's zone and in a chosen one", async () => {
+  const { first } = cluster;
+  await sql(first, "create database zones keep 36500 precision 'ns'");
+  await sql(first, 'create table zones.t (ts timestamp, v int)');
+  const rows = [0, 1, 2].map((hour) => `('2021-10-31T0${hour}:30:00.000000007Z', ${hour})`);
+  await sql(first, `insert into zones.t values ${rows.join(' ')}`);
+  const page = await open({ timezoneId: 'Europe/Berlin' }, '/#query');
+  await logIn(page);
+  const zone = page.getByRole('banner').getByLabel('Time zone');
+  expect(await zone.inputValue()).toBe('Europe/Berlin');
+  const clocks = ['02:30:00.000000007+02:00', '02:30:00.000000007+01:00', '03:30:00.000000007'];
+  for (const [v, clock] of clocks.entries()) {
+    await ask(page, `select * from zones.t where ts = '2021-10-31 ${clock}'`);
+    await expectCells(page, [`2021-10-31 ${clock}`, String(v)]);
+  }
+  await ask(page, 'select count(*) from zones.t interval(1d)');
+  await expectCells(page, ['2021-10-31 00:00:00.000000000', '3']);
+  await zone.selectOption('America/Chicago');
+  await expectCells(page, ['2021-10-30 00:00:00.000000000', '3']);
+  await page.reload();
+  await ask(page, "subscribe select * from zones.t where ts < '2022-01-01 07:00:00'");
+  await page.getByText('Live · 0 rows').waitFor();
+  await sql(first, "insert into zones.t values ('2022-01-01T12:00:00Z', 9)");
+  await expectCells(page, ['2022-01-01 06:00:00.000000000', '9']);
+  await zone.selectOption('Asia/Tokyo');
+  await expectCells(page, ['2022-01-01 21:00:00.000000000', '9']);
+});
+
+test('selected statements run in order, and each removal is counted and confirmed', async () => {
+  const page = await open({}, '/#query');
+  await logIn(page);
+  const runAll = async (text: string): Promise<void> => {
+    await page.locator('.editor .cm-content').fill(text);
+    await page.keyboard.press('Control+a');
+    await page.keyboard.press('Control+Enter');
+  };
+  await runAll(`create database script; use script;
+    create table s (ts timestamp, v int, w int) tags (g int, h int); create table n (ts timestamp, v int);
+    insert into t using s tags (1, 1) values (now - 99d, 1, 1) (now - 2h, 2, 2) (now - 1h, 3, 3) n values (now - 99d, 1);
+    select v from t;
+    delete from s where g = 1 and ts >= $from;
+    alter table s drop column w; alter table s drop tag h;
+    alter database script keep 30; drop table t; -- the end`);
+  const dialog = page.getByRole('dialog');
+  for (const [title, count] of [
+    ['Delete rows of script.s', '2 rows will be deleted.'],
+    ['Drop column w of script.s', '1 row will lose a value.'],
+    ['Drop tag h of script.s', '1 table will lose a value.'],
+  ] as const) {
+    await dialog.getByText(count).waitFor();
+    await confirm(page, title);
+  }
+  await dialog.getByText('2 rows older than that will be deleted.').waitFor();
+  await page.keyboard.press('Escape');
+  const notRun = page.getByRole('list', { name: 'Statements' }).getByText('Not run');
+  await until(async () => (await notRun.count()) === 2);
+  await page.getByRole('button', { name: 'select v from t', exact: true }).click();
+  await expectCells(page, ['1', '2', '3']);
+  await runAll('select 1; select nope from t; insert into t values (now, 4)');
+  await page.getByRole('alert').getByText('nope').waitFor();
+  expect(await page.locator('.cm-lintRange-error').innerText()).toBe('nope');
+  expect(await sql(cluster.first, 'select v from script.t')).toEqual([[1]]);
+  await ask(page, 'drop database script');
+  await dialog.getByText('2 rows will be dropped.').waitFor();
+  await confirm(page, 'Drop database script');
+  await page.getByText('Dropped database script.').waitFor();
+  await ask(page, "select 'works'");
+  await expectCells(page, ['works']);
+});
+
+test('old rows are found and charted by a numeric tag, and rows follow a chart', async () => {
+  await sql(cluster.first, 'create table d.grouped (ts timestamp, v int) tags (g int)');
+  for (const g of [1, 2])
+    await sql(
+      cluster.first,
+      `insert into d.g${g} using d.grouped tags (${g}) values (now - 9d, 1) (now - 8d, 2)`,
+    );
+  const page = await open({ timezoneId: 'Asia/Tokyo' }, '/#query');
+  await logIn(page);
+  await ask(
+    page,
+    'select avg(v) from d.grouped where ts >= $from and ts < $to interval($step) group by g',
+  );
+  await page.getByRole('button', { name: 'Go to the table’s rows' }).click();
+  await page.getByText('g=2').waitFor();
+  expect(await page.locator('.u-label').allTextContents()).toEqual(['Asia/Tokyo', 'g=1', 'g=2']);
+  await ask(page, 'describe d.grouped');
+  await page.getByRole('gridcell', { name: 'TAG' }).waitFor();
+});
+
+test('every list whose query fails shows the error instead of claiming to be empty', async () => {
+  const page = await open();
+  await logIn(page);
+  await page.route('**/rest/sqlutc*', (route) =>
+    route.fulfill({ status: 400, json: { code: 11, desc: 'No route' } }),
+  );
+  for (const name of ['Health', 'Alerts', 'Balance', 'Recovery', 'Users']) {
+    await page.getByRole('link', { name, exact: true }).click();
+    await page.getByRole('heading', { name, level: 1 }).waitFor();
+    // The lists about this dnode come from the event stream.
+    const silent = page.locator('.list:visible').filter({ hasNotText: /No route|this dnode/u });
+    await page.getByText('No route').filter({ visible: true }).first().waitFor();
+    await until(async () => {
+      expect(await silent.allInnerTexts()).toEqual([]);
+    });
+  }
+});
+
 test('dropped objects are undropped under another name, or purged', async () => {
   const { first } = cluster;
   const name = '<b>A`; b';
@@ -300,7 +415,7 @@ test('a user with grants sees only the recovery and balance controls that work',
   expect(await page.locator('.balance :is(button, .trouble)').count()).toBe(0);
 });
 
-test('a skewed database is balanced by a job, and its backup is listed', async (context) => {
+test('a skewed database is balanced by a job, its backup is listed, and its outage is named', async (context) => {
   const folder = mkdtempSync(join(tmpdir(), 'console-backups-'));
   const own = new TestCluster({ balance: 0, backupTarget: pathToFileURL(folder).href });
   context.onTestFinished(async () => {
@@ -312,7 +427,7 @@ test('a skewed database is balanced by a job, and its backup is listed', async (
   await sql(dnode, 'create table d.s (ts timestamp, v int) tags (n int)');
   for (let i = 0; i < TABLES; i++)
     await sql(dnode, `insert into d.t${i} using d.s tags (${i}) values (now, 1)`);
-  await own.join();
+  const second = await own.join();
   const page = await open({}, '/', dnode);
   await logIn(page);
   await page.getByRole('link', { name: 'Balance' }).click();
@@ -331,6 +446,12 @@ test('a skewed database is balanced by a job, and its backup is listed', async (
   await sql(dnode, 'backup database d');
   await page.getByRole('button', { name: 'Refresh' }).click();
   await page.getByRole('group', { name: 'Backups' }).getByText('complete').waitFor();
+  await page.getByRole('link', { name: 'Health' }).click();
+  await page.getByText('Only one copy (replica 1): d.').waitFor();
+  await second.stop();
+  await page.getByText(/^d is unavailable.* 1 of 2/u).waitFor();
+  await page.getByRole('link', { name: 'Cluster' }).click();
+  await page.getByRole('heading', { name: '1 database is unavailable' }).waitFor();
   await page.close();
 });
 

@@ -50,7 +50,7 @@ function groupOf(quantity: string, quantities: readonly string[], all: readonly 
   let magnitude = 0;
   for (const line of lines)
     for (const value of all[line]!.values)
-      if (value !== null && Number.isFinite(value))
+      if (typeof value === 'number' && Number.isFinite(value))
         magnitude = Math.max(magnitude, Math.abs(value));
   return { lines, smallest: magnitude, largest: magnitude };
 }

@@ -1,7 +1,8 @@
 /** The chart fits the result, and downsampling loses no peak. */
 import { timeZone } from '@tdnode/common';
 import { expect, test } from 'vitest';
-import { shapeOf, downsample } from './chart-shape.ts';
+import { keysOf } from './chart-keys.ts';
+import { shapeOf, downsample, isolatedPoints, type Lines } from './chart-shape.ts';
 import { csvOf } from './csv.ts';
 import { Column, type Table } from './table.ts';
 
@@ -21,9 +22,10 @@ function table(columns: Record<string, readonly (number | string | null)[]>): Ta
 
 test('timestamps and numbers become one line per group, in time order', () => {
   const answer = table({ ts: [2000, 1000, 2000], v: [5, 1, 7], city: ['a', 'a', 'b'] });
-  expect(shapeOf(answer)).toEqual({
+  expect(shapeOf(answer)).toMatchObject({
     kind: 'lines',
-    times: [1, 2],
+    origin: 1000,
+    times: [0, 1000],
     lines: [
       { name: 'a', column: 'v', values: [1, 5] },
       { name: 'b', column: 'v', values: [null, 7] },
@@ -32,18 +34,58 @@ test('timestamps and numbers become one line per group, in time order', () => {
   });
 });
 
+test.for([
+  ['select avg(v) as v from m interval(1s) group by g', [2]],
+  ['select _wstart, avg(v) v, m.id as g from m partition by id interval(1s)', [2]],
+  ['select ts, avg(v) v, id % 2 as g from m group by 1, 3', [2]],
+  ['select ts, v, id g from (select avg(v) v from m interval(1s) group by id)', [2]],
+  ['select ts, avg(id) v, max(id) g from m partition by id', []],
+] as const)('the keys of %j', ([sql, keys]) => {
+  expect(keysOf(table({ ts: [1], v: [1], g: [1] }), sql)).toEqual(keys);
+});
+
+test('a numeric key splits lines, and rows that share a line and a time are counted', () => {
+  const result = table({ ts: [1, 2, 1, 2], v: [1, 2, 3, 4], g: [7, 7, null, null] });
+  expect(shapeOf(result, [2])).toMatchObject({
+    lines: [
+      { name: 'g=7', values: [1, 2] },
+      { name: 'g=NULL', values: [3, 4] },
+    ],
+    hiddenRows: 0,
+  });
+  expect(shapeOf(result, [])).toMatchObject({ hiddenRows: 2 });
+});
+
+test("a line is interrupted by NULL and by a long pause, but not by another line's rows", () => {
+  const ts = [0, 2, 4, 6, 100, 1, 3];
+  const result = table({ ts, v: [1, 2, null, 4, 5, 8, 9], city: 'aaaaabb'.split('') });
+  const { times, lines } = shapeOf(result) as Lines;
+  expect(times).toEqual([0, 1, 2, 3, 4, 6, 53, 100]);
+  expect(lines[0]!.values).toEqual([1, undefined, 2, null, null, 4, null, 5]);
+  expect(isolatedPoints(lines[0]!.values)).toEqual([5, 7]);
+});
+
+test('rows a nanosecond apart are separate points', () => {
+  const result = table({ ts: [1.7e12, 1.7e12], v: [1, 2] });
+  result.columns[0]!.nanos = Int32Array.of(2, 1);
+  expect(shapeOf(result)).toMatchObject({ lines: [{ values: [2, 1] }], hiddenRows: 0 });
+});
+
 test('a single number is shown as a number, and strings alone have no chart', () => {
   expect(shapeOf(table({ n: [42] }))).toEqual({ kind: 'number', name: 'n', text: '42' });
   expect(shapeOf(table({ city: ['a', 'b'] }))).toBeUndefined();
 });
 
-test('downsampling keeps the peak', () => {
-  const values = Array.from({ length: 100_000 }, (_, i) => (i === 77_777 ? 99 : 1));
+test('downsampling keeps the peak and the gap', () => {
+  const values = Array.from({ length: 100_000 }, (_, i) =>
+    i === 77_777 ? 99 : i === 555 ? null : 1,
+  );
   const { times, lines } = downsample(
     values.map((_, i) => i),
     [{ name: '', column: 'v', values }],
     100,
   );
+  expect(lines[0]!.values).toContain(null);
   expect(times.length).toBeLessThan(400);
   expect(Math.max(...(lines[0]!.values as number[]))).toBe(99);
 });

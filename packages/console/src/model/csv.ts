@@ -2,11 +2,10 @@
 import type { TimeZone } from '@tdnode/common';
 import { RFC_4180, RecordReader, spreadsheetField } from '@tdnode/csv';
 import { readTime } from './result-reader.ts';
-import type { Column, Table } from './table.ts';
+import { BOOL, type Column, type Table } from './table.ts';
 import { timeText } from './time-text.ts';
 
 const ROWS_PER_PIECE = 5000;
-const BOOL = 1;
 
 /**
  * A result in memory, as pieces of text. NULL is an empty field. Times are in the result's zone,

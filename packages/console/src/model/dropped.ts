@@ -22,9 +22,14 @@ export function droppedOf(rows: readonly Row[]): Dropped[] {
   }));
 }
 
-/** The drop that `undrop` would undo. As in `drop`, `table` may name a supertable. */
+/** The drop that `undrop` would undo. */
 export function latestDrop(all: readonly Dropped[], object: DataObject): Dropped | undefined {
-  return all.find(
+  return dropsOf(all, object)[0];
+}
+
+/** All drops of that name. As in `drop`, `table` may name a supertable. */
+export function dropsOf(all: readonly Dropped[], object: DataObject): Dropped[] {
+  return all.filter(
     ({ kind, db, name }) =>
       db === object.db &&
       name === object.name &&

@@ -4,7 +4,7 @@ import { QUOTED } from './statements.ts';
 /** Adjacent pieces in the same quotes are one name with a doubled quote. */
 // Backtracking: only an unterminated name fails, and `QUOTED` then takes the rest of the text.
 const TOKENS = new RegExp(`(?:\`[^\`]*\`)+|${QUOTED}|[\\p{L}\\p{N}_]+|[^\\s;]`, 'gu');
-/** As in `drop table if exists d . t`, and one more. */
+/** More than `subscribe topic t from earliest` has. */
 const MAX_TOKENS = 8;
 
 /** The first few words, names and signs with their positions, without comments and semicolons. */

@@ -1,5 +1,7 @@
-/** Recognizes statements that drop or purge data, and writes the statements that undo a drop or make it final. Pure. */
-import { firstTokens, nameOf } from './first-tokens.ts';
+/** Recognizes statements that remove something, and writes the statements that undo a drop or make it final. Pure. */
+import type { AlterDatabase, AlterTable, Statement } from '@tdnode/sql';
+import { verbOf } from './first-tokens.ts';
+import { tryParse } from './parse.ts';
 import { quoteName } from './quote.ts';
 
 /** A database, supertable or table. */
@@ -10,39 +12,77 @@ export interface DataObject {
   readonly name: string;
 }
 
-/** A statement that must be confirmed. */
-export interface Removal {
-  readonly verb: 'drop' | 'purge';
-  /** Undefined for `purge dropped`, and if the name cannot be read. */
-  readonly object: DataObject | undefined;
+/** What a statement that must be confirmed removes. Only a `drop` can be undone. */
+export type Removal =
+  | { readonly kind: 'drop'; readonly objects: readonly DataObject[] }
+  /** Without an object, everything that is dropped. */
+  | { readonly kind: 'purge'; readonly object: DataObject | undefined }
+  /** `source` is the statement's text after `from`. */
+  | { readonly kind: 'delete'; readonly object: DataObject; readonly source: string }
+  | { readonly kind: 'dropColumn' | 'dropTag'; readonly object: DataObject; readonly name: string }
+  | { readonly kind: 'keep'; readonly object: DataObject; readonly days: number }
+  /** `other` removes no rows, or could not be parsed. */
+  | { readonly kind: 'dropVgroup' | 'dropDnode' | 'split' | 'other' };
+
+/** Any statement with one of these verbs is confirmed, even if this version does not know it. */
+const REMOVING_VERBS: ReadonlySet<string> = new Set(['drop', 'purge', 'delete']);
+
+/** Undefined if the statement needs no confirmation. `db` is the database of unqualified names. */
+export function removalOf(sql: string, db?: string): Removal | undefined {
+  const statement = tryParse(sql);
+  const known = statement && removalOfParsed(statement, sql, db);
+  return known ?? (REMOVING_VERBS.has(verbOf(sql)) ? { kind: 'other' } : undefined);
 }
 
-const KINDS: ReadonlyMap<string, DataObject['kind']> = new Map([
-  ['database', 'database'],
-  ['stable', 'stable'],
-  ['table', 'table'],
-]);
-
-function objectOf(kind: DataObject['kind'], tokens: readonly string[]): DataObject | undefined {
-  const [first = '', dot, second = ''] = tokens;
-  if (tokens.length === 3 && dot === '.' && kind !== 'database')
-    return { kind, db: nameOf(first), name: nameOf(second) };
-  if (tokens.length !== 1) return undefined;
-  const name = nameOf(first);
-  // One pair of quotes may enclose both names: 'd.t'.
-  const at = kind === 'database' || first.startsWith('`') ? -1 : name.indexOf('.');
-  return { kind, db: at < 0 ? undefined : name.slice(0, at), name: name.slice(at + 1) };
+function objectOf(
+  kind: DataObject['kind'],
+  named: { readonly db?: string | undefined; readonly name: string },
+  db?: string,
+): DataObject {
+  return { kind, db: kind === 'database' ? undefined : (named.db ?? db), name: named.name };
 }
 
-/** What a statement drops or purges; undefined for other statements, including drops of topics, users, tokens and dnodes. */
-export function removalOf(sql: string): Removal | undefined {
-  const tokens = firstTokens(sql).map(([token]) => token);
-  const [verb, what = '', third, fourth] = tokens.map((token) => token.toLowerCase());
-  const kind = KINDS.get(what);
-  if (verb !== 'purge' && (verb !== 'drop' || kind === undefined)) return undefined;
-  const ifExists = third === 'if' && fourth === 'exists';
-  const object = kind === undefined ? undefined : objectOf(kind, tokens.slice(ifExists ? 4 : 2));
-  return { verb, object };
+function removalOfParsed(statement: Statement, sql: string, db?: string): Removal | undefined {
+  const { kind } = statement;
+  if (kind === 'dropDatabase') return { kind: 'drop', objects: [objectOf('database', statement)] };
+  if (kind === 'dropTable') {
+    const what = statement.isSupertable ? 'stable' : 'table';
+    return {
+      kind: 'drop',
+      objects: statement.entries.map(({ table }) => objectOf(what, table, db)),
+    };
+  }
+  if (kind === 'purge') {
+    const { object } = statement;
+    return { kind, object: object && objectOf(object.what, object, db) };
+  }
+  if (kind === 'delete') {
+    const { table, end } = statement;
+    return { kind, object: objectOf('table', table, db), source: sql.slice(table.start, end) };
+  }
+  if (kind === 'alterTable') return removalInTable(statement, db);
+  if (kind === 'alterDatabase') return removalInDatabase(statement);
+  if (kind === 'dropVgroup' || kind === 'dropDnode') return { kind };
+  if (kind === 'splitVgroup' || kind === 'balanceDatabase') return { kind: 'split' };
+  if (kind === 'kill' && statement.what === 'stream') return { kind: 'other' };
+  const resetsLog =
+    (kind === 'alterDnode' || kind === 'alterLocal') && statement.name === 'resetlog';
+  return resetsLog ? { kind: 'other' } : undefined;
+}
+
+function removalInTable({ table, action }: AlterTable, db?: string): Removal | undefined {
+  const object = objectOf('table', table, db);
+  if (action.kind === 'dropColumn' || action.kind === 'dropTag')
+    return { kind: action.kind, object, name: action.name };
+  const days = action.kind === 'setOptions' ? (action.keep ?? 0) : 0;
+  return days > 0 ? { kind: 'keep', object, days } : undefined;
+}
+
+function removalInDatabase(statement: AlterDatabase): Removal | undefined {
+  const values = statement.options.findLast(({ name }) => name === 'keep')?.values ?? [];
+  const days = Math.max(0, ...values.map(({ text }) => Number(text)));
+  if (days > 0) return { kind: 'keep', object: objectOf('database', statement), days };
+  return statement.vgroups === undefined ? undefined : { kind: 'split' };
 }
 
 /** `d.t`, for display. */
@@ -50,8 +90,13 @@ export function fullName({ db, name }: DataObject): string {
   return db === undefined ? name : `${db}.${name}`;
 }
 
-function objectSql({ kind, db, name }: DataObject): string {
-  return `${kind} ${db === undefined ? '' : `${quoteName(db)}.`}${quoteName(name)}`;
+/** `d.t`, for SQL. */
+export function quotedName({ db, name }: DataObject): string {
+  return `${db === undefined ? '' : `${quoteName(db)}.`}${quoteName(name)}`;
+}
+
+function objectSql(object: DataObject): string {
+  return `${object.kind} ${quotedName(object)}`;
 }
 
 /** Undoes the latest drop of that name. */

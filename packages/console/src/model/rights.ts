@@ -1,6 +1,9 @@
 /** What `show user privileges` allows a user. Pure. */
 import type { Row } from './table.ts';
 
+/** The server's own users, which cannot log in or be altered. */
+export const INTERNAL_USERS: ReadonlySet<unknown> = new Set(['monitor', '_root']);
+
 /** Whether `user` may write to `db`; without one, to all databases, which statements about a whole database require. */
 export function mayWrite(
   privileges: readonly Row[],

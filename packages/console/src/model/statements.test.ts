@@ -21,5 +21,5 @@ test('finds the statement at or before the cursor', () => {
   expect(at(0)).toBe("select ';' from t");
   expect(at(text.indexOf(';', 12))).toBe("select ';' from t");
   expect(at(text.length)).toContain('show');
-  expect(statementAt(' ; ', 1)).toBeUndefined();
+  expect(statementAt(' ; /* a */ -- b', 1)).toBeUndefined();
 });

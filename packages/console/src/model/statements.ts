@@ -14,14 +14,14 @@ export const QUOTED =
 // Backtracking: `QUOTED` is checked, and the other alternative has no loop.
 const TOKENS = new RegExp(`${QUOTED}|;`, 'gu');
 
-/** Returns all statements. Semicolons inside quotes and comments are not separators. */
+/** Returns all statements. Semicolons inside quotes and comments are not separators, and comments alone are no statement. */
 export function statementsOf(text: string): Span[] {
   const spans: Span[] = [];
   let from = 0;
   const end = (to: number): void => {
     const part = text.slice(from, to);
     const trimmed = part.trim();
-    if (trimmed !== '') {
+    if (trimmed.replaceAll(TOKENS, (token) => (/^[-/]/u.test(token) ? '' : token)).trim() !== '') {
       const start = from + part.indexOf(trimmed);
       spans.push({ from: start, to: start + trimmed.length });
     }

@@ -8,6 +8,8 @@ import { timeText } from './time-text.ts';
 /** How a column's values are stored. */
 export type ColumnKind = 'number' | 'time' | 'text';
 
+/** TDengine's type code for BOOL, whose values are 0 and 1. */
+export const BOOL = 1;
 /** TDengine's type code for TIMESTAMP. */
 const TIMESTAMP = 9;
 /** The type whose values are shown and exported as JSON text. */
@@ -70,6 +72,11 @@ export class Column {
     copy.digits = this.digits;
     copy.hasForeignOffset = this.hasForeignOffset;
     return copy;
+  }
+
+  /** The same values, shared and not copied, printed in another zone. */
+  inZone(zone: TimeZone): Column {
+    return Object.assign(new Column(this.name, this.type, zone), this, { zone });
   }
 
   /** Approximate memory used by `rows` rows, excluding string contents. */

@@ -1,6 +1,5 @@
 /** The CSV file of a result. A result that was truncated for display is fetched again in full. */
 import { csvOf, spreadsheetCsv } from '../model/csv.ts';
-import type { Session } from './session.ts';
 import { postSql, type StatementResult } from './sql.ts';
 
 /** Tells spreadsheets that the file is UTF-8, and the importer that formulas are escaped. */
@@ -8,8 +7,13 @@ const BOM = '\uFEFF';
 
 /** Throws ServerError, or an AbortError if `signal` is aborted. */
 export async function exportCsv(
-  session: Session,
-  { table, truncatedBy, sql, dialect }: Extract<StatementResult, { readonly kind: 'rows' }>,
+  {
+    session,
+    table,
+    truncatedBy,
+    sql,
+    dialect,
+  }: Extract<StatementResult, { readonly kind: 'rows' }>,
   { signal, onRows }: { readonly signal: AbortSignal; readonly onRows: (rows: number) => void },
 ): Promise<Blob> {
   if (truncatedBy === undefined)

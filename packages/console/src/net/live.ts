@@ -52,6 +52,7 @@ export async function followRows(
     onResult({
       kind: 'rows',
       sql,
+      session,
       dialect,
       table: live.table(session.zone),
       elapsedMs,
@@ -73,9 +74,14 @@ export async function followRows(
     live = new LiveRows(notice.column_meta);
     show();
   };
+  const db = session.db === undefined ? '' : `/${encodeURIComponent(session.db)}`;
   const headers = { Authorization: session.authorization };
   try {
-    await readLines(`/rest/subscribe?${query}`, { method: 'POST', headers, body, signal }, take);
+    await readLines(
+      `/rest/subscribe${db}?${query}`,
+      { method: 'POST', headers, body, signal },
+      take,
+    );
     throw new Error(words.ended);
   } finally {
     show();

@@ -14,6 +14,8 @@ export interface Session {
   readonly zone: TimeZone;
   /** The zone of clients that name none; undefined if the browser does not know it. */
   readonly serverZone: TimeZone | undefined;
+  /** On the Query page, the database of the last `use`. */
+  readonly db?: string | undefined;
 }
 
 /** A session in storage. Older consoles stored no zones. */

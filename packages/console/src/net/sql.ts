@@ -11,6 +11,8 @@ export type StatementResult =
   | {
       readonly kind: 'rows';
       readonly sql: string;
+      /** The zone and database in which it ran. */
+      readonly session: Session;
       /** As it was requested. */
       readonly dialect: SqlDialect | undefined;
       readonly table: Table;
@@ -43,7 +45,7 @@ export async function postSql(
   session: Session,
   sql: string,
   {
-    db,
+    db = session.db,
     dialect,
     signal,
     accept,
@@ -94,7 +96,7 @@ export async function runSql(
   const first = table.columns[0];
   if (first?.name === 'affected_rows' && table.columns.length === 1)
     return { kind: 'affected', rows: first.numbers[0] ?? 0, elapsedMs };
-  return { kind: 'rows', sql, dialect, table, elapsedMs, truncatedBy };
+  return { kind: 'rows', sql, session, dialect, table, elapsedMs, truncatedBy };
 }
 
 /**

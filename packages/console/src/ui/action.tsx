@@ -1,3 +1,4 @@
+import type { SqlDialect } from '@tdnode/common';
 import {
   createContext,
   type ComponentChildren,
@@ -10,6 +11,7 @@ import { errorMessageOf } from '../net/server-error.ts';
 import type { Session } from '../net/session.ts';
 import { runSql, type StatementResult } from '../net/sql.ts';
 import { useWords } from '../words/choose.ts';
+import { RemovedCount } from './recovery/removed-count.tsx';
 
 /** An input of an action's dialog. */
 export interface Field {
@@ -17,6 +19,8 @@ export interface Field {
   readonly label: string;
   readonly kind?: 'text' | 'password';
   readonly choices?: readonly string[];
+  /** Display names of the choices. */
+  readonly labels?: Readonly<Record<string, string>>;
   readonly value?: string;
   readonly isOptional?: boolean;
 }
@@ -33,7 +37,11 @@ export interface Action {
   readonly hidesResult?: boolean;
   /** Called on confirmation, for a caller that runs the statements itself. */
   readonly run?: () => void;
+  /** For SQL that the user typed: the editor's session and dialect. */
+  readonly editor?: { readonly session: Session; readonly dialect: SqlDialect | undefined };
   readonly onDone?: () => void;
+  /** Called last, whether it was confirmed or not. */
+  readonly onClose?: () => void;
 }
 
 /** Opens the dialog. */
@@ -55,12 +63,12 @@ const HIDDEN = '••••••';
 /** Resolves with the result to show, if any. */
 async function perform(
   action: Action,
-  session: Session,
+  { session, dialect }: NonNullable<Action['editor']>,
   values: Readonly<Record<string, string>>,
 ): Promise<string | undefined> {
   let result: StatementResult | undefined;
   if (action.run !== undefined) action.run();
-  else for (const sql of action.sql(values)) result = await runSql(session, sql, { dialect: 2 });
+  else for (const sql of action.sql(values)) result = await runSql(session, sql, { dialect });
   action.onDone?.();
   return result?.kind === 'rows' && action.hidesResult !== true
     ? plainText(result.table)
@@ -69,12 +77,11 @@ async function perform(
 
 /**
  * The dialog through which every change goes. It explains the action, collects its inputs, shows
- * the SQL, and runs it on confirmation.
+ * the SQL and how much data it removes, and runs it on confirmation.
  */
 export function ActionDialog({ action, session, onClose }: Props) {
-  const words = useWords();
   const dialog = useRef<HTMLDialogElement>(null);
-  const { fields = [] } = action;
+  const { fields = [], editor: context = { session, dialect: 2 } } = action;
   const [values, setValues] = useState<Record<string, string>>(() =>
     Object.fromEntries(fields.map(({ name, value = '' }) => [name, value])),
   );
@@ -90,7 +97,7 @@ export function ActionDialog({ action, session, onClose }: Props) {
     event.preventDefault();
     setIsBusy(true);
     try {
-      const text = await perform(action, session, values);
+      const text = await perform(action, context, values);
       if (text === undefined) close();
       else setResult(text);
     } catch (error) {
@@ -111,10 +118,7 @@ export function ActionDialog({ action, session, onClose }: Props) {
             onValue={(value) => setValues({ ...values, [field.name]: value })}
           />
         ))}
-        <div class="will-run">
-          <p class="hint">{words.asSql}</p>
-          <pre>{action.sql(shown).join(';\n')}</pre>
-        </div>
+        <Preview statements={action.sql(shown)} {...context} />
         <p role="alert" class="trouble">
           {errorMessage}
         </p>
@@ -126,6 +130,24 @@ export function ActionDialog({ action, session, onClose }: Props) {
         <Buttons action={action} isBusy={isBusy} isDone={result !== undefined} onClose={close} />
       </form>
     </dialog>
+  );
+}
+
+function Preview({
+  statements,
+  ...context
+}: NonNullable<Action['editor']> & { readonly statements: readonly string[] }) {
+  const words = useWords();
+  return (
+    <>
+      <div class="will-run">
+        <p class="hint">{words.asSql}</p>
+        <pre>{statements.join(';\n')}</pre>
+      </div>
+      {statements.map((sql) => (
+        <RemovedCount key={sql} sql={sql} {...context} />
+      ))}
+    </>
   );
 }
 
@@ -192,7 +214,9 @@ function FieldInput({
       ) : (
         <select value={value} onChange={(event) => onValue(event.currentTarget.value)}>
           {choices.map((choice) => (
-            <option key={choice}>{choice}</option>
+            <option key={choice} value={choice}>
+              {field.labels?.[choice] ?? choice}
+            </option>
           ))}
         </select>
       )}

@@ -61,6 +61,10 @@ export function Frame({ session, onSession, onLeave, ...choice }: Props) {
     document.title = `${words.pages[page]} · ${words.title}`;
   }, [page, words]);
   const [action, setAction] = useState<Action | undefined>();
+  const closeAction = (): void => {
+    setAction(undefined);
+    action?.onClose?.();
+  };
   return (
     <ActionContext.Provider value={setAction}>
       <div class="frame">
@@ -76,27 +80,17 @@ export function Frame({ session, onSession, onLeave, ...choice }: Props) {
             <Mark />
             <span>{words.title}</span>
           </a>
-          <nav>
-            {PAGES.map((name) => {
-              const PageIcon = pageIcons[name];
-              return (
-                <a key={name} href={`#${name}`} aria-current={name === page ? 'page' : undefined}>
-                  <PageIcon />
-                  <span>{words.pages[name]}</span>
-                </a>
-              );
-            })}
-          </nav>
+          <Navigation page={page} />
           <ZoneChoice session={session} onSession={onSession} />
           <Preferences {...choice} />
           <button
             type="button"
             class="quiet who"
-            title={words.login.leave}
+            title={session.user}
             onClick={() => onLeave(false)}
           >
-            {session.user}
-            <span class="leave">{words.login.leave}</span>
+            <span class="user">{session.user}</span>
+            {words.login.leave}
           </button>
         </header>
         <Connection live={live} />
@@ -105,10 +99,27 @@ export function Frame({ session, onSession, onLeave, ...choice }: Props) {
         </DropNotices>
         {page !== 'query' && <footer class="release">{live.state?.here['dnode']?.release}</footer>}
         {action !== undefined && (
-          <ActionDialog action={action} session={session} onClose={() => setAction(undefined)} />
+          <ActionDialog action={action} session={session} onClose={closeAction} />
         )}
       </div>
     </ActionContext.Provider>
+  );
+}
+
+function Navigation({ page }: { readonly page: Page }) {
+  const words = useWords();
+  return (
+    <nav>
+      {PAGES.map((name) => {
+        const PageIcon = pageIcons[name];
+        return (
+          <a key={name} href={`#${name}`} aria-current={name === page ? 'page' : undefined}>
+            <PageIcon />
+            <span>{words.pages[name]}</span>
+          </a>
+        );
+      })}
+    </nav>
   );
 }
 

@@ -120,7 +120,7 @@ export function List<T>({
       <Loaded listing={listing} empty={empty}>
         {(rows) => (
           <div class="scroll" tabIndex={0} role="group" aria-label={title}>
-            <table>
+            <table class={columns.length > 3 ? 'wide' : ''}>
               <thead>
                 <tr>
                   {columns.map(({ header, isNumber }) => (

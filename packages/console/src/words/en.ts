@@ -7,6 +7,10 @@ function vnodes(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'vnode' : 'vnodes'} ${ids.join(', ')}`;
 }
 
+function counted(count: string, noun: string): string {
+  return `${count} ${noun}${count === '1' ? '' : 's'}`;
+}
+
 /** The English UI strings. Their type defines what every other dictionary must contain. */
 export const en = {
   language: 'English',
@@ -76,6 +80,7 @@ export const en = {
       'All tables and rows of this vgroup will be lost permanently, unless the host returns first.',
     mnodeLeader: 'mnode, master',
     mnodeFollower: 'mnode',
+    noVariables: (why: string) => `Could not read the cluster’s parameters: ${why}`,
     noVnodes: 'No vnodes',
     log: 'Events',
     nothing: 'No events yet. Vnode moves, dnode status changes and new masters appear here.',
@@ -101,7 +106,7 @@ export const en = {
   /** `subject`: a parameter, port or number; `other`: a dnode that is ready. */
   advice: {
     silent: (_subject: string, _other: string) =>
-      'It has stopped reporting. Its taosd has exited or the network is down: check its log and start it. Vgroups with other replicas remain available.',
+      'It has stopped reporting. Its taosd has exited or the network is down: check its log and start it.',
     neverCame: (_subject: string, other: string) =>
       `It has never reported. Start taosd there, with “firstEp ${other}” in its taos.cfg.`,
     newMaster: (_subject: string, _other: string) =>
@@ -156,10 +161,10 @@ export const en = {
     editor: 'SQL statement',
     run: 'Run',
     stop: 'Cancel',
-    hint: 'Ctrl + Enter runs the statement under the cursor, or what is selected.',
+    hint: 'Ctrl + Enter runs the statement under the cursor, or all that are selected.',
     running: 'Running …',
-    rows: (count: string) => `${count} ${count === '1' ? 'row' : 'rows'}`,
-    changed: (count: string) => `Done. ${count} ${count === '1' ? 'row' : 'rows'} affected.`,
+    rows: (count: string) => counted(count, 'row'),
+    changed: (count: string) => `Done. ${counted(count, 'row')} affected.`,
     cancelled: 'Cancelled; the server has stopped too.',
     databases: 'Databases',
     newest: 'Latest rows',
@@ -211,8 +216,17 @@ export const en = {
     copy: 'Copy',
     copied: 'Copied',
     exporting: (rows: string) => `Cancel export (${rows} rows)`,
-    noChart: 'A chart needs a time and a number in each row, or a single number.',
-    moreLines: 'Only the first 16 lines are drawn.',
+    noChart: 'A chart needs several rows with a time and a number, or a single number.',
+    moreLines: (drawn: number, all: string) => `Only the first ${drawn} of ${all} lines are drawn.`,
+    hiddenRows: (rows: string) =>
+      `Not drawn: ${counted(rows, 'row')} with the time of another row in the same line. Choose or select a column that tells them apart.`,
+    linesBy: 'One line per',
+    emptyRange: 'No rows in this time range.',
+    findRows: 'Go to the table’s rows',
+    noOtherRange: 'The table is empty or has a gap here, or other conditions exclude its rows.',
+    steps: 'Statements',
+    notRun: 'Not run',
+    currentDb: (db: string) => `Database: ${db}`,
     cut: {
       server: (rows: string) =>
         `The server truncates results after ${rows} rows (restfulRowLimit in taos.cfg).`,
@@ -281,6 +295,8 @@ export const en = {
     noVgroups: 'This database has no tables yet.',
     dnodes: 'Dnodes',
     vgroups: 'Vgroups',
+    inFiles: 'In files',
+    unflushed: (rows: string) => `${counted(rows, 'row')} in memory`,
     onDnodes: 'On dnodes',
     rate: 'Rows/s written',
     skew: 'Skew',
@@ -313,7 +329,6 @@ export const en = {
       undrop: (name: string) => `Undrop ${name}`,
       purge: (name: string) => `Purge ${name}`,
     },
-    drop: 'Drop',
     undrop: 'Undrop',
     purge: 'Purge',
     purgeAll: 'Purge all',
@@ -340,6 +355,42 @@ export const en = {
     droppedAt: 'Dropped',
     purgeAt: 'Kept until',
   },
+  removal: {
+    title: 'Run this statement?',
+    dropTables: (count: number) => `Drop ${count} tables`,
+    delete: (table: string) => `Delete rows of ${table}`,
+    dropColumn: (name: string, table: string) => `Drop column ${name} of ${table}`,
+    dropTag: (name: string, table: string) => `Drop tag ${name} of ${table}`,
+    keep: (name: string) => `Change the retention of ${name}`,
+    final: 'This cannot be undone.',
+    onlyBackup: 'This cannot be undone. Only a backup can bring the data back.',
+    split: 'Split vgroups cannot be merged again.',
+    counting: 'Counting …',
+    countFailed: (why: string) => `Could not count what this removes: ${why}`,
+    counts: {
+      drop: (count: string) => `${counted(count, 'row')} will be dropped.`,
+      purge: (count: string) => `${counted(count, 'table')} will be deleted with all rows.`,
+      delete: (count: string) => `${counted(count, 'row')} will be deleted.`,
+      dropColumn: (count: string) => `${counted(count, 'row')} will lose a value.`,
+      dropTag: (count: string) => `${counted(count, 'table')} will lose a value.`,
+      keep: (count: string) => `${counted(count, 'row')} older than that will be deleted.`,
+    },
+  },
+  /** `ids`: the vgroups concerned, of `all` in the database. */
+  availability: {
+    title: 'Availability',
+    headline: (count: number) =>
+      `${count} ${count === 1 ? 'database is' : 'databases are'} unavailable`,
+    unavailable: (db: string) =>
+      `${db} is unavailable: reads and writes of some or all tables fail.`,
+    electing: (db: string) => `${db} is waiting for a master.`,
+    readOnly: (db: string) => `${db} refuses writes: fewer replicas are in sync than its quorum.`,
+    lastCopy: (db: string) => `${db} is down to one copy in sync.`,
+    vgroups: (ids: readonly number[], all: number) =>
+      `Vgroups affected: ${ids.length} of ${all} (ID ${ids.join(', ')}).`,
+    single: (dbs: readonly string[]) =>
+      `Only one copy (replica 1): ${dbs.join(', ')}. Such data is unavailable while its dnode is down, and lost if its disk fails. With three dnodes, run “alter database … replica 3 quorum 2”.`,
+  },
   people: {
     users: 'Users',
     add: 'Add a user',
@@ -350,6 +401,15 @@ export const en = {
     change: 'Change password',
     changeHelp: 'Programs and pages that use the old password have to log in again.',
     drop: 'Remove user',
+    privileges: {
+      super: 'super',
+      read: 'read',
+      readable: 'read',
+      write: 'write',
+      writable: 'read and write',
+      all: 'read and write',
+    },
+    internal: 'Built in; cannot log in.',
     rights: 'Privileges',
     database: 'Database',
     grant: 'Grant a privilege',

@@ -1,5 +1,6 @@
 /** `explain balance` for one database, and the button that carries out its plan. */
 import { balanceOf, type Load, type Step } from '../../model/balance.ts';
+import type { Vnode } from '../../model/cluster-state.ts';
 import { bytesText, countText } from '../../model/format.ts';
 import { quoteName } from '../../model/quote.ts';
 import type { Session } from '../../net/session.ts';
@@ -24,11 +25,19 @@ function stepText({ balance }: Words, step: Step): string {
 }
 
 /** The columns that vgroups and dnodes share. A full bar is twice the mean, or the largest skew if that is more. */
-function loadColumns({ balance, cluster }: Words, loads: readonly Load[]): ListColumn<Load>[] {
+function loadColumns(
+  { balance, cluster }: Words,
+  loads: readonly Load[],
+  vnodesOf: (id: number) => readonly Vnode[],
+): ListColumn<Load>[] {
+  const size = ({ id, bytes }: Load): string => {
+    const rows = vnodesOf(id).reduce((sum, vnode) => sum + vnode.rows, 0);
+    return bytes === 0 && rows > 0 ? balance.unflushed(countText(rows)) : bytesText(bytes);
+  };
   const most = Math.max(2, ...loads.map(({ skew }) => skew));
   return [
     { header: cluster.tables, cell: ({ tables }) => countText(tables), isNumber: true },
-    { header: cluster.bytes, cell: ({ bytes }) => bytesText(bytes), isNumber: true },
+    { header: balance.inFiles, cell: size, isNumber: true },
     { header: balance.rate, cell: ({ rowsPerSecond }) => countText(rowsPerSecond), isNumber: true },
     {
       header: balance.skew,
@@ -42,14 +51,11 @@ function loadColumns({ balance, cluster }: Words, loads: readonly Load[]): ListC
   ];
 }
 
-/** Calls `onStarted` when the balancing job has been submitted. */
-export function DatabaseBalance({ db, live, session, onStarted }: Props) {
-  const words = useWords();
-  const { balance } = words;
+function StartButton({ db, live, onStarted }: Omit<Props, 'session'>) {
+  const { balance } = useWords();
   const act = useOpenAction();
-  const listing = useRows(session, `explain balance database ${quoteName(db)}`, EVERY_MS);
-  const { vgroups, dnodes, steps } = balanceOf(listing.rows ?? []);
-  const isRoot = live.state?.here['dnode']?.privilege === 'super';
+  if (live.state?.here['dnode']?.privilege !== 'super')
+    return <p class="hint">{balance.onlySuper}</p>;
   const start = (): void =>
     act({
       title: balance.startFor(db),
@@ -58,15 +64,31 @@ export function DatabaseBalance({ db, live, session, onStarted }: Props) {
       hidesResult: true,
       onDone: onStarted,
     });
+  return (
+    <button type="button" class="primary" onClick={start}>
+      {balance.start}
+    </button>
+  );
+}
+
+/** Calls `onStarted` when the balancing job has been submitted. */
+export function DatabaseBalance({ db, live, session, onStarted }: Props) {
+  const words = useWords();
+  const { balance } = words;
+  const listing = useRows(session, `explain balance database ${quoteName(db)}`, EVERY_MS);
+  const { vgroups, dnodes, steps } = balanceOf(listing.rows ?? []);
+  const vnodes = Object.values(live.state?.vnodes ?? {}).filter((vnode) => vnode.db === db);
   const ofDnodes: ListColumn<Load>[] = [
     { header: 'dnode', cell: ({ id }) => id },
     { header: words.cluster.endPoint, cell: ({ id }) => live.state?.dnodes[id]?.endPoint },
-    ...loadColumns(words, dnodes),
+    ...loadColumns(words, dnodes, (id) => vnodes.filter(({ dnode }) => dnode === id)),
   ];
   const ofVgroups: ListColumn<Load>[] = [
     { header: 'vgroup', cell: ({ id }) => id },
     { header: balance.onDnodes, cell: (load) => load.dnodes },
-    ...loadColumns(words, vgroups),
+    ...loadColumns(words, vgroups, (id) =>
+      vnodes.filter(({ vgId, role }) => vgId === id && role === 'master'),
+    ),
   ];
   const ofSteps: ListColumn<Step>[] = [
     { header: 'vgroup', cell: ({ vgId }) => vgId },
@@ -94,14 +116,7 @@ export function DatabaseBalance({ db, live, session, onStarted }: Props) {
         columns={ofSteps}
         empty={balance.noSteps}
       >
-        {steps.length > 0 &&
-          (isRoot ? (
-            <button type="button" class="primary" onClick={start}>
-              {balance.start}
-            </button>
-          ) : (
-            <p class="hint">{balance.onlySuper}</p>
-          ))}
+        {steps.length > 0 && <StartButton db={db} live={live} onStarted={onStarted} />}
       </List>
     </>
   );

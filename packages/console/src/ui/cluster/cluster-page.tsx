@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { risksOf } from '../../model/availability.ts';
 import { coloursOf, dnodeCardsOf, type TileSize } from '../../model/dnode-cards.ts';
 import type { ClusterState } from '../../model/cluster-state.ts';
 import { quoteText } from '../../model/quote.ts';
@@ -9,6 +10,7 @@ import type { Words } from '../../words/en.ts';
 import { useOpenAction, type Action } from '../action.tsx';
 import type { Live } from '../use-cluster.ts';
 import { useVariables } from '../use-variables.ts';
+import { Availability } from './availability.tsx';
 import { EventList } from './event-list.tsx';
 import { IngestLine } from './ingest-line.tsx';
 import { Placement } from './placement.tsx';
@@ -20,7 +22,10 @@ interface Props {
 }
 
 /** Summarizes the cluster's status in one sentence. */
-function headline(words: Words, { dnodes, vnodes }: ClusterState): string {
+function headline(words: Words, state: ClusterState): string {
+  const { dnodes, vnodes } = state;
+  const unavailable = risksOf(state).filter(({ risk }) => risk === 'unavailable').length;
+  if (unavailable > 0) return words.availability.headline(unavailable);
   const all = Object.values(vnodes);
   const moving = all.filter(({ move }) => move === 'in').length;
   if (moving > 0) return words.cluster.moving(moving);
@@ -36,7 +41,7 @@ export function ClusterPage({ live, session }: Props) {
   const act = useOpenAction();
   const [size, setSize] = useState<TileSize>('tables');
   const { state } = live;
-  const variables = useVariables(session);
+  const { variables, errorMessage } = useVariables(session);
   const cards = useMemo(
     () => (state === undefined ? [] : dnodeCardsOf(state, size)),
     [state, size],
@@ -49,6 +54,7 @@ export function ClusterPage({ live, session }: Props) {
         <h1 aria-live="polite">{headline(words, state)}</h1>
         <IngestLine rates={live.rates.rates} at={live.at} />
       </div>
+      <Availability state={state} />
       <Legend state={state} size={size} onSize={setSize}>
         {isRoot && (
           <button type="button" onClick={() => act(addDnode(words))}>
@@ -65,6 +71,7 @@ export function ClusterPage({ live, session }: Props) {
         />
         <EventList events={live.events} zone={session.zone} />
         <Placement state={state} variables={variables} />
+        {errorMessage !== '' && <p class="trouble">{words.cluster.noVariables(errorMessage)}</p>}
       </div>
     </div>
   );
@@ -103,8 +110,10 @@ function Legend({
           </li>
         ))}
       </ul>
-      <fieldset class="choice">
-        <legend>{words.cluster.sizeBy}</legend>
+      <span id="tile-size" class="hint">
+        {words.cluster.sizeBy}
+      </span>
+      <fieldset class="choice" aria-labelledby="tile-size">
         {(['tables', 'bytes'] as const).map((one) => (
           <label key={one}>
             <input type="radio" name="size" checked={one === size} onChange={() => onSize(one)} />

@@ -180,7 +180,7 @@ function DropButton({ card: { endPoint } }: { readonly card: DnodeCard }) {
 }
 
 /** Describes a vnode in one line. */
-function describeVnode({ cluster }: Words, tile: Tile, { arrivals, at }: Live): string {
+function describeVnode({ cluster, balance }: Words, tile: Tile, { arrivals, at }: Live): string {
   const { key, vgId, db, role, tables, bytes, lag, move, progress, damage } = tile;
   const leftMs = estimateRemainingMs(progress, at - (arrivals.get(key) ?? at));
   const place =
@@ -193,7 +193,7 @@ function describeVnode({ cluster }: Words, tile: Tile, { arrivals, at }: Live): 
     `${cluster.vnode(vgId)} · ${db}`,
     place,
     cluster.tableCount(countText(tables)),
-    bytesText(bytes),
+    bytes === 0 && tile.rows > 0 ? balance.unflushed(countText(tile.rows)) : bytesText(bytes),
     ...(lag > 0 ? [cluster.lag(countText(lag))] : []),
     ...(damage === '' ? [] : [cluster.damaged(damage)]),
   ].join(' · ');

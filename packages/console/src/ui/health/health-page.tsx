@@ -6,6 +6,7 @@ import { timeCell } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { useOpenAction } from '../action.tsx';
+import { Availability } from '../cluster/availability.tsx';
 import { List, useRows, type ListColumn } from '../list.tsx';
 import { useLiveListing, type Live } from '../use-cluster.ts';
 import { MemoryList } from './memory-list.tsx';
@@ -46,6 +47,7 @@ export function HealthPage({ live, session }: Props) {
   return (
     <div class="health page">
       <h1>{words.pages.health}</h1>
+      {live.state !== undefined && <Availability state={live.state} />}
       <KeyMetrics live={live} rates={rates} />
       {isRoot && <Running session={session} />}
       {hasLog && <Slow session={session} />}

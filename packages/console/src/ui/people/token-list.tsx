@@ -48,7 +48,7 @@ export function TokenList({ session, isRoot, users }: Props) {
       cell: (row) => timeCell(row['expire_time'], session.zone),
     },
     {
-      header: people.dropToken,
+      header: '',
       cell: (row) =>
         isRoot && (
           <button type="button" onClick={() => drop(row)}>

@@ -1,4 +1,5 @@
 import { quoteName, quoteText } from '../../model/quote.ts';
+import { INTERNAL_USERS } from '../../model/rights.ts';
 import type { Row } from '../../model/table.ts';
 import { timeCell } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
@@ -7,7 +8,7 @@ import type { Words } from '../../words/en.ts';
 import { useOpenAction, type Action } from '../action.tsx';
 import { List, useRows, type ListColumn } from '../list.tsx';
 import type { Live } from '../use-cluster.ts';
-import { RightsList } from './rights-list.tsx';
+import { RightsList, privilegeText } from './rights-list.tsx';
 import { TokenList } from './token-list.tsx';
 
 interface Props {
@@ -17,8 +18,6 @@ interface Props {
 
 const EVERY_MS = 15_000;
 const PRIVILEGES = ['read', 'write', 'super'] as const;
-/** Internal users, which cannot be used to log in. */
-const INTERNAL_USERS: ReadonlySet<unknown> = new Set(['monitor', '_root']);
 
 function addUser({ people }: Words, onDone: () => void): Action {
   return {
@@ -26,7 +25,13 @@ function addUser({ people }: Words, onDone: () => void): Action {
     fields: [
       { name: 'name', label: people.name },
       { name: 'password', label: people.password, kind: 'password' },
-      { name: 'right', label: people.right, choices: PRIVILEGES, value: 'read' },
+      {
+        name: 'right',
+        label: people.right,
+        choices: PRIVILEGES,
+        labels: { ...people.privileges, write: people.privileges.writable },
+        value: 'read',
+      },
     ],
     sql: ({ name = '', password = '', right = 'read' }) => [
       `create user ${quoteName(name)} pass ${quoteText(password)}`,
@@ -45,6 +50,16 @@ function changePassword({ people }: Words, name: string): Action {
   };
 }
 
+function dropUser({ people, removal }: Words, name: string, onDone: () => void): Action {
+  return {
+    title: `${people.drop}: ${name}`,
+    help: removal.final,
+    sql: () => [`drop user ${quoteName(name)}`],
+    isDangerous: true,
+    onDone,
+  };
+}
+
 /** Manages users, their privileges and their tokens. */
 export function UsersPage({ live, session }: Props) {
   const words = useWords();
@@ -52,10 +67,10 @@ export function UsersPage({ live, session }: Props) {
   const act = useOpenAction();
   const listing = useRows(session, 'show users', EVERY_MS);
   const isRoot = live.state?.here['dnode']?.privilege === 'super';
-  const mayChange = (name: unknown): boolean =>
-    (isRoot && !INTERNAL_USERS.has(name)) || name === session.user;
+  const mayChange = (name: unknown): boolean => isRoot || name === session.user;
   const tools = (row: Row): preact.JSX.Element => {
     const name = String(row['name']);
+    if (INTERNAL_USERS.has(name)) return <p class="buttons hint">{people.internal}</p>;
     return (
       <div class="buttons">
         {mayChange(name) && (
@@ -63,18 +78,8 @@ export function UsersPage({ live, session }: Props) {
             {people.change}
           </button>
         )}
-        {isRoot && name !== 'root' && !INTERNAL_USERS.has(name) && (
-          <button
-            type="button"
-            onClick={() =>
-              act({
-                title: `${people.drop}: ${name}`,
-                sql: () => [`drop user ${quoteName(name)}`],
-                isDangerous: true,
-                onDone: listing.reload,
-              })
-            }
-          >
+        {isRoot && name !== 'root' && (
+          <button type="button" onClick={() => act(dropUser(words, name, listing.reload))}>
             {people.drop}
           </button>
         )}
@@ -86,7 +91,7 @@ export function UsersPage({ live, session }: Props) {
     .filter((name) => !INTERNAL_USERS.has(name));
   const columns: ListColumn<Row>[] = [
     { header: people.name, cell: (row) => row['name'] },
-    { header: people.right, cell: (row) => row['privilege'] },
+    { header: people.right, cell: (row) => privilegeText(people, row) },
     {
       header: people.since,
       cell: (row) => timeCell(row['create_time'], session.zone),

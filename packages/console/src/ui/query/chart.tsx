@@ -1,15 +1,19 @@
-import type { TimeZone } from '@tdnode/common';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { valueAxes, type ValueAxis } from '../../model/chart-axes.ts';
-import { shapeOf, type Shape } from '../../model/chart-shape.ts';
-import type { Table } from '../../model/table.ts';
-import { timeText } from '../../model/time-text.ts';
+import { isolatedPoints, shapeOf, type Lines } from '../../model/chart-shape.ts';
+import { timeLabels, timeTicks, valueLabel } from '../../model/chart-ticks.ts';
+import { countText } from '../../model/format.ts';
+import { BOOL, type Table } from '../../model/table.ts';
 import { useWords } from '../../words/choose.ts';
 import type { RangeControl } from './use-time-range.ts';
 
-/** The style sheet's database colours, lightened for thin lines. */
-const COLOURS = [200, 42, 295, 150, 5, 255, 100, 55].map((hue) => `oklch(0.62 0.14 ${hue})`);
+/** One colour per line: the style sheet's database hues, then lighter ones for dashed lines. */
+const HUES = [200, 42, 295, 150, 350, 255, 100, 20];
+const COLOURS = [
+  ...HUES.map((hue, i) => `oklch(${i === HUES.length - 1 ? '0.55 0.03' : '0.62 0.14'} ${hue})`),
+  ...HUES.map((hue) => `oklch(0.73 0.17 ${hue + 20})`),
+];
 
 /**
  * Draws a result as a chart. Dragging zooms in and a double click zooms out, changing the shared
@@ -17,14 +21,17 @@ const COLOURS = [200, 42, 295, 150, 5, 255, 100, 55].map((hue) => `oklch(0.62 0.
  */
 export function Chart({
   table,
+  keys,
   range,
 }: {
   readonly table: Table;
+  /** The columns that split the rows into lines; by default, the strings. */
+  readonly keys?: readonly number[];
   /** Undefined if the statement does not use the time range. */
   readonly range: RangeControl | undefined;
 }) {
   const words = useWords();
-  const shape = useMemo(() => shapeOf(table), [table]);
+  const shape = useMemo(() => shapeOf(table, keys), [table, keys]);
   if (shape === undefined) return <p class="no-chart hint">{words.query.noChart}</p>;
   if (shape.kind === 'number')
     return (
@@ -35,13 +42,27 @@ export function Chart({
     );
   return (
     <figure class="chart">
-      <Plot zone={table.columns[0]!.zone} shape={shape} range={range} />
-      {shape.omitted > 0 && <figcaption class="hint">{words.query.moreLines}</figcaption>}
+      <Plot table={table} shape={shape} range={range} />
+      <figcaption>
+        {shape.omitted > 0 && (
+          <p class="hint">
+            {words.query.moreLines(
+              shape.lines.length,
+              countText(shape.lines.length + shape.omitted),
+            )}
+          </p>
+        )}
+        {shape.hiddenRows > 0 && (
+          <p class="trouble">{words.query.hiddenRows(countText(shape.hiddenRows))}</p>
+        )}
+      </figcaption>
     </figure>
   );
 }
 
-const MS = 1000;
+const PIXELS_PER_TIME = 85;
+/** With fewer times than this, every point is marked. */
+const FEW_TIMES = 60;
 /** The chart gets one value axis per this much width, within `MIN_AXES` and `MAX_AXES`. */
 const PIXELS_PER_AXIS = 150;
 const [MIN_AXES, MAX_AXES] = [2, 6];
@@ -62,6 +83,7 @@ function axisOptions(axes: readonly ValueAxis[], base: uPlot.Axis): uPlot.Axis[]
     scale: `y${i}`,
     side: i % 2 === 0 ? LEFT : RIGHT,
     grid: { ...base.grid, show: i === 0 },
+    values: (_, ticks) => ticks.map(valueLabel),
     size: (_, values: readonly (string | null)[] | null) =>
       TICK_PIXELS +
       CHARACTER_PIXELS * Math.max(3, ...(values ?? []).map((text) => text?.length ?? 0)),
@@ -74,16 +96,56 @@ function axisOptions(axes: readonly ValueAxis[], base: uPlot.Axis): uPlot.Axis[]
   }));
 }
 
-function Plot({
-  zone,
-  shape,
-  range,
-}: {
-  readonly zone: TimeZone;
-  readonly shape: Extract<Shape, { kind: 'lines' }>;
+function timeAxis({ origin, time: { zone } }: Lines, base: uPlot.Axis): uPlot.Axis {
+  return {
+    ...base,
+    splits: ({ bbox, width }, _, from, to) => {
+      const count = Math.max(2, (bbox.width / devicePixelRatio || width) / PIXELS_PER_TIME);
+      return timeTicks(origin + from, origin + to, count, zone).map((at) => at - origin);
+    },
+    values: (_, ticks) =>
+      timeLabels(
+        ticks.map((at) => origin + at),
+        zone,
+      ),
+  };
+}
+
+function seriesOptions(
+  { columns }: Table,
+  { time, times, rowAt, lines }: Lines,
+  axes: readonly ValueAxis[],
+): uPlot.Series[] {
+  const bools = new Set(columns.filter(({ type }) => type === BOOL).map(({ name }) => name));
+  return [
+    { label: time.zone.name, value: (_, at) => (rowAt.has(at) ? time.textAt(rowAt.get(at)!) : '') },
+    ...lines.map(({ name, column, values }, i): uPlot.Series => ({
+      label: name,
+      scale: `y${axes.findIndex((axis) => axis.lines.includes(i))}`,
+      stroke: colourOf(i),
+      width: 1.5,
+      value: (_, value: number | null | undefined) => String(value ?? ''),
+      points: {
+        show: true,
+        fill: colourOf(i),
+        size: 4,
+        filter: times.length < FEW_TIMES ? null : isolatedPoints(values),
+      },
+      ...(i >= HUES.length && { dash: [6, 3] }),
+      ...(bools.has(column) && { paths: uPlot.paths.stepped!({ align: 1 }) }),
+    })),
+  ];
+}
+
+interface PlotProps {
+  readonly table: Table;
+  readonly shape: Lines;
   readonly range: RangeControl | undefined;
-}) {
+}
+
+function Plot({ table, shape, range }: PlotProps) {
   const host = useRef<HTMLDivElement>(null);
+  const legend = useRef<HTMLDivElement>(null);
   const rangeRef = useRef(range);
   rangeRef.current = range;
   useEffect(() => {
@@ -93,44 +155,30 @@ function Plot({
     const axis = { stroke: ink, grid, ticks: grid, font: '12px "Host Grotesk", sans-serif' };
     const size = (): { width: number; height: number } => ({
       width: element.clientWidth,
-      height: Math.max(160, element.clientHeight - 34),
+      height: element.clientHeight,
     });
     const axesThatFit = Math.floor((element.clientWidth || innerWidth) / PIXELS_PER_AXIS);
     const axes = valueAxes(shape.lines, Math.min(MAX_AXES, Math.max(MIN_AXES, axesThatFit)));
+    const zoom = (plot: uPlot): void => {
+      const { left, width } = plot.select;
+      const at = (px: number): number => shape.origin + plot.posToVal(px, 'x');
+      if (width > 0) rangeRef.current?.zoomTo(Math.floor(at(left)), Math.ceil(at(left + width)));
+    };
     const plot = new uPlot(
       {
         ...size(),
-        axes: [axis, ...axisOptions(axes, axis)],
+        scales: { x: { time: false } },
+        padding: [null, axes.length === 1 ? PIXELS_PER_TIME / 2.5 : null, null, null],
+        axes: [timeAxis(shape, axis), ...axisOptions(axes, axis)],
+        legend: { mount: (_, made) => legend.current!.replaceChildren(made) },
         cursor: {
           drag: { setScale: range === undefined },
           ...(range !== undefined && {
             bind: { dblclick: () => () => (rangeRef.current?.zoomOut(), null) },
           }),
         },
-        hooks: {
-          setSelect: [
-            (plot) => {
-              const { left, width } = plot.select;
-              const at = (px: number): number => Math.round(plot.posToVal(px, 'x') * MS);
-              if (width > 0) rangeRef.current?.zoomTo(at(left), at(left + width));
-            },
-          ],
-        },
-        series: [
-          {
-            label: '',
-            value: (_, at) =>
-              at === null ? '' : timeText(Math.round(at * MS), zone, { digits: 3 }),
-          },
-          ...shape.lines.map(({ name }, i) => ({
-            label: name,
-            scale: `y${axes.findIndex(({ lines }) => lines.includes(i))}`,
-            stroke: colourOf(i),
-            width: 1.5,
-            spanGaps: true,
-            points: { show: shape.times.length < 60 },
-          })),
-        ],
+        hooks: { setSelect: [zoom] },
+        series: seriesOptions(table, shape, axes),
       },
       [[...shape.times], ...shape.lines.map(({ values }) => [...values])],
       element,
@@ -142,5 +190,10 @@ function Plot({
       plot.destroy();
     };
   }, [shape]);
-  return <div class="plot" ref={host} />;
+  return (
+    <>
+      <div class="plot" ref={host} />
+      <div class="plot-legend" ref={legend} />
+    </>
+  );
 }

@@ -12,8 +12,14 @@ import { Compartment, EditorState, type Extension } from '@codemirror/state';
 import { EditorView, keymap } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
 import { minimalSetup } from 'codemirror';
-import { statementAt, type Span } from '../../model/statements.ts';
+import { statementAt, statementsOf, type Span } from '../../model/statements.ts';
 import { functions, keywords } from 'console:dialect';
+
+/** A statement and its position in the editor. */
+export interface EditorStatement {
+  readonly span: Span;
+  readonly text: string;
+}
 
 const TYPES =
   'timestamp bool tinyint smallint int bigint unsigned float double binary nchar varchar varbinary json';
@@ -120,14 +126,20 @@ export class Editor {
     });
   }
 
-  /** The selection, or else the statement at the cursor. */
-  get toRun(): { readonly span: Span; readonly text: string } | undefined {
+  /** The selected statements, or else the one at the cursor. */
+  get toRun(): EditorStatement[] {
     closeCompletion(this.#view);
     const { state } = this.#view;
     const { from, to, head } = state.selection.main;
     const text = state.doc.toString();
-    const span = from === to ? statementAt(text, head) : { from, to };
-    return span === undefined ? undefined : { span, text: text.slice(span.from, span.to) };
+    const spans =
+      from === to
+        ? [statementAt(text, head)].filter((span) => span !== undefined)
+        : statementsOf(text.slice(from, to)).map((span) => ({
+            from: from + span.from,
+            to: from + span.to,
+          }));
+    return spans.map((span) => ({ span, text: text.slice(span.from, span.to) }));
   }
 
   /** Sets the names offered by completion. */
@@ -148,7 +160,11 @@ export class Editor {
 
   /** Underlines an error, or clears the underline if undefined. */
   setError(error: (Span & { readonly message: string }) | undefined): void {
-    const found = error === undefined ? [] : [{ ...error, severity: 'error' as const }];
+    // The text may have been shortened while the statement ran.
+    const found =
+      error === undefined || error.to > this.#view.state.doc.length
+        ? []
+        : [{ ...error, severity: 'error' as const }];
     this.#view.dispatch(setDiagnostics(this.#view.state, found));
   }
 

@@ -3,12 +3,10 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { countText } from '../../model/format.ts';
 import { exportCsv } from '../../net/export.ts';
 import { errorMessageOf } from '../../net/server-error.ts';
-import type { Session } from '../../net/session.ts';
 import type { StatementResult } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 
 interface Props {
-  readonly session: Session;
   readonly result: Extract<StatementResult, { readonly kind: 'rows' }>;
 }
 
@@ -22,7 +20,7 @@ function save(file: Blob): void {
 }
 
 /** The CSV button, and the reason if the export fails. */
-export function ExportButton({ session, result }: Props) {
+export function ExportButton({ result }: Props) {
   const words = useWords().query;
   const running = useRef<AbortController | undefined>(undefined);
   const [rows, setRows] = useState<number | undefined>(undefined);
@@ -33,7 +31,7 @@ export function ExportButton({ session, result }: Props) {
     setFailure('');
     setRows(0);
     try {
-      save(await exportCsv(session, result, { signal, onRows: setRows }));
+      save(await exportCsv(result, { signal, onRows: setRows }));
     } catch (error) {
       if (!signal.aborted) setFailure(errorMessageOf(error));
     } finally {

@@ -4,6 +4,7 @@
  */
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Column, Table } from '../../model/table.ts';
+import { isRepeated } from '../../model/time-text.ts';
 
 const ROW_PX = 28;
 /**
@@ -13,19 +14,36 @@ const ROW_PX = 28;
 const MAX_HEIGHT_PX = 8_000_000;
 const SPARE_ROWS = 6;
 const CHAR_PX = 8;
-const WIDTHS_PX = [64, 420] as const;
+const [MIN_WIDTH_PX, MAX_WIDTH_PX] = [64, 420];
+/** The last column hides no other, so it may be wider. */
+const MAX_LAST_WIDTH_PX = 8000;
 const SAMPLED_ROWS = 200;
 
 /**
  * Estimates a column's width from rows sampled across the table, so that it stays constant while
  * scrolling.
  */
-function widthOf(column: Column, rows: number): number {
-  let longest = column.name.length;
+function widthOf(column: Column, rows: number, isLast: boolean): number {
+  let longest = lengthOf(column.name);
   const samples = Math.min(rows, SAMPLED_ROWS);
+  // A time must never lose its offset to an ellipsis, even if no sample has one.
+  const withOffset =
+    column.kind === 'time' &&
+    column.numbers.subarray(0, rows).some((ms) => !Number.isNaN(ms) && isRepeated(ms, column.zone));
   for (let i = 1; i <= samples; i++)
-    longest = Math.max(longest, column.textAt(Math.floor((i * rows) / samples) - 1).length);
-  return Math.min(WIDTHS_PX[1], Math.max(WIDTHS_PX[0], longest * CHAR_PX + 26));
+    longest = Math.max(
+      longest,
+      lengthOf(column.textAt(Math.floor((i * rows) / samples) - 1, withOffset)),
+    );
+  return Math.min(
+    isLast ? MAX_LAST_WIDTH_PX : MAX_WIDTH_PX,
+    Math.max(MIN_WIDTH_PX, longest * CHAR_PX + 26),
+  );
+}
+
+/** East Asian characters count twice. */
+function lengthOf(text: string): number {
+  return text.replaceAll(/[\u2E80-\uFFEF]/gu, '..').length;
 }
 
 /** A new table is shown from its top. A live one stays at its newest row, unless the user has scrolled away from it. */
@@ -41,7 +59,8 @@ export function Grid({
   const [view, setView] = useState({ top: 0, height: 400 });
   const { columns, rows } = table;
   const template = useMemo(
-    () => columns.map((column) => `${widthOf(column, rows)}px`).join(' '),
+    () =>
+      columns.map((column, i) => `${widthOf(column, rows, i === columns.length - 1)}px`).join(' '),
     [table],
   );
   useLayoutEffect(() => {
@@ -81,13 +100,7 @@ export function Grid({
       aria-rowcount={rows + 1}
       style={{ '--columns': template }}
     >
-      <div class="grid-head" role="row">
-        {columns.map((column, i) => (
-          <span key={i} role="columnheader" class={column.kind}>
-            {column.name}
-          </span>
-        ))}
-      </div>
+      <Head columns={columns} />
       <div class="grid-body" role="rowgroup" style={{ height: `${height}px` }}>
         <div style={{ transform: `translateY(${Math.max(0, offset)}px)` }} role="presentation">
           {Array.from({ length: to - from }, (_, i) => (
@@ -95,6 +108,18 @@ export function Grid({
           ))}
         </div>
       </div>
+    </div>
+  );
+}
+
+function Head({ columns }: { readonly columns: readonly Column[] }) {
+  return (
+    <div class="grid-head" role="row">
+      {columns.map(({ name, kind }, i) => (
+        <span key={i} role="columnheader" class={kind} title={name}>
+          {name}
+        </span>
+      ))}
     </div>
   );
 }
@@ -108,7 +133,7 @@ function Row({ columns, row }: { readonly columns: readonly Column[]; readonly r
             NULL
           </span>
         ) : (
-          <span key={i} role="gridcell" class={column.kind}>
+          <span key={i} role="gridcell" class={column.kind} title={column.textAt(row)}>
             {column.textAt(row)}
           </span>
         ),

@@ -30,11 +30,9 @@ export function chartSql(table: string, columns: readonly ColumnInfo[]): string 
 export async function filledRange(
   session: Session,
   table: string,
-  timeColumn: string,
   range: TimeRange,
 ): Promise<TimeRange | undefined> {
-  const time = quoteName(timeColumn);
-  const [row] = await queryRows(session, `select first(${time}), last(${time}) from ${table}`);
+  const [row] = await queryRows(session, `select first(_c0), last(_c0) from ${table}`);
   const [first, last] = Object.values(row ?? {}).map(Number);
   if (first === undefined || last === undefined) return undefined;
   const { from, to } = endsOf(range, Date.now());

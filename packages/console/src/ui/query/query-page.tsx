@@ -26,6 +26,7 @@ interface Props {
 }
 
 const KEY = 'tdnode-sheets';
+const DB_KEY = 'tdnode-database';
 const FIRST_TEXT = 'show databases;\n';
 
 /** The editor tabs, persisted in `sessionStorage` across reloads. */
@@ -45,12 +46,27 @@ function useEditorTabs(): readonly [
   return [tabs, change];
 }
 
+/**
+ * The session with the database of the last `use`. The server remembers that per connection, and a
+ * browser has several, so each request must name it.
+ */
+function useEditorSession(session: Session): readonly [Session, (db: string) => void] {
+  const key = `${DB_KEY}:${session.user}`;
+  const [db, setDb] = useState(() => sessionStorage.getItem(key) ?? undefined);
+  const onUse = (name: string): void => {
+    sessionStorage.setItem(key, name);
+    setDb(name);
+  };
+  return [useMemo(() => ({ ...session, db }), [session, db]), onUse];
+}
+
 /** The Query page: the schema tree on the left, and editor tabs with their results. */
 export function QueryPage({ live, session }: Props) {
   const words = useWords();
   const [tabs, change] = useEditorTabs();
   const editors = useRef(new Map<number, Editor>());
   const range = useTimeRange();
+  const [editorSession, onUse] = useEditorSession(session);
   const dialect = useDialect();
   const names = Object.keys(live.state?.databases ?? {}).join('\n');
   const dbs = useMemo(() => (names === '' ? [] : names.split('\n')), [names]);
@@ -58,8 +74,9 @@ export function QueryPage({ live, session }: Props) {
   const runGenerated = (sql: string): void =>
     change((before) => withGenerated(before, `${sql};\n`));
   const draw = async (table: string, columns: readonly ColumnInfo[]): Promise<void> => {
-    const filled = await filledRange(session, table, columns[0]!.name, range.range);
-    if (filled !== undefined) range.choose(filled);
+    // If the table cannot be read, the chart's own query shows why.
+    const [filled] = await Promise.allSettled([filledRange(session, table, range.range)]);
+    if (filled.status === 'fulfilled' && filled.value !== undefined) range.choose(filled.value);
     runGenerated(chartSql(table, columns));
   };
   return (
@@ -80,7 +97,8 @@ export function QueryPage({ live, session }: Props) {
             key={tab.id}
             tab={tab}
             isActive={tab.id === tabs.activeId}
-            session={session}
+            session={editorSession}
+            onUse={onUse}
             schema={schema}
             range={range}
             dialect={dialect}

@@ -1,15 +1,16 @@
-import { useEffect, useState } from 'preact/hooks';
-import { shapeOf } from '../../model/chart-shape.ts';
+import type { TimeZone } from '@tdnode/common';
+import { useEffect, useId, useMemo, useState } from 'preact/hooks';
+import { chartKindOf } from '../../model/chart-shape.ts';
 import { csvOf } from '../../model/csv.ts';
 import { countText } from '../../model/format.ts';
 import type { Table } from '../../model/table.ts';
-import type { Session } from '../../net/session.ts';
 import type { StatementResult } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
-import { Chart } from './chart.tsx';
+import { EmptyRange } from './empty-range.tsx';
 import { ExportButton } from './export-button.tsx';
 import { Grid } from './grid.tsx';
 import { isPlan, PlanView } from './plan-view.tsx';
+import { QueryChart } from './query-chart.tsx';
 import type { RangeControl } from './use-time-range.ts';
 
 type Rows = Extract<StatementResult, { readonly kind: 'rows' }>;
@@ -32,39 +33,46 @@ function copy({ columns, rows }: Table): void {
   document.execCommand('copy');
 }
 
-/** Shows a result as a grid, a chart or a plan, with copy and export buttons. */
-export function ResultView({
-  session,
-  result,
-  isOverTime,
-  range,
-}: {
-  readonly session: Session;
+interface Props {
   readonly result: Rows;
-  /**
-   * Whether the statement uses the time range. If so, the chart is shown first and zooming reruns
-   * the statement.
-   */
-  readonly isOverTime: boolean;
-  readonly range: RangeControl;
-}) {
+  /** The session's zone, which may have changed since the statement ran. */
+  readonly zone: TimeZone;
+  /** Set if the statement uses the time range. The chart is then shown first, and zooming reruns it. */
+  readonly range: RangeControl | undefined;
+}
+
+/** Shows a result as a grid, a chart or a plan, with copy and export buttons. */
+export function ResultView({ result, zone, range }: Props) {
   const words = useWords().query;
-  const { table, truncatedBy } = result;
-  const [isChart, setIsChart] = useState(() => isOverTime || shapeOf(table)?.kind === 'number');
+  const id = useId();
+  const { truncatedBy, session, sql } = result;
+  const table = useMemo(
+    () => ({ ...result.table, columns: result.table.columns.map((column) => column.inZone(zone)) }),
+    [result, zone],
+  );
+  const [wantsChart, setWantsChart] = useState<boolean | undefined>();
+  const kind = chartKindOf(table);
+  const isChart = kind !== undefined && (wantsChart ?? (range !== undefined || kind === 'number'));
   const [isCopied, setIsCopied] = useState(false);
   useEffect(() => setIsCopied(false), [table]);
   if (isPlan(table)) return <PlanView table={table} />;
+  if (range !== undefined && table.rows === 0)
+    return <EmptyRange key={sql} session={session} sql={sql} control={range} />;
   return (
     <section class="answer" aria-label={words.answer}>
       <div class="answer-bar">
-        <fieldset class="choice">
+        <fieldset
+          class="choice"
+          disabled={kind === undefined}
+          title={kind === undefined ? words.noChart : undefined}
+        >
           {([false, true] as const).map((one) => (
             <label key={String(one)}>
               <input
                 type="radio"
-                name="view"
+                name={id}
                 checked={one === isChart}
-                onChange={() => setIsChart(one)}
+                onChange={() => setWantsChart(one)}
               />
               <span>{one ? words.chart : words.table}</span>
             </label>
@@ -76,10 +84,10 @@ export function ResultView({
         <button type="button" class="quiet" onClick={() => (copy(table), setIsCopied(true))}>
           {isCopied ? words.copied : words.copy}
         </button>
-        <ExportButton session={session} result={result} />
+        <ExportButton result={{ ...result, table }} />
       </div>
       {isChart ? (
-        <Chart table={table} range={isOverTime ? range : undefined} />
+        <QueryChart table={table} sql={sql} range={range} />
       ) : (
         <Grid table={table} isLive={result.received !== undefined} />
       )}

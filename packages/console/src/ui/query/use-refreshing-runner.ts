@@ -1,21 +1,27 @@
 import type { SqlDialect } from '@tdnode/common';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { verbOf } from '../../model/first-tokens.ts';
 import { usesRange, withRange } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
 import { useRunner, type Outcome } from './use-runner.ts';
 import type { RangeControl } from './use-time-range.ts';
 
 /** Only read-only statements are rerun automatically. */
-const READS = /^(?:--[^\n]*\n|\s)*(?:select|with|show|describe|explain)\b/iu;
+const READS: ReadonlySet<string> = new Set([
+  'select',
+  'with',
+  '(',
+  'show',
+  'describe',
+  'desc',
+  'explain',
+]);
 
 /** The state and controls that `useRefreshingRunner` returns. */
 export interface RefreshingRunner {
   readonly outcome: Outcome;
-  /**
-   * Runs a statement over the time range. Resolves with undefined if another one is running and
-   * `replaces` is not set.
-   */
-  readonly submit: (sql: string, replaces?: boolean) => Promise<Outcome | undefined>;
+  /** Runs a statement over the time range. Resolves with undefined if a later one replaces it. */
+  readonly submit: (session: Session, sql: string) => Promise<Outcome | undefined>;
   readonly cancel: () => void;
   /** Whether the last statement is rerun when the range changes. */
   readonly followsRange: boolean;
@@ -26,8 +32,8 @@ export interface RefreshingRunner {
 }
 
 /**
- * Runs a tab's statements, and reruns the last one when the time range changes or the refresh
- * interval elapses. An inactive tab reruns nothing.
+ * Runs a tab's statements, and reruns the last one when the time range or zone changes or the
+ * refresh interval elapses. An inactive tab reruns nothing.
  */
 export function useRefreshingRunner(
   session: Session,
@@ -35,31 +41,35 @@ export function useRefreshingRunner(
   isActive: boolean,
   dialect: SqlDialect | undefined,
 ): RefreshingRunner {
-  const { outcome, run, cancel } = useRunner(session, dialect);
-  const [last, setLast] = useState('');
+  const { outcome, run, cancel } = useRunner(dialect);
+  const [last, setLast] = useState({ sql: '', db: session.db });
   const [refreshMs, setRefreshMs] = useState(0);
-  const mayRepeat = READS.test(last);
-  const followsRange = mayRepeat && usesRange(last);
-  const lastRange = useRef(range);
-  const runNow = (sql: string, replaces = false): Promise<Outcome | undefined> => {
-    lastRange.current = range;
-    return run(withRange(sql, range, Date.now()), replaces);
+  const mayRepeat = READS.has(verbOf(last.sql));
+  const followsRange = mayRepeat && usesRange(last.sql);
+  const ranWith = useRef({ range, zone: session.zone });
+  const runNow = (own: Session, sql: string, replaces: boolean): Promise<Outcome | undefined> => {
+    ranWith.current = { range, zone: own.zone };
+    return run(own, withRange(sql, range, Date.now()), replaces);
   };
+  const repeat = (replaces: boolean): void =>
+    void runNow({ ...session, db: last.db }, last.sql, replaces);
   useEffect(() => {
-    if (followsRange && isActive && lastRange.current !== range) void runNow(last, true);
-  }, [range, isActive]);
+    const isOutdated =
+      ranWith.current.zone !== session.zone || (followsRange && ranWith.current.range !== range);
+    if (mayRepeat && isActive && isOutdated) repeat(true);
+  }, [range, session.zone, isActive]);
   useEffect(() => {
     if (refreshMs === 0 || !mayRepeat || !isActive) return undefined;
-    const timer = setInterval(() => void runNow(last), refreshMs);
+    const timer = setInterval(() => repeat(false), refreshMs);
     return () => clearInterval(timer);
-  }, [refreshMs, last, isActive, range, dialect]);
+  }, [refreshMs, last, isActive, range, dialect, session]);
   // A browser opens only six connections per server, so hidden tabs must not hold any.
   useEffect(() => {
     if (!isActive && outcome.kind === 'live') cancel();
   }, [isActive, outcome.kind]);
-  const submit = (sql: string, replaces = false): Promise<Outcome | undefined> => {
-    setLast(sql);
-    return runNow(sql, replaces);
+  const submit = (own: Session, sql: string): Promise<Outcome | undefined> => {
+    setLast({ sql, db: own.db });
+    return runNow(own, sql, true);
   };
   return { outcome, submit, cancel, followsRange, mayRepeat, refreshMs, setRefreshMs };
 }

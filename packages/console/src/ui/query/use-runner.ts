@@ -39,19 +39,23 @@ function retainedResult({ result }: Outcome): StatementResult | undefined {
 export interface Runner {
   readonly outcome: Outcome;
   /** Does nothing while another statement runs, unless it `replaces` that one or that is a subscription. */
-  readonly run: (sql: string, replaces?: boolean) => Promise<Outcome | undefined>;
+  readonly run: (session: Session, sql: string, replaces?: boolean) => Promise<Outcome | undefined>;
   /** Cancels the statement, on the server too. */
   readonly cancel: () => void;
 }
 
 /** The runner of one editor. A subscription runs until it is cancelled or replaced. */
-export function useRunner(session: Session, dialect: SqlDialect | undefined): Runner {
+export function useRunner(dialect: SqlDialect | undefined): Runner {
   const running = useRef<AbortController | undefined>(undefined);
   const isLive = useRef(false);
   const words = useWords().live;
   const [outcome, setOutcome] = useState<Outcome>({ kind: 'nothing' });
   useEffect(() => () => running.current?.abort(), []);
-  const run = async (sql: string, replaces = false): Promise<Outcome | undefined> => {
+  const run = async (
+    session: Session,
+    sql: string,
+    replaces = false,
+  ): Promise<Outcome | undefined> => {
     if (running.current !== undefined && !replaces && !isLive.current) return undefined;
     running.current?.abort();
     const own = (running.current = new AbortController());

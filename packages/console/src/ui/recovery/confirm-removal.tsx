@@ -1,11 +1,13 @@
-/** Asks for confirmation before the editor drops or purges data, and offers Undo after a drop. */
+/** Asks for confirmation before the editor removes something, and offers Undo after a drop. */
+import type { SqlDialect } from '@tdnode/common';
 import { droppedOf, graceOf } from '../../model/dropped.ts';
 import { fullName, type DataObject, type Removal } from '../../model/removal.ts';
 import { findDropped } from '../../net/dropped.ts';
 import { errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
-import { useOpenAction } from '../action.tsx';
+import type { Words } from '../../words/en.ts';
+import { useOpenAction, type Action } from '../action.tsx';
 import { useRows } from '../list.tsx';
 import { useVariables } from '../use-variables.ts';
 import { useDrops } from './drop-notice.tsx';
@@ -17,20 +19,60 @@ type Send = () => Promise<boolean>;
 function Grace({ session }: { readonly session: Session }) {
   const { recovery } = useWords();
   const { rows = [] } = useRows(session, 'show dropped');
-  const ms = graceOf(droppedOf(rows), useVariables(session)?.get('dropGrace'));
+  const ms = graceOf(droppedOf(rows), useVariables(session).variables?.get('dropGrace'));
   if (ms === undefined) return <>{recovery.graceUnknown}</>;
   return <>{ms === 0 ? recovery.noGrace : recovery.grace(ms)}</>;
 }
 
-/** Returns a function that opens the dialog, and calls `send` if the user confirms. */
-export function useConfirmRemoval(
+function explanationOf(
+  { recovery, removal: words, cluster }: Words,
+  removal: Removal,
   session: Session,
-): (removal: Removal, sql: string, send: Send) => void {
-  const { recovery } = useWords();
+): Pick<Action, 'title' | 'help'> {
+  const nameOf = (object: DataObject): string =>
+    `${recovery.kinds[object.kind]} ${fullName(object)}`;
+  switch (removal.kind) {
+    case 'drop': {
+      const { objects } = removal;
+      const title =
+        objects.length === 1
+          ? recovery.titles.drop(nameOf(objects[0]!))
+          : words.dropTables(objects.length);
+      return { title, help: <Grace session={session} /> };
+    }
+    case 'purge':
+      return removal.object === undefined
+        ? { title: recovery.purgeAll, help: recovery.purgeAllHelp }
+        : { title: recovery.titles.purge(nameOf(removal.object)), help: recovery.purgeHelp };
+    case 'delete':
+    case 'keep':
+      return { title: words[removal.kind](fullName(removal.object)), help: words.onlyBackup };
+    case 'dropColumn':
+    case 'dropTag':
+      return {
+        title: words[removal.kind](removal.name, fullName(removal.object)),
+        help: words.onlyBackup,
+      };
+    case 'dropVgroup':
+      return { title: words.title, help: cluster.giveUpHelp };
+    case 'dropDnode':
+      return { title: cluster.dropDnode, help: cluster.dropDnodeHelp };
+    case 'split':
+      return { title: words.title, help: words.split };
+    case 'other':
+      return { title: words.title, help: words.final };
+  }
+}
+
+/** Returns a function that opens the dialog and, if the user confirms, calls and awaits `send`. */
+export function useConfirmRemoval(
+  dialect: SqlDialect | undefined,
+): (session: Session, removal: Removal, sql: string, send: Send) => Promise<void> {
+  const words = useWords();
   const act = useOpenAction();
   const { report } = useDrops();
   // A drop that is final, or has nothing to drop, must not offer to undo an earlier drop of that name.
-  const drop = async (object: DataObject, send: Send): Promise<void> => {
+  const drop = async (session: Session, object: DataObject, send: Send): Promise<void> => {
     const [before] = await Promise.allSettled([findDropped(session, object)]);
     if (!(await send())) return;
     try {
@@ -42,19 +84,23 @@ export function useConfirmRemoval(
       report({ kind: 'lookupFailed', errorMessage: errorMessageOf(error) });
     }
   };
-  return ({ verb, object }, sql, send) => {
-    const run = async (): Promise<void> => {
-      if (verb === 'drop' && object !== undefined) await drop(object, send);
-      else if (await send()) report();
-    };
-    const name = object && `${recovery.kinds[object.kind]} ${fullName(object)}`;
-    const purgeHelp = name === undefined ? recovery.purgeAllHelp : recovery.purgeHelp;
-    act({
-      title: name === undefined ? recovery[verb] : recovery.titles[verb](name),
-      help: verb === 'drop' ? <Grace session={session} /> : purgeHelp,
-      sql: () => [sql],
-      isDangerous: true,
-      run: () => void run(),
+  return async (session, removal, sql, send) => {
+    const isConfirmed = await new Promise<boolean>((resolve) => {
+      let hasConfirmed = false;
+      act({
+        ...explanationOf(words, removal, session),
+        sql: () => [sql],
+        editor: { session, dialect },
+        isDangerous: true,
+        run: () => {
+          hasConfirmed = true;
+        },
+        onClose: () => resolve(hasConfirmed),
+      });
     });
+    if (!isConfirmed) return;
+    if (removal.kind === 'drop' && removal.objects.length === 1)
+      await drop(session, removal.objects[0]!, send);
+    else if (await send()) report();
   };
 }

@@ -19,7 +19,11 @@ export function DroppedList({ session }: { readonly session: Session }) {
   const act = useOpenAction();
   const { changes, report } = useDrops();
   const listing = useRows(session, 'show dropped', EVERY_MS, changes);
-  const { rows: privileges = [] } = useRows(session, 'show user privileges', EVERY_MS);
+  const { rows: privileges = [], errorMessage } = useRows(
+    session,
+    'show user privileges',
+    EVERY_MS,
+  );
   const all = droppedOf((listing.rows ?? []).slice(0, MAX_ROWS));
   const purgeAll = (): void =>
     act({
@@ -54,6 +58,7 @@ export function DroppedList({ session }: { readonly session: Session }) {
       {(listing.rows?.length ?? 0) > MAX_ROWS && (
         <p class="hint">{recovery.newestOnly(MAX_ROWS)}</p>
       )}
+      {all.length > 0 && <p class="trouble">{errorMessage}</p>}
       {all.length > 0 && mayWrite(privileges, session.user, undefined) && (
         <button type="button" onClick={purgeAll}>
           {recovery.purgeAll}

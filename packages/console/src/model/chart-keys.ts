@@ -1,0 +1,56 @@
+/** The keys of a chart: the result columns, by index, whose values split the rows into lines. Pure. */
+import { SqlType } from '@tdnode/common';
+import {
+  printExpression,
+  type Expression,
+  type SelectBranch,
+  type SelectStatement,
+} from '@tdnode/sql';
+import { tryParse } from './parse.ts';
+import type { Table } from './table.ts';
+
+const FRACTIONAL: ReadonlySet<number> = new Set([SqlType.FLOAT, SqlType.DOUBLE]);
+
+function textOf(expression: Expression): string {
+  return expression.kind === 'column' ? expression.name : printExpression(expression);
+}
+
+/** The names under which the keys of a select, or those of its subqueries, can appear in its result. */
+function keyNames({ branches }: SelectStatement, sql: string): string[] {
+  return branches.flatMap((branch) => branchKeyNames(branch, sql));
+}
+
+function branchKeyNames(
+  { groupBy, partitionBy, items, from }: SelectBranch,
+  sql: string,
+): string[] {
+  const keys = [...groupBy, ...partitionBy].map((key) =>
+    key.kind === 'number' ? (items[Number(key.text) - 1]?.expression ?? key) : key,
+  );
+  const names = [
+    ...keys.flatMap((key) => [textOf(key), sql.slice(key.start, key.end).toLowerCase()]),
+    ...from.flatMap((source) => (source.kind === 'subquery' ? keyNames(source.select, sql) : [])),
+  ];
+  const selected = items.filter(({ expression }) => names.includes(textOf(expression)));
+  return [...new Set([...names, ...selected.map(({ alias, text }) => alias ?? text)])];
+}
+
+/** The string columns, and those by which `sql` groups or partitions. The time axis is never a key. */
+export function keysOf({ columns }: Table, sql = ''): number[] {
+  const statement = tryParse(sql);
+  const names = new Set(statement?.kind === 'select' ? keyNames(statement, sql) : []);
+  const axis = columns.findIndex(({ kind }) => kind === 'time');
+  return columns.flatMap(({ name, kind }, i) =>
+    i !== axis && (kind === 'text' || names.has(name)) ? [i] : [],
+  );
+}
+
+/** `keys`, and the other columns that could identify a device. */
+export function keyCandidatesOf({ columns }: Table, keys: readonly number[]): number[] {
+  const values = columns.filter(({ kind }, i) => kind === 'number' && !keys.includes(i));
+  return columns.flatMap(({ kind, type }, i) =>
+    keys.includes(i) || (kind === 'number' && values.length > 1 && !FRACTIONAL.has(type))
+      ? [i]
+      : [],
+  );
+}
