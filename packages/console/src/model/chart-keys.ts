@@ -24,8 +24,9 @@ function branchKeyNames(
   { groupBy, partitionBy, items, from }: SelectBranch,
   sql: string,
 ): string[] {
-  const keys = [...groupBy, ...partitionBy].map((key) =>
-    key.kind === 'number' ? (items[Number(key.text) - 1]?.expression ?? key) : key,
+  // The parser gives a position, as in `group by 2`, as a column with that name.
+  const keys = [...groupBy, ...partitionBy].map(
+    (key) => items[Number(textOf(key)) - 1]?.expression ?? key,
   );
   const names = [
     ...keys.flatMap((key) => [textOf(key), sql.slice(key.start, key.end).toLowerCase()]),
