@@ -79,3 +79,8 @@ test('CSV and Arrow are exempt from the row limit', async () => {
   expect([table.numRows, String(table.schema.fields[0])]).toEqual([100_001, 'n: Int32']);
   expect(table.get(100_000)!.toJSON()).toEqual({ n: 100_000 });
 });
+
+test('a request can name its response format', () => {
+  expect(responseFormatOf({ headers: {}, url: '/rest/sql?tz=UTC&response_format=2' }, '3')).toBe(2);
+  expect(responseFormatOf({ headers: {}, url: '/rest/sql?response_format=3' }, '2')).toBe(3);
+});

@@ -8,8 +8,8 @@ export type ResponseFormat = 2 | 3;
 export type ResponseFormatChoice = 'auto' | '2' | '3';
 
 /**
- * Returns the response format for a request. With `auto`, it is 3 for recognized TDengine 3
- * clients.
+ * Returns the response format for a request. Its `response_format` overrides `choice`. With
+ * `auto`, it is 3 for recognized TDengine 3 clients.
  *
  * Most of their drivers put `req_id` in the URL. JDBC-RESTful does not, yet it needs format 3: it
  * reads types by name, and yields NULL for numeric type codes. Its requests differ from the 2.x
@@ -20,6 +20,8 @@ export function responseFormatOf(
   { headers, url = '' }: Pick<IncomingMessage, 'headers' | 'url'>,
   choice: ResponseFormatChoice = 'auto',
 ): ResponseFormat {
+  const requested = /[?&]response_format=([23])(?:&|$)/u.exec(url);
+  if (requested !== null) return requested[1] === '3' ? 3 : 2;
   if (choice !== 'auto') return choice === '3' ? 3 : 2;
   if (url.includes('req_id=')) return 3;
   const isDriver =

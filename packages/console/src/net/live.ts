@@ -38,7 +38,11 @@ export async function followRows(
   { dialect, signal, words, onResult }: LiveOptions,
 ): Promise<never> {
   const { parameters, body } = liveSourceOf(sql, words.usage);
-  const query = new URLSearchParams({ ...parameters, time: 'utc', tz: session.zone.name });
+  const query = new URLSearchParams({
+    ...parameters,
+    time: 'utc',
+    tz: session.zone.name,
+  });
   if (dialect !== undefined) query.set('dialect', String(dialect));
   const started = performance.now();
   let live: LiveRows | undefined;

@@ -42,7 +42,7 @@ export function browserZone(): TimeZone | undefined {
 }
 
 function selectZone(authorization: string, tz: string): Promise<Response> {
-  return fetch(`/rest/sqlutc?${new URLSearchParams({ tz })}`, {
+  return fetch(`/rest/sqlutc?${new URLSearchParams({ tz, response_format: '2' })}`, {
     method: 'POST',
     headers: { Authorization: authorization },
     body: 'select timezone()',

@@ -52,7 +52,7 @@ export async function postSql(
   }: Pick<RunOptions, 'db' | 'dialect'> & { readonly signal: AbortSignal; readonly accept: string },
 ): Promise<AsyncIterable<string>> {
   const path = db === undefined ? '/rest/sqlutc' : `/rest/sqlutc/${encodeURIComponent(db)}`;
-  const query = new URLSearchParams({ tz: session.zone.name });
+  const query = new URLSearchParams({ tz: session.zone.name, response_format: '2' });
   if (dialect !== undefined) query.set('dialect', String(dialect));
   const response = await fetch(`${path}?${query}`, {
     method: 'POST',
