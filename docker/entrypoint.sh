@@ -20,25 +20,49 @@ run_dir=$(mktemp -d)
 config=$run_dir/taos.cfg
 [ ! -e "$config_dir/taos.cfg" ] || cat "$config_dir/taos.cfg" >"$config"
 echo >>"$config"
-# upper_snake to upperSnake: names in taos.cfg are not case-sensitive, so TAOS_MAX_SQL_LENGTH and TAOS_MINIMAL_LOG_DIR_G_B both fit.
-while IFS='=' read -r name value; do
-  case $name in
-    TAOS_CFG_DIR | TAOS_DISABLE_ADAPTER | TAOS_BACKUP_KEY) continue ;;
-    TAOS_FIRST_EP | TAOS_SECOND_EP) case $value in *:*) ;; *) value=$value:6030 ;; esac ;;
-    TAOS_ARBITRATOR) case $value in *:*) ;; *) value=$value:6042 ;; esac ;;
-  esac
+for name in "${!TAOS_@}"; do
+  case $name in TAOS_CFG_DIR | TAOS_DISABLE_ADAPTER | TAOS_BACKUP_KEY | TAOS_ | TAOS_[!A-Z]*) continue ;; esac
+  # Names in taos.cfg are not case-sensitive, so TAOS_MAX_SQL_LENGTH and TAOS_MINIMAL_LOG_DIR_G_B both fit.
   key=${name#TAOS_}
-  key=${key,,}
-  case $value in *[[:blank:]]*) value="@$value@" ;; esac
-  printf '%s %s\n' "${key//_/}" "$value" >>"$config"
-done < <(env | grep '^TAOS_[A-Z]' || true)
-setting() { awk -v name="$1" 'tolower($1) == tolower(name) { value = $2 } END { print value }' "$config"; }
-if [ -z "$(setting fqdn)" ]; then echo "fqdn $(hostname -f 2>/dev/null || hostname)" >>"$config"; fi
-fqdn=$(setting fqdn)
-port=$(setting serverPort)
-port=${port:-6030}
-if [ -z "$(setting firstEp)" ]; then echo "firstEp $fqdn:$port" >>"$config"; fi
-first=$(setting firstEp)
+  key=${key//_/}
+  lines=0
+  while IFS= read -r value; do
+    [ -n "$value" ] || continue
+    if ((++lines > 1)) && [ "$key" != DATADIR ] && [ "$key" != ALERTTARGET ]; then
+      echo "$name has several lines, which only TAOS_DATA_DIR and TAOS_ALERT_TARGET may have" >&2
+      exit 1
+    fi
+    flags=
+    case $key in
+      FIRSTEP | SECONDEP) [[ $value == *:* ]] || value=$value:6030 ;;
+      ARBITRATOR) [[ $value == *:* ]] || value=$value:6042 ;;
+      DATADIR) [[ $value != *\ [0-2]\ [01] ]] || flags=${value: -4} ;;
+    esac
+    value=${value%"$flags"}
+    printf '%s @%s@%s\n' "${key,,}" "${value//@/@@}" "$flags" >>"$config"
+  done <<<"${!name//$'\r'/$'\n'}"
+done
+is_set() { grep -qiE "^[^#a-z]*$1[[:space:]=]+[^[:space:]=#]" "$config"; }
+is_set fqdn || echo "fqdn $(hostname -f 2>/dev/null || hostname)" >>"$config"
+
+setting() { sed -n "s/^line [0-9]*: $1 = //p" <<<"$understood"; }
+# Sets fqdn, port and first as taosd reads them. The program that runs afterwards reports any problems.
+read_end_points() {
+  understood=$(taosd -c "$run_dir" --check-config 2>/dev/null || true)
+  fqdn=$(setting fqdn)
+  port=$(setting serverPort)
+  port=${port:-6030}
+  first=$(setting firstEp)
+  first=${first:-$fqdn:$port}
+}
+
+has_identity() {
+  local folder
+  while IFS= read -r folder; do
+    [ ! -e "${folder:-/var/lib/taos}/dnode/dnodeCfg.json" ] || return 0
+  done <<<"$(setting dataDir)"
+  return 1
+}
 
 # Repeats `create dnode` until the cluster accepts it or already knows this dnode. taosd waits meanwhile.
 join() {
@@ -59,9 +83,11 @@ program=${1:-taosd}
 [ $# -eq 0 ] || shift
 case $program in
   taosd)
-    data=$(setting dataDir)
-    if [ "$first" != "$fqdn:$port" ] && [ "${TDNODE_JOIN:-1}" != 0 ] && [ ! -e "${data:-/var/lib/taos}/dnode/dnodeCfg.json" ]; then
-      join &
+    # A check of the settings must not add a dnode to the cluster.
+    case " $* " in *' -C '* | *' --check-config '*) TDNODE_JOIN=0 ;; esac
+    if [ "${TDNODE_JOIN:-1}" != 0 ]; then
+      read_end_points
+      if [ "$first" != "$fqdn:$port" ] && ! has_identity; then join & fi
     fi
     exec taosd -c "$run_dir" "$@"
     ;;
@@ -70,6 +96,12 @@ case $program in
     taosd -c "$run_dir" --probe "$@"
     ;;
   tarbitrator) exec tarbitrator -c "$run_dir" "$@" ;;
-  taos | taosdemo | taosdump) exec "$program" -c "$run_dir" "$@" ;;
+  taos | taosdemo | taosdump)
+    if ! is_set firstEp; then
+      read_end_points
+      echo "firstEp $first" >>"$config"
+    fi
+    exec "$program" -c "$run_dir" "$@"
+    ;;
   *) exec "$program" "$@" ;;
 esac

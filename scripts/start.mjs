@@ -10,7 +10,7 @@ process.chdir(root);
 for (const folder of ['var/data', 'var/log']) mkdirSync(folder, { recursive: true });
 
 const port =
-  /^\s*serverPort\s+(\d+)/im.exec(readFileSync('configs/taos.cfg', 'utf8'))?.[1] ?? '6030';
+  /^\s*serverPort\W+(\d+)/im.exec(readFileSync('configs/taos.cfg', 'utf8'))?.[1] ?? '6030';
 const rest = `http://localhost:${Number(port) + 11}`;
 const responds = (path) =>
   fetch(rest + path, { signal: AbortSignal.timeout(2000) }).then(

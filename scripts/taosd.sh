@@ -23,10 +23,13 @@ while [ $# -gt 0 ]; do
 done
 file=$config
 [ ! -d "$config" ] || file=$config/taos.cfg
-# Prints the last value of parameter $1 (case-insensitive), or the default $2.
+taosd=$(dirname "$(readlink -f "$0")")/taosd                                            # installed beside this script
+[ -x "$taosd" ] || taosd=$(dirname "$(readlink -f "$0")")/../node_modules/.bin/taosd    # a checkout
+understood=$("$taosd" -c "$config" --check-config 2>/dev/null || true) # a start reports the problems
+# Prints the value of parameter $1, or the default $2.
 setting() {
-  local value=''
-  [ ! -e "$file" ] || value=$(awk -v name="$1" 'tolower($1) == tolower(name) { value = $2 } END { print value }' "$file")
+  local value
+  value=$(sed -n "s/^line [0-9]*: $1 = //p" <<<"$understood")
   printf '%s\n' "${value:-$2}"
 }
 log_dir=$(setting logDir /var/log/taos)
@@ -34,8 +37,6 @@ port=$(setting serverPort 6030)
 fqdn=$(setting fqdn "$(hostname -f 2>/dev/null || hostname)")
 pid_file=$log_dir/taosd.pid
 output=$log_dir/taosd.out
-taosd=$(dirname "$(readlink -f "$0")")/taosd                                            # installed beside this script
-[ -x "$taosd" ] || taosd=$(dirname "$(readlink -f "$0")")/../node_modules/.bin/taosd    # a checkout
 
 # Whether this server is the one that systemd's service runs.
 by_systemd() {

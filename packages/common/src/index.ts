@@ -134,7 +134,8 @@ export {
 export { hasFlag, parameterNames, parameters } from './config/parameters.ts';
 export type { Config, ParameterName } from './config/parameters.ts';
 export { defaultConfig, describeProblem, formatProblem, parseConfig } from './config/load.ts';
-export type { ConfigProblem } from './config/load.ts';
+export type { ConfigEntry, ConfigProblem } from './config/load.ts';
+export { explainConfig } from './config/explain.ts';
 export { alertTargetsOf, type AlertTarget } from './config/alert-targets.ts';
 export { readHostDefaults } from './config/host.ts';
 export type { HostDefaults } from './config/host.ts';

@@ -8,6 +8,7 @@ test.each([
   ['-c/x', { kind: 'run', configPath: '/x', isExplicit: true }],
   ['-C -c /x', { kind: 'dump', configPath: '/x', isExplicit: true }],
   ['-c /x --check', { kind: 'check', configPath: '/x', isExplicit: true }],
+  ['--check-config -c /x', { kind: 'checkConfig', configPath: '/x', isExplicit: true }],
   ['--repair -c /x', { kind: 'repair', configPath: '/x', isExplicit: true }],
   [
     '--take-over h1:6030 --yes',

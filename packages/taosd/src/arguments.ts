@@ -8,6 +8,10 @@ export const program = {
   options: {
     configPath: { flags: '-c <path>', help: 'configuration folder or file', default: '/etc/taos' },
     dump: { flags: '-C', help: 'print the configuration and exit' },
+    checkConfig: {
+      flags: '--check-config',
+      help: 'print how each line of taos.cfg is understood, and exit with status 1 if one has an error',
+    },
     version: { flags: '-V, --version', help: 'print the version and exit' },
     help: { flags: '-h, --help', help: 'print this help and exit' },
     probe: {
@@ -36,7 +40,7 @@ export const program = {
 /** The action that the command line selects. */
 export type Command =
   | {
-      readonly kind: 'run' | 'dump' | 'check' | 'repair' | 'resetRootPassword';
+      readonly kind: 'run' | 'dump' | 'checkConfig' | 'check' | 'repair' | 'resetRootPassword';
       readonly configPath: string;
       readonly isExplicit: boolean;
     }
@@ -63,6 +67,7 @@ export function parseArguments(args: readonly string[]): Command {
   const [asked] = given.inOrder('help', 'version');
   if (asked !== undefined) return { kind: asked };
   const config = { configPath: given.get('configPath'), isExplicit: given.has('configPath') };
+  if (given.has('checkConfig')) return { kind: 'checkConfig', ...config };
   const state = given.get('probe');
   if (state !== undefined) return { kind: 'probe', ...config, state };
   const gone = given.get('takeOver');

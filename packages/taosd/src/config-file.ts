@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { parseConfig, readHostDefaults } from '@tdnode/common';
-import type { Config, ConfigProblem, DataDirLine } from '@tdnode/common';
+import type { Config, ConfigEntry, ConfigProblem, DataDirLine } from '@tdnode/common';
 import { StartupError, errnoOf, reasonOf } from './startup-error.ts';
 import { withUserFolders } from './unconfigured.ts';
 
@@ -10,6 +10,7 @@ import { withUserFolders } from './unconfigured.ts';
 export interface ConfigFile {
   readonly config: Config;
   readonly problems: readonly ConfigProblem[];
+  readonly entries: readonly ConfigEntry[];
   /** There is no file, and the defaults apply. */
   readonly isMissing: boolean;
   readonly dataDirs: readonly DataDirLine[];
@@ -29,6 +30,7 @@ export function readConfigFile(location: string, isExplicit: boolean): ConfigFil
   return {
     config: isMissing ? withUserFolders(config) : config,
     problems: loaded.problems,
+    entries: loaded.entries,
     dataDirs: loaded.dataDirs,
     isMissing,
   };

@@ -123,3 +123,19 @@ test('a disk that cannot be marked at the join stops the dnode', () => {
   diskOptions([`${root}/b`], ({ message }) => errors.push(message)).onJoined(SELF);
   expect(errors).toEqual([expect.stringContaining(`${root}/${OWNER} cannot be written`)]);
 });
+
+test('a faulty line does not fall back to the default folder', () => {
+  expect(() => choose(['my data'])).toThrow('"data" is not understood');
+});
+
+test('a dnode does not start empty while the folder that 0.2.0 read from its line holds data', () => {
+  choose(['b'], [IDENTITY]);
+  const file = readConfigFile(root, true);
+  const withFormer = (name: string): DataDirs =>
+    chooseDataDirs({
+      ...file,
+      dataDirs: [{ ...file.dataDirs[0]!, formerFolder: `${root}/${name}` }],
+    }).dirs;
+  expect(() => withFormer('a')).toThrow('which TDnode 0.2.0 used for this line');
+  expect(withFormer('c').primary).toBe(`${root}/b`);
+});

@@ -6,7 +6,7 @@
  */
 import fs from 'node:fs';
 import path from 'node:path';
-import type { DataDirLine } from '@tdnode/common';
+import { describeProblem, type DataDirLine } from '@tdnode/common';
 import type { DnodeIdentity } from '@tdnode/dnode';
 import type { ConfigFile } from './config-file.ts';
 import { readContents, readIdentity, readUsedFolders, type FolderContents } from './disk-files.ts';
@@ -33,8 +33,12 @@ interface Candidate extends DataDirLine {
   readonly failure?: string;
 }
 
-/** Throws StartupError if the folders are not those of one dnode, or if its primary folder is not among them. */
+/** Throws StartupError if a line is faulty, if the folders are not those of one dnode, or if its primary folder is not among them. */
 export function chooseDataDirs(file: ConfigFile): DataDirChoice {
+  const faulty = file.problems.find(
+    ({ level, name }) => level === 'error' && /^dataDir$/i.test(name),
+  );
+  if (faulty !== undefined) throw new StartupError(describeProblem(faulty));
   const { configDir, dataDir } = file.config;
   const implied = { file: configDir, line: 0, folder: dataDir, isPrimary: undefined };
   const candidates = (file.dataDirs.length > 0 ? file.dataDirs : [implied]).map(inspect);
@@ -89,6 +93,7 @@ function choosePrimary(candidates: readonly Candidate[]): Candidate {
     );
   }
   if (holders[0] !== undefined) return holders[0];
+  folders.forEach(requireNoFormerData);
   for (const { file, line, folder, failure, contents } of folders) {
     // If there is only one folder, the startup checks report its failure.
     if (failure !== undefined && folders.length > 1)
@@ -102,6 +107,22 @@ function choosePrimary(candidates: readonly Candidate[]): Candidate {
     candidates.findLast(({ isPrimary }) => isPrimary === true) ??
     candidates.findLast(({ isPrimary }) => isPrimary === undefined) ??
     candidates.at(-1)!
+  );
+}
+
+/** Keeps an upgraded dnode from starting empty because its line now names another folder. */
+function requireNoFormerData(candidate: Candidate): void {
+  const { file, line, folder, formerFolder } = candidate;
+  if (formerFolder === undefined) return;
+  const { contents, realPath } = inspect({
+    file,
+    line,
+    folder: formerFolder,
+    isPrimary: undefined,
+  });
+  if (contents?.hasMetadata !== true) return;
+  throw new StartupError(
+    `${file}:${line}: dataDir ${folder} holds no dnode, but ${realPath} does, which TDnode 0.2.0 used for this line: name that folder or move its content; to start empty, write dataDir @${folder}@`,
   );
 }
 

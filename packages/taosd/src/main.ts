@@ -2,6 +2,7 @@
 import { UsageError, helpText } from '@tdnode/cli';
 import { defaultConfig, dumpConfig, formatProblem, systemClock } from '@tdnode/common';
 import { parseArguments, program } from './arguments.ts';
+import { checkConfig } from './check-config.ts';
 import { readConfigFile } from './config-file.ts';
 import { runDaemon } from './daemon.ts';
 import { chooseDataDirs } from './data-dir.ts';
@@ -42,6 +43,7 @@ async function run(args: readonly string[]): Promise<number> {
     if (reason !== undefined) printError(`taosd is not ${command.state}: ${reason}`);
     return reason === undefined ? 0 : 1;
   }
+  if (command.kind === 'checkConfig') return checkConfig(loaded, print, printError);
   const file = chooseDataDirs(loaded);
   if (command.kind === 'run') return runDaemon(file, printError);
   if (command.kind === 'resetRootPassword') {

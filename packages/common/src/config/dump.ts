@@ -12,6 +12,18 @@ const MAX_VALUE = 39;
 /** The width to which the dump pads a name, not counting its colon. */
 const NAME_WIDTH = 23;
 
+/** The labels in TDengine's dump, where they differ from the parameter's unit. */
+const UNIT_LABELS: Partial<Record<ParameterName, string>> = {
+  balanceInterval: '',
+  cache: 'Mb',
+  compressMsgSize: '',
+  days: '',
+  fsync: '',
+  keep: '',
+  logKeepDays: '',
+  queryBufferSize: 'byte',
+};
+
 /**
  * Returns the rows of `show variables` in TDengine's order, which is the reverse of the parameter
  * table. `epochMs` is the instant at which the time zone's UTC offset is shown.
@@ -47,7 +59,8 @@ export function dumpConfig(config: Config, epochMs = 0): string[] {
 
 /** Formats one parameter as ` name:   value(unit)`, for the dump and the startup log. */
 export function dumpLine(config: Config, name: ParameterName, epochMs = 0): string {
-  const unit = parameters[name].unit === '' ? ' ' : `(${parameters[name].unit})`;
+  const label = UNIT_LABELS[name] ?? parameters[name].unit ?? '';
+  const unit = label === '' ? ' ' : `(${label})`;
   return ` ${`${name}:`.padEnd(NAME_WIDTH + 1)}${shownValue(config, name, epochMs)}${unit}`;
 }
 

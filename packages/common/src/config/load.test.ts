@@ -1,5 +1,6 @@
 /** Tests the values, warnings and errors that parsing taos.cfg produces. */
 import { expect, test } from 'vitest';
+import { explainConfig } from './explain.ts';
 import { formatProblem, defaultConfig, parseConfig } from './load.ts';
 import { parameterNames, parameters } from './parameters.ts';
 
@@ -30,6 +31,27 @@ test.each([
   ['# serverPort 1', 'serverPort', 6030],
   ['minimalDataDirGB .5', 'minimalDataDirGB', 0.5],
   ['queryBufferSize -1', 'queryBufferSize', -1],
+  ['dataDir /d 2', 'dataDir', '/d'],
+  ['dataDir = /srv/taos', 'dataDir', '/srv/taos'],
+  ['dataDir="/srv/my #1" 0 1', 'dataDir', '/srv/my #1'],
+  ['keep =365# a year', 'keep', 365],
+  ['keep\u00a02 Years', 'keep', 730],
+  ['keep 48h', 'keep', 2],
+  ['backupKeep 30 days', 'backupKeep', 2_592_000],
+  ["backupKeep= '1.1 h'", 'backupKeep', 3960],
+  ['backupInterval 5m', 'backupInterval', 300],
+  ['logKeepDays -2w', 'logKeepDays', -14],
+  ['fsync 3 s', 'fsync', 3000],
+  ['cache 32(Mb)', 'cache', 32],
+  ['memoryLimit 1.2Gi', 'memoryLimit', 1229],
+  ['queryBufferSize 2 GB', 'queryBufferSize', 2048],
+  ['minimalDataDirGB 512M', 'minimalDataDirGB', 0.5],
+  ['backupRate 256 kB/s', 'backupRate', 0.25],
+  ['timezone @Europe/Berlin (CET, +0100)@', 'timezone', 'Europe/Berlin'],
+  ['backupS3SecretKey=a=b@c==', 'backupS3SecretKey', 'a=b@c=='],
+  ['clusterSecret = @@@a #b@@@', 'clusterSecret', '@a #b@'],
+  ['clusterSecret "a"', 'clusterSecret', '"a"'],
+  ['clusterSecret =a', 'clusterSecret', '=a'],
 ] as const)('%j', (text, name, value) => {
   const { config, problems } = load(text);
   expect(problems).toEqual([]);
@@ -39,9 +61,12 @@ test.each([
 test.each([
   ['backupS3Secret SECRET', 'backupS3Secret: unknown'],
   [
-    'backupS3SecretKey=SECRET',
+    'backupS3SecretKey:SECRET',
     'backupS3SecretKey…: unknown parameter, the line is ignored; did you mean backupS3SecretKey?',
   ],
+  ['backupS3Secret=SECRET', 'backupS3Secret: unknown'],
+  ['clusterSecret SECRET SECRET', 'clusterSecret: the text after the first word is ignored'],
+  ['clusterSecret SECRET#SECRET', 'clusterSecret: the value ends at #'],
   ['password: SECRET', 'password…: unknown'],
   ['a3f9SECRET', 'a…: unknown'],
   ['s3://key:SECRET@host/bucket', 's…: unknown'],
@@ -69,7 +94,7 @@ test('a value out of range keeps the default with a warning', () => {
     ['warning', 'cache', 1],
     ['warning', 'fqdn', 2],
   ]);
-  expect(problems[0]?.text).toBe('1 to 128 is allowed, the default 16 stays');
+  expect(problems[0]?.text).toBe('1 to 128 MB is allowed, the default 16 stays');
 });
 
 test.each(['serverPort abc', 'days 1.5', 'ratioOfQueryCores much', 'timezone Mars/Base'])(
@@ -89,6 +114,9 @@ test.each(parameterNames.map((name) => [name]))('%s has a default within its ran
   expect(row.default).toBeLessThanOrEqual(row.max);
   const config = load(`${name} ${row.min}`).config;
   expect(config[name]).toBe(row.min);
+  const withUnit = load(`${name} = ${row.max} ${row.unit ?? ''}`);
+  expect(withUnit).toMatchObject({ config: { [name]: row.max }, problems: [] });
+  expect(load(`${name} ${row.max} more`).problems).toHaveLength(1);
 });
 
 test('defaultConfig applies overrides before deriving values', () =>
@@ -113,3 +141,60 @@ test('a choice is case-insensitive, and any other word is an error', () => {
     { level: 'error', value: 'yes', text: 'expected allow or require' },
   ]);
 });
+
+test.each([
+  ['keep 36 500', '"500" is not understood'],
+  ['keep 36 hours', 'is 1.5 days'],
+  ['backupKeep 6 months', '"months" is not understood'],
+  ['backupKeep 6m', 'm could be minutes or months'],
+  ['backupKeep 1d 12h', '"12h" is not understood'],
+  ['backupKeep 10 GB', '"GB" is not understood'],
+  ['dropGrace 2 years', 'expected an integer from 0 to 31536000 s'],
+  ['offlineThreshold 1 000', 'expected an integer'],
+  ['memoryLimit 256 KB', 'is 0.25 MB'],
+  ['serverPort 6k', 'expected an integer'],
+  ['dataDir /srv/my data', '"data" is not understood'],
+  ['dataDir /a 0 yes', '"0 yes" is not understood'],
+  ['timezone UTC -8', '"-8" is not understood'],
+])('%s is an error and sets nothing', (line, reason) => {
+  const { problems, entries } = load(line);
+  expect(formatProblem(problems[0]!)).toContain(`error: taos.cfg:1: ${line}: ${reason}`);
+  expect(entries).toEqual([]);
+});
+
+test.each([
+  ['maxConnections 50 000', 50, '"000" is ignored'],
+  ['queryTimeout 1 min each', 60, '"each" is ignored'],
+  ['firstEp a:1 b:1', 'a:1', '"b:1" is ignored'],
+  ['logDir ~/log', '~/log', '~ and $ are not expanded'],
+])('%s applies with a warning', (line, value, reason) => {
+  const { problems, entries } = load(line);
+  expect(formatProblem(problems[0]!)).toContain(`warning: taos.cfg:1: ${line}: ${reason}`);
+  expect(entries).toMatchObject([{ value }]);
+});
+
+test('each accepted line is explained', () => {
+  const lines = [
+    ['backupKeep 30', 'backupKeep is replaced by line 2'],
+    ['BACKUPKEEP = 720 h', 'backupKeep = 2592000 s (30 d)'],
+    ['dataDir /a', 'dataDir = /a'],
+    ['dataDir "/b c"', 'dataDir = /b c'],
+    ['firstEp h2', 'firstEp = h2:6030'],
+    ['timezone UTC+8', 'timezone = UTC+8 (UTC, -0800)'],
+    ['clusterSecret SECRET', 'clusterSecret = ******'],
+    ['alertTarget @ops webhook http://h1/SECRET@', 'alertTarget = ops webhook ******'],
+    ['mqtt 1', 'mqtt has no effect'],
+  ];
+  expect(explainConfig(load(lines.map(([line]) => line).join('\n')), 0)).toEqual(
+    lines.map(([, meaning], i) => `line ${i + 1}: ${meaning}`),
+  );
+});
+
+test.each([
+  ['dataDir /a', undefined],
+  ['dataDir = /a', '='],
+  ['dataDir=/a', '/var/lib/taos'],
+  ['dataDir "/a"', '"/a"'],
+])('for %s, the folder of 0.2.0 is %s', (line, folder) =>
+  expect(load(line).dataDirs[0]!.formerFolder).toBe(folder),
+);

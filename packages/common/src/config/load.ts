@@ -1,33 +1,39 @@
 /**
- * Parses taos.cfg, without any I/O. A line is `name value…`; names are case-insensitive, `#` starts
- * a comment, and `@…@` quotes a value with spaces.
+ * Parses taos.cfg, without any I/O. Names are case-insensitive; line.ts has the syntax of a line.
  *
  * Every problem is reported with its file, line, name, value unless secret, and what is allowed:
  * - An unknown name is a warning that suggests the nearest name.
  * - A value out of range is a warning, and the line is ignored (as in TDengine 2.1.2).
  * - A value of the wrong type is an error, and the server refuses to start.
+ * - Surplus words are an error for a `strict` parameter, and otherwise a warning.
  *
  * If a name is repeated, the last valid line wins. The exceptions are `dataDir`, whose lines are
  * also returned as a list, and `alertTarget`, whose lines accumulate.
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '../text/decode.ts';
-import { isTargetName, withAlertTarget } from './alert-targets.ts';
+import { isTargetName } from './alert-targets.ts';
 import type { HostDefaults } from './host.ts';
+import { splitLine, splitPlainLine, type ConfigLine } from './line.ts';
 import { nearestName } from './nearest-name.ts';
-import type { Config, NumberParameter, Parameter, ParameterName } from './parameters.ts';
+import type { Config, ParameterName } from './parameters.ts';
 import { hasFlag, parameterNames, parameters } from './parameters.ts';
+import { readValue, type Finding, type Reading } from './read-value.ts';
 
 /** A warning or error about one line. */
-export interface ConfigProblem {
-  readonly level: 'warning' | 'error';
+export interface ConfigProblem extends Finding {
   readonly file: string;
   /** 1-based. */
   readonly line: number;
   readonly name: string;
   /** Empty if it might be a secret. */
   readonly value: string;
-  /** Says what is wrong, what is allowed and what the consequence is. */
-  readonly text: string;
+}
+
+/** A line that was accepted, with its parameter's value after it. */
+export interface ConfigEntry {
+  readonly line: number;
+  readonly name: ParameterName;
+  readonly value: string | number;
 }
 
 /** One line `dataDir <folder> [<level> [<primary>]]`. */
@@ -40,6 +46,8 @@ export interface DataDirLine {
    * the line has no `<primary>` word.
    */
   readonly isPrimary: boolean | undefined;
+  /** The folder that 0.2.0 used, if it misread this line because of `=` or quotes. */
+  readonly formerFolder?: string;
 }
 
 /** The result of parsing taos.cfg. */
@@ -48,6 +56,7 @@ export interface LoadedConfig {
   readonly problems: readonly ConfigProblem[];
   /** Parameters that the file set validly. */
   readonly set: ReadonlySet<ParameterName>;
+  readonly entries: readonly ConfigEntry[];
   readonly dataDirs: readonly DataDirLine[];
 }
 
@@ -65,7 +74,7 @@ export function parseConfig(
 ): LoadedConfig {
   const values = tableDefaults();
   const problems: ConfigProblem[] = [];
-  const set = new Set<ParameterName>();
+  const entries: ConfigEntry[] = [];
   const dataDirs: DataDirLine[] = [];
   let text = '';
   try {
@@ -76,27 +85,20 @@ export function parseConfig(
     problems.push({ file: fileName, line: 1, name: 'charset', value: '', ...finding });
   }
   for (const [index, content] of text.split(/(?<!\r)\r*\n|\r/).entries()) {
-    const tokens = tokensOf(content);
-    const [name, ...rest] = tokens;
-    if (name === undefined) continue;
-    const known = byLowerName.get(name.toLowerCase());
-    const problem = known === undefined ? unknownName(name) : readLine(values, known, rest);
-    const value = rest[0] ?? '';
-    if (problem === undefined) set.add(known!);
-    else
-      problems.push({
-        file: fileName,
-        line: index + 1,
-        ...quotable(name, known, value),
-        ...problem,
-      });
-    if (problem === undefined && known === 'dataDir') {
-      const isPrimary =
-        rest[2] === undefined ? undefined : rest[2] === '1' || rest[2] === 'primary';
-      dataDirs.push({ file: fileName, line: index + 1, folder: value, isPrimary });
-    }
+    const line = splitLine(content);
+    if (line === undefined) continue;
+    const place = { file: fileName, line: index + 1 };
+    const name = byLowerName.get(line.name.toLowerCase());
+    const { value, finding } =
+      name === undefined ? unknownName(line.name) : readValue(name, line, values[name]);
+    if (finding !== undefined) problems.push({ ...place, ...quotable(line, name), ...finding });
+    if (name === undefined || value === undefined) continue;
+    values[name] = value;
+    entries.push({ line: place.line, name, value });
+    if (name === 'dataDir') dataDirs.push({ ...place, ...dataDirOf(line, content) });
   }
-  return { config: withDerivedDefaults(values, host), problems, set, dataDirs };
+  const set = new Set(entries.map(({ name }) => name));
+  return { config: withDerivedDefaults(values, host), problems, set, entries, dataDirs };
 }
 
 /** The configuration of an empty file with some values replaced: for tests and tools. */
@@ -126,42 +128,41 @@ export function formatProblem(problem: ConfigProblem): string {
  */
 function decodeConfig(bytes: Uint8Array): string {
   const text = decodeText(bytes, { marksInvalid: true });
-  const lines = text.split(/[\r\n]/).map(tokensOf);
-  if (!lines.flat().some(hasInvalidBytes)) return text;
-  const charset = lines.findLast(([name]) => name?.toLowerCase() === 'charset')?.[1];
+  const lines = text.split(/[\r\n]/).flatMap((line) => splitLine(line) ?? []);
+  if (!lines.some(({ name, words }) => [name, ...words].some(hasInvalidBytes))) return text;
+  const charset = lines.findLast(({ name }) => name.toLowerCase() === 'charset')?.words[0];
   return charset === undefined
     ? text
     : decodeText(bytes, { encoding: charset, marksInvalid: true });
 }
 
-/** Splits a line at white space. `#` starts a comment, and `@…@` is one token. */
-function tokensOf(line: string): string[] {
-  const tokens: string[] = [];
-  const pattern = /@([^@]*)@|#.*|[^\s#@][^\s#]*/gu;
-  for (const match of line.matchAll(pattern)) {
-    if (match[0].startsWith('#')) break;
-    tokens.push(match[1] ?? match[0]);
-  }
-  return tokens;
+function dataDirOf(
+  { name, words }: ConfigLine,
+  content: string,
+): Omit<DataDirLine, 'file' | 'line'> {
+  const [folder = '', , flag] = words;
+  const plain = splitPlainLine(content)!;
+  const formerFolder = plain.name === name ? plain.words[0]! : parameters.dataDir.default;
+  return {
+    folder,
+    isPrimary: flag === undefined ? undefined : flag !== '0',
+    ...(formerFolder !== folder && { formerFolder }),
+  };
 }
-
-type Finding = Pick<ConfigProblem, 'level' | 'text'>;
 
 /**
  * The parts of a faulty line that a message may quote. A value is quoted only if its parameter is
- * known not to be secret. An unknown name may include a secret too, after `=` or as a line that was
+ * known not to be secret. An unknown name may include a secret too, after `:` or as a line that was
  * wrapped, so it is cut after its first letters unless it resembles a parameter.
  */
 function quotable(
-  name: string,
+  { name, words }: ConfigLine,
   known: ParameterName | undefined,
-  value: string,
 ): Pick<ConfigProblem, 'name' | 'value'> {
-  if (known !== undefined) {
-    // An alert target begins with its name, unless the URL is misplaced.
-    const isPublic = known === 'alertTarget' ? isTargetName(value) : !hasFlag(known, 'secret');
-    return { name, value: isPublic ? value : '' };
-  }
+  const [first = ''] = words;
+  // An alert target begins with its name, unless the URL is misplaced.
+  if (known === 'alertTarget') return { name, value: isTargetName(first) ? first : '' };
+  if (known !== undefined) return { name, value: hasFlag(known, 'secret') ? '' : words.join(' ') };
   const word = keyOf(name);
   const isMistyped = nearestName(word, parameterNames) !== undefined;
   const shown = isMistyped ? word : /^[\p{L}_]{0,32}/u.exec(word)![0];
@@ -173,91 +174,10 @@ function keyOf(token: string): string {
   return token.split(/[=:]/u, 1)[0]!;
 }
 
-function unknownName(name: string): Finding {
+function unknownName(name: string): Reading {
   const nearest = nearestName(keyOf(name), parameterNames);
   const hint = nearest === undefined ? '' : `; did you mean ${nearest}?`;
-  return { level: 'warning', text: `unknown parameter, the line is ignored${hint}` };
-}
-
-/** Applies the words after a parameter's name, or returns the problem. */
-function readLine(
-  values: Values,
-  name: ParameterName,
-  words: readonly string[],
-): Finding | undefined {
-  if (name !== 'alertTarget') return readValue(values, name, words[0] ?? '');
-  const outcome = withAlertTarget(String(values.alertTarget), words);
-  if ('problem' in outcome) return { level: 'error', text: outcome.problem };
-  values.alertTarget = outcome.alertTarget;
-  return undefined;
-}
-
-/** Validates and stores a value, or returns the problem. */
-function readValue(values: Values, name: ParameterName, value: string): Finding | undefined {
-  const row: Parameter = parameters[name];
-  if (hasFlag(name, 'fixed')) {
-    return {
-      level: 'warning',
-      text: 'is fixed at build time and cannot be set, the line is ignored',
-    };
-  }
-  if (value === '') return { level: 'warning', text: 'no value, the line is ignored' };
-  if (hasInvalidBytes(value) && !hasFlag(name, 'unused')) {
-    const text =
-      'is not valid UTF-8; save the file as UTF-8, or name its encoding in a line such as "charset GBK"';
-    return { level: 'error', text };
-  }
-  if (row.kind === 'number') return readNumber(values, name, row, value);
-  if (row.choices !== undefined) {
-    if (!row.choices.includes(value.toLowerCase()))
-      return { level: 'error', text: `expected ${row.choices.join(' or ')}` };
-    values[name] = value.toLowerCase();
-    return undefined;
-  }
-  if (Buffer.byteLength(value) > row.maxLength) {
-    const shown = row.default === '' ? 'the default' : `the default ${row.default}`;
-    return { level: 'warning', text: `at most ${row.maxLength} bytes are allowed, ${shown} stays` };
-  }
-  if (name === 'timezone' && !isZone(value)) {
-    return { level: 'error', text: 'neither an IANA zone (Asia/Shanghai) nor of the form UTC-8' };
-  }
-  values[name] = value;
-  return undefined;
-}
-
-function readNumber(
-  values: Values,
-  name: ParameterName,
-  row: NumberParameter,
-  value: string,
-): Finding | undefined {
-  const pattern = row.type === 'float' ? /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/iu : /^[+-]?\d+$/u;
-  const range = `${row.min} to ${row.max}`;
-  if (!pattern.test(value)) {
-    const what = row.type === 'float' ? 'a number' : 'an integer';
-    return { level: 'error', text: `expected ${what} from ${range}` };
-  }
-  const number = Number(value);
-  if (number < row.min || number > row.max) {
-    const text = `${range} is allowed, the default ${row.default} stays`;
-    return { level: 'warning', text };
-  }
-  values[name] = number;
-  return undefined;
-}
-
-/**
- * Whether the name is an IANA zone that the runtime knows, or `UTC` or `GMT` with an optional POSIX
- * offset.
- */
-function isZone(name: string): boolean {
-  if (/^(UTC|GMT)([+-]\d{1,2}(:?[0-5]\d)?)?$/iu.test(name)) return true;
-  try {
-    Intl.DateTimeFormat('en', { timeZone: name });
-    return true;
-  } catch {
-    return false; // RangeError for an unknown zone
-  }
+  return { finding: { level: 'warning', text: `unknown parameter, the line is ignored${hint}` } };
 }
 
 function tableDefaults(): Values {

@@ -11,6 +11,7 @@
  * - `log`: concerns logging
  * - `hidden`: not dumped
  * - `secret`: dumped as asterisks
+ * - `strict`: deletes or places data, so a line that is not fully understood is an error
  * - `fixed`: set by the build, not by a file
  * - `unused`: accepted and validated for compatibility with TDengine 2.1.2, but without effect
  */

@@ -10,13 +10,37 @@ export function configPage(): string {
   const unused = parameterNames.filter(isUnused).map(unusedRow);
   return `# Parameters of taos.cfg
 
-Each line is \`name value\`. Names are case-insensitive, \`#\` starts a comment, and a value with spaces goes between \`@\` signs.
-An unknown name causes a warning. A value out of range causes a warning and keeps the default. A value of the wrong type stops
-the server from starting. Changes take effect at the next start. \`taosd -C\` prints the effective configuration.
+Each line is \`name value\` or \`name = value\`. Names are case-insensitive, and \`#\` starts a comment. A value with spaces or \`#\` goes
+between quotes, or between \`@\` signs with any \`@\` in it doubled. Only \`@\` quotes \`clusterSecret\`. Changes take effect at the next start.
+
+## Units
+
+A parameter with a unit also takes the other units of its kind: \`backupKeep 30 days\`, \`memoryLimit 1.5GB\`. A plain number is in the parameter's own unit.
+
+| kind | units, in any case or spelled out |
+|---|---|
+| duration | \`ms\`, \`s\`, \`min\`, \`h\`, \`d\`, \`w\`, \`y\` (365 days). The result must be a whole number. \`m\` means minutes, but strict parameters refuse it, since it could be meant as months. |
+| size | \`B\`, \`KB\`, \`MB\`, \`GB\`, \`TB\`; also as in \`G\`, \`Gi\` or \`GiB\`. All are powers of 1024. The result is rounded for an integer parameter. |
+| rate | A size, with or without \`/s\`. |
+
+## Checking a file
+
+\`taosd --check-config -c <file or folder>\` prints how each line is understood, such as \`line 4: backupKeep = 2592000 s (30 d)\`, and all
+problems. It starts and changes nothing, and exits with 1 if there is an error. \`taosd -C\` prints all parameters, including the defaults.
+
+| a line has | result |
+|---|---|
+| an unknown name | a warning |
+| a value of the wrong type | an error: the server does not start |
+| a value out of range | a warning, and the line is ignored; an error for a strict parameter with a unit |
+| surplus words | a warning, and they are ignored; an error for a strict parameter |
+
+## Notes
 
 | note | meaning |
 |---|---|
 | cluster | One value applies to the whole cluster. For backups and drops it is [the mnode leader's](../operations/backup.md). The others must be equal on all dnodes, and for most of them a dnode that differs stays [offline](../operations/troubleshooting.md). |
+| strict | Deletes or places data, so the whole line must be understood. |
 | alter | Can be changed until the next start, for example with \`alter dnode 1 debugFlag 135\`. |
 | show | Listed by \`show variables\`. |
 | client | Also read by clients. |
@@ -57,7 +81,7 @@ function configRow(name: ParameterName): string {
     row.type,
     defaultValue,
     allowed,
-    row.unit,
+    row.unit ?? '',
     row.meaning,
     notesOf(name),
   ];
@@ -67,6 +91,7 @@ function configRow(name: ParameterName): string {
 function notesOf(name: ParameterName): string {
   const notes = [
     ['clusterWide', 'cluster'],
+    ['strict', 'strict'],
     ['alterable', 'alter'],
     ['show', 'show'],
     ['client', 'client'],

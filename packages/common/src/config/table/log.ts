@@ -18,8 +18,9 @@ export const logParameters = {
     0,
     -365000,
     365000,
-    'client server log',
+    'client server log strict',
     '0: two log files are overwritten alternately. n > 0: full files are kept for n days as `taosdlog.<seconds>`. n < 0: they are compressed and kept for -n days.',
+    'days',
   ),
   asyncLog: int8(
     1,
@@ -133,7 +134,7 @@ export const logParameters = {
   tempDir: text(
     '/tmp/',
     128,
-    'client server',
+    'client server strict',
     'Folder to which sorts spill when they exceed queryBufferSize. Spill files are unlinked and vanish with their query. The default, /tmp/, stands for dataDir/tmp, because /tmp is in memory on many hosts.',
   ),
   maxTmpDirGB: float(

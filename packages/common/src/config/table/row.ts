@@ -1,4 +1,5 @@
 /** The row types of the parameter table, and their constructors. */
+import type { Unit } from '../units.ts';
 
 /** The integer widths of TDengine 2.1.2, or a float. */
 export type NumberType = 'int8' | 'int16' | 'uint16' | 'int32' | 'float';
@@ -10,7 +11,8 @@ export interface NumberParameter {
   readonly default: number;
   readonly min: number;
   readonly max: number;
-  readonly unit: string;
+  /** Declaring it lets taos.cfg give the value in any unit of the same kind. */
+  readonly unit: Unit | undefined;
   readonly flags: string;
   readonly meaning: string;
 }
@@ -23,7 +25,7 @@ export interface TextParameter {
   readonly maxLength: number;
   /** If present, the allowed values; case is ignored. */
   readonly choices?: readonly string[];
-  readonly unit: string;
+  readonly unit?: undefined;
   readonly flags: string;
   readonly meaning: string;
 }
@@ -37,11 +39,11 @@ type NumberRow = (
   max: number,
   flags: string,
   meaning: string,
-  unit?: string,
+  unit?: Unit,
 ) => NumberParameter;
 
 function numberRow(type: NumberType): NumberRow {
-  return (defaultValue, min, max, flags, meaning, unit = '') => ({
+  return (defaultValue, min, max, flags, meaning, unit) => ({
     kind: 'number',
     type,
     default: defaultValue,
@@ -72,7 +74,7 @@ export function text(
   meaning: string,
   type: 'string' | 'folder' = 'string',
 ): TextParameter {
-  return { kind: 'text', type, default: defaultValue, maxLength, unit: '', flags, meaning };
+  return { kind: 'text', type, default: defaultValue, maxLength, flags, meaning };
 }
 
 /**

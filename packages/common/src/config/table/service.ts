@@ -15,6 +15,7 @@ export const serviceParameters = {
     100000000,
     'client server show unused',
     'RPC is never compressed. REST responses are compressed if the client asks for it.',
+    'byte',
   ),
   maxSQLLength: int32(
     1048576,
@@ -44,8 +45,8 @@ export const serviceParameters = {
     -1,
     500000000000,
     'server show',
-    "Total memory for the queries of a dnode, in MB (the unit label is TDengine's). -1: 512 MB, or a quarter of memoryLimit if that is less. At most three quarters of memoryLimit. One query may use half of it. Sorts beyond that spill to tempDir; other queries that need more, such as large groupings, fail.",
-    'byte',
+    'Total memory for the queries of a dnode. -1: 512 MB, or a quarter of memoryLimit if that is less. At most three quarters of memoryLimit. One query may use half of it. Sorts beyond that spill to tempDir; other queries that need more, such as large groupings, fail. `taosd -C` labels it as bytes, as TDengine does.',
+    'MB',
   ),
   queryTimeout: int32(
     0,
@@ -74,8 +75,8 @@ export const serviceParameters = {
   timezone: text(
     '',
     96,
-    'client server show clusterWide',
-    'Time zone of timestamp literals, printed times and calendar windows. An IANA name, or a POSIX offset such as UTC-8 (eight hours east of UTC). Only the first word is read.',
+    'client server show clusterWide strict',
+    'Time zone of timestamp literals, printed times and calendar windows. An IANA name, or a POSIX offset such as UTC-8 (eight hours east of UTC). A label in parentheses may follow, and is ignored.',
   ),
   locale: text('', 64, 'client server show unused', 'Strings are always UTF-8.'),
   charset: text(
@@ -118,7 +119,7 @@ export const serviceParameters = {
     2,
     0.001,
     10000000,
-    'server show',
+    'server show strict',
     'A disk with less free space than this gets new vnodes only if no other disk has space, and keeps neither dropped vnodes (vnodeBak) nor expired partitions. If that is true of all its disks, a dnode receives no moved vnodes, and new ones only if no other dnode has space. Independently, a disk scores worse in `show scores` from 80% and 90% usage, and a full disk rejects writes until space is freed.',
     'GB',
   ),

@@ -1,0 +1,140 @@
+/** Reads the words after a parameter's name as its value. No word is dropped without a finding. */
+import { hasInvalidBytes } from '../text/decode.ts';
+import { withAlertTarget } from './alert-targets.ts';
+import type { ConfigLine } from './line.ts';
+import type { NumberParameter, Parameter, ParameterName, TextParameter } from './parameters.ts';
+import { hasFlag, parameters } from './parameters.ts';
+import { convert, isDuration, unitsLike } from './units.ts';
+
+/** What is wrong with a line. An error keeps the server from starting. */
+export interface Finding {
+  readonly level: 'warning' | 'error';
+  /** Says what is wrong, what is allowed and what the consequence is. */
+  readonly text: string;
+}
+
+/** A value, a finding, or a value with a warning. */
+export interface Reading {
+  readonly value?: string | number;
+  readonly finding?: Finding;
+}
+
+const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/iu;
+
+/** What TDengine allows after a value: a tier and a primary flag, and a label such as `(CST, +0800)`. */
+const SUFFIXES: Partial<Record<ParameterName, { pattern: RegExp; hint: string }>> = {
+  dataDir: {
+    pattern: /^[0-2](?: (?:0|1|primary))?$/u,
+    hint: 'only a level (0 to 2) and a primary flag (0 or 1) may follow; put a folder with spaces between @ signs',
+  },
+  timezone: {
+    pattern: /^\([^()]*\)$/u,
+    hint: 'write one word, such as Asia/Shanghai, or UTC-8 for eight hours east of UTC',
+  },
+};
+
+const error = (text: string): Reading => ({ finding: { level: 'error', text } });
+const warning = (text: string): Reading => ({ finding: { level: 'warning', text } });
+
+/** Validates a line of the parameter `name`, whose value so far is `before`. */
+export function readValue(name: ParameterName, line: ConfigLine, before: string | number): Reading {
+  const row: Parameter = parameters[name];
+  // Where a value has several parts, they may be quoted together, as a container's variables are.
+  const parts = line.words.join(' ').trim().split(/\s+/u);
+  if (name === 'alertTarget') {
+    const outcome = withAlertTarget(String(before), line.words.length === 1 ? parts : line.words);
+    return 'problem' in outcome ? error(outcome.problem) : { value: outcome.alertTarget };
+  }
+  if (hasFlag(name, 'fixed'))
+    return warning('is fixed at build time and cannot be set, the line is ignored');
+  if (parts[0] === '') return warning('no value, the line is ignored');
+  if (hasInvalidBytes(line.words[0]!) && !hasFlag(name, 'unused')) {
+    return error(
+      'is not valid UTF-8; save the file as UTF-8, or name its encoding in a line such as "charset GBK"',
+    );
+  }
+  if (row.kind === 'number') return readNumber(name, row, parts);
+  return readText(name, row, name === 'timezone' ? { ...line, words: parts } : line);
+}
+
+function readText(name: ParameterName, row: TextParameter, { words, isCut }: ConfigLine): Reading {
+  const [word = '', ...rest] = words;
+  const value = row.choices === undefined ? word : word.toLowerCase();
+  if (row.choices?.includes(value) === false) return error(`expected ${row.choices.join(' or ')}`);
+  if (Buffer.byteLength(value) > row.maxLength) {
+    const shown = row.default === '' ? 'the default' : `the default ${row.default}`;
+    return warning(`at most ${row.maxLength} bytes are allowed, ${shown} stays`);
+  }
+  if (name === 'timezone' && !isZone(value))
+    return error('neither an IANA zone (Asia/Shanghai) nor of the form UTC-8');
+  const suffix = SUFFIXES[name];
+  if (rest.length > 0 && suffix?.pattern.test(rest.join(' ')) !== true)
+    return withSurplus(
+      name,
+      value,
+      rest,
+      suffix?.hint ?? 'put a value with spaces between @ signs',
+    );
+  if (isCut && rest.length === 0)
+    return { value, ...warning('the value ends at #; put a value with # between @ signs') };
+  if (row.type === 'folder' && /^~|\$/u.test(value))
+    return { value, ...warning('~ and $ are not expanded, they are part of the name') };
+  return { value };
+}
+
+function readNumber(name: ParameterName, row: NumberParameter, words: readonly string[]): Reading {
+  const [first = '', ...rest] = words;
+  const { unit } = row;
+  const isInteger = row.type !== 'float';
+  const range = `${row.min} to ${row.max}${unit === undefined ? '' : ` ${unit}`}`;
+  const units = unit === undefined ? '' : `, or a number with one unit (${unitsLike(unit)})`;
+  const expected = `expected ${isInteger ? 'an integer' : 'a number'} from ${range}${units}`;
+  const digits = NUMBER.exec(first)?.[0];
+  if (digits === undefined) return error(expected);
+  // `taosd -C` prints a unit in parentheses.
+  const written = (first.slice(digits.length) || (rest[0] ?? '')).replace(/^\((.*)\)$/u, '$1');
+  const converted = unit === undefined ? undefined : convert(Number(digits), written, unit);
+  let value = converted ?? Number(digits);
+  if (unit === undefined || converted === undefined) {
+    if (digits !== first || (isInteger && /[.e]/iu.test(digits))) return error(expected);
+  } else {
+    if (digits === first) rest.shift();
+    if (isDuration(unit) && /^m$/iu.test(written) && hasFlag(name, 'strict'))
+      return error(`${written} could be minutes or months; write min, or a number of days`);
+    if (isInteger && !isDuration(unit) && value > 1) value = Math.round(value);
+    if (isInteger && !Number.isInteger(value))
+      return error(`is ${value} ${unit}, but must be a whole number of them`);
+  }
+  if (value >= row.min && value <= row.max)
+    return rest.length === 0 ? { value } : withSurplus(name, value, rest, expected);
+  // TDengine ignores a plain number that is out of range.
+  return hasFlag(name, 'strict') && words.join(' ') !== digits
+    ? error(expected)
+    : warning(`${range} is allowed, the default ${row.default} stays`);
+}
+
+function withSurplus(
+  name: ParameterName,
+  value: string | number,
+  surplus: readonly string[],
+  hint: string,
+): Reading {
+  const what = hasFlag(name, 'secret') ? 'the text after the first word' : `"${surplus.join(' ')}"`;
+  return hasFlag(name, 'strict')
+    ? error(`${what} is not understood: ${hint}`)
+    : { value, ...warning(`${what} is ignored: ${hint}`) };
+}
+
+/**
+ * Whether the name is an IANA zone that the runtime knows, or `UTC` or `GMT` with an optional POSIX
+ * offset.
+ */
+function isZone(name: string): boolean {
+  if (/^(UTC|GMT)([+-]\d{1,2}(:?[0-5]\d)?)?$/iu.test(name)) return true;
+  try {
+    Intl.DateTimeFormat('en', { timeZone: name });
+    return true;
+  } catch {
+    return false; // RangeError for an unknown zone
+  }
+}
