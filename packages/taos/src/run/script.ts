@@ -2,7 +2,7 @@
  * Runs statements from a text stream: files given to `source` and `-f`, and piped standard input.
  */
 import { TextEncodingError, decodeTextStream, encodingName, hasInvalidBytes } from '@tdnode/common';
-import { fromDump, hasByteEscape } from '../statement/dumped-text.ts';
+import { fromDump, isDumpedStatement, withoutKeepTiers } from '../statement/dumped-text.ts';
 import { LineJoiner } from '../statement/line-joiner.ts';
 import { masked } from '../statement/mask.ts';
 import type { Screen } from './screen.ts';
@@ -15,6 +15,8 @@ export type Outcome = 'ok' | 'failed' | 'interrupted' | 'quit';
 
 /** The shell's prompt. */
 export const PROMPT = 'taos> ';
+
+const RENAMED_DUMP = String.raw`statements with \xNN in the form of TDengine's taosdump are unescaped; to unescape all, load the dump under its own file names`;
 
 /** How a script is run. */
 export interface ScriptOptions {
@@ -73,13 +75,22 @@ export async function runScript(
   let lineNumber = 0;
   /** The last line with invalid bytes; 0 while there is none. */
   let invalidLine = 0;
+  const note = (message: string): void =>
+    screen.warn(`NOTE: line ${lineNumber} of ${file}: ${message}\n`);
+  let hasDumped = false;
+  const toSql = (statement: string): string => {
+    if (options.isDump === true) return fromDump(withoutKeepTiers(statement, note), encoding);
+    if (file === undefined || !isDumpedStatement(statement)) return statement;
+    if (!hasDumped) note(RENAMED_DUMP);
+    hasDumped = true;
+    return fromDump(statement, encoding);
+  };
   const runAll = async (statements: readonly string[]): Promise<boolean> => {
     for (const statement of statements) {
       if (invalidLine > 0 && isMisdecoded(statement))
         throw new TextEncodingError(`line ${invalidLine} is not valid UTF-8`);
       if (options.isEchoed) await screen.write(`${PROMPT}${statement.trim()};\n`);
-      const isDump = options.isDump === true || (file !== undefined && hasByteEscape(statement));
-      const outcome = await runner.run(isDump ? fromDump(statement, encoding) : statement);
+      const outcome = await runner.run(toSql(statement));
       if (outcome === 'failed' && options.isDump === true)
         screen.warn(`          at line ${lineNumber} of ${file}\n`);
       if (outcome !== 'ok' && outcome !== 'quit') worst = outcome;

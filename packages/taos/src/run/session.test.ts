@@ -221,9 +221,39 @@ test("taosdump's escapes are decoded in dump files and left alone in other scrip
   expect(await source('mine.sql', windows)).toBe(windows);
   expect(await source('power.tables.0.sql', windows)).toBe(`c:\temp\new \\\\x41 it\\'s`);
   expect(await source('varbinary.sql', String.raw`\x7f8290`)).toBe(String.raw`\x7f8290`);
-  // Only taosdump writes bytes like that.
   const bytes = String.raw`\xe5\x8c\x97\t20\xb0C \x27 c:\\temp`;
-  expect(await source('renamed.sql', bytes)).toBe(`北\t20°C \\' c:\\\\temp`);
+  expect(await source('power.tables.0.sql', bytes)).toBe(`北\t20°C \\' c:\\\\temp`);
+  expect(await source('mine.sql', bytes)).toBe(bytes);
+});
+
+test.each([
+  [String.raw`insert into d.t values (1, 'D:\tools\x64\report')`, undefined],
+  [String.raw`INSERT INTO d.t VALUES (1, 'D:\tools\x86\report')`, undefined],
+  [String.raw`INSERT INTO d.t VALUES (1, 'D:\tools\x64') `, undefined],
+  [String.raw`INSERT INTO d.t VALUES (1, 'D:\bin\x86') `, undefined],
+  [String.raw`INSERT INTO d.t VALUES (1, '\x7f8290') `, undefined],
+  [String.raw`CREATE TABLE IF NOT EXISTS d.t USING d.s TAGS ('D:\x86')`, undefined],
+  [String.raw`INSERT INTO d.t VALUES (1, '20\xb0C\t') `, "'20°C\t'"],
+  [String.raw`CREATE TABLE IF NOT EXISTS d.t USING d.s TAGS ('\xe5\x8c\x97')`, "'北'"],
+])("under another file name, only taosdump's form is unescaped: %s", async (sql, unescaped) => {
+  const { run, server, screen } = session(() => oneColumn('a', []));
+  const file = path.join(folder(), 'other.sql');
+  writeFileSync(file, `${sql};\n`);
+  await run.source(file);
+  expect(server.statements.at(-1)).toContain(unescaped ?? sql.trim());
+  expect(screen.err.startsWith('NOTE: line 1 of')).toBe(unescaped !== undefined);
+});
+
+test("a dump's tiered keep becomes the longest, with a note", async () => {
+  const { run, server, screen } = session(() => oneColumn('a', []));
+  const create = (keep: string): string => `CREATE DATABASE IF NOT EXISTS d KEEP ${keep} CACHE 16`;
+  const file = path.join(folder(), 'dbs.sql');
+  writeFileSync(file, `#!UTF-8\n${create('30,90,365')};\n\n${create('50,50,50')};\n`);
+  await run.source(file);
+  expect(server.statements).toEqual([create('365'), create('50')]);
+  expect(screen.err).toMatch(
+    /^NOTE: line 2 of .*: keep 30,90,365 is read as keep 365, since there are no storage tiers\n$/,
+  );
 });
 
 test('the width of strings can be set', async () => {

@@ -1,24 +1,48 @@
 /**
- * Strings in the files of TDengine 2.x's taosdump. It doubles backslashes, writes line ends and tabs as `\n`, `\r` and `\t`, and
+ * Statements in the files of TDengine 2.x's taosdump. It doubles backslashes, writes line ends and tabs as `\n`, `\r` and `\t`, and
  * writes as `\xNN` the non-ASCII bytes of a BINARY and the characters U+0080 to U+00FF of an NCHAR. Other scripts have no such escapes,
  * so that `'c:\temp'` is a path.
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '@tdnode/common';
 import { isClosed } from './mask.ts';
 
-/** `\xNN`, but not after a doubled backslash. */
-const BYTE = /(?<!\\)(?:\\\\)*\\x[\da-f]{2}/i;
+/** An insert exactly as taosdump writes it: with a numeric time, and a space before the semicolon. */
+const DUMPED_INSERT = /^\s*INSERT INTO \w+\.\w+ VALUES \(-?\d+, .*\) \n*$/;
+const DUMPED_START = /^\s*(?:INSERT INTO|CREATE TABLE IF NOT EXISTS) \w+\.\w+ (?:VALUES|USING) /;
+/** The escapes that taosdump writes, other than `\xNN`. */
+const CHARACTER_ESCAPE = /\\[\\'"nrt]/g;
+/** It writes no printable ASCII character as `\xNN`. */
+const BYTE_ESCAPE = /\\x(?:[0189a-f][\da-f]|7f)/g;
+const MULTIBYTE_ESCAPE = /(?:\\x[89a-f][\da-f]){2}/;
+const KEEP_TIERS = /^(\s*create database [^,]* keep )(\d+(?:,\d+){1,2})/i;
 const STRING = /'[^'\\]*(?:\\[^][^'\\]*)*'?|"[^"\\]*(?:\\[^][^"\\]*)*"?/g;
 /** A whole string that spells bytes for VARBINARY, such as `'\x7f8290'`. A dump has a `\x` before each byte. */
-const VARBINARY = /^.\\x(?:[\da-f]{2})+.$/i;
+const VARBINARY = /'\\x(?:[\da-f]{2})+'/gi;
 const CONTROLS: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 
-/** Whether a statement has an escape that only taosdump writes. */
-export function hasByteEscape(sql: string): boolean {
-  if (!BYTE.test(sql)) return false;
-  return (sql.match(STRING) ?? []).some(
-    (string) => isClosed(string) && BYTE.test(string) && !VARBINARY.test(string),
-  );
+/**
+ * Whether a statement of a renamed or piped file comes from taosdump. `\xNN` alone does not show
+ * that, since `'D:\tools\x86'` has it too: the statement must have taosdump's form and no other escapes.
+ */
+export function isDumpedStatement(sql: string): boolean {
+  if (!sql.includes('\\x') || !DUMPED_START.test(sql)) return false;
+  const rest = sql.replaceAll(CHARACTER_ESCAPE, ' ').replaceAll(VARBINARY, '');
+  const hasOnlyBytes = rest.includes('\\') && !rest.replaceAll(BYTE_ESCAPE, '').includes('\\');
+  return hasOnlyBytes && (DUMPED_INSERT.test(sql) || MULTIBYTE_ESCAPE.test(rest));
+}
+
+/**
+ * Replaces the tiers of a dumped `KEEP 30,90,365` by the longest, after which rows expire, and tells
+ * `note`. The server refuses them, as TDengine does in this order.
+ */
+export function withoutKeepTiers(sql: string, note: (text: string) => void): string {
+  return sql.replace(KEEP_TIERS, (_, head: string, list: string) => {
+    const tiers = new Set(list.split(',').map(Number));
+    const longest = Math.max(...tiers);
+    if (tiers.size > 1)
+      note(`keep ${list} is read as keep ${longest}, since there are no storage tiers`);
+    return `${head}${longest}`;
+  });
 }
 
 /** Rewrites the strings of a dumped statement in ordinary SQL. `encoding` is that of its BINARY values if they are not UTF-8. */
