@@ -13,6 +13,7 @@ import type {
 import { TableDigest } from '../format/table-digest.ts';
 import type { DumpSource } from '../source/dump-source.ts';
 import { tagsFile } from './plan-units.ts';
+import { roundedField } from './rounded-values.ts';
 
 /** The inputs of `dumpTags` and `dumpedChildren`. */
 export interface TagsRun {
@@ -51,12 +52,14 @@ export async function dumpTags(
     notes: { 'tdnode.db': database.name, 'tdnode.stable': schema.name },
   });
   const tables: TableRecord[] = [];
+  const roundedCounts = schema.tags.map(() => 0);
   try {
-    for await (const { names, tags } of source.childTables(database.name, schema, lost)) {
+    for await (const { names, tags, rounded } of source.childTables(database.name, schema, lost)) {
       names.forEach((name, i) => {
         if (!isSelected(name, schema.name, manifest.scope)) return;
         const row = tags.map((cells) => [cells[i]!]);
         out.add(name, row, 1);
+        rounded?.forEach((rows, tag) => (roundedCounts[tag]! += Number(rows.has(i))));
         const digest = new TableDigest(schema.tags.length);
         digest.add(row, 0, 1);
         tables.push({ name, rows: 1, crc: digest.hex() });
@@ -74,6 +77,7 @@ export async function dumpTags(
     kind: 'tags',
     bytes,
     tables,
+    ...roundedField(schema.tags, roundedCounts),
   });
   return tables.map(({ name }) => name);
 }

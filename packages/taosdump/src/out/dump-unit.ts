@@ -8,6 +8,7 @@ import { DataFile } from '../format/parquet-writer.ts';
 import { TableDigest } from '../format/table-digest.ts';
 import type { DumpRun } from './dump-run.ts';
 import type { Unit } from './plan-units.ts';
+import { roundedField } from './rounded-values.ts';
 
 const ATTEMPTS = 5;
 
@@ -43,10 +44,12 @@ async function writeUnit(unit: Unit, run: DumpRun, dnodeIndex: number): Promise<
     digests.delete(table);
     run.print(`${database.name}.${table} was dropped during the dump, skipping it`);
   };
+  const roundedCounts = schema.columns.map(() => 0);
   try {
     for await (const rows of run.source.unitRows(query, { dnodeIndex, onGone })) {
       out.add(rows.table, rows.columns, rows.count);
       digests.get(rows.table)!.add(rows.columns, 0, rows.count);
+      rows.rounded?.forEach(({ size }, column) => (roundedCounts[column]! += size));
       progress.addRows(rows.count);
     }
   } catch (error) {
@@ -60,6 +63,14 @@ async function writeUnit(unit: Unit, run: DumpRun, dnodeIndex: number): Promise<
     rows: digest.rows,
     crc: digest.hex(),
   }));
-  folder.addProgress({ file, db: database.name, schema: schema.name, kind: 'rows', bytes, tables });
+  folder.addProgress({
+    file,
+    db: database.name,
+    schema: schema.name,
+    kind: 'rows',
+    bytes,
+    tables,
+    ...roundedField(schema.columns, roundedCounts),
+  });
   progress.addFile();
 }

@@ -21,6 +21,7 @@ import { dumpTags, dumpedChildren } from './dump-tags.ts';
 import { dumpUnit } from './dump-unit.ts';
 import type { DumpRun } from './dump-run.ts';
 import { planUnits, type Unit } from './plan-units.ts';
+import { roundedCounts } from './rounded-values.ts';
 
 /**
  * Dumps schemas, tags and rows, resuming an interrupted dump if there is one. Each data file is
@@ -61,8 +62,13 @@ export async function runDump(
   folder.writeManifest({ ...manifest, ended, streams, files: records.length });
   const users = await source.dumpUsers(folder, manifest.scope);
   if (users !== undefined) print(users);
+  let rounded = 0;
+  for (const [place, count] of roundedCounts(records)) {
+    print(`${place}: ${count} value(s) may be rounded`);
+    rounded += count;
+  }
   return {
-    totals: totalsOf(manifest.databases, records),
+    totals: { ...totalsOf(manifest.databases, records), rounded },
     problems: lost.warnings,
   };
 }

@@ -9,11 +9,13 @@ import { UnreachableTables } from '../catalog/unreachable-tables.ts';
 import { DumpError } from '../dump-error.ts';
 import { cellsOf, type Cell, type ColumnDef } from '../format/cell.ts';
 import type { DumpScope, TableSchemaDef } from '../format/manifest.ts';
+import type { RoundedRows } from './rounded-values.ts';
 
 /** Rows of a table as columns of cells. */
 export interface Rows {
   readonly count: number;
   readonly columns: readonly (readonly Cell[])[];
+  readonly rounded?: RoundedRows;
 }
 
 /** The table, columns and time range to read. */
@@ -64,6 +66,7 @@ const NAMES_PER_STATEMENT = 1000;
 export interface Children {
   readonly names: readonly string[];
   readonly tags: readonly Cell[][];
+  readonly rounded?: RoundedRows;
 }
 
 /**

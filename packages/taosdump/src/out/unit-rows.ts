@@ -8,7 +8,13 @@ import { SqlType } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
 import { cellsOf, type Cell, type ColumnDef } from '../format/cell.ts';
 import type { DumpScope, TableSchemaDef } from '../format/manifest.ts';
-import { isTableMissing, tableRows, tbnameOperand, timeConditions } from './table-rows.ts';
+import {
+  isTableMissing,
+  tableRows,
+  tbnameOperand,
+  timeConditions,
+  type Rows,
+} from './table-rows.ts';
 
 /** Tables with at most this many rows are grouped. */
 const SMALL_ROWS = 2_000;
@@ -32,10 +38,8 @@ export interface UnitQuery {
 }
 
 /** Some rows of a table; all rows of a table come before those of the next. */
-export interface TableRows {
+export interface TableRows extends Rows {
   readonly table: string;
-  readonly count: number;
-  readonly columns: readonly (readonly Cell[])[];
 }
 
 /** How a file's tables are read. */

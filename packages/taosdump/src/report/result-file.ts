@@ -12,6 +12,8 @@ export interface Totals {
   expired?: number;
   /** Rows that the cluster refused for another reason. */
   refused?: number;
+  /** FLOAT and DOUBLE values that may differ from the source's in their last digits. */
+  rounded?: number;
 }
 
 /** Appends a run's block to `file`. */
@@ -50,7 +52,7 @@ export function appendResult(
 
 /** Formats the totals, one per line. */
 export function totalLines(totals: Totals): readonly string[] {
-  const { databases, supertables, tables, rows, expired = 0, refused = 0 } = totals;
+  const { databases, supertables, tables, rows, expired = 0, refused = 0, rounded = 0 } = totals;
   return [
     `# total database count:     ${databases}`,
     `# total super table count:  ${supertables}`,
@@ -58,5 +60,6 @@ export function totalLines(totals: Totals): readonly string[] {
     `# total row count:          ${rows}`,
     ...(expired > 0 ? [`# expired row count:        ${expired}`] : []),
     ...(refused > 0 ? [`# refused row count:        ${refused}`] : []),
+    ...(rounded > 0 ? [`# possibly rounded values:  ${rounded}`] : []),
   ];
 }

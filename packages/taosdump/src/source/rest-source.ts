@@ -24,6 +24,8 @@ import {
 } from '../out/table-rows.ts';
 import type { TableRows, UnitQuery, UnitReading } from '../out/unit-rows.ts';
 import type { DumpSource } from './dump-source.ts';
+import { nearestValue } from './printed-float.ts';
+import { recoverFloats, roundedRows } from './recover-floats.ts';
 import { RestCatalog, truncatedListError, searchByName } from './rest-catalog.ts';
 import { textOf, type RestClient } from './rest-client.ts';
 import { jsonText, type RestValue } from './rest-json.ts';
@@ -33,7 +35,7 @@ const PAGE_ROWS = 10_000;
 const PAGE_BYTES = 16 << 20;
 
 const NOTES = [
-  'over REST, TDengine keeps 5 decimals of FLOAT and 9 of DOUBLE (6 and 10 digits above 1e10), turns infinities into NULL and ends strings at a zero byte; integers and timestamps are exact',
+  'over REST, TDengine turns infinities and NaN into NULL, ends strings at a zero byte, and rounds FLOAT tags to 5 decimals and DOUBLE tags to 9; values that may be rounded are counted',
   'users and continuous queries are not dumped over REST',
 ];
 
@@ -79,7 +81,10 @@ async function* childTables(
   await searchByName(like, Math.max(limit, 1), isDone);
   if (!isDone() && found.size < (await count(client, countSql)))
     throw truncatedListError(`of the ${expected} child tables of ${supertable}`, found.size);
-  yield { names: [...found.keys()], tags: cellsOf([...found.values()], tags, supertable) };
+  const rows = [...found.values()];
+  // TDengine refuses arithmetic on tags, so their digits cannot be recovered like those of columns.
+  const rounded = client.isTdnode ? [] : roundedRows({ columns: tags, rows });
+  yield { names: [...found.keys()], tags: cellsOf(rows, tags, supertable), rounded };
 }
 
 async function* unitRows(
@@ -130,7 +135,11 @@ async function* tablePages(
       last = ticks;
     }
     read += rows.length;
-    yield { table, count: rows.length, columns: cells };
+    // TDnode prints as many digits as a value needs.
+    const rounded = client.isTdnode
+      ? []
+      : await recoverFloats(client, { table: name, columns, rows, cells });
+    yield { table, count: rows.length, columns: cells, rounded };
   }
   if (read < expected && read < (await count(client, countSql)))
     throw new DumpError(
@@ -179,11 +188,7 @@ function cellOf(value: RestValue, type: SqlType): Cell | undefined {
       : undefined;
   if (type === SqlType.BOOL && typeof value === 'boolean') return value;
   if (typeof value !== 'string') return undefined;
-  if (isFloatType(type)) {
-    // The greatest DOUBLE is printed rounded up, beyond the type's range.
-    const number = Math.max(-Number.MAX_VALUE, Math.min(Number.MAX_VALUE, Number(value)));
-    return type === SqlType.FLOAT ? Math.fround(number) : number;
-  }
+  if (isFloatType(type)) return nearestValue(value, type);
   if (!/^-?\d+$/.test(value)) return undefined;
   if (type === SqlType.BOOL) return value !== '0';
   return isWideType(type) ? BigInt(value) : Number(value);
