@@ -67,3 +67,12 @@ export function splitStatements(text: string): Split {
 export function isBlank(text: string): boolean {
   return masked(text).mask.trim() === '';
 }
+
+/** Replaces the no-break and other Unicode spaces of pasted text, outside strings and quoted names. */
+export function withPlainSpaces(sql: string): string {
+  let mask: string | undefined;
+  return sql.replaceAll(/[\u00a0\u2000-\u200a\u202f\u205f\u3000]/g, (space, at: number) => {
+    mask ??= masked(sql).mask;
+    return mask[at] === MASKED_CHAR ? space : ' ';
+  });
+}

@@ -110,6 +110,10 @@ test.each([
     { ...sql, sql: 'select * from t', output: { kind: 'file', path: '/tmp/a b.csv' } },
   ],
   ["select '>>\\G' from t", { ...sql, sql: "select '>>\\G' from t", isLong: true }],
+  [
+    "insert\u00a0into `a\u00a0b`\u3000values (1,\u202f'\u00a0')",
+    { ...sql, sql: "insert into `a\u00a0b` values (1, '\u00a0')" },
+  ],
   // String literals are left for the server to interpret.
   [
     String.raw`insert into t values (1, 'c:\temp\x41')`,

@@ -4,7 +4,7 @@
  */
 import { parseSqlDialect, type SqlDialect } from '@tdnode/common';
 import { isInsertSelect, outlineOf } from '@tdnode/sql';
-import { MASKED_CHAR, masked, type Masked } from './mask.ts';
+import { MASKED_CHAR, masked, withPlainSpaces, type Masked } from './mask.ts';
 
 /** How and where a result is printed. */
 export type Output =
@@ -114,7 +114,7 @@ function forServer({ text, mask }: Masked): Statement {
     output = { kind: 'vertical' };
     end = vertical;
   }
-  const sql = text.slice(0, end).trim();
+  const sql = withPlainSpaces(text.slice(0, end).trim());
   const { verb, isUnlimitedQuery } = outlineOf(sql);
   const isLong = isUnlimitedQuery && output.kind === 'table';
   return { kind: 'sql', sql, output, isLong, isUse: verb === 'use', isLive: verb === 'subscribe' };
@@ -136,7 +136,7 @@ function fileImport({ text, mask }: Masked): Statement | undefined {
   );
   for (const found of mask.matchAll(clause)) {
     const { path, list } = found.indices!.groups!;
-    const target = text.slice(from, found.index).trim();
+    const target = withPlainSpaces(text.slice(from, found.index).trim());
     if (target === '') return undefined;
     const listed = list === undefined ? '' : text.slice(...list);
     const options = fileOptions(listed);
