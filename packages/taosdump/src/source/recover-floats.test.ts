@@ -88,7 +88,7 @@ test('a row that has changed or gone keeps its printed value, and is counted', a
 });
 
 test('a refused expression is counted, and any other error ends the dump', async () => {
-  const failing = (code: ErrorCode) =>
+  const failing = (code: number) =>
     recover(SqlType.DOUBLE, [1 / 3], () => {
       throw new TaosError(code);
     });
