@@ -1,19 +1,21 @@
 /** What is firing or pending, and the alert rules. */
 import { byUrgency, membersText } from '../../model/alerts.ts';
 import { countText } from '../../model/format.ts';
+import { quoteName } from '../../model/quote.ts';
 import type { Row } from '../../model/table.ts';
-import { timeCell } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
-import { List, mapRows, useRows, type ListColumn } from '../list.tsx';
+import { ActionButton } from '../action-button.tsx';
+import type { Action } from '../action.tsx';
+import { LongList, Statement, timeColumn } from '../long-list.tsx';
+import { mapRows, useRows, type ListColumn } from '../list.tsx';
+import { useMayWrite } from '../use-may-write.ts';
 
 interface Props {
   readonly session: Session;
 }
 
 const EVERY_MS = 3000;
-/** One rule can be active for thousands of tables. */
-const MAX_SHOWN = 200;
 
 /** Both lists reload every few seconds. */
 export function AlertsPage({ session }: Props) {
@@ -44,25 +46,34 @@ function ActiveList({ session }: Props) {
     { header: alerts.status, cell: (row) => <Status status={String(row['state'])} /> },
     { header: alerts.labels, cell: (row) => <code>{membersText(String(row['labels']))}</code> },
     { header: alerts.value, cell: (row) => <code>{membersText(String(row['value']))}</code> },
-    { header: alerts.since, cell: (row) => timeCell(row['active_since'], session.zone) },
+    timeColumn(alerts.since, 'active_since', session),
   ];
   return (
-    <List
+    <LongList
       title={alerts.active}
-      listing={mapRows(listing, (rows) => byUrgency(rows, 'state').slice(0, MAX_SHOWN))}
+      listing={mapRows(listing, (rows) => byUrgency(rows, 'state'))}
       columns={columns}
       empty={alerts.noneActive}
-    >
-      {listing.rows !== undefined && listing.rows.length > MAX_SHOWN && (
-        <p class="hint">{alerts.first(countText(MAX_SHOWN), countText(listing.rows.length))}</p>
-      )}
-    </List>
+    />
   );
 }
 
 function RuleList({ session }: Props) {
   const { alerts } = useWords();
   const listing = useRows(session, 'show alerts', EVERY_MS);
+  const mayWrite = useMayWrite(session);
+  const names = (listing.rows ?? [])
+    .filter(mayWrite)
+    .map((row) => String(row['alert_name']))
+    .sort();
+  const drop: Action = {
+    title: alerts.drop,
+    help: alerts.dropHelp,
+    fields: [{ name: 'name', label: alerts.name, choices: names, value: names[0] ?? '' }],
+    sql: ({ name }) => [`drop alert ${quoteName(name!)}`],
+    isDangerous: true,
+    onDone: listing.reload,
+  };
   const countColumn = (name: 'firing' | 'pending'): ListColumn<Row> => ({
     header: alerts.statuses[name],
     cell: (row) => countText(Number(row[name])),
@@ -74,15 +85,17 @@ function RuleList({ session }: Props) {
     { header: 'SQL', cell: (row) => <Rule rule={row} /> },
     countColumn('firing'),
     countColumn('pending'),
-    { header: alerts.evaluated, cell: (row) => timeCell(row['last_evaluation'], session.zone) },
+    timeColumn(alerts.evaluated, 'last_evaluation', session),
   ];
   return (
-    <List
+    <LongList
       title={alerts.rules}
       listing={mapRows(listing, (rows) => byUrgency(rows, 'status'))}
       columns={columns}
       empty={alerts.noRules}
-    />
+    >
+      {names.length > 0 && <ActionButton action={drop} />}
+    </LongList>
   );
 }
 
@@ -96,8 +109,7 @@ function Rule({ rule }: { readonly rule: Row }) {
   ];
   return (
     <>
-      <code>{rule['sql']}</code>
-      <p class="hint">{facts.filter(Boolean).join(' · ')}</p>
+      <Statement sql={rule['sql']} facts={facts} />
       {Boolean(rule['last_error']) && <p class="trouble">{rule['last_error']}</p>}
     </>
   );

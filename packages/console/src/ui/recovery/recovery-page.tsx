@@ -13,11 +13,16 @@ interface Props {
 /** Only superusers see the backups. */
 export function RecoveryPage({ live, session }: Props) {
   const words = useWords();
+  const privilege = live.state?.here['dnode']?.privilege;
   return (
     <div class="recovery page">
       <h1>{words.pages.recovery}</h1>
       <DroppedList session={session} />
-      {live.state?.here['dnode']?.privilege === 'super' && <BackupList session={session} />}
+      {privilege === 'super' ? (
+        <BackupList session={session} databases={Object.keys(live.state!.databases)} />
+      ) : (
+        <p class="hint">{privilege === undefined ? '…' : words.backups.rootOnly}</p>
+      )}
     </div>
   );
 }

@@ -1,0 +1,27 @@
+import type { Session } from '../../net/session.ts';
+import { useWords } from '../../words/choose.ts';
+import type { Live } from '../use-cluster.ts';
+import { ContinuousQueries } from './continuous-queries.tsx';
+import { Subscriptions } from './subscriptions.tsx';
+
+interface Props {
+  readonly live: Live;
+  readonly session: Session;
+}
+
+/** What follows the writes, and how far behind it is: continuous queries, topics and their consumers. */
+export function StreamsPage({ live, session }: Props) {
+  const { streams } = useWords();
+  const privilege = live.state?.here['dnode']?.privilege;
+  return (
+    <div class="streams page">
+      <h1>{streams.title}</h1>
+      {privilege === 'super' ? (
+        <ContinuousQueries session={session} />
+      ) : (
+        <p class="hint">{privilege === undefined ? '…' : streams.rootOnly}</p>
+      )}
+      <Subscriptions session={session} />
+    </div>
+  );
+}

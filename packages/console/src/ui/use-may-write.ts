@@ -1,0 +1,18 @@
+import { mayWrite } from '../model/rights.ts';
+import type { Row } from '../model/table.ts';
+import type { Session } from '../net/session.ts';
+import { useRows } from './list.tsx';
+
+const EVERY_MS = 15_000;
+
+/**
+ * Returns whether to offer changes to a listed object, by the user's rights on its `db_name`. If
+ * those cannot be read, changes are offered, and the server decides.
+ */
+export function useMayWrite(session: Session): (object: Row) => boolean {
+  const { rows, errorMessage } = useRows(session, 'show user privileges', EVERY_MS);
+  return (object) =>
+    rows === undefined
+      ? errorMessage !== ''
+      : mayWrite(rows, session.user, String(object['db_name']));
+}
