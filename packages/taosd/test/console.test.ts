@@ -341,6 +341,8 @@ test('old rows are found and charted by a numeric tag, and rows follow a chart',
   await page.getByRole('button', { name: 'Go to the table’s rows' }).click();
   await page.getByText('g=2').waitFor();
   expect(await page.locator('.u-label').allTextContents()).toEqual(['Asia/Tokyo', 'g=1', 'g=2']);
+  await ask(page, 'select ts, v, g as device from d.grouped where ts >= $from');
+  await page.getByText('device=2').waitFor();
   await ask(page, 'describe d.grouped');
   await page.getByRole('gridcell', { name: 'TAG' }).waitFor();
 });

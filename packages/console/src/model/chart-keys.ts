@@ -16,30 +16,34 @@ function textOf(expression: Expression): string {
 }
 
 /** The names under which the keys of a select, or those of its subqueries, can appear in its result. */
-function keyNames({ branches }: SelectStatement, sql: string): string[] {
-  return branches.flatMap((branch) => branchKeyNames(branch, sql));
+function keyNames({ branches }: SelectStatement, sql: string, tags: readonly string[]): string[] {
+  return branches.flatMap((branch) => branchKeyNames(branch, sql, tags));
 }
 
 function branchKeyNames(
   { groupBy, partitionBy, items, from }: SelectBranch,
   sql: string,
+  tags: readonly string[],
 ): string[] {
   // The parser gives a position, as in `group by 2`, as a column with that name.
   const keys = [...groupBy, ...partitionBy].map(
     (key) => items[Number(textOf(key)) - 1]?.expression ?? key,
   );
   const names = [
+    ...tags,
     ...keys.flatMap((key) => [textOf(key), sql.slice(key.start, key.end).toLowerCase()]),
-    ...from.flatMap((source) => (source.kind === 'subquery' ? keyNames(source.select, sql) : [])),
+    ...from.flatMap((source) =>
+      source.kind === 'subquery' ? keyNames(source.select, sql, tags) : [],
+    ),
   ];
   const selected = items.filter(({ expression }) => names.includes(textOf(expression)));
   return [...new Set([...names, ...selected.map(({ alias, text }) => alias ?? text)])];
 }
 
-/** The string columns, and those by which `sql` groups or partitions. The time axis is never a key. */
-export function keysOf({ columns }: Table, sql = ''): number[] {
+/** The string columns, the `tags`, and the columns by which `sql` groups or partitions. The time axis is never a key. */
+export function keysOf({ columns }: Table, sql = '', tags: readonly string[] = []): number[] {
   const statement = tryParse(sql);
-  const names = new Set(statement?.kind === 'select' ? keyNames(statement, sql) : []);
+  const names = new Set(statement?.kind === 'select' ? keyNames(statement, sql, tags) : []);
   const axis = columns.findIndex(({ kind }) => kind === 'time');
   return columns.flatMap(({ name, kind }, i) =>
     i !== axis && (kind === 'text' || names.has(name)) ? [i] : [],

@@ -1,5 +1,6 @@
+/** What the console needs to know about a statement that the user typed. Pure. */
 import { TaosError } from '@tdnode/common';
-import { parseStatement, type Statement } from '@tdnode/sql';
+import { parseStatement, printTableName, tablesOf, type Statement } from '@tdnode/sql';
 
 /**
  * Parses a statement with the server's parser. Returns undefined if it is invalid, which the server
@@ -12,4 +13,10 @@ export function tryParse(sql: string): Statement | undefined {
     if (error instanceof TaosError) return undefined;
     throw error;
   }
+}
+
+/** The tables that a select reads, as SQL; none for other statements. */
+export function tablesReadBy(sql: string): string[] {
+  const statement = tryParse(sql);
+  return statement?.kind === 'select' ? tablesOf(statement).map(printTableName) : [];
 }

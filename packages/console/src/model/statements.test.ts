@@ -1,6 +1,6 @@
 /** The statement under the cursor is the one that runs. */
 import { expect, test } from 'vitest';
-import { statementAt, statementsOf } from './statements.ts';
+import { joinStatements, statementAt, statementsOf } from './statements.ts';
 
 const text = `select ';' from t; -- a; comment
 insert into t values (now, "a\\";b"); /* ; */ show \`a;b\`.tables`;
@@ -22,4 +22,8 @@ test('finds the statement at or before the cursor', () => {
   expect(at(text.indexOf(';', 12))).toBe("select ';' from t");
   expect(at(text.length)).toContain('show');
   expect(statementAt(' ; /* a */ -- b', 1)).toBeUndefined();
+});
+
+test('a trailing comment does not merge joined statements', () => {
+  expect(joinStatements(['a -- x', 'b', 'c'])).toBe('a -- x\n;\nb;\nc');
 });

@@ -40,3 +40,12 @@ export function statementAt(text: string, cursor: number): Span | undefined {
   const spans = statementsOf(text);
   return spans.findLast(({ from }) => from <= cursor) ?? spans[0];
 }
+
+/** Joins statements with semicolons, on a line of their own where a comment could swallow them. */
+export function joinStatements(texts: readonly string[]): string {
+  const mayEndInComment = (text: string): boolean => text.includes('--', text.lastIndexOf('\n'));
+  return texts
+    .map((text) => (mayEndInComment(text) ? `${text}\n` : text))
+    .join(';\n')
+    .trimEnd();
+}

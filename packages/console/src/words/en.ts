@@ -220,6 +220,7 @@ export const en = {
     moreLines: (drawn: number, all: string) => `Only the first ${drawn} of ${all} lines are drawn.`,
     hiddenRows: (rows: string) =>
       `Not drawn: ${counted(rows, 'row')} with the time of another row in the same line. Choose or select a column that tells them apart.`,
+    noTags: (why: string) => `Could not find out which columns are tags: ${why}`,
     linesBy: 'One line per',
     emptyRange: 'No rows in this time range.',
     findRows: 'Go to the table’s rows',
@@ -295,7 +296,7 @@ export const en = {
     noVgroups: 'This database has no tables yet.',
     dnodes: 'Dnodes',
     vgroups: 'Vgroups',
-    inFiles: 'In files',
+    size: 'Size',
     unflushed: (rows: string) => `${counted(rows, 'row')} in memory`,
     onDnodes: 'On dnodes',
     rate: 'Rows/s written',
@@ -403,6 +404,7 @@ export const en = {
     drop: 'Remove user',
     privileges: {
       super: 'super',
+      granted: 'per database',
       read: 'read',
       readable: 'read',
       write: 'write',

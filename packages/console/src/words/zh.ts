@@ -194,6 +194,7 @@ export const zh: Words = {
     moreLines: (drawn, all) => `共 ${all} 条线，只绘制前 ${drawn} 条。`,
     hiddenRows: (rows) =>
       `有 ${rows} 行与同一条线上的其他行时间相同，未绘制。请勾选或查询能区分它们的列。`,
+    noTags: (why) => `无法确定哪些列是标签：${why}`,
     linesBy: '分线依据',
     emptyRange: '此时间范围内没有数据。',
     findRows: '转到有数据的时间',
@@ -265,7 +266,7 @@ export const zh: Words = {
     noVgroups: '此数据库还没有表。',
     dnodes: '各 dnode',
     vgroups: '各 vgroup',
-    inFiles: '文件大小',
+    size: '大小',
     unflushed: (rows) => `${rows} 行在内存中`,
     onDnodes: '所在 dnode',
     rate: '每秒写入行数',
@@ -363,6 +364,7 @@ export const zh: Words = {
     drop: '删除用户',
     privileges: {
       super: '超级用户',
+      granted: '按数据库授权',
       read: '只读',
       readable: '只读',
       write: '写入',

@@ -37,7 +37,7 @@ function loadColumns(
   const most = Math.max(2, ...loads.map(({ skew }) => skew));
   return [
     { header: cluster.tables, cell: ({ tables }) => countText(tables), isNumber: true },
-    { header: balance.inFiles, cell: size, isNumber: true },
+    { header: balance.size, cell: size, isNumber: true },
     { header: balance.rate, cell: ({ rowsPerSecond }) => countText(rowsPerSecond), isNumber: true },
     {
       header: balance.skew,

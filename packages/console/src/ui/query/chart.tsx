@@ -96,6 +96,12 @@ function axisOptions(axes: readonly ValueAxis[], base: uPlot.Axis): uPlot.Axis[]
   }));
 }
 
+/** At most about ten characters, so that the legend never cuts off an exponent. */
+function legendText(value: number): string {
+  const text = String(Number.isInteger(value) ? value : Number(value.toPrecision(7)));
+  return text.length > 10 ? value.toExponential(4) : text;
+}
+
 function timeAxis({ origin, time: { zone } }: Lines, base: uPlot.Axis): uPlot.Axis {
   return {
     ...base,
@@ -124,7 +130,8 @@ function seriesOptions(
       scale: `y${axes.findIndex((axis) => axis.lines.includes(i))}`,
       stroke: colourOf(i),
       width: 1.5,
-      value: (_, value: number | null | undefined) => String(value ?? ''),
+      value: (_, value: number | null | undefined) =>
+        typeof value === 'number' ? legendText(value) : '',
       points: {
         show: true,
         fill: colourOf(i),
@@ -170,7 +177,10 @@ function Plot({ table, shape, range }: PlotProps) {
         scales: { x: { time: false } },
         padding: [null, axes.length === 1 ? PIXELS_PER_TIME / 2.5 : null, null, null],
         axes: [timeAxis(shape, axis), ...axisOptions(axes, axis)],
-        legend: { mount: (_, made) => legend.current!.replaceChildren(made) },
+        legend: {
+          markers: { dash: (_, i) => (i > HUES.length ? 'dashed' : 'solid') },
+          mount: (_, made) => legend.current!.replaceChildren(made),
+        },
         cursor: {
           drag: { setScale: range === undefined },
           ...(range !== undefined && {

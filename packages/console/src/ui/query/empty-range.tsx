@@ -1,6 +1,5 @@
-import { printTableName, tablesOf } from '@tdnode/sql';
 import { useState } from 'preact/hooks';
-import { tryParse } from '../../model/parse.ts';
+import { tablesReadBy } from '../../model/parse.ts';
 import { errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
@@ -17,8 +16,7 @@ interface Props {
 export function EmptyRange({ session, sql, control }: Props) {
   const { query } = useWords();
   const [reason, setReason] = useState('');
-  const statement = tryParse(sql);
-  const table = statement?.kind === 'select' ? tablesOf(statement)[0] : undefined;
+  const [table] = tablesReadBy(sql);
   const find = async (name: string): Promise<void> => {
     try {
       const filled = await filledRange(session, name, control.range);
@@ -32,7 +30,7 @@ export function EmptyRange({ session, sql, control }: Props) {
     <div class="no-chart empty-range" onDblClick={control.zoomOut}>
       <p class="hint">{query.emptyRange}</p>
       {table !== undefined && (
-        <button type="button" onClick={() => void find(printTableName(table))}>
+        <button type="button" onClick={() => void find(table)}>
           {query.findRows}
         </button>
       )}

@@ -87,7 +87,13 @@ export function ResultView({ result, zone, range }: Props) {
         <ExportButton result={{ ...result, table }} />
       </div>
       {isChart ? (
-        <QueryChart table={table} sql={sql} range={range} />
+        <QueryChart
+          key={table.columns.map(({ name }) => name).join()}
+          session={session}
+          table={table}
+          sql={sql}
+          range={range}
+        />
       ) : (
         <Grid table={table} isLive={result.received !== undefined} />
       )}

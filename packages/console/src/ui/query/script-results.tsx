@@ -19,7 +19,8 @@ const MAX_SQL_SHOWN = 300;
 export function ScriptResults({ steps, runner, range, zone }: Props) {
   const { query } = useWords();
   const [chosen, setChosen] = useState<Step | undefined>();
-  const earlier = steps.slice(0, -1).find((step) => step === chosen);
+  const last = steps.findLast(({ hasFailed }) => hasFailed !== undefined);
+  const earlier = steps.find((step) => step === chosen && step !== last);
   const result = earlier?.result ?? runner.outcome.result;
   return (
     <div class="results">
@@ -30,8 +31,8 @@ export function ScriptResults({ steps, runner, range, zone }: Props) {
               <button
                 type="button"
                 class="quiet"
-                disabled={step.result === undefined && i < steps.length - 1}
-                aria-pressed={result?.kind === 'rows' && step === (earlier ?? steps.at(-1))}
+                disabled={step.result === undefined && step !== last}
+                aria-pressed={result?.kind === 'rows' && step === (earlier ?? last)}
                 onClick={() => setChosen(step)}
               >
                 {step.sql.slice(0, MAX_SQL_SHOWN)}
@@ -43,7 +44,6 @@ export function ScriptResults({ steps, runner, range, zone }: Props) {
       )}
       {result?.kind === 'rows' && (
         <ResultView
-          key={result.table.columns.map(({ name }) => name).join()}
           result={result}
           zone={zone}
           range={runner.followsRange && earlier === undefined ? range : undefined}

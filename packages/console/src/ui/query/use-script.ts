@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { verbOf } from '../../model/first-tokens.ts';
 import { tryParse } from '../../model/parse.ts';
 import { removalOf } from '../../model/removal.ts';
+import { joinStatements } from '../../model/statements.ts';
 import { withRange, type TimeRange } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
 import type { StatementResult } from '../../net/sql.ts';
@@ -20,6 +21,7 @@ import type { Outcome } from './use-runner.ts';
 export interface Step {
   readonly sql: string;
   readonly status: string;
+  /** Absent until it has run. */
   readonly hasFailed?: boolean;
   /** Its rows, if they are kept. */
   readonly result?: StatementResult | undefined;
@@ -53,7 +55,12 @@ function stepOf({ query }: Words, sql: string, outcome: Outcome, steps: number):
   const isKept =
     result.kind === 'rows' &&
     result.table.rows * result.table.columns.length <= MAX_KEPT_VALUES / steps;
-  return { sql, status: summaryOf(query, result), result: isKept ? result : undefined };
+  return {
+    sql,
+    status: summaryOf(query, result),
+    hasFailed: false,
+    result: isKept ? result : undefined,
+  };
 }
 
 /** Returns a function that runs a statement, after confirmation if it removes something. If the user declines, the outcome is `nothing`. */
@@ -121,7 +128,7 @@ export function useScript(options: ScriptOptions): Script {
     if (parts.length === 0 || isBusy) return;
     current.current = parts;
     editor.current!.setError(undefined);
-    rememberStatement(parts.map(({ text }) => text).join(';\n'));
+    rememberStatement(joinStatements(parts.map(({ text }) => text)));
     setSteps(
       parts.length === 1
         ? []
