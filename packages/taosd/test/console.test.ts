@@ -353,11 +353,13 @@ test('every list whose query fails shows the error instead of claiming to be emp
   await page.route('**/rest/sqlutc*', (route) =>
     route.fulfill({ status: 400, json: { code: 11, desc: 'No route' } }),
   );
-  for (const name of ['Health', 'Alerts', 'Balance', 'Recovery', 'Users']) {
+  for (const name of ['Health', 'Alerts', 'Streams', 'Balance', 'Recovery', 'Users']) {
     await page.getByRole('link', { name, exact: true }).click();
     await page.getByRole('heading', { name, level: 1 }).waitFor();
-    // The lists about this dnode come from the event stream.
-    const silent = page.locator('.list:visible').filter({ hasNotText: /No route|this dnode/u });
+    // The lists about this dnode come from the event stream, and the charts need `monitor 1`.
+    const silent = page
+      .locator('.list:not(.server-charts):visible')
+      .filter({ hasNotText: /No route|this dnode/u });
     await page.getByText('No route').filter({ visible: true }).first().waitFor();
     await until(async () => {
       expect(await silent.allInnerTexts()).toEqual([]);
@@ -594,6 +596,7 @@ test('no page has a serious accessibility violation', async () => {
     'Query',
     'Health',
     'Alerts',
+    'Streams',
     'Balance',
     'Recovery',
     'Import',

@@ -13,6 +13,7 @@ import { Preferences, type LanguageChoice } from './preferences.tsx';
 import { QueryPage } from './query/query-page.tsx';
 import { DropNotices } from './recovery/drop-notice.tsx';
 import { RecoveryPage } from './recovery/recovery-page.tsx';
+import { StreamsPage } from './streams/streams-page.tsx';
 import { useCluster, type Live } from './use-cluster.ts';
 import { ZoneChoice } from './zone-choice.tsx';
 
@@ -22,6 +23,7 @@ const PAGES = [
   'query',
   'health',
   'alerts',
+  'streams',
   'balance',
   'recovery',
   'import',
@@ -137,6 +139,7 @@ function Pages({
       {page === 'cluster' && <ClusterPage live={live} session={session} />}
       {page === 'health' && <HealthPage live={live} session={session} />}
       {page === 'alerts' && <AlertsPage session={session} />}
+      {page === 'streams' && <StreamsPage live={live} session={session} />}
       {page === 'balance' && <BalancePage live={live} session={session} />}
       {page === 'recovery' && <RecoveryPage live={live} session={session} />}
       {page === 'people' && <UsersPage live={live} session={session} />}

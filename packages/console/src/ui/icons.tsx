@@ -54,6 +54,11 @@ export const pageIcons = {
       <path d="M4 14h12l-1.5-2.5V8a4.5 4.5 0 0 0-9 0v3.5zM8.5 17h3" />
     </Icon>
   ),
+  streams: () => (
+    <Icon>
+      <path d="M2 5q4-3 8 0t8 0M2 10q4-3 8 0t8 0M2 15q4-3 8 0t8 0" />
+    </Icon>
+  ),
   balance: () => (
     <Icon>
       <path d="M10 3v14M6.5 17h7M4.5 6h11M2 12l2.5-6L7 12zM13 12l2.5-6 2.5 6z" />

@@ -20,6 +20,7 @@ export const en = {
     query: 'Query',
     health: 'Health',
     alerts: 'Alerts',
+    streams: operationsEn.streams.title,
     balance: 'Balance',
     recovery: 'Recovery',
     import: 'Import',

@@ -12,6 +12,7 @@ export const zh: Words = {
     query: '查询',
     health: '健康',
     alerts: '告警',
+    streams: operationsZh.streams.title,
     balance: '均衡',
     recovery: '恢复',
     import: '导入',

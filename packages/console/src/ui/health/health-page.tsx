@@ -10,6 +10,7 @@ import { Availability } from '../cluster/availability.tsx';
 import { List, useRows, type ListColumn } from '../list.tsx';
 import { useLiveListing, type Live } from '../use-cluster.ts';
 import { MemoryList } from './memory-list.tsx';
+import { ServerCharts } from './server-charts.tsx';
 
 interface Props {
   readonly live: Live;
@@ -49,6 +50,7 @@ export function HealthPage({ live, session }: Props) {
       <h1>{words.pages.health}</h1>
       {live.state !== undefined && <Availability state={live.state} />}
       <KeyMetrics live={live} rates={rates} />
+      <ServerCharts live={live} session={session} />
       {isRoot && <Running session={session} />}
       {hasLog && <Slow session={session} />}
       <List

@@ -99,6 +99,7 @@ export function QueryPage({ live, session }: Props) {
             isActive={tab.id === tabs.activeId}
             session={editorSession}
             onUse={onUse}
+            mayWrite={live.state?.here['dnode']?.privilege !== 'readable'}
             schema={schema}
             range={range}
             dialect={dialect}

@@ -2,10 +2,11 @@ import type { SQLNamespace } from '@codemirror/lang-sql';
 import { useEffect, useRef } from 'preact/hooks';
 import { verbOf } from '../../model/first-tokens.ts';
 import type { EditorTab } from '../../model/editor-tabs.ts';
-import { statementsOf } from '../../model/statements.ts';
+import { joinStatements, statementsOf } from '../../model/statements.ts';
 import { usesRange } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
+import { CreateAlertButton } from '../alerts/create-alert.tsx';
 import { DialectChoice, type DialectState } from './dialect-choice.tsx';
 import { Editor } from './editor.ts';
 import { HistoryChoice } from './history-choice.tsx';
@@ -20,6 +21,8 @@ interface Props {
   readonly tab: EditorTab;
   readonly isActive: boolean;
   readonly session: Session;
+  /** False for a read-only user. */
+  readonly mayWrite: boolean;
   readonly schema: SQLNamespace;
   readonly range: RangeControl;
   readonly dialect: DialectState;
@@ -69,11 +72,13 @@ export function TabView(props: Props) {
     <div class="sheet" hidden={!isActive}>
       <div class="editor" ref={host} />
       <Bar
+        mayWrite={props.mayWrite}
         session={session}
         runner={runner}
         text={text}
         range={range}
         dialect={dialect}
+        statement={() => joinStatements(editor.current!.toRun.map((part) => part.text))}
         onRun={run}
         onText={(sql) => editor.current!.setText(sql)}
       />
@@ -82,30 +87,31 @@ export function TabView(props: Props) {
   );
 }
 
+interface BarProps extends Pick<Props, 'session' | 'mayWrite' | 'range' | 'dialect' | 'onText'> {
+  readonly runner: RefreshingRunner;
+  readonly text: string;
+  /** Returns what Run would run. */
+  readonly statement: () => string;
+  readonly onRun: (isLive: boolean) => void;
+}
+
 /** The toolbar: run or cancel, the status, and the options. */
 function Bar({
   session,
+  mayWrite,
   runner,
   text,
   range,
   dialect,
+  statement,
   onRun,
   onText,
-}: {
-  readonly session: Session;
-  readonly runner: RefreshingRunner;
-  readonly text: string;
-  readonly range: RangeControl;
-  readonly dialect: DialectState;
-  readonly onRun: (isLive: boolean) => void;
-  readonly onText: (text: string) => void;
-}) {
+}: BarProps) {
   const { query, live } = useWords();
   const { outcome } = runner;
   const isBusy = outcome.kind === 'running' || outcome.kind === 'live';
-  const hasSelect = statementsOf(text).some(
-    ({ from, to }) => verbOf(text.slice(from, to)) === 'select',
-  );
+  const verbs = new Set(statementsOf(text).map(({ from, to }) => verbOf(text.slice(from, to))));
+  const hasSelect = verbs.has('select');
   return (
     <div class="bar">
       {isBusy ? (
@@ -121,6 +127,13 @@ function Bar({
         <button type="button" title={live.help} onClick={() => onRun(true)}>
           {live.start}
         </button>
+      )}
+      {mayWrite && (hasSelect || verbs.has('with')) && (
+        <CreateAlertButton
+          statement={statement}
+          editor={{ session, dialect: dialect.chosen }}
+          range={range.range}
+        />
       )}
       <OutcomeText outcome={outcome} />
       <div class="choices">
