@@ -38,6 +38,7 @@ const LONG = [
   'sql/src/parse-cache/parse-cache',
   'sync/src/core/simulation',
   'taosd/src/spilled-groups',
+  'taosd/src/stored-statements',
   'tsdb/src/store/store.crash',
   'tsdb/src/store/store.property',
   'vnode/src/integrity/damage',

@@ -8,7 +8,7 @@ import {
   type Clock,
   type Logger,
 } from '@tdnode/common';
-import type { AlertRule } from '@tdnode/contracts';
+import { sessionOfStored, type AlertRule } from '@tdnode/contracts';
 import { alertKey, type AlertStore } from '@tdnode/mnode';
 import { parseStatement, type CreateAlert } from '@tdnode/sql';
 import type { Coordinator } from '@tdnode/taosc';
@@ -134,13 +134,12 @@ export class Evaluator {
 
   async #evaluate(running: Running): Promise<void> {
     const { rule, at, stop } = running;
-    const { name, uid, targets, forMs, user, sessionDb, timezone, dialect } = rule;
+    const { name, uid, targets, forMs } = rule;
     const { coordinator, maxSeries, logger } = this.#options;
     const store = this.#store;
     const statement = statementOf(rule);
-    const creator = { user, db: sessionDb === '' ? undefined : sessionDb, timezone, dialect };
     const query = { source: statement.source, text: rule.sql };
-    const rows = await coordinator.queryAlert(query, creator, stop);
+    const rows = await coordinator.queryAlert(query, sessionOfStored(rule), stop);
     const active = await activeSeries(rows, statement, maxSeries);
     stop.throwIfAborted();
     running.deadline = Infinity;

@@ -39,3 +39,4 @@ export * from './services/vnode.ts';
 export { schema as schemaShape, tagValue, uids as uidList } from './values.ts';
 export type { StoredJob } from './records/jobs.ts';
 export type { FeedKeep, ResultColumn } from './values.ts';
+export * from './stored-statement.ts';

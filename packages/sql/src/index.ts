@@ -35,3 +35,12 @@ export type { ChildTable, InsertCatalog, InsertNeeds, TableSchema } from './inse
 export { isPreparedInsert, parsePreparedInsert } from './prepared/prepared-insert.ts';
 export type { PreparedInsert } from './prepared/prepared-insert.ts';
 export { boundTableName, fillPlaceholders, placeholdersOf } from './prepared/placeholders.ts';
+export { printOrigin } from './printer/origin.ts';
+export { columnUses, expandedStar, type ColumnUse } from './stored/column-uses.ts';
+export {
+  describeStored,
+  parseStored,
+  queryOfStored,
+  type StoredKind,
+} from './stored/parse-stored.ts';
+export { renameStored } from './stored/rename-stored.ts';

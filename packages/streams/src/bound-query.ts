@@ -1,6 +1,6 @@
 /** A continuous query planned against the current schemas of its source and its result table. It computes and stores windows. */
 import { ErrorCode, TaosError, assert, timeZone, type Clock } from '@tdnode/common';
-import type { StreamDefinition, TableMeta } from '@tdnode/contracts';
+import { sessionOfStored, type StreamDefinition, type TableMeta } from '@tdnode/contracts';
 import { planStream, type PlanEnvironment, type StreamPlan } from '@tdnode/query';
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
 import { planEnvironmentOf, requireStreamRights, type SelectEnvironment } from '@tdnode/taosc';
@@ -70,12 +70,12 @@ export class BoundQuery {
   ): Promise<BoundQuery> {
     const { environment } = host;
     const { mnode } = environment;
-    const { user, sessionDb, timezone, dialect, created, sql } = definition;
+    const { timezone, dialect, created, sql } = definition;
     const select = parseStatement(sql, { dialect });
     assert(select.kind === 'select', 'a continuous query is a select');
     await requireStreamRights(definition, select, mnode);
     const source = await sourceOf(definition, select, environment);
-    const session = { user, db: sessionDb, timezone, dialect, zone: timeZone(timezone) };
+    const session = { ...sessionOfStored(definition), zone: timeZone(timezone) };
     const clock: Clock = { now: () => created, monotonic: () => environment.clock.monotonic() };
     const reader = { session, environment: { ...environment, clock } };
     const planEnvironment = await planEnvironmentOf(select, session, reader.environment);

@@ -73,6 +73,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'alterDnode':
     case 'dropDnode':
     case 'dropVgroup':
+    case 'createStream':
     case 'createTopic':
     case 'dropTopic':
     case 'dropConsumerGroup':
@@ -98,7 +99,6 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'createStable':
     case 'createTable':
     case 'createChildTables':
-    case 'createStream':
     case 'alterTable':
     case 'describe':
     case 'use':

@@ -16,9 +16,6 @@ import { printStreamHead, tablesOf, type CreateStream } from '@tdnode/sql';
 import { endOffsets } from './feed/table-offsets.ts';
 import { planEnvironmentOf, type SelectEnvironment } from './select.ts';
 
-/** The maximum length of the stored select, in bytes. */
-const SQL_BYTES_MAX = 16_384;
-
 /** Creates the query and its table; `text` is what the client wrote. Throws TaosError. */
 export async function createStream(
   statement: CreateStream,
@@ -57,8 +54,6 @@ async function completeStream(
 ): Promise<string> {
   const { select, table } = statement;
   const sql = text.slice(select.start, select.end);
-  if (Buffer.byteLength(sql) > SQL_BYTES_MAX)
-    throw invalidOperation('sql too long', `the limit is ${SQL_BYTES_MAX} bytes`);
   const planEnvironment = await planEnvironmentOf(select, session, environment);
   const { columns, tags } = planStream(select, planEnvironment);
   const db = await environment.mnode.database(table.db ?? session.db ?? '');

@@ -251,7 +251,7 @@ describe('rename', () => {
     await sql('create table r as select sum(v) as n from m where g > 0 interval(1m)');
     await server.advance(30_000);
     for (const action of ['m rename column v w', 'm rename tag g h', 'r rename column n k'])
-      expect(await refusal(`alter table ${action}`)).toContain('continuous query of d.r');
+      expect(await refusal(`alter table ${action}`)).toContain('continuous query d.r');
     await sql('alter table m rename column f sum');
     await sql('alter table m rename column sum total');
     await sql('alter table m rename column ts at');

@@ -194,10 +194,14 @@ test('a tag that the result table cannot take is reported, and the query goes on
   await server.close();
 });
 
-test('a dropped column shows as the last error with a growing lag, until it is back', async () => {
+test('a missing column shows as the last error with a growing lag, until it is back', async () => {
   const { server, clock } = await rollup();
-  await server.sql('alter stable s drop column note');
-  await server.sql('insert into x values (now, 2)');
+  const replaceSource = async (): Promise<void> => {
+    await server.sql('drop stable s');
+    await server.sql('create stable s (ts timestamp, v int) tags (site binary(4), line binary(4))');
+    await server.sql("insert into x using s tags ('n', 'l1') values (now, 2)");
+  };
+  await replaceSource();
   await settle(server);
   const failing = await stateOf(server);
   const error = expect.stringMatching(/s has no column note/u);
@@ -206,7 +210,8 @@ test('a dropped column shows as the last error with a growing lag, until it is b
   await server.sql('alter stable s add column note int');
   await settle(server);
   expect((await stateOf(server))['error']).toContain('d.r has no column note of type INT');
-  await server.sql('alter stable s drop column note');
+  await replaceSource();
+  await settle(server);
   await server.sql('alter stable s add column note binary(9)');
   await server.sql("insert into x values (now, 3, 'back here')");
   await settle(server);

@@ -161,9 +161,11 @@ test('rows have the columns that their table has when they are read', async () =
   await server.sql('create topic named as select ts, f from m');
   const [reader, named] = [
     await subscribe(server, { topic: 't' }),
-    await subscribe(server, { topic: 'named' }),
+    await subscribe(server, { sql: 'select ts, f from m' }),
   ];
   await server.sql('alter table m add column w int');
+  await expect(server.sql('alter table m drop column f')).rejects.toThrow(/used by a topic/);
+  await server.sql('drop topic named');
   await server.sql('alter table m drop column f');
   await server.sql(`insert into a (ts, v, w) values (${now}, 1, 2)`);
   expect(await take(reader, 1)).toEqual([['a', now, 1, null, 2]]);

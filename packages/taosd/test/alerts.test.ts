@@ -254,8 +254,8 @@ describe('one dnode', () => {
     await until(async () =>
       expect(await ruleOf(dnode, 'bad')).toMatchObject(failing('several rows have the labels')),
     );
-    await sql(dnode, 'alter stable bad.meters drop tag site');
-    await until(async () => expect(await ruleOf(dnode, 'bad')).toMatchObject(failing('site')));
+    await sql(dnode, 'drop stable bad.meters');
+    await until(async () => expect(await ruleOf(dnode, 'bad')).toMatchObject(failing('meters')));
     expect(chat.eventsOf('bad')).toEqual(['firing d1']);
     await sql(dnode, 'drop alert bad');
     await until(() => expect(chat.eventsOf('bad')).toEqual(['firing d1', 'resolved d1']));

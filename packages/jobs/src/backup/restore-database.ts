@@ -16,8 +16,6 @@ import {
   encodeTableRows,
   feedRecords,
   fillRecord,
-  findAlert,
-  findTopic,
   hasDiskSpace,
   levelInForce,
   placeableDnodes,
@@ -26,6 +24,8 @@ import {
   commentRecords,
   schemaRecords,
   stateOf,
+  storedIn,
+  storedStatements,
   streamRecords,
   supertableKeepsOf,
   vnodeConfig,
@@ -33,7 +33,9 @@ import {
   type DbState,
   type FeedState,
   type SchemaState,
+  type StoredEntry,
 } from '@tdnode/mnode';
+import { describeStored } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
 import {
   placeVgroups,
@@ -119,11 +121,9 @@ export class DatabaseRestore {
       this.remarks.push(
         `${order.name} has ${this.#copies} of its ${replica} replicas until more dnodes are online`,
       );
-    if (order.isWhole && order.point.db.streams.size > 0 && !this.#keepsStreams)
-      this.remarks.push('continuous queries are left out, because they may name the old database');
   }
 
-  get #keepsStreams(): boolean {
+  get #replacesOriginal(): boolean {
     const { isWhole, name, point } = this.#order;
     return isWhole && name === point.db.name;
   }
@@ -234,7 +234,7 @@ export class DatabaseRestore {
   /** A whole database that is restored under its name continues the one that was backed up. */
   #idRecords(): SdbRecord[] {
     const { point, name: db } = this.#order;
-    if (!this.#keepsStreams || !this.#isUpgraded) return [];
+    if (!this.#replacesOriginal || !this.#isUpgraded) return [];
     return [{ kind: 'setDbId', db, id: databaseId(point.backup.clusterId, point.db) }];
   }
 
@@ -243,14 +243,13 @@ export class DatabaseRestore {
    * left out, because their offsets are no longer valid.
    */
   get #feed(): FeedState {
-    const { point, target, name, isWhole } = this.#order;
+    const { point, target } = this.#order;
     if (target !== undefined) return target.feed;
     const feed = { ...emptyFeed(), keep: point.db.feed.keep };
-    const topics = isWhole && name === point.db.name ? point.db.feed.topics : [];
-    for (const [topic, { definition }] of topics) {
+    for (const { kind, name: topic, obstacle } of this.#statements()) {
+      if (kind !== 'topic' || obstacle !== undefined) continue;
+      const { definition } = point.db.feed.topics.get(topic)!;
       const { sourceUid } = definition;
-      const isThere = sourceUid === 0 || this.#uids.has(sourceUid);
-      if (!isThere || findTopic(stateOf(this.#context), topic) !== undefined) continue;
       const uid = this.#context.sdb.version + 1;
       const renumbered = { ...definition, uid, sourceUid: sourceUid && this.#uids.get(sourceUid)! };
       feed.topics.set(topic, { definition: renumbered, groups: new Map() });
@@ -295,19 +294,35 @@ export class DatabaseRestore {
     });
   }
 
-  /**
-   * A whole database restored under its old name gets its alert rules, except those whose names are
-   * taken. They start without series.
-   */
-  #alertRecords(): SdbRecord[] {
-    const { point, name: db, isWhole } = this.#order;
-    const uid = this.#context.sdb.version + 1;
-    return [...(isWhole ? point.db.alerts.values() : [])].flatMap((rule): SdbRecord[] => {
-      if (this.#keepsStreams && findAlert(stateOf(this.#context), rule.name) === undefined)
-        return [{ kind: 'putAlert', db, rule: { ...rule, uid } }];
-      const reason = this.#keepsStreams ? 'its name is taken' : 'it may name the old database';
-      this.remarks.push(`alert ${rule.name} is left out, because ${reason}`);
-      return [];
+  /** The stored statements of a whole database, each with the reason if it must be left out. */
+  #statements(): (StoredEntry & { readonly obstacle: string | undefined })[] {
+    const { point, isWhole } = this.#order;
+    const taken = new Set(storedStatements(stateOf(this.#context)).map(describeStored));
+    const obstacleTo = (entry: StoredEntry): string | undefined => {
+      if (!this.#replacesOriginal) return 'it may name the old database';
+      if (taken.has(describeStored(entry))) return 'its name is taken';
+      return entry.sourceUid && !this.#uids.has(entry.sourceUid)
+        ? 'its table was dropped'
+        : undefined;
+    };
+    return (isWhole ? storedIn(point.db) : []).map((one) => ({
+      ...one,
+      obstacle: obstacleTo(one),
+    }));
+  }
+
+  /** Topics are among the records of `#feed`. Alert rules start without series. */
+  #statementRecords(): SdbRecord[] {
+    const { point, name: db } = this.#order;
+    return this.#statements().flatMap((entry): SdbRecord[] => {
+      const { kind, name, uid, obstacle } = entry;
+      if (obstacle !== undefined)
+        this.remarks.push(`${describeStored(entry)} is left out, because ${obstacle}`);
+      if (obstacle !== undefined || kind === 'topic') return [];
+      if (kind === 'stream')
+        return streamRecords(db, { ...point.db.streams.get(uid)!, uid: this.#uids.get(uid)! });
+      const rule = { ...point.db.alerts.get(name)!, uid: this.#context.sdb.version + 1 };
+      return [{ kind: 'putAlert', db, rule }];
     });
   }
 
@@ -330,7 +345,6 @@ export class DatabaseRestore {
       parentVersion: this.#versions.get(vgId)! - 1,
     });
     const supertables = this.#supertables().map(schemaChange);
-    const streams = this.#keepsStreams ? [...point.db.streams.values()] : [];
     const created = this.#context.clock.now();
     return [
       ...(target === undefined
@@ -347,10 +361,7 @@ export class DatabaseRestore {
       { kind: 'putTables', db, rows },
       ...this.#commentRecords(),
       ...(target === undefined ? feedRecords(db, this.#feed) : []),
-      ...this.#alertRecords(),
-      ...streams.flatMap((stream) =>
-        streamRecords(db, { ...stream, uid: this.#uids.get(stream.uid)! }),
-      ),
+      ...this.#statementRecords(),
     ];
   }
 }

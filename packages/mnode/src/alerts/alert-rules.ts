@@ -7,6 +7,7 @@ import type { AdminResult, AlertRule, Session } from '@tdnode/contracts';
 import {
   millisecondsOf,
   printExpression,
+  queryOfStored,
   tablesOf,
   type CreateAlert,
   type DropAlert,
@@ -17,11 +18,9 @@ import { checkTableName } from '../catalog/tables.ts';
 import { commit, requireDb, requireUser, stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { findAlert } from '../sdb/state.ts';
+import { newStored } from '../stored/new-stored.ts';
 
-/**
- * Size limit of a rule's statement, and of the labels or the values of one series (one label set in
- * the rule's result).
- */
+/** Size limit of the labels or the values of one series (one label set in a rule's result). */
 export const ALERT_TEXT_BYTES = 16_000;
 
 const RULES_MAX = 1000;
@@ -44,9 +43,6 @@ export async function createAlert(
     if (statement.ifNotExists) return done;
     throw invalidOperation('alert already exists', `the cluster has an alert ${name}`);
   }
-  const sql = text.slice(statement.start, statement.end);
-  if (Buffer.byteLength(sql) > ALERT_TEXT_BYTES)
-    throw invalidOperation('sql too long', `the limit for an alert is ${ALERT_TEXT_BYTES} bytes`);
   if (labels.some((label) => label.name === 'alertname'))
     throw invalidOperation('invalid alert label', 'alertname is always the name of the rule');
   if ([...state.dbs.values()].reduce((sum, { alerts }) => sum + alerts.size, 0) >= RULES_MAX)
@@ -54,12 +50,7 @@ export async function createAlert(
   const rule: AlertRule = {
     name,
     uid: context.sdb.version + 1,
-    user: session.user,
-    sessionDb: session.db ?? '',
-    timezone: session.timezone,
-    dialect: session.dialect,
-    created: context.clock.now(),
-    sql,
+    ...newStored(context, statement, session, text),
     intervalMs: durationMsOf('every', every, INTERVAL_MIN_MS),
     forMs: pendingFor === undefined ? 0 : durationMsOf('for', pendingFor, 0),
     targets: knownTargets(context, statement.targets),
@@ -94,8 +85,8 @@ export async function dropAlert(
  * Returns the database of the query's first table, or the session's database if the query reads no
  * user table.
  */
-function databaseOf(context: Context, { source }: CreateAlert, session: Session): DbState {
-  const tables = source.what === 'select' ? tablesOf(source.select) : [source.table];
+function databaseOf(context: Context, statement: CreateAlert, session: Session): DbState {
+  const tables = tablesOf(queryOfStored(statement)!);
   const { dbs } = stateOf(context);
   const first = tables.find(({ db = session.db }) => db !== undefined && dbs.has(db));
   return requireDb(context, first?.db, session);

@@ -4,6 +4,7 @@ import type { AdminResult, Session } from '@tdnode/contracts';
 import { requireUser, type Context } from '../context.ts';
 import { alertKey } from '../sdb/alert-state.ts';
 import { bigint, int, rowsResult, text, time, type Cell } from '../show/rows.ts';
+import { STORED_SQL_BYTES } from '../stored/new-stored.ts';
 import { ALERT_TEXT_BYTES } from './alert-rules.ts';
 import type { AlertStore, AlertSummary } from './alert-store.ts';
 
@@ -14,7 +15,7 @@ const RULE_COLUMNS = [
   text('alert_name', NAME_BYTES),
   text('db_name', 65),
   text('user', 24),
-  text('sql', ALERT_TEXT_BYTES),
+  text('sql', STORED_SQL_BYTES),
   bigint('interval_ms'),
   bigint('for_ms'),
   text('targets', 2080),

@@ -33,8 +33,9 @@ import type {
   TagAssignment,
 } from '@tdnode/sql';
 import { unavailabilityOf } from '../cluster/view.ts';
-import { commit, requireDb, stateOf, type Context } from '../context.ts';
+import { commit, requireDb, type Context } from '../context.ts';
 import { vgroupOf, type DbState, type SchemaState } from '../sdb/db-state.ts';
+import { protectStored } from '../stored/protect.ts';
 import {
   checkJsonTag,
   columnTypeOf,
@@ -48,7 +49,6 @@ import {
 import { checkHints } from './column-hints.ts';
 import { done } from './databases.ts';
 import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
-import { requireNoStreamUses } from './stream-names.ts';
 import { checkTableOptions, checkTimestampTags, setComment } from './table-options.ts';
 import { requireTable, awaitDelivery } from './tables.ts';
 import { tagConverter, type TagConverter } from './tag-literal.ts';
@@ -83,8 +83,7 @@ export async function alterTable(
   if (action.kind === 'addTag') checkTimestampTags(context, action.columns, session);
   const entry = db.schemaByUid.get(table.schemaUid)!;
   const change = changeSchema(action, entry);
-  if (action.kind === 'renameColumn' || (action.kind === 'renameTag' && action.verb === 'rename'))
-    requireNoStreamUses(stateOf(context), table, action);
+  if ('name' in action) protectStored(context, table, action, session);
   await replaceSchema(context, db, entry, change);
   return {
     kind: 'affected',

@@ -26,6 +26,7 @@ import {
 } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { streamRecords } from '../sdb/definitions.ts';
+import { newStored } from '../stored/new-stored.ts';
 import { emptyResult } from './cluster.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
@@ -42,25 +43,23 @@ export async function createStream(
   session: Session,
   sql: string,
 ): Promise<AdminResult> {
-  const { table, columns, tags, select, options } = statement;
+  const { table, columns, tags, options } = statement;
   if (options !== undefined && !isFreeName(context, options.name, statement.ifNotExists))
     return done;
   const ifNotExists = statement.ifNotExists && options === undefined;
   assert(columns !== undefined, 'the coordinator must supply the columns of a continuous query');
+  const { sessionDb, dialect, ...stored } = newStored(context, statement, session, sql);
   const recordsOf = (db: DbState, uid: number): SdbRecord[] =>
     streamRecords(db.name, {
       uid,
-      user: session.user,
-      db: session.db ?? '',
-      timezone: session.timezone,
-      created: context.clock.now(),
-      sql: sql.slice(select.start, select.end),
-      ...(session.dialect === 2 ? {} : { dialect: session.dialect }),
+      ...stored,
+      db: sessionDb,
+      ...(dialect === 2 ? {} : { dialect }),
       ...(options === undefined ? {} : { options }),
     });
   const db = requireDb(context, table.db, session);
   const wanted = defineColumns(columns);
-  const uid = resultTable(db, table.name, {
+  const uid = resultTable(db, statement, {
     columns: wanted,
     tags: tags === undefined ? [] : defineTags(tags, wanted),
   });
@@ -108,17 +107,25 @@ export async function dropStream(
 
 /**
  * Returns the uid of an existing table that has a matching schema and no continuous query, or
- * undefined.
+ * undefined. The table of a restored query may have the names and further columns that its user
+ * chose. The query adds the tags that it lacks.
  */
 function resultTable(
   db: DbState,
-  name: string,
+  { table, origin }: CreateStream,
   { columns, tags }: Pick<Schema, 'columns' | 'tags'>,
 ): number | undefined {
-  const meta = tableMeta(db, name);
+  const meta = tableMeta(db, table.name);
   const kind = tags.length === 0 ? 'normal' : 'stable';
   if (meta?.kind !== kind || db.streams.has(meta.uid)) return undefined;
   const { schema } = meta;
+  if (origin !== undefined) {
+    const fits = columns.every(
+      ({ name, type }, i) =>
+        (schema.columns.find((own) => own.name === name) ?? schema.columns[i])?.type === type,
+    );
+    return fits ? meta.uid : undefined;
+  }
   const hasColumns =
     schema.columns.length === columns.length &&
     columns.every((column, i) => isAlike(column, schema.columns[i]!));

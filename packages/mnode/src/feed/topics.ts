@@ -16,11 +16,11 @@ import { checkTableName, tableMeta } from '../catalog/tables.ts';
 import { commit, noSuchTable, requireDb, requireUser, stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { findTopic } from '../sdb/state.ts';
+import { newStored } from '../stored/new-stored.ts';
 import { commitReaders, requireTopic } from './commit-feed.ts';
 import type { Members } from './members.ts';
 
 const TOPICS_MAX = 1000;
-const SQL_BYTES_MAX = 16_384;
 
 /** Validates and stores a topic. `sql` is the text that `statement` was parsed from. */
 export async function createTopic(
@@ -29,34 +29,22 @@ export async function createTopic(
   session: Session,
   sql: string,
 ): Promise<AdminResult> {
-  const { name, source, ifNotExists, start, end } = statement;
+  const { name, source, ifNotExists } = statement;
   const state = stateOf(context);
   checkTableName(name);
   if (findTopic(state, name) !== undefined) {
     if (ifNotExists) return done;
     throw new TaosError(ErrorCode.MND_TOPIC_ALREADY_EXIST, undefined, { detail: name });
   }
-  const text = sql.slice(start, end);
-  if (Buffer.byteLength(text) > SQL_BYTES_MAX)
-    throw invalidOperation('sql too long', `the limit is ${SQL_BYTES_MAX} bytes`);
+  // A topic reads one database, so that resolves its unqualified names.
+  const { sessionDb: _, ...stored } = newStored(context, statement, session, sql);
   const { db, sourceUid } = sourceOf(context, source, session);
   if (db.feed.topics.size >= TOPICS_MAX)
     throw invalidOperation(
       'too many topics',
       `database ${db.name} has ${TOPICS_MAX}, which is the limit`,
     );
-  const { user, timezone, dialect } = session;
-  const uid = context.sdb.version + 1;
-  const topic = {
-    name,
-    uid,
-    sourceUid,
-    user,
-    timezone,
-    dialect,
-    created: context.clock.now(),
-    sql: text,
-  };
+  const topic = { ...stored, name, uid: context.sdb.version + 1, sourceUid };
   await commitReaders(context, db, { kind: 'putTopic', db: db.name, topic });
   return done;
 }

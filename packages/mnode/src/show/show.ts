@@ -6,6 +6,7 @@ import { showAlertStates, showAlerts } from '../alerts/show-alerts.ts';
 import type { Context } from '../context.ts';
 import { showConsumers, showSubscriptions, showTopics } from '../feed/show-feed.ts';
 import type { Leadership } from '../leadership.ts';
+import { showStatements } from '../stored/show-statements.ts';
 import { showClusterDnodes, showClusterVnodes } from './cluster-overview.ts';
 import { showDatabases } from './databases.ts';
 import { showDropped } from './dropped.ts';
@@ -63,6 +64,7 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   variables: cluster.showVariables,
   queries: forUser(cluster.showQueries),
   connections: forUser(cluster.showConnections),
+  statements: forUser(showStatements),
   streams: forUser(showStreams),
   vnodes: (context, { argument }) => {
     if (argument === undefined) throw invalidOperation('No specified ip of dnode');

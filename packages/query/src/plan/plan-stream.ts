@@ -1,6 +1,7 @@
 import { invalidOperation, ticksOfStored, type Column } from '@tdnode/common';
 import {
   conjunctsOf,
+  expandedStar,
   expressionsOf,
   someExpression,
   type Expression,
@@ -111,7 +112,7 @@ export function planStream(select: SelectStatement, environment: PlanEnvironment
       tags === undefined ? plan.columns : withoutPartitionColumns(plan.columns, tags, branch),
     ),
     tags,
-    hasStar: branch.items.some(expandsStar),
+    hasStar: branch.items.some(({ expression }) => expandedStar(expression)),
     windows: windowCutter(window),
     from: from === MIN_TIME ? undefined : from,
     to: to === MAX_TIME ? undefined : to,
@@ -160,11 +161,6 @@ function countingBranch(branch: SelectBranch, scope: Scope): SelectBranch {
   const expression: Expression = { kind: 'call', name: 'count', args, ...span };
   const items = [{ expression, alias: undefined, text: 'count', ...span }];
   return { ...branch, items, where, fill: undefined };
-}
-
-function expandsStar({ expression }: SelectItem): boolean {
-  if (expression.kind !== 'call' || expression.name === 'count') return false;
-  return expression.args.some(({ kind }) => kind === 'star');
 }
 
 function onlyBranch({ branches, tail }: SelectStatement): SelectBranch {

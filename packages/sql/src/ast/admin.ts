@@ -90,6 +90,7 @@ export type ShowWhat =
   | 'queries'
   | 'scores'
   | 'stables'
+  | 'statements'
   | 'streams'
   | 'subscriptions'
   | 'tables'

@@ -2,6 +2,7 @@
 import type { TableName } from './name.ts';
 import type { DurationLiteral, Expression, SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
+import type { Storable } from './stored.ts';
 
 /** One entry of `labels (…)` or `annotations (…)`. The name keeps its case. */
 export interface AlertPair {
@@ -25,7 +26,7 @@ export type AlertSource =
   | NoDataSource;
 
 /** `create alert [if not exists] a every 10s [for 1m] [labels (…)] [annotations (…)] [notify …] as …`. */
-export interface CreateAlert extends Span {
+export interface CreateAlert extends Storable {
   readonly kind: 'createAlert';
   readonly ifNotExists: boolean;
   readonly name: string;

@@ -2,6 +2,7 @@
 import type { TableName } from './name.ts';
 import type { Expression, SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
+import type { Storable } from './stored.ts';
 
 /** What a topic delivers. */
 export type TopicSource =
@@ -10,7 +11,7 @@ export type TopicSource =
   | { readonly what: 'database'; readonly db: string };
 
 /** `create topic [if not exists] t as select … | stable s [where …] | database d`. */
-export interface CreateTopic extends Span {
+export interface CreateTopic extends Storable {
   readonly kind: 'createTopic';
   readonly ifNotExists: boolean;
   readonly name: string;

@@ -78,3 +78,9 @@ export interface InsertStatement extends Span {
 
 /** `kind` of a statement. */
 export type StatementKind = Statement['kind'];
+
+/** Creates a continuous query, a topic or an alert rule. */
+export type CreateStored = Extract<
+  Statement,
+  { kind: 'createStream' | 'createTopic' | 'createAlert' }
+>;

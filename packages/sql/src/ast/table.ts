@@ -2,6 +2,7 @@
 import type { ColumnDefinition, ColumnHints, Literal, TableName } from './name.ts';
 import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
+import type { Storable } from './stored.ts';
 
 /** The options after a table's definition. `ttl 0`, the only `ttl` that parses, leaves no trace. */
 export interface TableOptions {
@@ -47,7 +48,7 @@ export interface ChildTableEntry extends Span, TableOptions {
 }
 
 /** `create table t [(columns) [tags (…)]] as select …`: a continuous query that writes into `t`. */
-export interface CreateStream extends Span {
+export interface CreateStream extends Storable {
   readonly kind: 'createStream';
   readonly ifNotExists: boolean;
   readonly table: TableName;
@@ -156,8 +157,6 @@ export interface RenameColumn extends Span {
 /** `rename tag old [to] new`, `change tag old new`. */
 export interface RenameTag extends Span {
   readonly kind: 'renameTag';
-  /** 2.1.2's `change` renames even a tag that a continuous query uses. */
-  readonly verb: 'rename' | 'change';
   readonly name: string;
   readonly newName: string;
   /** The new name is written in backquotes, so it need not be an identifier. */

@@ -17,14 +17,14 @@ export function parseCreateAlert(cursor: Cursor, start: number): ast.CreateAlert
   cursor.expectWord('every');
   const every = parseDuration(cursor);
   const pendingFor = cursor.optionalKeyword('for') ? parseDuration(cursor) : undefined;
-  const labels = takeWord(cursor, 'labels') ? parsePairs(cursor) : [];
-  const annotations = takeWord(cursor, 'annotations') ? parsePairs(cursor) : [];
-  const targets = takeWord(cursor, 'notify')
+  const labels = cursor.optionalWord('labels') ? parsePairs(cursor) : [];
+  const annotations = cursor.optionalWord('annotations') ? parsePairs(cursor) : [];
+  const targets = cursor.optionalWord('notify')
     ? cursor.list((at) => parseName(at, 'a target name'))
     : [];
   if (!cursor.optionalKeyword('as'))
     cursor.fail('for, labels, annotations, notify or as, in this order');
-  const source: ast.AlertSource = takeWord(cursor, 'no')
+  const source: ast.AlertSource = cursor.optionalWord('no')
     ? parseNoData(cursor)
     : { what: 'select', select: parseSelectStatement(cursor) };
   const clauses = { every, pendingFor, labels, annotations, targets, source };
@@ -65,10 +65,4 @@ export function parseDropAlert(cursor: Cursor, start: number): ast.DropAlert {
   const ifExists = parseIfExists(cursor);
   const name = parseName(cursor, 'an alert name');
   return { kind: 'dropAlert', ifExists, name, start, end: cursor.previousEnd };
-}
-
-function takeWord(cursor: Cursor, word: string): boolean {
-  if (!cursor.atWord(word)) return false;
-  cursor.next();
-  return true;
 }

@@ -112,7 +112,6 @@ function parseChange(cursor: Cursor, start: number): ast.RenameTag {
   const newName = parseName(cursor, 'the new tag name');
   return {
     kind: 'renameTag',
-    verb: 'change',
     name,
     newName,
     quoted,
@@ -133,9 +132,7 @@ function parseRename(cursor: Cursor, start: number): ast.RenameColumn | ast.Rena
   const quoted = cursor.kind === TokenKind.QUOTED_NAME;
   const newName = hasTo && isEnd ? 'to' : parseName(cursor, 'the new name');
   const rename = { name, newName, quoted, start, end: cursor.previousEnd };
-  return isColumn
-    ? { kind: 'renameColumn', ...rename }
-    : { kind: 'renameTag', verb: 'rename', ...rename };
+  return isColumn ? { kind: 'renameColumn', ...rename } : { kind: 'renameTag', ...rename };
 }
 
 /** set ::= 'set' 'tag' assignment (',' assignment)* */

@@ -185,10 +185,16 @@ export class Cursor {
     return this.kind === TokenKind.ID && this.text().toLowerCase() === word;
   }
 
-  /** Consumes a word that is not a keyword in 2.1.2, or throws. */
-  expectWord(word: string): void {
-    if (!this.atWord(word)) this.fail(word);
+  /** Consumes a word that is not a keyword in 2.1.2, if it is next. */
+  optionalWord(word: string): boolean {
+    if (!this.atWord(word)) return false;
     this.next();
+    return true;
+  }
+
+  /** Like `optionalWord`, but throws if it is not next. */
+  expectWord(word: string): void {
+    if (!this.optionalWord(word)) this.fail(word);
   }
 
   /** Whether the current token may stand where a name is expected: identifiers, literals, fallback keywords. */

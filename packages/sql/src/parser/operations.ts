@@ -45,7 +45,7 @@ function parseUndrop(cursor: Cursor, start: number): ast.Undrop {
 
 /** purge ::= 'purge' ('dropped' | object) */
 function parsePurge(cursor: Cursor, start: number): ast.Purge {
-  const isAll = optionalWord(cursor, 'dropped');
+  const isAll = cursor.optionalWord('dropped');
   const object = isAll ? undefined : parseObject(cursor, 'dropped, database, stable or table');
   return { kind: 'purge', object, start, end: cursor.previousEnd };
 }
@@ -71,7 +71,7 @@ function parseRestore(cursor: Cursor, start: number): ast.Restore {
   const object = isCluster ? undefined : parseObject(cursor, 'cluster, database, stable or table');
   const newName = object === undefined ? undefined : parseNewName(cursor, object);
   const backupId = cursor.optionalKeyword('from') ? parseBackupId(cursor) : undefined;
-  const hasTime = optionalWord(cursor, 'until');
+  const hasTime = cursor.optionalWord('until');
   if (hasTime && cursor.kind !== TokenKind.STRING && cursor.kind !== TokenKind.INTEGER)
     cursor.fail('a time in quotes');
   const until = hasTime ? parseLiteral(cursor) : undefined;
@@ -137,11 +137,5 @@ function parseBackupId(cursor: Cursor): string {
 }
 
 function parseJobEnd(cursor: Cursor, start: number): Span & { readonly isAsync: boolean } {
-  return { isAsync: optionalWord(cursor, 'async'), start, end: cursor.previousEnd };
-}
-
-function optionalWord(cursor: Cursor, word: string): boolean {
-  if (!cursor.atWord(word)) return false;
-  cursor.next();
-  return true;
+  return { isAsync: cursor.optionalWord('async'), start, end: cursor.previousEnd };
 }

@@ -37,6 +37,7 @@ const unreserved = [
   'consumers',
   'dropped',
   'jobs',
+  'statements',
   'subscriptions',
   'tokens',
 ] as const;
@@ -50,7 +51,7 @@ type ShowStatement =
   | ast.ShowCreateTable
   | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | user | tags | (name '.')? 'comments' | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
+/** show ::= 'show' (create | user | tags | (name '.')? 'comments' | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');

@@ -1,7 +1,7 @@
 /** The entry point of the grammar. */
 import type { Delete, Explain, InsertSelect } from '../ast/admin.ts';
 import type { ExplainBalance } from '../ast/operations.ts';
-import type { Statement } from '../ast/statement.ts';
+import type { CreateStored, Statement } from '../ast/statement.ts';
 import { insertSelectForm } from '../insert/insert-select.ts';
 import { mayBeginStatement } from '../lexer/characters.ts';
 import { invisibleCharacterError } from '../lexer/invisible.ts';
@@ -15,7 +15,7 @@ import type { ParseOptions } from './cursor.ts';
 import * as database from './database.ts';
 import { parseExpression } from './expression.ts';
 import * as feed from './feed.ts';
-import { parseName, parseTableName } from './name.ts';
+import { integerOf, parseName, parseTableName } from './name.ts';
 import { parseExplainBalance, parseOperation } from './operations.ts';
 import { expectedStatement } from './other-dialects.ts';
 import { parseGrant, parseRevoke } from './rights.ts';
@@ -62,7 +62,7 @@ function parseWhole(cursor: Cursor, sql: string): Statement {
   return statement;
 }
 
-/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | flush | compact | explain | delete | grant | revoke | subscribe | operation */
+/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | flush | compact | explain | delete | grant | revoke | subscribe | restoreStatement | operation */
 function parseOne(cursor: Cursor): Statement {
   switch (cursor.kind) {
     case Keyword.select:
@@ -98,8 +98,31 @@ function parseOne(cursor: Cursor): Statement {
       if (cursor.atWord('grant')) return parseGrant(cursor);
       if (cursor.atWord('revoke')) return parseRevoke(cursor);
       if (cursor.atWord('subscribe')) return feed.parseSubscribe(cursor);
+      if (cursor.atWord('restore') && cursor.peek().word === 'statement')
+        return parseRestoreStatement(cursor);
       return parseOperation(cursor) ?? cursor.fail(expectedStatement(cursor.text().toLowerCase()));
   }
+}
+
+/** restoreStatement ::= 'restore' 'statement' ('owner' name)? ('created' INTEGER)? 'as' create */
+function parseRestoreStatement(cursor: Cursor): CreateStored {
+  cursor.expectWord('restore');
+  cursor.expectKeyword('statement');
+  const owner = cursor.optionalWord('owner') ? parseName(cursor, 'a user name') : undefined;
+  const created = cursor.optionalWord('created') ? integerOf(cursor.text()) : undefined;
+  if (created !== undefined) cursor.expect(TokenKind.INTEGER, 'a time in ms since 1970');
+  cursor.expectKeyword('as');
+  const { start } = cursor;
+  const statement = cursor.atKeyword('create') ? parseCreate(cursor) : undefined;
+  if (statement === undefined || !isCreateStored(statement))
+    return cursor.failAt(start, 'the create statement of a continuous query, topic or alert');
+  return { ...statement, origin: { owner, created } };
+}
+
+/** Whether the cluster keeps the statement's query. */
+export function isCreateStored(statement: Statement): statement is CreateStored {
+  const { kind } = statement;
+  return kind === 'createStream' || kind === 'createTopic' || kind === 'createAlert';
 }
 
 /** create ::= 'create' (table | stable | database | topic | stream | alert | user | account | dnode | token) */

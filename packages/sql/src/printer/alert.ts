@@ -2,6 +2,7 @@
 import type * as ast from '../ast/alert.ts';
 import { printExpression } from './expression.ts';
 import { printLiteral, printName, printTableName } from './name.ts';
+import { printOrigin } from './origin.ts';
 import { printSelect } from './select.ts';
 
 /** SQL of `create alert` or `drop alert`. */
@@ -11,6 +12,7 @@ export function printAlertStatement(statement: ast.AlertStatement): string {
     return `drop alert ${statement.ifExists ? 'if exists ' : ''}${name}`;
   const { ifNotExists, every, pendingFor, labels, annotations, targets, source } = statement;
   return [
+    printOrigin(statement.origin),
     `create alert ${ifNotExists ? 'if not exists ' : ''}${name} every ${printExpression(every)}`,
     pendingFor === undefined ? '' : ` for ${printExpression(pendingFor)}`,
     printPairs('labels', labels),

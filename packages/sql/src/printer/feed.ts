@@ -2,6 +2,7 @@
 import type * as ast from '../ast/feed.ts';
 import { printExpression } from './expression.ts';
 import { printLiteral, printName, printTableName } from './name.ts';
+import { printOrigin } from './origin.ts';
 import { printSelect } from './select.ts';
 
 /** SQL of one of these statements. */
@@ -9,7 +10,7 @@ export function printFeedStatement(statement: ast.FeedStatement): string {
   switch (statement.kind) {
     case 'createTopic': {
       const { ifNotExists, name, source } = statement;
-      return `create topic ${ifNotExists ? 'if not exists ' : ''}${printName(name)} as ${printSource(source)}`;
+      return `${printOrigin(statement.origin)}create topic ${ifNotExists ? 'if not exists ' : ''}${printName(name)} as ${printSource(source)}`;
     }
     case 'dropTopic':
       return `drop topic ${printConditions(statement)}${printName(statement.name)}`;

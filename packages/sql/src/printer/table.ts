@@ -1,4 +1,5 @@
 /** Prints statements on tables and supertables. */
+import type { TableName } from '../ast/name.ts';
 import type * as ast from '../ast/table.ts';
 import type { TableStatement } from '../ast/statement.ts';
 import {
@@ -9,7 +10,13 @@ import {
   printName,
   printTableName,
 } from './name.ts';
+import { printOrigin } from './origin.ts';
 import { printSelect } from './select.ts';
+
+interface NewTable {
+  readonly ifNotExists?: boolean;
+  readonly table: Pick<TableName, 'db' | 'name'>;
+}
 
 /** SQL of a statement about tables. */
 export function printTableStatement(statement: TableStatement): string {
@@ -55,10 +62,7 @@ function tableOrSupertable({
   return supertable ? 'stable' : 'table';
 }
 
-function printNew({
-  ifNotExists,
-  table,
-}: Pick<ast.ChildTableEntry, 'ifNotExists' | 'table'>): string {
+function printNew({ ifNotExists, table }: NewTable): string {
   return `${ifNotExists ? 'if not exists ' : ''}${printTableName(table)}`;
 }
 
@@ -95,7 +99,7 @@ function printAction(action: ast.AlterTableAction): string {
     case 'renameColumn':
       return `rename column ${printName(action.name)} to ${printDefined(action.newName, action.quoted)}`;
     case 'renameTag':
-      return `${action.verb} tag ${printName(action.name)} ${printDefined(action.newName, action.quoted)}`;
+      return `change tag ${printName(action.name)} ${printDefined(action.newName, action.quoted)}`;
     case 'hintColumn':
       return `modify column ${printName(action.name)}${printHints(action.hints)}`;
     case 'setOptions':
@@ -106,14 +110,17 @@ function printAction(action: ast.AlterTableAction): string {
 }
 
 /** A continuous query up to its `as`. */
-export function printStreamHead(statement: Omit<ast.CreateStream, 'select'>): string {
+export function printStreamHead(
+  statement: Partial<Omit<ast.CreateStream, 'table'>> & NewTable,
+): string {
   const { columns, tags, options, ifNotExists, table } = statement;
+  const create = `${printOrigin(statement.origin)}create`;
   const list = columns === undefined ? '' : ` (${printColumns(columns)})`;
   const tagged = tags === undefined ? '' : ` tags (${printColumns(tags)})`;
-  if (options === undefined) return `create table ${printNew(statement)}${list}${tagged}`;
+  if (options === undefined) return `${create} table ${printNew(statement)}${list}${tagged}`;
   const { name, fillsHistory, watermarkMs } = options;
   const watermark = watermarkMs === undefined ? '' : ` watermark ${watermarkMs}a`;
-  const head = `create stream ${ifNotExists ? 'if not exists ' : ''}${printName(name)}${watermark}`;
+  const head = `${create} stream ${ifNotExists ? 'if not exists ' : ''}${printName(name)}${watermark}`;
   const target = printNew({ ifNotExists: false, table });
   return `${head} fill_history ${Number(fillsHistory)} into ${target}${list}${tagged}`;
 }

@@ -17,6 +17,7 @@ import {
 } from '@tdnode/common';
 import {
   feedFrame,
+  sessionOfStored,
   type FeedSchema,
   type FeedSelection,
   type Session,
@@ -32,6 +33,7 @@ import {
 } from '@tdnode/query';
 import {
   parseStatement,
+  parseStored,
   printExpression,
   printName,
   printTableName,
@@ -66,23 +68,12 @@ export interface FeedSource {
 }
 
 /** The source of a stored topic. */
-export function textOfTopic({
-  sql,
-  db,
-  user,
-  timezone,
-  dialect,
-  created,
-  sourceUid,
-}: TopicDefinition): SourceText {
-  const statement = parseStatement(sql, { dialect });
+export function textOfTopic(topic: TopicDefinition): SourceText {
+  const stored = { ...topic, sessionDb: topic.db };
+  const statement = parseStored(stored);
   assert(statement.kind === 'createTopic', 'a topic keeps the statement that created it');
-  return {
-    source: statement.source,
-    session: { user, db, timezone, dialect },
-    now: created,
-    uid: sourceUid,
-  };
+  const session = sessionOfStored(stored);
+  return { source: statement.source, session, now: topic.created, uid: topic.sourceUid };
 }
 
 /** Throws TaosError if the source does not exist, or cannot be subscribed to. */

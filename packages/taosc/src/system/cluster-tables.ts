@@ -146,7 +146,7 @@ export const clusterTables: Readonly<Record<string, SystemTable>> = {
       text('alert_name', TABLE_NAME_BYTES),
       text('db_name', DB_NAME_BYTES),
       text('user', USER_BYTES),
-      text('sql', 16_000),
+      text('sql', 16_384),
       bigint('interval_ms'),
       bigint('for_ms'),
       text('targets', 2080),

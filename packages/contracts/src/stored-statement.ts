@@ -1,0 +1,23 @@
+import type { SqlDialect } from '@tdnode/common';
+import type { Session } from './services/catalog.ts';
+
+/**
+ * SQL that the cluster keeps and runs later, with everything that decides its meaning. Continuous
+ * queries, topics and alert rules have this form, also in backups and dumps.
+ */
+export interface StoredStatement {
+  readonly sql: string;
+  /** The owner. */
+  readonly user: string;
+  /** The database of unqualified names; empty or undefined if there is none. */
+  readonly sessionDb: string | undefined;
+  readonly timezone: string;
+  readonly dialect: SqlDialect;
+  /** Ms since 1970. It is the value of `now`, except in an alert rule. */
+  readonly created: number;
+}
+
+/** The session in which a stored statement runs. */
+export function sessionOfStored({ user, sessionDb, timezone, dialect }: StoredStatement): Session {
+  return { user, db: sessionDb === '' ? undefined : sessionDb, timezone, dialect };
+}

@@ -1,0 +1,66 @@
+/**
+ * Continuous queries, topics and alert rules in one form. Their records differ, since those are
+ * released. Listings, schema changes, restores and dumps know only the entries of this file.
+ */
+import type { Access } from '@tdnode/common';
+import { sessionOfStored, type StoredStatement, type StreamState } from '@tdnode/contracts';
+import {
+  accessesOf,
+  parseStored,
+  printStreamHead,
+  printTableName,
+  queryOfStored,
+  type StoredKind,
+} from '@tdnode/sql';
+import type { DbState } from './db-state.ts';
+import type { SdbState } from './state.ts';
+
+/** A stored statement whose `sql` is the whole `create` statement. */
+export interface StoredEntry extends StoredStatement {
+  readonly kind: StoredKind;
+  /** Unique in the cluster for its kind. A continuous query without one has that of its table. */
+  readonly name: string;
+  /** The database with which it is dropped and restored. */
+  readonly db: string;
+  /** For a continuous query, the uid of its result table. */
+  readonly uid: number;
+  /** For a topic, the uid of the table that it was created for, or 0 for a database. */
+  readonly sourceUid?: number;
+}
+
+/** The stored statements of one database. */
+export function storedIn(db: DbState): StoredEntry[] {
+  const { name, streams, feed, alerts } = db;
+  return [
+    ...Array.from(streams.values(), (stream) => entryOfStream(db, stream)),
+    ...Array.from(feed.topics.values(), ({ definition }) => ({
+      ...definition,
+      kind: 'topic' as const,
+      db: name,
+      sessionDb: name,
+    })),
+    ...Array.from(alerts.values(), (rule) => ({ ...rule, kind: 'alert' as const, db: name })),
+  ];
+}
+
+/** The stored statements of the cluster. */
+export function storedStatements({ dbs }: SdbState): StoredEntry[] {
+  return [...dbs.values()].flatMap(storedIn);
+}
+
+function entryOfStream(db: DbState, stream: StreamState): StoredEntry {
+  const { options, dialect = 2 } = stream;
+  const table = { db: db.name, name: db.schemaByUid.get(stream.uid)!.name };
+  const head = printStreamHead({ table, ...(options && { options }) });
+  const name = options?.name ?? printTableName(table);
+  const sql = `${head} as ${stream.sql}`;
+  return { ...stream, kind: 'stream', name, db: db.name, sessionDb: stream.db, dialect, sql };
+}
+
+/** The rights that the owner needs at every run. A topic runs with those of its readers. */
+export function accessesOfStored(entry: StoredEntry): readonly Access[] {
+  if (entry.kind === 'topic') return [];
+  const statement = parseStored(entry);
+  const runs = statement.kind === 'createStream' ? statement : queryOfStored(statement)!;
+  return accessesOf(runs, sessionOfStored(entry).db);
+}

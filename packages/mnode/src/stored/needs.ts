@@ -1,0 +1,103 @@
+import type { Column, Schema } from '@tdnode/common';
+import type { TableMeta } from '@tdnode/contracts';
+import {
+  columnUses,
+  expandedStar,
+  parseStored,
+  queryOfStored,
+  tablesOf,
+  type ColumnUse,
+  type SelectStatement,
+  type TableName,
+} from '@tdnode/sql';
+import { tableMeta } from '../catalog/tables.ts';
+import type { SdbState } from '../sdb/state.ts';
+import type { StoredEntry } from '../sdb/stored-statements.ts';
+
+/** A column or tag that a stored statement needs. */
+export interface Need {
+  readonly table: TableMeta;
+  readonly name: string;
+  /** Identifies it in the cluster, also after a rename. */
+  readonly id: string;
+}
+
+/** The columns and tags that a supertable or normal table is about to have. */
+export interface ProposedSchema extends Pick<Schema, 'columns' | 'tags'> {
+  readonly schemaUid: number;
+}
+
+/**
+ * What a stored statement needs of the catalog. It follows from the text and the current schemas,
+ * so it cannot become outdated, and the statements of older releases have it too.
+ */
+export class Needs {
+  readonly entry: StoredEntry;
+  /** The existing tables that it reads. */
+  readonly sources: readonly TableMeta[];
+  /** The result table of a continuous query. */
+  readonly target: TableMeta | undefined;
+  readonly #state: SdbState;
+  readonly #select: SelectStatement | undefined;
+
+  constructor(state: SdbState, entry: StoredEntry) {
+    const statement = parseStored(entry);
+    this.entry = entry;
+    this.#state = state;
+    this.#select = queryOfStored(statement);
+    const named = this.#select === undefined ? [] : tablesOf(this.#select);
+    this.sources = named
+      .flatMap((table) => this.#tableOf(table) ?? [])
+      .filter(({ uid }) => uid === (entry.sourceUid ?? uid));
+    this.target = statement.kind === 'createStream' ? this.#tableOf(statement.table) : undefined;
+  }
+
+  /** Whether it is a continuous query, such as of `last(*)`, that names its results after all columns. */
+  get followsColumns(): boolean {
+    if (this.target === undefined) return false;
+    return this.#select!.branches[0]!.items.some(({ expression }) => expandedStar(expression));
+  }
+
+  /** What each of its names stands for, now or after a change. See `columnUses`. */
+  reads(proposed?: ProposedSchema): ColumnUse<Need>[] {
+    if (this.#select === undefined) return [];
+    const bySchema = new Map<number, ReadonlyMap<string, Need>>();
+    return columnUses(this.#select, (name) => {
+      const table = this.#tableOf(name);
+      if (table === undefined) return undefined;
+      const { schemaUid, schema } = table;
+      if (!bySchema.has(schemaUid)) {
+        const { columns, tags } = schemaUid === proposed?.schemaUid ? proposed : schema;
+        const all = [...needsOf(table, 'column', columns), ...needsOf(table, 'tag', tags)];
+        bySchema.set(schemaUid, new Map(all.map((need) => [need.name, need])));
+      }
+      return bySchema.get(schemaUid);
+    });
+  }
+
+  /** The columns that hold its results. Those after them were added by a user. */
+  writes(): Need[] {
+    const { target } = this;
+    if (target === undefined || this.followsColumns) return [];
+    const { items, partitionBy } = this.#select!.branches[0]!;
+    const tags = (this.sources[0] ?? target).schema.tags.map(({ name }) => name);
+    const keys = ['_wstart', ...(partitionBy.length > 0 ? ['tbname', ...tags] : [])];
+    const results = items.filter(
+      ({ expression }) => expression.kind !== 'column' || !keys.includes(expression.name),
+    );
+    return needsOf(target, 'column', target.schema.columns.slice(1, 1 + results.length));
+  }
+
+  #tableOf({ db, name }: Pick<TableName, 'db' | 'name'>): TableMeta | undefined {
+    const found = this.#state.dbs.get(db ?? this.entry.sessionDb ?? '');
+    return found && tableMeta(found, name);
+  }
+}
+
+function needsOf(table: TableMeta, role: 'column' | 'tag', columns: readonly Column[]): Need[] {
+  return columns.map(({ name, colId }) => ({
+    table,
+    name,
+    id: `${table.schemaUid} ${role} ${colId}`,
+  }));
+}

@@ -1,0 +1,30 @@
+import { invalidOperation } from '@tdnode/common';
+import type { Session, StoredStatement } from '@tdnode/contracts';
+import type { CreateStored } from '@tdnode/sql';
+import { requireSuperRight, requireUser, type Context } from '../context.ts';
+
+/** The most bytes of a stored text. Release 0.2.0 passes no longer one between dnodes. */
+export const STORED_SQL_BYTES = 16_384;
+
+/**
+ * Returns the stored form of a `create` statement that was parsed from `text`. A continuous query
+ * keeps only its select. Throws if it is too long, or if the user may not choose its owner.
+ */
+export function newStored(
+  context: Context,
+  statement: CreateStored,
+  session: Session,
+  text: string,
+): StoredStatement & { readonly sessionDb: string } {
+  const { start, end } = statement.kind === 'createStream' ? statement.select : statement;
+  const sql = text.slice(start, end);
+  if (Buffer.byteLength(sql) > STORED_SQL_BYTES)
+    throw invalidOperation('sql too long', `the limit is ${STORED_SQL_BYTES} bytes`);
+  const now = context.clock.now();
+  const { owner: user = session.user, created = now } = statement.origin ?? {};
+  if (user !== session.user) requireSuperRight(context, session);
+  requireUser(context, user);
+  const { db: sessionDb = '', timezone, dialect } = session;
+  // The clock of the original's cluster may be ahead.
+  return { sql, user, sessionDb, timezone, dialect, created: Math.min(created, now) };
+}

@@ -1,0 +1,94 @@
+import { invalidOperation, type Column } from '@tdnode/common';
+import { NO_STREAM_OWNER, type Session, type TableMeta } from '@tdnode/contracts';
+import { describeStored, printName, printTableName, type ColumnUse } from '@tdnode/sql';
+import { requireUser, stateOf, type Context } from '../context.ts';
+import { storedStatements } from '../sdb/stored-statements.ts';
+import { Needs, type Need } from './needs.ts';
+import { mayList } from './show-statements.ts';
+
+/** A column or tag that is dropped or, with `newName`, renamed. */
+export interface Removal {
+  readonly name: string;
+  readonly newName?: string;
+}
+
+/**
+ * Throws TSC_INVALID_OPERATION, naming the stored statements, if the removal would change what a
+ * name in one of them stands for.
+ */
+export function protectStored(
+  context: Context,
+  table: TableMeta,
+  removal: Removal,
+  session: Session,
+): void {
+  const state = stateOf(context);
+  const user = requireUser(context, session.user);
+  const all = storedStatements(state)
+    .filter((entry) => entry.user !== NO_STREAM_OWNER)
+    .map((entry) => new Needs(state, entry));
+  const tables = affectedTables(all, table, removal);
+  const conflicts = all.flatMap((needs) => {
+    const reason = tables.map((one) => conflictOf(needs, one, removal)).find(Boolean);
+    return reason === undefined ? [] : [{ needs, reason }];
+  });
+  if (conflicts.length === 0) return;
+  const reasons = conflicts.map(({ needs, reason }) =>
+    mayList(user, needs.entry)
+      ? `${describeStored(needs.entry)} ${reason} (${dropStatementOf(needs)})`
+      : `a statement of user ${needs.entry.user} in another database needs it`,
+  );
+  const { kind } = conflicts[0]!.needs.entry;
+  throw invalidOperation(
+    `name is used by ${{ stream: 'a continuous query', topic: 'a topic', alert: 'an alert rule' }[kind]}`,
+    `${reasons.join('; ')}. Copy the text from show statements, drop the statement, alter the table, and create it again`,
+  );
+}
+
+/** The table and, for a tag, the result supertables that would repeat the change. */
+function affectedTables(all: readonly Needs[], table: TableMeta, { name }: Removal): TableMeta[] {
+  const hasTag = ({ schema }: TableMeta): boolean => schema.tags.some((tag) => tag.name === name);
+  if (!hasTag(table)) return [table];
+  const tables = new Map([[table.uid, table]]);
+  for (const uid of tables.keys())
+    for (const { sources, target } of all)
+      if (sources[0]?.uid === uid && target !== undefined && hasTag(target))
+        tables.set(target.uid, target);
+  return [...tables.values()];
+}
+
+/** Says why the statement needs the table as it is, if it does. */
+function conflictOf(needs: Needs, table: TableMeta, removal: Removal): string | undefined {
+  const { name, newName } = removal;
+  const { schemaUid, schema } = table;
+  const what = `${name} of ${printTableName(table)}`;
+  const position = schema.columns.findIndex((column) => column.name === name);
+  const losesResults = needs.followsColumns && newName !== undefined && position >= 0;
+  const isWritten =
+    (losesResults && position > 0) || needs.writes().some((one) => one.name === name);
+  if (needs.target?.schemaUid === schemaUid && isWritten) return `writes ${what}`;
+  if (!needs.sources.some((source) => source.schemaUid === schemaUid)) return undefined;
+  if (losesResults) return `reads ${what}`;
+  const altered = (columns: readonly Column[]): Column[] =>
+    columns.flatMap((column) => {
+      if (column.name !== name) return column;
+      return newName === undefined ? [] : { ...column, name: newName };
+    });
+  const proposed = { schemaUid, columns: altered(schema.columns), tags: altered(schema.tags) };
+  const after = needs.reads(proposed);
+  const changed = needs.reads().find((use, at) => use && idsOf(use) !== idsOf(after[at]));
+  if (changed === undefined) return undefined;
+  return newName === undefined || changed.some((need) => need.name !== newName)
+    ? `reads ${what}`
+    : `uses the name ${newName} for something else`;
+}
+
+function idsOf(use: ColumnUse<Need>): string | undefined {
+  return use?.map(({ id }) => id).join();
+}
+
+function dropStatementOf({ entry: { kind, name }, target }: Needs): string {
+  if (target === undefined || name !== printTableName(target))
+    return `drop ${kind} ${printName(name)}`;
+  return `kill stream ${target.kind === 'stable' ? 0 : target.vgId}:${target.uid}`;
+}

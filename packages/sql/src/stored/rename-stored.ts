@@ -1,0 +1,80 @@
+import type { TableName } from '../ast/name.ts';
+import type { ColumnReference, FromTable, Star } from '../ast/query.ts';
+import type { Span } from '../ast/span.ts';
+import { printName, printTableName } from '../printer/name.ts';
+import { printStatement } from '../printer/statement.ts';
+import { parseStored, type StoredText } from './parse-stored.ts';
+
+/** Gives the new name of a database or, with `table`, of one of its tables. */
+export type Renamer = (db: string, table?: string) => string;
+
+type NamingNode = FromTable | TableName | ColumnReference | Star;
+
+/**
+ * Returns the text of a stored statement for renamed databases and tables. Only those names are
+ * replaced, because a result without an alias is named after its text. Throws TaosError.
+ */
+export function renameStored(stored: StoredText, rename: Renamer): string {
+  const statement = parseStored(stored);
+  if (statement.kind === 'createTopic' && statement.source.what === 'database') {
+    const db = rename(statement.source.db);
+    if (db === statement.source.db) return stored.sql;
+    return printStatement({ ...statement, source: { what: 'database', db } });
+  }
+  const nodes = [...objectsIn(statement)].filter(isNaming);
+  const qualifiers = new Set(nodes.map((node) => ('table' in node ? node.table : undefined)));
+  const hasFrom = nodes.some(({ kind }) => kind === 'table');
+  const moved = (db: string | undefined, name: string): string | undefined => {
+    const own = db ?? stored.sessionDb ?? '';
+    const to = { db: rename(own), name: rename(own, name) };
+    return to.db === own && to.name === name ? undefined : printTableName(to);
+  };
+  const textOf = (node: NamingNode): string | undefined => {
+    if (node.kind === 'tableName') return moved(node.db, node.name);
+    if (node.kind === 'table') {
+      const name = moved(node.db, node.name);
+      // The old name becomes an alias, so that qualified columns keep their text.
+      const alias = node.alias ?? (qualifiers.has(node.name) ? node.name : undefined);
+      return name && alias !== undefined ? `${name} as ${printName(alias)}` : name;
+    }
+    if (node.table === undefined) return undefined;
+    const column = node.kind === 'star' ? '*' : printName(node.name);
+    if (node.db !== undefined && hasFrom)
+      return moved(node.db, node.table) && `${printName(node.table)}.${column}`;
+    // `stable s where …` and `no data from s where …` have one table, which takes no alias.
+    const [only] = hasFrom ? [] : nodes.filter((one) => one.kind === 'tableName');
+    return only && moved(only.db, only.name) && column;
+  };
+  return replaced(stored.sql, nodes, textOf);
+}
+
+function isNaming(node: object): node is NamingNode {
+  return 'kind' in node && ['table', 'tableName', 'column', 'star'].includes(String(node.kind));
+}
+
+/** Every object of a tree, once each, although a common table expression is in it at each use. */
+function objectsIn(root: object): Set<object> {
+  const objects = new Set([root]);
+  for (const object of objects)
+    for (const value of Object.values(object) as unknown[])
+      if (typeof value === 'object' && value !== null) objects.add(value);
+  return objects;
+}
+
+function replaced<Node extends Span>(
+  sql: string,
+  nodes: readonly Node[],
+  textOf: (node: Node) => string | undefined,
+): string {
+  let [result, at] = ['', 0];
+  for (const node of nodes.toSorted((a, b) => a.start - b.start)) {
+    const text = textOf(node);
+    if (text === undefined || node.start < at) continue;
+    // A quoted name needs no space around it, but its replacement may.
+    const before = /\w/.test(sql.charAt(node.start - 1)) ? ' ' : '';
+    const after = /\w/.test(sql.charAt(node.end)) ? ' ' : '';
+    result += sql.slice(at, node.start) + before + text + after;
+    at = node.end;
+  }
+  return result + sql.slice(at);
+}
