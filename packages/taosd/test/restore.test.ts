@@ -330,3 +330,75 @@ test('progress counts only for the tables that received the rows, and ends with 
   edit('i/manifest.json', (text) => text.replace(/,\s*"files": 5/, ''));
   expect((await attempt('-i i')).err).toMatch(/does not list i\/stable\/s\/00000\d.parquet/);
 });
+
+const statementsIn = async (...databases: string[]) =>
+  (await run('show statements')).filter((row) => databases.includes(String(row[2])));
+
+test('stored statements come back with their owner, database, zone, dialect and time', async () => {
+  await run(
+    'create database sraw future 9 wal_retention_period 7200',
+    'create database sagg',
+    "create user sowner pass 'x'",
+    'create table sraw.e (ts timestamp, kwh double) tags (g int)',
+  );
+  for (const create of [
+    'table sagg.e (day timestamp, total double) as select sum(e.kwh) from e interval(1d)',
+    'stream sstream watermark 5s into sagg.h as select max(kwh) from e partition by tbname interval(1h)',
+    "topic stopic as select ts, kwh*2 from e where ts > '2024-01-01 00:00:00'",
+    'alert salert every 1h as select max(kwh) from e having max(kwh) > (select max(total) from sagg.e)',
+  ])
+    await client.execute(`restore statement owner sowner as create ${create}`, {
+      db: 'sraw',
+      timezone: 'Europe/Berlin',
+      dialect: 3,
+    });
+  const state = async () => [
+    await statementsIn('sraw', 'sagg'),
+    await run('show create database sraw'),
+  ];
+  const before = await state();
+  expect(before[0]).toHaveLength(4);
+  await dump('-o stored -D sraw,sagg');
+  await run('drop database sraw', 'drop database sagg');
+  for (let round = 0; round < 2; round++) {
+    expect((await dump('-i stored')).err).toBe('');
+    expect(await state()).toEqual(before);
+  }
+
+  const renaming = '-i stored -W sraw=sraw2|sagg=sagg2|sraw.e=f';
+  expect((await dump(renaming)).err).toContain(
+    'alert salert is left out, because the original in sraw',
+  );
+  await run('drop database sraw', 'drop database sagg', 'drop user sowner');
+  expect((await dump(renaming)).err).toContain('topic stopic belongs to root instead of sowner');
+  expect((await statementsIn('sraw2', 'sagg2')).map((row) => [row[1], row[9]])).toEqual([
+    ['stopic', 'sraw2.f.ts, sraw2.f.kwh'],
+    ['salert', 'sraw2.f.kwh, sagg2.e.total'],
+    ['sagg2.e', 'sraw2.f.kwh, sagg2.e.total'],
+    ['sagg2_h_sstream', 'sraw2.f.kwh, sagg2.h.max_kwh_'],
+  ]);
+  expect(await attempt('-i stored')).toMatchObject({
+    status: 2,
+    err: expect.stringContaining('topic stopic was not restored, its name is taken in sraw2'),
+  });
+  await run(...['sraw', 'sagg', 'sraw2', 'sagg2'].map((db) => `drop database ${db}`));
+});
+
+test('the continuous queries of an older dump are restored with a warning, or refused', async () => {
+  await run(
+    'create database sold',
+    ...['t', 'r'].map((name) => `create table sold.${name} (ts timestamp, v double)`),
+  );
+  await dump('-o sold sold');
+  const select = 'select sum(v) from t interval(1d)';
+  const streams = ['sold.r', 'sold.t'].map((table) => ({ db: 'sold', table, sql: select }));
+  edit('sold/manifest.json', (text) =>
+    JSON.stringify({ ...JSON.parse(text), statements: undefined, streams }),
+  );
+  const { status, err } = await attempt('-i sold');
+  expect(status).toBe(2);
+  expect(err).toContain('continuous query sold.r runs in the time zone');
+  expect(err).toContain('sold.t was not restored, the dump does not say which database it reads');
+  expect(await statementsIn('sold')).toHaveLength(1);
+  await run('drop database sold');
+});

@@ -78,7 +78,7 @@ async function readDatabase(
     schemas.push({ name: table, kind: 'normal', ...(await describe(catalog, name, table)) });
   }
   const precision = String(row['precision']) as Precision;
-  const options = [...optionsOf(row), ...(await futureOf(catalog, name))];
+  const options = [...optionsOf(row), ...(await furtherOptions(catalog, name))];
   const names = new Set(schemas.map((schema) => schema.name));
   const comments = await readComments(catalog, name);
   if (scope.tables !== undefined) {
@@ -174,28 +174,23 @@ export async function keepOf(
   db: string,
   supertable: string,
 ): Promise<Pick<TableSchemaDef, 'keep'>> {
-  const keep = await lastOption(
-    catalog,
-    `stable ${printTableName({ db, name: supertable })}`,
-    'KEEP',
-  );
-  return keep === undefined ? {} : { keep };
+  const sql = await definitionOf(catalog, `stable ${printTableName({ db, name: supertable })}`);
+  const keep = / KEEP (\d+)$/.exec(sql)?.[1];
+  return keep === undefined ? {} : { keep: Number(keep) };
 }
 
-async function futureOf(catalog: CatalogReader, db: string): Promise<DatabaseDef['options']> {
-  const days = await lastOption(catalog, `database ${printName(db)}`, 'FUTURE');
-  return days === undefined ? [] : [['future', days]];
+/** The options that only `show create database` reports, such as `future`. They follow `blocks`. */
+async function furtherOptions(catalog: CatalogReader, db: string): Promise<DatabaseDef['options']> {
+  const words = (await definitionOf(catalog, `database ${printName(db)}`)).toLowerCase().split(' ');
+  const further = words.slice(words.lastIndexOf('blocks'));
+  return ['future', 'wal_retention_period', 'wal_retention_size']
+    .filter((option) => further.includes(option))
+    .map((option) => [option, Math.ceil(Number(further[further.indexOf(option) + 1]))]);
 }
 
-/** The number of an option that TDnode appends to the result of `show create`. */
-async function lastOption(
-  catalog: CatalogReader,
-  subject: string,
-  option: string,
-): Promise<number | undefined> {
-  if (!catalog.isTdnode) return undefined;
+/** The result of `show create`; empty for TDengine, where it adds nothing. */
+async function definitionOf(catalog: CatalogReader, subject: string): Promise<string> {
+  if (!catalog.isTdnode) return '';
   const [row = {}] = await catalog.rows(`show create ${subject}`);
-  // Backtracking: `option` is a constant word, and each run of digits is tried once.
-  const value = new RegExp(` ${option} (\\d+)$`).exec(String(Object.values(row)[1]))?.[1];
-  return value === undefined ? undefined : Number(value);
+  return String(Object.values(row)[1]);
 }

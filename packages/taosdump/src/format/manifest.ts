@@ -6,6 +6,8 @@
 import * as fs from 'node:fs';
 import path from 'node:path';
 import type { Precision, SqlDialect } from '@tdnode/common';
+import type { StoredStatement } from '@tdnode/contracts';
+import type { StoredKind } from '@tdnode/sql';
 import { DumpError } from '../dump-error.ts';
 import type { ColumnDef } from './cell.ts';
 
@@ -63,13 +65,26 @@ export interface Manifest {
   readonly ended: string | undefined;
   readonly scope: DumpScope;
   readonly databases: readonly DatabaseDef[];
-  /** Continuous queries; absent in older dumps. */
+  /** Absent until the dump is complete, and in dumps up to release 0.2.0. */
+  readonly statements?: readonly StatementDef[];
+  /** What those releases wrote instead. */
   readonly streams?: readonly StreamDef[];
   /** Lines of `progress.jsonl`; undefined until the dump is complete, and in dumps of release 0.1.0. */
   readonly files?: number;
 }
 
-/** A continuous query. */
+/** A row of `show statements`. The optional parts are unknown for a server of release 0.2.0. */
+export interface StatementDef
+  extends
+    Pick<StoredStatement, 'sql' | 'sessionDb' | 'dialect'>,
+    Partial<Pick<StoredStatement, 'user' | 'timezone' | 'created'>> {
+  readonly kind: StoredKind;
+  readonly name: string;
+  readonly db: string;
+  readonly ownerMayRun?: boolean;
+}
+
+/** A continuous query in a dump up to release 0.2.0. */
 export interface StreamDef {
   /** If `create stream` created it: its name, and its options as SQL. */
   readonly name?: string;

@@ -1,20 +1,20 @@
 /**
- * A restore: schemas, child tables, rows, comments, continuous queries and users. Every step is idempotent.
+ * A restore: schemas, child tables, rows, comments, users and stored statements. Every step is idempotent.
  */
 import type { ClusterClient } from '@tdnode/client';
 import type { RestoreCommand } from '../arguments.ts';
 import { restoreComments } from '../catalog/comments.ts';
-import { restoreStreams } from '../catalog/streams.ts';
 import { restoreUsers } from '../catalog/users.ts';
 import { DumpError } from '../dump-error.ts';
 import { Dump } from '../format/dump.ts';
 import type { Outcome, Output } from '../report/output.ts';
 import { Progress } from '../report/progress.ts';
-import { select, selectedTotals, type Selection } from '../selection.ts';
+import { select, selectedTotals } from '../selection.ts';
 import { SchemaScript } from '../target/schema-script.ts';
 import type { SchemaPlan } from './plan-restore.ts';
 import { requireFiles, restoreRows, type RowsRestore } from './restore-rows.ts';
 import { restoreSchema } from './restore-schema.ts';
+import { restoreStatements } from './restore-statements.ts';
 import { restoreTags } from './restore-tags.ts';
 import { RowTally } from './row-sender.ts';
 
@@ -47,9 +47,9 @@ export async function runRestore(
   const problems = refused > 0 ? [`${refused} row(s) were refused`, ...refusals] : [];
   for (const database of selection.databases)
     problems.push(...(await restoreComments(client, database)));
-  problems.push(...(await restoreQueries(client, selection, output)));
   if (command.databases === undefined && !selection.hasTableList && command.renames.length === 0)
     problems.push(...(await restoreUsers(client, dump.folder)));
+  problems.push(...(await restoreStatements(client, selection, output)));
   return { totals: { ...selectedTotals(selection), rows, expired, refused }, problems };
 }
 
@@ -69,24 +69,4 @@ async function restoreChildren(
     );
   }
   progress.stop();
-}
-
-/** Restores the continuous queries, and returns the failures that count as problems. */
-async function restoreQueries(
-  client: ClusterClient,
-  { dump, databases, hasTableList, renames }: Selection,
-  output: Output,
-): Promise<readonly string[]> {
-  const { streams = [], scope } = dump.manifest;
-  const chosen = streams.filter(({ db }) => databases.some(({ def }) => def.name === db));
-  if (hasTableList) {
-    if (chosen.length > 0)
-      output.print('continuous queries are restored only with their whole database');
-    return [];
-  }
-  const failures = await restoreStreams(client, chosen, renames);
-  if (scope.tables === undefined) return failures;
-  // A dump of selected tables also lists the queries of other tables, so failures are expected.
-  for (const failure of failures) output.print(failure);
-  return [];
 }

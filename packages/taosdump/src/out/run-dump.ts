@@ -56,10 +56,15 @@ export async function runDump(
   const run: DumpRun = { source, command, folder, manifest, progress, print };
   await runWorkers(command.threads, remaining, (unit, worker) => dumpUnit(unit, run, worker));
   progress.stop();
-  const streams = await source.readStreams(manifest.databases);
+  const listing = await source.listStatements();
+  const statements = listing.statements.filter(({ db }) =>
+    manifest.databases.some(({ name }) => name === db),
+  );
+  if (listing.isOldServer)
+    print('topics and alerts are not in this dump, because the server is older than 0.3.0');
   const records = folder.readProgress();
   const ended = new Date().toISOString();
-  folder.writeManifest({ ...manifest, ended, streams, files: records.length });
+  folder.writeManifest({ ...manifest, ended, statements, files: records.length });
   const users = await source.dumpUsers(folder, manifest.scope);
   if (users !== undefined) print(users);
   let rounded = 0;

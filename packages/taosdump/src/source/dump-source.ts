@@ -2,15 +2,9 @@
 import type { ClusterClient } from '@tdnode/client';
 import { clusterCatalog, type CatalogReader } from '../catalog/catalog-reader.ts';
 import { findUnreachable, type UnreachableTables } from '../catalog/unreachable-tables.ts';
-import { readStreams } from '../catalog/streams.ts';
+import { listStatements, type StatementListing } from '../catalog/statements.ts';
 import { dumpUsers } from '../catalog/users.ts';
-import type {
-  DatabaseDef,
-  DumpFolder,
-  DumpScope,
-  StreamDef,
-  TableSchemaDef,
-} from '../format/manifest.ts';
+import type { DatabaseDef, DumpFolder, DumpScope, TableSchemaDef } from '../format/manifest.ts';
 import { childTables, type Children } from '../out/table-rows.ts';
 import { unitRows, type TableRows, type UnitQuery, type UnitReading } from '../out/unit-rows.ts';
 
@@ -23,7 +17,7 @@ export interface DumpSource {
   childTables(db: string, schema: TableSchemaDef, lost: UnreachableTables): AsyncIterable<Children>;
   /** The rows of a file's tables, table after table and in time order. */
   unitRows(query: UnitQuery, reading: UnitReading): AsyncIterable<TableRows>;
-  readStreams(databases: readonly DatabaseDef[]): Promise<readonly StreamDef[]>;
+  listStatements(): Promise<StatementListing>;
   /** Returns a message if users are left out. */
   dumpUsers(folder: DumpFolder, scope: DumpScope): Promise<string | undefined>;
   close(): Promise<void>;
@@ -37,7 +31,7 @@ export function clusterSource(client: ClusterClient): DumpSource {
     findUnreachable: (databases) => findUnreachable(client, databases),
     childTables: (db, schema, lost) => childTables(client, db, schema, lost),
     unitRows: (query, reading) => unitRows(client, query, reading),
-    readStreams: (databases) => readStreams(client, databases),
+    listStatements: () => listStatements(clusterCatalog(client)),
     dumpUsers: (folder, scope) => dumpUsers(client, folder, scope),
     close: () => client.close(),
   };

@@ -47,7 +47,7 @@ export function restSource(client: RestClient): DumpSource {
     findUnreachable: () => Promise.resolve(new UnreachableTables()),
     childTables: (db, schema) => childTables(client, db, schema),
     unitRows: (query, reading) => unitRows(client, query, reading),
-    readStreams: () => Promise.resolve([]),
+    listStatements: () => Promise.resolve({ statements: [], isOldServer: false }),
     dumpUsers: () => Promise.resolve(undefined),
     close: () => client.close(),
   };

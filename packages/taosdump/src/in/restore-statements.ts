@@ -1,0 +1,153 @@
+/** Creates the continuous queries, topics and alert rules of a dump, after its rows and users. */
+import type { ClusterClient } from '@tdnode/client';
+import { ErrorCode, TaosError } from '@tdnode/common';
+import { NO_STREAM_OWNER } from '@tdnode/contracts';
+import {
+  describeStored,
+  parseStored,
+  printOrigin,
+  printStreamHead,
+  printTableName,
+  renameStored,
+  tablesOf,
+} from '@tdnode/sql';
+import type { Rename } from '../arguments.ts';
+import { clusterCatalog } from '../catalog/catalog-reader.ts';
+import { listStatements, statementOfStream, type StatementListing } from '../catalog/statements.ts';
+import { DumpError } from '../dump-error.ts';
+import type { StatementDef } from '../format/manifest.ts';
+import type { Output } from '../report/output.ts';
+import { renamed, type Selection } from '../selection.ts';
+
+interface Target extends StatementListing {
+  readonly client: ClusterClient;
+}
+
+/**
+ * Statements that the cluster already has are kept. Warns of each that differs from the dump
+ * afterwards, and returns those that could not be created.
+ */
+export async function restoreStatements(
+  client: ClusterClient,
+  { dump, databases, hasTableList, renames }: Selection,
+  output: Output,
+): Promise<readonly string[]> {
+  const { streams = [], statements = streams.map(statementOfStream), scope } = dump.manifest;
+  const chosen = statements.filter(({ db }) => databases.some(({ def }) => def.name === db));
+  if (chosen.length === 0) return [];
+  if (hasTableList) {
+    output.print(
+      'continuous queries, topics and alerts are restored only with their whole database',
+    );
+    return [];
+  }
+  const target = { client, ...(await listStatements(clusterCatalog(client))) };
+  const failures: string[] = [];
+  const restored: StatementDef[] = [];
+  for (const dumped of chosen) {
+    try {
+      const wanted = renameStatement(dumped, renames);
+      const obstacle = await restoreOne(wanted, dumped, target);
+      if (obstacle === undefined) restored.push(wanted);
+      else output.warn(`${describeStored(dumped)} is left out, because ${obstacle}`);
+    } catch (error) {
+      if (!(error instanceof TaosError || error instanceof DumpError)) throw error;
+      const why = (error instanceof TaosError && error.detail) || error.message;
+      failures.push(`${describeStored(dumped)} was not restored, ${why}: ${dumped.sql}`);
+    }
+  }
+  const after = await listStatements(clusterCatalog(client));
+  for (const wanted of restored)
+    for (const difference of differencesOf(wanted, after))
+      output.warn(`${describeStored(wanted)} ${difference}`);
+  if (scope.tables === undefined) return failures;
+  // A dump of selected tables also lists the statements of other tables, so failures are expected.
+  for (const failure of failures) output.print(failure);
+  return [];
+}
+
+/** Returns the reason if the statement is rightly left out, and throws if it cannot be created. */
+async function restoreOne(
+  wanted: StatementDef,
+  dumped: StatementDef,
+  target: Target,
+): Promise<string | undefined> {
+  if (wanted.user === NO_STREAM_OWNER) return 'it has been stopped since its owner was dropped';
+  const present = findIn(target, wanted);
+  if (present?.db === wanted.db) return undefined;
+  if (present?.db === dumped.db) return `the original in ${dumped.db} has its name`;
+  if (present !== undefined) throw new DumpError(`its name is taken in ${present.db}`);
+  if (wanted.timezone === undefined && readsItself(wanted))
+    throw new DumpError('the dump does not say which database it reads');
+  const { sql, sessionDb, timezone, dialect, user, created } = wanted;
+  const settings = { dialect, ...(sessionDb && { db: sessionDb }), ...(timezone && { timezone }) };
+  const create = (owner: string | undefined): Promise<unknown> =>
+    target.client.execute(
+      target.isOldServer ? sql : printOrigin({ owner, created }) + sql,
+      settings,
+    );
+  try {
+    await create(user);
+  } catch (error) {
+    const ownerErrors: readonly number[] = [ErrorCode.MND_INVALID_USER, ErrorCode.MND_NO_RIGHTS];
+    if (!(error instanceof TaosError) || !ownerErrors.includes(error.code)) throw error;
+    // A new owner must not restart what a revoke has stopped.
+    if (wanted.ownerMayRun === false) return `its owner ${user} was not allowed to run it`;
+    await create(undefined);
+  }
+  return undefined;
+}
+
+function findIn({ statements }: StatementListing, wanted: StatementDef): StatementDef | undefined {
+  return statements.find(({ kind, name }) => kind === wanted.kind && name === wanted.name);
+}
+
+function readsItself(stored: StatementDef): boolean {
+  const statement = parseStored(stored);
+  if (statement.kind !== 'createStream') return false;
+  const { table, select } = statement;
+  return tablesOf(select).some(
+    ({ db = stored.sessionDb, name }) => db === table.db && name === table.name,
+  );
+}
+
+/** How the cluster's statement differs from the dump's, and what had to be assumed. */
+function* differencesOf(wanted: StatementDef, listing: StatementListing): Generator<string> {
+  if (listing.isOldServer) {
+    yield 'may have a new owner and creation time, because the server is older than 0.3.0';
+    return;
+  }
+  const found = findIn(listing, wanted);
+  if (found === undefined) {
+    yield 'is missing: it has reached its upper time bound, or its name is taken';
+    return;
+  }
+  const { user, timezone, sessionDb, dialect, sql } = found;
+  if (wanted.timezone === undefined)
+    yield `runs in the time zone ${timezone} and the database ${sessionDb}; dumps of 0.2.0 and earlier record neither`;
+  else if (
+    sql !== wanted.sql ||
+    timezone !== wanted.timezone ||
+    dialect !== wanted.dialect ||
+    sessionDb !== wanted.sessionDb
+  )
+    yield `exists with another text, database, time zone or dialect, and is kept: ${sql}`;
+  if (user !== (wanted.user ?? user)) yield `belongs to ${user} instead of ${wanted.user}`;
+  if (found.ownerMayRun === false)
+    yield `does not run until ${user} is granted the rights that it needs`;
+}
+
+/** Stream names are unique in a cluster, so that of a query into a renamed table gets a prefix. */
+function renameStatement(dumped: StatementDef, renames: readonly Rename[]): StatementDef {
+  const sql = renameStored(dumped, (db, table) => renamed(renames, db, table));
+  const sessionDb = dumped.sessionDb && renamed(renames, dumped.sessionDb);
+  const moved = { ...dumped, sql, sessionDb, db: renamed(renames, dumped.db) };
+  const [before, after] = [parseStored(dumped), parseStored(moved)];
+  if (before.kind !== 'createStream' || after.kind !== 'createStream') return moved;
+  const table = printTableName(after.table);
+  if (table === printTableName(before.table)) return moved;
+  if (after.options === undefined) return { ...moved, name: table };
+  const name = `${table.replaceAll(/\W+/g, '_')}_${dumped.name}`;
+  const head = printStreamHead({ ...after, options: { ...after.options, name } });
+  return { ...moved, name, sql: `${head} as ${sql.slice(after.select.start)}` };
+}
