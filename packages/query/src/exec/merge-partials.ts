@@ -5,7 +5,7 @@
  * result, and merged a few slots at a time. Fragments may send them in that order; others go through
  * a sort, which spills to disk.
  */
-import { batchRows, decodeBatch, type Batch } from '@tdnode/common';
+import { MAX_BATCH_ROWS, batchRows, decodeBatch, type Batch } from '@tdnode/common';
 import { findFunction } from '../functions/table.ts';
 import { sliceBatch } from '../operators/vectors.ts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
@@ -26,6 +26,8 @@ const SHARE_IN_MEMORY = 3 / 4;
 /** The slots, and the share of the budget, at which ordered states are turned into results. */
 const SLOTS_AT_ONCE = 8192;
 const SHARE_AT_ONCE = 1 / 8;
+/** Merging a batch cannot be interrupted to spill, so it has at most one row for this much of the budget. */
+const BUDGET_BYTES_PER_ROW = 2048;
 
 type Host = Omit<RunningHost, 'open'>;
 type Stream = AsyncIterator<Uint8Array>;
@@ -85,6 +87,12 @@ async function* batchesOf(sources: readonly Source[]): AsyncGenerator<Batch> {
   }
 }
 
+async function* sliced(batches: AsyncIterable<Batch>, rows: number): AsyncGenerator<Batch> {
+  for await (const batch of batches)
+    for (let from = 0; from < batch.rows; from += rows)
+      yield sliceBatch(batch, from, Math.min(batch.rows, from + rows));
+}
+
 class Merging {
   readonly #merge: AggregateMerge;
   readonly #columns: readonly PlanColumn[];
@@ -101,8 +109,9 @@ class Merging {
   }
 
   /** The result of states in any order. */
-  async *ofAny(partials: AsyncGenerator<Batch>): AsyncGenerator<Batch> {
+  async *ofAny(input: AsyncGenerator<Batch>): AsyncGenerator<Batch> {
     const host = this.#host;
+    const partials = this.#withinBudget(input);
     for await (const batch of partials) {
       await this.#add(batch);
       if (this.#merger.reserve(host.memory.budgetBytes * SHARE_IN_MEMORY)) continue;
@@ -128,7 +137,7 @@ class Merging {
     const maxBytes = this.#host.memory.budgetBytes * SHARE_AT_ONCE;
     let last: Batch | undefined;
     let isFull = false;
-    for await (const batch of partials) {
+    for await (const batch of this.#withinBudget(partials)) {
       let cut = 0;
       if (isFull) {
         while (cut < batch.rows && !together.startsRun(last, batch, cut)) cut++;
@@ -143,6 +152,11 @@ class Merging {
       isFull = this.#merger.charge() > maxBytes || this.#merger.groups.slots >= SLOTS_AT_ONCE;
     }
     yield* this.#results();
+  }
+
+  #withinBudget(partials: AsyncIterable<Batch>): AsyncIterable<Batch> {
+    const rows = Math.ceil(this.#host.memory.budgetBytes / BUDGET_BYTES_PER_ROW);
+    return rows < MAX_BATCH_ROWS ? sliced(partials, Math.max(1, rows)) : partials;
   }
 
   async #add(batch: Batch): Promise<void> {
