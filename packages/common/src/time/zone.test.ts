@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { seededRandom } from '../random/random.ts';
-import { localToUtcMs, timeZone } from './zone.ts';
+import { clockShiftMs, localToUtcMs, timeZone } from './zone.ts';
 
 /** Local time of an instant as Intl prints its fields, ms as if it were UTC. */
 function oracle(name: string): (epochMs: number) => number {
@@ -79,8 +79,25 @@ test('POSIX offsets have an inverted sign, and only the first token counts', () 
   expect(timeZone('Asia/Shanghai (CST, +0800)').name).toBe('Asia/Shanghai');
 });
 
+test('an offset alone has the sign of ISO 8601', () => {
+  const hours = ['-06:00', '+0530', '+08', '-00:00'].map(
+    (name) => timeZone(name).offsetMs(0) / 3.6e6,
+  );
+  expect(hours).toEqual([-6, 5.5, 8, 0]);
+});
+
+test('the local times that clocks repeat or skip', () => {
+  const shifts = (month: number, day: number) =>
+    [119, 120, 179, 180].map(
+      (minute) =>
+        clockShiftMs(timeZone('Europe/Berlin'), Date.UTC(2024, month, day, 0, minute)) / 3.6e6,
+    );
+  expect(shifts(9, 27)).toEqual([0, 1, 1, 0]);
+  expect(shifts(2, 31)).toEqual([0, -1, -1, 0]);
+});
+
 test('an unknown name is an error', () => {
-  for (const name of ['', 'Nowhere/City', 'UTC-99', 'x']) {
+  for (const name of ['', 'Nowhere/City', 'UTC-99', '+24:00', '-06:60', 'x']) {
     expect(() => timeZone(name), name).toThrow('invalid timezone');
   }
 });

@@ -1,6 +1,7 @@
 /**
- * Resolves time zone names: IANA names through Intl, POSIX forms (`UTC-8` is eight hours east,
- * `UTC+8` west), and TDengine's `Asia/Shanghai (CST, +0800)`, of which only the first token counts.
+ * Resolves time zone names: IANA names through Intl, ISO 8601 offsets (`-06:00` is six hours west),
+ * POSIX forms (`UTC-8` is eight hours east), and TDengine's `Asia/Shanghai (CST, +0800)`, of which
+ * only the first token counts.
  *
  * Intl is slow, so an IANA zone caches its offsets per slot, a period of twelve days. A slot holds
  * the offsets at its start and end, and the instant of the transition between them. This relies on
@@ -31,7 +32,7 @@ export function timeZone(name: string): TimeZone {
   const known = zones.get(name);
   if (known !== undefined) return known;
   const token = name.trim().split(/[\s(]/, 1)[0]!;
-  const zone = posixZone(token) ?? ianaZone(token);
+  const zone = isoZone(token) ?? posixZone(token) ?? ianaZone(token);
   if (name.length <= MAX_CACHED_LENGTH) zones.set(name, zone);
   return zone;
 }
@@ -48,6 +49,27 @@ export function localToUtcMs(zone: TimeZone, localMs: number): number {
   if (zone.offsetMs(early) === before) return early;
   const late = localMs - after;
   return zone.offsetMs(late) === after ? late : early;
+}
+
+/**
+ * Returns how far clocks go back at a local time that occurs twice. It is negative for a time that
+ * clocks skip, and 0 for any other.
+ */
+export function clockShiftMs(zone: TimeZone, localMs: number): number {
+  const before = zone.offsetMs(localMs - MS_PER_DAY);
+  const after = zone.offsetMs(localMs + MS_PER_DAY);
+  if (before === after) return 0;
+  const existsBefore = zone.offsetMs(localMs - before) === before;
+  const existsAfter = zone.offsetMs(localMs - after) === after;
+  return existsBefore === existsAfter ? before - after : 0;
+}
+
+/** Intl accepts these forms only from Node.js 22 on. */
+function isoZone(token: string): TimeZone | undefined {
+  const match = /^([+-])([01]\d|2[0-3])(?::?([0-5]\d))?$/.exec(token);
+  if (match === null) return undefined;
+  const minutes = Number(match[2]) * 60 + Number(match[3] ?? 0);
+  return new FixedZone(token, (match[1] === '-' ? -minutes : minutes) * 60_000 + 0);
 }
 
 function posixZone(token: string): TimeZone | undefined {
@@ -72,7 +94,7 @@ function ianaZone(token: string): TimeZone {
     if (!(cause instanceof RangeError)) throw cause;
     throw invalidOperation(
       'invalid timezone',
-      `'${token}' is neither an IANA time zone nor of the form UTC-8`,
+      `'${token}' is neither an IANA time zone nor of the form UTC-8 or +08:00`,
     );
   }
 }
