@@ -5,6 +5,12 @@ export class ImportError extends Error {
   override readonly name = 'ImportError';
 }
 
+/** A value and where it is. */
+export interface Example {
+  readonly text: string;
+  readonly line: number;
+}
+
 const MAX_SHOWN = 40;
 
 /** A value for a message: quoted, on one line and shortened. */

@@ -1,10 +1,13 @@
 export { ImportError } from './import-error.ts';
 export { importCsv, previewCsv } from './load/import-csv.ts';
 export type { ImportPreview, ImportSummary } from './load/import-csv.ts';
+export type { TimeSummary } from './load/time-summary.ts';
 export { readValueRows } from './load/value-rows.ts';
 export { parseImportOptions } from './options.ts';
 export type { ImportJob, ImportProgress, ImportTarget } from './plan/import-plan.ts';
 export type { Database, TableName } from './plan/table-schema.ts';
 export { RFC_4180 } from './read/quote-styles.ts';
 export { RecordReader } from './read/record-reader.ts';
+export { zoneInHeading } from './time/header-hints.ts';
+export { FORMAT_NAMES } from './time/time-reading.ts';
 export { csvField, needsQuotes, singleQuotedField, spreadsheetField } from './write/field.ts';

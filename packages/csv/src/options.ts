@@ -22,11 +22,17 @@ export interface ImportOptions {
   readonly skip?: number;
   /** Whether to keep the apostrophe that protects `=1+1` in a spreadsheet. */
   readonly formulas?: 'keep' | 'unescape';
-  /** One column, or a date column and a time-of-day column. */
+  /** The columns whose fields, joined by spaces, are the timestamp. */
   readonly time?: readonly string[];
   readonly time_unit?: TimeUnit;
   readonly date_order?: DateOrder;
   readonly timezone?: TimeZone;
+  /** Whether `05:00-06:00` is a period, rather than a time with an offset. */
+  readonly periods?: boolean;
+  /** The meaning of a local time that occurs twice, where the order of the rows does not show it. */
+  readonly repeated_hour?: 'first' | 'second';
+  /** Moves a local time that clocks skip forward, as SQL does. */
+  readonly skipped_hour?: 'shift';
   readonly create?: boolean;
   readonly tags?: readonly string[];
   readonly tbname?: string;
@@ -57,18 +63,26 @@ const parsers: Parsers = {
   skip: count,
   formulas: oneOf('keep', 'unescape'),
   time(text) {
-    if (list(text).length <= 2) return list(text);
-    throw new ImportError('expected one column, or a date column and a time column');
+    if (list(text).length <= 3) return list(text);
+    throw new ImportError(
+      'expected up to three columns: the date, the time, and AM/PM or an offset',
+    );
   },
   time_unit: oneOf('s', 'ms', 'us', 'ns', 'excel'),
   date_order: oneOf('dmy', 'mdy', 'ymd'),
   timezone(text) {
+    // Only the first word of a zone counts, which would make `GMT -06:00` UTC.
+    if (/^(?:UTC|GMT)\s+[+-]/i.test(text.trim()))
+      throw new ImportError('write the offset alone, such as -06:00 for six hours west of UTC');
     try {
       return timeZone(text);
     } catch (cause) {
-      throw new ImportError('expected a time zone such as Asia/Shanghai or UTC', { cause });
+      throw new ImportError('expected a time zone such as Asia/Shanghai, UTC or -06:00', { cause });
     }
   },
+  periods: yesOrNo,
+  repeated_hour: oneOf('first', 'second'),
+  skipped_hour: oneOf('shift'),
   create: yesOrNo,
   tags: list,
   tbname: (text) => text.trim(),

@@ -199,6 +199,7 @@ Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
       screen,
       encoding: this.#given.encoding,
       dialect: this.#given.dialect,
+      isDryRun: this.#given.isDryRun,
       clock: systemClock,
       zone,
       isRawTime,

@@ -63,6 +63,37 @@ test('a file with devices gets tags and types from the preview', async () => {
   await sql(cluster.first, 'drop database files');
 });
 
+test("times are read in the session's zone, and other data starts afresh", async () => {
+  const page = await open({ timezoneId: 'Asia/Shanghai' }, '/#import');
+  await logIn(page);
+  const data = page.getByLabel('Data', { exact: true });
+  const write = page.getByRole('button', { name: 'Write' });
+  await page.getByRole('combobox', { name: 'Database' }).fill('zoned');
+  await data.fill('ts,device,v\n2021-01-01 08:00,a,1\n2021-01-01 08:00,b,2\n');
+  await page.getByText('Time zone: Asia/Shanghai, from this session').waitFor();
+  await page.getByLabel('device is a tag').check();
+  await page.getByText('2 rows can be written').waitFor();
+  await write.click();
+  await page.getByText('2 rows written').waitFor();
+  const countAtNewYear = (table: string) =>
+    sql(cluster.first, `select count(*) from zoned.${table} where _c0 = '2021-01-01T00:00:00Z'`);
+  expect(await countAtNewYear('imported')).toEqual([[2]]);
+
+  await data.fill('cpu,host=a v=1 447072\n');
+  await page.getByText('Choose their precision').waitFor();
+  expect(await write.isDisabled()).toBe(true);
+  expect(await page.getByText('rows written').count()).toBe(0);
+  expect(await page.locator('input[name=tags]').inputValue()).toBe('');
+  await page.getByText('milliseconds', { exact: true }).click();
+  await page.getByText('First time: 1970-01-01 08:07:27.072+08:00').waitFor();
+
+  await data.fill('cpu,host=a v=1 1609459200\n');
+  await page.getByText('First time: 2021-01-01 08:00:00.000+08:00').waitFor();
+  await write.click();
+  await page.getByText('1 rows written').waitFor();
+  expect(await countAtNewYear('cpu')).toEqual([[1]]);
+});
+
 test.for([10_000, 3])(
   'the CSV button exports all rows with restfulRowLimit %i, and they import back',
   async (restfulRowLimit, context) => {

@@ -94,6 +94,38 @@ test('a file with many devices: repeats are reported, and tags keep every row', 
   expect(foreign.err).toContain('is not a child table of copy');
 });
 
+test('a dry run states how times are read and writes nothing; the import states the same', async () => {
+  const clocks = ['01:30', '02:00', '02:30', '02:00', '02:30', '03:00'];
+  const file = save(
+    'autumn.csv',
+    'Date;Time;v\n',
+    ...clocks.map((clock, i) => `27.10.2024;${clock};${i}\n`),
+  );
+  const insert = `insert into autumn file '${file}' with (create='yes', timezone='Europe/Berlin')`;
+  const report = `autumn.csv: timestamp from date + time
+  format: day-month-year, as in "27.10.2024 01:30"
+  zone:   Europe/Berlin, from the option timezone
+  first:  2024-10-26 17:30:00.000-06:00
+  last:   2024-10-26 20:00:00.000-06:00
+`;
+  const create = 'create table autumn_copy (ts timestamp, v int)';
+  const script = `use csv; ${create}; ${insert}`;
+  const dry = await shell(script, '--dry-run', '-t', '-06:00');
+  expect(dry.out).toContain(report);
+  expect(dry.out).toMatch(/statement skipped[^]*would run: create table.*\nDry run, 6 of 6 row/);
+  expect(await rows("show csv.tables like 'autumn%'")).toEqual([]);
+  expect((await shell(script, '-t', '-06:00')).out).toContain(report);
+  const expected = clocks.map((_, i) => [Date.UTC(2024, 9, 26, 23, 30 + 30 * i), i]);
+  expect(await rows('select * from csv.autumn')).toEqual(expected);
+  // Without offsets, the order 01:30, 02:30, 02:00 would suggest a second pass.
+  await shell(
+    `select * from csv.autumn where v < 3 order by v * 2 % 3 >> ${file}; insert into csv.autumn_copy file ${file}`,
+    '-t',
+    'Europe/Berlin',
+  );
+  expect(await rows('select * from csv.autumn_copy')).toEqual(expected.slice(0, 3));
+});
+
 test('the server refuses single rows; a user who may only write can import', async () => {
   await post('create database short keep 10');
   await post('create table short.s (ts timestamp, v tinyint) tags (g int)');

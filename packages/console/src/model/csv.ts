@@ -1,6 +1,6 @@
 /** Query results as CSV for spreadsheets, in which text is never evaluated as a formula. The importer reads it back unchanged. */
 import type { TimeZone } from '@tdnode/common';
-import { RFC_4180, RecordReader, spreadsheetField } from '@tdnode/csv';
+import { RFC_4180, RecordReader, spreadsheetField, zoneInHeading } from '@tdnode/csv';
 import { readTime } from './result-reader.ts';
 import { BOOL, type Column, type Table } from './table.ts';
 import { timeText } from './time-text.ts';
@@ -16,13 +16,22 @@ export function* csvOf(
   serverZone: TimeZone | undefined,
   separator = ',',
 ): Generator<string> {
+  const zones = importZones(columns, serverZone);
   yield headerOf(columns, separator);
   for (let from = 0; from < rows; from += ROWS_PER_PIECE) {
     let piece = '';
     for (let row = from; row < Math.min(rows, from + ROWS_PER_PIECE); row++)
-      piece += `${columns.map((column) => fieldAt(column, row, serverZone, separator)).join(separator)}\r\n`;
+      piece += `${columns.map((column, i) => fieldAt(column, row, zones[i], separator)).join(separator)}\r\n`;
     yield piece;
   }
+}
+
+/** An import takes the zone from a name such as `time_utc`, so the times of such a column always need their offset. */
+function importZones(
+  columns: readonly Column[],
+  serverZone: TimeZone | undefined,
+): (TimeZone | undefined)[] {
+  return columns.map(({ name }) => (zoneInHeading(name) === undefined ? serverZone : undefined));
 }
 
 function headerOf(columns: readonly Column[], separator: string): string {
@@ -55,6 +64,7 @@ export async function* spreadsheetCsv(
   onRows: (rows: number) => void,
 ): AsyncGenerator<string> {
   const reader = new RecordReader(RFC_4180, { keepsBlankLines: true });
+  const zones = importZones(columns, serverZone);
   let rows = 0;
   yield headerOf(columns, ',');
   for await (const piece of text) {
@@ -63,7 +73,7 @@ export async function* spreadsheetCsv(
       if (line === 1) continue;
       if (fields.length !== columns.length)
         throw new Error('the columns of the result have changed; run the query again');
-      lines += `${fields.map((field, i) => convertedField(field, columns[i]!, serverZone)).join(',')}\r\n`;
+      lines += `${fields.map((field, i) => convertedField(field, columns[i]!, zones[i])).join(',')}\r\n`;
       rows++;
     }
     onRows(rows);

@@ -33,6 +33,7 @@ export function importJob(
     open: () => chunksOf(data),
     target: { db, name: table },
     options: parseImportOptions({ ...options, create: 'yes' }),
+    zone: session.zone,
     maxSqlBytes: MAX_SQL_BYTES,
     signal,
     database: {
@@ -64,10 +65,11 @@ async function queryAll(
 export async function writeLines(
   session: Session,
   db: string,
+  precision: string,
   lines: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  const answer = await fetch(`/write?db=${encodeURIComponent(db)}`, {
+  const answer = await fetch(`/write?${new URLSearchParams({ db, precision })}`, {
     method: 'POST',
     headers: { Authorization: session.authorization },
     body: lines.join('\n'),

@@ -1,4 +1,5 @@
 /** The strings of the Import page. */
+import { FORMAT_NAMES } from '@tdnode/csv';
 
 export const importEn = {
   data: 'Data',
@@ -22,6 +23,18 @@ export const importEn = {
   typeOf: (column: string) => `Type of ${column}`,
   lines:
     'This is line protocol: it names its tables and tags itself, and missing ones are created.',
+  precision: 'Precision',
+  precisions: { s: 'seconds', ms: 'milliseconds', us: 'microseconds', ns: 'nanoseconds' },
+  choosePrecision: 'As nanoseconds, some of these timestamps are in 1970. Choose their precision.',
+  noTimes: "The points have no timestamps, and get the server's time.",
+  timestamp: (columns: string, format: string, hasPeriods: boolean, example: string) =>
+    `Timestamp from ${columns}: ${format}${hasPeriods ? ', start of each period' : ''}, as in “${example}”.`,
+  formats: FORMAT_NAMES,
+  zone: (name: string, source: string) => `Time zone: ${name}, from ${source}.`,
+  zoneSources: { option: 'the option timezone', header: 'the header', session: 'this session' },
+  ownZone: 'Time zone: given by the values.',
+  range: (first: string, last: string) => `First time: ${first}. Last time: ${last}.`,
+  sampled: (rows: string) => `Only the first ${rows} rows were examined. `,
   partial: (rows: string) => `Of the first ${rows} rows, `,
   found: (rows: string, bad: string) =>
     `${rows} rows can be written.${bad === '0' ? '' : ` Lines that cannot: ${bad}.`}`,
@@ -53,6 +66,29 @@ export const importZh: typeof importEn = {
   isTag: (column) => `将 ${column} 设为标签`,
   typeOf: (column) => `${column} 的类型`,
   lines: '这是行协议：其中已包含表名和标签，缺少的表会自动创建。',
+  precision: '精度',
+  precisions: { s: '秒', ms: '毫秒', us: '微秒', ns: '纳秒' },
+  choosePrecision: '按纳秒解析时，部分时间戳落在 1970 年。请选择精度。',
+  noTimes: '这些数据点没有时间戳，将使用服务器时间。',
+  timestamp: (columns, format, hasPeriods, example) =>
+    `时间戳取自 ${columns}：${format}${hasPeriods ? '，取各时段的起点' : ''}，例如“${example}”。`,
+  formats: {
+    dmy: '日-月-年',
+    mdy: '月-日-年',
+    ymd: '年-月-日',
+    date: '形如 20240131 的日期',
+    s: '自 1970 年起的秒数',
+    ms: '自 1970 年起的毫秒数',
+    us: '自 1970 年起的微秒数',
+    ns: '自 1970 年起的纳秒数',
+    excel: 'Excel 日期序列号',
+    now: '服务器时间',
+  },
+  zone: (name, source) => `时区：${name}，来自${source}。`,
+  zoneSources: { option: '选项 timezone', header: '表头', session: '当前会话' },
+  ownZone: '时区：由各个值自身确定。',
+  range: (first, last) => `最早时间：${first}。最晚时间：${last}。`,
+  sampled: (rows) => `仅检查了前 ${rows} 行。`,
   partial: (rows) => `前 ${rows} 行中，`,
   found: (rows, bad) => `可写入 ${rows} 行。${bad === '0' ? '' : `无法写入：${bad} 行。`}`,
   repeated: (rows) =>

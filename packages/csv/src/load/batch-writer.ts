@@ -14,7 +14,7 @@ const ROW_ERRORS: ReadonlySet<unknown> = new Set([
   ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE,
 ]);
 
-/** Keeps the order of the file, so that the database's `update` option decides among repeated timestamps. */
+/** Keeps the order of the rows, so that the database's `update` option decides among repeated timestamps. */
 export class BatchWriter {
   /** All rows up to this line are written or refused. */
   doneLine = 0;
@@ -36,7 +36,11 @@ export class BatchWriter {
   /** Adds a row; false if the statement is full and must be flushed first. */
   add(row: Row): boolean {
     const isNew = !this.#destinations.has(row.destination);
-    const bytes = utf8Length(row.values) + (isNew ? row.destination.clauseBytes : 0);
+    const bytes =
+      utf8Length(row.destination.rowStart) +
+      row.time.length +
+      utf8Length(row.values) +
+      (isNew ? row.destination.clauseBytes : 0);
     if (this.#rows.length > 0 && this.#bytes + bytes > this.#maxBytes) return false;
     if (isNew) this.#destinations.add(row.destination);
     this.#rows.push(row);
@@ -79,16 +83,17 @@ export class BatchWriter {
       }
       this.#tally.refuse(rows[0]!.line, reasonOf(error as Error));
     }
-    this.doneLine = rows.at(-1)!.line;
+    this.doneLine = rows.at(-1)!.doneLine;
   }
 }
 
 function statementOf(rows: readonly Row[]): string {
   const byTable = new Map<Destination, string[]>();
-  for (const { destination, values } of rows) {
+  for (const { destination, time, values } of rows) {
+    const text = destination.rowStart + time + values;
     const parts = byTable.get(destination);
-    if (parts === undefined) byTable.set(destination, [destination.clause, values]);
-    else parts.push(values);
+    if (parts === undefined) byTable.set(destination, [destination.clause, text]);
+    else parts.push(text);
   }
   return HEAD + Array.from(byTable.values(), (parts) => parts.join('')).join('');
 }

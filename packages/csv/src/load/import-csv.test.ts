@@ -1,64 +1,13 @@
 /** Real-world CSV files, imported into a fake server that records the statements. */
-import { ErrorCode, TaosError, timeZone } from '@tdnode/common';
+import { ErrorCode, TaosError } from '@tdnode/common';
 import { describe, expect, test } from 'vitest';
-import { parseImportOptions } from '../options.ts';
-import type { ImportJob } from '../plan/import-plan.ts';
+import { load, setUp, type Setup } from '../testing/fake-import.ts';
 import { childTableName } from './child-name.ts';
 import { importCsv, previewCsv } from './import-csv.ts';
 import { RepeatFinder } from './repeat-finder.ts';
 
 const T = '2024-01-13 08:05:00';
 const MS = Date.UTC(2024, 0, 13, 8, 5);
-const PLAIN = 'ts timestamp,v double,s nchar 20';
-
-interface Setup {
-  /** `name type [width] [TAG]`, separated by commas; null: the table does not exist. */
-  schema?: string | null;
-  options?: Record<string, string>;
-  columns?: string[];
-  precision?: string;
-  maxSqlBytes?: number;
-  onInsert?: (sql: string) => void;
-}
-
-function setUp(data: string | Uint8Array, setup: Setup = {}) {
-  const { schema = PLAIN, options = {}, precision = 'ms', maxSqlBytes = 1e6 } = setup;
-  const statements: string[] = [];
-  const bytes = Buffer.from(data);
-  const job: ImportJob = {
-    async *open() {
-      for (let at = 0; at < bytes.length; at += 4099) yield bytes.subarray(at, at + 4099);
-    },
-    target: { db: 'd', name: 't', columns: setup.columns },
-    options: parseImportOptions(schema === null ? { create: 'yes', ...options } : options),
-    zone: timeZone('UTC'),
-    maxSqlBytes,
-    database: {
-      async query(sql) {
-        if (sql === 'show databases') return [{ name: 'd', precision }];
-        if (sql.startsWith('show')) return [{ name: 't' }];
-        if (schema === null) throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME);
-        return schema.split(',').map((column) => {
-          const [name, type, width, note] = column.split(' ');
-          return { name, type, width, note };
-        });
-      },
-      async execute(sql) {
-        setup.onInsert?.(sql);
-        statements.push(sql.replaceAll('`', ''));
-        return Infinity;
-      },
-    },
-  };
-  return { job, statements };
-}
-
-async function load(data: string | Uint8Array, setup?: Setup) {
-  const { job, statements } = setUp(data, setup);
-  const summary = await importCsv(job);
-  const rows = statements.map((sql) => sql.split(' values ')[1] ?? '').join('');
-  return { ...summary, statements, rows };
-}
 
 describe('the same two rows', () => {
   const expected = `(${MS},1234.5,'a b')(${MS + 1000},NULL,'é')`;
@@ -107,7 +56,7 @@ test.each([
   '2024/1/13 8:05',
   '2024年1月13日 8时5分',
   '2024/1/13 上午 8:05:00',
-  '13.01.24 08:05',
+  '13.01.2024 08:05',
   '13/01/2024 08:05',
   '1/13/2024 8:05:00 AM',
   '13-Jan-2024 08:05',

@@ -1,10 +1,13 @@
 /** Imports a CSV file into a table, or previews that. Bad rows are refused one by one; their valid neighbours are written. */
 import type { Binding, FileColumn } from '../plan/file-columns.ts';
 import { planImport, type ImportJob, type ImportPlan } from '../plan/import-plan.ts';
-import { NULL, TimeConverter } from '../values/converters.ts';
+import type { CsvRecord } from '../read/record-reader.ts';
+import { NULL } from '../values/converters.ts';
 import { BatchWriter } from './batch-writer.ts';
-import { RowConverter, literalOf } from './row-converter.ts';
+import { literalOf, type Row } from './row-converter.ts';
+import { RowSequencer } from './row-sequencer.ts';
 import { Tally, type RefusedRow } from './tally.ts';
+import { timeSummaryOf, timeText, type TimeSummary } from './time-summary.ts';
 
 /** The outcome of an import. Unless it stopped early, read = written + repeated + refused. */
 export interface ImportSummary {
@@ -16,6 +19,8 @@ export interface ImportSummary {
   readonly refused: number;
   /** The first of the refused rows. */
   readonly refusedRows: readonly RefusedRow[];
+  /** Undefined if no row has a valid time. */
+  readonly time: TimeSummary | undefined;
   /** Assumptions and conversions that the user should know of. */
   readonly notes: readonly string[];
   /** Why the import ended early. Rows up to `afterLine` are done. */
@@ -26,7 +31,8 @@ export interface ImportSummary {
 export interface ImportPreview extends ImportSummary {
   readonly fileColumns: readonly FileColumn[];
   readonly columns: readonly Binding[];
-  readonly isNewTable: boolean;
+  /** The statements that would create the database and the table. */
+  readonly statements: readonly string[];
   /** Whether the counts cover the whole file. */
   readonly isWhole: boolean;
   /** The first valid rows as they would be stored, by `columns`. */
@@ -41,12 +47,12 @@ export async function importCsv(job: ImportJob): Promise<ImportSummary> {
   const plan = await planImport(job);
   const tally = new Tally(job.options.max_errors ?? DEFAULT_MAX_ERRORS);
   try {
-    if (plan.columns.length === 0) return summaryOf(plan, tally);
+    if (plan.columns.length === 0) return summaryOf(job, plan, tally);
     for (const sql of plan.statements) await job.database.execute(sql);
-    const converter = new RowConverter(plan, job.target);
+    const sequencer = new RowSequencer(plan, job, tally);
     const writer = new BatchWriter(job.database, job.maxSqlBytes, tally);
-    const failure = await writeRows(job, plan, { converter, writer, tally });
-    const summary = summaryOf(plan, tally, converter);
+    const failure = await writeRows(job, plan, sequencer, writer, tally);
+    const summary = summaryOf(job, plan, tally, sequencer);
     return failure === undefined
       ? summary
       : { ...summary, stopped: { ...failure, afterLine: writer.doneLine } };
@@ -58,23 +64,20 @@ export async function importCsv(job: ImportJob): Promise<ImportSummary> {
 async function writeRows(
   { signal, onProgress }: ImportJob,
   { file }: ImportPlan,
-  {
-    converter,
-    writer,
-    tally,
-  }: { readonly converter: RowConverter; readonly writer: BatchWriter; readonly tally: Tally },
+  sequencer: RowSequencer,
+  writer: BatchWriter,
+  tally: Tally,
 ): Promise<{ readonly error: unknown } | undefined> {
+  const write = async (rows: readonly Row[]): Promise<void> => {
+    for (const row of rows) if (!writer.add(row)) await writer.flush(row);
+  };
   try {
     for await (const records of file.rows()) {
       signal?.throwIfAborted();
-      for (const record of records) {
-        tally.read++;
-        const row = converter.convert(record);
-        if ('reason' in row) tally.refuse(record.line, row.reason);
-        else if (!writer.add(row)) await writer.flush(row);
-      }
+      await write(sequencer.push(records));
       onProgress?.({ phase: 'write', bytes: file.bytesRead, rows: tally.read });
     }
+    await write(sequencer.flush(false));
     await writer.flush();
     await writer.drain();
     return undefined;
@@ -90,57 +93,69 @@ async function writeRows(
 /** Analyzes about the first `maxRows` rows and writes nothing. Limits that only the server knows are not checked. */
 export async function previewCsv(job: ImportJob, maxRows: number): Promise<ImportPreview> {
   const plan = await planImport(job, maxRows);
-  const { file, fileColumns, columns } = plan;
+  const { file, fileColumns, columns, statements } = plan;
   const tally = new Tally(Infinity);
-  const valid: (readonly (string | null)[])[] = [];
-  const converter = columns.length === 0 ? undefined : new RowConverter(plan, job.target);
+  const firstRows: Row[] = [];
+  const sequencer = columns.length === 0 ? undefined : new RowSequencer(plan, job, tally);
+  const count = (rows: readonly Row[] = []): void => {
+    for (const { isRepeat, line } of rows)
+      tally.accept(1, isRepeat ? 1 : 0, isRepeat ? line : undefined);
+    firstRows.push(...rows.slice(0, PREVIEW_ROWS - firstRows.length));
+  };
   try {
     for await (const records of file.rows()) {
       job.signal?.throwIfAborted();
-      for (const record of records) {
-        tally.read++;
-        const row = converter!.convert(record);
-        if ('reason' in row) {
-          tally.refuse(record.line, row.reason);
-          continue;
-        }
-        tally.accept(1, row.isRepeat ? 1 : 0, row.isRepeat ? record.line : undefined);
-        if (valid.length < PREVIEW_ROWS) valid.push(record.fields);
-      }
+      count(sequencer?.push(records));
+      job.onProgress?.({ phase: 'check', bytes: file.bytesRead, rows: tally.read });
       if (tally.read >= maxRows && !file.isAtEnd) break;
     }
+    count(sequencer?.flush(!file.isAtEnd));
   } finally {
     await file.close();
   }
-  const summary = summaryOf(plan, tally, converter);
-  const rows = valid.map((fields) =>
-    columns.map((column) => {
-      const literal = literalOf(column, fields);
-      if (literal === NULL || typeof literal !== 'string') return null;
-      if (column.type.includes('(') || column.type === 'json') return fields[column.source.index]!;
-      return column.converter instanceof TimeConverter
-        ? column.converter.describe(literal)
-        : literal;
-    }),
-  );
-  return {
-    ...summary,
-    fileColumns,
-    columns,
-    rows,
-    isNewTable: plan.statements.length > 0,
-    isWhole: file.isAtEnd,
-  };
+  // Showing a row converts it again, so the converters' counts are taken first.
+  const summary = summaryOf(job, plan, tally, sequencer);
+  const rows = file.sample.flatMap((record) => {
+    const row = firstRows.find(({ line }) => line === record.line);
+    return row === undefined ? [] : [shownRow(job, plan, record, row)];
+  });
+  return { ...summary, fileColumns, columns, rows, statements, isWhole: file.isAtEnd };
 }
 
-function summaryOf(plan: ImportPlan, tally: Tally, converter?: RowConverter): ImportSummary {
+function shownRow(
+  { zone }: ImportJob,
+  { columns, precision }: ImportPlan,
+  { fields }: CsvRecord,
+  row: Row,
+): (string | null)[] {
+  return columns.map((column) => {
+    const literal = column.role === 'time' ? row.time : literalOf(column, fields);
+    if (literal === NULL || typeof literal !== 'string') return null;
+    if (column.type.includes('(') || column.type === 'json') return fields[column.source.index]!;
+    return column.type === 'timestamp'
+      ? timeText(literal, precision, zone, row.shiftMs > 0)
+      : literal;
+  });
+}
+
+function summaryOf(
+  job: ImportJob,
+  plan: ImportPlan,
+  tally: Tally,
+  sequencer?: RowSequencer,
+): ImportSummary {
   const { read, written, repeated, refused, refusedRows, firstRepeatedLine } = tally;
-  const notes = [...plan.notes];
+  const notes = [...plan.notes, ...(sequencer?.notes ?? [])];
   for (const {
     name,
     type,
-    converter: { missing = 0, reduced = 0 },
+    role,
+    converter: { missing = 0, reduced = 0, atClockChange = 0 },
   } of plan.columns) {
+    if (atClockChange > 0 && role !== 'time')
+      notes.push(
+        `column ${name}: ${atClockChange} time(s) that a change of clocks repeats or skips were read with the offset before the change`,
+      );
     if (missing > 0)
       notes.push(`column ${name}: ${missing} value(s) such as n/a or NaN became NULL`);
     const change =
@@ -159,9 +174,6 @@ function summaryOf(plan: ImportPlan, tally: Tally, converter?: RowConverter): Im
     notes.push(
       `the single quotes around ${reader.singleQuoted} value(s) were removed; quote='"' keeps them`,
     );
-  if (converter?.repeats.isExact === false)
-    notes.push(
-      'the file is too large and unordered to find every repeated timestamp; some may be counted as written',
-    );
-  return { read, written, repeated, firstRepeatedLine, refused, refusedRows, notes };
+  const time = sequencer && timeSummaryOf(plan, sequencer, job.zone);
+  return { read, written, repeated, firstRepeatedLine, refused, refusedRows, time, notes };
 }

@@ -1,11 +1,14 @@
 /** Turns records into the parts of an INSERT: the clause of their table, and their values. */
 import { shown } from '../import-error.ts';
-import { hasWidth } from '../plan/file-columns.ts';
-import type { ImportPlan, ImportTarget, PlannedColumn } from '../plan/import-plan.ts';
+import type { PlannedColumn } from '../plan/column-converters.ts';
+import { fieldOf, hasWidth } from '../plan/file-columns.ts';
+import type { ImportPlan, ImportTarget } from '../plan/import-plan.ts';
 import { qualifiedName, quoteName } from '../plan/table-schema.ts';
 import { BROKEN_REASON, type CsvRecord } from '../read/record-reader.ts';
+import { RowOrder } from '../time/repeated-hour.ts';
+import type { TimeConverter } from '../time/time-converter.ts';
 import { utf8Length } from '../values/column-profile.ts';
-import { NULL, stringLiteral, type BadValue, type TimeConverter } from '../values/converters.ts';
+import { NULL, stringLiteral, type BadValue } from '../values/converters.ts';
 import { childTableName } from './child-name.ts';
 import { RepeatFinder, type SeenTimes } from './repeat-finder.ts';
 
@@ -19,15 +22,23 @@ export interface Destination {
   readonly tags: string;
   readonly firstLine: number;
   readonly seen: SeenTimes;
+  readonly order: RowOrder;
 }
 
-/** A row that is ready to be sent. */
+/** A converted row. `RowSequencer` completes it. */
 export interface Row {
   readonly destination: Destination;
-  /** `(1,'a')` */
-  readonly values: string;
+  /** The timestamp's literal, and the rest of the row: `,1,'a')`. */
+  time: string;
+  values: string;
+  /** As in `TimeConverter`. */
+  ms: number;
+  readonly nanos: number;
+  readonly shiftMs: number;
   readonly line: number;
-  readonly isRepeat: boolean;
+  /** Once this row is written, so are all up to this line. */
+  doneLine: number;
+  isRepeat: boolean;
 }
 
 /** Child tables that are remembered; beyond that all are forgotten, which costs only the exact count of repeats. */
@@ -36,6 +47,7 @@ const MAX_DESTINATIONS = 100_000;
 /** Converts the rows of one file, in order. */
 export class RowConverter {
   readonly repeats = new RepeatFinder();
+  readonly timeConverter: TimeConverter;
   readonly #plan: ImportPlan;
   readonly #target: ImportTarget;
   readonly #time: PlannedColumn;
@@ -49,6 +61,7 @@ export class RowConverter {
     this.#plan = plan;
     this.#target = target;
     this.#time = plan.columns.find(({ role }) => role === 'time')!;
+    this.timeConverter = this.#time.converter as TimeConverter;
     this.#values = plan.columns.filter(({ role }) => role === 'column');
     this.#tags = plan.columns.filter(({ role }) => role === 'tag');
     this.#tbname = plan.columns.find(({ role }) => role === 'tbname');
@@ -63,7 +76,7 @@ export class RowConverter {
     const time = literalOf(this.#time, fields);
     if (typeof time !== 'string') return time;
     if (time === NULL) return { reason: `column ${this.#time.name}: the timestamp is missing` };
-    let values = time;
+    let values = '';
     for (const column of this.#values) {
       const literal = literalOf(column, fields);
       if (typeof literal !== 'string') return literal;
@@ -71,9 +84,18 @@ export class RowConverter {
     }
     const destination = this.#destinationOf(record);
     if ('reason' in destination) return destination;
-    const { ms, nanos } = this.#time.converter as TimeConverter;
-    const isRepeat = !Number.isNaN(ms) && this.repeats.isRepeat(destination.seen, ms, nanos);
-    return { destination, values: `${destination.rowStart}${values})`, line, isRepeat };
+    const { ms, nanos, shiftMs } = this.timeConverter;
+    return {
+      destination,
+      time,
+      values: `${values})`,
+      ms,
+      nanos,
+      shiftMs,
+      line,
+      doneLine: line,
+      isRepeat: false,
+    };
   }
 
   #wrongWidth(count: number): string {
@@ -123,6 +145,7 @@ export class RowConverter {
       tags: detached(tags),
       firstLine: line,
       seen: this.repeats.addTable(),
+      order: new RowOrder(),
     };
     this.#destinations.set(name === undefined ? destination.tags : detached(name), destination);
     return destination;
@@ -152,15 +175,11 @@ export class RowConverter {
 }
 
 /** The literal for one column of a row. */
-export function literalOf(
-  { name, source, clock, converter }: PlannedColumn,
-  fields: CsvRecord['fields'],
-): string | BadValue {
-  const field = fields[source.index]!;
+export function literalOf(column: PlannedColumn, fields: CsvRecord['fields']): string | BadValue {
+  const { name, converter } = column;
+  const field = fieldOf(column, fields);
   if (field === null) return NULL;
-  const literal = converter.convert(
-    clock === undefined ? field : `${field} ${fields[clock.index] ?? '?'}`,
-  );
+  const literal = converter.convert(field);
   return typeof literal === 'string' ? literal : { reason: `column ${name}: ${literal.reason}` };
 }
 
@@ -170,6 +189,6 @@ function canonical(literal: string): string {
 }
 
 /** Returns a copy that does not keep alive the large chunk from which the string was sliced. */
-function detached(text: string): string {
+export function detached(text: string): string {
   return JSON.parse(JSON.stringify(text)) as string;
 }

@@ -68,9 +68,11 @@ export function readValueRows(
     numeric,
     notes,
     separator: dialect.separator,
-    zone: options.timezone ?? zone,
+    zone,
   };
-  const converters = columns.map((column, i) => converterFor(column, profiles[i]!, context));
+  const converters = columns.map((column, i) =>
+    converterFor({ ...column, profile: profiles[i]! }, context),
+  );
   const rows = records.map(({ fields, line }) =>
     converters.map((converter, i) => {
       const field = fields[sources[i]!]!;

@@ -4,7 +4,6 @@ import type { ImportOptions } from '../options.ts';
 import { isTimeName } from '../values/field-kind.ts';
 import {
   columnNamed,
-  findTime,
   looseName,
   tbnameColumn,
   usedColumns,
@@ -12,6 +11,7 @@ import {
   type FileColumn,
 } from './file-columns.ts';
 import type { TableColumn, TableSchema } from './table-schema.ts';
+import { findTime, halfOfDay, type TimeChoice } from './time-columns.ts';
 
 type Slot = TableColumn & Pick<Binding, 'role'>;
 
@@ -96,22 +96,17 @@ function match(
   const columns = withoutSurplus(used, slots, named, notes);
   const timeSlot = slots.find(({ role }) => role === 'time');
   const namedTime = [...named].find(([, slot]) => slot === timeSlot)?.[0];
-  const candidates = columns.filter(
-    (column) => options.time !== undefined || !named.has(column) || column === namedTime,
+  const time = timeAmong(columns, slots, named, namedTime, options);
+  if (namedTime === undefined) notes.push(...(time?.notes ?? []));
+  const rest = columns.filter(
+    (column) => column !== time?.clock && (column !== time?.suffix || named.has(column)),
   );
-  let time = findTime(candidates, options);
-  // Two columns make up the time only if the table has no place for the second one.
-  const hasPlaceForAll =
-    columns.length === slots.length &&
-    !columns.some((column, i) => named.has(column) && named.get(column) !== slots[i]);
-  if (options.time === undefined && time !== undefined) {
-    if (hasPlaceForAll) time = undefined;
-    else if (namedTime !== undefined && time.source !== namedTime && time.clock !== namedTime)
-      time = undefined;
-  }
-  const rest = columns.filter((column) => column !== time?.clock);
-  const clockOf = (slot: Slot): FileColumn | undefined =>
-    slot === timeSlot ? time?.clock : undefined;
+  const bind = (slot: Slot, source: FileColumn): Binding => {
+    if (slot !== timeSlot) return { ...slot, source };
+    // AM or PM belongs to the time even if the table also has a column for it.
+    const suffix = time?.suffix ?? halfOfDay(time?.clock ?? source, columns);
+    return { ...slot, source, clock: time?.clock, suffix };
+  };
   if (time !== undefined && timeSlot !== undefined) {
     if (namedTime !== undefined) named.delete(namedTime);
     named.set(time.source, timeSlot);
@@ -134,22 +129,45 @@ function match(
       notes.push(
         `the header has other names than the table, so columns go by position: ${renamed.slice(0, MAX_LISTED).join(', ')}${renamed.length > MAX_LISTED ? ', …' : ''}`,
       );
-    return slots.map((slot, i) => ({ ...slot, source: rest[i]!, clock: clockOf(slot) }));
+    return slots.map((slot, i) => bind(slot, rest[i]!));
   }
   const unknown = rest.filter((column) => !named.has(column));
-  if (unknown.length === 0)
-    return rest.map((source) => ({
-      ...named.get(source)!,
-      source,
-      clock: clockOf(named.get(source)!),
-    }));
+  if (unknown.length === 0) return rest.map((source) => bind(named.get(source)!, source));
   const isTimeMissing = timeSlot !== undefined && ![...named.values()].includes(timeSlot);
   const likelyTime = isTimeMissing ? unknown.find(({ heading }) => isTimeName(heading)) : undefined;
   if (likelyTime !== undefined)
     throw new ImportError(
       `no column of the file is recognized as the timestamp ${timeSlot!.name}; if it is ${shown(likelyTime.heading)}, set time='${likelyTime.name}', and for numbers set time_unit to s, ms, us, ns or excel`,
     );
+  const clock = unknown.find(({ profile }) => profile.timesOfDay > 0);
+  if (clock !== undefined && time?.clock === undefined && time?.source.profile.isDay === true)
+    throw new ImportError(
+      `the table has no column ${clock.name}; set time='${time.source.name},${clock.name}' if it is the time of day, or else ignore='${clock.name}'`,
+    );
   throw mismatch(rest, unknown, slots, context.separator);
+}
+
+/** The columns of the timestamp; undefined if the name or the position of a single one decides. */
+function timeAmong(
+  columns: readonly FileColumn[],
+  slots: readonly Slot[],
+  named: ReadonlyMap<FileColumn, Slot>,
+  namedTime: FileColumn | undefined,
+  options: ImportOptions,
+): TimeChoice | undefined {
+  if (options.time !== undefined) return findTime(columns, options);
+  // Several columns make up the time only if the table has no place for the others.
+  const hasPlaceForAll =
+    columns.length === slots.length &&
+    !columns.some((column, i) => named.has(column) && named.get(column) !== slots[i]);
+  if (hasPlaceForAll) return undefined;
+  const time = findTime(
+    columns.filter((column) => !named.has(column) || column === namedTime),
+    options,
+  );
+  return namedTime === undefined || time?.source === namedTime || time?.clock === namedTime
+    ? time
+    : undefined;
 }
 
 /** Exact names first, so that `Temp` and `temp` may both exist. */

@@ -1,10 +1,9 @@
-/** The columns of a file: their names, their profiles, and which of them holds the time. */
+/** The columns of a file: their names and profiles, and their bindings to a table. */
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import type { Layout } from '../read/layout.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
 import { ColumnProfile, utf8Length } from '../values/column-profile.ts';
-import { isTimeName } from '../values/field-kind.ts';
 
 /** One column of a file. */
 export interface FileColumn {
@@ -24,10 +23,12 @@ export interface Binding {
   readonly source: FileColumn;
   /** The time of day, if `source` has only the date. */
   readonly clock?: FileColumn | undefined;
+  /** What follows the time of day: AM or PM, or an offset. */
+  readonly suffix?: FileColumn | undefined;
 }
 
-/** The one or two columns that make up the timestamp. */
-export type TimeSource = Pick<Binding, 'source' | 'clock'>;
+/** The columns that make up the timestamp. */
+export type TimeSource = Pick<Binding, 'source' | 'clock' | 'suffix'>;
 
 const MAX_NAME_BYTES = 60;
 
@@ -107,39 +108,18 @@ export function tbnameColumn(
   return columns.find(({ name }) => name === 'tbname');
 }
 
-/** The columns that the option `time` names, else the likeliest: dates before numbers, and a name like `time` before others. */
-export function findTime(
-  columns: readonly FileColumn[],
-  options: ImportOptions,
-): TimeSource | undefined {
-  if (options.time !== undefined && options.time.length > 0) {
-    const [source, clock] = options.time.map((name) => columnNamed(columns, name, 'time'));
-    return { source: source!, clock };
-  }
-  let source: FileColumn | undefined;
-  let bestScore = 0;
-  for (const column of columns) {
-    const { profile, heading } = column;
-    const isNumeric =
-      Math.max(profile.pointNumbers, profile.commaNumbers) * 2 >= profile.values &&
-      profile.values > 0;
-    let score = 0;
-    if (profile.isDate) score = profile.hasClock ? 3.5 : 3;
-    else if (profile.isCompactDate || profile.epochUnit !== undefined) score = 2;
-    else if (isNumeric && options.time_unit !== undefined) score = 1;
-    if (score > 0 && isTimeName(heading)) score += 2;
-    if (score > bestScore) [source, bestScore] = [column, score];
-  }
-  if (source === undefined) return undefined;
-  const { profile } = source;
-  const isDay = profile.isDate
-    ? !profile.hasClock
-    : profile.isCompactDate && profile.maxBytes === 8;
-  const clock = columns.find(
-    (other) =>
-      Math.abs(other.index - source.index) === 1 &&
-      other.profile.timesOfDay > 0 &&
-      other.profile.timesOfDay * 2 >= other.profile.values,
-  );
-  return { source, clock: isDay ? clock : undefined };
+/** The columns from which a value is joined. */
+export function partsOf({ source, clock, suffix }: TimeSource): FileColumn[] {
+  return [source, clock, suffix].filter((column) => column !== undefined);
+}
+
+/** A row's value. A missing part of a time becomes `?`, which makes it invalid. */
+export function fieldOf(
+  { source, clock, suffix }: TimeSource,
+  fields: CsvRecord['fields'],
+): string | null {
+  let field = fields[source.index] ?? null;
+  if (field === null) return null;
+  if (clock !== undefined) field += ` ${fields[clock.index] ?? '?'}`;
+  return suffix === undefined ? field : `${field} ${fields[suffix.index] ?? '?'}`;
 }

@@ -6,8 +6,7 @@ import { hasInvalidBytes, type Precision, type TimeZone } from '@tdnode/common';
 import { ImportError } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import { CsvFile } from '../read/csv-file.ts';
-import { converterFor, isNumericType } from '../values/converter-for.ts';
-import type { Converter } from '../values/converters.ts';
+import { withConverters, type PlannedColumn } from './column-converters.ts';
 import { matchColumns } from './existing-table.ts';
 import { fileColumns, profileRows, type Binding, type FileColumn } from './file-columns.ts';
 import { createStatement, deriveColumns, precisionFor } from './new-table.ts';
@@ -31,8 +30,8 @@ export interface ImportTarget extends TableName {
 
 /** The progress of an import. */
 export interface ImportProgress {
-  /** `scan` is the first of the two passes that a new table needs. */
-  readonly phase: 'scan' | 'write';
+  /** `scan` is the first of the two passes that a new table needs. A preview has `check` in place of `write`. */
+  readonly phase: 'scan' | 'check' | 'write';
   readonly bytes: number;
   readonly rows: number;
 }
@@ -44,17 +43,12 @@ export interface ImportJob {
   readonly target: ImportTarget;
   readonly options: ImportOptions;
   readonly database: Database;
-  /** The zone of times that name none; undefined leaves them to the server. */
-  readonly zone?: TimeZone | undefined;
+  /** The session's zone: that of times for which neither the file nor an option names one, and of those shown. */
+  readonly zone: TimeZone;
   /** The longest statement to send. */
   readonly maxSqlBytes: number;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: ImportProgress) => void) | undefined;
-}
-
-/** A column of the table, with the converter for its fields. */
-export interface PlannedColumn extends Binding {
-  readonly converter: Converter;
 }
 
 /** The decisions, and the file, which the caller must close. */
@@ -107,17 +101,6 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
       });
     }
     const precision = dbPrecision ?? precisionFor(bindings, options);
-    const numeric = bindings
-      .filter(({ type }) => isNumericType(type))
-      .map(({ source }) => source.profile);
-    const context = {
-      options,
-      separator: file.dialect.separator,
-      numeric,
-      precision,
-      notes,
-      zone: options.timezone ?? job.zone,
-    };
     const statements = schema === undefined ? [createStatement(target, bindings)] : [];
     if (dbPrecision === undefined)
       statements.unshift(
@@ -128,10 +111,7 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
       file,
       precision,
       statements,
-      columns: bindings.map((binding) => ({
-        ...binding,
-        converter: converterFor(binding, binding.source.profile, context),
-      })),
+      columns: withConverters(bindings, file, { options, precision, notes, zone: job.zone }),
     };
   } catch (error) {
     await file.close();

@@ -3,16 +3,18 @@ import { hasInvalidBytes, type Precision } from '@tdnode/common';
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import { encodingError } from '../read/csv-file.ts';
+import { orderInHeading } from '../time/header-hints.ts';
 import { isTimeName } from '../values/field-kind.ts';
 import {
   columnNamed,
-  findTime,
+  partsOf,
   tbnameColumn,
   usedColumns,
   type Binding,
   type FileColumn,
 } from './file-columns.ts';
 import { qualifiedName, quoteName, type TableName } from './table-schema.ts';
+import { findTime } from './time-columns.ts';
 
 const MIN_STRING_BYTES = 16;
 /** A little under the limit of a row, and of all tags. */
@@ -28,8 +30,10 @@ export function deriveColumns(
   if (all.some(({ heading }) => hasInvalidBytes(heading)))
     throw encodingError('the header is not valid UTF-8');
   const columns = usedColumns(all, options);
-  const time = findTime(columns, options);
-  if (time === undefined) throw noTimeColumn(columns);
+  const choice = findTime(columns, options);
+  if (choice === undefined) throw noTimeColumn(columns);
+  const { notes: alternatives, ...time } = choice;
+  notes.push(...alternatives);
   const tags = new Set(options.tags?.map((name) => columnNamed(columns, name, 'tags')));
   const types = new Map(
     Array.from(options.types ?? [], ([name, type]) => [columnNamed(all, name, 'types'), type]),
@@ -49,7 +53,7 @@ export function deriveColumns(
     hasOwnName || columns.some(({ name }) => name === 'ts') ? time.source.name : 'ts';
   const bindings: Binding[] = [{ name: timeName, type: 'timestamp', role: 'time', ...time }];
   for (const source of columns) {
-    if (source === time.source || source === time.clock) continue;
+    if (partsOf(time).includes(source) && !tags.has(source)) continue;
     const isTag = tags.has(source) || (source === nameSource && tags.size === 0);
     if (source === nameSource && !isTag) continue;
     const type = types.get(source) ?? guessType(source, isTag, options, notes);
@@ -82,18 +86,21 @@ function noTimeColumn(columns: readonly FileColumn[]): ImportError {
 }
 
 function guessType(
-  { name, profile }: FileColumn,
+  { name, heading, profile }: FileColumn,
   isTag: boolean,
   options: ImportOptions,
   notes: string[],
 ): string {
-  const { values, firstText } = profile;
+  const { values, firstText, dateOrder, periods } = profile;
   const string = `binary(${Math.max(1, profile.maxBytes)})`;
   if (values === 0)
     return isTag || (profile.missing > 0 && profile.maxBytes === 0) ? string : 'double';
   if (profile.booleans === values) return 'bool';
-  const isOrderKnown = options.date_order !== undefined || profile.ambiguousDate === undefined;
-  if (profile.dates === values && !isTag && isOrderKnown && profile.maxBytes >= 8)
+  const isOrderKnown =
+    options.date_order !== undefined ||
+    dateOrder.disagreement(dateOrder.orders(orderInHeading(heading))) === undefined;
+  const isInstant = periods.example === undefined || periods.lead < 0;
+  if (profile.dates === values && !isTag && isOrderKnown && isInstant && profile.maxBytes >= 8)
     return 'timestamp';
   const { pointNumbers, commaNumbers } = profile;
   const numbers =

@@ -25,6 +25,8 @@ export class CsvFile {
   readonly reader: RecordReader;
   /** The first rows of data. */
   readonly sample: readonly CsvRecord[];
+  /** The rows have values in single quotes, as the shell's `>>` writes times. */
+  readonly hasSqlLiterals: boolean;
   readonly #input: DecodedInput;
 
   private constructor(input: DecodedInput, text: string, options: ImportOptions, width?: number) {
@@ -35,6 +37,7 @@ export class CsvFile {
     const records = [...this.reader.push(text), ...(isWhole ? this.reader.end() : [])];
     this.layout = findLayout(records, options, width);
     this.sample = this.#rowsOf(records);
+    this.hasSqlLiterals = this.reader.singleQuoted >= this.sample.length;
   }
 
   /** Reads the beginning of a file, which probably has `expectedWidth` columns. Throws ImportError. */

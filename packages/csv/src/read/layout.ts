@@ -17,6 +17,10 @@ export interface Layout {
   readonly firstDataLine: number;
   /** The lines before that which are neither blank nor the header. */
   readonly skippedLines: readonly number[];
+  /** All records before the data, apart from the header. */
+  readonly preamble: readonly CsvRecord[];
+  /** Those of them that follow the header and have its columns. */
+  readonly units: readonly CsvRecord[];
 }
 
 /** Whether a record has only separators, as spreadsheets write an empty row. */
@@ -58,15 +62,18 @@ export function findLayout(
     );
   };
   const firstDataLine = records.find(isData)?.line ?? (records.at(-1)?.line ?? skip) + 1;
+  const preamble = records.filter((record) => record.line < firstDataLine && record !== header);
   return {
     width: header === undefined ? fields : Math.max(filled, filledWidth(header)),
     fields,
     header,
     keyColumn,
     firstDataLine,
-    skippedLines: records
-      .filter((record) => record.line < firstDataLine && record !== header && !isComment(record))
-      .map(({ line }) => line),
+    preamble,
+    units: preamble.filter(
+      (record) => record.line > (header?.line ?? Infinity) && record.fields.length >= filled,
+    ),
+    skippedLines: preamble.filter((record) => !isComment(record)).map(({ line }) => line),
   };
 }
 

@@ -1,13 +1,17 @@
 /** What the values of one column of a file have in common. Memory is constant, so a profile can cover a whole file. */
-import type { DateOrder, TimeUnit } from '../options.ts';
-import { COMPACT_DATE, DATE_ORDERS, NOW, needsOrder, parseDate, parseTimeOfDay } from './dates.ts';
+import type { Example } from '../import-error.ts';
+import type { TimeUnit } from '../options.ts';
+import { DateOrderEvidence, PeriodEvidence } from './date-evidence.ts';
+import {
+  COMPACT_DATE,
+  NOW,
+  msOfDay,
+  needsOrder,
+  parseDate,
+  parseTimeOfDay,
+  type DateTime,
+} from './dates.ts';
 import { SQL_NUMBER, infinityLiteral, isMissing, numberLiteral } from './numbers.ts';
-
-/** A value and where it is. */
-export interface Example {
-  readonly text: string;
-  readonly line: number;
-}
 
 /** The unit in which this many digits are a time between 2001 and 2286. */
 const EPOCH_UNITS: ReadonlyMap<number, TimeUnit> = new Map([
@@ -19,6 +23,7 @@ const EPOCH_UNITS: ReadonlyMap<number, TimeUnit> = new Map([
 const MAX_INT64 = 2n ** 63n - 1n;
 const SAFE_DIGITS = 15;
 const PROVEN_TEXT = 1000;
+const ONE_PM_MS = 13 * 3_600_000;
 const IP_ADDRESS = /^\d+(?:\.\d+){3}$/;
 
 /** Counts of the kinds of values; a value may be of several kinds. */
@@ -35,12 +40,20 @@ export class ColumnProfile {
   dates = 0;
   compactDates = 0;
   timesOfDay = 0;
+  /** AM and PM. */
+  halvesOfDay = 0;
   /** The longest value in UTF-8. */
   maxBytes = 0;
   /** The most digits after the second in a date, and after the point in a number. */
   secondDigits = 0;
   decimalDigits = 0;
   hasClock = false;
+  /** Some date or time has no offset. */
+  hasLocalTime = false;
+  /** The wall clock of the last date. */
+  lastLocalMs = 0;
+  /** Two consecutive values are equal. */
+  hasEqualNeighbours = false;
   hasNegative = false;
   /** Some number, such as `00123`, would lose characters as a number. */
   hasLeadingZero = false;
@@ -49,10 +62,12 @@ export class ColumnProfile {
   firstText: Example | undefined;
   /** A number such as `1,234`, whose value depends on the decimal mark. */
   ambiguousNumber: Example | undefined;
+  readonly dateOrder = new DateOrderEvidence();
+  readonly periods = new PeriodEvidence();
   readonly #unitCounts = new Map<TimeUnit, number>();
-  readonly #orderCounts = { dmy: 0, mdy: 0, ymd: 0 };
-  /** For two orders, a date that they read differently. */
-  readonly #disagreements = new Map<string, Example>();
+  #previous = '';
+  /** Some time is after 12:59, or has AM, PM or an offset. */
+  #hasCompleteClock = false;
 
   add(field: string | null, line: number): void {
     if (field === null) return;
@@ -63,6 +78,9 @@ export class ColumnProfile {
       this.missing++;
       return;
     }
+    this.hasEqualNeighbours ||= text === this.#previous;
+    this.#previous = text;
+    if (text.length <= 4 && /^(?:[ap]\.?m\.?|上午|下午)$/i.test(text)) this.halvesOfDay++;
     // Parsing more values of a column that has had only text could not make it anything else.
     if (
       ++this.values > PROVEN_TEXT &&
@@ -72,8 +90,10 @@ export class ColumnProfile {
     if (/\p{Nd}/u.test(text)) {
       if (this.#addNumber(text, line) || this.#addDate(text, line)) return;
       const clock = parseTimeOfDay(text);
-      if (clock !== undefined) this.timesOfDay++;
-      this.#addFraction(clock?.fraction ?? '');
+      if (clock !== undefined) {
+        this.timesOfDay++;
+        this.#addClock(clock, text, line);
+      }
     } else if (infinityLiteral(text) !== undefined) {
       this.pointNumbers++;
       this.commaNumbers++;
@@ -99,17 +119,14 @@ export class ColumnProfile {
     return undefined;
   }
 
-  /** The orders under which the most dates are valid. */
-  get dateOrders(): DateOrder[] {
-    const most = Math.max(...Object.values(this.#orderCounts));
-    return DATE_ORDERS.filter((order) => this.#orderCounts[order] === most);
+  /** Whether the values are dates without a time of day. */
+  get isDay(): boolean {
+    return this.isDate ? !this.hasClock : this.isCompactDate && this.maxBytes === 8;
   }
 
-  /** A date on which those orders disagree. */
-  get ambiguousDate(): Example | undefined {
-    const orders = this.dateOrders;
-    const pairs = orders.flatMap((a) => orders.map((b) => this.#disagreements.get(a + b)));
-    return pairs.find((example) => example !== undefined);
+  /** Whether the values may be from a 12-hour clock, with AM and PM elsewhere. */
+  get mayLackHalfOfDay(): boolean {
+    return this.hasClock && !this.#hasCompleteClock;
   }
 
   #addNumber(text: string, line: number): boolean {
@@ -143,35 +160,24 @@ export class ColumnProfile {
   }
 
   #addDate(text: string, line: number): boolean {
-    const date = needsOrder(text) ? this.#vote(text, line) : parseDate(text, 'ymd');
+    const date = needsOrder(text) ? this.dateOrder.add(text, line) : parseDate(text, 'ymd');
     if (date === undefined) return false;
     this.dates++;
-    this.hasClock ||= date.localMs % 86_400_000 !== 0;
-    this.#addFraction(date.fraction);
+    this.lastLocalMs = date.localMs;
+    this.#addClock(date, text, line);
     this.firstText ??= { text, line };
     return true;
   }
 
-  #addFraction(digits: string): void {
-    if (digits.length > this.secondDigits)
-      this.secondDigits = Math.max(this.secondDigits, digits.replace(/(?<!0)0+$/, '').length);
-  }
-
-  #vote(text: string, line: number): ReturnType<typeof parseDate> {
-    const readings = DATE_ORDERS.flatMap((order) => {
-      const date = parseDate(text, order);
-      return date === undefined ? [] : [{ order, date }];
-    });
-    // With dots the day comes first wherever that is possible.
-    const isDayFirst = /^\d+\./.test(text) && readings[0]?.order === 'dmy';
-    for (const a of isDayFirst ? readings.slice(0, 1) : readings) {
-      this.#orderCounts[a.order]++;
-      for (const b of readings) {
-        if (a.date.localMs !== b.date.localMs && !this.#disagreements.has(a.order + b.order))
-          this.#disagreements.set(a.order + b.order, { text, line });
-      }
-    }
-    return readings[0]?.date;
+  #addClock(time: DateTime, text: string, line: number): void {
+    const { localMs, fraction, offsetMs } = time;
+    this.hasClock ||= msOfDay(localMs) !== 0;
+    this.hasLocalTime ||= offsetMs === undefined;
+    this.#hasCompleteClock ||=
+      msOfDay(localMs) >= ONE_PM_MS || offsetMs !== undefined || /m\.?$|午/i.test(text);
+    this.periods.add(time, text, line);
+    if (fraction.length > this.secondDigits)
+      this.secondDigits = Math.max(this.secondDigits, fraction.replace(/(?<!0)0+$/, '').length);
   }
 
   /** The integer type that holds all values, if there is one. */

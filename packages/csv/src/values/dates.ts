@@ -10,6 +10,8 @@ export interface DateTime {
   readonly fraction: string;
   /** East of UTC; undefined if no zone is written. */
   readonly offsetMs: number | undefined;
+  /** It is the start of a period. With `offsetMs` that is one of two readings, as for `05:00-06:00`. */
+  readonly mayBePeriod?: boolean;
 }
 
 /** All orders of a numeric date. */
@@ -32,15 +34,31 @@ const MONTH_FIRST = /^([a-z]{3,9})\.?[- ]+(\d\d?)(?:st|nd|rd|th)?,?[- ]+(\d{4})(
 const YEAR_LAST = /^([a-z]{3} +\d\d?) (\d\d:\d\d:\d\d(?: (?:UTC|GMT|[+-]\d{4}))?) (\d{4})$/i;
 const COMPACT = /^(\d{4})(\d\d)(\d\d)(?:[T _-]?(\d\d)(\d\d)?(\d\d)?(?![\d:]))?/;
 const CLOCK =
-  /^(?:T|_|:|,?\s*(?:at )?)(?:(上午|下午)\s*)?(\d\d?)([:.时])(\d\d?)(?:(?:\3|分)(\d{1,3})(?:[.,:](\d+))?秒?|分)?\s*(?:([ap])\.?m\.?\s*)?(.*)/is;
+  /^(?:T|_|:|,?\s*(?:at )?)(?:(上午|下午)\s*)?(\d\d?)([:.时])(\d\d?)(?:(?:\3|分)(\d{1,3})(?:[.,:](\d+))?秒?|分)?\s*(?:([ap]\.?m\.?|上午|下午)\s*)?(.*)/is;
 const OFFSET =
   /^(?:UTC|GMT)?\s?([+-])(\d\d?)(?::?(\d\d)|:(\d))?(?:\s+[a-z]{2,5}|\s*\(.*\)|\[.*\])?$/i;
+/** What follows the start of a period: its end, with or without a date. */
+const PERIOD_END =
+  /^(?:[-–—~～/至]|to|bis) ?(?:\d[\d./-]{5,9}[ T])?\d\d?[:.]\d\d(?::\d\d(?:\.\d+)?)?( ?[ap]m)?$/i;
+/** The offsets in use west of UTC, which look like the end of a period. */
+const WESTERN_OFFSET = /^-(?:(?:0?\d|1[0-2]):00|0?[2349]:30)$/;
 /** The form that nearly all rows have; it needs one match instead of three. */
 const ISO = /^(\d{4})-(\d\d)-(\d\d)[ T]([01]\d|2[0-3]):([0-5]\d):([0-5]\d)(?:\.(\d+))?(Z)?$/;
 
 /** Whether the meaning of a date depends on the order of day, month and year. */
 export function needsOrder(text: string): boolean {
-  return NUMERIC.test(text);
+  return NUMERIC.test(text.replace(WEEKDAY, ''));
+}
+
+/** The order of a date that does not need one to be read. */
+export function evidentOrder(text: string): DateOrder {
+  const date = text.replace(WEEKDAY, '');
+  return /^\d{4}/.test(date) ? 'ymd' : /^\d/.test(date) ? 'dmy' : 'mdy';
+}
+
+/** The milliseconds since midnight. */
+export function msOfDay(localMs: number): number {
+  return localMs - Math.floor(localMs / MS_PER_DAY) * MS_PER_DAY;
 }
 
 /** Parses a time of day without a date; undefined if the text is not one. */
@@ -97,19 +115,37 @@ function withClock(dayMs: number, text: string): DateTime | undefined {
   if (text === '') return { localMs: dayMs, fraction: '', offsetMs: undefined };
   const match = CLOCK.exec(text);
   if (match === null) return undefined;
-  const [, period, hourText, , minuteText, secondText = '0', fraction = '', letter, zone] = match;
+  const [
+    ,
+    leadingHalf,
+    hourText,
+    ,
+    minuteText,
+    secondText,
+    fraction = '',
+    half = leadingHalf,
+    rest = '',
+  ] = match;
   let hour = Number(hourText);
-  const [minute, second] = [Number(minuteText), Number(secondText)];
-  const half = period ?? letter?.toLowerCase();
+  const [minute, second] = [Number(minuteText), Number(secondText ?? 0)];
   if (half !== undefined) {
-    if (hour > 12) return undefined;
-    hour = (hour % 12) + (half === 'p' || half === '下午' ? 12 : 0);
+    const isAfternoon = /^[p下]/i.test(half);
+    if (hour > (isAfternoon ? 23 : 12)) return undefined;
+    hour = (hour % 12) + (isAfternoon ? 12 : 0);
   }
   const isEndOfDay = hour === 24 && minute === 0 && second === 0;
-  const offsetMs = zoneOffset(zone!);
-  if ((hour > 23 && !isEndOfDay) || minute > 59 || second > 61 || Number.isNaN(offsetMs))
-    return undefined;
-  return { localMs: dayMs + (hour * 3600 + minute * 60 + second) * 1000, fraction, offsetMs };
+  if ((hour > 23 && !isEndOfDay) || minute > 59 || second > 61) return undefined;
+  const localMs = dayMs + (hour * 3600 + minute * 60 + second) * 1000;
+  const offsetMs = zoneOffset(rest);
+  const end = PERIOD_END.exec(rest);
+  // Both ends of a period are written alike, so `05:00:00-06:00` has an offset.
+  const mayBePeriod =
+    end !== null &&
+    (end[1] === undefined) === (half === undefined) &&
+    (secondText === undefined || Number.isNaN(offsetMs));
+  if (mayBePeriod && !WESTERN_OFFSET.test(rest))
+    return { localMs, fraction, offsetMs: undefined, mayBePeriod };
+  return Number.isNaN(offsetMs) ? undefined : { localMs, fraction, offsetMs, mayBePeriod };
 }
 
 /** Undefined for no zone, NaN for an invalid one. Abbreviations such as CST are ambiguous and so invalid. */

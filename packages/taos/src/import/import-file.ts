@@ -7,14 +7,16 @@ import {
   ImportError,
   importCsv,
   parseImportOptions,
+  previewCsv,
   type Database,
+  type ImportJob,
   type ImportSummary,
 } from '@tdnode/csv';
 import type { Server } from '../connection/server.ts';
 import { fullPath, systemCodeOf } from '../run/files.ts';
 import type { Screen } from '../run/screen.ts';
 import type { FileSource } from '../statement/statement.ts';
-import { ProgressLine, lossReport } from './report.ts';
+import { ProgressLine, lossReport, timeReport } from './report.ts';
 import { parseTarget } from './target.ts';
 
 /** Dependencies and settings that an import takes from the session. */
@@ -25,23 +27,27 @@ export interface ImportContext {
   readonly zone: TimeZone;
   readonly maxSqlBytes: number;
   readonly encoding?: string | undefined;
+  readonly isDryRun?: boolean;
   readonly signal: AbortSignal;
 }
 
-/** Imports one file and prints its notes and losses. Throws TaosError if it stopped or any row was refused. */
+/** Imports one file and prints how its times were read, its notes and losses. Throws TaosError if it stopped or any row was refused. */
 export async function importFile(
   source: FileSource,
   context: ImportContext,
 ): Promise<ImportSummary> {
-  const { screen, signal } = context;
+  const { screen, signal, isDryRun = false } = context;
   try {
     const summary = await run(source, context);
+    if (summary.time !== undefined) await screen.write(timeReport(source.path, summary.time));
     for (const note of summary.notes) await screen.write(`Note: ${source.path}: ${note}\n`);
-    const report = lossReport(source.path, summary);
+    const report = lossReport(source.path, summary, isDryRun);
     if (report !== '') screen.warn(report);
     if (summary.stopped !== undefined) throw summary.stopped.error;
     if (summary.refused > 0)
-      throw new ImportError(`${summary.refused} of ${summary.read} row(s) were refused`);
+      throw new ImportError(
+        `${summary.refused} of ${summary.read} row(s) ${isDryRun ? 'would be' : 'were'} refused`,
+      );
     return summary;
   } catch (error) {
     if (signal.aborted) throw new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
@@ -68,7 +74,7 @@ async function run(source: FileSource, context: ImportContext): Promise<ImportSu
     return createReadStream(path);
   };
   try {
-    return await importCsv({
+    const job: ImportJob = {
       open,
       options,
       zone,
@@ -77,7 +83,13 @@ async function run(source: FileSource, context: ImportContext): Promise<ImportSu
       target: parseTarget(source.target, await currentDatabase(server, database)),
       database,
       onProgress: (state) => progress.update(state),
-    });
+    };
+    if (context.isDryRun !== true) return await importCsv(job);
+    const preview = await previewCsv(job, Infinity);
+    return {
+      ...preview,
+      notes: [...preview.notes, ...preview.statements.map((sql) => `would run: ${sql}`)],
+    };
   } finally {
     progress.clear();
   }

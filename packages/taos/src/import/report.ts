@@ -1,11 +1,18 @@
-/** What the shell prints about an import: its progress, and the rows that were not written. */
+/** What the shell prints about an import: its progress, how times were read, and the rows that were not written. */
 import type { Clock } from '@tdnode/common';
-import type { ImportProgress, ImportSummary } from '@tdnode/csv';
+import {
+  FORMAT_NAMES,
+  type ImportProgress,
+  type ImportSummary,
+  type TimeSummary,
+} from '@tdnode/csv';
 import type { Screen } from '../run/screen.ts';
 
 /** A terminal redraws one line; a log gets a new one now and then. */
 const TERMINAL_INTERVAL_MS = 1000;
 const LOG_INTERVAL_MS = 30_000;
+const PHASES = { scan: 'detecting types', check: 'checking', write: 'importing' };
+const ZONE_SOURCES = { option: 'the option timezone', header: 'the header', session: 'the shell' };
 
 /** Shows the progress of one file on standard error. */
 export class ProgressLine {
@@ -31,7 +38,7 @@ export class ProgressLine {
     if (nowMs - this.#shownAtMs < (isTerminal ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS)) return;
     this.#shownAtMs = nowMs;
     const share = this.#size === 0 ? '' : ` ${Math.floor((100 * bytes) / this.#size)}%,`;
-    const text = `${this.#file}: ${phase === 'scan' ? 'detecting types' : 'importing'},${share} ${rows} rows`;
+    const text = `${this.#file}: ${PHASES[phase]},${share} ${rows} rows`;
     this.#screen.warn(isTerminal ? `\r\x1b[K${text}` : `${text}\n`);
     this.#isVisible = isTerminal;
   }
@@ -41,12 +48,24 @@ export class ProgressLine {
   }
 }
 
+/** The columns, format and zone that were chosen, and the first and last time. */
+export function timeReport(file: string, time: TimeSummary): string {
+  const { columns, format, hasPeriods, example, zone, range } = time;
+  const lines = [
+    `${file}: timestamp from ${columns.join(' + ')}`,
+    `  format: ${FORMAT_NAMES[format]}${hasPeriods ? ', start of each period' : ''}, as in ${JSON.stringify(example)}`,
+    `  zone:   ${zone === undefined ? 'given by the values' : `${zone.name}, from ${ZONE_SOURCES[zone.source]}`}`,
+    ...(range === undefined ? [] : [`  first:  ${range[0]}`, `  last:   ${range[1]}`]),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
 /** The counts and the reasons; empty if every row was written. */
-export function lossReport(file: string, summary: ImportSummary): string {
+export function lossReport(file: string, summary: ImportSummary, isDryRun: boolean): string {
   const { read, written, repeated, refused, refusedRows, firstRepeatedLine, stopped } = summary;
   if (repeated === 0 && refused === 0 && stopped === undefined) return '';
   const lines = [
-    `${file}: ${read} row(s) read, ${written} written, ${repeated} repeated, ${refused} refused`,
+    `${file}: ${read} row(s) read, ${written} ${isDryRun ? 'to write' : 'written'}, ${repeated} repeated, ${refused} refused`,
   ];
   for (const { line, reason } of refusedRows) lines.push(`  line ${line}: ${reason}`);
   if (refused > refusedRows.length) lines.push(`  and ${refused - refusedRows.length} more`);

@@ -10,6 +10,7 @@ const base = {
   isCheck: false,
   isDump: false,
   isRawTime: false,
+  isDryRun: false,
   isStrict: false,
 };
 

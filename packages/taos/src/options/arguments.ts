@@ -27,6 +27,7 @@ export interface Arguments {
   readonly isCheck: boolean;
   readonly isDump: boolean;
   readonly isRawTime: boolean;
+  readonly isDryRun: boolean;
   readonly isStrict: boolean;
 }
 
@@ -41,6 +42,8 @@ export function parseArguments(words: readonly string[]): Command {
   if (given.has('help')) return { kind: 'help' };
   if (given.has('version')) return { kind: 'version' };
   if (given.has('auth')) throw new UsageError('-A is not supported: use -u and -p');
+  if (given.has('dryRun') && given.has('directory'))
+    throw new UsageError('--dry-run checks CSV files, and cannot be combined with -D');
   const password = given.get('password');
   const dialect = given.get('dialect');
   return {
@@ -64,6 +67,7 @@ export function parseArguments(words: readonly string[]): Command {
       isCheck: given.has('check'),
       isDump: given.has('dumpConfig'),
       isRawTime: given.has('rawTime'),
+      isDryRun: given.has('dryRun'),
       isStrict: given.has('strict'),
     },
   };

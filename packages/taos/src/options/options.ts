@@ -69,6 +69,10 @@ export const program = {
       range: [1, 1024 * 1024],
       default: 1000,
     },
+    dryRun: {
+      flags: '--dry-run',
+      help: 'show how CSV files would be imported; skip all other SQL except use',
+    },
     strict: { flags: '--strict', help: 'exit with status 1 at the first failed statement' },
     version: { flags: '-V, --version', help: 'print the version and exit' },
     help: { flags: '-?, --help', help: 'print this help and exit' },

@@ -4,6 +4,7 @@
  */
 import {
   MS_PER_DAY,
+  clockShiftMs,
   SqlType,
   isStringType,
   parseTimestamp,
@@ -47,7 +48,7 @@ export function csvPrinter(
   };
 }
 
-/** Local times. When clocks go back, the second pass through the hour gets its offset, or it would be read as the first. */
+/** Local times. When clocks go back, the hour that occurs twice gets its offset, so that rows in any order import back. */
 function unambiguousTimes(precision: Precision, { zone }: Style): CellReader {
   const local = timeReader(zone, precision, 'local');
   const withOffset = timeReader(zone, precision, 'utc');
@@ -63,8 +64,7 @@ function unambiguousTimes(precision: Precision, { zone }: Style): CellReader {
         !Number.isNaN(ms) && zone.offsetMs(ms - MS_PER_DAY) > zone.offsetMs(ms + 2 * MS_PER_DAY);
     }
     if (!doClocksGoBack) return text;
-    const exact = withOffset(vector, row)!;
-    const isSame = parseTimestamp(exact, 'ms', zone) === parseTimestamp(text, 'ms', zone);
-    return isSame ? text : exact.replace('T', ' ');
+    const isRepeated = clockShiftMs(zone, parseTimestamp(text, 'ms', timeZone('UTC'))) > 0;
+    return isRepeated ? withOffset(vector, row)!.replace('T', ' ') : text;
   };
 }

@@ -32,6 +32,8 @@ export interface SessionOptions {
   readonly isInteractive: boolean;
   /** `--strict`: scripts stop at their first failure. */
   readonly isStrict: boolean;
+  /** `--dry-run`: imports write nothing, and other SQL is skipped, except `use`. */
+  readonly isDryRun?: boolean;
   /** Maximum size of a statement that an import generates. */
   readonly maxSqlBytes: number;
   /** `--encoding`: the default for scripts and imported files. */
@@ -112,6 +114,10 @@ export class Session {
       case 'insertFiles':
         return this.#guarded(text, (signal) => this.#insertFiles(statement.sources, signal));
       case 'sql':
+        if (this.#options.isDryRun === true && !statement.isUse) {
+          await screen.write('Dry run, statement skipped\n\n');
+          return 'ok';
+        }
         return this.#guarded(statement.sql, (signal, startedMs) =>
           this.#runSql(statement, signal, startedMs),
         );
@@ -283,7 +289,12 @@ export class Session {
       read += summary.read;
     }
     const seconds = elapsed(clock, startedMs);
-    await screen.write(`Query OK, ${written} of ${read} row(s) in database (${seconds}s)\n\n`);
+    const rows = `${written} of ${read} row(s)`;
+    const outcome =
+      this.#options.isDryRun === true
+        ? `Dry run, ${rows} would be written`
+        : `Query OK, ${rows} in database`;
+    await screen.write(`${outcome} (${seconds}s)\n\n`);
     return 'ok';
   }
 

@@ -2,6 +2,7 @@
  * The Import page: drop or paste CSV or line protocol, preview it and write it, or copy a client
  * example.
  */
+import type { TimeZone } from '@tdnode/common';
 import { useMemo, useState } from 'preact/hooks';
 import { countText } from '../../model/format.ts';
 import { snippetsFor } from '../../model/snippets.ts';
@@ -10,6 +11,7 @@ import { useWords } from '../../words/choose.ts';
 import type { Live } from '../use-cluster.ts';
 import { ImportOptions, type OptionValues } from './import-options.tsx';
 import { ImportFindings, ImportPreview } from './import-preview.tsx';
+import { LinesPreview } from './lines-preview.tsx';
 import { useImport, type ImportState } from './use-import.ts';
 import { usePreview, type Preview } from './use-preview.ts';
 
@@ -53,12 +55,19 @@ function Importer({ live, session }: Props) {
     [target, file, text, options],
   );
   const { preview, isCurrent } = usePreview(session, request);
-  const { state, start, cancel } = useImport(session);
+  const { state, start, cancel, clear } = useImport(session);
+  const setData = (typed: string, chosen?: File): void => {
+    // Options describe one file. Text that keeps its first line is that file, edited.
+    const isOther = chosen !== file || firstLine(typed) !== firstLine(text);
+    if (isOther && request.data.size > 0) setOptions({});
+    setFile(chosen);
+    setText(typed);
+    clear();
+  };
   const take = (files: FileList | null | undefined): void => {
     const chosen = files?.[0];
     if (chosen === undefined) return;
-    setFile(chosen);
-    setText('');
+    setData('', chosen);
     setTarget({ ...target, table: tableOf(chosen) });
   };
   const isLines = preview.kind === 'lines';
@@ -72,7 +81,7 @@ function Importer({ live, session }: Props) {
         take(event.dataTransfer?.files);
       }}
     >
-      <DataField text={text} file={file} onText={(typed) => (setFile(undefined), setText(typed))} />
+      <DataField text={text} file={file} onText={setData} />
       <div class="import-target">
         <label class="file">
           {words.file}
@@ -92,35 +101,44 @@ function Importer({ live, session }: Props) {
           type="button"
           class="primary"
           disabled={!hasRows || target.db === '' || target.table === '' || state.kind === 'writing'}
-          onClick={() => start(request, isLines)}
+          onClick={() => start(request, isLines ? preview.times.precision : undefined)}
         >
           {words.write}
         </button>
       </div>
       <ImportOptions values={options} onChange={setOptions} isNeeded={preview.kind === 'invalid'} />
       <Progress state={state} onCancel={cancel} />
-      <PreviewView preview={preview} options={options} onOptions={setOptions} />
+      <PreviewView preview={preview} zone={session.zone} options={options} onOptions={setOptions} />
     </section>
   );
 }
 
+function firstLine(text: string): string {
+  return text.trimStart().split('\n', 1)[0]!;
+}
+
 function mayHaveRows(preview: Preview): boolean {
-  if (preview.kind !== 'table') return preview.kind === 'lines';
+  if (preview.kind !== 'table')
+    return preview.kind === 'lines' && preview.times.precision !== undefined;
   return preview.table.written > 0 || !preview.table.isWhole;
 }
 
 function PreviewView({
   preview,
+  zone,
   ...choices
 }: {
+  readonly zone: TimeZone;
   readonly preview: Preview;
   readonly options: OptionValues;
   readonly onOptions: (options: OptionValues) => void;
 }) {
-  const words = useWords().import;
   if (preview.kind === 'table') return <ImportPreview preview={preview.table} {...choices} />;
   if (preview.kind === 'invalid') return <p class="trouble">{preview.reason}</p>;
-  return preview.kind === 'lines' ? <p class="hint">{words.lines}</p> : null;
+  if (preview.kind !== 'lines') return null;
+  const onPrecision = (unit: string): void =>
+    choices.onOptions({ ...choices.options, time_unit: unit });
+  return <LinesPreview times={preview.times} zone={zone} onPrecision={onPrecision} />;
 }
 
 function DataField({

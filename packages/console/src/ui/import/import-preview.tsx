@@ -2,7 +2,7 @@
  * The preview of a CSV import: its columns with editable types and tags, its first rows, and the
  * rows that would be lost.
  */
-import type { ImportPreview as Preview, ImportSummary } from '@tdnode/csv';
+import type { ImportPreview as Preview, ImportSummary, TimeSummary } from '@tdnode/csv';
 import { countText } from '../../model/format.ts';
 import { useWords } from '../../words/choose.ts';
 import type { OptionValues } from './import-options.tsx';
@@ -15,11 +15,37 @@ interface Props {
 
 const TYPES = ['bool', 'int', 'bigint', 'float', 'double', 'binary(64)', 'nchar(64)', 'timestamp'];
 
-/** The repeated and refused rows of a preview or a finished import, and the importer's notes. */
-export function ImportFindings({ summary }: { readonly summary: ImportSummary }) {
+function TimeChoices({ time, scope }: { readonly time: TimeSummary; readonly scope: string }) {
+  const words = useWords().import;
+  const { columns, format, hasPeriods, example, zone, range } = time;
+  return (
+    <div>
+      <p>{words.timestamp(columns.join(' + '), words.formats[format], hasPeriods, example)}</p>
+      <p>
+        {zone === undefined ? words.ownZone : words.zone(zone.name, words.zoneSources[zone.source])}
+      </p>
+      {range !== undefined && <p>{scope + words.range(...range)}</p>}
+    </div>
+  );
+}
+
+/** How a preview or a finished import read the times, its repeated and refused rows, and its notes. */
+export function ImportFindings({
+  summary,
+  isWhole = true,
+}: {
+  readonly summary: ImportSummary;
+  readonly isWhole?: boolean;
+}) {
   const words = useWords().import;
   return (
     <>
+      {summary.time !== undefined && (
+        <TimeChoices
+          time={summary.time}
+          scope={isWhole ? '' : words.sampled(countText(summary.read))}
+        />
+      )}
       {summary.repeated > 0 && <p class="trouble">{words.repeated(countText(summary.repeated))}</p>}
       {summary.refusedRows.map(({ line, reason }) => (
         <p key={line} class="trouble">
@@ -45,7 +71,7 @@ export function ImportPreview({ preview, options, onOptions }: Props) {
         {!isWhole && words.partial(countText(read))}
         {words.found(countText(written), countText(refused))}
       </p>
-      <ImportFindings summary={preview} />
+      <ImportFindings summary={preview} isWhole={isWhole} />
       <div class="scroll" tabIndex={0} role="group" aria-label={words.preview}>
         <table>
           <thead>
@@ -53,7 +79,8 @@ export function ImportPreview({ preview, options, onOptions }: Props) {
               {columns.map((column) => (
                 <th key={column.name} scope="col">
                   {column.name}{' '}
-                  {preview.isNewTable && (column.role === 'column' || column.role === 'tag') ? (
+                  {preview.statements.length > 0 &&
+                  (column.role === 'column' || column.role === 'tag') ? (
                     <ColumnChoices column={column} options={options} onOptions={onOptions} />
                   ) : (
                     <small>

@@ -27,26 +27,29 @@ export type ImportState =
 /** The state, and the functions that start and cancel an import. */
 export function useImport(session: Session): {
   readonly state: ImportState;
-  readonly start: (request: ImportRequest, isLines: boolean) => void;
+  /** With a precision, the data is line protocol. */
+  readonly start: (request: ImportRequest, precision: string | undefined) => void;
+  /** Forgets the outcome of an import that has ended. */
+  readonly clear: () => void;
   readonly cancel: () => void;
 } {
   const [state, setState] = useState<ImportState>({ kind: 'nothing' });
   const running = useRef<AbortController | undefined>(undefined);
   useEffect(() => () => running.current?.abort(), []);
-  const write = async (request: ImportRequest, isLines: boolean): Promise<void> => {
+  const write = async (request: ImportRequest, precision: string | undefined): Promise<void> => {
     const { signal } = (running.current = new AbortController());
     const show = (bytes: number, rows: number, isScan = false): void =>
       setState({ kind: 'writing', isScan, share: bytes / request.data.size, rows });
     let written = 0;
     show(0, 0);
     try {
-      if (isLines) {
+      if (precision !== undefined) {
         let length = 0;
         for await (const lines of pointBatches(
           chunksOf(request.data),
           request.options['encoding'] || undefined,
         )) {
-          await writeLines(session, request.db, lines, signal);
+          await writeLines(session, request.db, precision, lines, signal);
           written += lines.length;
           length += lines.reduce((sum, line) => sum + line.length + 1, 0);
           show(length, written);
@@ -65,7 +68,8 @@ export function useImport(session: Session): {
   };
   return {
     state,
-    start: (request, isLines) => void write(request, isLines),
+    start: (request, precision) => void write(request, precision),
+    clear: () => setState((last) => (last.kind === 'ended' ? { kind: 'nothing' } : last)),
     cancel: () => running.current?.abort(),
   };
 }

@@ -1,15 +1,21 @@
-/** Analyzes the beginning of the data whenever it, the target or an option changes. */
+/** Analyzes the beginning of the data whenever it, the target, the zone or an option changes. */
 import { TextStreamDecoder } from '@tdnode/common';
 import { previewCsv, type ImportPreview } from '@tdnode/csv';
 import { useEffect, useState } from 'preact/hooks';
-import { isLineProtocol } from '../../model/line-protocol.ts';
+import {
+  isLineProtocol,
+  pointBatches,
+  pointTimes,
+  type PointTimes,
+} from '../../model/line-protocol.ts';
 import { errorMessageOf } from '../../net/server-error.ts';
-import { importJob, type ImportRequest } from '../../net/import.ts';
+import { chunksOf, importJob, type ImportRequest } from '../../net/import.ts';
 import type { Session } from '../../net/session.ts';
 
 /** The result of analyzing the data. */
 export type Preview =
-  | { readonly kind: 'nothing' | 'lines' }
+  | { readonly kind: 'nothing' }
+  | { readonly kind: 'lines'; readonly times: PointTimes }
   | { readonly kind: 'table'; readonly table: ImportPreview }
   | { readonly kind: 'invalid'; readonly reason: string };
 
@@ -23,22 +29,26 @@ export function usePreview(
   session: Session,
   request: ImportRequest,
 ): { readonly preview: Preview; readonly isCurrent: boolean } {
-  const [last, setLast] = useState<{ preview: Preview; request?: ImportRequest }>({
+  const [last, setLast] = useState<{
+    preview: Preview;
+    session?: Session;
+    request?: ImportRequest;
+  }>({
     preview: { kind: 'nothing' },
   });
   useEffect(() => {
     const controller = new AbortController();
     const update = async (): Promise<void> => {
       const preview = await analyze(session, request, controller.signal);
-      if (!controller.signal.aborted) setLast({ preview, request });
+      if (!controller.signal.aborted) setLast({ preview, session, request });
     };
     const timer = setTimeout(() => void update(), DELAY_MS);
     return () => {
       clearTimeout(timer);
       controller.abort();
     };
-  }, [request]);
-  return { preview: last.preview, isCurrent: last.request === request };
+  }, [session, request]);
+  return { preview: last.preview, isCurrent: last.session === session && last.request === request };
 }
 
 async function analyze(
@@ -51,7 +61,10 @@ async function analyze(
     const job = importJob(session, request, signal);
     const head = new Uint8Array(await request.data.slice(0, HEAD_BYTES).arrayBuffer());
     const decoder = new TextStreamDecoder({ encoding: job.options.encoding, marksInvalid: true });
-    if (isLineProtocol(decoder.push(head))) return { kind: 'lines' };
+    if (isLineProtocol(decoder.push(head))) {
+      for await (const lines of pointBatches(chunksOf(request.data), job.options.encoding))
+        return { kind: 'lines', times: pointTimes(lines, job.options.time_unit) };
+    }
     const target = { ...job.target, name: request.table || 'imported' };
     return { kind: 'table', table: await previewCsv({ ...job, target }, PREVIEWED_ROWS) };
   } catch (error) {

@@ -1,0 +1,147 @@
+import type { ImportJob, ImportPlan } from '../plan/import-plan.ts';
+import type { CsvRecord } from '../read/record-reader.ts';
+import { resolveRun } from '../time/repeated-hour.ts';
+import type { TimeConverter } from '../time/time-converter.ts';
+import { offsetText } from '../time/time-reading.ts';
+import { RowConverter, detached, type Destination, type Row } from './row-converter.ts';
+import type { Tally } from './tally.ts';
+
+/** The memory for waiting rows, and what one takes beside its text. */
+const MAX_HELD_BYTES = 64 << 20;
+const ROW_BYTES = 200;
+
+/**
+ * Turns records into rows with their final times. Rows in an hour that occurs twice wait for their
+ * table's next row outside it, which shows what they mean. Each table's rows keep their order.
+ */
+export class RowSequencer {
+  /** The rows with the earliest and the latest time. */
+  first: Row | undefined;
+  last: Row | undefined;
+  readonly #converter: RowConverter;
+  readonly #time: TimeConverter;
+  readonly #tally: Tally;
+  readonly #defaultPass: 'first' | 'second' | undefined;
+  readonly #mayShift: boolean;
+  readonly #held = new Map<Destination, Row[]>();
+  #heldBytes = 0;
+  /** No row before this line is waiting. */
+  #heldSince = Infinity;
+  readonly #ready: Row[] = [];
+  readonly #counts = { byOrder: 0, byDefault: 0, shifted: 0 };
+
+  constructor(plan: ImportPlan, { target, options }: ImportJob, tally: Tally) {
+    this.#converter = new RowConverter(plan, target);
+    this.#time = this.#converter.timeConverter;
+    this.#tally = tally;
+    // The shell of 0.2.0 exported only the second pass with its offset.
+    this.#defaultPass = options.repeated_hour ?? (plan.file.hasSqlLiterals ? 'first' : undefined);
+    this.#mayShift = options.skipped_hour === 'shift';
+  }
+
+  /** Returns the rows that are ready, and counts those read and refused. Throws ImportError if too many are refused. */
+  push(records: readonly CsvRecord[]): Row[] {
+    for (const record of records) {
+      this.#tally.read++;
+      const row = this.#converter.convert(record);
+      if ('reason' in row) this.#tally.refuse(record.line, row.reason);
+      else this.#add(row);
+    }
+    if (this.#heldBytes > MAX_HELD_BYTES) return this.flush(true);
+    return this.#ready.splice(0);
+  }
+
+  /** Returns the rows that were still waiting. `isPartial`: the file has more. */
+  flush(isPartial: boolean): Row[] {
+    for (const rows of this.#held.values()) this.#release(rows, NaN, isPartial);
+    return this.#ready.splice(0);
+  }
+
+  /** The assumptions so far. */
+  get notes(): string[] {
+    const { byOrder, byDefault, shifted } = this.#counts;
+    const twice = 'row(s) in the hour that occurs twice when clocks go back';
+    const notes: string[] = [];
+    if (byOrder > 0) notes.push(`${byOrder} ${twice} were placed by their order in the file`);
+    if (byDefault > 0)
+      notes.push(`${byDefault} ${twice} were read with repeated_hour='${this.#defaultPass}'`);
+    if (shifted > 0)
+      notes.push(`${shifted} row(s) in the hour that clocks skip were moved forward`);
+    if (!this.#converter.repeats.isExact)
+      notes.push(
+        'the file is too large and unordered to find every repeated timestamp; some may be counted as written',
+      );
+    return notes;
+  }
+
+  #add(row: Row): void {
+    const { destination, shiftMs } = row;
+    if (shiftMs < 0) {
+      if (!this.#mayShift) return this.#refuse(row);
+      this.#counts.shifted++;
+    }
+    const run = this.#held.get(destination);
+    const isInRun = run !== undefined && Math.abs(row.ms - run[0]!.ms) < shiftMs;
+    if (run !== undefined && !isInRun) this.#release(run, exactMs(row), false);
+    if (shiftMs <= 0) return this.#emit(row);
+    row.values = detached(row.values);
+    if (isInRun) run.push(row);
+    else this.#held.set(destination, [row]);
+    this.#heldBytes += row.values.length + ROW_BYTES;
+    this.#heldSince = Math.min(this.#heldSince, row.line);
+  }
+
+  #release(rows: readonly Row[], after: number, isPartial: boolean): void {
+    const { destination, shiftMs } = rows[0]!;
+    const times = rows.map(exactMs);
+    const resolved = resolveRun({ times, shiftMs, before: destination.order, after, isPartial });
+    for (const [i, row] of rows.entries()) {
+      this.#heldBytes -= row.values.length + ROW_BYTES;
+      if (resolved === undefined && this.#defaultPass === undefined) {
+        this.#refuse(row);
+        continue;
+      }
+      this.#counts[resolved === undefined ? 'byDefault' : 'byOrder']++;
+      if (resolved === undefined ? this.#defaultPass === 'second' : resolved[i] !== times[i]) {
+        row.ms += shiftMs;
+        row.time = this.#time.literalAt(row.ms, row.nanos);
+      }
+      this.#emit(row);
+    }
+    this.#held.delete(destination);
+    if (this.#held.size === 0) this.#heldSince = Infinity;
+  }
+
+  #emit(row: Row): void {
+    const { destination, ms, nanos } = row;
+    row.doneLine = Math.min(row.line, this.#heldSince - 1);
+    this.#ready.push(row);
+    if (Number.isNaN(ms)) return;
+    row.isRepeat = this.#converter.repeats.isRepeat(destination.seen, ms, nanos);
+    destination.order.add(exactMs(row));
+    if (this.first === undefined || isBefore(row, this.first)) this.first = row;
+    if (this.last === undefined || isBefore(this.last, row)) this.last = row;
+  }
+
+  #refuse({ ms, shiftMs, line }: Row): void {
+    const zone = this.#time.reading.zone!;
+    const localMs = ms + zone.offsetMs(ms) + Math.min(0, shiftMs);
+    const local = new Date(localMs).toISOString().slice(0, 19).replace('T', ' ');
+    const problem =
+      shiftMs < 0
+        ? `does not exist in ${zone.name}, where clocks skip it: set skipped_hour='shift'`
+        : `occurs twice in ${zone.name}, and the order of the rows does not show which is meant: set repeated_hour='first' or 'second'`;
+    this.#tally.refuse(
+      line,
+      `${local} ${problem}, or an offset such as timezone='${offsetText(zone, ms + shiftMs)}' if the clock has no summer time`,
+    );
+  }
+}
+
+function exactMs({ ms, nanos }: Row): number {
+  return ms + nanos / 1e6;
+}
+
+function isBefore(a: Row, b: Row): boolean {
+  return (a.ms - b.ms || a.nanos - b.nanos) < 0;
+}

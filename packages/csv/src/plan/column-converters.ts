@@ -1,0 +1,76 @@
+/** Gathers what a file shows about each of its bound columns, and chooses their converters. */
+import type { CsvFile } from '../read/csv-file.ts';
+import { mentionsZone, zoneInHeading } from '../time/header-hints.ts';
+import type { TimeConverter } from '../time/time-converter.ts';
+import type { ColumnEvidence, TimeContext } from '../time/time-reading.ts';
+import { ColumnProfile } from '../values/column-profile.ts';
+import { converterFor, isNumericType } from '../values/converter-for.ts';
+import type { Converter } from '../values/converters.ts';
+import { fieldOf, hasWidth, partsOf, type Binding } from './file-columns.ts';
+
+/** A column of the table, with the converter for its fields. */
+export interface PlannedColumn extends Binding {
+  readonly converter: Converter;
+}
+
+/** Throws ImportError if a column is ambiguous. */
+export function withConverters(
+  bindings: readonly Binding[],
+  file: CsvFile,
+  given: TimeContext,
+): PlannedColumn[] {
+  const evidence = bindings.map((binding) => evidenceOf(binding, file));
+  const context = {
+    ...given,
+    separator: file.dialect.separator,
+    numeric: evidence.filter(({ type }) => isNumericType(type)).map(({ profile }) => profile),
+    titles: file.layout.preamble.map(({ fields }) => fields.join(' ').trim()),
+    hasUnlabelledTimes: evidence.some(
+      ({ type, profile, joined, labels = [] }) =>
+        type === 'timestamp' &&
+        profile.hasLocalTime &&
+        !(joined ?? profile).isDay &&
+        labels.every((label) => zoneInHeading(label)?.zone === undefined),
+    ),
+  };
+  const columns = bindings.map((binding, i) => ({
+    ...binding,
+    converter: converterFor(evidence[i]!, context),
+  }));
+  given.notes.push(...zoneColumnNotes(columns));
+  return columns;
+}
+
+function evidenceOf(
+  binding: Binding,
+  { layout, sample, hasSqlLiterals }: CsvFile,
+): ColumnEvidence & Pick<Binding, 'type'> {
+  const { name, type, source } = binding;
+  const parts = partsOf(binding);
+  let joined: ColumnProfile | undefined;
+  if (parts.length > 1) {
+    joined = new ColumnProfile();
+    for (const row of sample)
+      if (hasWidth(row, layout.width)) joined.add(fieldOf(binding, row.fields), row.line);
+  }
+  const labels = parts.flatMap(({ heading, index }) => [
+    heading,
+    ...layout.units.map(({ fields }) => fields[index] ?? ''),
+  ]);
+  // The shell exports local times, even from a column named `time_utc`.
+  const isExported = hasSqlLiterals && source.heading === source.name;
+  return { name, type, profile: source.profile, joined, labels: isExported ? [] : labels };
+}
+
+/** A column of zones may describe the device rather than the timestamp, so it is only pointed out. */
+function zoneColumnNotes(columns: readonly PlannedColumn[]): string[] {
+  const time = columns.find(({ role }) => role === 'time')!;
+  const zones = columns.find((one) => one !== time && mentionsZone(one.source.heading));
+  const { zoneSource } = (time.converter as TimeConverter).reading;
+  if (zones === undefined || zoneSource !== 'session' || !time.source.profile.hasLocalTime)
+    return [];
+  const names = [...partsOf(time), zones.source].map(({ name }) => name).join();
+  return [
+    `column ${zones.source.name} is not applied to the timestamp; set timezone, or time='${names}' if it has offsets such as +01:00`,
+  ];
+}
