@@ -84,7 +84,7 @@ test("times are read in the session's zone, and other data starts afresh", async
   expect(await write.isDisabled()).toBe(true);
   expect(await page.getByText('rows written').count()).toBe(0);
   expect(await page.locator('input[name=tags]').inputValue()).toBe('');
-  await page.getByText('milliseconds', { exact: true }).click();
+  await page.getByRole('combobox', { name: 'Precision' }).selectOption('ms');
   await page.getByText('First time: 1970-01-01 08:07:27.072+08:00').waitFor();
 
   await data.fill('cpu,host=a v=1 1609459200\n');

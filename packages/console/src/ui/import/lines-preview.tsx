@@ -18,19 +18,22 @@ export function LinesPreview({ times, zone, onPrecision }: Props) {
   return (
     <section class="preview">
       <p class="hint">{words.lines}</p>
-      <fieldset class="choice" aria-label={words.precision}>
-        {PRECISIONS.map((unit) => (
-          <label key={unit}>
-            <input
-              type="radio"
-              name="precision"
-              checked={unit === precision}
-              onChange={() => onPrecision(unit)}
-            />
-            <span>{words.precisions[unit]}</span>
-          </label>
-        ))}
-      </fieldset>
+      <div class="import-target">
+        <label>
+          {words.precision}
+          <select
+            value={precision ?? ''}
+            onChange={({ currentTarget }) => onPrecision(currentTarget.value)}
+          >
+            <option value="">{words.automatic}</option>
+            {PRECISIONS.map((unit) => (
+              <option key={unit} value={unit}>
+                {words.precisions[unit]}
+              </option>
+            ))}
+          </select>
+        </label>
+      </div>
       {precision === undefined ? (
         <p class="trouble">{words.choosePrecision}</p>
       ) : (
