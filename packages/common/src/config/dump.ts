@@ -71,6 +71,8 @@ export function timeZoneLabel(timezone: string, epochMs: number): string {
     const sign = posix[1] === '-' ? '+' : '-'; // a POSIX offset is positive west of UTC
     return `${timezone} (UTC, ${sign}${posix[2]!.padStart(2, '0')}${posix[3] ?? '00'})`;
   }
+  if (/^[+-]/u.test(timezone))
+    return `${timezone} (UTC, ${timezone.replace(':', '').padEnd(5, '0')})`;
   if (/^(UTC|GMT|Etc\/UTC)$/iu.test(timezone)) return '(UTC, +0000)';
   const offset = zonePart(timezone, 'longOffset', epochMs).replace('GMT', '').replace(':', '');
   const short = zonePart(timezone, 'short', epochMs);

@@ -173,6 +173,12 @@ test.each([
   expect(entries).toMatchObject([{ value }]);
 });
 
+test.each(['-06:00', '-0600', '-06'])('the offset %s is a zone west of UTC', (offset) =>
+  expect(explainConfig(load(`timezone ${offset}`), 0)).toEqual([
+    `line 1: timezone = ${offset} (UTC, -0600)`,
+  ]),
+);
+
 test('each accepted line is explained', () => {
   const lines = [
     ['backupKeep 30', 'backupKeep is replaced by line 2'],

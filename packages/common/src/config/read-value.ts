@@ -1,5 +1,6 @@
 /** Reads the words after a parameter's name as its value. No word is dropped without a finding. */
 import { hasInvalidBytes } from '../text/decode.ts';
+import { isoZone } from '../time/zone.ts';
 import { withAlertTarget } from './alert-targets.ts';
 import type { ConfigLine } from './line.ts';
 import type { NumberParameter, Parameter, ParameterName, TextParameter } from './parameters.ts';
@@ -126,11 +127,12 @@ function withSurplus(
 }
 
 /**
- * Whether the name is an IANA zone that the runtime knows, or `UTC` or `GMT` with an optional POSIX
- * offset.
+ * Whether the name is an IANA zone that the runtime knows, an offset such as `+08:00`, or `UTC` or
+ * `GMT` with an optional POSIX offset.
  */
 function isZone(name: string): boolean {
   if (/^(UTC|GMT)([+-]\d{1,2}(:?[0-5]\d)?)?$/iu.test(name)) return true;
+  if (isoZone(name) !== undefined) return true;
   try {
     Intl.DateTimeFormat('en', { timeZone: name });
     return true;

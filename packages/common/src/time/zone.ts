@@ -64,8 +64,8 @@ export function clockShiftMs(zone: TimeZone, localMs: number): number {
   return existsBefore === existsAfter ? before - after : 0;
 }
 
-/** Intl accepts these forms only from Node.js 22 on. */
-function isoZone(token: string): TimeZone | undefined {
+/** The zone of an offset such as `-06:00`, if it is one. Intl accepts those only from Node.js 22 on. */
+export function isoZone(token: string): TimeZone | undefined {
   const match = /^([+-])([01]\d|2[0-3])(?::?([0-5]\d))?$/.exec(token);
   if (match === null) return undefined;
   const minutes = Number(match[2]) * 60 + Number(match[3] ?? 0);
