@@ -1,7 +1,7 @@
 /** The list of streams, alerts or backups, and the cells that they share. */
 import { countText } from '../model/format.ts';
 import type { Row } from '../model/table.ts';
-import { timeCell } from '../model/time-text.ts';
+import { timeCell, type TimeDetail } from '../model/time-text.ts';
 import type { Session } from '../net/session.ts';
 import { useWords } from '../words/choose.ts';
 import { List, mapRows, type ListColumn } from './list.tsx';
@@ -42,6 +42,14 @@ export function Statement({
 }
 
 /** A column of timestamps, which are not wrapped. */
-export function timeColumn(header: string, name: string, { zone }: Session): ListColumn<Row> {
-  return { header, cell: (row) => <span class="unbroken">{timeCell(row[name], zone)}</span> };
+export function timeColumn(
+  header: string,
+  name: string,
+  { zone }: Session,
+  detail?: TimeDetail,
+): ListColumn<Row> {
+  return {
+    header,
+    cell: (row) => <span class="unbroken">{timeCell(row[name], zone, detail)}</span>,
+  };
 }

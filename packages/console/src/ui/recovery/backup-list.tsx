@@ -74,8 +74,9 @@ function backupColumns(
         </>
       ),
     },
-    timeColumn(backups.takenAt, 'taken_time', session),
-    timeColumn(backups.restorableUntil, 'restorable_until', session),
+    // Cut to seconds, these times could lie before the backup, and `until` would refuse them.
+    timeColumn(backups.takenAt, 'taken_time', session, { digits: 3 }),
+    timeColumn(backups.restorableUntil, 'restorable_until', session, { digits: 3 }),
     { header: cluster.tables, cell: (row) => countText(Number(row['tables'])), isNumber: true },
     { header: cluster.bytes, cell: (row) => bytesText(Number(row['bytes'])), isNumber: true },
     {
@@ -112,7 +113,7 @@ function Backups({ session, databases, endedJobs }: Props & { readonly endedJobs
       </div>
     );
   const matches = (row: Row): boolean =>
-    `${row['db_name']} ${timeCell(row['taken_time'], session.zone)} ${row['id']}`.includes(
+    `${row['db_name']} ${timeCell(row['taken_time'], session.zone, { digits: 3 })} ${row['id']}`.includes(
       search.trim(),
     );
   const ofClusters = rows.filter(({ scope }) => scope === 'cluster');
