@@ -12,7 +12,6 @@ import { startTaosd, type Taosd } from './harness.ts';
 import { TmqClient } from './tmq-client.ts';
 
 const BROWSER_ZONE = 'Asia/Shanghai';
-const PHONE = { width: 390, height: 800 };
 const folder = mkdtempSync(join(tmpdir(), 'console-operations-'));
 const SETTINGS = { timezone: 'America/Chicago', backupTarget: pathToFileURL(folder).href };
 
@@ -74,10 +73,12 @@ async function perform(
   await confirm(page, title);
 }
 
-async function expectToFitPhone(page: Page): Promise<void> {
-  await page.setViewportSize(PHONE);
+async function expectToFit(page: Page): Promise<void> {
   const tooWide = `[...document.querySelectorAll('html, main, .scroll')].filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.ariaLabel ?? one.tagName)`;
-  expect(await page.evaluate(tooWide)).toEqual([]);
+  for (const width of [1280, 390]) {
+    await page.setViewportSize({ width, height: 800 });
+    expect(await page.evaluate(tooWide), `at ${width} px`).toEqual([]);
+  }
 }
 
 function browserTime(ms: number): string {
@@ -109,7 +110,7 @@ test('a failing continuous query shows its error, and can be ended', async () =>
   const row = list(page, 'Continuous queries').getByRole('row', { name: 'd.seconds Failing' });
   expect(await row.locator('.trouble').textContent()).toMatch(/^Last error, 20.*writer/u);
   expect(await row.locator('code').textContent()).toContain('avg(v)');
-  await expectToFitPhone(page);
+  await expectToFit(page);
   await perform(page, 'End the continuous query of d.seconds');
   expect(await sql(taosd, 'show streams')).toEqual([]);
 });
@@ -134,7 +135,7 @@ test('a consumer and its group show their lag; the group and the topic can be dr
     'select cast(create_time as bigint) from information_schema.ins_topics',
   );
   expect(await cells('Topics')).toContain(browserTime(Number(created![0])));
-  await expectToFitPhone(page);
+  await expectToFit(page);
   await consumer.unsubscribe();
   await perform(page, `Drop group ${group} of Hot one`);
   expect(await sql(taosd, 'show subscriptions')).toEqual([]);
@@ -167,7 +168,7 @@ test.each([2, 3])(
       'peak=91',
     ]);
     await list(page, 'Rules').getByText('ts >= (now - 86400s) and ts < now').waitFor();
-    await expectToFitPhone(page);
+    await expectToFit(page);
     await perform(page, 'Drop a rule');
     expect(await sql(taosd, 'show alerts')).toEqual([]);
   },
@@ -209,7 +210,7 @@ test('a backup is taken, verified, and restored whole, to a time, by table and o
     'Into database': 'scratch',
   });
   await expectValues('scratch', [1]);
-  await expectToFitPhone(page);
+  await expectToFit(page);
   const other = await startTaosd(SETTINGS);
   context.onTestFinished(() => other.dispose());
   await perform(await visit('recovery', other), 'Restore cluster');

@@ -28,7 +28,7 @@ export const operationsEn = {
   },
   backups: {
     title: 'Backups',
-    noBackups: 'No backups yet.',
+    noBackups: 'No backups yet. Take one with “Back up”.',
     noTarget: 'Backups are not configured. Set backupTarget in taos.cfg.',
     takenAt: 'Taken',
     restorableUntil: 'Restorable up to',
@@ -155,7 +155,7 @@ export const operationsZh: typeof operationsEn = {
   },
   backups: {
     title: '备份',
-    noBackups: '还没有备份。',
+    noBackups: '还没有备份。请点击“创建备份”。',
     noTarget: '尚未配置备份。请在 taos.cfg 中设置 backupTarget。',
     takenAt: '备份时间',
     restorableUntil: '可还原至',
