@@ -354,6 +354,7 @@ export const en = {
     newestOnly: (count: number) => `The newest ${count}; “show dropped” lists more.`,
     older: 'Undrop the newer one first.',
     kind: 'Kind',
+    name: 'Name',
     droppedAt: 'Dropped',
     purgeAt: 'Kept until',
   },

@@ -318,6 +318,7 @@ export const zh: Words = {
     newestOnly: (count) => `仅显示最新的 ${count} 个，“show dropped”可列出更多。`,
     older: '请先恢复较新的同名对象。',
     kind: '类型',
+    name: '名称',
     droppedAt: '删除时间',
     purgeAt: '保留至',
   },

@@ -15,7 +15,7 @@ const MAX_ROWS = 200;
 
 /** Lists the newest drops first. */
 export function DroppedList({ session }: { readonly session: Session }) {
-  const { recovery, cluster, people } = useWords();
+  const { recovery, cluster } = useWords();
   const act = useOpenAction();
   const { changes, report } = useDrops();
   const listing = useRows(session, 'show dropped', EVERY_MS, changes);
@@ -34,7 +34,7 @@ export function DroppedList({ session }: { readonly session: Session }) {
       onDone: report,
     });
   const columns: ListColumn<Dropped>[] = [
-    { header: people.name, cell: fullName },
+    { header: recovery.name, cell: fullName },
     { header: recovery.kind, cell: ({ kind }) => recovery.kinds[kind] },
     { header: cluster.tables, cell: ({ tables }) => countText(tables), isNumber: true },
     { header: recovery.droppedAt, cell: ({ droppedAt }) => timeText(droppedAt, session.zone) },
@@ -69,7 +69,7 @@ export function DroppedList({ session }: { readonly session: Session }) {
 }
 
 function Tools({ dropped }: { readonly dropped: Dropped }) {
-  const { recovery, people } = useWords();
+  const { recovery } = useWords();
   const act = useOpenAction();
   const { report } = useDrops();
   const name = `${recovery.kinds[dropped.kind]} ${fullName(dropped)}`;
@@ -77,7 +77,7 @@ function Tools({ dropped }: { readonly dropped: Dropped }) {
     act({
       title: recovery.titles.undrop(name),
       help: recovery.undropHelp,
-      fields: [{ name: 'name', label: people.name, value: dropped.name }],
+      fields: [{ name: 'name', label: recovery.name, value: dropped.name }],
       sql: (values) => [undropSql(dropped, values['name'])],
       onDone: report,
     });
