@@ -308,7 +308,8 @@ test('selected statements run in order, and each removal is counted and confirme
     await confirm(page, title);
   }
   await dialog.getByText('2 rows older than that will be deleted.').waitFor();
-  await page.keyboard.press('Escape');
+  await dialog.getByRole('button', { name: 'Run' }).dispatchEvent('click', { detail: 2 });
+  await dialog.getByRole('button', { name: 'Cancel' }).click();
   const notRun = page.getByRole('list', { name: 'Statements' }).getByText('Not run');
   await until(async () => (await notRun.count()) === 2);
   await page.getByRole('button', { name: 'select v from t', exact: true }).click();

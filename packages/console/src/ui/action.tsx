@@ -173,6 +173,8 @@ function Buttons({
           type="submit"
           class={action.isDangerous === true ? 'primary danger' : 'primary'}
           disabled={isBusy}
+          // A double click must not also confirm a script's next statement.
+          onClick={(event) => event.detail > 1 && event.preventDefault()}
         >
           {words.run}
         </button>

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useCallback, useEffect, useState } from 'preact/hooks';
 import type { Session } from '../net/session.ts';
 import { useWords } from '../words/choose.ts';
 import { ActionContext, ActionDialog, type Action } from './action.tsx';
@@ -62,13 +62,15 @@ export function Frame({ session, onSession, onLeave, ...choice }: Props) {
   useEffect(() => {
     document.title = `${words.pages[page]} · ${words.title}`;
   }, [page, words]);
-  const [action, setAction] = useState<Action | undefined>();
+  // A running script may ask while a dialog is open. It must not replace what the user is confirming.
+  const [[action], setActions] = useState<readonly Action[]>([]);
+  const openAction = useCallback((next: Action) => setActions((all) => [...all, next]), []);
   const closeAction = (): void => {
-    setAction(undefined);
+    setActions((all) => all.slice(1));
     action?.onClose?.();
   };
   return (
-    <ActionContext.Provider value={setAction}>
+    <ActionContext.Provider value={openAction}>
       <div class="frame">
         <header class="top">
           <button
@@ -101,7 +103,7 @@ export function Frame({ session, onSession, onLeave, ...choice }: Props) {
         </DropNotices>
         {page !== 'query' && <footer class="release">{live.state?.here['dnode']?.release}</footer>}
         {action !== undefined && (
-          <ActionDialog action={action} session={session} onClose={closeAction} />
+          <ActionDialog key={action} action={action} session={session} onClose={closeAction} />
         )}
       </div>
     </ActionContext.Provider>

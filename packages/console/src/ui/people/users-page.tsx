@@ -17,7 +17,7 @@ interface Props {
 }
 
 const EVERY_MS = 15_000;
-const PRIVILEGES = ['read', 'write', 'super'] as const;
+const PRIVILEGES = ['read', 'write'] as const;
 
 function addUser({ people }: Words, onDone: () => void): Action {
   return {
