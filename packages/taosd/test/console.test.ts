@@ -447,7 +447,10 @@ test('a skewed database is balanced by a job, its backup is listed, and its outa
   await page.getByText('No split or move is needed').waitFor();
   expect(await sql(dnode, 'show d.vgroups')).toHaveLength(2);
   await page.getByRole('link', { name: 'Recovery' }).click();
-  await page.getByText('Take one with').waitFor();
+  await page
+    .locator('.list', { hasText: /^Backups/u })
+    .getByText(/^No/u)
+    .waitFor();
   await sql(dnode, 'backup database d');
   await page.getByRole('button', { name: 'Refresh' }).click();
   await page.getByRole('group', { name: 'Backups' }).getByText('complete').waitFor();
