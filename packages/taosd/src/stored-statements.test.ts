@@ -123,7 +123,7 @@ test('a tag is protected through the rollups that copy it', async () => {
 });
 
 test('a rename may repair a rule, and a topic needs nothing of a new table', async () => {
-  const { refusal } = await start(
+  const { server, refusal } = await start(
     ...tables('d'),
     'create alert a every 1m as select max(w) as w from q',
     'create topic t as select x from q',
@@ -132,6 +132,11 @@ test('a rename may repair a rule, and a topic needs nothing of a new table', asy
   );
   expect(await refusal('alter table q rename column typo w')).toBeUndefined();
   expect(await refusal('alter table q drop column x')).toBeUndefined();
+  const missing = (await server.sql('show statements')).map((row) => [row[0], row[10]]);
+  expect(missing).toEqual([
+    ['topic', 'd.q'],
+    ['alert', ''],
+  ]);
 });
 
 test('only a superuser restores for another owner, and others see only what they may read', async () => {
@@ -149,8 +154,8 @@ test('only a superuser restores for another owner, and others see only what they
   expect(await refusal('restore statement as create database x')).toContain('topic or alert');
   await server.sql(`restore statement owner eve as ${topic}`, 'eve');
   const rows = [
-    ['topic', 't', 'd', 'eve', 1, 'd', 'UTC', 2, clock.now(), 'd.p.y', topic],
-    ['stream', 'hr.r', 'hr', 'eve', 0, 'd', 'UTC', 3, 5, 'd.p.x, hr.r.n', stream],
+    ['topic', 't', 'd', 'eve', 1, 'd', 'UTC', 2, clock.now(), 'd.p.y', '', topic],
+    ['stream', 'hr.r', 'hr', 'eve', 0, 'd', 'UTC', 3, 5, 'd.p.x, hr.r.n', '', stream],
   ];
   expect(await server.sql('show statements')).toEqual(rows);
   expect(await server.sql('show statements', 'eve')).toEqual(rows.slice(0, 1));

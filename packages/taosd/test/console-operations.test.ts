@@ -244,3 +244,16 @@ test("the server's history is charted, and a failed query shows its error", asyn
   await page.locator('.server-charts header select').selectOption({ index: 0 });
   await page.locator('.server-charts').getByText('out of order').waitFor();
 });
+
+test('a topic whose table was dropped says so', async () => {
+  await run(
+    'create database lost',
+    'create table lost.t (ts timestamp, v int)',
+    'create topic lost as select v from lost.t',
+    'drop table lost.t',
+  );
+  const page = await visit('streams');
+  await until(async () =>
+    expect(await list(page, 'Topics').innerText()).toContain('its table lost.t was dropped'),
+  );
+});

@@ -93,6 +93,9 @@ export const operationsEn = {
     title: 'Topics',
     none: 'None in the databases that you may read. Create one on the Query page: create topic hot as select * from d.m where v > 80',
     topic: 'Topic',
+    missing: (table: string) =>
+      `Failing: its table ${table} was dropped. Undrop it, or create the topic again.`,
+    unchecked: (error: string) => `Its table could not be checked: ${error}`,
     created: 'Created',
     drop: 'Drop',
     dropTitle: (topic: string) => `Drop topic ${topic}`,
@@ -219,6 +222,8 @@ export const operationsZh: typeof operationsEn = {
     title: '主题',
     none: '您有权读取的数据库中没有主题。可在“查询”页创建：create topic hot as select * from d.m where v > 80',
     topic: '主题',
+    missing: (table) => `运行失败：表 ${table} 已被删除。请撤销删除，或重新创建主题。`,
+    unchecked: (error) => `无法检查它的表：${error}`,
     created: '创建时间',
     drop: '删除',
     dropTitle: (topic) => `删除主题 ${topic}`,

@@ -14,6 +14,9 @@ import { tableMeta } from '../catalog/tables.ts';
 import type { SdbState } from '../sdb/state.ts';
 import type { StoredEntry } from '../sdb/stored-statements.ts';
 
+/** Their tables are the coordinator's, and are not in the catalog. */
+const SYSTEM_DATABASES = ['information_schema', 'performance_schema'];
+
 /** A column or tag that a stored statement needs. */
 export interface Need {
   readonly table: TableMeta;
@@ -35,6 +38,8 @@ export class Needs {
   readonly entry: StoredEntry;
   /** The existing tables that it reads. */
   readonly sources: readonly TableMeta[];
+  /** The dropped tables that it reads. */
+  readonly missing: readonly Pick<TableMeta, 'db' | 'name'>[];
   /** The result table of a continuous query. */
   readonly target: TableMeta | undefined;
   readonly #state: SdbState;
@@ -46,9 +51,15 @@ export class Needs {
     this.#state = state;
     this.#select = queryOfStored(statement);
     const named = this.#select === undefined ? [] : tablesOf(this.#select);
-    this.sources = named
-      .flatMap((table) => this.#tableOf(table) ?? [])
-      .filter(({ uid }) => uid === (entry.sourceUid ?? uid));
+    // A topic does not read a new table of its table's name.
+    const found = named.map((name) => {
+      const table = this.#tableOf(name);
+      return table?.uid === (entry.sourceUid ?? table?.uid) ? table : undefined;
+    });
+    this.sources = found.filter((table) => table !== undefined);
+    this.missing = named
+      .map(({ db = entry.sessionDb ?? '', name }) => ({ db, name }))
+      .filter(({ db }, at) => found[at] === undefined && !SYSTEM_DATABASES.includes(db));
     this.target = statement.kind === 'createStream' ? this.#tableOf(statement.table) : undefined;
   }
 

@@ -9,7 +9,7 @@ import { int, rowsResult, text, time, tinyint, type Cell } from '../show/rows.ts
 import { Needs } from './needs.ts';
 import { STORED_SQL_BYTES } from './new-stored.ts';
 
-const NEEDS_CHARACTERS = 4096;
+const LIST_CHARACTERS = 4096;
 /** Room for what precedes the select of a continuous query. */
 const HEAD_BYTES = 1024;
 
@@ -23,7 +23,8 @@ const COLUMNS = [
   text('timezone', 256),
   int('dialect'),
   time('create_time'),
-  text('needs', NEEDS_CHARACTERS * 3),
+  text('needs', LIST_CHARACTERS * 3),
+  text('missing_tables', LIST_CHARACTERS * 3),
   text('sql', HEAD_BYTES + STORED_SQL_BYTES),
 ];
 
@@ -37,8 +38,9 @@ export async function showStatements(context: Context, session: Session): Promis
     const state = stateOf(context);
     const { kind, name, db, sessionDb = '', timezone, dialect, created, sql } = entry;
     const owner = [entry.user, Number(ownerMayRun(state, entry))];
-    const needs = needsText(new Needs(state, entry), user);
-    rows.push([kind, name, db, ...owner, sessionDb, timezone, dialect, created, needs, sql]);
+    const needs = new Needs(state, entry);
+    const lists = [columnsOf(needs, user), needs.missing.map(printTableName)].map(listText);
+    rows.push([kind, name, db, ...owner, sessionDb, timezone, dialect, created, ...lists, sql]);
   }
   return rowsResult(COLUMNS, rows);
 }
@@ -56,13 +58,16 @@ function ownerMayRun({ users, dbs }: SdbState, entry: StoredEntry): boolean {
   return accessesOfStored(entry).every((one) => !dbs.has(one.db) || mayAccess(owner, one));
 }
 
-function needsText(needs: Needs, user: UserRights): string {
-  const names = [...new Set([...needs.reads().flatMap((use) => use ?? []), ...needs.writes()])]
+function columnsOf(needs: Needs, user: UserRights): string[] {
+  return [...new Set([...needs.reads().flatMap((use) => use ?? []), ...needs.writes()])]
     .filter(({ table: { db } }) => mayAccess(user, { db, right: 'any' }))
     .map(({ table, name }) => {
       const schema = printTableName({ db: table.db, name: table.stableName ?? table.name });
       return `${schema}.${printName(name)}`;
     });
+}
+
+function listText(names: readonly string[]): string {
   const all = names.join(', ');
-  return all.length <= NEEDS_CHARACTERS ? all : `${all.slice(0, NEEDS_CHARACTERS - 1)}…`;
+  return all.length <= LIST_CHARACTERS ? all : `${all.slice(0, LIST_CHARACTERS - 1)}…`;
 }

@@ -17,6 +17,7 @@ export function Subscriptions({ session }: { readonly session: Session }) {
   const { topics } = useWords();
   const listing = useRows(session, 'show topics', EVERY_MS);
   const offsets = useRows(session, 'show subscriptions', EVERY_MS);
+  const statements = useRows(session, 'show statements', EVERY_MS);
   const mayWrite = useMayWrite(session);
   const writable = new Set(listing.rows?.filter(mayWrite).map((row) => String(row['topic_name'])));
   const drop = (name: string): Action => ({
@@ -30,7 +31,12 @@ export function Subscriptions({ session }: { readonly session: Session }) {
     { header: topics.topic, cell: (row) => row['topic_name'] },
     {
       header: 'SQL',
-      cell: (row) => <Statement sql={row['sql']} facts={[row['db_name'], row['user']]} />,
+      cell: (row) => (
+        <>
+          <Statement sql={row['sql']} facts={[row['db_name'], row['user']]} />
+          <TopicError topic={row} statements={statements} />
+        </>
+      ),
     },
     timeColumn(topics.created, 'create_time', session),
     {
@@ -48,6 +54,21 @@ export function Subscriptions({ session }: { readonly session: Session }) {
       <Consumers offsets={offsets} session={session} />
     </>
   );
+}
+
+function TopicError({
+  topic,
+  statements,
+}: {
+  readonly topic: Row;
+  readonly statements: Listing<Row>;
+}) {
+  const { topics } = useWords();
+  const { rows, errorMessage } = statements;
+  if (errorMessage !== '') return <p class="hint">{topics.unchecked(errorMessage)}</p>;
+  const own = rows?.find(({ kind, name }) => kind === 'topic' && name === topic['topic_name']);
+  const table = String(own?.['missing_tables'] ?? '');
+  return table === '' ? null : <p class="trouble">{topics.missing(table)}</p>;
 }
 
 function LagText({ vgroups }: { readonly vgroups: readonly Row[] }) {
