@@ -49,7 +49,8 @@ export function findTime(
     );
   }
   const clock = clockOf(source, columns);
-  const [unused] = clock === undefined ? timesOfDay(source, columns) : [];
+  const [unused] =
+    clock === undefined ? [...timesOfDay(source, columns), ...namedAsClock(source, columns)] : [];
   if (unused !== undefined)
     notes.push(
       `column ${unused.name} is not read as the time of day; if it is, set time='${source.name},${unused.name}'`,
@@ -92,6 +93,15 @@ function timesOfDay(date: FileColumn, columns: readonly FileColumn[]): FileColum
   return columns
     .filter(({ profile }) => profile.timesOfDay > 0 && profile.timesOfDay * 2 >= profile.values)
     .sort((a, b) => distance(a) - distance(b));
+}
+
+/** Columns beside a date whose name suggests a time of day, although values such as `0800` do not. */
+function namedAsClock(date: FileColumn, columns: readonly FileColumn[]): FileColumn[] {
+  if (!date.profile.isDay) return [];
+  return columns.filter(
+    ({ index, heading, profile }) =>
+      index === date.index + 1 && !profile.isDate && CLOCK.exec(heading)?.[0] === heading,
+  );
 }
 
 /** `07:45` may be a duration. It is the time of day if its name says so, or if the date alone does not tell rows apart. */

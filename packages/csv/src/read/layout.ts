@@ -1,5 +1,6 @@
 /** Finds the table in the first records of a file: title lines, the header, lines of units, and the first row of data. */
 import type { ImportOptions } from '../options.ts';
+import { mentionsZone } from '../time/header-hints.ts';
 import { fieldKind, isTimeKind, isTimeName } from '../values/field-kind.ts';
 import { usualWidth } from './dialect.ts';
 import type { CsvRecord } from './record-reader.ts';
@@ -122,7 +123,10 @@ function findHeader(
     const isTimeKey = key !== null && isTimeName(key);
     if (filledWidth(record) * 2 <= filled && filled > 1 && !isTimeKey) continue;
     const isAfterGap = header !== undefined && !before.some(({ line }) => line === record.line - 1);
-    const score = names.size + (isTimeKey ? 0.5 : 0) - (isComment(record) ? 0.25 : 0);
+    // `Time zone,UTC` has as many names as the header of two columns.
+    const isZone = names.size === 2 && mentionsZone(record.fields[0] ?? '');
+    const score =
+      names.size + (isTimeKey ? 0.5 : 0) - (isComment(record) ? 0.25 : 0) - Number(isZone);
     if (score > bestScore || (score === bestScore && isAfterGap))
       [header, bestScore] = [record, score];
   }

@@ -16,9 +16,10 @@ const MAX_LENGTH = 200;
 const IANA =
   /\b(?:Africa|America|Antarctica|Asia|Atlantic|Australia|Canada|Etc|Europe|Indian|Pacific|US)\/[\w/+-]{2,40}/i;
 /** `gmt_create` and `gmt_modified` are customary names for local times. */
-const UTC = /\b(?:UTC|GMT(?! (?:creat|modif|updat))|Zulu)(?![a-z])|[([](?:Z|UT)[)\]]/i;
+const UTC =
+  /(?:\b|time|date|stamp)(?:UTC|GMT(?! (?:creat|modif|updat))|Zulu)(?:time|date|(?![a-z]))|[([](?:Z|UT)[)\]]/i;
 const OFFSET =
-  /(?:\b(?:UTC|GMT)[ (]{0,2}|(?:^|[([ ])(?=[+-]\d\d:?\d\d))([+-]) ?(\d\d?)(?::?(\d\d)|(\.\d\d?))?(?!\d)/i;
+  /(?:(?:UTC|GMT)[ (]{0,2}|(?:^|[([ ])(?=[+-]\d\d:?\d\d))([+-]) ?(\d\d?)(?::?(\d\d)|(\.\d\d?))?(?!\d)/i;
 const ZONE_LABEL =
   /time[ _-]?zone|zeitzone|时区|\btz\b|(?:utc|gmt)[ _]offset|\btime(?:stamp)?s (?:are|in)\b/i;
 /** Names of one offset all year. */
@@ -71,7 +72,7 @@ export function zoneInHeading(text: string): StatedZone | undefined {
   const [, ...hours] = AMBIGUOUS.find(([pattern]) => pattern.test(words)) ?? [];
   if (hours.length > 0) return { text, hours };
   // In `time_gmt_06_00`, the sign is lost.
-  if (/\b(?:UTC|GMT)[ .]{0,2}(?:0?[1-9]|plus|minus)/i.test(words)) return { text };
+  if (/(?:UTC|GMT)[ .]{0,2}(?:0?[1-9]|plus|minus)/i.test(words)) return { text };
   const fixed = UTC.test(words) ? 'UTC' : FIXED.find(([pattern]) => pattern.test(words))?.[1];
   return fixed === undefined ? undefined : { text, zone: timeZone(fixed) };
 }

@@ -24,6 +24,10 @@ test.each([
   ['time_utc', '12:00'],
   ['TimestampUtc', '12:00'],
   ['UTCTime', '12:00'],
+  ['utctime', '12:00'],
+  ['dateutc', '12:00'],
+  ['timegmt+8', '04:00'],
+  ['Time zone;America/New_York\ntime', '16:00'],
   ['Time (Z)', '12:00'],
   ['时间（UTC+8）', '04:00'],
   ['北京时间', '04:00'],
@@ -60,6 +64,11 @@ test.each<[string, string, string, RegExp]>([
   const { times, said } = await read(header, [NOON], { options: { timezone } });
   expect(times).toEqual([`2024-05-13 ${utc}`]);
   expect(said).toMatch(note);
+});
+
+test('digits that may be the time of day get a note', async () => {
+  const { said } = await read('date;time', ['20240131;0800', '20240131;0900']);
+  expect(said).toContain("set time='date,time'");
 });
 
 test('the option is for the local column if another one names its zone', async () => {
