@@ -78,6 +78,8 @@ function readText(name: ParameterName, row: TextParameter, { words, isCut }: Con
     );
   if (isCut && rest.length === 0)
     return { value, ...warning('the value ends at #; put a value with # between @ signs') };
+  if (/^[“”„‘’«]/u.test(value))
+    return { value, ...warning('typographic quotes are part of the value; quote with " or @') };
   if (row.type === 'folder' && /^~|\$/u.test(value))
     return { value, ...warning('~ and $ are not expanded, they are part of the name') };
   return { value };
