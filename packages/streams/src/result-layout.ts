@@ -8,6 +8,7 @@ import type { StreamPlan } from '@tdnode/query';
 import { printTableName } from '@tdnode/sql';
 import {
   columnActions,
+  hasResultNames,
   linkTags,
   matchColumns,
   tagActions,
@@ -44,11 +45,17 @@ export async function resultMeta(
  */
 export async function fitResultTable(
   definition: StreamDefinition,
-  { columns: results, tags = [], hasStar }: StreamPlan,
+  { columns: results, tags = [], hasStar, hasInnerStar }: StreamPlan,
   known: readonly TagLink[] | undefined,
   { mnode, session }: { readonly mnode: MnodeService; readonly session: Session },
 ): Promise<ResultLayout> {
   const before = await resultMeta(definition, mnode);
+  const own = before.schema.columns;
+  if (hasInnerStar && results.length > own.length && !hasResultNames(results, own))
+    throw invalidOperation(
+      'invalid column name',
+      `* has gained a column, so the results no longer match the named columns of ${printTableName(before)}: create the query again without *`,
+    );
   const actions = [
     ...tagActions(tags, before.schema.tags, known),
     ...columnActions(results, before.schema.columns, hasStar),

@@ -2,7 +2,7 @@
  * Matches the results and source tags of a continuous query with the schema of its result table, and lists the `alter table`
  * actions that make them fit. Pure.
  */
-import { declaredType, isStringType, type Column } from '@tdnode/common';
+import { SqlType, declaredType, isStringType, type Column } from '@tdnode/common';
 import { printName } from '@tdnode/sql';
 
 /** A result or a tag, as a table would declare it. */
@@ -21,12 +21,22 @@ export function matchColumns(
 ): (Column | undefined)[] {
   const names = new Set(results.slice(1).map(({ name }) => name));
   const named = new Map(columns.slice(1).map((column) => [column.name, column]));
-  const isByName = hasStar && [...names].some((name) => named.has(name));
+  const isByName = hasStar && hasResultNames(results, columns);
   return results.map(({ name }, at) => {
     const own = columns[at];
     if (at === 0) return own;
     return named.get(name) ?? (isByName || names.has(own?.name ?? '') ? undefined : own);
   });
+}
+
+/**
+ * Whether the columns for a `*` are named after its results, and not by the user. The result for the
+ * source's time decides, because it cannot have been added later.
+ */
+export function hasResultNames(results: readonly Field[], columns: readonly Column[]): boolean {
+  const values = results.slice(1);
+  const time = values.find(({ type }) => type === SqlType.TIMESTAMP);
+  return (time ? [time] : values).some(({ name }) => columns.some((own) => own.name === name));
 }
 
 /** Widens the columns that are narrower than their results, and adds those that a `*` has gained. */

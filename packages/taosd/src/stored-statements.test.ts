@@ -101,6 +101,12 @@ test.each([
     'q drop column w',
     '(drop stream s)',
   ],
+  [
+    'table r as select sum(x) n from p partition by tbname interval(1m)',
+    'p rename tag g n',
+    'p rename tag g k',
+    'has a result named n',
+  ],
 ])('create %s: refuses %s, and allows %s', async (create, harmful, harmless, reason) => {
   const { run, refusal } = await start(...tables('d'), `create ${create}`);
   const detail = await refusal(`alter table ${harmful}`);

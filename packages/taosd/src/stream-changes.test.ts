@@ -177,6 +177,26 @@ test('last(*) follows the columns of its source', async () => {
   await server.close();
 });
 
+test('the named columns of last(*) keep their values when the source changes', async () => {
+  const named = 'r (ts timestamp, t timestamp, n int, word binary(4)';
+  const { server } = await rollup(`${named})`, 'last(*)');
+  await expect(server.sql('alter stable s drop column v')).rejects.toThrow('continuous query: d.r');
+  await server.sql('alter stable s add column code bigint');
+  await server.sql("insert into x values (now, 2, 'b', 7)");
+  await settle(server);
+  expect(await server.sql('select n, word, last_code_ from r')).toEqual([
+    [1, 'ok', null],
+    [2, 'b', 7],
+  ]);
+  await server.close();
+
+  const { server: shifted } = await rollup(`${named}, k bigint)`, 'last(*), count(*)');
+  await shifted.sql('alter stable s add column code bigint');
+  await settle(shifted);
+  expect((await stateOf(shifted))['error']).toContain('* has gained a column');
+  await shifted.close();
+});
+
 test('a tag that the result table cannot take is reported, and the query goes on', async () => {
   const { server } = await rollup('r', 'sum(v) as total');
   await server.sql('alter stable s add tag total int');

@@ -344,7 +344,7 @@ test('stored statements come back with their owner, database, zone, dialect and 
   for (const create of [
     'table sagg.e (day timestamp, total double) as select sum(e.kwh) from e interval(1d)',
     'stream sstream watermark 5s into sagg.h as select max(kwh) from e partition by tbname interval(1h)',
-    "topic stopic as select ts, kwh*2 from e where ts > '2024-01-01 00:00:00'",
+    "topic stopic as select ts, kwh*2 from e where ts > '2024-01-01 00:00:00' and tbname <> 'e'",
     'alert salert every 1h as select max(kwh) from e having max(kwh) > (select max(total) from sagg.e)',
   ])
     await client.execute(`restore statement owner sowner as create ${create}`, {
@@ -370,7 +370,9 @@ test('stored statements come back with their owner, database, zone, dialect and 
     'alert salert is left out, because the original in sraw',
   );
   await run('drop database sraw', 'drop database sagg', 'drop user sowner');
-  expect((await dump(renaming)).err).toContain('topic stopic belongs to root instead of sowner');
+  const { err } = await dump(renaming);
+  expect(err).toContain('topic stopic belongs to root instead of sowner');
+  expect(err).toContain("topic stopic still has the string 'e'");
   expect((await statementsIn('sraw2', 'sagg2')).map((row) => [row[1], row[9]])).toEqual([
     ['stopic', 'sraw2.f.ts, sraw2.f.kwh'],
     ['salert', 'sraw2.f.kwh, sagg2.e.total'],

@@ -10,7 +10,6 @@ import {
   requireAccessTo,
   syntaxError,
   type Column,
-  type Schema,
 } from '@tdnode/common';
 import type { AdminResult, SdbRecord, Session, StreamDefinition } from '@tdnode/contracts';
 import type { CreateStream, DropStream, Kill } from '@tdnode/sql';
@@ -58,11 +57,7 @@ export async function createStream(
       ...(options === undefined ? {} : { options }),
     });
   const db = requireDb(context, table.db, session);
-  const wanted = defineColumns(columns);
-  const uid = resultTable(db, statement, {
-    columns: wanted,
-    tags: tags === undefined ? [] : defineTags(tags, wanted),
-  });
+  const uid = resultTable(db, statement);
   if (uid !== undefined) {
     await commit(context, recordsOf(db, uid));
     return done;
@@ -107,25 +102,17 @@ export async function dropStream(
 
 /**
  * Returns the uid of an existing table that has a matching schema and no continuous query, or
- * undefined. The table of a restored query may have the names and further columns that its user
- * chose. The query adds the tags that it lacks.
+ * undefined. A restored query takes its table as it is, since either may have changed since they
+ * were created.
  */
-function resultTable(
-  db: DbState,
-  { table, origin }: CreateStream,
-  { columns, tags }: Pick<Schema, 'columns' | 'tags'>,
-): number | undefined {
-  const meta = tableMeta(db, table.name);
-  const kind = tags.length === 0 ? 'normal' : 'stable';
+function resultTable(db: DbState, statement: CreateStream): number | undefined {
+  const meta = tableMeta(db, statement.table.name);
+  const kind = statement.tags === undefined ? 'normal' : 'stable';
   if (meta?.kind !== kind || db.streams.has(meta.uid)) return undefined;
+  if (statement.origin !== undefined) return meta.uid;
   const { schema } = meta;
-  if (origin !== undefined) {
-    const fits = columns.every(
-      ({ name, type }, i) =>
-        (schema.columns.find((own) => own.name === name) ?? schema.columns[i])?.type === type,
-    );
-    return fits ? meta.uid : undefined;
-  }
+  const columns = defineColumns(statement.columns!);
+  const tags = statement.tags === undefined ? [] : defineTags(statement.tags, columns);
   const hasColumns =
     schema.columns.length === columns.length &&
     columns.every((column, i) => isAlike(column, schema.columns[i]!));

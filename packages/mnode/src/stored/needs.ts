@@ -1,4 +1,4 @@
-import type { Column, Schema } from '@tdnode/common';
+import { SqlType, type Column, type Schema } from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
 import {
   columnUses,
@@ -63,10 +63,20 @@ export class Needs {
     this.target = statement.kind === 'createStream' ? this.#tableOf(statement.table) : undefined;
   }
 
-  /** Whether it is a continuous query, such as of `last(*)`, that names its results after all columns. */
-  get followsColumns(): boolean {
-    if (this.target === undefined) return false;
-    return this.#select!.branches[0]!.items.some(({ expression }) => expandedStar(expression));
+  /**
+   * For a continuous query of `last(*)` or the like, how its results find their columns: by name or,
+   * if the user has named those, by position.
+   */
+  get starMatching(): 'name' | 'position' | undefined {
+    const { target, sources } = this;
+    const items = target === undefined ? [] : this.#select!.branches[0]!.items;
+    const call = items.find(({ expression }) => expandedStar(expression))?.expression;
+    if (call?.kind !== 'call') return undefined;
+    const time = target!.schema.columns.slice(1).find(({ type }) => type === SqlType.TIMESTAMP);
+    // With `keepColumnName`, a result has the name of its column.
+    const isKept = time?.name === sources[0]?.schema.columns[0]!.name;
+    const isGenerated = time === undefined || /^_w|_$/.test(time.name);
+    return isKept || isGenerated ? 'name' : 'position';
   }
 
   /** What each of its names stands for, now or after a change. See `columnUses`. */
@@ -89,7 +99,7 @@ export class Needs {
   /** The columns that hold its results. Those after them were added by a user. */
   writes(): Need[] {
     const { target } = this;
-    if (target === undefined || this.followsColumns) return [];
+    if (target === undefined || this.starMatching !== undefined) return [];
     const { items, partitionBy } = this.#select!.branches[0]!;
     const tags = (this.sources[0] ?? target).schema.tags.map(({ name }) => name);
     const keys = ['_wstart', ...(partitionBy.length > 0 ? ['tbname', ...tags] : [])];

@@ -38,9 +38,13 @@ export function protectStored(
       ? `${describeStored(needs.entry)} ${reason} (${dropStatementOf(needs)})`
       : `a statement of user ${needs.entry.user} in another database needs it`,
   );
-  const { kind } = conflicts[0]!.needs.entry;
+  // Some clients show no detail, so the message names the first.
+  const { entry } = conflicts[0]!.needs;
+  const kind = { stream: 'a continuous query', topic: 'a topic', alert: 'an alert rule' }[
+    entry.kind
+  ];
   throw invalidOperation(
-    `name is used by ${{ stream: 'a continuous query', topic: 'a topic', alert: 'an alert rule' }[kind]}`,
+    `name is used by ${kind}${mayList(user, entry) ? `: ${entry.name}` : ''}`,
     `${reasons.join('; ')}. Copy the text from show statements, drop the statement, alter the table, and create it again`,
   );
 }
@@ -63,12 +67,17 @@ function conflictOf(needs: Needs, table: TableMeta, removal: Removal): string | 
   const { schemaUid, schema } = table;
   const what = `${name} of ${printTableName(table)}`;
   const position = schema.columns.findIndex((column) => column.name === name);
-  const losesResults = needs.followsColumns && newName !== undefined && position >= 0;
+  const losesResults =
+    position >= 0 && needs.starMatching === (newName === undefined ? 'position' : 'name');
   const isWritten =
     (losesResults && position > 0) || needs.writes().some((one) => one.name === name);
   if (needs.target?.schemaUid === schemaUid && isWritten) return `writes ${what}`;
   if (!needs.sources.some((source) => source.schemaUid === schemaUid)) return undefined;
   if (losesResults) return `reads ${what}`;
+  const copy = needs.target?.kind === 'stable' && position < 0 ? needs.target : undefined;
+  const isCopied = copy?.schema.tags.some((tag) => tag.name === name) === true;
+  if (isCopied && copy.schema.columns.some((column) => column.name === newName))
+    return `has a result named ${newName}`;
   const altered = (columns: readonly Column[]): Column[] =>
     columns.flatMap((column) => {
       if (column.name !== name) return column;

@@ -42,6 +42,8 @@ export interface StreamPlan {
    * schema.
    */
   readonly hasStar: boolean;
+  /** Other results follow such a call, so a new source column shifts them. */
+  readonly hasInnerStar: boolean;
   readonly windows: WindowCutter;
   /** The inclusive bounds that `where` puts on stored times; undefined if unbounded. */
   readonly from: number | undefined;
@@ -113,6 +115,7 @@ export function planStream(select: SelectStatement, environment: PlanEnvironment
     ),
     tags,
     hasStar: branch.items.some(({ expression }) => expandedStar(expression)),
+    hasInnerStar: branch.items.slice(0, -1).some(({ expression }) => expandedStar(expression)),
     windows: windowCutter(window),
     from: from === MIN_TIME ? undefined : from,
     to: to === MAX_TIME ? undefined : to,

@@ -52,13 +52,14 @@ export async function restoreStatements(
       else output.warn(`${describeStored(dumped)} is left out, because ${obstacle}`);
     } catch (error) {
       if (!(error instanceof TaosError || error instanceof DumpError)) throw error;
-      const why = (error instanceof TaosError && error.detail) || error.message;
+      const detail = error instanceof TaosError ? error.detail : undefined;
+      const why = detail === undefined ? error.message : `${error.message} (${detail})`;
       failures.push(`${describeStored(dumped)} was not restored, ${why}: ${dumped.sql}`);
     }
   }
   const after = await listStatements(clusterCatalog(client));
   for (const wanted of restored)
-    for (const difference of differencesOf(wanted, after))
+    for (const difference of [...differencesOf(wanted, after), ...staleStrings(wanted, renames)])
       output.warn(`${describeStored(wanted)} ${difference}`);
   if (scope.tables === undefined) return failures;
   // A dump of selected tables also lists the statements of other tables, so failures are expected.
@@ -135,6 +136,19 @@ function* differencesOf(wanted: StatementDef, listing: StatementListing): Genera
   if (user !== (wanted.user ?? user)) yield `belongs to ${user} instead of ${wanted.user}`;
   if (found.ownerMayRun === false)
     yield `does not run until ${user} is granted the rights that it needs`;
+}
+
+/** A string is never renamed, since it need not be a table's name. */
+function staleStrings({ sql }: StatementDef, renames: readonly Rename[]): string[] {
+  if (!/tbname/i.test(sql)) return [];
+  return renames
+    .filter(
+      ({ table }) =>
+        table !== undefined && (sql.includes(`'${table}'`) || sql.includes(`"${table}"`)),
+    )
+    .map(
+      ({ table, name }) => `still has the string '${table}', although that table is now ${name}`,
+    );
 }
 
 /** Stream names are unique in a cluster, so that of a query into a renamed table gets a prefix. */
