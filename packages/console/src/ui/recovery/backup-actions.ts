@@ -75,7 +75,7 @@ export function restoreDatabase(context: BackupContext, backup: Row): Action {
 
 /** Restores one table or supertable under its name, by default into a new database. */
 export function restoreTable(context: BackupContext, backup: Row): Action {
-  const { backups, recovery, people } = context.words;
+  const { backups, recovery } = context.words;
   const db = String(backup['db_name']);
   return {
     title: backups.restoreTableTitle(db),
@@ -88,7 +88,7 @@ export function restoreTable(context: BackupContext, backup: Row): Action {
         labels: recovery.kinds,
         value: 'table',
       },
-      { name: 'name', label: people.name },
+      { name: 'name', label: recovery.name },
       { name: 'into', label: backups.into, value: freeName(db, context.databases) },
       ...optionFields(context),
     ],
