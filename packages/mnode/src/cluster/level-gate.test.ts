@@ -3,6 +3,7 @@ import { BUILD_LEVEL, NO_STREAM_OWNER, type SdbRecord } from '@tdnode/contracts'
 import { expect, test } from 'vitest';
 import { applyRecord } from '../sdb/apply.ts';
 import type { DbState } from '../sdb/db-state.ts';
+import { emptyFeed } from '../sdb/feed-state.ts';
 import type { Sdb } from '../sdb/sdb.ts';
 import { emptyState } from '../sdb/state.ts';
 import { LevelGate } from './level-gate.ts';
@@ -45,7 +46,9 @@ test('leaving the level of 0.2.0 gives root the continuous queries of dropped us
   const streams = new Map(
     ['ann', 'dropped', NO_STREAM_OWNER].map((user, uid) => [uid, { ...stream, uid, user }]),
   );
-  state.dbs.set('d', { name: 'd', streams } as unknown as DbState);
+  const schemaByUid = new Map([...streams.keys()].map((uid) => [uid, { name: `r${uid}` }]));
+  const db = { name: 'd', streams, schemaByUid, feed: emptyFeed(), alerts: new Map() };
+  state.dbs.set('d', db as unknown as DbState);
   const liveness = new Liveness({ parameters: defaultParameters, version: '2.1.2.0' });
   const sdb = { state, propose } as unknown as Sdb;
   await new LevelGate(
