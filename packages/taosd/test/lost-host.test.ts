@@ -77,7 +77,13 @@ test('surviving tables can be read by name, and a dump saves them and reports wh
   expect(out).toContain('users are only in a dump of all databases (-A): alice');
   const manifest = readFileSync(path.join(folder, 'left', 'manifest.json'), 'utf8');
   expect(JSON.parse(manifest)).toMatchObject({
-    streams: [{ db: 'd', table: 'd.sums', sql: 'select sum(v) from d.s interval(1d)' }],
+    statements: [
+      {
+        db: 'd',
+        name: 'd.sums',
+        sql: 'create table d.sums as select sum(v) from d.s interval(1d)',
+      },
+    ],
   });
 });
 
