@@ -1,5 +1,5 @@
 /** Times as text that SQL, run in the same zone, reads as the same instant. Pure. */
-import { MS_PER_DAY, type TimeZone } from '@tdnode/common';
+import { clockShiftMs, type TimeZone } from '@tdnode/common';
 
 const MINUTE_MS = 60_000;
 
@@ -15,11 +15,7 @@ export interface TimeDetail {
 
 /** Whether the zone's clocks show this instant's time twice, because they are set back. */
 export function isRepeated(ms: number, zone: TimeZone): boolean {
-  const before = zone.offsetMs(ms - MS_PER_DAY);
-  const after = zone.offsetMs(ms + MS_PER_DAY);
-  if (before <= after) return false;
-  const local = ms + zone.offsetMs(ms);
-  return zone.offsetMs(local - before) === before && zone.offsetMs(local - after) === after;
+  return clockShiftMs(zone, ms + zone.offsetMs(ms)) > 0;
 }
 
 /** `2026-12-18 17:05:09`. A time that occurs twice ends in its offset: `2026-10-25 02:30:00+01:00`. */

@@ -135,7 +135,7 @@ export const logParameters = {
     '/tmp/',
     128,
     'client server strict',
-    'Folder to which sorts spill when they exceed queryBufferSize. Spill files are unlinked and vanish with their query. The default, /tmp/, stands for dataDir/tmp, because /tmp is in memory on many hosts.',
+    'Folder to which queries spill when they exceed queryBufferSize. Spill files are unlinked and vanish with their query. The default, /tmp/, stands for dataDir/tmp, because /tmp is in memory on many hosts.',
   ),
   maxTmpDirGB: float(
     10,

@@ -45,7 +45,7 @@ export const serviceParameters = {
     -1,
     500000000000,
     'server show',
-    'Total memory for the queries of a dnode. -1: 512 MB, or a quarter of memoryLimit if that is less. At most three quarters of memoryLimit. One query may use half of it. Sorts beyond that spill to tempDir; other queries that need more, such as large groupings, fail. `taosd -C` labels it as bytes, as TDengine does.',
+    'Total memory for the queries of a dnode. -1: 512 MB, or a quarter of memoryLimit if that is less. At most three quarters of memoryLimit. One query may use half of it. Sorts, groups and joins beyond that spill to tempDir; other queries that need more fail. `taosd -C` labels it as bytes, as TDengine does.',
     'MB',
   ),
   queryTimeout: int32(
@@ -76,7 +76,7 @@ export const serviceParameters = {
     '',
     96,
     'client server show clusterWide strict',
-    'Time zone of timestamp literals, printed times and calendar windows. An IANA name, or a POSIX offset such as UTC-8 (eight hours east of UTC). A label in parentheses may follow, and is ignored.',
+    'Time zone of timestamp literals, printed times and calendar windows. An IANA name, an offset such as -06:00 (west of UTC), or a POSIX offset such as UTC-8 (eight hours east of UTC). A label in parentheses may follow, and is ignored.',
   ),
   locale: text('', 64, 'client server show unused', 'Strings are always UTF-8.'),
   charset: text(
