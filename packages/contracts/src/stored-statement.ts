@@ -1,4 +1,4 @@
-import type { SqlDialect } from '@tdnode/common';
+import { invalidOperation, type SqlDialect } from '@tdnode/common';
 import type { Session } from './services/catalog.ts';
 
 /**
@@ -15,6 +15,15 @@ export interface StoredStatement {
   readonly dialect: SqlDialect;
   /** Ms since 1970. It is the value of `now`, except in an alert rule. */
   readonly created: number;
+}
+
+/** The most bytes of a stored text. Release 0.2.0 passes no longer one between dnodes. */
+export const STORED_SQL_BYTES = 16_384;
+
+/** Throws if the text is too long to store. */
+export function checkStoredLength(sql: string): void {
+  if (Buffer.byteLength(sql) > STORED_SQL_BYTES)
+    throw invalidOperation('sql too long', `the limit is ${STORED_SQL_BYTES} bytes`);
 }
 
 /** The session in which a stored statement runs. */

@@ -10,7 +10,7 @@ import {
   type TaosError,
   type TimeZone,
 } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/contracts';
+import { checkStoredLength, type AdminResult, type Session } from '@tdnode/contracts';
 import { planStream, type PlanColumn } from '@tdnode/query';
 import { printStreamHead, tablesOf, type CreateStream } from '@tdnode/sql';
 import { endOffsets } from './feed/table-offsets.ts';
@@ -54,6 +54,8 @@ async function completeStream(
 ): Promise<string> {
   const { select, table } = statement;
   const sql = text.slice(select.start, select.end);
+  // An mnode of release 0.2.0 relies on this check.
+  checkStoredLength(sql);
   const planEnvironment = await planEnvironmentOf(select, session, environment);
   const { columns, tags } = planStream(select, planEnvironment);
   const db = await environment.mnode.database(table.db ?? session.db ?? '');

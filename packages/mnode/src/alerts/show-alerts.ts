@@ -1,10 +1,9 @@
 /** `show alerts` and `show alert states`, for the databases that the user may read. */
 import { mayAccess } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/contracts';
+import { STORED_SQL_BYTES, type AdminResult, type Session } from '@tdnode/contracts';
 import { requireUser, type Context } from '../context.ts';
 import { alertKey } from '../sdb/alert-state.ts';
 import { bigint, int, rowsResult, text, time, type Cell } from '../show/rows.ts';
-import { STORED_SQL_BYTES } from '../stored/new-stored.ts';
 import { ALERT_TEXT_BYTES } from './alert-rules.ts';
 import type { AlertStore, AlertSummary } from './alert-store.ts';
 

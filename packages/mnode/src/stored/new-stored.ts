@@ -1,10 +1,6 @@
-import { invalidOperation } from '@tdnode/common';
-import type { Session, StoredStatement } from '@tdnode/contracts';
+import { checkStoredLength, type Session, type StoredStatement } from '@tdnode/contracts';
 import type { CreateStored } from '@tdnode/sql';
 import { requireSuperRight, requireUser, type Context } from '../context.ts';
-
-/** The most bytes of a stored text. Release 0.2.0 passes no longer one between dnodes. */
-export const STORED_SQL_BYTES = 16_384;
 
 /**
  * Returns the stored form of a `create` statement that was parsed from `text`. A continuous query
@@ -18,8 +14,7 @@ export function newStored(
 ): StoredStatement & { readonly sessionDb: string } {
   const { start, end } = statement.kind === 'createStream' ? statement.select : statement;
   const sql = text.slice(start, end);
-  if (Buffer.byteLength(sql) > STORED_SQL_BYTES)
-    throw invalidOperation('sql too long', `the limit is ${STORED_SQL_BYTES} bytes`);
+  checkStoredLength(sql);
   const now = context.clock.now();
   const { owner: user = session.user, created = now } = statement.origin ?? {};
   if (user !== session.user) requireSuperRight(context, session);

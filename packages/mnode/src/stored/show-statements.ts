@@ -1,13 +1,12 @@
 /** `show statements`: all that is needed to create each stored statement again. */
 import { mayAccess, yieldToEventLoop, type UserRights } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/contracts';
+import { STORED_SQL_BYTES, type AdminResult, type Session } from '@tdnode/contracts';
 import { printName, printTableName } from '@tdnode/sql';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import type { SdbState } from '../sdb/state.ts';
 import { accessesOfStored, storedStatements, type StoredEntry } from '../sdb/stored-statements.ts';
 import { int, rowsResult, text, time, tinyint, type Cell } from '../show/rows.ts';
 import { Needs } from './needs.ts';
-import { STORED_SQL_BYTES } from './new-stored.ts';
 
 const LIST_CHARACTERS = 4096;
 /** Room for what precedes the select of a continuous query. */
