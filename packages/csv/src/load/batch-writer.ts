@@ -37,7 +37,7 @@ export class BatchWriter {
   add(row: Row): boolean {
     const isNew = !this.#destinations.has(row.destination);
     const bytes =
-      utf8Length(row.destination.rowStart) +
+      row.destination.rowStartBytes +
       row.time.length +
       utf8Length(row.values) +
       (isNew ? row.destination.clauseBytes : 0);

@@ -19,6 +19,7 @@ export interface Destination {
   readonly clauseBytes: number;
   /** What precedes the timestamp in each row. */
   readonly rowStart: string;
+  readonly rowStartBytes: number;
   readonly tags: string;
   readonly firstLine: number;
   readonly seen: SeenTimes;
@@ -138,10 +139,12 @@ export class RowConverter {
     const clause = detached(this.#clauseOf(tags, fields));
     const named =
       name === undefined ? [] : [stringLiteral(name), ...(tags === '' ? [] : [tags]), ''];
+    const rowStart = detached(`(${named.join(',')}`);
     const destination = {
       clause,
       clauseBytes: utf8Length(clause),
-      rowStart: detached(`(${named.join(',')}`),
+      rowStart,
+      rowStartBytes: utf8Length(rowStart),
       tags: detached(tags),
       firstLine: line,
       seen: this.repeats.addTable(),
