@@ -87,7 +87,7 @@ export { NameMap } from './names/name-map.ts';
 export type { NameList } from './names/name-map.ts';
 export { tableKey } from './names/table-key.ts';
 export type { TimeZone } from './time/time-zone.ts';
-export { clockShiftMs, localToUtcMs, timeZone } from './time/zone.ts';
+export { clockShiftMs, findZone, localToUtcMs, timeZone } from './time/zone.ts';
 export {
   parseNanoseconds,
   parseNanosecondsBytes,

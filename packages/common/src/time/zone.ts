@@ -8,7 +8,7 @@
  * no zone changing its offset twice within twelve days.
  */
 import { BoundedCache } from '../cache/bounded-cache.ts';
-import { invalidOperation } from '../errors/taos-error.ts';
+import { invalidOperation, TaosError } from '../errors/taos-error.ts';
 import { MS_PER_DAY } from './civil.ts';
 import type { TimeZone } from './time-zone.ts';
 
@@ -35,6 +35,16 @@ export function timeZone(name: string): TimeZone {
   const zone = isoZone(token) ?? posixZone(token) ?? ianaZone(token);
   if (name.length <= MAX_CACHED_LENGTH) zones.set(name, zone);
   return zone;
+}
+
+/** Returns the zone with that name, or undefined if there is none. */
+export function findZone(name: string | null | undefined): TimeZone | undefined {
+  try {
+    return typeof name === 'string' ? timeZone(name) : undefined;
+  } catch (error) {
+    if (error instanceof TaosError) return undefined;
+    throw error;
+  }
 }
 
 /**

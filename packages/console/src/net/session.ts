@@ -2,7 +2,7 @@
  * The current login. The password stays in this browser tab: in memory, and in `sessionStorage` so
  * that it survives a reload. It is sent only in a header, never in a URL.
  */
-import { TaosError, timeZone, type TimeZone } from '@tdnode/common';
+import { findZone, timeZone, type TimeZone } from '@tdnode/common';
 import { serverErrorOf } from './server-error.ts';
 
 /** A login that the server has accepted. */
@@ -26,15 +26,6 @@ interface SavedSession extends Pick<Session, 'user' | 'authorization'> {
 
 const KEY = 'tdnode-session';
 const ZONE_KEY = 'tdnode-zone';
-
-function findZone(name: string | null | undefined): TimeZone | undefined {
-  try {
-    return typeof name === 'string' ? timeZone(name) : undefined;
-  } catch (error) {
-    if (error instanceof TaosError) return undefined;
-    throw error;
-  }
-}
 
 /** Undefined if the system's zone has no name. */
 export function browserZone(): TimeZone | undefined {

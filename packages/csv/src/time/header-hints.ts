@@ -1,5 +1,5 @@
 /** What the lines above the data say about times: their zone, and the order of day, month and year. */
-import { TaosError, timeZone, type TimeZone } from '@tdnode/common';
+import { findZone, timeZone, type TimeZone } from '@tdnode/common';
 import type { DateOrder } from '../options.ts';
 
 /** A zone that a header names. */
@@ -57,7 +57,7 @@ export function spaced(heading: string): string {
 export function zoneInHeading(text: string): StatedZone | undefined {
   if (text.length > MAX_LENGTH) return undefined;
   const name = IANA.exec(text)?.[0];
-  if (name !== undefined) return { text, zone: knownZone(name) };
+  if (name !== undefined) return { text, zone: findZone(name) };
   const words = spaced(text.normalize('NFKC')).replaceAll(/[−–]/g, '-');
   const offset = OFFSET.exec(words);
   if (offset !== null) {
@@ -67,7 +67,7 @@ export function zoneInHeading(text: string): StatedZone | undefined {
     if (/^(?:\) [a-z]|\/)/i.test(words.slice(offset.index + whole.length)))
       return { text, hours: [Number(`${sign}1`) * (Number(hour) + minutes / 60)] };
     const digits = `${hour.padStart(2, '0')}:${String(minutes).padStart(2, '0')}`;
-    return { text, zone: knownZone(sign + digits) };
+    return { text, zone: findZone(sign + digits) };
   }
   const [, ...hours] = AMBIGUOUS.find(([pattern]) => pattern.test(words)) ?? [];
   if (hours.length > 0) return { text, hours };
@@ -96,13 +96,4 @@ export function orderInHeading(text: string): DateOrder | undefined {
   if (/(?:dd?|tt|jj)[-/.]mm?[-/.](?:yy|jj|aa)/i.test(text)) return 'dmy';
   if (/m[-/.]dd?[-/.]yy/i.test(text)) return 'mdy';
   return /(?:yy|jj)[-/.]mm?[-/.][dt]/i.test(text) ? 'ymd' : undefined;
-}
-
-function knownZone(name: string): TimeZone | undefined {
-  try {
-    return timeZone(name);
-  } catch (error) {
-    if (error instanceof TaosError) return undefined;
-    throw error;
-  }
 }
