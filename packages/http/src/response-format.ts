@@ -20,7 +20,9 @@ export function responseFormatOf(
   { headers, url = '' }: Pick<IncomingMessage, 'headers' | 'url'>,
   choice: ResponseFormatChoice = 'auto',
 ): ResponseFormat {
-  const requested = /[?&]response_format=([23])(?:&|$)/u.exec(url);
+  const requested = url.includes('response_format=')
+    ? /[?&]response_format=([23])(?:&|$)/u.exec(url)
+    : null;
   if (requested !== null) return requested[1] === '3' ? 3 : 2;
   if (choice !== 'auto') return choice === '3' ? 3 : 2;
   if (url.includes('req_id=')) return 3;
