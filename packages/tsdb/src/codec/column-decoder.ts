@@ -12,7 +12,7 @@ import { unscaleDoubles, unscaler } from './decimals.ts';
 import { bitmapBytes, restoreNulls } from './nulls.ts';
 import { readPackedValues } from './packed-values.ts';
 import { readPlain, readPlainInt64 } from './plain.ts';
-import { RUN_VALUE_TYPE, readRunDeltas } from './run-deltas.ts';
+import { RUN_VALUE_TYPE, readRunDeltas, type InnerDecoder } from './run-deltas.ts';
 import { readDictionary, readStrings } from './strings.ts';
 import { readWide } from './wide-integers.ts';
 import { readLane } from './xor.ts';
@@ -27,10 +27,8 @@ export interface ColumnShape {
   readonly type: SqlType;
   readonly rows: number;
   readonly nullCount: number;
-  /**
-   * The number of leading rows that the caller will read; later rows may be left undecoded.
-   * Default: all.
-   */
+  /** The caller reads rows `[skipped, wanted)`, by default all. Others may be left undecoded. */
+  readonly skipped?: number;
   readonly wanted?: number;
   /**
    * Set for a shared block (one that holds several tables): the row count of each table's run of
@@ -56,8 +54,8 @@ export function decodeColumn(
     return decodeInt64(source, at, shape, scratch);
   }
   const data = scratch.f64(shape.rows);
-  const { type, rows, nullCount, wanted = rows, runs } = shape;
-  decodeDoubles(source, at, { type, rows, nullCount, wanted, runs, data }, scratch);
+  const { type, rows, nullCount, skipped = 0, wanted = rows, runs } = shape;
+  decodeDoubles(source, at, { type, rows, nullCount, skipped, wanted, runs, data }, scratch);
   return { kind: 'f64', data, nullCount: shape.nullCount };
 }
 
@@ -96,23 +94,29 @@ function decodeDoubles(
   to: Required<ColumnShape> & { readonly data: Float64Array },
   scratch: ColumnScratch,
 ): void {
-  const { rows, wanted, data } = to;
+  const { rows, skipped, wanted, data } = to;
   const nullsAt = at + COLUMN_HEADER;
   const hasNulls = (source.bytes[at + 1]! & FLAG_NULLS) !== 0;
   const bodyAt = hasNulls ? nullsAt + bitmapBytes(rows) : nullsAt;
   const encoding = source.bytes[at]!;
   switch (encoding) {
     case Encoding.ALL_NULL:
-      data.fill(NaN, 0, rows);
+      data.fill(NaN, skipped, wanted);
       return;
     case Encoding.LINEAR:
-      fillLinear(data, rows, source.doubles[bodyAt >> 3]!, source.doubles[(bodyAt >> 3) + 1]!);
+      fillLinear(
+        data,
+        skipped,
+        wanted,
+        source.doubles[bodyAt >> 3]!,
+        source.doubles[(bodyAt >> 3) + 1]!,
+      );
       return;
     case Encoding.PLAIN:
       readPlain(source, bodyAt, data, to);
       break;
     case Encoding.PACKED:
-      readPackedValues(source, bodyAt, { rows, wanted, out: data, by: 1, isFloat: false });
+      readPackedValues(source, bodyAt, { rows, skipped, wanted, out: data, by: 1, isFloat: false });
       break;
     case Encoding.WIDE:
       readWide(source, bodyAt, data, wideScratch(scratch, rows));
@@ -134,9 +138,15 @@ function decodeDoubles(
   if (hasNulls) restoreNulls(source, nullsAt, data, rows);
 }
 
-function fillLinear(out: Float64Array, rows: number, first: number, step: number): void {
-  if (step === 0) out.fill(first, 0, rows);
-  else for (let i = 0; i < rows; i++) out[i] = first + i * step;
+function fillLinear(
+  out: Float64Array,
+  from: number,
+  to: number,
+  first: number,
+  step: number,
+): void {
+  if (step === 0) out.fill(first, from, to);
+  else for (let i = from; i < to; i++) out[i] = first + i * step;
 }
 
 function wideScratch(scratch: ColumnScratch, rows: number) {
@@ -149,7 +159,7 @@ function decodeScaled(
   to: Required<ColumnShape> & { readonly data: Float64Array },
   scratch: ColumnScratch,
 ): void {
-  const { rows, data } = to;
+  const { rows, skipped, data } = to;
   const places = source.bytes[at + 2]!;
   const count = source.words[(at >> 2) + 1]!;
   const isFloat = to.type === SqlType.FLOAT;
@@ -157,13 +167,13 @@ function decodeScaled(
   if (source.bytes[at] === Encoding.SCALED) {
     const by = unscaler(places, isFloat);
     const wanted = count === 0 ? to.wanted : rows; // unscaled values follow the body, so find its end
-    end = readPackedValues(source, bodyAt, { rows, wanted, out: data, by, isFloat });
+    end = readPackedValues(source, bodyAt, { rows, skipped, wanted, out: data, by, isFloat });
   } else {
     end =
       source.bytes[at] === Encoding.SCALED_RUNS
         ? decodeRuns(source, bodyAt, to)
         : readWide(source, bodyAt, data, wideScratch(scratch, rows));
-    unscaleDoubles(data, rows, places, isFloat);
+    unscaleDoubles(data, skipped, to.wanted, places, isFloat);
   }
   if (count === 0) return;
   const positions = new Uint16Array(source.bytes.buffer, end, count);
@@ -175,16 +185,19 @@ function decodeScaled(
 function decodeRuns(
   source: AlignedBytes,
   at: number,
-  { rows, runs, data: out }: ColumnShape & { readonly data: Float64Array },
+  to: Required<ColumnShape> & { readonly data: Float64Array },
 ): number {
-  if (runs === undefined) throw new UnknownEncoding('runs in the block of one table');
-  return readRunDeltas(source, at, { out, rows, runs }, (innerAt, count, scratch) => {
-    const data = scratch.f64(count);
-    const shape = { type: RUN_VALUE_TYPE, rows: count, nullCount: 0, wanted: count, runs, data };
-    decodeDoubles(source, innerAt, shape, scratch);
-    return data;
-  });
+  if (to.runs === undefined) throw new UnknownEncoding('runs in the block of one table');
+  return readRunDeltas(source, at, to.runs, to, decodeInner);
 }
+
+const decodeInner: InnerDecoder = (source, at, { count: rows, from, to }, scratch) => {
+  const data = scratch.f64(rows);
+  const type = RUN_VALUE_TYPE;
+  const target = { type, rows, nullCount: 0, skipped: from, wanted: to, runs: undefined, data };
+  decodeDoubles(source, at, target, scratch);
+  return data;
+};
 
 function decodeXor(
   source: AlignedBytes,

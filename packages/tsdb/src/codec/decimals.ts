@@ -129,15 +129,16 @@ export function unscaler(places: number, isFloat: boolean): number {
   return isFloat ? INVERSES[places]! : POWERS[places]!;
 }
 
-/** Undoes `scale` in place. */
+/** Undoes `scale` in place, for rows `[from, to)`. */
 export function unscaleDoubles(
   values: Float64Array,
-  rows: number,
+  from: number,
+  to: number,
   places: number,
   isFloat: boolean,
 ): void {
   const by = unscaler(places, isFloat);
-  for (let i = 0; i < rows; i++) {
+  for (let i = from; i < to; i++) {
     values[i] = isFloat ? Math.fround(values[i]! * by) : values[i]! / by;
   }
 }

@@ -16,10 +16,11 @@ import { VALUE_UNPACKERS, valueUnpackerOf } from './value-unpackers.ts';
 export interface ValueTarget {
   readonly rows: number;
   /**
-   * The number of leading rows to decode. Default: all. With fewer, the returned offset is not the
-   * end of the body.
+   * Rows outside `[skipped, wanted)` may be left undecoded. Unless `wanted` is `rows`, the returned
+   * offset is not the end of the body.
    */
-  readonly wanted?: number;
+  readonly skipped: number;
+  readonly wanted: number;
   readonly out: Float64Array;
   /** The scaling factor. A FLOAT is fround(integer · by), and any other value is integer / by. */
   readonly by: number;
@@ -41,21 +42,24 @@ const work = new Int32Array(MINI_BLOCK);
 
 /** Reads the packed body at `at`; returns the offset after it. */
 export function readPackedValues(source: AlignedBytes, at: number, to: ValueTarget): number {
-  const { rows, wanted = rows, out, by, isFloat } = to;
+  const { rows, skipped, wanted, out, by, isFloat } = to;
   const { words, bytes } = source;
   const header = readPackedHeader(source, at, rows);
   const { order } = header;
   const block: Block = { wordsEnd: 0, work, out, origin: header.origin, by };
   const kind = isFloat ? 'float' : by === 1 ? 'integer' : 'double';
-  const [offsetsTo, deltasTo] = CONVERTERS[kind];
+  const { offsetsTo, deltasTo } = CONVERTERS[kind];
   const unpackers = VALUE_UNPACKERS[kind][order === 0 ? 0 : 1];
   let value = order === 2 ? (header.first - header.firstDelta) | 0 : header.first;
   let delta = header.firstDelta;
   let wordAt = header.wordsAt;
-  const end = Math.min(rows, (wanted + MINI_BLOCK - 1) & -MINI_BLOCK);
-  const whole = order === 2 ? 0 : end & -MINI_BLOCK;
-  for (let from = 0, w = header.widthsAt; from < end; from += MINI_BLOCK, w++) {
+  const whole = order === 2 ? 0 : wanted & -MINI_BLOCK;
+  for (let from = 0, w = header.widthsAt; from < wanted; from += MINI_BLOCK, w++) {
     const width = bytes[w]!;
+    if (order === 0 && from + MINI_BLOCK <= skipped) {
+      wordAt += (MINI_BLOCK >>> 5) * width;
+      continue;
+    }
     if (width > 0 && from < whole) {
       // Handle consecutive mini-blocks of the same width in one call.
       const first = from;
@@ -68,7 +72,7 @@ export function readPackedValues(source: AlignedBytes, at: number, to: ValueTarg
       wordAt = block.wordsEnd;
       continue;
     }
-    const count = Math.min(MINI_BLOCK, rows - from);
+    const count = Math.min(MINI_BLOCK, wanted - from);
     unpackBlock(words, wordAt, width, work, 0, count);
     wordAt += (count * width + 31) >>> 5;
     if (order === 2) delta = toZigzagDeltas(count, delta);
@@ -127,9 +131,9 @@ function deltasToDoubles(block: Block, from: number, count: number, value: numbe
 }
 
 const CONVERTERS = {
-  integer: [offsetsToIntegers, deltasToIntegers],
-  float: [offsetsToFloats, deltasToFloats],
-  double: [offsetsToDoubles, deltasToDoubles],
+  integer: { offsetsTo: offsetsToIntegers, deltasTo: deltasToIntegers },
+  float: { offsetsTo: offsetsToFloats, deltasTo: deltasToFloats },
+  double: { offsetsTo: offsetsToDoubles, deltasTo: deltasToDoubles },
 } as const;
 
 /**

@@ -73,21 +73,43 @@ export function appendRunDeltas(
   return true;
 }
 
-/** Decodes the integers into `out`, using `decode` for the inner columns. Returns the offset after the body. */
+/** Decodes at least values `[from, to)` of the inner column at `at`, which has `count` values. */
+export type InnerDecoder = (
+  source: AlignedBytes,
+  at: number,
+  part: { readonly count: number; readonly from: number; readonly to: number },
+  scratch: ColumnScratch,
+) => Float64Array;
+
+/** Decodes the runs that have rows in `[skipped, wanted)` into `data`. Returns the offset after the body. */
 export function readRunDeltas(
   source: AlignedBytes,
   at: number,
-  { out, rows, runs }: { out: Float64Array; rows: number; runs: Uint16Array },
-  decode: (at: number, count: number, scratch: ColumnScratch) => Float64Array,
+  runs: Uint16Array,
+  {
+    data,
+    rows,
+    skipped,
+    wanted,
+  }: { data: Float64Array; rows: number; skipped: number; wanted: number },
+  decode: InnerDecoder,
 ): number {
+  let run = 0;
+  let row = 0;
+  while (row + runs[run]! <= skipped) row += runs[run++]!;
+  let runEnd = wanted === rows ? runs.length : run;
+  let rowEnd = wanted === rows ? rows : row;
+  while (rowEnd < wanted) rowEnd += runs[runEnd++]!;
   const stepsAt = at + HEADER_BYTES + source.words[at >> 2]!;
-  const firsts = decode(at + HEADER_BYTES, runs.length, firstsScratch);
-  const steps = decode(stepsAt, rows - runs.length, stepsScratch);
-  for (let run = 0, row = 0, step = 0; run < runs.length; run++) {
+  const ofFirsts = { count: runs.length, from: run, to: runEnd };
+  const ofSteps = { count: rows - runs.length, from: row - run, to: rowEnd - runEnd };
+  const firsts = decode(source, at + HEADER_BYTES, ofFirsts, firstsScratch);
+  const steps = decode(source, stepsAt, ofSteps, stepsScratch);
+  for (let step = row - run; run < runEnd; run++) {
     const end = row + runs[run]!;
     let value = firsts[run]!;
-    out[row++] = value;
-    while (row < end) out[row++] = value += steps[step++]!;
+    data[row++] = value;
+    while (row < end) data[row++] = value += steps[step++]!;
   }
   return stepsAt + source.words[(at >> 2) + 1]!;
 }

@@ -2,12 +2,14 @@
  * Reads many tables block by block instead of table by table, for queries to which the order of
  * rows does not matter. A run is one table's rows in a block or memtable, and a shared block holds
  * the runs of several tables. The scan goes through one partition at a time, and returns each block
- * whole, with a list of the runs that the query selects.
+ * whole, with a list of the runs that the query selects. If those are a small part of their blocks,
+ * only they are decoded, and returned together.
  *
  * Duplicate timestamps must still be resolved. So the runs of each table in the partition's
  * memtables and files are first compared by their time ranges, without reading any block, and a
  * table whose runs overlap is read through an ordinary cursor.
  */
+import { isStringType } from '@tdnode/common';
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import { batchPiece } from '../memtable/mem-lane.ts';
@@ -19,6 +21,7 @@ import { firstPageOf } from '../segment/segment-reader.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
 import { PieceBlock } from './blocks.ts';
 import { BlockPiece } from './file-pieces.ts';
+import { GatheredPiece } from './gathered-piece.ts';
 import { OpenPiece } from './lane-head.ts';
 import type { Piece } from './piece.ts';
 import type { DuplicatePolicy } from './duplicates.ts';
@@ -32,11 +35,8 @@ import { lowerBound } from './search.ts';
  * provides statistics for them.
  */
 const LONG_ROWS = 256;
-/**
- * A block's decoded columns are cached if the scan selects less than 1 / `CACHED_BELOW` of its
- * rows.
- */
-const CACHED_BELOW = 4;
+/** A read of less than 1 / `NARROW_RATIO` of a block's rows is narrow. */
+const NARROW_RATIO = 4;
 /** Tables to examine between yields. */
 const STEP_TABLES = 1024;
 
@@ -96,12 +96,15 @@ export class BatchScan {
   readonly #first: Float64Array;
   readonly #last: Float64Array;
   readonly #runs = new RunsOfBatch();
+  /** Collects narrow reads. Undefined if the scan has strings, which cannot be decoded in part. */
+  readonly #gathered: GatheredPiece | undefined;
   #range: TimeRange;
 
   constructor(sources: BatchSources, tids: readonly number[], spec: CursorSpec) {
     this.#sources = sources;
     this.#tids = Float64Array.from(tids);
     this.#spec = this.#range = spec;
+    this.#gathered = spec.types.some(isStringType) ? undefined : new GatheredPiece(spec);
     this.#readMode = new Uint8Array(tids.length);
     this.#first = new Float64Array(tids.length);
     this.#last = new Float64Array(tids.length);
@@ -122,6 +125,7 @@ export class BatchScan {
       if (files.length > 1 || memtables.length > 0) yield* this.#findOverlaps(files);
       if (memtables.length > 0) yield* this.#readMemtables(memtables);
       for (const file of files) for (const page of this.#pagesOf(file)) yield* this.#readPage(page);
+      yield* this.#emitGathered();
       for (const table of this.#byCursor.splice(0).toSorted((a, b) => a - b)) {
         this.#readMode[table] = IN_BATCHES;
         yield* this.#readByCursor(table, this.#range);
@@ -266,12 +270,24 @@ export class BatchScan {
       }
       const runs = this.#wantedRuns(block, first, first + tableCount);
       if (runs.count === 0) continue;
-      // The block's other tables are likely to be queried next, for example by the other panels of
-      // a dashboard.
-      const isCached = runs.rows * CACHED_BELOW < block.rows;
-      yield* this.#emit(new BlockPiece(block, this.#spec, isCached), false, () => runs);
+      const isNarrow = runs.rows * NARROW_RATIO < block.rows;
+      if (isNarrow && this.#gathered !== undefined) {
+        this.#gathered.add(block, runs);
+        if (this.#gathered.isFull) yield* this.#emitGathered();
+        continue;
+      }
+      // After a narrow read, the block's other tables are likely to be queried next, for example by
+      // the other panels of a dashboard. So its columns are cached.
+      yield* this.#emit(new BlockPiece(block, this.#spec, isNarrow), false, () => runs);
     }
     yield undefined;
+  }
+
+  *#emitGathered(): Generator<RunBatch, void> {
+    const gathered = this.#gathered;
+    if (gathered === undefined || gathered.rows === 0) return;
+    yield* this.#emit(gathered, false, () => gathered.runs);
+    gathered.clear();
   }
 
   #areInBatches(from: number, to: number): boolean {

@@ -10,7 +10,7 @@ import { fillRegular, strideOf } from '../segment/regular-times.ts';
 import type { BlockStats } from '../segment/segment-types.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
 import type { StoredRun } from '../segment/table-runs.ts';
-import type { Piece } from './piece.ts';
+import { DecodedPiece, type Piece } from './piece.ts';
 import type { ColumnStats, CursorSpec } from './scan.ts';
 import type { BlockScratch } from './scratch.ts';
 import { concatVectors, nullVector } from './vectors.ts';
@@ -92,7 +92,7 @@ export class BlockPiece implements Piece {
 }
 
 /** One table's rows in a shared block. They are copied from the cached columns, which the block's other tables use too. */
-export class SharedRunPiece implements Piece {
+export class SharedRunPiece extends DecodedPiece implements Piece {
   readonly rows: number;
   readonly tsFirst: number;
   readonly tsLast: number;
@@ -101,6 +101,7 @@ export class SharedRunPiece implements Piece {
   readonly #spec: CursorSpec;
 
   constructor(run: StoredRun, spec: CursorSpec) {
+    super();
     this.rows = run.rows;
     this.tsFirst = run.tsFirst;
     this.tsLast = run.tsLast;
@@ -125,25 +126,5 @@ export class SharedRunPiece implements Piece {
     if (index < 0) return nullVector(this.#spec.types[i]!, rows, scratch.column(i));
     const part = { vector: block.cachedColumn(index), from: begin, to: begin + rows };
     return concatVectors([part], rows, scratch.column(i));
-  }
-
-  test(): boolean {
-    return false;
-  }
-
-  lacks(): boolean {
-    return false;
-  }
-
-  mark(): boolean {
-    return false;
-  }
-
-  sums(): boolean {
-    return false;
-  }
-
-  stats(): undefined {
-    return undefined;
   }
 }

@@ -38,6 +38,29 @@ export interface Piece {
   stats(i: number): ColumnStats | undefined;
 }
 
+/** The base of pieces that can do nothing without decoding: no filters, sums or statistics. */
+export abstract class DecodedPiece {
+  test(): boolean {
+    return false;
+  }
+
+  lacks(): boolean {
+    return false;
+  }
+
+  mark(): boolean {
+    return false;
+  }
+
+  sums(): boolean {
+    return false;
+  }
+
+  stats(): undefined {
+    return undefined;
+  }
+}
+
 /** An iterator over pieces that do not overlap in time. */
 export interface Lane {
   /** The time range to read from this lane, if it differs from the cursor's. */

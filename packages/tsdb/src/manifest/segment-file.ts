@@ -2,6 +2,7 @@ import { CorruptionError, type FileHandle, type FileSystem } from '@tdnode/commo
 import type { PageCache } from '../segment/page-cache.ts';
 import { SegmentReader, type PagedIndex } from '../segment/segment-reader.ts';
 import type { SegmentBytes } from '../segment/segment-types.ts';
+import { TableTotals } from '../segment/table-totals.ts';
 import type { SegmentEntry } from './manifest.ts';
 import type { OpenFiles, ReopenableFile } from './open-files.ts';
 
@@ -28,6 +29,7 @@ export class SegmentFile implements IndexedFile, SegmentBytes, ReopenableFile {
   readonly #cache: PageCache;
   #handle: FileHandle | undefined;
   #reader: SegmentReader | undefined;
+  #totals: TableTotals | undefined;
   #isIndexUsed = false;
   #refCount = 0;
   #dispose: ((path: string) => void) | undefined;
@@ -59,6 +61,12 @@ export class SegmentFile implements IndexedFile, SegmentBytes, ReopenableFile {
   reader(): SegmentReader {
     this.#isIndexUsed = true;
     return (this.#reader ??= SegmentReader.over(this, this.#cache));
+  }
+
+  /** The row count and time span of each table. Throws CorruptionError. */
+  totals(): TableTotals {
+    const reader = this.reader();
+    return (this.#totals ??= new TableTotals(reader, this.#cache));
   }
 
   /** Throws CorruptionError for a missing file or an unreadable sector. */
@@ -101,7 +109,8 @@ export class SegmentFile implements IndexedFile, SegmentBytes, ReopenableFile {
 
   #evictIndex(): void {
     this.#reader?.close();
-    this.#reader = undefined;
+    this.#totals?.close();
+    this.#reader = this.#totals = undefined;
   }
 
   retain(): void {

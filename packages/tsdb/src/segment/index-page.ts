@@ -34,7 +34,7 @@ export class IndexPage implements BlockPage {
     this.source = source;
     this.parts = pageParts(entry.blocks, entry.recordBytes);
     this.views = { words, doubles, floats: new Float32Array(words.buffer, 0, words.length) };
-    this.#blocks = Array.from({ length: entry.blocks });
+    this.#blocks = Array<undefined>(entry.blocks).fill(undefined);
     this.cached = new CacheEntry(() => {
       for (const block of this.#blocks) block?.evictDecoded();
       onEvict();

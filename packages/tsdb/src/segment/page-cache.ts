@@ -11,6 +11,8 @@ import { AlignedBytes } from '../codec/aligned-bytes.ts';
 
 const DEFAULT_LIMIT_BYTES = 64 << 20;
 const FIRST_CAPACITY_BYTES = 12 << 20;
+/** Repeated scans that exceed the capacity by more than this do not make it grow. */
+const NEAR_MISS_BYTES = 16 << 20;
 /**
  * The number of read buffers, which is more than the files that a scan usually merges at a time.
  */
@@ -48,6 +50,7 @@ export class PageCache {
   #limitBytes: number;
   #capacityBytes = FIRST_CAPACITY_BYTES;
   #entryBytes = 0;
+  #displacedBytes = 0;
 
   constructor(limitBytes = DEFAULT_LIMIT_BYTES) {
     this.#limitBytes = limitBytes;
@@ -85,6 +88,16 @@ export class PageCache {
     if (isTight && this.#capacityBytes < this.#limitBytes) this.#capacityBytes += bytes;
   }
 
+  /** The bytes that were evicted for lack of space so far. They measure how long ago an item left. */
+  get displacedBytes(): number {
+    return this.#displacedBytes;
+  }
+
+  /** Whether a moderately larger cache would still have an item that left at this `displacedBytes`. */
+  isNearMiss(evictedAt: number): boolean {
+    return this.#displacedBytes - evictedAt < NEAR_MISS_BYTES;
+  }
+
   /** Evicts an entry, if it is cached. */
   evict(entry: CacheEntry): void {
     if (entry.newer === entry) return;
@@ -114,8 +127,10 @@ export class PageCache {
     const most = Math.min(this.#limitBytes, this.#capacityBytes);
     while (this.#entryBytes > Math.max(most, kept?.bytes ?? 0)) {
       const oldest = this.#queue.newer;
-      if (oldest !== kept && !oldest.isUsed) this.evict(oldest);
-      else {
+      if (oldest !== kept && !oldest.isUsed) {
+        this.#displacedBytes += oldest.bytes;
+        this.evict(oldest);
+      } else {
         oldest.isUsed = false;
         unlink(oldest);
         this.#link(oldest);

@@ -36,6 +36,8 @@ export class SegmentReader implements PagedIndex {
   readonly #index: SegmentIndex;
   readonly #context: FileContext;
   readonly #loaded: (IndexPage | undefined)[];
+  /** The cache's `displacedBytes` when each page was last evicted. */
+  readonly #evictedAt: number[];
   #lastLoaded = -1;
   /** Undefined if the reader does not own the file. */
   #ownedHandle: FileHandle | undefined;
@@ -48,6 +50,7 @@ export class SegmentReader implements PagedIndex {
     this.info = footer.info;
     this.pages = this.#index.pages;
     this.#loaded = this.pages.map(() => undefined);
+    this.#evictedAt = this.pages.map(() => -Infinity);
     const { layouts } = this.#index;
     const fetcher = new BlockFetcher(file, cache);
     this.#context = { path: file.path, format, layouts, cache, fetcher, inflated: undefined };
@@ -83,14 +86,17 @@ export class SegmentReader implements PagedIndex {
       return known;
     }
     const entry = this.pages[number]!;
-    // The page was evicted while consecutive tables still need it, so the cache is too small.
-    if (number === this.#lastLoaded) this.#context.cache.growFor(decodedBytes(entry));
+    const { cache } = this.#context;
+    // The cache is too small if consecutive tables or repeated queries need an evicted page.
+    if (number === this.#lastLoaded || cache.isNearMiss(this.#evictedAt[number]!))
+      cache.growFor(decodedBytes(entry));
     this.#lastLoaded = number;
     const source = this.#index.readPage(number);
     if (crc32(source.bytes.subarray(0, entry.size)) !== entry.crc)
       throw new CorruptionError(this.#context.path, entry.offset, 'index has a wrong checksum');
     const page: IndexPage = new IndexPage(this.#context, entry, source, () => {
       if (this.#loaded[number] === page) this.#loaded[number] = undefined;
+      this.#evictedAt[number] = cache.displacedBytes;
     });
     return (this.#loaded[number] = page);
   }

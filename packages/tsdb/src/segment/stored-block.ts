@@ -131,11 +131,7 @@ export class StoredBlock {
 
   /** The times of all rows, in `scratch`. Regular times are not read from the file. */
   readTs(scratch: ColumnScratch): Float64Array {
-    if (!this.isRegular) {
-      const vector = this.#decode(TIMES, this.rows, scratch);
-      if (vector.kind !== 'f64') throw this.#corrupt('times are not ticks');
-      return vector.data;
-    }
+    if (!this.isRegular) return this.#ticksOf(this.#decode(TIMES, 0, this.rows, scratch));
     const out = scratch.f64(this.rows);
     if (!this.isShared) return fillRegular(out, 0, this.rows, this.tsFirst, this.tsLast);
     const { byBlock, blockStart, begin, rows, tsFirst, tsLast } = this.page.runs;
@@ -148,14 +144,29 @@ export class StoredBlock {
 
   /** Decodes a column into `scratch`. Rows from `wanted` on are unspecified. */
   readColumn(column: number, scratch: ColumnScratch, wanted = this.rows): Vector {
-    return this.#decode(column, wanted, scratch);
+    return this.#decode(column, 0, wanted, scratch);
+  }
+
+  /**
+   * A column in which only rows `[from, to)` are specified. It is valid
+   * until the next read of any block. A deflated column cannot be read in part, so it is cached.
+   */
+  readRows(column: number, from: number, to: number): Vector {
+    if (this.#decoded?.[column + 1] !== undefined) return this.cachedColumn(column);
+    const { source, at } = this.#locate(column);
+    return isDeflated(source, at)
+      ? this.cachedColumn(column)
+      : this.#decode(column, from, to, work);
+  }
+
+  /** As `readRows`, for the times of a block that is not regular. */
+  readTimes(from: number, to: number): Float64Array {
+    return this.#ticksOf(this.readRows(TIMES, from, to));
   }
 
   /** The times, decoded once for all tables of the block. They must not be changed. */
   cachedTs(): Float64Array {
-    const vector = this.cachedColumn(TIMES);
-    if (vector.kind !== 'f64') throw this.#corrupt('times are not ticks');
-    return vector.data;
+    return this.#ticksOf(this.cachedColumn(TIMES));
   }
 
   /** A column, decoded once for all tables of the block. It must not be changed. */
@@ -246,17 +257,27 @@ export class StoredBlock {
     return { tid, rows, tsFirst, tsLast, isRegular, layout, bytes, records };
   }
 
-  #decode(column: number, wanted: number, scratch: ColumnScratch): Vector {
+  #decode(column: number, skipped: number, wanted: number, scratch: ColumnScratch): Vector {
     const runs = this.isShared ? this.#runLengths() : undefined;
     const { source, at } = this.#locate(column);
     const type = column === TIMES ? timesType(this.tsFirst, this.tsLast) : this.#type(column);
     const nullCount = column === TIMES ? 0 : this.#nullCount(column);
     try {
-      return decodeColumn(source, at, { type, rows: this.rows, nullCount, wanted, runs }, scratch);
+      return decodeColumn(
+        source,
+        at,
+        { type, rows: this.rows, nullCount, skipped, wanted, runs },
+        scratch,
+      );
     } catch (error) {
       if (error instanceof UnknownEncoding) throw this.#corrupt(error.message);
       throw error;
     }
+  }
+
+  #ticksOf(times: Vector): Float64Array {
+    if (times.kind !== 'f64') throw this.#corrupt('times are not ticks');
+    return times.data;
   }
 
   #runLengths(): Uint16Array {
@@ -270,7 +291,8 @@ export class StoredBlock {
     const { words } = this.page.source;
     if (context.inflated?.block === this && context.inflated.column === column)
       return context.inflated;
-    const [from, to] = [this.#offsetOf(column), this.#offsetOf(column + 1)];
+    const from = this.#offsetOf(column);
+    const to = this.#offsetOf(column + 1);
     const firstCrc = words[(parts.crc >> 2) + this.number]! >>> 0;
     if (context.format === 1) {
       const whole = { offset: this.offset, size: this.size, crc: firstCrc };

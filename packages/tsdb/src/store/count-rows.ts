@@ -5,7 +5,10 @@
 import type { FileSet } from '../manifest/file-set.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { MemTable } from '../memtable/memtable.ts';
-import { TableRuns } from '../segment/table-runs.ts';
+import type { RunTotal } from '../segment/table-totals.ts';
+
+/** Used within one call only. */
+const total: RunTotal = { rows: 0, tsFirst: Infinity, tsLast: -Infinity };
 
 /**
  * Counts a table's rows in a time range. Returns undefined if a scan is needed: the table's rows in
@@ -21,17 +24,14 @@ export function countRows(
   let rows = 0;
   /** The latest timestamp counted so far. */
   let last = -Infinity;
-  for (const lane of files.lanes) {
-    for (const file of lane) {
-      if (!file.mayHold(tid, range.from, range.to)) continue;
-      const runs = new TableRuns(file.reader(), tid, range);
-      for (let run = runs.next(); run !== undefined; run = runs.next()) {
-        const { tsFirst, tsLast } = run;
-        if (tsFirst <= last || tsFirst < range.from || tsLast > range.to) return undefined;
-        rows += run.rows;
-        last = tsLast;
-      }
-    }
+  for (const file of files.files) {
+    if (!file.mayHold(tid, range.from, range.to)) continue;
+    file.totals().read(tid, range, total);
+    if (total.rows === 0) continue;
+    const { tsFirst, tsLast } = total;
+    if (tsFirst <= last || tsFirst < range.from || tsLast > range.to) return undefined;
+    rows += total.rows;
+    last = tsLast;
   }
   for (const memtable of memtables) {
     if (!memtable.mayHave(tid, range)) continue;
