@@ -63,7 +63,7 @@ test('dropped and deleted data is not copied', () => {
   expect(rowsOf(model, 3).map(({ row }) => row.get(3))).toEqual([null, null, null]);
 });
 
-test('full blocks are copied up to the first one that a later file overlaps', () => {
+test('full blocks are copied unless another file overlaps them', () => {
   const disk = new MemoryFileSystem();
   disk.makeFolder('/v');
   const all = [column(1, SqlType.TIMESTAMP), ...columns];
@@ -71,8 +71,8 @@ test('full blocks are copied up to the first one that a later file overlaps', ()
   for (const [from, length] of [
     [0, 600],
     [600, 200],
-    [800, 7],
-    [650.5, 1],
+    [800, 207],
+    [250.5, 1],
   ] as const) {
     const rows = Array.from({ length }, (_, i) => ({
       ts: BASE + 2 * (from + i),
@@ -83,7 +83,7 @@ test('full blocks are copied up to the first one that a later file overlaps', ()
   }
   const copy = vi.spyOn(SegmentWriter.prototype, 'addCopy');
   join(model);
-  expect(copy).toHaveBeenCalledTimes(3);
+  expect(copy).toHaveBeenCalledTimes(4);
   expect(rowsOf(model, 1)).toEqual(model.expected(1, columns, -Infinity, Infinity));
 });
 

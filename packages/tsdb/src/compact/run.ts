@@ -3,8 +3,8 @@
  * (a run is the rows of one table in one block), and omits dropped tables, dropped columns and
  * deleted rows. The generator yields after about a block's worth of rows.
  *
- * Each table takes the cheapest correct path. A single long block, and leading blocks that are at
- * least half full, are copied without decoding. Short runs that do not overlap are appended from
+ * Each table takes the cheapest correct path. A single long block, and blocks that are at least
+ * half full and overlap no other rows, are copied without decoding. Short runs that do not overlap are appended from
  * their decoded blocks. Everything else goes through the merge cursor.
  */
 import type { SegmentOutput } from '../flush/output.ts';
@@ -80,10 +80,8 @@ class Merge {
     let work = 0;
     for (let tid = this.#nextTable(); tid !== Infinity; tid = this.#nextTable()) {
       const columns = this.#input.columnsOf(tid, this.#runs);
-      if (columns !== undefined && !this.#writeDirectly(tid, columns)) {
-        const from = yield* this.#copyFullBlocks(columns);
-        if (from !== Infinity) yield* this.#writeMerged(tid, columns, from);
-      }
+      if (columns !== undefined && !this.#writeDirectly(tid, columns))
+        yield* this.#copyOrMerge(tid, columns);
       for (const { block } of this.#runs) {
         if (block.tidLast !== tid) continue;
         this.#sources.delete(block);
@@ -142,33 +140,41 @@ class Merge {
   }
 
   /**
-   * Copies the table's first blocks undecoded while they are at least half full and precede all its
-   * other rows, so that rows which arrive in order are re-encoded at most once. Returns the time
-   * from which rows remain to be merged: -Infinity for all of them, Infinity for none.
+   * Copies the blocks that are at least half full and overlap no other run, and merges the rows
+   * between them. So rows that arrive in order are not re-encoded once they fill a block.
    */
-  *#copyFullBlocks(columns: readonly ColumnKind[]): Generator<void, number> {
-    const runs = this.#runs;
+  *#copyOrMerge(tid: number, columns: readonly ColumnKind[]): Generator<void, void> {
     const { blockRows, shortRows } = this.#output.sizes;
-    const minRows = Math.max(shortRows, blockRows / 2);
-    if (!this.#isVisible || runs[0]!.rows < minRows) return -Infinity;
-    /** The earliest timestamp among the runs from each index on. */
-    const begins = new Float64Array(runs.length + 1).fill(Infinity);
-    for (let i = runs.length - 1; i >= 0; i--)
-      begins[i] = Math.min(runs[i]!.tsFirst, begins[i + 1]!);
-    for (const [i, { block, rows, tsLast }] of runs.entries()) {
-      if (rows < minRows || tsLast >= begins[i + 1]! || block.isShared || !hasOnly(block, columns))
-        return begins[i]!;
+    const minRows = this.#isVisible ? Math.max(shortRows, blockRows / 2) : Infinity;
+    const runs = this.#runs.toSorted((a, b) => a.tsFirst - b.tsFirst);
+    /** The runs from `next` on are not written yet. Those before the current one end at `to`. */
+    let next = 0;
+    let to = -Infinity;
+    for (const [i, { block, rows, tsFirst, tsLast }] of runs.entries()) {
+      const isAlone = tsFirst > to && tsLast < (runs[i + 1]?.tsFirst ?? Infinity);
+      if (rows < minRows || !isAlone || block.isShared || !hasOnly(block, columns)) {
+        to = Math.max(to, tsLast);
+        continue;
+      }
+      if (next < i) yield* this.#writeMerged(tid, columns, runs.slice(next, i), to);
+      next = i + 1;
       this.#output.addCopy(block.raw());
       yield;
     }
-    return Infinity;
+    if (next < runs.length) yield* this.#writeMerged(tid, columns, runs.slice(next), to);
   }
 
-  *#writeMerged(tid: number, columns: readonly ColumnKind[], start: number): Generator<void, void> {
+  /** Merges runs that ascend by their first time and reach up to `end`. No other run overlaps them. */
+  *#writeMerged(
+    tid: number,
+    columns: readonly ColumnKind[],
+    runs: readonly StoredRun[],
+    end: number,
+  ): Generator<void, void> {
     const { files, visible, duplicates, scratches } = this.#input;
     const { blockRows } = this.#output.sizes;
     const { kinds, colIds, types } = valueColumns(columns);
-    const layouts = [...new Set(this.#runs.map(({ block }) => block.layout))];
+    const layouts = [...new Set(runs.map(({ block }) => block.layout))];
     const schemaVersion = Math.max(...layouts.map((layout) => layout.schemaVersion));
     const isStored = colIds.map((colId) => layouts.some((layout) => layout.colIds.includes(colId)));
     const lanes = files.flatMap((file) =>
@@ -177,8 +183,8 @@ class Merge {
           new FileLane([file], tid, {
             colIds,
             types,
-            from: Math.max(from, start),
-            to,
+            from: Math.max(from, runs[0]!.tsFirst),
+            to: Math.min(to, end),
             descending: false,
           }),
       ),
