@@ -37,9 +37,7 @@ export class AlignedBytes {
    * Pads with zeros to a multiple of 8. The padding always fits, so `reserve` need not count it.
    */
   align(): void {
-    const end = (this.size + 7) & ~7;
-    this.bytes.fill(0, this.size, end);
-    this.size = end;
+    while ((this.size & 7) !== 0) this.bytes[this.size++] = 0;
   }
 
   #use(memory: ArrayBuffer): void {

@@ -7,6 +7,7 @@
  * one is decoded by a loop that always loads two words per value, so the word after the last must
  * be readable.
  */
+import { packerOf } from './packers.ts';
 import { unpackerOf } from './unpackers.ts';
 
 /** The number of values that share one bit width. Part of the file format. */
@@ -49,6 +50,11 @@ export function pack(target: PackedWords, values: Int32Array, rows: number): num
     const to = Math.min(from + MINI_BLOCK, rows);
     const width = widths[block]!;
     if (width === 0) continue;
+    if (to - from === MINI_BLOCK) {
+      packerOf(width)(words, at, values, from);
+      at += (MINI_BLOCK >>> 5) * width;
+      continue;
+    }
     let word = 0;
     let bit = 0;
     for (let i = from; i < to; i++) {

@@ -147,9 +147,7 @@ export class ColumnEncoder {
         return Encoding.RUNS;
     }
     if (max - min < TWO_32) {
-      const distances = this.#low;
-      for (let i = 0; i < rows; i++) distances[i] = values[i]! - min;
-      appendPacked(out, distances, rows, min);
+      appendPacked(out, values, rows, min);
       return Encoding.PACKED;
     }
     if (max - min > MAX_SPREAD) return undefined;
@@ -177,26 +175,27 @@ export class ColumnEncoder {
   #scaleDecimals(out: AlignedBytes, values: Float64Array, job: ColumnJob, start: number): boolean {
     const { rows, type } = job;
     const kind = type === SqlType.FLOAT ? FLOAT_DECIMALS : DOUBLE_DECIMALS;
-    const s = Object.assign(this.#scaled, { isFloat: kind.isFloat });
+    const s = this.#scaled;
+    const column = {
+      values,
+      rows,
+      isFloat: kind.isFloat,
+      min: this.measured.min,
+      max: this.measured.max,
+    };
     let places = guessPlaces(values, rows, kind);
     // The sample may have missed values with more decimal places, so retry once with more.
-    if (places >= 0 && !scale(values, rows, places, s)) {
+    if (places >= 0 && !scale(column, places, s)) {
       places = guessPlaces(values, rows, kind, places + 1);
-      if (places >= 0 && !scale(values, rows, places, s)) places = -1;
+      if (places >= 0 && !scale(column, places, s)) places = -1;
     }
     if (places < 0) return false;
-    const exceptions = s.exceptions.subarray(0, s.exceptionCount);
-    const exceptionValues = Float64Array.from(exceptions, (row) => values[row]!);
     const encoding = this.#appendIntegers(out, s.scaled, job, s);
     if (encoding === undefined) return false;
-    out.reserve(10 * exceptions.length + 16);
-    new Uint16Array(out.bytes.buffer, out.size, exceptions.length).set(exceptions);
-    out.size += 2 * exceptions.length;
-    out.align();
-    out.doubles.set(exceptionValues, out.size >> 3);
-    out.size += 8 * exceptions.length;
+    if (s.exceptionCount > 0)
+      appendExceptions(out, values, s.exceptions.subarray(0, s.exceptionCount));
     out.bytes[start + 2] = places;
-    out.words[(start >> 2) + 1] = exceptions.length;
+    out.words[(start >> 2) + 1] = s.exceptionCount;
     setEncoding(out, start, SCALED_AS[encoding]);
     return true;
   }
@@ -265,6 +264,16 @@ export class ColumnEncoder {
       exceptions: new Uint16Array(capacity),
     };
   }
+}
+
+/** Appends the row numbers, and then the values of these rows. */
+function appendExceptions(out: AlignedBytes, values: Float64Array, rows: Uint16Array): void {
+  out.reserve(10 * rows.length + 16);
+  new Uint16Array(out.bytes.buffer, out.size, rows.length).set(rows);
+  out.size += 2 * rows.length;
+  out.align();
+  for (let i = 0; i < rows.length; i++) out.doubles[(out.size >> 3) + i] = values[rows[i]!]!;
+  out.size += 8 * rows.length;
 }
 
 function setEncoding(out: AlignedBytes, start: number, encoding: Encoding): void {

@@ -33,6 +33,8 @@ const LARGEST = 2 ** 51;
 
 const SAMPLES = 48;
 const GOLDEN = (Math.sqrt(5) - 1) / 2;
+/** Positions as fractions of a column. They are aperiodic, so that a periodic column cannot bias the sample. */
+const SAMPLE_AT = Float64Array.from({ length: SAMPLES }, (_, k) => (k * GOLDEN) % 1);
 /** At most one value in this many may be an exception. With more, other encodings are smaller. */
 const EXCEPTION_SHARE = 16;
 
@@ -62,8 +64,7 @@ export function guessPlaces(
   for (let places = least; places <= kind.maxPlaces && fewest > 0; places++) {
     let misses = 0;
     for (let k = 0; k < samples && misses < fewest; k++) {
-      // Sample aperiodically, so that a periodic column cannot bias the sample.
-      const value = values[Math.floor(((k * GOLDEN) % 1) * rows)]!;
+      const value = values[Math.floor(SAMPLE_AT[k]! * rows)]!;
       if (!Object.is(roundTrip(value, places, kind.isFloat), value)) misses++;
     }
     if (misses < fewest) [best, fewest] = [places, misses];
@@ -77,14 +78,47 @@ function roundTrip(value: number, places: number, isFloat: boolean): number {
   return isFloat ? Math.fround(q * INVERSES[places]!) : q / POWERS[places]!;
 }
 
+/** Values without NULLs, and their range. */
+export interface DecimalColumn {
+  readonly values: Float64Array;
+  readonly rows: number;
+  readonly isFloat: boolean;
+  readonly min: number;
+  readonly max: number;
+}
+
 /** Scales all values. Returns false if there are too many exceptions. */
-export function scale(
-  values: Float64Array,
-  rows: number,
+export function scale(column: DecimalColumn, places: number, into: Scaled): boolean {
+  return scaleExactly(column, places, into) || scaleWithExceptions(column, places, into);
+}
+
+/** Returns false at the first exception. Without any, the range of the integers follows from that of the values. */
+function scaleExactly(column: DecimalColumn, places: number, into: Scaled): boolean {
+  const { values, rows, isFloat } = column;
+  const { scaled } = into;
+  const power = POWERS[places]!;
+  const inverse = INVERSES[places]!;
+  const rounder = ROUNDER; // a bundle would load the module's constant in each iteration
+  into.exceptionCount = 0;
+  into.min = column.min * power + rounder - rounder;
+  into.max = column.max * power + rounder - rounder;
+  if (into.min < -LARGEST || into.max > LARGEST) return false;
+  for (let i = 0; i < rows; i++) {
+    const value = values[i]!;
+    const q = value * power + rounder - rounder;
+    const back = isFloat ? Math.fround(q * inverse) : q / power;
+    if (back !== value || Object.is(value, -0)) return false;
+    scaled[i] = q;
+  }
+  return true;
+}
+
+function scaleWithExceptions(
+  { values, rows, isFloat }: DecimalColumn,
   places: number,
-  into: Scaled & { readonly isFloat: boolean },
+  into: Scaled,
 ): boolean {
-  const { scaled, exceptions, isFloat } = into;
+  const { scaled, exceptions } = into;
   const power = POWERS[places]!;
   const inverse = INVERSES[places]!;
   const allowed = Math.min(exceptions.length, 1 + Math.floor(rows / EXCEPTION_SHARE));

@@ -25,7 +25,26 @@ export function measure(values: Float64Array, rows: number, into: Measure): void
   let sum = 0;
   let min = Infinity;
   let max = -Infinity;
-  for (let i = 0; i < rows; i++) {
+  let i = 0;
+  // Four values at a time, up to the first NULL.
+  for (; i + 3 < rows; i += 4) {
+    const a = values[i]!;
+    const b = values[i + 1]!;
+    const c = values[i + 2]!;
+    const d = values[i + 3]!;
+    const next = sum + a + b + c + d;
+    if (next !== next) break;
+    sum = next;
+    if (a < min) min = a;
+    if (a > max) max = a;
+    if (b < min) min = b;
+    if (b > max) max = b;
+    if (c < min) min = c;
+    if (c > max) max = c;
+    if (d < min) min = d;
+    if (d > max) max = d;
+  }
+  for (; i < rows; i++) {
     const value = values[i]!;
     if (value !== value) {
       nulls++;

@@ -16,15 +16,8 @@
  */
 import { align8 } from './aligned-bytes.ts';
 import type { AlignedBytes } from './aligned-bytes.ts';
-import {
-  MINI_BLOCK,
-  bitWidth,
-  miniBlocks,
-  pack,
-  sumDeltas,
-  sumZigzag,
-  unpack,
-} from './bit-packing.ts';
+import { miniBlocks, pack, sumDeltas, sumZigzag, unpack } from './bit-packing.ts';
+import { smallestResiduals } from './residuals.ts';
 
 const WIDTHS_AT = 17;
 
@@ -33,10 +26,10 @@ function packedBound(rows: number): number {
   return 32 + miniBlocks(rows) + 4 * rows + 8 + 4 * miniBlocks(rows);
 }
 
-/** Appends `values`, unsigned distances from `origin`, at a multiple of 8. Overwrites `values`. */
+/** Appends integers from `origin` to below `origin` + 2³², at a multiple of 8. */
 export function appendPacked(
   out: AlignedBytes,
-  values: Int32Array,
+  values: Float64Array,
   rows: number,
   origin: number,
 ): void {
@@ -44,19 +37,15 @@ export function appendPacked(
   const start = out.size;
   const blocks = miniBlocks(rows);
   const { bytes, words } = out;
-  const first = values[0]!;
-  const firstDelta = rows > 1 ? (values[1]! - first) | 0 : 0;
-  const order = chooseOrder(values, rows, { widths: bytes, at: start + WIDTHS_AT });
-  const wordsAt = align8(start + WIDTHS_AT + blocks);
-  bytes.fill(0, start + WIDTHS_AT + blocks, wordsAt);
+  const { order, residuals, widths } = smallestResiduals(values, rows, origin);
+  const widthsAt = start + WIDTHS_AT;
+  const wordsAt = align8(widthsAt + blocks);
+  for (let i = 0; widthsAt + i < wordsAt; i++) bytes[widthsAt + i] = i < blocks ? widths[i]! : 0;
   out.doubles[start >> 3] = origin;
-  words[(start >> 2) + 2] = order === 0 ? 0 : first;
-  words[(start >> 2) + 3] = order === 2 ? firstDelta : 0;
+  words[(start >> 2) + 2] = order === 0 ? 0 : values[0]! - origin;
+  words[(start >> 2) + 3] = order === 2 ? values[1]! - values[0]! : 0;
   bytes[start + 16] = order;
-  if (order === 1) toDeltas(values, rows);
-  if (order === 2) toSecondDeltas(values, rows);
-  const target = { words, at: wordsAt >> 2, widths: bytes, widthsAt: start + WIDTHS_AT };
-  out.size = pack(target, values, rows) << 2;
+  out.size = pack({ words, at: wordsAt >> 2, widths: bytes, widthsAt }, residuals, rows) << 2;
   out.align();
 }
 
@@ -99,66 +88,4 @@ export function readPacked(
     sumDeltas(out, rows, (first - firstDelta) | 0);
   }
   return align8(end << 2);
-}
-
-/** Picks, in one pass, the order that needs the fewest bits, and writes its widths to `target`. */
-function chooseOrder(
-  values: Int32Array,
-  rows: number,
-  target: { readonly widths: Uint8Array; readonly at: number },
-): 0 | 1 | 2 {
-  const blocks = miniBlocks(rows);
-  const widths = new Uint8Array(3 * blocks);
-  const bits = [0, 0, 0] as [number, number, number];
-  let previous = values[0]!;
-  let delta = rows > 1 ? (values[1]! - previous) | 0 : 0;
-  for (let block = 0, from = 0; block < blocks; block++, from += MINI_BLOCK) {
-    const to = Math.min(from + MINI_BLOCK, rows);
-    let or0 = 0;
-    let or1 = 0;
-    let or2 = 0;
-    // Value 0 has no delta and value 1 has no second-order delta; both count as zero.
-    for (let i = from; i < to; i++) {
-      const value = values[i]!;
-      const d = (value - previous) | 0;
-      const dd = i === 0 ? 0 : (d - delta) | 0;
-      or0 |= value;
-      or1 |= (d << 1) ^ (d >> 31);
-      or2 |= (dd << 1) ^ (dd >> 31);
-      if (i !== 0) delta = d;
-      previous = value;
-    }
-    widths[block] = bitWidth(or0);
-    widths[blocks + block] = bitWidth(or1);
-    widths[2 * blocks + block] = bitWidth(or2);
-    for (let o = 0; o < 3; o++) bits[o]! += (to - from) * widths[o * blocks + block]!;
-  }
-  // Ties go to the lower order, which decodes faster.
-  const order = bits[2] < bits[1] && bits[2] < bits[0] ? 2 : bits[1] < bits[0] ? 1 : 0;
-  target.widths.set(widths.subarray(order * blocks, (order + 1) * blocks), target.at);
-  return order;
-}
-
-function toDeltas(values: Int32Array, rows: number): void {
-  let previous = values[0]!;
-  for (let i = 0; i < rows; i++) {
-    const value = values[i]!;
-    const d = (value - previous) | 0;
-    values[i] = (d << 1) ^ (d >> 31);
-    previous = value;
-  }
-}
-
-function toSecondDeltas(values: Int32Array, rows: number): void {
-  let previous = values[0]!;
-  let delta = rows > 1 ? (values[1]! - previous) | 0 : 0;
-  values[0] = 0;
-  for (let i = 1; i < rows; i++) {
-    const value = values[i]!;
-    const d = (value - previous) | 0;
-    const dd = (d - delta) | 0;
-    values[i] = (dd << 1) ^ (dd >> 31);
-    previous = value;
-    delta = d;
-  }
 }

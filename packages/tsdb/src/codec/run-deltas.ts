@@ -54,9 +54,11 @@ export function appendRunDeltas(
   let total = 0;
   for (let run = 0, row = 0, at = 0; run < runs.length; run++) {
     const end = row + runs[run]!;
-    firsts[run] = values[row]!;
+    let previous = (firsts[run] = values[row]!);
     for (row++; row < end; row++) {
-      const step = values[row]! - values[row - 1]!;
+      const value = values[row]!;
+      const step = value - previous;
+      previous = value;
       steps[at++] = step;
       total += Math.abs(step);
     }

@@ -22,7 +22,7 @@ const MAX_DISTINCT = 4096;
 
 /** The distinct values of a column in order of appearance, and each row's code. */
 export interface Dictionary {
-  readonly codes: Int32Array;
+  readonly codes: Float64Array;
   /** Row in which each distinct value appears first. */
   readonly rowOf: Int32Array;
   readonly distinct: number;
@@ -30,7 +30,7 @@ export interface Dictionary {
 
 /** Builds a dictionary. Returns undefined if there are too many distinct values. */
 export function buildDictionary(vector: StrVector, rows: number): Dictionary | undefined {
-  const codes = new Int32Array(rows);
+  const codes = new Float64Array(rows);
   const rowOf = new Int32Array(Math.min(MAX_DISTINCT, rows));
   const slots = new Int32Array(tableSize(rows));
   let distinct = 0;
@@ -53,7 +53,7 @@ export function buildDictionary(vector: StrVector, rows: number): Dictionary | u
 /** Appends the plain form. Returns the total size of the values in bytes. */
 export function appendStrings(out: AlignedBytes, vector: StrVector, rows: number): number {
   const { offsets, bytes } = vector;
-  const lengths = new Int32Array(rows);
+  const lengths = new Float64Array(rows);
   for (let i = 0; i < rows; i++) lengths[i] = offsets[i + 1]! - offsets[i]!;
   appendPacked(out, lengths, rows, 0);
   const size = offsets[rows]! - offsets[0]!;
@@ -73,7 +73,7 @@ export function appendDictionary(
 ): void {
   const { offsets, bytes } = vector;
   const { codes, rowOf, distinct } = dictionary;
-  const lengths = new Int32Array(distinct);
+  const lengths = new Float64Array(distinct);
   let size = 0;
   for (let code = 0; code < distinct; code++) {
     lengths[code] = offsets[rowOf[code]! + 1]! - offsets[rowOf[code]!]!;

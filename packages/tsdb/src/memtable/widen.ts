@@ -4,6 +4,9 @@
  * index after the last one written.
  */
 
+/** Above this many values, a native copy pays for the view that it needs. */
+const BULK_ROWS = 64;
+
 /** Widens TINYINT values. */
 export function widenInt8(
   source: Int8Array,
@@ -103,7 +106,8 @@ export function widenFloat32(
   target: Float64Array,
   to: number,
 ): number {
-  for (let i = 0; i < count; i++) target[to + i] = source[at + i]!;
+  if (count > BULK_ROWS) target.set(source.subarray(at, at + count), to);
+  else for (let i = 0; i < count; i++) target[to + i] = source[at + i]!;
   return to + count;
 }
 
@@ -115,7 +119,7 @@ export function copyFloat64(
   target: Float64Array,
   to: number,
 ): number {
-  if (count > 16) target.set(source.subarray(at, at + count), to);
+  if (count > BULK_ROWS) target.set(source.subarray(at, at + count), to);
   else for (let i = 0; i < count; i++) target[to + i] = source[at + i]!;
   return to + count;
 }

@@ -153,7 +153,10 @@ export class BlockWriter {
     assert(offset < MAX_OFFSET, 'a segment is smaller than 32 GiB');
     const firstEnd = this.#format === 2 ? this.#appendColumnCrcs(start, block) : out.size;
     const crc = crcOf(out, start, firstEnd);
-    this.page.setBlock(number, { ...block, offset, size: out.size - start, crc });
+    const size = out.size - start;
+    const { tid, tidLast, tsFirst, tsLast, rows, layout, flags, record } = block;
+    const entry = { tid, tidLast, tsFirst, tsLast, rows, layout, flags, record, offset, size, crc };
+    this.page.setBlock(number, entry);
     this.#file.writeIfFull();
   }
 

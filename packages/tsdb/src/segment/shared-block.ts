@@ -5,6 +5,7 @@
 import { f64Vector, isNullString, isStringType, SqlType } from '@tdnode/common';
 import type { StrVector, Vector } from '@tdnode/common';
 import { nullBits } from '../cursor/vectors.ts';
+import { copyFloat64 } from '../memtable/widen.ts';
 import type { ColumnKind } from './layouts.ts';
 import type { ColumnSource, RowSource } from './segment-types.ts';
 
@@ -38,8 +39,7 @@ class NumberBuffer implements ColumnBuffer {
   append(vector: Vector, from: number, to: number, at: number): void {
     const data = this.#extend(at, at + to - from);
     if (vector.kind === 'f64') {
-      const source = vector.data;
-      for (let i = from, row = at; i < to; i++, row++) data[row] = source[i]!;
+      copyFloat64(vector.data, from, to - from, data, at);
     } else if (vector.kind === 'i64') {
       const missing = nullBits(this.#isUnsigned);
       for (let i = from, row = at; i < to; i++, row++) {
@@ -161,7 +161,7 @@ export class SharedBlock {
     const { ts, vectors } = source;
     this.rows += to - from;
     if (this.#ts.length < this.rows) this.#ts = grown(this.#ts, new Float64Array(2 * this.rows));
-    for (let i = from, row = at; i < to; i++, row++) this.#ts[row] = ts[i]!;
+    copyFloat64(ts, from, to - from, this.#ts, at);
     for (let i = 0; i < vectors.length; i++) {
       const vector = vectors[i];
       if (vector === undefined) continue;
