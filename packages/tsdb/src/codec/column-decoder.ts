@@ -71,6 +71,19 @@ export function isDeflated(source: AlignedBytes, at: number): boolean {
   return (source.bytes[at + 1]! & FLAG_DEFLATED) !== 0;
 }
 
+const PARTLY_DECODED: ReadonlySet<number> = new Set([
+  Encoding.LINEAR,
+  Encoding.PACKED,
+  Encoding.SCALED,
+  Encoding.RUNS,
+  Encoding.SCALED_RUNS,
+]);
+
+/** Whether decoding some rows of the column at `at` takes as long as decoding all. */
+export function isDecodedWhole(source: AlignedBytes, at: number): boolean {
+  return !PARTLY_DECODED.has(source.bytes[at]!);
+}
+
 /** Decompresses a deflated column, header included, into a new buffer. */
 export function inflate(source: AlignedBytes, at: number): AlignedBytes {
   const from = at + COLUMN_HEADER;

@@ -172,7 +172,6 @@ export function unscaleDoubles(
   isFloat: boolean,
 ): void {
   const by = unscaler(places, isFloat);
-  for (let i = from; i < to; i++) {
-    values[i] = isFloat ? Math.fround(values[i]! * by) : values[i]! / by;
-  }
+  if (isFloat) for (let i = from; i < to; i++) values[i] = Math.fround(values[i]! * by);
+  else for (let i = from; i < to; i++) values[i]! /= by;
 }

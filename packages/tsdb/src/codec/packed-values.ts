@@ -73,10 +73,12 @@ export function readPackedValues(source: AlignedBytes, at: number, to: ValueTarg
       continue;
     }
     const count = Math.min(MINI_BLOCK, wanted - from);
-    unpackBlock(words, wordAt, width, work, 0, count);
+    // Every 32nd value begins a word.
+    const skip = order === 0 ? Math.max(0, skipped - from) & -32 : 0;
+    unpackBlock(words, wordAt + (skip >>> 5) * width, width, work, 0, count - skip);
     wordAt += (count * width + 31) >>> 5;
     if (order === 2) delta = toZigzagDeltas(count, delta);
-    if (order === 0) offsetsTo(block, from, count);
+    if (order === 0) offsetsTo(block, from + skip, count - skip);
     else value = deltasTo(block, from, count, value);
   }
   return align8(wordAt << 2);

@@ -91,7 +91,10 @@ export class BlockPiece implements Piece {
   }
 }
 
-/** One table's rows in a shared block. They are copied from the cached columns, which the block's other tables use too. */
+/** Decoding a run of this many rows by itself costs less than caching its block. */
+const UNCACHED_ROWS = 256;
+
+/** One table's rows in a shared block. A few rows are copied from the cached columns, which the block's other tables use too. */
 export class SharedRunPiece extends DecodedPiece implements Piece {
   readonly rows: number;
   readonly tsFirst: number;
@@ -124,7 +127,9 @@ export class SharedRunPiece extends DecodedPiece implements Piece {
     const { block, begin, rows } = this.#run;
     const index = block.columnIndex(this.#spec.colIds[i]!);
     if (index < 0) return nullVector(this.#spec.types[i]!, rows, scratch.column(i));
-    const part = { vector: block.cachedColumn(index), from: begin, to: begin + rows };
-    return concatVectors([part], rows, scratch.column(i));
+    const to = begin + rows;
+    const vector =
+      rows < UNCACHED_ROWS ? block.cachedColumn(index) : block.readRun(index, begin, to);
+    return concatVectors([{ vector, from: begin, to }], rows, scratch.column(i));
   }
 }

@@ -29,7 +29,7 @@ const KINDS: readonly (readonly [SqlType, (walk: number, row: number, below: Bel
 const columns = KINDS.map(([type], i) => column(2 + i, type));
 
 /** Three files in two partitions. The second file lacks columns, and only the third has irregular times. */
-function filledStore(below: Below, comp: number, maxRun: number): StoreModel {
+function filledStore(below: Below, comp: number, maxRun: number, tids = ALL): StoreModel {
   const disk = new MemoryFileSystem();
   disk.makeFolder('/v');
   const options = { ...testOptions, maxRows: 4096, comp };
@@ -38,16 +38,18 @@ function filledStore(below: Below, comp: number, maxRun: number): StoreModel {
   let row = 0;
   for (const file of [0, 1, 2]) {
     const kinds = file === 1 ? KINDS.slice(0, 5) : KINDS;
-    const segments = ALL.filter(() => below(10) > 0).map((tid) => {
-      let walk = 1000 + below(5000);
-      const rows = Array.from({ length: 1 + below(maxRun) }, (_, i) => {
-        walk += below(7) - 3;
-        row++;
-        const ts = BASE + ((file - 2) * maxRun + i) * 10 + (file === 2 ? below(10) : 0);
-        return { ts, values: kinds.map(([, make]) => make(walk, row, below)) };
+    const segments = tids
+      .filter(() => below(10) > 0)
+      .map((tid) => {
+        let walk = 1000 + below(5000);
+        const rows = Array.from({ length: 1 + below(maxRun) }, (_, i) => {
+          walk += below(7) - 3;
+          row++;
+          const ts = BASE + ((file - 2) * maxRun + i) * 10 + (file === 2 ? below(10) : 0);
+          return { ts, values: kinds.map(([, make]) => make(walk, row, below)) };
+        });
+        return { tid, rows };
       });
-      return { tid, rows };
-    });
     model.write({ columns: columns.slice(0, kinds.length), segments });
     model.store.flush();
   }
@@ -101,4 +103,21 @@ test.each([
   }
   const { lines, blockRows } = scan(model, [3, 50, 90], -Infinity, Infinity);
   expect(blockRows).toBe(lines.length);
+});
+
+test('cursors and compactions read long runs of shared blocks as they were written', () => {
+  const random = seededRandom(6);
+  const tids = ALL.slice(0, 10);
+  const model = filledStore((limit) => Math.floor(random.next() * limit), 2, 511, tids);
+  const spec = model.spec(columns, -Infinity, Infinity, false);
+  const textOf = (rows: ReturnType<StoreModel['expected']>): string[] =>
+    rows.map(({ ts, row }) => [ts, ...row.values()].join());
+  const expected = tids.map((tid) => textOf(model.expected(tid, columns, -Infinity, Infinity)));
+  const read = () =>
+    tids.map((tid) => textOf(readAll(model.store.cursor(tid, spec), columns).flat()));
+  model.cache.limitBytes = 0;
+  expect(read()).toEqual(expected);
+  model.store.compact();
+  while (model.store.runSlice(Infinity) === 'more');
+  expect(read()).toEqual(expected);
 });

@@ -5,7 +5,13 @@
 import { CorruptionError, f64Vector } from '@tdnode/common';
 import type { SqlType, Vector } from '@tdnode/common';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
-import { UnknownEncoding, decodeColumn, inflate, isDeflated } from '../codec/column-decoder.ts';
+import {
+  UnknownEncoding,
+  decodeColumn,
+  inflate,
+  isDecodedWhole,
+  isDeflated,
+} from '../codec/column-decoder.ts';
 import type { ColumnLocation } from '../codec/column-decoder.ts';
 import { testColumn, type ValueRange } from '../codec/column-range.ts';
 import { ColumnScratch } from '../codec/column-scratch.ts';
@@ -149,14 +155,15 @@ export class StoredBlock {
 
   /**
    * A column in which only rows `[from, to)` are specified. It is valid
-   * until the next read of any block. A deflated column cannot be read in part, so it is cached.
+   * until the next read of any block. A deflated column is slow to read, so it is cached.
    */
   readRows(column: number, from: number, to: number): Vector {
-    if (this.#decoded?.[column + 1] !== undefined) return this.cachedColumn(column);
-    const { source, at } = this.#locate(column);
-    return isDeflated(source, at)
-      ? this.cachedColumn(column)
-      : this.#decode(column, from, to, work);
+    return this.#readOrCache(column, from, to, isDeflated);
+  }
+
+  /** As `readRows`, when the other rows will be read too. So it caches every column that is decoded whole. */
+  readRun(column: number, from: number, to: number): Vector {
+    return this.#readOrCache(column, from, to, isDecodedWhole);
   }
 
   /** As `readRows`, for the times of a block that is not regular. */
@@ -255,6 +262,14 @@ export class StoredBlock {
     const recordsEnd = this.#recordAt(layout.colIds.length);
     const records = this.page.source.bytes.subarray(this.#records, recordsEnd);
     return { tid, rows, tsFirst, tsLast, isRegular, layout, bytes, records };
+  }
+
+  #readOrCache(column: number, from: number, to: number, needsCache: typeof isDeflated): Vector {
+    if (this.#decoded?.[column + 1] !== undefined) return this.cachedColumn(column);
+    const { source, at } = this.#locate(column);
+    return needsCache(source, at)
+      ? this.cachedColumn(column)
+      : this.#decode(column, from, to, work);
   }
 
   #decode(column: number, skipped: number, wanted: number, scratch: ColumnScratch): Vector {
