@@ -6,21 +6,11 @@ import { POWERS_OF_TEN, SqlType, readDecimal } from '@tdnode/common';
 import type { ColumnBuffer } from './column-buffer.ts';
 import { isBlank } from './token.ts';
 
-const { BIGINT, DOUBLE, FLOAT, INT, TIMESTAMP } = SqlType;
-
-const CLOSE = 41;
 const PLUS = 43;
-const COMMA = 44;
 const MINUS = 45;
 const POINT = 46;
-const ZERO = 48;
 const LETTER_E = 101;
 
-/** XOR with this turns four ASCII digits into their values, and any other byte into more than 9. */
-const ZEROS = 0x30303030;
-const MAX_EXACT = 2 ** 53;
-/** The last power of ten that is an exact double. */
-const MAX_PLACES = 22;
 /** A number of up to this many bytes is within the range of every floating-point type. */
 const MAX_LONG = 32;
 
@@ -46,7 +36,23 @@ export class NumberReader {
    * not fit or ends the text. Returns the position of the value at `index`. Mantissas below 2⁵³ and powers of ten are exact, so one
    * division rounds correctly.
    */
+  // oxlint-disable-next-line max-lines-per-function -- one loop, with its constants
   read(columns: readonly ColumnBuffer[], row: number, start: number): number {
+    // These are local because the bundler turns a module's constants into variables, which cost a
+    // load and a check at each use.
+    const INT: typeof SqlType.INT = 4;
+    const FLOAT: typeof SqlType.FLOAT = 6;
+    const DOUBLE: typeof SqlType.DOUBLE = 7;
+    const CLOSE = 41;
+    const COMMA = 44;
+    const DECIMAL_POINT: typeof POINT = 46;
+    const ZERO = 48;
+    /** XOR with this turns four ASCII digits into their values, and any other byte into more than 9. */
+    const ZEROS = 0x30303030;
+    const MAX_EXACT = 2 ** 53;
+    /** The last power of ten that is an exact double. */
+    const MAX_PLACES = 22;
+    const powers = POWERS_OF_TEN;
     const view = this.#view;
     const limit = this.#limit | 0;
     const last = columns.length - 1;
@@ -73,21 +79,21 @@ export class NumberReader {
           pos = (pos + 1) | 0;
           byte = b ^ ZERO;
         } else if (c > 9) {
-          mantissa = mantissa * 100 + (a * 10 + b);
+          mantissa = mantissa * 100 + ((a * 10 + b) | 0);
           pos = (pos + 2) | 0;
           byte = c ^ ZERO;
         } else if (d > 9) {
-          mantissa = mantissa * 1000 + (a * 100 + b * 10 + c);
+          mantissa = mantissa * 1000 + ((a * 100 + b * 10 + c) | 0);
           pos = (pos + 3) | 0;
           byte = d ^ ZERO;
         } else {
-          mantissa = mantissa * 10_000 + (a * 1000 + b * 100 + c * 10 + d);
+          mantissa = mantissa * 10_000 + ((a * 1000 + b * 100 + c * 10 + d) | 0);
           pos = (pos + 4) | 0;
           continue;
         }
         if (byte === mark || hasPoint) break;
         if (pos > first) {
-          if (byte !== POINT) break;
+          if (byte !== DECIMAL_POINT) break;
           hasPoint = true;
         } else if (isNegative) break;
         else if (byte === MINUS) isNegative = true;
@@ -99,7 +105,14 @@ export class NumberReader {
       if (pos === first || places > MAX_PLACES || mantissa >= MAX_EXACT) break;
       while (byte !== mark && isBlank(byte) && pos < limit) byte = view.getUint8(++pos);
       if (byte !== mark) break;
-      if (!store(columns[index]!, row, isNegative ? -mantissa : mantissa, places)) break;
+      const value = isNegative ? -mantissa : mantissa;
+      const column = columns[index]!;
+      const { type } = column;
+      if (type === FLOAT) column.f32[row] = value / powers[places]!;
+      else if (type === DOUBLE) column.f64[row] = value / powers[places]!;
+      else if (places > 0) break;
+      else if (type === INT && mantissa <= 2_147_483_647) column.i32[row] = value;
+      else if (!storeInteger(column, row, value)) break;
       next = (pos + 1) | 0;
     }
     this.index = index;
@@ -107,25 +120,14 @@ export class NumberReader {
   }
 }
 
-/** Stores `mantissa / 10^places` if it fits the column. */
-function store(column: ColumnBuffer, row: number, mantissa: number, places: number): boolean {
-  const { type } = column;
-  if (type === FLOAT) column.f32[row] = mantissa / POWERS_OF_TEN[places]!;
-  else if (type === DOUBLE) column.f64[row] = mantissa / POWERS_OF_TEN[places]!;
-  else if (places > 0) return false;
-  else if (type === INT) {
-    column.i32[row] = mantissa;
-    return mantissa <= 2_147_483_647 && mantissa >= -2_147_483_647;
-  } else if (type === TIMESTAMP || type === BIGINT) {
-    if (column.isBig || column.isNanoseconds) return false;
-    column.f64[row] = mantissa + 0;
-  } else return storeSmall(column, row, mantissa);
-  return true;
-}
-
-/** Stores an integer in a column of one of the rarer types, if it fits. */
-function storeSmall(column: ColumnBuffer, row: number, value: number): boolean {
+/** Stores an integer in a column of a type other than INT, FLOAT and DOUBLE, if it fits. */
+function storeInteger(column: ColumnBuffer, row: number, value: number): boolean {
   switch (column.type) {
+    case SqlType.TIMESTAMP:
+    case SqlType.BIGINT:
+      if (column.isBig || column.isNanoseconds) return false;
+      column.f64[row] = value + 0;
+      return true;
     case SqlType.BOOL:
       column.u8[row] = value === 0 ? 0 : 1;
       return true;
@@ -148,8 +150,6 @@ function storeSmall(column: ColumnBuffer, row: number, value: number): boolean {
       if (column.isBig || value < 0) return false;
       column.f64[row] = value + 0;
       return true;
-    case SqlType.TIMESTAMP:
-    case SqlType.BIGINT:
     case SqlType.FLOAT:
     case SqlType.DOUBLE:
     case SqlType.INT:
