@@ -21,6 +21,12 @@ import { RestartBackoff } from './restart-backoff.ts';
  */
 export type EngineEvent = Exclude<FromEngine, { kind: 'rows' | 'reply' }>;
 
+/** Starts an engine. If `isOnDemand`, it has nothing on disk, and need not run before it has work. */
+export type EngineStarter = StartEngine & { readonly isOnDemand?: boolean };
+
+/** The calls that have no effect and no result in an engine without vnodes. */
+const EMPTY_CALLS: ReadonlySet<EngineMethod> = new Set(['ping', 'handOver', 'close']);
+
 /** Dependencies and callbacks of an `EngineSupervisor`. */
 export interface EngineSupervisorServices {
   readonly clock: Clock;
@@ -40,6 +46,7 @@ export interface EngineSupervisorServices {
 
 /**
  * Supervises one engine from the main thread: owns its port and pending requests, and restarts it.
+ * An engine that starts on demand counts as ready at once, and gets its thread with its first work.
  *
  * An engine that exits unexpectedly (out of memory, a bug) is restarted at once and opens its
  * vnodes from disk, as after a process restart; acknowledged writes are in their WALs. Requests in
@@ -50,11 +57,21 @@ export interface EngineSupervisorServices {
  */
 export class EngineSupervisor implements EngineChannel {
   readonly #index: number;
-  readonly #start: StartEngine;
+  readonly #start: EngineStarter;
   readonly #services: EngineSupervisorServices;
   readonly #pending = new PendingRequests(0);
   readonly outbox: Outbox;
-  #port: EnginePort;
+  /** Undefined until the first start. */
+  #thread: EnginePort | undefined;
+  /** Forwards to the current thread, which it starts if there has been none. */
+  readonly #port: EnginePort = {
+    post: (message, transfer) => {
+      if (!this.#isTerminating) this.#started().post(message, transfer);
+    },
+    listen: (receive) => this.#started().listen(receive),
+    onExit: (callback) => this.#started().onExit(callback),
+    terminate: async () => this.#thread?.terminate(),
+  };
   #dnodeId: number | undefined;
   #startedAt = 0;
   /** Whether the current thread has opened its vnodes. */
@@ -66,12 +83,14 @@ export class EngineSupervisor implements EngineChannel {
   /** Set while there is no engine, during a backoff or permanently. */
   #unavailableError: Error | undefined;
 
-  constructor(index: number, start: StartEngine, services: EngineSupervisorServices) {
+  constructor(index: number, start: EngineStarter, services: EngineSupervisorServices) {
     this.#index = index;
     this.#start = start;
     this.#services = services;
-    this.#port = this.#spawn();
     this.outbox = new Outbox(this.#port, 0, services.queueBytes);
+    if (start.isOnDemand === true)
+      queueMicrotask(() => services.receive({ kind: 'ready', vnodes: [] }, this.outbox));
+    else this.#started();
   }
 
   /** False during a backoff and after a permanent failure. */
@@ -87,7 +106,7 @@ export class EngineSupervisor implements EngineChannel {
   /** Sends the dnode id to the engine, and remembers it for restarts. */
   identify(dnodeId: number): void {
     this.#dnodeId = dnodeId;
-    this.#port.post({ kind: 'identify', dnodeId }, []);
+    this.#thread?.post({ kind: 'identify', dnodeId }, []);
   }
 
   /** Gives another thread a direct connection to the engine, valid until the engine exits. */
@@ -98,11 +117,13 @@ export class EngineSupervisor implements EngineChannel {
   /** Sends a control message, after the pending writes and frames. */
   post(message: Exclude<ToEngine, { kind: 'work' }>): void {
     this.outbox.send();
-    this.#port.post(message, []);
+    if (this.#thread !== undefined || message.kind !== 'peerLost') this.#port.post(message, []);
   }
 
   call<K extends EngineMethod>(method: K, request: EngineRequest<K>): Promise<EngineResponse<K>> {
     if (this.#unavailableError !== undefined) return Promise.reject(this.#unavailableError);
+    if (this.#thread === undefined && EMPTY_CALLS.has(method))
+      return Promise.resolve(undefined as EngineResponse<K>);
     const { message, response } = this.#pending.call(method, request);
     this.post(message);
     return response;
@@ -120,6 +141,10 @@ export class EngineSupervisor implements EngineChannel {
     this.#isTerminating = true;
     this.#cancelStart?.();
     await this.#port.terminate();
+  }
+
+  #started(): EnginePort {
+    return (this.#thread ??= this.#spawn());
   }
 
   #spawn(): EnginePort {
@@ -140,8 +165,8 @@ export class EngineSupervisor implements EngineChannel {
       case 'ready':
         this.#isOpen = true;
         this.#services.onOpen?.(this.#index);
-        if (this.#startCount++ === 0) this.#services.receive(message, this.outbox);
-        else this.#logRecovery(message.vnodes.length);
+        if (this.#startCount++ > 0) this.#logRecovery(message.vnodes.length);
+        else if (this.#start.isOnDemand !== true) this.#services.receive(message, this.outbox);
         return;
       case 'stall':
       case 'output':
@@ -161,7 +186,8 @@ export class EngineSupervisor implements EngineChannel {
     if (this.#isTerminating) return;
     const { clock, logger, onLost } = this.#services;
     const what = `engine ${this.#index} exited: ${cause.message}`;
-    const isFatal = !this.#isOpen;
+    // A first start on demand opens no vnode, so it fails only for lack of resources, which passes.
+    const isFatal = !this.#isOpen && (this.#startCount > 0 || this.#start.isOnDemand !== true);
     const pauseMs = isFatal ? Infinity : this.#backoff.next(clock.monotonic() - this.#startedAt);
     logger.error(
       'VND',
@@ -176,7 +202,7 @@ export class EngineSupervisor implements EngineChannel {
 
   #restart(inFlightError: Error): void {
     this.#unavailableError = undefined;
-    this.#port = this.#spawn();
+    this.#thread = this.#spawn();
     this.outbox.reconnect(this.#port, inFlightError);
   }
 

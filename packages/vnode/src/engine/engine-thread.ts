@@ -128,7 +128,7 @@ port.on('message', (message: ToEngine) => drain(port, message));
 engine.start();
 collectWhenIdle();
 collectWhenTight(ledger);
-if (index === 0) {
+if ((workerData as ThreadData).purgesDropped) {
   const dropGraceMs = (): number => Atomics.load(state, ClusterStateCell.dropGraceSeconds) * 1000;
   for (const folder of [dataDir, ...secondaryDirs]) {
     const disk = { ...place, dataDir: folder };

@@ -1,7 +1,8 @@
 import { Worker } from 'node:worker_threads';
-import { threadEntry } from '@tdnode/common';
+import { nodeFileSystem, threadEntry } from '@tdnode/common';
 import type { Logger, MemoryLedger, ResourcePool, PoolHandle } from '@tdnode/common';
 import { EngineClient } from './engine-client.ts';
+import type { EngineStarter } from './engine-supervisor.ts';
 import { nodeScheduler, type EnginePort, type StartEngine } from './port.ts';
 import type { FromEngine } from './protocol.ts';
 
@@ -10,7 +11,7 @@ export interface EngineThreadsOptions {
   readonly dataDir: string;
   /** The data folders on other disks; see `DiskServices`. */
   readonly secondaryDirs?: readonly string[];
-  /** Number of threads; one per core. */
+  /** Maximum number of threads; one per core. */
   readonly engines: number;
   /** Whether a dropped vnode is kept in vnode_bak/ (`vnodeBak`). */
   readonly keepDropped: boolean;
@@ -62,6 +63,8 @@ export interface ThreadData {
   readonly featureLevel: SharedArrayBuffer | undefined;
   readonly index: number;
   readonly count: number;
+  /** Whether this engine removes expired vnodes from vnode_bak/. The first one to start does. */
+  readonly purgesDropped: boolean;
   readonly dnodeId: number | undefined;
   readonly hasArbitrator: boolean;
   readonly electionTimeoutMs: number | undefined;
@@ -70,7 +73,8 @@ export interface ThreadData {
 }
 
 /**
- * Starts the engine threads of a dnode. Resolves when every vnode on disk has opened or failed to.
+ * Starts the engine threads that have files on disk; the others start with their first vnode.
+ * Resolves when every vnode on disk has opened or failed to.
  * The threads run the built code, because a worker cannot load TypeScript.
  */
 export function startEngineThreads(options: EngineThreadsOptions): Promise<EngineClient> {
@@ -78,8 +82,11 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
   const { hasArbitrator = false, secondaryDirs = [] } = options;
   const placementLock = new SharedArrayBuffer(4);
   const { reserveBytes = 0, clusterState } = options;
-  const starts = Array.from({ length: count }, (_, index): StartEngine => {
-    return (dnodeId = options.dnodeId) => {
+  const needed = enginesWithFiles([dataDir, ...secondaryDirs], count);
+  let first: number | undefined;
+  const starts = Array.from({ length: count }, (_, index): EngineStarter => {
+    const start: StartEngine = (dnodeId = options.dnodeId) => {
+      first ??= index;
       const memory = pool?.newThread();
       const data = {
         dataDir,
@@ -92,6 +99,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         featureLevel: options.featureLevel,
         index,
         count,
+        purgesDropped: index === first,
         dnodeId,
         hasArbitrator,
         electionTimeoutMs: options.electionTimeoutMs,
@@ -100,6 +108,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
       };
       return threadPort(data, () => memory && pool?.releaseThread(memory));
     };
+    return Object.assign(start, { isOnDemand: !needed.has(index) });
   });
   return EngineClient.start(starts, {
     scheduler: nodeScheduler,
@@ -107,6 +116,17 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
     queueBytes: options.ledger?.limits.writes,
     ...(onLost === undefined ? {} : { onLost }),
   });
+}
+
+/** The engines that have a vnode or its leftovers on disk; at least one if vnode_bak/ has files. */
+function enginesWithFiles(dataDirs: readonly string[], count: number): Set<number> {
+  const namesIn = (below: string): string[] =>
+    dataDirs
+      .map((dataDir) => `${dataDir}/${below}`)
+      .flatMap((folder) => (nodeFileSystem.exists(folder) ? nodeFileSystem.list(folder) : []));
+  const vgIds = namesIn('vnode').flatMap((name) => /^vnode(\d+)/.exec(name)?.[1] ?? []);
+  if (vgIds.length === 0 && namesIn('vnode_bak').length > 0) return new Set([0]);
+  return new Set(vgIds.map((vgId) => Number(vgId) % count));
 }
 
 /**
