@@ -1,5 +1,5 @@
 /** Alerting on one dnode: evaluates and notifies while its mnode is the leader. */
-import { alertTargetsOf, type Clock, type Config, type Logger } from '@tdnode/common';
+import { Ticker, alertTargetsOf, type Clock, type Config, type Logger } from '@tdnode/common';
 import type { AlertStore } from '@tdnode/mnode';
 import { Evaluator, type EvaluatorOptions } from './evaluator.ts';
 import { HttpPoster } from './notify/http-poster.ts';
@@ -29,7 +29,7 @@ export class Alerting {
   readonly #store: AlertingOptions['store'];
   readonly #options: EvaluatorOptions & SenderOptions;
   readonly #poster = new HttpPoster();
-  readonly #timer = setInterval(() => this.#tick(), TICK_MS).unref();
+  readonly #ticker = new Ticker(TICK_MS, () => this.#tick());
   #leadership: Leadership | undefined;
 
   constructor({ config, store, ...parts }: AlertingOptions) {
@@ -47,15 +47,16 @@ export class Alerting {
 
   /** Ends queries and requests. What was not delivered stays queued for the next leader. */
   async close(): Promise<void> {
-    clearInterval(this.#timer);
+    this.#ticker.stop();
     this.#stop();
     await this.#poster.close();
   }
 
-  #tick(): void {
+  /** Returns whether there are rules or notifications. */
+  #tick(): boolean {
     const store = this.#store();
     if (store !== this.#leadership?.store) this.#stop();
-    if (store === undefined) return;
+    if (store === undefined) return false;
     this.#leadership ??= {
       store,
       evaluator: new Evaluator(store, this.#options),
@@ -68,6 +69,7 @@ export class Alerting {
       senders.set(name, sender);
       void sender.tick();
     }
+    return store.queues.size > 0 || store.rules().length > 0;
   }
 
   #stop(): void {

@@ -165,6 +165,7 @@ export {
 export { StopController } from './accounts/stop-signal.ts';
 export type { StopSignal } from './accounts/stop-signal.ts';
 export { isHeapFull } from './threads/heap-limit.ts';
+export { IDLE_TICK_MS, Ticker } from './threads/ticker.ts';
 export { collectWhenIdle, collectWhenTight } from './threads/idle-garbage.ts';
 export { STALL_MS, nameOfWork, threadWatch } from './threads/thread-watch.ts';
 export type { ThreadStall } from './threads/thread-watch.ts';

@@ -1,5 +1,7 @@
 import {
   CorruptionError,
+  IDLE_TICK_MS,
+  Ticker,
   systemRandom,
   type FileSystem,
   type Logger,
@@ -14,6 +16,7 @@ import {
   type MnodeOptions,
   type MnodeReplication,
 } from '@tdnode/mnode';
+import type { ClusterMap } from './cluster-map.ts';
 import { notHere } from './not-here.ts';
 
 /**
@@ -32,6 +35,7 @@ export interface MnodeHostOptions {
   readonly logger: Logger;
   readonly electionTimeoutMs: number;
   readonly dnodeId: () => number;
+  readonly map: Pick<ClusterMap, 'isAlone' | 'onChange'>;
   /** The ids of the dnodes that are known to run an mnode. */
   readonly mnodes: () => readonly number[];
   /** Supplies the remaining options for opening the mnode. */
@@ -65,7 +69,8 @@ export class MnodeHost {
   /** The open or close operation in progress; only one runs at a time. */
   #transition: Promise<void> = Promise.resolve();
   #isInTransition = false;
-  #timer: NodeJS.Timeout | undefined;
+  #ticker: Ticker | undefined;
+  #wasAlone = false;
   #ticks = 0;
   /**
    * The last report of a failed mnode. It is repeated during the reopen, so that the replica is not
@@ -78,6 +83,7 @@ export class MnodeHost {
 
   constructor(options: MnodeHostOptions) {
     this.#options = options;
+    options.map.onChange(() => this.#ticker?.wake());
   }
 
   /** The local mnode, while it is open. */
@@ -111,7 +117,8 @@ export class MnodeHost {
     });
     this.#mnode = mnode;
     onLeader(mnode.isLeader ? mnode : undefined);
-    this.#timer ??= setInterval(() => this.#tick(), MNODE_TICK_MS);
+    this.#ticker ??= new Ticker(MNODE_TICK_MS, () => this.#tick());
+    this.#ticker.wake();
     return mnode;
   }
 
@@ -183,7 +190,7 @@ export class MnodeHost {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    clearInterval(this.#timer);
+    this.#ticker?.stop();
     await this.#transition;
     await this.#mnode?.close();
   }
@@ -197,14 +204,22 @@ export class MnodeHost {
     fs.removeFolder(dir);
   }
 
-  #tick(): void {
+  /**
+   * Returns whether the next tick must be on time. The mnode of a single dnode has no heartbeats,
+   * elections or moves, so it takes the ticks of an idle period all at once.
+   */
+  #tick(): boolean {
     const mnode = this.#mnode;
-    if (mnode === undefined) return;
-    mnode.tickReplica();
-    if (++this.#ticks % TICKS_PER_MAINTENANCE === 0) void mnode.tick();
-    if (mnode.failure === undefined || this.#isInTransition) return;
+    if (mnode === undefined) return false;
+    const isAlone = this.#options.map.isAlone && mnode.isLeader;
+    const ticks = isAlone && this.#wasAlone ? IDLE_TICK_MS / MNODE_TICK_MS : 1;
+    this.#wasAlone = isAlone;
+    for (let i = 0; i < ticks; i++) mnode.tickReplica();
+    if (isAlone || ++this.#ticks % TICKS_PER_MAINTENANCE === 0) void mnode.tick();
+    if (mnode.failure === undefined || this.#isInTransition) return !isAlone;
     if (mnode.isSuperseded) this.#retireSuperseded(mnode);
     else this.#reopen(mnode);
+    return true;
   }
 
   /**

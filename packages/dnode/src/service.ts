@@ -531,6 +531,7 @@ export class Dnode {
       electionTimeoutMs: config.electionTimeout,
       logger,
       dnodeId: () => this.#membership.dnodeId,
+      map: this.#map,
       mnodes: () => this.#map.mnodes.map(({ dnodeId }) => dnodeId),
       mnodeOptions: (dnodeId) => ({
         clock,

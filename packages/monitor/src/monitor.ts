@@ -28,6 +28,8 @@ const MS_PER_SECOND = 1000;
  * enabled.
  */
 const FIRST_ROW_MS = 300;
+/** How often a disabled monitor checks whether it has been enabled. */
+const OFF_POLL_MS = 1000;
 
 /** Longer than any timeout on a statement's path, so a statement that takes this long is stuck. */
 const STUCK_MS = 120_000;
@@ -148,8 +150,9 @@ export class Monitor {
   #schedule(): void {
     if (this.#isClosed) return;
     const { writer, intervalSeconds } = this.#target!;
-    if (writer() === undefined) this.#isNew = true;
-    const ms = this.#isNew ? FIRST_ROW_MS : intervalSeconds() * MS_PER_SECOND;
+    const isOff = writer() === undefined;
+    if (isOff) this.#isNew = true;
+    const ms = isOff ? OFF_POLL_MS : this.#isNew ? FIRST_ROW_MS : intervalSeconds() * MS_PER_SECOND;
     this.#timer = setTimeout(() => {
       this.#running = this.write().then(() => this.#schedule());
     }, ms).unref();

@@ -7,7 +7,7 @@
  * dropped, killed or moved to another dnode, or if it makes no progress for a long time. After the
  * wall clock jumps in either direction, progress is read from the result table again.
  */
-import { TaosError, fairStarts, type Clock, type Logger } from '@tdnode/common';
+import { TaosError, Ticker, fairStarts, type Clock, type Logger } from '@tdnode/common';
 import {
   NO_STREAM_PROGRESS,
   STREAM_ERROR_CHARACTERS,
@@ -100,7 +100,7 @@ export class StreamRunner {
   readonly #entries = new Map<number, Entry>();
   readonly #runs = new Map<Run, Promise<void>>();
   readonly #fatal: StatementQuarantine;
-  #timer: NodeJS.Timeout | undefined;
+  #ticker: Ticker | undefined;
   /** Jumps of the wall clock so far. */
   #jumps = 0;
   /** Wall clock minus monotonic clock at the last tick. */
@@ -114,7 +114,10 @@ export class StreamRunner {
 
   /** Starts ticking until `close`. */
   start(): void {
-    this.#timer ??= setInterval(() => this.tick(), TICK_MS).unref();
+    this.#ticker ??= new Ticker(TICK_MS, () => {
+      this.tick();
+      return this.#entries.size > 0;
+    });
   }
 
   /** Starts the runs that are due. Never throws. */
@@ -181,7 +184,7 @@ export class StreamRunner {
 
   /** Cancels all runs and starts no more. */
   async close(): Promise<void> {
-    clearInterval(this.#timer);
+    this.#ticker?.stop();
     this.#reconcile([]);
     await this.idle();
   }

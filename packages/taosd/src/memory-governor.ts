@@ -1,11 +1,11 @@
 /** Keeps a dnode within `memoryLimit`: compares the process's resident memory with it, and sets the limits of the parts. */
-import { MemoryLedger, isMemoryTight, partLimits } from '@tdnode/common';
+import { MemoryLedger, Ticker, isMemoryTight, partLimits } from '@tdnode/common';
 import type { Clock, Logger, MemoryCaps, MemoryParts, ResourcePool } from '@tdnode/common';
 import type { MemoryReport } from '@tdnode/monitor';
 
 const MIB = 1024 ** 2;
 /** Time between two measurements, ms. Below half of the limit the caps alone suffice, and an idle server should sleep. */
-const PERIOD_MS = { near: 50, far: 500 } as const;
+const PERIOD_MS = 50;
 /** The log reports an exceeded limit at most this often, ms. */
 const WARNING_MS = 600_000;
 
@@ -37,8 +37,8 @@ export class MemoryGovernor {
 
   /** Starts periodic adjustment, without keeping the process alive. */
   start(): void {
-    const isNear = this.adjust() > this.#options.caps.total / 2;
-    setTimeout(() => this.start(), isNear ? PERIOD_MS.near : PERIOD_MS.far).unref();
+    this.adjust();
+    void new Ticker(PERIOD_MS, () => this.adjust() > this.#options.caps.total / 2);
   }
 
   /** Sets the limits for the memory in use now; returns the resident bytes. */

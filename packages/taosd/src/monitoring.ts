@@ -1,6 +1,8 @@
 /** Wires up monitoring: the monitor, its writes to the log database, and `/metrics`. */
 import { performance } from 'node:perf_hooks';
 import {
+  IDLE_TICK_MS,
+  Ticker,
   mayAccess,
   offCpuTimer,
   systemClock,
@@ -28,26 +30,22 @@ export function newMonitor(dataDirs: readonly string[], logger: Logger): Monitor
   return new Monitor({ logger, clock: systemClock, counters: () => readHostCounters(dataDirs) });
 }
 
-/**
- * Interval of the timer that detects a blocked event loop; only work that takes longer is noticed.
- * It is long while the thread is idle, so that an idle server sleeps.
- */
-const TICK_MS = { busy: 20, idle: 200 } as const;
-/** Event loop utilization above which the thread counts as busy. */
-const BUSY_SHARE = 0.1;
+/** Interval of the timer that detects a blocked event loop; only work that takes longer is noticed. */
+const TICK_MS = 20;
+/** Event loop utilization above which the work between two idle ticks could look like one stall. */
+const BUSY_SHARE = TICK_MS / IDLE_TICK_MS;
 
 /** Reports everything that blocks this thread for long to `onStall`, until the process exits. */
 export function watchThreads(onStall: (piece: ThreadStall) => void): void {
   threadWatch.listen(onStall, offCpuTimer());
   let before = performance.eventLoopUtilization();
-  const tick = (): void => {
+  void new Ticker(TICK_MS, () => {
     threadWatch.idle(systemClock.monotonic());
     const now = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(now, before);
     before = now;
-    setTimeout(tick, utilization > BUSY_SHARE ? TICK_MS.busy : TICK_MS.idle).unref();
-  };
-  tick();
+    return utilization > BUSY_SHARE;
+  });
 }
 
 /**

@@ -6,6 +6,7 @@
  */
 import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
+import { Ticker } from './ticker.ts';
 
 /** Interval at which the event loop utilization is sampled. */
 const SAMPLE_MS = 5000;
@@ -51,8 +52,8 @@ export function collectWhenIdle(): void {
   setInterval(poll, SAMPLE_MS).unref();
 }
 
-/** Polling intervals, by whether memory is tight. */
-const TIGHT_POLL_MS = { no: 500, yes: 100 } as const;
+/** Polling interval while memory is tight. */
+const TIGHT_POLL_MS = 100;
 /**
  * After a collection, the thread must be active for this many times the collection's duration
  * before the next one, which bounds the share of time spent collecting.
@@ -82,18 +83,17 @@ export function collectWhenTight(memory: { readonly isTight: boolean }): void {
   if (collect === undefined) return;
   let earliestActiveMs = 0;
   let lowestHeldBytes = Infinity;
-  const poll = (): void => {
-    const { isTight } = memory;
-    const held = isTight ? heldBytes() : Infinity;
+  void new Ticker(TIGHT_POLL_MS, () => {
+    if (!memory.isTight) return false;
+    const held = heldBytes();
     lowestHeldBytes = Math.min(lowestHeldBytes, held);
     const { active } = performance.eventLoopUtilization();
-    if (isTight && held - lowestHeldBytes > GROWTH_BYTES && active >= earliestActiveMs) {
+    if (held - lowestHeldBytes > GROWTH_BYTES && active >= earliestActiveMs) {
       const began = performance.now();
       collect();
       earliestActiveMs = active + (performance.now() - began) * (1 + WORK_PER_COLLECTION);
       lowestHeldBytes = heldBytes();
     }
-    setTimeout(poll, isTight ? TIGHT_POLL_MS.yes : TIGHT_POLL_MS.no).unref();
-  };
-  poll();
+    return true;
+  });
 }
