@@ -1,22 +1,24 @@
 #!/usr/bin/env node
 // Part of `npm run build`: writes ./dist, the files that the package, scripts/install.sh and the image all ship.
 //
-//   dist/launcher.js            starts a program or a thread (packages/common/src/launch)
-//   dist/<program>.cjs          one bundle per program
-//   dist/threads/<thread>.cjs   one per kind of worker thread
-//   dist/lib/<library>.cjs      one per library, and the console; each is loaded when it is first needed
-//   dist/**/<name>.code         V8's code cache of a program or thread
+//   dist/launcher.js               starts a program or a thread (packages/common/src/launch)
+//   dist/<program>.cjs             one bundle per program
+//   dist/taosd-offline.cjs         taosd's commands for a stopped dnode, so that a server does not hold their code
+//   dist/threads/<thread>.cjs.gz   one per kind of worker thread
+//   dist/lib/<library>.cjs.gz      one per library, and the console; each is loaded when it is first needed
+//   dist/**/<name>.code            V8's code cache of a program or thread
 //   dist/THIRD-PARTY-NOTICES.txt
 //
 // Only native addons stay outside: they are the `dependencies` of the top package.json. Bundling halves the CPU time of a start; the
 // code cache takes a third off the rest, and half off the first query.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { isBuiltin } from 'node:module';
+import { createRequire, isBuiltin } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
+import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
-import { Bundles } from '../packages/common/dist/launch/bundles.js';
+import { Bundles, isCompressed } from '../packages/common/dist/launch/bundles.js';
 import { sealCodeCache } from '../packages/common/dist/launch/code-cache.js';
 import { setRuntimeFlags } from '../packages/common/dist/launch/launcher.js';
 import { commitOf } from './commit.mjs';
@@ -32,6 +34,7 @@ const entries = {
   ...Object.fromEntries(
     Object.keys(manifest.bin).map((name) => [name, compiled(`${name}/dist/main.js`)]),
   ),
+  'taosd-offline': compiled('taosd/dist/offline.js'),
   // Named like the modules that `threadEntry` is called with.
   'threads/engine-thread': compiled('vnode/dist/engine/engine-thread.js'),
   'threads/merge-thread': compiled('taosc/dist/merge/merge-thread.js'),
@@ -54,10 +57,27 @@ const script = {
   format: 'cjs',
   outExtension: { '.js': '.cjs' },
   supported: { 'dynamic-import': false },
+  // V8 keeps the source in memory. Names stay, for stack traces and profiles.
+  minifyWhitespace: true,
+  lineLimit: 200,
 };
 
+/** Libraries that synchronous code imports by name, and that are loaded at their first use. */
+const DEFERRED = new Set(['re2js', 'pbf']);
+/** What fastify requires only for features that are not used here, or shares with the programs. */
+const FASTIFY_PARTS = [
+  '@fastify/ajv-compiler',
+  '@fastify/fast-json-stringify-compiler',
+  'light-my-request',
+  'pino',
+];
+const libraryName = (id) => `lib/${id.replace('@', '').replaceAll('/', '-')}`;
+
+const fromFastify = createRequire(createRequire(compiled('http/package.json')).resolve('fastify'));
 /** Bundle name → entry file, for each library that the programs and threads import. */
-const libraries = {};
+const libraries = Object.fromEntries(
+  FASTIFY_PARTS.map((id) => [libraryName(id), fromFastify.resolve(id)]),
+);
 const separateLibraries = {
   name: 'libraries are bundles of their own',
   setup(bundler) {
@@ -69,9 +89,21 @@ const separateLibraries = {
       const required = await bundler.resolve(id, { ...options, kind: 'require-call' });
       const entry = required.errors.length === 0 ? required : await bundler.resolve(id, options);
       if (entry.errors.length > 0) return { errors: entry.errors };
-      const name = `lib/${id.replace('@', '').replaceAll('/', '-')}`;
+      const name = libraryName(id);
       libraries[name] = entry.path;
-      return { path: `bundle:${name}`, external: true };
+      return { path: `${DEFERRED.has(id) ? 'deferred' : 'bundle'}:${name}`, external: true };
+    });
+  },
+};
+
+const ownModules = {
+  name: 'a bundle has only the modules whose exports it uses, and taosd not its offline commands',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^\./ }, ({ path: id, resolveDir, kind }) => {
+      const file = path.resolve(resolveDir, id);
+      return file === entries['taosd-offline'] && kind !== 'entry-point'
+        ? { path: 'bundle:taosd-offline', external: true }
+        : { path: file, sideEffects: false };
     });
   },
 };
@@ -89,9 +121,14 @@ const own = await build({
     }),
   },
   banner: { js: "const importMetaUrl = require('node:url').pathToFileURL(__filename).href;" },
-  plugins: [separateLibraries],
+  plugins: [separateLibraries, ownModules],
 });
-const foreign = await build({ ...script, entryPoints: libraries, minifyWhitespace: true });
+const foreign = await build({
+  ...script,
+  entryPoints: libraries,
+  alias: Object.fromEntries(FASTIFY_PARTS.map((id) => [id, `bundle:${libraryName(id)}`])),
+  external: ['bundle:*'],
+});
 const launcher = await build({
   ...common,
   format: 'esm',
@@ -102,17 +139,20 @@ rmSync(folder, { recursive: true, force: true });
 const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 for (const { path: file, text } of [own, foreign, launcher].flatMap((one) => one.outputFiles)) {
   mkdirSync(path.dirname(file), { recursive: true });
-  writeFileSync(file, text.replaceAll(/[\u0080-\uffff]/g, escaped));
+  const ascii = text.replaceAll(/[\u0080-\uffff]/g, escaped);
+  if (isCompressed(path.relative(folder, file))) writeFileSync(`${file}.gz`, gzipSync(ascii));
+  else writeFileSync(file, ascii);
 }
 
 const inputs = [...consoleInputs, ...Object.keys(foreign.metafile.inputs)];
 writeFileSync(path.join(folder, 'THIRD-PARTY-NOTICES.txt'), noticesFor(root, inputs));
 
 setRuntimeFlags();
+const bundles = new Bundles(folder);
 for (const name of Object.keys(entries)) {
   setFlagsFromString('--no-lazy'); // compile every function, not only those that run at once
-  const code = new Bundles(folder).compile(name);
+  const code = bundles.compile(name);
   setFlagsFromString('--lazy'); // the cache records the flags that are set when it is written
-  const source = readFileSync(path.join(folder, `${name}.cjs`));
+  const source = bundles.source(name);
   writeFileSync(path.join(folder, `${name}.code`), sealCodeCache(source, code.createCachedData()));
 }

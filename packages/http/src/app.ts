@@ -23,6 +23,11 @@ export interface AppParts {
   readonly respond: (route: WebRoute, request: WebRequest) => void;
 }
 
+/** Replaces fastify's schema compilers, which are larger than the rest of it and would be loaded. */
+function refuseSchemas(): never {
+  throw new Error('a route cannot have a JSON schema: handlers read and write bodies themselves');
+}
+
 /**
  * Builds the fastify application on a server that is already listening, with all routes and one
  * authentication hook. Returns its request listener.
@@ -52,6 +57,9 @@ export async function buildApp(
       respond(fallback, webRequest(request, reply.hijack(), fallback)),
     exposeHeadRoutes: false,
     logger: false,
+    schemaController: {
+      compilersFactory: { buildValidator: refuseSchemas, buildSerializer: refuseSchemas },
+    },
   });
   // Handlers read bodies themselves, after authentication and whatever their Content-Type says.
   for (const method of ['POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])

@@ -21,7 +21,7 @@ import { onLogSignals, onReloadSignal, onStopSignal } from './signals.ts';
 import { checkFolder, checkFqdn, warnOfLimits } from './startup-checks.ts';
 import { StartupError, startupMessage } from './startup-error.ts';
 import { welcomeLines } from './unconfigured.ts';
-import type { Services } from './wire.ts';
+import { startServices, type Services } from './wire.ts';
 
 /** A shutdown that takes longer is aborted. Acknowledged writes are already in the WAL. */
 const STOP_LIMIT_MS = 60_000;
@@ -41,8 +41,6 @@ export async function runDaemon(
   printToStderr: (line: string) => void,
 ): Promise<number> {
   const { config, problems } = file;
-  const loadingServices = import('./wire.ts'); // slow, so it overlaps with the checks
-  loadingServices.catch(() => undefined); // awaited below
   for (const problem of problems) printToStderr(formatProblem(problem));
   let services: Services | undefined;
   onReloadSignal(() => services?.reloadCertificates()); // polling detects a change during startup
@@ -69,7 +67,6 @@ export async function runDaemon(
     }
     const warning = await resolving;
     if (warning !== undefined) logger.warn('DND', warning);
-    const { startServices } = await loadingServices;
     services = await startServices(config, disks.secondary, logger, warning === undefined);
     logger.info('DND', 'TDengine is initialized successfully');
     if (file.isMissing) for (const line of welcomeLines(config)) printToStderr(line);

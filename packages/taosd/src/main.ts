@@ -1,5 +1,5 @@
 /** Entry point of `taosd`. Exits with 0 on success, or with 1 and the reason on stderr. */
-import { UsageError, helpText } from '@tdnode/cli';
+import { helpText } from '@tdnode/cli';
 import { defaultConfig, dumpConfig, formatProblem, systemClock } from '@tdnode/common';
 import { parseArguments, program } from './arguments.ts';
 import { checkConfig } from './check-config.ts';
@@ -7,22 +7,16 @@ import { readConfigFile } from './config-file.ts';
 import { runDaemon } from './daemon.ts';
 import { chooseDataDirs } from './data-dir.ts';
 import { becomeOwnerOf, restrictUmask } from './owner.ts';
-import { startupMessage } from './startup-error.ts';
+import { runPasswordReset } from './password-reset/command.ts';
+import { probe } from './probe.ts';
+import { exitStatusOf, print, printError } from './terminal.ts';
 import { versionLines } from './version.ts';
-
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
-const printError = (line: string): void => void process.stderr.write(`${line}\n`);
 
 /**
  * Runs the command in `args`, the arguments after the program name. Resolves with the exit status.
  */
-export async function main(args: readonly string[]): Promise<number> {
-  try {
-    return await run(args);
-  } catch (error) {
-    printError(`taosd: ${error instanceof UsageError ? error.message : startupMessage(error)}`);
-    return 1;
-  }
+export function main(args: readonly string[]): Promise<number> {
+  return exitStatusOf(() => run(args));
 }
 
 async function run(args: readonly string[]): Promise<number> {
@@ -38,7 +32,6 @@ async function run(args: readonly string[]): Promise<number> {
   }
   const loaded = readConfigFile(command.configPath, command.isExplicit);
   if (command.kind === 'probe') {
-    const { probe } = await import('./probe.ts');
     const reason = await probe(loaded.config, command.state);
     if (reason !== undefined) printError(`taosd is not ${command.state}: ${reason}`);
     return reason === undefined ? 0 : 1;
@@ -47,19 +40,13 @@ async function run(args: readonly string[]): Promise<number> {
   const file = chooseDataDirs(loaded);
   if (command.kind === 'run') return runDaemon(file, printError);
   if (command.kind === 'resetRootPassword') {
-    const { runPasswordReset } = await import('./password-reset/command.ts');
     becomeOwnerOf(file.config.dataDir);
     return runPasswordReset(file.config.dataDir, print);
   }
-  if (command.kind === 'check' || command.kind === 'repair') {
-    const { runIntegrity } = await import('./integrity/run.ts');
+  if (command.kind === 'check' || command.kind === 'repair' || command.kind === 'takeOver') {
+    const { runOffline } = await import('./offline.ts');
     becomeOwnerOf(file.config.dataDir);
-    return runIntegrity(command.kind, file.dirs, { print, printError });
-  }
-  if (command.kind === 'takeOver') {
-    const { runTakeOver } = await import('./take-over.ts');
-    becomeOwnerOf(file.config.dataDir);
-    return runTakeOver({ ...command, dirs: file.dirs, print, printError });
+    return runOffline(command.kind === 'takeOver' ? command : command.kind, file.dirs);
   }
   dumpConfig(file.config, systemClock.now()).forEach(print);
   for (const failure of file.dirs.failures) printError(`warning: ${failure}`);

@@ -7,25 +7,33 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { Script } from 'node:vm';
+import { gunzipSync } from 'node:zlib';
 import { openCodeCache } from './code-cache.ts';
 
 const EXTENSION = '.cjs';
 /** Folders of the bundles that a running server may load at any time. */
 const LAZY_FOLDERS = ['threads', 'lib'];
+/** Their files are compressed, since a server holds them all and uses few. */
+const LAZY_EXTENSION = '.cjs.gz';
 
-/** Bundle sources by name, pinned: read once at startup into memory that all threads share. */
+/** Compressed bundles by name, pinned: read once at startup into memory that all threads share. */
 export type PinnedSources = ReadonlyMap<string, SharedArrayBuffer>;
+
+/** Whether the file of a bundle is gzipped. */
+export function isCompressed(name: string): boolean {
+  return LAZY_FOLDERS.includes(path.dirname(name));
+}
 
 /** Reads every thread and library bundle now, so that a later upgrade of the files cannot mix two releases in one process. */
 export function pinSources(folder: string): PinnedSources {
   const sources = new Map<string, SharedArrayBuffer>();
   for (const below of LAZY_FOLDERS) {
     for (const file of readdirSync(path.join(folder, below))) {
-      if (!file.endsWith(EXTENSION)) continue;
+      if (!file.endsWith(LAZY_EXTENSION)) continue;
       const bytes = readFileSync(path.join(folder, below, file));
       const shared = new SharedArrayBuffer(bytes.length);
       new Uint8Array(shared).set(bytes);
-      sources.set(`${below}/${path.basename(file, EXTENSION)}`, shared);
+      sources.set(`${below}/${path.basename(file, LAZY_EXTENSION)}`, shared);
     }
   }
   return sources;
@@ -48,8 +56,11 @@ export class Bundles {
     if (loaded !== undefined) return loaded.exports;
     const filename = this.#fileOf(name);
     const requireOutside = createRequire(filename);
-    const require = (id: string): unknown =>
-      id.startsWith('bundle:') ? this.load(id.slice('bundle:'.length)) : requireOutside(id);
+    const require = (id: string): unknown => {
+      const [scheme, other = ''] = id.split(':');
+      if (scheme === 'bundle') return this.load(other);
+      return scheme === 'deferred' ? this.#deferred(other) : requireOutside(id);
+    };
     const module = { exports: {} };
     const run = this.compile(name).runInThisContext() as (...scope: unknown[]) => void;
     run(module, module.exports, require, filename, path.dirname(filename));
@@ -63,8 +74,7 @@ export class Bundles {
    */
   compile(name: string): Script {
     const filename = this.#fileOf(name);
-    const pinned = this.#pinned.get(name);
-    const source = pinned === undefined ? readFileSync(filename) : Buffer.from(pinned);
+    const source = this.source(name);
     const cacheFile = path.join(this.#folder, `${name}.code`);
     const cachedData = existsSync(cacheFile)
       ? openCodeCache(source, readFileSync(cacheFile))
@@ -73,6 +83,21 @@ export class Bundles {
     const text = source.toString('latin1');
     const wrapped = `(function (module, exports, require, __filename, __dirname) {${text}\n})`;
     return new Script(wrapped, cachedData === undefined ? { filename } : { filename, cachedData });
+  }
+
+  /** Reads the text of a bundle. */
+  source(name: string): Buffer {
+    if (!isCompressed(name)) return readFileSync(this.#fileOf(name));
+    const pinned = this.#pinned.get(name);
+    const file = path.join(this.#folder, name + LAZY_EXTENSION);
+    const packed = pinned === undefined ? readFileSync(file) : Buffer.from(pinned);
+    // gzip ends with the original size. One chunk above that size saves a copy.
+    return gunzipSync(packed, { chunkSize: packed.readUInt32LE(packed.length - 4) + 64 });
+  }
+
+  /** Stands in for the named exports of a bundle, which is run when one of them is first read. */
+  #deferred(name: string): object {
+    return new Proxy({}, { get: (_, key): unknown => Reflect.get(this.load(name) as object, key) });
   }
 
   #fileOf(name: string): string {

@@ -91,6 +91,8 @@ function posixZone(token: string): TimeZone | undefined {
 }
 
 function ianaZone(token: string): TimeZone {
+  // The first use of Intl loads several MiB of locale data.
+  if (token === 'UTC') return new FixedZone(token, 0);
   try {
     const format = new Intl.DateTimeFormat('en-US', {
       timeZone: token,
