@@ -178,6 +178,10 @@ test('the vnodes of a lost disk refill from replicas, and its return does not un
   await third.start();
   await insert(first, 2);
   await until(async () => vnodesIn(third.dataDir).length === 4);
+  // A move that is unfinished when its dnode goes offline is abandoned.
+  for (const name of lost)
+    // Backtracking: the pattern has no repetition.
+    await waitForLog(first, new RegExp(`vgId:${name.slice(5)} is on dnodes \\d, \\d, \\d now`));
   await expectEqualReplicas(first, 'db');
 
   await third.stop();
