@@ -8,6 +8,7 @@ import {
   type DbMeta,
   type FeedService,
   type LoginClient,
+  type LookedUp,
   type MnodeService,
   type Session,
   type TableMeta,
@@ -127,6 +128,18 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
 
   async tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]> {
     return this.#withPlacements(db, await this.#callLeader((service) => service.tables(db, names)));
+  }
+
+  async lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
+    const found = await this.#callLeader((service) => service.lookUp(db, names));
+    if (this.#local !== undefined) return found;
+    this.#recordPlacements(db, found?.database);
+    await this.#withPlacements(db, found?.tables ?? []);
+    return found;
+  }
+
+  peekDatabase(name: string): DbMeta | undefined {
+    return this.#local?.peekDatabase?.(name);
   }
 
   peekTable(db: string, name: string): TableMeta | undefined {

@@ -18,6 +18,7 @@ import {
 } from '@tdnode/common';
 import {
   feedCalls,
+  lookUpInTwoCalls,
   routed,
   type AdminResult,
   type CatalogChange,
@@ -27,6 +28,7 @@ import {
   type JoinCaller,
   type JoinResponse,
   type LoginClient,
+  type LookedUp,
   type MemberChange,
   type Session,
   type StatusReport,
@@ -383,6 +385,14 @@ class LocalMnode implements Mnode {
     const state = requireDb(this.#context, db, internal);
     await awaitDelivery(this.#context, state, names);
     return names.map((name) => tableMeta(state, name));
+  }
+
+  lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
+    return lookUpInTwoCalls(this, db, names);
+  }
+
+  peekDatabase(name: string): DbMeta | undefined {
+    return this.#context.sdb.isSettled ? this.#databaseNow(name) : undefined;
   }
 
   peekTable(db: string, name: string): TableMeta | undefined {

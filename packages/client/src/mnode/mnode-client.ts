@@ -10,6 +10,7 @@ import {
   type DbMeta,
   type FeedService,
   type LoginClient,
+  type LookedUp,
   type MnodeService,
   type Session,
   type TableMeta,
@@ -100,6 +101,10 @@ export class MnodeClient implements MnodeService {
 
   async tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]> {
     return [...(await this.#finder.call(catalogCalls.tables, { db, names }))];
+  }
+
+  lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
+    return this.#finder.call(catalogCalls.lookUp, { db, names });
   }
 
   async ensureChildTables(

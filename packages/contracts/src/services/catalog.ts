@@ -110,6 +110,10 @@ const tableMeta = struct({
 });
 export type TableMeta = TypeOf<typeof tableMeta>;
 
+/** A database, and one entry per table name. */
+const lookedUp = struct({ database: dbMeta, tables: list(maybe(tableMeta), MAX_NAMES) });
+export type LookedUp = TypeOf<typeof lookedUp>;
+
 const userMeta = struct({
   name,
   privilege,
@@ -171,6 +175,14 @@ export const catalogCalls = service('mnode', {
   tables: call({
     request: struct({ db: name, names: list(name, MAX_NAMES) }),
     response: list(maybe(tableMeta), MAX_NAMES),
+    isIdempotent: true,
+    maxBytes: MAX_LIST_BYTES,
+  }),
+  /** `database` and then `tables`, in one round trip. */
+  lookUp: call({
+    since: Level.declaredCalls,
+    request: struct({ db: name, names: list(name, MAX_NAMES) }),
+    response: maybe(lookedUp),
     isIdempotent: true,
     maxBytes: MAX_LIST_BYTES,
   }),

@@ -4,6 +4,7 @@ import type {
   AdminResult,
   CatalogChange,
   DbMeta,
+  LookedUp,
   Session,
   TableMeta,
   TaggedSupertable,
@@ -47,6 +48,10 @@ export interface MnodeService {
   database(name: string): Promise<DbMeta | undefined>;
   /** One entry per name, undefined if there is no such table. Throws if there is no such database. */
   tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]>;
+  /** `database` and then `tables`, in one round trip. Needs feature level `declaredCalls`. */
+  lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined>;
+  /** Like `peekTable`, for a database. */
+  readonly peekDatabase?: (name: string) => DbMeta | undefined;
   /**
    * Looks up one table synchronously. Undefined if it does not exist or needs `tables`. Remote
    * clients omit this method.
@@ -73,4 +78,14 @@ export interface MnodeService {
    * unsubscribes.
    */
   onChange(listener: (change: CatalogChange) => void): () => void;
+}
+
+/** `MnodeService.lookUp`, for an mnode on this thread or of an older feature level. */
+export async function lookUpInTwoCalls(
+  mnode: Pick<MnodeService, 'database' | 'tables'>,
+  db: string,
+  names: readonly string[],
+): Promise<LookedUp | undefined> {
+  const database = await mnode.database(db);
+  return database && { database, tables: await mnode.tables(db, names) };
 }

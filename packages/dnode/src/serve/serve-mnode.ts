@@ -79,6 +79,7 @@ export function serveMnode(server: CallServer, source: MnodeSource): () => void 
     user: ({ name }) => current().user(name),
     database: ({ name }) => current().database(name),
     tables: ({ db, names }) => current().tables(db, names),
+    lookUp: ({ db, names }) => current().lookUp(db, names),
     changes: async (place, { signal }) => {
       current();
       const news = await changes.wait(place, signal);

@@ -248,10 +248,16 @@ export class Sdb {
    */
   async settled(): Promise<void> {
     this.requireLeader();
-    const { applied, acknowledged, failure } = this.#replica;
-    if (acknowledged >= applied || failure !== undefined) return undefined;
+    if (this.isSettled) return undefined;
     this.#persistSoon();
-    return this.#machine.waiting.until(applied);
+    return this.#machine.waiting.until(this.#replica.applied);
+  }
+
+  /** Whether `settled` would resolve at once. */
+  get isSettled(): boolean {
+    if (!this.isLeader) return false;
+    const { applied, acknowledged, failure } = this.#replica;
+    return acknowledged >= applied || failure !== undefined;
   }
 
   /**
