@@ -22,7 +22,7 @@ export function textConstant(text: string, { exprs }: BindContext): Expr {
 }
 
 /** V8 keeps typed arrays of up to 64 bytes on its heap, where they cost a fraction of what the encoder returns. */
-function utf8Of(text: string): Uint8Array {
+export function utf8Of(text: string): Uint8Array {
   if (text.length > 64) return encoder.encode(text);
   const bytes = new Uint8Array(text.length);
   for (let i = 0; i < text.length; i++) {

@@ -35,16 +35,21 @@ export function rangeOf(condition: Expr, isNegated = false): Range | undefined {
   const isMirrored = args[0]!.kind === 'constant';
   const operand = args[isMirrored ? 1 : 0]!;
   const constant = args[isMirrored ? 0 : 1]!;
-  const op = isMirrored ? MIRRORED.get(name) : name;
+  const op = isMirrored ? MIRRORED.get(name)! : name;
   if (
     constant.kind !== 'constant' ||
     constant.value === null ||
     constant.value instanceof Uint8Array
   )
     return undefined;
+  return comparisonRange(operand, op, constant.value);
+}
+
+/** The range of `operand op value`. */
+export function comparisonRange(operand: Expr, op: string, value: Numeric): Range {
   const { below, floor, ceiling, above } = isFloatType(operand.type)
-    ? doublesAround(Number(constant.value))
-    : integersAround(constant.value);
+    ? doublesAround(Number(value))
+    : integersAround(value);
   if (op === '=' || op === '<>')
     return { operand, low: ceiling, high: floor, negated: op === '<>' };
   const low = op === '>' ? above : op === '>=' ? ceiling : -Infinity;

@@ -235,9 +235,12 @@ export function inputsOf(node: PhysicalNode): readonly PhysicalNode[] {
 
 /** All targets of a plan, in the same order for a copy of the plan. */
 export function targetsOfPlan({ root }: Pick<QueryPlan, 'root'>): readonly PlanTarget[] {
-  const targetsOf = (node: PhysicalNode): readonly PlanTarget[] =>
-    node.kind === 'gather' ? node.targets : inputsOf(node).flatMap(targetsOf);
-  return targetsOf(root);
+  return targetsBelow(root);
+}
+
+function targetsBelow(node: PhysicalNode): readonly PlanTarget[] {
+  if (node.kind === 'gather') return node.targets;
+  return 'input' in node ? targetsBelow(node.input) : inputsOf(node).flatMap(targetsBelow);
 }
 
 /** The plans whose concatenated results are the result of this one. */

@@ -23,7 +23,7 @@ export interface ScanFilter extends TimeRange {
 }
 
 /** The longest `in` list on a tag that is looked up in the tag's index, value by value. */
-const MAX_LOOKUPS = 64;
+export const MAX_LOOKUPS = 64;
 const NEVER: Condition = { kind: 'constant', value: false };
 
 export function scanFilterOf(
@@ -38,6 +38,11 @@ export function scanFilterOf(
     .filter((one) => !isNotNullOf(one, times) && !canFail(one))
     .map((one) => conditionOf(one, columns));
   if (rest.some(canFail)) parts.push(...failingTests(rest.filter(canFail), columns, tagsOnly));
+  return filterOf(from, to, parts);
+}
+
+/** The filter for the rows of a time range that pass all `parts`. */
+export function filterOf(from: number, to: number, parts: readonly Condition[]): ScanFilter {
   return { from, to, condition: from > to ? NEVER : parts.length === 0 ? undefined : allOf(parts) };
 }
 
@@ -93,7 +98,7 @@ function isTrue(expr: Expr, columns: FragmentColumns): Condition {
 }
 
 /** Several ranges of one column become one, which is tested in one pass. */
-function allOf(parts: readonly Condition[]): Condition {
+export function allOf(parts: readonly Condition[]): Condition {
   if (parts.length === 1) return parts[0]!;
   const merged: Condition[] = [];
   const ranges = new Map<

@@ -1,3 +1,4 @@
+import { boundedStep } from '@tdnode/common';
 import type { AggregateFragment, RowsFragment } from '@tdnode/contracts';
 import type { Expression, SelectStatement } from '@tdnode/sql';
 import { plainSite } from '../bind/context.ts';
@@ -12,9 +13,10 @@ import { isVolatile } from '../logical/expr.ts';
 import type { ScanNode } from '../logical/nodes.ts';
 import { FragmentColumns } from '../physical/fragment-columns.ts';
 import { selectorOf, targetsOf } from '../physical/lowering.ts';
-import type { Gather, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
-import { scanFilterOf } from '../physical/scan-filter.ts';
+import type { Gather, PhysicalNode, PlanTarget, QueryPlan } from '../physical/nodes.ts';
+import { scanFilterOf, type ScanFilter } from '../physical/scan-filter.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
+import { PreparedFilter } from './prepared-filter.ts';
 
 interface CachedPlan {
   readonly plan: QueryPlan;
@@ -22,12 +24,14 @@ interface CachedPlan {
   readonly relation: Relation<ScanNode>;
   /** With positions and aliases resolved. */
   readonly groupBy: readonly Expression[];
-  readonly settings: string;
+  /** Undefined if the dialect adds conditions of its own. */
+  readonly filter: PreparedFilter | undefined;
+  readonly settings: Pick<PlanEnvironment, 'precision' | 'dialect' | 'timeZone'>;
 }
 
 /**
  * The plan cache, keyed by a statement's `shape`. If a select recurs with other literals in its
- * where clause, or for another child table, only that clause is planned again. A change to the
+ * where clause, or for another child table, only that clause is bound again. A change to the
  * table's schema is a cache miss.
  */
 export class PlanCache {
@@ -35,54 +39,32 @@ export class PlanCache {
 
   /**
    * The plan that `planSelect` would return, or undefined on a cache miss. Throws TaosError if the
-   * where clause is invalid.
+   * where clause is invalid, or binding it takes more than `maxUnits` of work.
    */
-  find({ shape, branches }: SelectStatement, environment: PlanEnvironment): QueryPlan | undefined {
+  find(
+    { shape, branches }: SelectStatement,
+    environment: PlanEnvironment,
+    maxUnits?: number,
+  ): QueryPlan | undefined {
     const cached = shape && this.#plans.get(shape);
     const branch = branches[0];
     const from = branch?.from[0];
     if (cached === undefined || from?.kind !== 'table') return undefined;
-    const { plan, fragment, relation, groupBy, settings } = cached;
-    const { node, scope } = relation;
     const table = environment.table(from.db, from.name);
-    if (
-      table === undefined ||
-      !isCompatibleTable(table, node.table) ||
-      settings !== settingsOf(environment)
-    )
-      return undefined;
-    const context = bindContext(environment, DIALECTS[environment.dialect]);
-    const where = context.dialect.where({ where: branch!.where, groupBy }, scope);
-    const conditions = bindConjuncts(
-      where,
-      plainSite(context, scope, 'illegal column name'),
-      'where',
-    );
-    if (!conditions.every((one) => context.exprs.runsInVnodes(one))) return undefined;
-    const { columns: read } = fragment.scan;
-    const columns = new FragmentColumns(node.sources, context.exprs, read);
-    const filter = scanFilterOf(conditions, scope.time?.expr, columns);
-    // A condition that is computed per row embeds its literals in a scan column, so the plan cannot
-    // be reused.
-    if (columns.list.length > read.length || conditions.some(isVolatile)) return undefined;
-    const scan = { columns: read, from: filter.from, to: filter.to };
+    if (table === undefined || !isValid(cached, table, environment)) return undefined;
+    const { where } = branch!;
+    const filter =
+      cached.filter?.bind(where, environment) ??
+      boundedStep('planning a select', () => boundFilter(cached, where, environment), maxUnits);
+    if (filter === undefined) return undefined;
+    const { plan, fragment } = cached;
     const targets = targetsOf(table, environment, {
       ...fragment,
       tables: selectorOf(table),
       filter: filter.condition,
-      scan,
+      scan: { columns: fragment.scan.columns, from: filter.from, to: filter.to },
     });
-    const refreshed = (old: PhysicalNode): PhysicalNode => {
-      if (old.kind === 'gather') return { ...old, targets };
-      if (old.kind === 'fill')
-        return {
-          ...old,
-          input: refreshed(old.input),
-          range: fillRangeOf(filter, old.window, environment.now, old.range.reachesNow),
-        };
-      return 'input' in old ? { ...old, input: refreshed(old.input) } : old;
-    };
-    return { ...plan, root: refreshed(plan.root) };
+    return { ...plan, root: withTargets(plan.root, targets, filter, environment.now) };
   }
 
   /** Caches the plan of a select, if the planner has found it reusable. */
@@ -96,28 +78,70 @@ export class PlanCache {
     const relation = bindTable(from, environment);
     const select = expandedSelect(branch, relation.scope, environment.keepColumnName, false);
     const groupBy = isSeries(select) ? [] : select.groupBy;
+    const { precision, dialect, timeZone } = environment;
+    const added = DIALECTS[dialect].where({ where: undefined, groupBy }, relation.scope);
     this.#plans.set(shape, {
       plan,
       fragment: { ...fragment, shape: {} },
       relation,
       groupBy,
-      settings: settingsOf(environment),
+      filter:
+        added === undefined
+          ? new PreparedFilter(branch.where, relation, fragment.scan.columns)
+          : undefined,
+      settings: { precision, dialect, timeZone },
     });
   }
 }
 
-function settingsOf({ precision, timeZone, dialect }: PlanEnvironment): string {
-  return precision + dialect + timeZone.name;
+/** Whether the settings are the same, and the table has the same schema or supertable, unchanged. */
+function isValid(
+  { relation, settings }: CachedPlan,
+  table: PlanTable,
+  { precision, dialect, timeZone }: PlanEnvironment,
+): boolean {
+  const planned = relation.node.table;
+  return (
+    table.kind === planned.kind &&
+    table.db === planned.db &&
+    (table.schemaUid ?? table.uid) === (planned.schemaUid ?? planned.uid) &&
+    table.schema.version === planned.schema.version &&
+    precision === settings.precision &&
+    dialect === settings.dialect &&
+    timeZone.name === settings.timeZone.name
+  );
 }
 
-/**
- * Whether it is the same table with an unchanged schema, or another child table of the same
- * supertable.
- */
-function isCompatibleTable(table: PlanTable, cached: PlanTable): boolean {
-  if (table.uid === cached.uid)
-    return table.vgId === cached.vgId && table.schema.version === cached.schema.version;
-  return table.kind === 'child' && cached.kind === 'child' && table.schema === cached.schema;
+/** Binds any where clause. Undefined if the cached fragment cannot take it. */
+function boundFilter(
+  { fragment, relation: { node, scope }, groupBy }: CachedPlan,
+  written: Expression | undefined,
+  environment: PlanEnvironment,
+): ScanFilter | undefined {
+  const context = bindContext(environment, DIALECTS[environment.dialect]);
+  const where = context.dialect.where({ where: written, groupBy }, scope);
+  const site = plainSite(context, scope, 'illegal column name');
+  const conditions = bindConjuncts(where, site, 'where');
+  if (!conditions.every((one) => context.exprs.runsInVnodes(one))) return undefined;
+  const { columns: read } = fragment.scan;
+  const columns = new FragmentColumns(node.sources, context.exprs, read);
+  const filter = scanFilterOf(conditions, scope.time?.expr, columns);
+  // A condition that is computed per row embeds its literals in a scan column.
+  return columns.list.length > read.length || conditions.some(isVolatile) ? undefined : filter;
+}
+
+/** A plan without branches, for other fragments and another time range. */
+function withTargets(
+  node: PhysicalNode,
+  targets: readonly PlanTarget[],
+  filter: ScanFilter,
+  now: number,
+): PhysicalNode {
+  if (node.kind === 'gather') return { ...node, targets };
+  if (!('input' in node)) return node;
+  const input = withTargets(node.input, targets, filter, now);
+  if (node.kind !== 'fill') return { ...node, input };
+  return { ...node, input, range: fillRangeOf(filter, node.window, now, node.range.reachesNow) };
 }
 
 /** The leaf of a plan without branches. */

@@ -13,6 +13,8 @@ export interface PlanTable {
   readonly kind: TableKind;
   /** 0 for a supertable. */
   readonly vgId: number;
+  /** The uid of a child table's supertable. Default: `uid`. */
+  readonly schemaUid?: number;
   /** Shared between the child tables of a supertable. */
   readonly schema: Schema;
 }

@@ -38,10 +38,12 @@ export class ParseCache {
       this.#seen[slot] === hash ? SelectTemplate.of(text, statement, literals) : undefined;
     if (template !== undefined) this.#templates[slot] = template;
     this.#seen[slot] = hash;
-    return statement;
+    return template?.instantiate(text, literals) ?? statement;
   }
 }
 
 function mayBeSelect(text: string): boolean {
-  return (text.charCodeAt(0) | 0x20) === 0x73;
+  let at = 0;
+  while (text.charCodeAt(at) <= 0x20) at++;
+  return (text.charCodeAt(at) | 0x20) === 0x73;
 }

@@ -5,6 +5,7 @@ const MAX_LITERALS = 256;
 
 const SINGLE_QUOTE = 0x27;
 const DOUBLE_QUOTE = 0x22;
+const BACKQUOTE = 0x60;
 const BACKSLASH = 0x5c;
 const DOT = 0x2e;
 const MINUS = 0x2d;
@@ -24,7 +25,7 @@ export class PlainLiterals {
   hash = 0;
 
   /**
-   * Scans a statement. Returns false if it has too many literals, or comments, quoted names or
+   * Scans a statement. Returns false if it has too many literals, or comments, bracketed names or
    * escapes, which need the lexer.
    */
   find(text: string): boolean {
@@ -37,6 +38,10 @@ export class PlainLiterals {
         if (end === 0 || !this.#add(at, end)) return false;
         this.#addToHash(code);
         at = end;
+      } else if (code === BACKQUOTE) {
+        const end = endOfQuoted(text, at, code);
+        if (end === 0) return false;
+        for (; at < end; at++) this.#addToHash(text.charCodeAt(at));
       } else if (isWordCharacter(code)) {
         const end = endOfWord(text, at);
         const digits = startOfDigits(text, at, end);
@@ -68,11 +73,11 @@ export class PlainLiterals {
   }
 }
 
-/** The position after the closing quote; 0 if there is none, or the string has an escape. */
+/** The position after the closing quote; 0 if there is none, or the string has an escape or NUL. */
 function endOfQuoted(text: string, start: number, quote: number): number {
   for (let at = start + 1; at < text.length; at++) {
     const code = text.charCodeAt(at);
-    if (code === BACKSLASH) return 0;
+    if (code === BACKSLASH || code === 0) return 0;
     if (code === quote) return text.charCodeAt(at + 1) === quote ? 0 : at + 1;
   }
   return 0;
@@ -92,11 +97,11 @@ function startOfDigits(text: string, begin: number, end: number): number {
 }
 
 /**
- * Whether the character begins a comment or a name in backquotes or brackets, or is a NUL, which
+ * Whether the character begins a comment or a name in brackets, or is a NUL, which
  * ends the text.
  */
 function isSpecial(code: number, next: number): boolean {
   if (code === MINUS) return next === MINUS;
   if (code === SLASH) return next === STAR;
-  return code === 0x60 || code === 0x5b || code === 0;
+  return code === 0x5b || code === 0;
 }

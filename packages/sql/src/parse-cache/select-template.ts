@@ -109,7 +109,8 @@ export class SelectTemplate {
     const { start, end } = expression;
     const literal = this.#variableLiterals[this.#starts.indexOf(start)];
     if (literal === undefined) return expression;
-    const [from, to] = [literals.starts[literal]!, literals.ends[literal]!];
+    const from = literals.starts[literal]!;
+    const to = literals.ends[literal]!;
     return expression.kind === 'number'
       ? { kind: 'number', form: expression.form, text: text.slice(from, to), start, end }
       : { kind: 'string', value: text.slice(from + 1, to - 1), start, end };
