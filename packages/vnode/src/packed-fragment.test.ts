@@ -6,7 +6,26 @@ const shape = {};
 
 function fragment(from: number): object {
   const scan = { columns: [{ colId: 2, type: 4 }], from, to: from + 10 };
-  const filter = { kind: 'test', low: BigInt(from), text: Uint8Array.of(from) };
+  const operands = [
+    { source: 'column', index: 0 },
+    { source: 'tag', colId: from },
+    { source: 'tbname' },
+  ];
+  const tests = [false, true].flatMap((negated) => [
+    { kind: 'range', low: -(2n ** 62n), high: Infinity, negated },
+    { kind: 'range', low: -0, high: 0.1, negated },
+    ...[0, 256, 257].map((length) => ({
+      kind: 'text',
+      bytes: Uint8Array.from({ length }, (_, i) => i),
+      negated,
+    })),
+    { kind: 'null', negated },
+  ]);
+  const parts = operands.map((operand) => ({
+    kind: 'or',
+    parts: tests.map((one) => ({ kind: 'test', operand, test: one })),
+  }));
+  const filter = [{ kind: 'and', parts }, undefined, { kind: 'constant', value: false }][from - 1];
   return {
     kind: 'rows',
     tables: { kind: 'one', uid: 2 ** 40 + from },
@@ -20,7 +39,7 @@ function fragment(from: number): object {
 test('fragments with a shape are packed and round-trip', () => {
   for (const from of [1, 2, 3]) {
     const sent = packFragment(fragment(from));
-    expect(Object.keys(sent)).toEqual(['common', 'tables', 'filter', 'from', 'to']);
+    expect(sent.slice(0, 4)).toEqual([expect.any(String), 2 ** 40 + from, from, from + 10]);
     expect(unpackFragment(structuredClone(sent))).toEqual(fragment(from));
   }
 });

@@ -12,6 +12,7 @@ import type {
   ScanTable,
   TagTest,
 } from '@tdnode/query';
+import type { CursorSpec } from '@tdnode/tsdb';
 import { runDigest } from './digest/run-digest.ts';
 import type { EngineRead, PackedQuery } from './engine/engine-calls.ts';
 import { readFeed } from './feed/read-feed.ts';
@@ -146,16 +147,18 @@ export class VnodeScan implements Scan {
   open(table: ScanTable, spec: ScanSpec): BlockCursor {
     const schema = this.#vnode.meta.schemaOf(table.tid);
     if (schema === undefined) return { next: () => undefined, close: () => {} };
-    return this.#vnode.store.cursor(table.tid, {
-      ...spec,
-      types: this.#typesOf(schema, spec.colIds),
-    });
+    return this.#vnode.store.cursor(table.tid, this.#typed(schema, spec));
   }
 
   openBatches(tids: readonly number[], spec: ScanSpec): Iterable<RunBatch | undefined> | undefined {
     const { meta, store } = this.#vnode;
     const schema = meta.schemaOf(tids[0]!);
-    return schema && store.batches(tids, { ...spec, types: this.#typesOf(schema, spec.colIds) });
+    return schema && store.batches(tids, this.#typed(schema, spec));
+  }
+
+  /** Without a spread, whose results would each have a hidden class of their own. */
+  #typed(schema: MetaSchema, { colIds, from, to, descending, nullsOnly }: ScanSpec): CursorSpec {
+    return { colIds, types: this.#typesOf(schema, colIds), from, to, descending, nullsOnly };
   }
 
   /** Caches the last result, since a scan requests the same columns for every table. */

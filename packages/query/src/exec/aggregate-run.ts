@@ -9,6 +9,7 @@ import {
   type ScanPart,
 } from '@tdnode/contracts';
 import { grown, grownInts, grownLength, type Aggregator } from '../functions/aggregator.ts';
+import { NO_DOUBLES, NO_INTS, newDoubles } from '../functions/short-arrays.ts';
 import { findFunction } from '../functions/table.ts';
 import type { SelectedRows } from '../operators/block-rows.ts';
 import { Gatherer } from '../operators/gather.ts';
@@ -26,7 +27,6 @@ import { Stretches } from './stretches.ts';
 import { WindowBound } from './window-bound.ts';
 
 const NO_WINDOW = 0;
-const EMPTY = new Float64Array(0);
 
 /** Estimated size of one function's state for one slot. */
 const STATE_BYTES = 24;
@@ -71,8 +71,8 @@ export class AggregateRun implements SlotStates {
   readonly edge: 'oldest' | 'newest' | undefined;
   readonly origins: Origins;
   /** For data-dependent windows: the times of each slot's first and last row. */
-  #starts: Float64Array = EMPTY;
-  #ends: Float64Array = EMPTY;
+  #starts: Float64Array = NO_DOUBLES;
+  #ends: Float64Array = NO_DOUBLES;
   readonly #windows: WindowCutter | undefined;
   /** The cutter of data-dependent windows, per group. */
   readonly #rowWindows: (RowWindows | undefined)[] = [];
@@ -91,7 +91,7 @@ export class AggregateRun implements SlotStates {
   #heldBytes = 0;
   readonly #range = new BlockRange();
   readonly #stretches = new Stretches();
-  #sums = new Float64Array(0);
+  #sums = NO_DOUBLES;
   readonly #gatherers: Gatherer[] = [];
   /** The input vector of each call for the current rows, decoded on first use. */
   #inputs: (Vector | undefined)[] = [];
@@ -115,7 +115,6 @@ export class AggregateRun implements SlotStates {
     this.colIds = fragment.scan.columns.map((column) => column.colId);
     this.nullsOnly = nullsOnly(fragment);
     this.aggregators = fragment.functions.map((call) => findFunction(call.name)!.create(call));
-    for (const _ of fragment.functions) this.#gatherers.push(new Gatherer());
     const { window } = fragment;
     this.#hasRowWindows = window !== undefined && !isIntervalWindow(window);
     this.#windows = isIntervalWindow(window) ? windowCutter(window) : undefined;
@@ -304,7 +303,12 @@ export class AggregateRun implements SlotStates {
     if (call.input === NO_INPUT) input = NO_VECTOR;
     else if (rows.selection === undefined) input = inputOf(call, block);
     else if (call.input === TIME_INPUT) input = { kind: 'f64', data: this.#range.ts, nullCount: 0 };
-    else input = this.#gatherers[i]!.vector(inputOf(call, block), rows.selection, rows.count);
+    else
+      input = (this.#gatherers[i] ??= new Gatherer()).vector(
+        inputOf(call, block),
+        rows.selection,
+        rows.count,
+      );
     this.#inputs[i] = input;
     return input;
   }
@@ -396,7 +400,7 @@ export class AggregateRun implements SlotStates {
     const { input } = this.calls[i]!;
     if (aggregator.addSum === undefined || block.sums === undefined || input < 0) return false;
     if (bounds[count]! - bounds[0]! < MIN_SUMMED_ROWS * count) return false;
-    if (this.#sums.length < count) this.#sums = new Float64Array(slots.length);
+    if (this.#sums.length < count) this.#sums = newDoubles(slots.length);
     if (!block.sums(input, bounds, count, this.#sums)) return false;
     for (let k = 0; k < count; k++)
       aggregator.addSum(slots[k]!, this.#sums[k]!, bounds[k + 1]! - bounds[k]!);
@@ -452,7 +456,7 @@ export class AggregateRun implements SlotStates {
 }
 
 /** The group of each row of the block that is being added. */
-let rowGroups: Int32Array = new Int32Array(0);
+let rowGroups = NO_INTS;
 
 /** A table's value for a group key; NULL for a column key. */
 export function valueOfKey(key: GroupKey, table: ScanTable): TagValue {
@@ -467,7 +471,7 @@ function edgeOf(calls: readonly FunctionCall[]): AggregateRun['edge'] {
 }
 
 const encoder = new TextEncoder();
-const NO_VECTOR: Vector = { kind: 'f64', data: EMPTY, nullCount: 0 };
+const NO_VECTOR: Vector = { kind: 'f64', data: NO_DOUBLES, nullCount: 0 };
 
 /** The input vector of a call for a block. */
 export function inputOf(call: FunctionCall, block: ScanBlock): Vector {

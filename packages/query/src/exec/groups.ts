@@ -1,5 +1,6 @@
 import { MAX_BATCH_ROWS } from '@tdnode/common';
 import { grown, grownInts } from '../functions/aggregator.ts';
+import { NO_DOUBLES, NO_INTS } from '../functions/short-arrays.ts';
 import { KeyTable } from '../operators/key-table.ts';
 
 /** Slots arranged by group: those of group `g` are `slots[starts[g], starts[g + 1])`. */
@@ -8,23 +9,21 @@ export interface GroupedSlots {
   readonly slots: Uint32Array;
 }
 
-const EMPTY_TABLE = new Int32Array(0);
-
 /**
  * Adds slots to a table of keys. A slot is a pair of group and window, which is identified by its
  * start. Slots are numbered from 0 in order of appearance.
  */
 export class Groups extends KeyTable {
   /** By group; -1 if it has no slot. */
-  #firstSlot: Int32Array = EMPTY_TABLE;
+  #firstSlot: Int32Array = NO_INTS;
   #slots = 0;
-  #slotGroup: Int32Array = new Int32Array(0);
-  #slotWindow: Float64Array = new Float64Array(0);
+  #slotGroup = NO_INTS;
+  #slotWindow = NO_DOUBLES;
   /**
    * The hash table of slots, filled lazily with the first `#hashed`. Most queries visit windows in
    * order and never need it.
    */
-  #slotTable: Int32Array = EMPTY_TABLE;
+  #slotTable: Int32Array = NO_INTS;
   #hashed = 0;
   #lastSlot = 0;
   /** The greatest slot in (group, window) order. */

@@ -90,7 +90,7 @@ function gathered(
   memory: QueryMemory,
   isProcessed: boolean,
 ): readonly Batch[] {
-  const all = parts.flat();
+  const all = parts.length === 1 ? parts[0]! : parts.flat();
   const isLong = all.reduce((sum, bytes) => sum + bytes.length, 0) > MAX_INPUT_BYTES;
   if (isLong && isProcessed) throw new InputTooLarge();
   if (merge.kind !== 'aggregate') return all.map((bytes) => decodeOwnBatch(bytes));

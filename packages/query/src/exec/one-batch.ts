@@ -1,4 +1,4 @@
-import { decodeOwnBatch } from '@tdnode/common';
+import { decodeBatch } from '@tdnode/common';
 import type { Batch, TagValue, Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
@@ -30,8 +30,7 @@ export function resultOfOneBatch(
   const { groupBy, window } = shape;
   if (shape.companions.length > 0 || (window !== undefined && !isIntervalWindow(window)))
     return undefined;
-  const batch = decodeOwnBatch(bytes);
-  const { rows, columns: states } = batch;
+  const { rows, columns: states } = decodeBatch(bytes);
   const starts = window === undefined ? undefined : states[groupBy.length]!;
   if (starts !== undefined && starts.kind !== 'f64') return undefined;
   const results = resultsOf(merge, states, rows);
@@ -44,7 +43,7 @@ export function resultOfOneBatch(
     else return undefined;
   }
   if (groupBy.length === 0 && !order.windowsDescending && isAscending(starts?.data, 0, rows))
-    return [{ ...batch, columns }];
+    return [{ rows, columns, memory: bytes }];
   const runs = orderedRuns(states.slice(0, groupBy.length), rows, order.groups);
   return (
     runs && [takeBatch({ columns }, orderedRows(runs, rows, starts?.data, order.windowsDescending))]

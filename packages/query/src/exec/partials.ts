@@ -3,6 +3,7 @@ import type { Batch, TagValue, Vector } from '@tdnode/common';
 import type { AggregateFragment, GroupKey } from '@tdnode/contracts';
 import { ColumnBuilder } from '../column-builder.ts';
 import type { Aggregator } from '../functions/aggregator.ts';
+import { NO_INTS, newDoubles, newInts } from '../functions/short-arrays.ts';
 import { sliceVector } from '../operators/vectors.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import type { AggregateShape } from '../physical/nodes.ts';
@@ -40,10 +41,12 @@ export function* partialBatches(
   if (slots === 0) return;
   const entrySlots = aggregators[0]!.entrySlots?.(slots);
   const rows = entrySlots?.length ?? slots;
-  const states = aggregators.flatMap((aggregator) => aggregator.partial(slots, isPiece));
+  const states: Vector[] = [];
+  for (const aggregator of aggregators) states.push(...aggregator.partial(slots, isPiece));
   const { companionOf, groupBy, companions, window } = shape;
   const selector = companions.length === 0 ? undefined : aggregators[companionOf];
-  const [origins, times] = [selector?.origins?.(slots), selector?.times?.(slots)];
+  const origins = selector?.origins?.(slots);
+  const times = selector?.times?.(slots);
   const slotOf = (row: number): number => (entrySlots === undefined ? row : entrySlots[row]!);
   const size = batchRows(groupBy.length + states.length + companions.length + 3);
   for (let from = 0; from < rows; from += size) {
@@ -53,12 +56,15 @@ export function* partialBatches(
       for (let row = from; row < to; row++) builder.appendValue(valueAt(row), 1);
       return builder.finish();
     };
-    const rowGroups = new Int32Array(to - from);
-    for (let row = from; row < to; row++) rowGroups[row - from] = groups.slotGroup[slotOf(row)]!;
+    const rowGroups = groupBy.length === 0 ? NO_INTS : newInts(to - from);
+    for (let i = 0; i < rowGroups.length; i++) rowGroups[i] = groups.slotGroup[slotOf(from + i)]!;
     const columns = groupBy.map((key, k) => groups.keyVector(rowGroups, k, typeOf(key)));
     if (window !== undefined) {
-      const starts = new Float64Array(to - from);
-      for (let row = from; row < to; row++) starts[row - from] = groups.slotWindow[slotOf(row)]!;
+      const starts =
+        entrySlots === undefined ? groups.slotWindow.subarray(from, to) : newDoubles(to - from);
+      if (entrySlots !== undefined)
+        for (let row = from; row < to; row++)
+          starts[row - from] = groups.slotWindow[entrySlots[row]!]!;
       columns.push({ kind: 'f64', data: starts, nullCount: 0 });
       if (!isIntervalWindow(window))
         for (const side of [0, 1])

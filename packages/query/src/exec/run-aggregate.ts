@@ -74,7 +74,7 @@ function* runInChunks(
     if (filtered === undefined) yield undefined;
     else if (chunk.push(filtered) === CHUNK_TABLES)
       run = yield* runChunk(run, chunk.splice(0), context);
-  return yield* runChunk(run, chunk, context);
+  return yield* (chunk.length < MIN_BATCH_TABLES ? runTables : runChunk)(run, chunk, context);
 }
 
 /** Reads the tables that share the first one's condition in batches, if the scan offers that, and the others one by one. */

@@ -1,3 +1,5 @@
+import { grownInts } from '../functions/aggregator.ts';
+import { newInts } from '../functions/short-arrays.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import type { BlockRange } from './block-range.ts';
 
@@ -14,8 +16,8 @@ interface Slots {
  */
 export class Stretches {
   /** The k-th stretch is `[bounds[k], bounds[k + 1])`. */
-  bounds = new Int32Array(64);
-  slots = new Int32Array(64);
+  bounds = newInts(64);
+  slots = newInts(64);
   count = 0;
 
   /** Makes the whole range a single stretch. */
@@ -62,16 +64,10 @@ export class Stretches {
 
   #add(to: number, slot: number): void {
     if (this.count + 1 === this.bounds.length) {
-      this.bounds = doubled(this.bounds);
-      this.slots = doubled(this.slots);
+      this.bounds = grownInts(this.bounds, this.count + 2);
+      this.slots = grownInts(this.slots, this.count + 2);
     }
     this.slots[this.count++] = slot;
     this.bounds[this.count] = to;
   }
-}
-
-function doubled(array: Int32Array): Int32Array<ArrayBuffer> {
-  const longer = new Int32Array(array.length * 2);
-  longer.set(array);
-  return longer;
 }

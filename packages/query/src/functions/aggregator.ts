@@ -5,6 +5,7 @@
 import type { SqlType, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
+import { newDoubles, newInts } from './short-arrays.ts';
 
 /** Rows `[from, to)` of an input and their times. Reused by the caller. */
 export interface RowRange {
@@ -182,8 +183,8 @@ export function grownLength(length: number, slots: number): number {
 /** The array if it has at least `slots` elements; otherwise a longer copy, padded with `empty`. */
 export function grown(array: Float64Array, slots: number, empty: number): Float64Array {
   if (slots <= array.length) return array;
-  const larger = new Float64Array(grownLength(array.length, slots));
-  larger.set(array);
+  const larger = newDoubles(grownLength(array.length, slots));
+  if (array.length > 0) larger.set(array);
   if (empty !== 0) larger.fill(empty, array.length);
   return larger;
 }
@@ -191,8 +192,8 @@ export function grown(array: Float64Array, slots: number, empty: number): Float6
 /** Like `grown` for 32-bit integers, padded with -1. */
 export function grownInts(array: Int32Array, slots: number): Int32Array {
   if (slots <= array.length) return array;
-  const larger = new Int32Array(grownLength(array.length, slots));
-  larger.set(array);
+  const larger = newInts(grownLength(array.length, slots));
+  if (array.length > 0) larger.set(array);
   larger.fill(-1, array.length);
   return larger;
 }

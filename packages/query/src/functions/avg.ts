@@ -5,11 +5,12 @@ import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition, RowRange, SlotRanges } from './aggregator.ts';
 import { asNumbers, countValues, sumDense, sumNumbers } from './ranges.ts';
+import { NO_DOUBLES, newDoubles } from './short-arrays.ts';
 import { isNumeric } from './types.ts';
 
 class Average implements Aggregator {
-  #sums: Float64Array = new Float64Array(0);
-  #counts: Float64Array = new Float64Array(0);
+  #sums = NO_DOUBLES;
+  #counts = NO_DOUBLES;
 
   grow(slots: number): void {
     this.#sums = grown(this.#sums, slots, 0);
@@ -76,7 +77,7 @@ class Average implements Aggregator {
 
 /** An empty slot gives NaN, which is NULL. */
 function means(sums: Float64Array, counts: Float64Array, slots: number): Vector {
-  const data = new Float64Array(slots);
+  const data = newDoubles(slots);
   for (let slot = 0; slot < slots; slot++) data[slot] = sums[slot]! / counts[slot]!;
   return { kind: 'f64', data, nullCount: -1 };
 }

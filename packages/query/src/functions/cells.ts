@@ -1,6 +1,7 @@
 import { isStringType, isUnsignedType, isNullString } from '@tdnode/common';
 import type { SqlType, TagValue, Vector } from '@tdnode/common';
 import { grown } from './aggregator.ts';
+import { NO_DOUBLES } from './short-arrays.ts';
 
 const MIN_I64 = -(2n ** 63n);
 
@@ -11,7 +12,7 @@ const MIN_I64 = -(2n ** 63n);
 export class Cells {
   readonly #type: SqlType;
   readonly #isString: boolean;
-  #numbers: Float64Array = new Float64Array(0);
+  #numbers = NO_DOUBLES;
   #wide: Map<number, bigint> | undefined;
   #bytes: (Uint8Array | undefined)[] = [];
 
@@ -27,6 +28,11 @@ export class Cells {
   /** The value of a numeric slot, exact; NaN for NULL. */
   number(slot: number): number | bigint {
     return this.#wide?.get(slot) ?? this.#numbers[slot]!;
+  }
+
+  /** The numbers of all slots, to read and write; undefined once any has been beyond ±2⁵³. */
+  get exactNumbers(): Float64Array | undefined {
+    return this.#wide === undefined ? this.#numbers : undefined;
   }
 
   setNumber(slot: number, value: number | bigint): void {

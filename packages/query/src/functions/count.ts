@@ -13,10 +13,11 @@ import {
   type SlotRanges,
 } from './aggregator.ts';
 import { countValues } from './ranges.ts';
+import { NO_DOUBLES } from './short-arrays.ts';
 
 class Count implements Aggregator {
   readonly #allRows: boolean;
-  #counts: Float64Array = new Float64Array(0);
+  #counts = NO_DOUBLES;
 
   constructor(call: FunctionCall) {
     this.#allRows = call.input === NO_INPUT;

@@ -3,6 +3,7 @@ import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown, grownInts, type Aggregator, type RowRange } from './aggregator.ts';
 import { Cells, isNull } from './cells.ts';
+import { NO_DOUBLES, NO_INTS } from './short-arrays.ts';
 
 /** Which row an `Edge` keeps. */
 export type EdgeRule = 'first' | 'last' | 'last_row';
@@ -17,8 +18,8 @@ export class Edge implements Aggregator {
   readonly #prefersMax: boolean;
   readonly #values: Cells;
   /** NaN until the slot has a row. */
-  #times: Float64Array = new Float64Array(0);
-  #origins: Int32Array = new Int32Array(0);
+  #times = NO_DOUBLES;
+  #origins = NO_INTS;
 
   constructor(call: FunctionCall, rule: EdgeRule, prefersMax = false) {
     this.#rule = rule;

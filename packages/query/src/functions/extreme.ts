@@ -5,16 +5,17 @@
 import type { Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown, grownInts, type Aggregator, type RowRange } from './aggregator.ts';
+import { grown, grownInts, type Aggregator, type RowRange, type SlotRanges } from './aggregator.ts';
 import { Cells, wideValue } from './cells.ts';
 import { maxIndex, maxNumber, minIndex, minNumber } from './ranges.ts';
+import { NO_DOUBLES, NO_INTS } from './short-arrays.ts';
 
 export class Extreme implements Aggregator {
   readonly #isMax: boolean;
   readonly #tracksRow: boolean;
   readonly #values: Cells;
-  #times: Float64Array = new Float64Array(0);
-  #origins: Int32Array = new Int32Array(0);
+  #times = NO_DOUBLES;
+  #origins = NO_INTS;
 
   constructor(call: FunctionCall, isMax: boolean) {
     this.#isMax = isMax;
@@ -39,6 +40,22 @@ export class Extreme implements Aggregator {
     if (row < 0 || !this.#take(slot, valueAt(input, row), range.ts[row]!)) return;
     this.#times[slot] = range.ts[row]!;
     this.#origins[slot] = origin;
+  }
+
+  addRanges(input: Vector, { bounds, slots, count }: SlotRanges): boolean {
+    const values = this.#values.exactNumbers;
+    if (input.kind !== 'f64' || this.#tracksRow || values === undefined) return false;
+    const { data } = input;
+    const isMax = this.#isMax;
+    for (let k = 0; k < count; k++) {
+      const best = isMax
+        ? maxNumber(data, bounds[k]!, bounds[k + 1]!)
+        : minNumber(data, bounds[k]!, bounds[k + 1]!);
+      const before = values[slots[k]!]!;
+      if (Number.isFinite(best) && !(isMax ? before >= best : before <= best))
+        values[slots[k]!] = best;
+    }
+    return true;
   }
 
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {

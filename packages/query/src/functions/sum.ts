@@ -19,13 +19,14 @@ import { wideValue } from './cells.ts';
 import { countValues, sumDense, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 import { checkedInteger } from './checked-integer.ts';
+import { NO_DOUBLES } from './short-arrays.ts';
 
 /** 2⁵³ itself is excluded, because a sum of 2⁵³ + 1 is rounded to it. */
 const MAX_EXACT = Number.MAX_SAFE_INTEGER;
 
 class FloatSum implements Aggregator {
   /** NaN until the slot has a value. */
-  #sums: Float64Array = new Float64Array(0);
+  #sums = NO_DOUBLES;
 
   grow(slots: number): void {
     this.#sums = grown(this.#sums, slots, NaN);
@@ -83,7 +84,7 @@ class IntegerSum implements Aggregator {
   readonly #isWide: boolean;
   readonly #unsigned: boolean;
   /** The part within ±2⁵³; NaN until the slot has a value. */
-  #sums: Float64Array = new Float64Array(0);
+  #sums = NO_DOUBLES;
   /** The part that did not fit in the double, by slot. */
   readonly #carried = new Map<number, bigint>();
 

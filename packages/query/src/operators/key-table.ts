@@ -1,5 +1,6 @@
 import type { SqlType, TagValue, Vector } from '@tdnode/common';
 import { grown, grownLength } from '../functions/aggregator.ts';
+import { NO_DOUBLES } from '../functions/short-arrays.ts';
 import { LOOK_UP_ROWS } from './dictionary.ts';
 import { firstBucket, nextBucket, withEntry } from './hash-buckets.ts';
 import { sameRowsEnd } from './vectors.ts';
@@ -24,9 +25,9 @@ const hashes = new Int32Array(LOOK_UP_ROWS);
  * would cause long GC pauses.
  */
 export class KeyTable {
-  readonly #columns: readonly KeyColumn[];
+  readonly #columns: KeyColumn[] = [];
   /** The codes of each group's key, group after group. */
-  #codes: Float64Array = new Float64Array(0);
+  #codes = NO_DOUBLES;
   #count = 0;
   /** A table of `hash-buckets.ts`. A single string key needs none: its dictionary numbers it. */
   #table: Int32Array = new Int32Array(16);
@@ -34,7 +35,7 @@ export class KeyTable {
   #nullGroup = NO_GROUP;
 
   constructor(keys: number) {
-    this.#columns = Array.from({ length: keys }, () => new KeyColumn());
+    while (this.#columns.length < keys) this.#columns.push(new KeyColumn());
     while (rowCodes.length < keys) rowCodes.push(new Float64Array(LOOK_UP_ROWS));
   }
 
@@ -149,6 +150,7 @@ export class KeyTable {
   }
 
   #lookUpOne(adds: boolean): number {
+    if (this.#columns.length === 0 && this.#count > 0) return 0;
     if (this.#isOneText) return this.#lookUpText(0, adds);
     hashRows(this.#columns.length, 1);
     return this.#lookUp(0, adds);

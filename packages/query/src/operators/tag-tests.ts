@@ -27,8 +27,8 @@ function onlyTag(condition: Condition): number | undefined {
     return operand.source === 'tag' ? operand.colId : TABLE_NAME;
   }
   if (condition.kind !== 'and' && condition.kind !== 'or') return undefined;
-  const [first, ...others] = condition.parts.map(onlyTag);
-  return others.every((colId) => colId === first) ? first : undefined;
+  const colIds = condition.parts.map(onlyTag);
+  return colIds.every((colId) => colId === colIds[0]) ? colIds[0] : undefined;
 }
 
 function predicateOf(condition: Condition): TagTest['passes'] {
@@ -44,8 +44,13 @@ function predicateOf(condition: Condition): TagTest['passes'] {
 function equalValues(condition: Condition): readonly TagValue[] | undefined {
   if (condition.kind === 'test') return valuesOfTest(condition.test);
   if (condition.kind !== 'or') return undefined;
-  const values = condition.parts.map(equalValues);
-  return values.every((some) => some !== undefined) ? values.flat() : undefined;
+  const values: TagValue[] = [];
+  for (const part of condition.parts) {
+    const some = equalValues(part);
+    if (some === undefined) return undefined;
+    for (const value of some) values.push(value);
+  }
+  return values;
 }
 
 function valuesOfTest(test: Test): readonly TagValue[] | undefined {

@@ -12,8 +12,11 @@ export type Selection = Int32Array | Uint32Array;
 /** Rows `[from, to)`. Numbers share the memory of the vector. */
 export function sliceVector(vector: Vector, from: number, to: number): Vector {
   const nullCount = vector.nullCount === 0 ? 0 : -1;
-  if (vector.kind === 'f64')
-    return { kind: 'f64', data: vector.data.subarray(from, to), nullCount };
+  if (vector.kind === 'f64') {
+    const { data } = vector;
+    const isWhole = from === 0 && to === data.length;
+    return { kind: 'f64', data: isWhole ? data : data.subarray(from, to), nullCount };
+  }
   if (vector.kind === 'i64')
     return {
       kind: 'i64',

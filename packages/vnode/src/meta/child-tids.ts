@@ -4,6 +4,11 @@ import type { Meta } from './meta.ts';
 import { bytesOfTagValue, tagBytes } from './tag-codec.ts';
 import type { PositionTest, TagIndex } from './tag-index.ts';
 
+interface IndexedTest {
+  readonly test: TagTest;
+  readonly index: TagIndex;
+}
+
 /** The tag value indexed for a dropped table. */
 const NOTHING = new Uint8Array(0);
 
@@ -21,13 +26,24 @@ export function* childTids<T>(
 ): Generator<T> {
   const schema = meta.schema(supertableUid);
   if (schema === undefined) return;
-  const candidates = tests.map((test) => ({ test, index: meta.tagIndex(schema, test.colId) }));
-  const used = candidates.filter(({ test, index }) => index.isUsefulFor(test));
   const tids = schema.tids.all();
-  /** Number of tables that all these indexes cover. */
-  const indexedCount = Math.min(tids.length, ...used.map(({ index }) => index.count));
-  const found = mostSelectivePositions(used);
-  const passes = allOf(used.map(({ test, index }) => index.test(test)));
+  const used: IndexedTest[] = [];
+  /** The equality test on the tag with the most distinct values. */
+  let best: IndexedTest | undefined;
+  /** Number of tables that all the indexes cover. */
+  let indexedCount = tids.length;
+  for (const test of tests) {
+    const index = meta.tagIndex(schema, test.colId);
+    if (!index.isUsefulFor(test)) continue;
+    const one = { test, index };
+    used.push(one);
+    indexedCount = Math.min(indexedCount, index.count);
+    if (test.equal !== undefined && index.valueCount > (best?.index.valueCount ?? -1)) best = one;
+  }
+  const found = best?.index.positionsOf(best.test.equal!);
+  const passes = allOf(
+    used.filter((one) => one !== best).map(({ test, index }) => index.test(test)),
+  );
   const end = found?.length ?? indexedCount;
   for (let i = 0; i < end; i++) {
     const position = found === undefined ? i : found[i]!;
@@ -43,24 +59,14 @@ export function* childTids<T>(
   }
 }
 
-/**
- * Returns the positions, in the supertable's tid list, of the tables that match an equality test,
- * choosing the tag with the most distinct values. Undefined if there is no equality test.
- */
-function mostSelectivePositions(
-  used: readonly { readonly test: TagTest; readonly index: TagIndex }[],
-): Uint32Array | undefined {
-  let best: { readonly test: TagTest; readonly index: TagIndex } | undefined;
-  for (const one of used) {
-    if (one.test.equal === undefined) continue;
-    if (best === undefined || one.index.valueCount > best.index.valueCount) best = one;
-  }
-  return best?.index.positionsOf(best.test.equal!);
+/** Combines tests with AND. Most filters have at most one. */
+function allOf(tests: readonly PositionTest[]): PositionTest {
+  if (tests.length === 0) return passesAlways;
+  return tests.length === 1 ? tests[0]! : (position) => tests.every((test) => test(position));
 }
 
-/** Combines tests with AND. Most filters have only one. */
-function allOf(tests: readonly PositionTest[]): PositionTest {
-  return tests.length === 1 ? tests[0]! : (position) => tests.every((test) => test(position));
+function passesAlways(): boolean {
+  return true;
 }
 
 function valueOf({ tables }: Meta, tid: number, colId: number): Uint8Array {

@@ -70,7 +70,7 @@ export class TagIndex {
         found[count++] = at - 1;
       }
     }
-    found = found.subarray(0, count);
+    found = found.slice(0, count);
     return numbers.size > 1 ? found.sort() : found.reverse();
   }
 
