@@ -31,6 +31,8 @@ export class CatalogCache implements InsertCatalog {
   readonly invalidator: CacheInvalidator;
   #databases: (Database | undefined)[] = [];
   #databaseNames = new NameMap();
+  /** The last result of `databaseOrdinal`, which the next insert usually needs too. */
+  #lastFound = 0;
   #uids = new Float64Array(64);
   #vgIds = new Int32Array(64);
   #schemaOf = new Uint32Array(64);
@@ -78,8 +80,11 @@ export class CatalogCache implements InsertCatalog {
    * the database is not cached.
    */
   databaseOrdinal(name: string): number {
+    if (this.#databases[this.#lastFound]?.meta.name === name) return this.#lastFound;
     const bytes = encoder.encode(name);
-    return this.#databaseNames.find(bytes, 0, bytes.length);
+    const ordinal = this.#databaseNames.find(bytes, 0, bytes.length);
+    if (ordinal >= 0) this.#lastFound = ordinal;
+    return ordinal;
   }
 
   findTable(database: number, name: InsertName): number {

@@ -67,12 +67,12 @@ import { executeLongStatement, type LongStatement } from './long-statements.ts';
 import type { MergeThreads } from './merge/merge-threads.ts';
 import { FairSemaphore } from './merge/fair-semaphore.ts';
 import { withTdengine3Names } from './tdengine3-names.ts';
-import { codeOf, observed, type StatementObserver } from './observe.ts';
-import { requirePassword, requireRights, requireWriteTo, writeCheckOf } from './rights.ts';
+import { ObservedStatement, codeOf, type StatementObserver } from './observe.ts';
+import { mayRead, requirePassword, requireRights, requireWriteTo, writeCheckOf } from './rights.ts';
 import { RunningWork, type Client, type RunningQuery } from './running-work.ts';
 import { executeExplain, executeSelect, type SelectEnvironment } from './select.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
-import { isInsert, statementKind } from './statement-kind.ts';
+import { statementKind } from './statement-kind.ts';
 import { tagsSelect } from './system/show-tags.ts';
 import { isSystemDatabase } from './system/system-databases.ts';
 import { CurrentDatabases } from './current-databases.ts';
@@ -233,29 +233,15 @@ export class Coordinator implements DataService {
   }
 
   async writeRows(write: RowWrite<TagInput>, { user, signal }: WriteContext): Promise<RowsWritten> {
-    const { clock, observer, timezone } = this.#options;
-    const startedAt = clock.monotonic();
-    const event = { kind: 'insert', user, sql: TYPED_WRITE, createdAt: clock.now() } as const;
+    const { timezone } = this.#options;
+    const observed = new ObservedStatement('insert', user, TYPED_WRITE, this.#options);
     try {
-      const written = await this.#rows.write(
-        write,
-        { user, db: undefined, timezone, dialect: 2 },
-        signal,
-      );
-      observer?.({
-        ...event,
-        elapsedMs: clock.monotonic() - startedAt,
-        code: 0,
-        rows: written.rows,
-      });
+      const session: Session = { user, db: undefined, timezone, dialect: 2 };
+      const written = await this.#rows.write(write, session, signal);
+      observed.report(0, written.rows);
       return written;
     } catch (error) {
-      observer?.({
-        ...event,
-        elapsedMs: clock.monotonic() - startedAt,
-        code: codeOf(error),
-        rows: 0,
-      });
+      observed.report(codeOf(error), 0);
       throw error;
     }
   }
@@ -270,16 +256,7 @@ export class Coordinator implements DataService {
     user,
     dialect,
   }: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect> {
-    return (
-      this.#knownDialect(user, dialect) ?? this.#dialectOfUser(await this.#options.mnode.user(user))
-    );
-  }
-
-  /** A synchronous `dialectOf`. Returns undefined if the mnode must be called. */
-  #knownDialect(name: string, requested: SqlDialect | undefined): SqlDialect | undefined {
-    if (requested !== undefined) return requested;
-    const user = this.#options.mnode.peekUser?.(name);
-    return user === undefined ? undefined : this.#dialectOfUser(user);
+    return dialect ?? this.#dialectOfUser(await this.#options.mnode.user(user));
   }
 
   #dialectOfUser({ dialect }: UserMeta): SqlDialect {
@@ -391,68 +368,69 @@ export class Coordinator implements DataService {
   }
 
   #execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
-    if (isInsert(sql) && !isInsertSelect(sql)) return this.#insert(sql, context);
-    const { observer, clock } = this.#options;
-    if (observer === undefined) return this.#run(sql, context);
-    const started = { kind: statementKind(sql), user: context.user, sql };
-    return observed(started, () => this.#run(sql, context), { clock, observer });
+    const kind = statementKind(sql);
+    const observed = new ObservedStatement(kind, context.user, sql, this.#options);
+    return kind === 'insert' && !isInsertSelect(sql)
+      ? this.#insert(sql, context, observed)
+      : this.#parseAndExecute(sql, context, observed);
   }
 
-  /**
-   * Runs an INSERT. It calls the observer directly, because the extra promise of `observed` would
-   * cost short inserts a fifth of their throughput.
-   */
-  async #insert(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
-    const { clock, observer } = this.#options;
-    const startedAt = clock.monotonic();
-    threadWatch.begin(sql, startedAt);
-    let code = 0;
-    let rows = 0;
+  async #insert(
+    sql: Uint8Array,
+    context: RequestContext,
+    observed: ObservedStatement,
+  ): Promise<SqlResult> {
+    threadWatch.begin(sql, observed.startedAt);
     try {
       this.#checkLength(sql);
       if (context.connection !== undefined) this.#work.recordActivity(clientOf(context));
       const { mnode } = this.#options;
       const user = mnode.peekUser?.(context.user) ?? (await mnode.user(context.user));
       const session = this.#session(context, context.dialect ?? this.#dialectOfUser(user));
-      rows = await this.#inserter.execute(sql, session, writeCheckOf(user));
-      return { kind: 'affected', rows };
+      const rows = await this.#inserter.execute(sql, session, writeCheckOf(user));
+      return observed.reportResult({ kind: 'affected', rows });
     } catch (error) {
-      code = codeOf(error);
+      observed.report(codeOf(error), 0);
+      throw error;
+    }
+  }
+
+  async #parseAndExecute(
+    sql: Uint8Array,
+    context: RequestContext,
+    observed: ObservedStatement,
+  ): Promise<SqlResult> {
+    const { mnode, clock, audit } = this.#options;
+    const isLarge = sql.length >= LONG_STATEMENT_BYTES;
+    let release: (() => void) | undefined;
+    try {
+      this.#checkLength(sql);
+      if (isLarge) {
+        const signal = context.signal ?? new StopController();
+        release = await this.#largeStatements.acquire(context.user, signal);
+        await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
+      }
+      const user = mnode.peekUser?.(context.user);
+      const dialect =
+        context.dialect ?? this.#dialectOfUser(user ?? (await mnode.user(context.user)));
+      const session = this.#session(context, dialect);
+      const text = decoder.decode(sql);
+      threadWatch.begin(text, clock.monotonic());
+      const statement = this.#parseCache.parse(text, { dialect });
+      if (isLarge) await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
+      const executed = await (statement.kind === 'select' && mayRead(user, statement, session.db)
+        ? this.#executeQuery(statement, text, session, context)
+        : this.#executeStatement(statement, text, session, context));
+      audit?.recordStatement(statement, text, context);
+      const result = withTdengine3Names(statement, executed);
+      const hasDialect = result.kind !== 'rows' || (result.dialect ?? 2) === dialect;
+      return observed.reportResult(hasDialect ? result : { ...result, dialect });
+    } catch (error) {
+      observed.report(codeOf(error), 0);
       throw error;
     } finally {
-      const elapsedMs = clock.monotonic() - startedAt;
-      const createdAt = clock.now() - elapsedMs;
-      observer?.({ kind: 'insert', user: context.user, sql, createdAt, elapsedMs, code, rows });
+      release?.();
     }
-  }
-
-  async #run(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
-    this.#checkLength(sql);
-    if (sql.length < LONG_STATEMENT_BYTES) return this.#parseAndExecute(sql, context);
-    const end = await this.#largeStatements.acquire(
-      context.user,
-      context.signal ?? new StopController(),
-    );
-    try {
-      await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
-      return await this.#parseAndExecute(sql, context);
-    } finally {
-      end();
-    }
-  }
-
-  async #parseAndExecute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
-    const dialect =
-      this.#knownDialect(context.user, context.dialect) ?? (await this.dialectOf(context));
-    const session = this.#session(context, dialect);
-    const text = decoder.decode(sql);
-    threadWatch.begin(text, this.#options.clock.monotonic());
-    const statement = this.#parseCache.parse(text, { dialect });
-    if (sql.length >= LONG_STATEMENT_BYTES) await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
-    const result = await this.#executeStatement(statement, text, session, context);
-    this.#options.audit?.recordStatement(statement, text, context);
-    const named = withTdengine3Names(statement, result);
-    return named.kind === 'rows' && dialect !== 2 ? { ...named, dialect } : named;
   }
 
   #checkLength(sql: Uint8Array): void {
@@ -622,7 +600,6 @@ export class Coordinator implements DataService {
     const startedAt = clock.monotonic();
     const query = this.#begin(text, context, statement.kind !== 'subscribe');
     const { account } = query;
-    const onEnd = (): void => query.finish();
     try {
       const result =
         statement.kind === 'select'
@@ -635,11 +612,12 @@ export class Coordinator implements DataService {
         query.end();
         return result;
       }
+      const onEnd = (): void => query.finish();
       const onError = (error: unknown): void =>
         this.#quarantine.recordFailure(text, error, clock.monotonic() - startedAt);
       return { ...result, batches: killable(batches, { signal: account, onEnd, onError }) };
     } catch (error) {
-      onEnd();
+      query.finish();
       throw error;
     }
   }
@@ -686,5 +664,6 @@ export class Coordinator implements DataService {
 }
 
 function clientOf({ user, clientAddress, connection }: SqlCaller): Client {
-  return { user, address: clientAddress, ...connection };
+  const { token, program, pid } = connection ?? {};
+  return { user, address: clientAddress, token, program, pid };
 }

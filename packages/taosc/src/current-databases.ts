@@ -34,7 +34,7 @@ export class CurrentDatabases {
   readonly #idleMs: number;
   /** Least recently used first, as a Map keeps insertion order. */
   readonly #entries: BoundedCache<string, Entry>;
-  /** The most recently used key. */
+  /** The most recently used key; undefined until the first `use`. */
   #latest: string | undefined;
   #broadcast: ((choice: DatabaseChoice) => Promise<void>) | undefined;
   readonly #bySocket = new WeakMap<object, SocketChoice>();
@@ -47,6 +47,7 @@ export class CurrentDatabases {
 
   /** The database that this login last selected on this socket, or else on any socket. */
   get(user: string, password: string, socket?: object): string | undefined {
+    if (this.#latest === undefined) return undefined;
     const key = keyOf(user, password);
     const own = socket === undefined ? undefined : this.#bySocket.get(socket);
     if (own?.key === key) return own.db;

@@ -29,46 +29,56 @@ const KEPT_BYTES = 1024;
 /** Called once per statement, after its last batch. It must not throw. */
 export type StatementObserver = (event: StatementEvent) => void;
 
-/** A statement that is still running. */
-export interface StartedStatement {
-  readonly kind: StatementKind;
-  readonly user: string;
-  readonly sql: Uint8Array;
+/** Where statements are reported. */
+interface Reporting {
+  readonly clock: Clock;
+  readonly observer?: StatementObserver;
 }
 
-/**
- * Runs a statement, and calls the observer when its last batch is read, it fails, or its client
- * stops reading.
- */
-export async function observed(
-  started: StartedStatement,
-  run: () => Promise<SqlResult>,
-  { clock, observer }: { readonly clock: Clock; readonly observer: StatementObserver },
-): Promise<SqlResult> {
-  const createdAt = clock.now();
-  const startedAt = clock.monotonic();
-  let { sql } = started;
-  const { kind, user } = started;
-  const report = (code: number, rows: number): void => {
-    const elapsedMs = clock.monotonic() - startedAt;
-    observer({ kind, user, sql, createdAt, elapsedMs, code, rows });
-  };
-  try {
-    const result = await run();
-    if (result.kind === 'rows') {
-      const { batches } = result;
-      if (!(Symbol.asyncIterator in batches)) {
-        report(0, rowsOf(batches));
-        return result;
-      }
-      sql = sql.slice(0, KEPT_BYTES);
-      return { ...result, batches: counted(batches, report) };
-    }
-    report(0, result.rows);
+/** A running statement. The caller ends it with `report` or `reportResult`. */
+export class ObservedStatement {
+  /** In monotonic ms. */
+  readonly startedAt: number;
+  readonly #reporting: Reporting;
+  readonly #kind: StatementKind;
+  readonly #user: string;
+  #sql: Uint8Array;
+
+  constructor(kind: StatementKind, user: string, sql: Uint8Array, reporting: Reporting) {
+    this.startedAt = reporting.clock.monotonic();
+    this.#reporting = reporting;
+    this.#kind = kind;
+    this.#user = user;
+    this.#sql = sql;
+  }
+
+  /** Reports the statement now. */
+  report(code: number, rows: number): void {
+    const { clock, observer } = this.#reporting;
+    const elapsedMs = clock.monotonic() - this.startedAt;
+    const createdAt = Math.round(clock.now() - elapsedMs);
+    observer?.({
+      kind: this.#kind,
+      user: this.#user,
+      sql: this.#sql,
+      createdAt,
+      elapsedMs,
+      code,
+      rows,
+    });
+  }
+
+  /**
+   * Returns the result to hand to the client. The statement is reported when its last batch is read,
+   * it fails, or the client stops reading.
+   */
+  reportResult(result: SqlResult): SqlResult {
+    if (result.kind === 'affected') this.report(0, result.rows);
+    else if (Symbol.asyncIterator in result.batches) {
+      this.#sql = new Uint8Array(this.#sql.subarray(0, KEPT_BYTES));
+      return { ...result, batches: counted(result.batches, this) };
+    } else this.report(0, rowsOf(result.batches));
     return result;
-  } catch (error) {
-    report(codeOf(error), 0);
-    throw error;
   }
 }
 
@@ -79,13 +89,13 @@ function rowsOf(batches: readonly Batch[]): number {
 /** Not a generator, whose `return` would not reach the source before the first read. */
 function counted(
   batches: AsyncIterable<Batch>,
-  report: (code: number, rows: number) => void,
+  statement: ObservedStatement,
 ): AsyncIterableIterator<Batch> {
   const source = batches[Symbol.asyncIterator]();
   let rows = 0;
   let isReported = false;
   const end = (code: number): void => {
-    if (!isReported) report(code, rows);
+    if (!isReported) statement.report(code, rows);
     isReported = true;
   };
   return {

@@ -14,7 +14,7 @@ export type PlacedVnodes = Pick<VnodeService, 'query' | 'write'>;
  */
 export function placedVnodes(
   vnodes: VnodeService,
-  databases: Iterable<DbMeta>,
+  databases: readonly DbMeta[],
   floors?: ReadonlyMap<number, number>,
 ): PlacedVnodes {
   let splits: Map<number, number> | undefined;

@@ -35,6 +35,16 @@ import { isSystemDatabase } from './system/system-databases.ts';
  */
 const READ_ALL: Access = { db: ALL_DATABASES, right: 'read' };
 
+/** Whether a cached user is known to have the rights for a select. If not, `requireRights` decides. */
+export function mayRead(
+  user: UserRights | undefined,
+  select: SelectStatement,
+  db: string | undefined,
+): boolean {
+  if (user === undefined) return false;
+  return mayAccess(user, READ_ALL) || accessesOf(select, db).every((one) => mayAccess(user, one));
+}
+
 /**
  * Throws MND_NO_RIGHTS unless the session's user has every database right that `accessesOf` lists
  * for the statement. If it lists none, nothing is checked, not even that the user exists. System
@@ -46,12 +56,9 @@ export async function requireRights(
   { user: name, db }: Session,
   mnode: MnodeService,
 ): Promise<void> {
-  const known = mnode.peekUser?.(name);
-  const onlyReads = statement.kind === 'select' || statement.kind === 'explain';
-  if (onlyReads && known !== undefined && mayAccess(known, READ_ALL)) return;
   const accesses = accessesOf(statement, db);
   if (accesses.length === 0) return;
-  const user = known ?? (await mnode.user(name));
+  const user = mnode.peekUser?.(name) ?? (await mnode.user(name));
   for (const access of accesses) {
     if (mayAccess(user, access)) continue;
     // A system database needs no right: it has only what `show` returns to this user. A real

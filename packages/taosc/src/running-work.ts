@@ -19,9 +19,9 @@ export interface Client {
    */
   readonly address: string;
   /** Identifies a connection. It is not a login token. */
-  readonly token?: string;
-  readonly program?: string;
-  readonly pid?: number;
+  readonly token?: string | undefined;
+  readonly program?: string | undefined;
+  readonly pid?: number | undefined;
 }
 
 /** The sequence of connection numbers, chosen so that the threads of a dnode do not collide. */

@@ -4,27 +4,19 @@
  */
 import {
   Account,
-  ErrorCode,
   SHORT_STATEMENT_ITERATIONS,
-  TaosError,
   batchBytes,
-  boundedStep,
-  invalidOperation,
   isTooComplex,
-  tableKey,
   timeArithmetic,
   type Batch,
   type Clock,
-  type Precision,
   type ResourcePool,
   type TimeZone,
 } from '@tdnode/common';
-import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/contracts';
+import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import {
-  type Listing,
   type PlanCache,
   type PlanEnvironment,
-  type PlanTable,
   type PlanTarget,
   type QueryPlan,
 } from '@tdnode/query';
@@ -34,10 +26,10 @@ import { EXPLAIN_COLUMNS, explain, explainAnalyze } from './explain.ts';
 import type { MergeThreads } from './merge/merge-threads.ts';
 import { planInSlices, planRequestOf, type RunForPlanner } from './merge/planning.ts';
 import { runMerge } from './merge/run-merge.ts';
-import { namedTables } from './named-tables.ts';
 import { placedVnodes, type PlacedVnodes } from './placed-vnodes.ts';
 import { readForPlanner } from './planner-rows.ts';
 import { QueryFragments } from './query-fragments.ts';
+import { peekMetadata, readMetadata, type SelectMetadata } from './select-metadata.ts';
 import type { SqlResult } from './sql-service.ts';
 import { readListing } from './system/system-databases.ts';
 
@@ -69,16 +61,22 @@ export type SelectResult = Omit<Extract<SqlResult, { kind: 'rows' }>, 'batches'>
 /** A result of more bytes is streamed, so that its account pays for it until it is read. */
 const ARRAY_BYTES = 256 * 1024;
 
-/** Plans and starts a SELECT; aborting the account ends it. Throws TaosError. */
-export async function executeSelect(
+/** Plans and starts a SELECT; aborting the account ends it. Throws or rejects with TaosError. */
+export function executeSelect(
   statement: SelectStatement,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
   account: Account,
 ): Promise<SelectResult> {
-  const planEnvironment = await planEnvironmentOf(statement, session, environment, account);
-  const run = { statement, session, planEnvironment, environment, account };
-  return startPlan(await makePlan(run), run);
+  const start = (planEnvironment: SelectRun['planEnvironment']): Promise<SelectResult> => {
+    const run = { statement, session, planEnvironment, environment, account };
+    const plan = cachedPlan(run);
+    return plan ? startPlan(plan, run) : makePlan(run).then((made) => startPlan(made, run));
+  };
+  const metadata = peekMetadata(statement, session.db, environment.mnode);
+  return metadata === undefined
+    ? planEnvironmentOf(statement, session, environment, account).then(start)
+    : start(environmentOver(metadata, session, environment));
 }
 
 /** One execution of a SELECT. */
@@ -95,14 +93,15 @@ async function startPlan(
   { statement, session, planEnvironment, environment, account }: SelectRun,
 ): Promise<SelectResult> {
   const { columns, precision } = plan;
+  const { dialect } = session;
   const fragments = new QueryFragments(planEnvironment.vnodes, account);
   try {
     const batches = await fragments.smallResult(plan);
     if (batches !== undefined) {
       fragments.end();
       const bytes = batches.reduce((sum, batch) => sum + batchBytes(batch), 0);
-      if (bytes <= ARRAY_BYTES) return { kind: 'rows', columns, precision, batches };
-      return { kind: 'rows', columns, precision, batches: held(batches, bytes, account) };
+      if (bytes <= ARRAY_BYTES) return { kind: 'rows', columns, precision, dialect, batches };
+      return { kind: 'rows', columns, precision, dialect, batches: held(batches, bytes, account) };
     }
   } catch (error) {
     fragments.end();
@@ -113,6 +112,7 @@ async function startPlan(
     kind: 'rows',
     columns,
     precision,
+    dialect,
     batches: batchesOf(plan, databases, environment, fragments, account),
   };
 }
@@ -155,19 +155,24 @@ const WIDE_ITEMS = 500;
 /** A larger step of planning, about 500 selects or 5,000 columns, moves it to a merge thread. */
 const LOCAL_STEP_UNITS = 4_000_000;
 
-/** Returns the cached plan, or plans the SELECT. */
+/** Undefined on a cache miss, and if the where clause is too costly to bind on this thread. */
+function cachedPlan({ statement, planEnvironment, environment }: SelectRun): QueryPlan | undefined {
+  const { plans, merges } = environment;
+  try {
+    return plans?.find(statement, planEnvironment, merges && LOCAL_STEP_UNITS);
+  } catch (error) {
+    if (isTooComplex(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Plans the SELECT, and caches the plan. */
 async function makePlan(selectRun: SelectRun): Promise<QueryPlan> {
   const { statement, planEnvironment, environment, account } = selectRun;
   const { plans, merges } = environment;
   const maxUnits = merges && LOCAL_STEP_UNITS;
-  let plan: QueryPlan | undefined;
+  let plan: QueryPlan;
   try {
-    plan = boundedStep(
-      'planning a select',
-      () => plans?.find(statement, planEnvironment),
-      maxUnits,
-    );
-    if (plan !== undefined) return plan;
     if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
       await account.pause(SHORT_STATEMENT_ITERATIONS);
     account.resume();
@@ -192,16 +197,23 @@ export async function planEnvironmentOf(
   environment: SelectEnvironment,
   account = new Account(),
 ): Promise<PlanEnvironment & { readonly vnodes: PlacedVnodes }> {
-  const metadata = await readMetadata(statement, session, environment, account);
-  const named = await namedVgroups(statement, metadata, environment.mnode);
-  const precision = metadata.precision;
+  const metadata = await readMetadata(statement, session.db, environment, (db, name) =>
+    readListing({ db, name }, statement, session, environment, account),
+  );
+  return environmentOver(metadata, session, environment);
+}
+
+function environmentOver(
+  { databases, precision, table, listing, vgroups }: SelectMetadata,
+  session: Session & { readonly zone: TimeZone },
+  environment: SelectEnvironment,
+): SelectRun['planEnvironment'] {
   const nowMs = environment.clock.now();
   return {
-    vnodes: placedVnodes(environment.vnodes, metadata.databases.values(), environment.floors),
-    table: (db, name) => metadata.tables.get(tableKey(db ?? session.db ?? '', name)),
-    listing: (db, name) => metadata.listings.get(tableKey(db ?? session.db ?? '', name)),
-    vgroups: (db) =>
-      named ?? metadata.databases.get(db)?.vgroups.map((vgroup) => vgroup.vgId) ?? [],
+    vnodes: placedVnodes(environment.vnodes, databases, environment.floors),
+    table,
+    listing,
+    vgroups,
     db: session.db,
     user: session.user,
     dialect: session.dialect,
@@ -213,27 +225,6 @@ export async function planEnvironmentOf(
     memoryBudgetBytes: environment.memoryBudgetBytes,
     featureLevel: environment.featureLevel(),
   };
-}
-
-/**
- * The vgroups of the child tables that the statement names. Undefined means that all vgroups must
- * be queried.
- */
-async function namedVgroups(
-  statement: SelectStatement,
-  { databases }: Metadata,
-  mnode: MnodeService,
-): Promise<readonly number[] | undefined> {
-  const names = namedTables(statement);
-  const [db] = databases.values();
-  if (names === undefined || db === undefined || db.vgroups.length < 2) return undefined;
-  const tables = await mnode.tables(db.name, names);
-  const vgIds = new Set<number>();
-  for (const table of tables) if (table !== undefined && table.vgId !== 0) vgIds.add(table.vgId);
-  // A vgroup that `db` does not list may come from a split after `db` was read. The query must see
-  // the vgroups as they were before that split, so it goes to all of those.
-  const isKnown = [...vgIds].every((id) => db.vgroups.some(({ vgId }) => vgId === id));
-  return vgIds.size === 0 || !isKnown ? undefined : [...vgIds].toSorted((a, b) => a - b);
 }
 
 /**
@@ -277,67 +268,4 @@ async function* batchesOf(
 /** The databases whose tables a SELECT reads. */
 function databasesOf(statement: SelectStatement, { db: chosen }: Session): readonly string[] {
   return [...new Set(tablesOf(statement).flatMap(({ db = chosen }) => db ?? []))];
-}
-
-interface Metadata {
-  readonly databases: ReadonlyMap<string, DbMeta>;
-  /** By `tableKey`. */
-  readonly tables: ReadonlyMap<string, PlanTable>;
-  readonly precision: Precision;
-  /** The rows of the system tables that the statement reads, by `tableKey`. */
-  readonly listings: ReadonlyMap<string, Listing>;
-}
-
-async function readMetadata(
-  statement: SelectStatement,
-  session: Session,
-  environment: SelectEnvironment,
-  account: Account,
-): Promise<Metadata> {
-  const { mnode } = environment;
-  const namesByDb = new Map<string, Set<string>>();
-  for (const { db = session.db, name } of tablesOf(statement)) {
-    if (db === undefined)
-      throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
-        detail: `no database is selected for ${name}: run use <database>, or write db.${name}`,
-      });
-    const names = namesByDb.get(db);
-    if (names === undefined) namesByDb.set(db, new Set([name]));
-    else names.add(name);
-  }
-  const databases = new Map<string, DbMeta>();
-  const tables = new Map<string, PlanTable>();
-  const listings = new Map<string, Listing>();
-  for (const [db, names] of namesByDb) {
-    const meta = await mnode.database(db);
-    if (meta === undefined) {
-      for (const name of names) {
-        const listing = await readListing({ db, name }, statement, session, environment, account);
-        if (listing !== undefined) listings.set(tableKey(db, name), listing);
-      }
-      continue;
-    }
-    databases.set(db, meta);
-    const list = [...names];
-    const found = await mnode.tables(db, list);
-    found.forEach((table, i) => {
-      if (table !== undefined) tables.set(tableKey(db, list[i]!), table);
-    });
-  }
-  return { databases, tables, precision: precisionOf(databases), listings };
-}
-
-/**
- * Returns the databases' common precision. Throws if they differ, because timestamps in different
- * units would be compared and printed wrongly.
- */
-function precisionOf(databases: ReadonlyMap<string, DbMeta>): Precision {
-  const [first, ...others] = databases.values();
-  const precision = first?.options.precision ?? 'ms';
-  const other = others.find(({ options }) => options.precision !== precision);
-  if (other === undefined) return precision;
-  throw invalidOperation(
-    'tables of different precision',
-    `${first!.name} has precision ${precision}, ${other.name} has ${other.options.precision}: query them separately`,
-  );
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isInsert, statementKind } from './statement-kind.ts';
+import { statementKind } from './statement-kind.ts';
 
 test.each([
   ['insert into t values (now, 1)', true],
@@ -13,7 +13,7 @@ test.each([
   ['/* insert', false],
   ['', false],
 ])('%j', (sql, expected) => {
-  expect(isInsert(new TextEncoder().encode(sql))).toBe(expected);
+  expect(statementKind(new TextEncoder().encode(sql)) === 'insert').toBe(expected);
 });
 
 test.each([

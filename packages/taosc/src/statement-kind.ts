@@ -3,12 +3,6 @@
  * path without being decoded.
  */
 
-/** Whether the statement begins with `insert` or `import`, comments and white space aside. */
-export function isInsert(sql: Uint8Array): boolean {
-  const at = skipSpace(sql, 0);
-  return hasWord(sql, at, INSERT) || hasWord(sql, at, IMPORT);
-}
-
 /** The kinds by which statements are counted: their first word, or `other`. */
 export const statementKinds = [
   'insert',
@@ -38,7 +32,8 @@ const spellings: readonly (readonly [word: Uint8Array, kind: StatementKind])[] =
 /** The kind of the statement in `sql`. */
 export function statementKind(sql: Uint8Array): StatementKind {
   const at = skipSpace(sql, 0);
-  for (const [word, kind] of spellings) if (hasWord(sql, at, word)) return kind;
+  for (let i = 0; i < spellings.length; i++)
+    if (hasWord(sql, at, spellings[i]![0])) return spellings[i]![1];
   return 'other';
 }
 
@@ -70,9 +65,6 @@ function isLetter(byte: number): boolean {
 function bytesOf(word: string): Uint8Array {
   return Uint8Array.from(word, (c) => c.charCodeAt(0));
 }
-
-const INSERT = Uint8Array.from('insert', (c) => c.charCodeAt(0));
-const IMPORT = Uint8Array.from('import', (c) => c.charCodeAt(0));
 
 function hasWord(sql: Uint8Array, at: number, word: Uint8Array): boolean {
   for (let i = 0; i < word.length; i++) {

@@ -6,6 +6,7 @@ import { pausedForSplit } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/contracts';
 import { Submission, type VgroupSubmit } from './submission.ts';
+import { failureOf } from './write-errors.ts';
 
 /** The tables and rows that earlier attempts of a write have stored. */
 export type Progress = Pick<Submission, 'storedTables' | 'storedRows'>;
@@ -46,7 +47,7 @@ export async function runWrite<Result>(
     const step = source.next(submission);
     let failure: TaosError | undefined;
     if (step instanceof Promise) {
-      failure = await step.then(() => undefined, asTaosError);
+      failure = await failureOf(step);
       if (failure === undefined) continue;
     } else {
       failure = await submission.send(step);
@@ -63,9 +64,4 @@ export async function runWrite<Result>(
   throw new TaosError(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
     detail: 'the tables of this write keep changing; try again',
   });
-}
-
-function asTaosError(error: unknown): TaosError {
-  if (error instanceof TaosError) return error;
-  throw error;
 }

@@ -13,7 +13,7 @@ import {
   type VgId,
 } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/contracts';
-import { isUnstored } from './write-errors.ts';
+import { failureOf, isUnstored } from './write-errors.ts';
 
 /** A submit payload and its destination. */
 export interface VgroupSubmit {
@@ -51,16 +51,12 @@ export class Submission {
    * Makes one attempt, and resolves with its error, if any, once all vgroups have responded. The
    * payloads may be overwritten as soon as the call returns.
    */
-  async send(parts: readonly VgroupSubmit[]): Promise<TaosError | undefined> {
-    if (parts.length === 1 && this.#storedTables === undefined) {
-      try {
-        await this.#write(parts[0]!);
-        return undefined;
-      } catch (error) {
-        if (error instanceof TaosError) return error;
-        throw error;
-      }
-    }
+  send(parts: readonly VgroupSubmit[]): Promise<TaosError | undefined> {
+    const isAtomic = parts.length === 1 && this.#storedTables === undefined;
+    return isAtomic ? failureOf(this.#write(parts[0]!)) : this.#sendAll(parts);
+  }
+
+  async #sendAll(parts: readonly VgroupSubmit[]): Promise<TaosError | undefined> {
     const summaries = parts.map(({ payload }) => summarizeSubmit(payload));
     const outcomes = await Promise.allSettled(parts.map((part) => this.#write(part)));
     if (outcomes.every(({ status }) => status === 'fulfilled')) return undefined;

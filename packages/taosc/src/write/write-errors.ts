@@ -1,5 +1,5 @@
 /** Classifies write errors: whether nothing was stored, and whether a retry can help. */
-import { ErrorCode, type TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError } from '@tdnode/common';
 
 const STALE: ReadonlySet<number> = new Set([
   ErrorCode.TDB_INVALID_TABLE_ID,
@@ -45,4 +45,18 @@ const PERMANENT: ReadonlySet<number> = new Set([
  */
 export function isPermanent({ code }: TaosError): boolean {
   return PERMANENT.has(code);
+}
+
+/** Resolves with the TaosError of a step, or undefined if it succeeds. Other errors pass through. */
+export function failureOf(step: Promise<unknown>): Promise<TaosError | undefined> {
+  return step.then(noFailure, asTaosError);
+}
+
+function noFailure(): undefined {
+  return undefined;
+}
+
+function asTaosError(error: unknown): TaosError {
+  if (error instanceof TaosError) return error;
+  throw error;
 }

@@ -1,0 +1,139 @@
+/** Reads the metadata that a SELECT is planned with. Nothing is cached here, so none is stale. */
+import { ErrorCode, TaosError, invalidOperation, tableKey, type Precision } from '@tdnode/common';
+import {
+  Level,
+  lookUpInTwoCalls,
+  type DbMeta,
+  type LookedUp,
+  type MnodeService,
+} from '@tdnode/contracts';
+import type { Listing, PlanEnvironment, PlanTable } from '@tdnode/query';
+import { tablesOf, type SelectStatement } from '@tdnode/sql';
+import { namedTables } from './named-tables.ts';
+
+/** The databases and tables that one SELECT names. */
+export interface SelectMetadata {
+  readonly databases: readonly DbMeta[];
+  readonly precision: Precision;
+  readonly table: PlanEnvironment['table'];
+  readonly listing: NonNullable<PlanEnvironment['listing']>;
+  readonly vgroups: PlanEnvironment['vgroups'];
+}
+
+/** Where metadata comes from. */
+export interface MetadataSource {
+  readonly mnode: MnodeService;
+  readonly featureLevel: () => number;
+}
+
+const noListing = (): undefined => undefined;
+
+/** The metadata of a select from one table, if the mnode is on this thread and need not wait. */
+export function peekMetadata(
+  statement: SelectStatement,
+  sessionDb: string | undefined,
+  mnode: MnodeService,
+): SelectMetadata | undefined {
+  const from = statement.shape && statement.branches[0]!.from[0]!;
+  if (from?.kind !== 'table') return undefined;
+  const database = mnode.peekDatabase?.(from.db ?? sessionDb ?? '');
+  const table = database && mnode.peekTable?.(database.name, from.name);
+  if (database === undefined || table === undefined) return undefined;
+  if (database.vgroups.length > 1 && namedTables(statement) !== undefined) return undefined;
+  return {
+    databases: [database],
+    precision: database.options.precision,
+    table: () => table,
+    listing: noListing,
+    vgroups: () => vgIdsOf(database),
+  };
+}
+
+/** The metadata of any select. `readListing` returns the rows of a system table. */
+export async function readMetadata(
+  statement: SelectStatement,
+  sessionDb: string | undefined,
+  source: MetadataSource,
+  readListing: (db: string, name: string) => Promise<Listing | undefined>,
+): Promise<SelectMetadata> {
+  const databases: DbMeta[] = [];
+  const tables = new Map<string, PlanTable | undefined>();
+  const listings = new Map<string, Listing | undefined>();
+  for (const [db, names] of namesByDatabase(statement, sessionDb)) {
+    const found = await lookUp(db, names, source);
+    if (found === undefined)
+      for (const name of names) listings.set(tableKey(db, name), await readListing(db, name));
+    else {
+      databases.push(found.database);
+      names.forEach((name, i) => tables.set(tableKey(db, name), found.tables[i]));
+    }
+  }
+  const precision = precisionOf(databases);
+  const [first] = databases;
+  const children = first && first.vgroups.length > 1 ? namedTables(statement) : undefined;
+  const named = children && vgroupsOf(await source.mnode.tables(first!.name, children), first!);
+  return {
+    databases,
+    precision,
+    table: (db, name) => tables.get(tableKey(db ?? sessionDb ?? '', name)),
+    listing: (db, name) => listings.get(tableKey(db ?? sessionDb ?? '', name)),
+    vgroups: (db) => named ?? vgIdsOf(databases.find(({ name }) => name === db)),
+  };
+}
+
+function namesByDatabase(
+  statement: SelectStatement,
+  sessionDb: string | undefined,
+): ReadonlyMap<string, readonly string[]> {
+  const byDb = new Map<string, string[]>();
+  for (const { db = sessionDb, name } of tablesOf(statement)) {
+    if (db === undefined)
+      throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
+        detail: `no database is selected for ${name}: run use <database>, or write db.${name}`,
+      });
+    if (byDb.get(db)?.push(name) === undefined) byDb.set(db, [name]);
+  }
+  return byDb;
+}
+
+function lookUp(
+  db: string,
+  names: readonly string[],
+  { mnode, featureLevel }: MetadataSource,
+): Promise<LookedUp | undefined> {
+  return featureLevel() >= Level.declaredCalls
+    ? mnode.lookUp(db, names)
+    : lookUpInTwoCalls(mnode, db, names);
+}
+
+function vgIdsOf(database: DbMeta | undefined): readonly number[] {
+  return database?.vgroups.map(({ vgId }) => vgId) ?? [];
+}
+
+/** The vgroups of these child tables. Undefined means that all vgroups must be queried. */
+function vgroupsOf(
+  tables: readonly (PlanTable | undefined)[],
+  db: DbMeta,
+): readonly number[] | undefined {
+  const vgIds = new Set<number>();
+  for (const table of tables) if (table !== undefined && table.vgId !== 0) vgIds.add(table.vgId);
+  // A vgroup that `db` does not list may come from a split after `db` was read. The query must see
+  // the vgroups as they were before that split, so it goes to all of those.
+  const isKnown = [...vgIds].every((id) => db.vgroups.some(({ vgId }) => vgId === id));
+  return vgIds.size === 0 || !isKnown ? undefined : [...vgIds].toSorted((a, b) => a - b);
+}
+
+/**
+ * Returns the databases' common precision. Throws if they differ, because timestamps in different
+ * units would be compared and printed wrongly.
+ */
+function precisionOf(databases: readonly DbMeta[]): Precision {
+  const first = databases[0];
+  const precision = first?.options.precision ?? 'ms';
+  const other = databases.find(({ options }) => options.precision !== precision);
+  if (other === undefined) return precision;
+  throw invalidOperation(
+    'tables of different precision',
+    `${first!.name} has precision ${precision}, ${other.name} has ${other.options.precision}: query them separately`,
+  );
+}
