@@ -17,7 +17,7 @@ const MAX_DISCARDED_BYTES = 8 * MAX_BODY_BYTES;
 
 const empty = Buffer.alloc(0);
 
-/** Concatenates chunks whose total length is `bytes`. */
+/** Concatenates one or more chunks whose total length is `bytes`. */
 type JoinPieces = (pieces: readonly Buffer[], bytes: number) => Buffer;
 
 /**
@@ -32,23 +32,22 @@ export function readBody(request: IncomingMessage, join: JoinPieces): Promise<Bu
     return Promise.resolve(empty);
   }
   return new Promise((resolve, reject) => {
-    let first: Buffer | undefined;
-    let more: Buffer[] | undefined;
+    let pieces: Buffer[] = [];
     let size = 0;
+    const finish = (): void => {
+      resolve(pieces.length === 0 ? empty : join(pieces, size));
+      if (pieces.length > 1) freeBuffers(pieces);
+    };
     request.on('data', (chunk: Buffer) => {
       size += chunk.length;
-      if (size > MAX_BODY_BYTES) {
-        more = undefined;
-        first = undefined;
+      pieces.push(chunk);
+      if (size === declared) finish();
+      else if (size > MAX_BODY_BYTES) {
+        pieces = [];
         reject(tooLarge());
-      } else if (first === undefined) first = chunk;
-      else (more ??= [first]).push(chunk);
+      }
     });
-    request.on('end', () => {
-      if (more === undefined) return resolve(first ?? empty);
-      resolve(join(more, size));
-      freeBuffers(more);
-    });
+    if (Number.isNaN(declared)) request.on('end', finish);
     request.on('error', reject); // includes a client disconnect
   });
 }

@@ -24,26 +24,18 @@ export interface TimePreferences {
 
 const UTC = timeZone('UTC');
 
-/**
- * Chooses the row format. `isUnlimited` exempts CSV and Arrow from the row limit, since clients
- * stream them, whereas they load JSON into memory.
- */
-export async function rowFormatOf(
+/** Chooses the row format. Only Arrow, whose code is loaded on demand, gives a promise. */
+export function rowFormatOf(
   result: RowsResult,
   timePreferences: TimePreferences,
   { accept = '', responseFormat }: FormatPreferences,
-): Promise<{ readonly format: RowFormat; readonly isUnlimited: boolean }> {
-  if (accept.includes('application/vnd.apache.arrow.stream')) {
-    const { ArrowRows } = await import('./arrow/arrow-rows.ts');
-    return { format: new ArrowRows(result), isUnlimited: true };
-  }
+): RowFormat | Promise<RowFormat> {
+  if (accept.includes('application/vnd.apache.arrow.stream'))
+    return import('./arrow/arrow-rows.ts').then(({ ArrowRows }) => new ArrowRows(result));
   const times = timesOf(result, timePreferences);
-  if (accept.includes('text/csv'))
-    return { format: new TextRows(result, times, 'csv'), isUnlimited: true };
-  if (responseFormat === 2)
-    return { format: new TextRows(result, times, 'json2'), isUnlimited: false };
-  const zoned = { form: 'rfc3339', zone: timePreferences.zone ?? UTC } as const;
-  return { format: new TextRows(result, zoned, 'json3'), isUnlimited: false };
+  if (accept.includes('text/csv')) return TextRows.of(result, times, 'csv');
+  if (responseFormat === 2) return TextRows.of(result, times, 'json2');
+  return TextRows.of(result, { form: 'rfc3339', zone: timePreferences.zone ?? UTC }, 'json3');
 }
 
 /** In SQL dialect 3, a time that is printed as text always carries its zone. */

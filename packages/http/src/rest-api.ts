@@ -17,11 +17,11 @@ import type { Authenticator } from './authentication.ts';
 import { BufferPool } from './buffer-pool.ts';
 import { responseFormatOf, type ResponseFormatChoice } from './response-format.ts';
 import { HEARTBEAT, runPanelQueries, readPanelQueries } from './grafana/panel-queries.ts';
-import { affectedResponse, affectedResponse3, noticeResponse } from './json/envelope.ts';
-import { rowFormatOf, type TimePreferences } from './negotiation.ts';
+import { JSON_TYPE, affectedResponse, affectedResponse3, noticeResponse } from './json/envelope.ts';
+import { rowFormatOf } from './negotiation.ts';
 import { argumentsOf } from './path-arguments.ts';
 import { describeError } from './responder.ts';
-import type { RowsResult, TimeForm } from './row-format.ts';
+import type { RowFormat, RowsResult, TimeForm } from './row-format.ts';
 import { RowStream } from './row-stream.ts';
 import { sqlParametersOf } from './sql-parameters.ts';
 import { refuseSubscribe } from './subscribe/refusal.ts';
@@ -111,9 +111,23 @@ export class RestApi {
     const responseFormat = responseFormatOf(raw, choice);
     const executed = await service.execute(sql, context);
     const result = responseFormat === 3 ? applyTdengine3Names(executed) : executed;
-    if (result.kind === 'rows') await this.#sendRows(request, { form, zone }, result);
-    else if (responseFormat === 3) sendText(response, 200, affectedResponse3(result.rows));
-    else sendText(response, 200, affectedResponse(result.rows, result.columns));
+    if (result.kind === 'affected') {
+      const { rows, columns } = result;
+      sendText(
+        response,
+        200,
+        responseFormat === 3 ? affectedResponse3(rows) : affectedResponse(rows, columns),
+      );
+      return undefined;
+    }
+    const times = { form, zone, serverZone: this.#options.zone };
+    const format = rowFormatOf(result, times, { accept: raw.headers.accept, responseFormat });
+    const sending = this.#sendRows(
+      request,
+      result,
+      format instanceof Promise ? await format : format,
+    );
+    if (sending !== undefined) await sending;
     return undefined;
   }
 
@@ -147,37 +161,23 @@ export class RestApi {
     throw new TaosError(ErrorCode.TSC_EXCEED_SQL_LIMIT, undefined, { detail });
   }
 
-  async #sendRows(
+  #sendRows(
     { raw, response }: WebRequest,
-    times: Pick<TimePreferences, 'form' | 'zone'>,
     result: RowsResult,
-  ): Promise<void> {
-    const {
-      zone,
-      rowLimit,
-      responseFormat: choice,
-      logger,
-      stallTimeoutMs = STALL_TIMEOUT_MS,
-    } = this.#options;
-    const gzip = wantsGzip(raw.headers['accept-encoding']);
-    const wanted = {
-      accept: raw.headers.accept,
-      responseFormat: responseFormatOf(raw, choice),
-    };
-    const { format, isUnlimited } = await rowFormatOf(
-      result,
-      { ...times, serverZone: zone },
-      wanted,
-    );
-    const how = { rowLimit: isUnlimited ? Infinity : rowLimit, gzip, stallTimeoutMs };
-    const stream = new RowStream(response, this.#pool, how);
-    try {
-      await stream.send(result, format);
-    } catch (error) {
+    format: RowFormat,
+  ): Promise<void> | undefined {
+    const { rowLimit, logger, stallTimeoutMs = STALL_TIMEOUT_MS } = this.#options;
+    const stream = new RowStream(response, this.#pool, format, {
+      // Clients stream CSV and Arrow, whereas they load JSON into memory.
+      rowLimit: format.contentType === JSON_TYPE ? rowLimit : Infinity,
+      gzip: wantsGzip(raw.headers['accept-encoding']),
+      stallTimeoutMs,
+    });
+    return stream.send(result)?.catch((error: unknown) => {
       if (!stream.hasBegun) throw error;
       logger.error('HTP', `a response failed midway: ${describeError(error)}`);
       response.destroy();
-    }
+    });
   }
 
   /** Checks the path's user and password, or the header's where the path has none, and returns a `Taosd` token. */

@@ -168,9 +168,12 @@ test('long responses are compressed on request', async () => {
   const answer = await sendRequest('rows 50000', { headers });
   expect(answer.headers['content-encoding']).toBe('gzip');
   expect(JSON.parse(gunzipSync(answer.body).toString()).rows).toBe(50_000);
+  const { body: short } = await sendRequest('rows 100', { headers });
+  expect(JSON.parse(gunzipSync(short).toString()).rows).toBe(100);
+  expect(short.includes(gunzipSync(short))).toBe(true);
   const refused = { Authorization: basic, 'Accept-Encoding': 'gzip;q=0' };
   expect(
-    (await sendRequest('rows 1', { headers: refused })).headers['content-encoding'],
+    (await sendRequest('rows 50000', { headers: refused })).headers['content-encoding'],
   ).toBeUndefined();
 });
 

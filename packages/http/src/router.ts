@@ -3,12 +3,12 @@
  * that a start does not wait for it.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
-import type { Logger } from '@tdnode/common';
+import { BoundedCache, type Logger } from '@tdnode/common';
 import type { Authenticator } from './authentication.ts';
 import { BodyLimit } from './body-limit.ts';
 import { BodyPool } from './body-pool.ts';
 import { Responder } from './responder.ts';
-import { WebRequest, type BodyMemory } from './web-request.ts';
+import { WebRequest, pathOf, type BodyMemory } from './web-request.ts';
 import type { WebRoute } from './web-route.ts';
 
 /** Dependencies of the `Router`. */
@@ -24,24 +24,32 @@ export interface RouterOptions {
 
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
+/** Bounds on the paths whose routes are remembered. */
+const MAX_MATCHES = 256;
+const MAX_PATH_LENGTH = 256;
+
 /** The routes of one port. */
 export class Router {
   readonly #options: RouterOptions;
   readonly #responder: Responder;
   readonly #bodies: BodyMemory;
+  /** The routes that fastify has found for POST requests, by path. */
+  readonly #matches = new BoundedCache<string, WebRoute>(MAX_MATCHES);
   #app: Listener | undefined;
   #loading: Promise<Listener> | undefined;
 
   constructor(options: RouterOptions) {
     this.#options = options;
     this.#bodies = { pool: new BodyPool(), limit: new BodyLimit(options.bodyBytes) };
-    this.#responder = new Responder(options.logger);
+    this.#responder = new Responder(options.authenticator, options.logger);
   }
 
   /** Serves one request. Never throws. */
   dispatch(raw: IncomingMessage, response: ServerResponse): void {
     raw.url = originForm(raw.url!);
-    if (this.#app !== undefined) this.#app(raw, response);
+    const route = raw.method === 'POST' ? this.#matches.get(pathOf(raw.url)) : undefined;
+    if (route !== undefined) this.#serve(route, raw, response);
+    else if (this.#app !== undefined) this.#app(raw, response);
     else
       this.#load().then(
         (app) => app(raw, response),
@@ -62,16 +70,11 @@ export class Router {
     await this.#load();
   }
 
-  #authenticate(route: WebRoute, request: WebRequest, proceed: () => void): void {
-    let checking: Promise<void> | undefined;
-    try {
-      checking = this.#options.authenticator.authenticate(route.auth, request);
-    } catch (error) {
-      this.#responder.fail(route, request, error);
-      return;
-    }
-    if (checking === undefined) proceed();
-    else checking.then(proceed, (error: unknown) => this.#responder.fail(route, request, error));
+  #serve(route: WebRoute, raw: IncomingMessage, response: ServerResponse): void {
+    void this.#responder.respond(
+      route,
+      new WebRequest(raw, response, this.#bodies, route.encodings),
+    );
   }
 
   #load(): Promise<Listener> {
@@ -80,10 +83,12 @@ export class Router {
       this.#app = await buildApp(server, {
         routes,
         fallback,
-        open: (route, raw, response) =>
-          new WebRequest(raw, response, this.#bodies, route.encodings),
-        authenticate: (route, request, proceed) => this.#authenticate(route, request, proceed),
-        respond: (route, request) => void this.#responder.respond(route, request),
+        serve: (route, raw, response) => {
+          const path = pathOf(raw.url);
+          if (raw.method === 'POST' && route !== fallback && path.length <= MAX_PATH_LENGTH)
+            this.#matches.set(path, route);
+          this.#serve(route, raw, response);
+        },
       });
       return this.#app;
     }));

@@ -2,14 +2,19 @@ import type { ServerResponse } from 'node:http';
 import type { Writable } from 'node:stream';
 import { promisify } from 'node:util';
 import { createGzip, gzip } from 'node:zlib';
-import { isTimeSliceOver, yieldToEventLoop, systemClock, type Batch } from '@tdnode/common';
+import { isTimeSliceOver, yieldToEventLoop, systemClock } from '@tdnode/common';
 import { headersOf } from './responses.ts';
 import type { BufferPool } from './buffer-pool.ts';
 import type { RowFormat, RowsResult } from './row-format.ts';
 import { freeBuffers } from './free-buffers.ts';
+import { storedGzip } from './stored-gzip.ts';
 
 /** Cells encoded between checks of the time slice. */
 const STEP_CELLS = 1024;
+/** A result of at most this many cells is encoded in one step. */
+const SHORT_CELLS = 4096;
+/** A body up to this size fits TCP's initial window, so compressing it would only delay it. */
+const SHORT_BYTES = 8 * 1024;
 /** Space for `],"rows":…}`. */
 const SUFFIX_BYTES = 64;
 /** Fast rather than small: rows compress well at any level. */
@@ -35,12 +40,20 @@ export class RowStream {
   readonly #response: ServerResponse;
   readonly #pool: BufferPool;
   readonly #options: RowStreamOptions;
+  readonly #format: RowFormat;
+  readonly #headers: readonly string[];
   #sink: Writable | undefined;
   #buffer: Buffer;
   #used = 0;
-  #headers: readonly string[] = [];
 
-  constructor(response: ServerResponse, pool: BufferPool, options: RowStreamOptions) {
+  constructor(
+    response: ServerResponse,
+    pool: BufferPool,
+    format: RowFormat,
+    options: RowStreamOptions,
+  ) {
+    this.#format = format;
+    this.#headers = headersOf(format.contentType);
     this.#response = response;
     this.#pool = pool;
     this.#options = options;
@@ -52,29 +65,41 @@ export class RowStream {
     return this.#sink !== undefined;
   }
 
-  /** Consumes all batches and ends the response. */
-  async send({ batches }: RowsResult, format: RowFormat): Promise<void> {
-    const { rowLimit } = this.#options;
+  /** Consumes all batches and ends the response. Returns no promise if it did not have to wait. */
+  send({ batches }: RowsResult): Promise<void> | undefined {
+    const format = this.#format;
+    this.#put(format.prefix);
+    if (Symbol.asyncIterator in batches || batches.length !== 1) return this.#sendAll(batches);
+    const batch = batches[0]!;
+    const { rows, columns } = batch;
+    if (rows > this.#options.rowLimit || rows * columns.length > SHORT_CELLS)
+      return this.#sendAll(batches);
+    format.begin(batch);
+    this.#used = format.encode(this.#buffer, this.#used, rows);
+    if (format.hasMore(rows)) return this.#putRows(rows, rows).then(() => this.#end(rows, false));
+    const ending = this.#end(rows, false);
+    if (batch.memory !== undefined) freeBuffers([batch.memory]);
+    return ending;
+  }
+
+  async #sendAll(batches: RowsResult['batches']): Promise<void> {
     let sent = 0;
     let truncated = false;
-    this.#headers = headersOf(format.contentType);
-    this.#put(format.prefix);
     for await (const batch of batches) {
-      const rows = Math.min(batch.rows, rowLimit - sent);
-      await this.#putRows(format, batch, rows);
+      const rows = Math.min(batch.rows, this.#options.rowLimit - sent);
+      this.#format.begin(batch);
+      await this.#putRows(rows, Math.ceil(STEP_CELLS / batch.columns.length));
       sent += rows;
       truncated = rows < batch.rows;
       if (truncated || this.#response.destroyed) break;
       if (batch.memory !== undefined) freeBuffers([batch.memory]);
     }
-    if (this.#freeBytes() < SUFFIX_BYTES) await this.#writeOut();
-    this.#put(format.suffix(sent, truncated));
-    await this.#end();
+    await this.#end(sent, truncated);
   }
 
-  async #putRows(format: RowFormat, batch: Batch, rows: number): Promise<void> {
-    format.begin(batch);
-    const step = Math.ceil(STEP_CELLS / batch.columns.length);
+  /** Encodes the current batch up to `rows`, and checks the time slice after every `step` rows. */
+  async #putRows(rows: number, step: number): Promise<void> {
+    const format = this.#format;
     let to = Math.min(rows, step);
     while (format.hasMore(rows) && !this.#response.destroyed) {
       this.#used = format.encode(this.#buffer, this.#used, to);
@@ -95,15 +120,17 @@ export class RowStream {
   }
 
   #put(part: string | Uint8Array): void {
-    const need = Buffer.byteLength(part);
+    const need = typeof part === 'string' ? 3 * part.length : part.length;
     if (need > this.#freeBytes()) {
       const larger = Buffer.allocUnsafeSlow(this.#used + need + SUFFIX_BYTES);
       this.#buffer.copy(larger, 0, 0, this.#used);
       this.#buffer = larger;
     }
-    if (typeof part === 'string') this.#buffer.write(part, this.#used);
-    else this.#buffer.set(part, this.#used);
-    this.#used += need;
+    if (typeof part === 'string') this.#used += this.#buffer.write(part, this.#used);
+    else {
+      this.#buffer.set(part, this.#used);
+      this.#used += need;
+    }
   }
 
   /** Writes the buffer out and takes an empty one. Waits if the client is behind. */
@@ -153,18 +180,28 @@ export class RowStream {
     });
   }
 
-  async #end(): Promise<void> {
-    const bytes = this.#buffer.subarray(0, this.#used);
+  #end(rows: number, truncated: boolean): Promise<void> | undefined {
+    this.#put(this.#format.suffix(rows, truncated));
     const buffer = this.#buffer;
-    const release = (): void => this.#pool.give(buffer);
-    if (this.#sink !== undefined) {
-      this.#sink.end(bytes, release);
-      return;
-    }
-    const body = this.#options.gzip ? await gzipWhole(bytes, gzipOptions) : bytes;
-    const headers = [...this.#headers, 'Content-Length', String(body.length)];
+    const bytes = buffer.subarray(0, this.#used);
+    if (this.#sink !== undefined) this.#sink.end(bytes, () => this.#pool.give(buffer));
+    else if (!this.#options.gzip) this.#sendWhole(bytes);
+    else if (bytes.length <= SHORT_BYTES) this.#sendWhole(storedGzip(bytes));
+    else return gzipWhole(bytes, gzipOptions).then((body) => this.#sendWhole(body));
+    return undefined;
+  }
+
+  #sendWhole(body: Buffer): void {
+    const response = this.#response;
+    const headers = this.#headers.slice();
+    headers.push('Content-Length', String(body.length));
     if (this.#options.gzip) headers.push('Content-Encoding', 'gzip');
-    this.#response.writeHead(200, headers);
-    this.#response.end(body, release);
+    response.writeHead(200, headers);
+    if (body.length > SHORT_BYTES) response.end(body, () => this.#pool.give(this.#buffer));
+    else {
+      // Node.js joins a string, but not a buffer, to the headers.
+      response.end(body.toString('latin1'), 'latin1');
+      this.#pool.give(this.#buffer);
+    }
   }
 }

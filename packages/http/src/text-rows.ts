@@ -1,37 +1,47 @@
-import type { Batch } from '@tdnode/common';
+import type { Batch, Precision } from '@tdnode/common';
 import { csvHeader } from './json/csv-format.ts';
 import { JSON_TYPE, resultPrefix, resultPrefix3, resultSuffix } from './json/envelope.ts';
 import { RowEncoder, type RowSyntax } from './json/row-encoder.ts';
 import type { RowFormat, RowsResult, TimeOptions } from './row-format.ts';
 
-/**
- * A small cache of result prefixes, keyed by identity: a repeated query has the same column array.
- */
-const MAX_CACHED_PREFIXES = 16;
-const cachedPrefixes: { readonly columns: RowsResult['columns']; readonly text: string }[] = [];
-let nextSlot = 0;
-
-function cachedPrefixOf(columns: RowsResult['columns']): string {
-  for (const entry of cachedPrefixes) if (entry.columns === columns) return entry.text;
-  const text = resultPrefix(columns);
-  cachedPrefixes[nextSlot] = { columns, text };
-  nextSlot = (nextSlot + 1) % MAX_CACHED_PREFIXES;
-  return text;
-}
+/** Formats that are free for reuse, by their columns: the runs of a cached plan share that array. */
+const lastUsed = new WeakMap<RowsResult['columns'], TextRows | undefined>();
 
 /** The text row formats: JSON as in TDengine 2.1.2 or 3, and CSV. */
 export class TextRows implements RowFormat {
   readonly contentType: string;
   readonly prefix: string;
   readonly #encoder: RowEncoder;
-  readonly #isCsv: boolean;
+  readonly #syntax: RowSyntax;
+  readonly #times: TimeOptions;
+  readonly #precision: Precision;
+  readonly #columns: RowsResult['columns'];
 
-  constructor({ columns, precision }: RowsResult, times: TimeOptions, syntax: RowSyntax) {
+  /** A format for one result. After its `suffix`, it may be reused for another. */
+  static of(result: RowsResult, times: TimeOptions, syntax: RowSyntax): TextRows {
+    const last = lastUsed.get(result.columns);
+    if (
+      last !== undefined &&
+      last.#syntax === syntax &&
+      last.#precision === result.precision &&
+      last.#times.form === times.form &&
+      last.#times.zone === times.zone
+    ) {
+      lastUsed.set(result.columns, undefined);
+      return last;
+    }
+    return new TextRows(result, times, syntax);
+  }
+
+  private constructor({ columns, precision }: RowsResult, times: TimeOptions, syntax: RowSyntax) {
     this.#encoder = new RowEncoder(columns, precision, times, syntax);
-    this.#isCsv = syntax === 'csv';
-    this.contentType = this.#isCsv ? 'text/csv;charset=utf-8' : JSON_TYPE;
-    if (this.#isCsv) this.prefix = csvHeader(columns.map(({ name }) => name));
-    else this.prefix = syntax === 'json3' ? resultPrefix3(columns) : cachedPrefixOf(columns);
+    this.#syntax = syntax;
+    this.#times = times;
+    this.#precision = precision;
+    this.#columns = columns;
+    this.contentType = syntax === 'csv' ? 'text/csv;charset=utf-8' : JSON_TYPE;
+    if (syntax === 'csv') this.prefix = csvHeader(columns.map(({ name }) => name));
+    else this.prefix = syntax === 'json3' ? resultPrefix3(columns) : resultPrefix(columns);
   }
 
   begin(batch: Batch): void {
@@ -51,6 +61,8 @@ export class TextRows implements RowFormat {
   }
 
   suffix(rows: number, truncated: boolean): string {
-    return this.#isCsv ? '' : resultSuffix(rows, truncated);
+    this.#encoder.reset();
+    lastUsed.set(this.#columns, this);
+    return this.#syntax === 'csv' ? '' : resultSuffix(rows, truncated);
   }
 }

@@ -15,6 +15,12 @@ export interface BodyMemory {
   readonly limit: BodyLimit;
 }
 
+/** A URL without its query. */
+export function pathOf(url = '/'): string {
+  const end = url.indexOf('?');
+  return end < 0 ? url : url.slice(0, end);
+}
+
 /**
  * One HTTP request as a route's handler sees it, with the response to write. Costly properties are
  * computed on demand.
@@ -53,9 +59,7 @@ export class WebRequest {
 
   /** Still percent-encoded. */
   get path(): string {
-    const { url = '/' } = this.raw;
-    const end = url.indexOf('?');
-    return end < 0 ? url : url.slice(0, end);
+    return pathOf(this.raw.url);
   }
 
   get query(): URLSearchParams {
@@ -86,12 +90,11 @@ export class WebRequest {
   }
 
   /** The whole body, decompressed and at most 8 MiB; throws TaosError. Valid until the response has been sent. */
-  async body(): Promise<Buffer> {
-    const rawBody = await (this.#reading ?? this.#read());
-    this.#rawBody = rawBody;
+  body(): Promise<Buffer> {
+    const reading = this.#reading ?? this.#read();
     const encoding = this.raw.headers['content-encoding'];
-    if (encoding === undefined || this.#ownEncodings?.includes(encoding) === true) return rawBody;
-    return decompressBody(this.raw, rawBody);
+    if (encoding === undefined || this.#ownEncodings?.includes(encoding) === true) return reading;
+    return reading.then((rawBody) => decompressBody(this.raw, rawBody));
   }
 
   /** Begins to collect the body before `body` is called. */
@@ -113,8 +116,8 @@ export class WebRequest {
   #read(): Promise<Buffer> {
     const { raw } = this;
     const reading = readBody(raw, (pieces, bytes) => {
-      this.#isPooled = true;
-      return this.#bodies.pool.join(pieces, bytes);
+      this.#isPooled = pieces.length > 1;
+      return (this.#rawBody = this.#isPooled ? this.#bodies.pool.join(pieces, bytes) : pieces[0]!);
     });
     if (Number(raw.headers['content-length']) <= SMALL_BODY_BYTES) return reading;
     return new Promise((resolve, reject) => {

@@ -53,6 +53,13 @@ const Form = {
 } as const;
 
 const noNumbers = new Float64Array(0);
+const NO_ROWS: Batch = { rows: 0, columns: [] };
+
+/** The latest output buffer, and a view of it for 32-bit stores. */
+const output: { bytes: Uint8Array; view: DataView } = {
+  bytes: new Uint8Array(0),
+  view: new DataView(new ArrayBuffer(0)),
+};
 
 function stringWriterOf(type: SqlType, isCsv: boolean): PutBytes {
   if (type === SqlType.VARBINARY) return isCsv ? putHexField : putHexString;
@@ -82,7 +89,7 @@ export class RowEncoder {
   readonly #syntax: RowSyntax;
   readonly #isCsv: boolean;
   #numbers: Float64Array[] = [];
-  #batch: Batch = { rows: 0, columns: [] };
+  #batch: Batch = NO_ROWS;
   #strings: StrVector[] = [];
   #repeated: RepeatedStrings | undefined;
   /**
@@ -93,8 +100,6 @@ export class RowEncoder {
   #textTo = 0;
   #row = 0;
   #anyRow = false;
-  /** A view of the current output buffer, for 32-bit stores. */
-  #view: DataView = new DataView(new ArrayBuffer(0));
 
   constructor(
     columns: readonly SqlResultColumn[],
@@ -123,15 +128,27 @@ export class RowEncoder {
   begin(batch: Batch, fromRow = 0): void {
     this.#batch = batch;
     this.#row = fromRow;
-    this.#strings = batch.columns.filter((vector) => vector.kind === 'str');
-    this.#numbers = batch.columns.map((v) => (v.kind === 'f64' ? v.data : noNumbers));
-    for (const [c, vector] of batch.columns.entries()) this.#forms[c] = this.#formOf(c, vector);
+    this.#strings = [];
+    this.#numbers = [];
+    for (let c = 0; c < batch.columns.length; c++) {
+      const vector = batch.columns[c]!;
+      if (vector.kind === 'str') this.#strings.push(vector);
+      this.#numbers.push(vector.kind === 'f64' ? vector.data : noNumbers);
+      this.#forms[c] = this.#formOf(c, vector);
+    }
     for (let c = this.#forms.length - 1, end = 0; c > 0; c--) {
       if (this.#forms[c] !== Form.INTEGER) end = 0;
       else if (end === 0) end = c + 1;
       this.#integersTo[c] = end;
     }
-    this.#repeated = findRepeatedStrings(batch.columns, batch.rows);
+    this.#repeated =
+      this.#strings.length < 2 ? undefined : findRepeatedStrings(batch.columns, batch.rows);
+  }
+
+  /** Releases the last batch, and prepares for another result with the same columns. */
+  reset(): void {
+    this.begin(NO_ROWS);
+    this.#anyRow = false;
   }
 
   /** Whether rows before index `rows` remain to be encoded. */
@@ -148,10 +165,10 @@ export class RowEncoder {
    * Writes rows before index `rows` at `p` while they are certain to fit. Returns the end position.
    */
   encode(out: Uint8Array, p: number, rows: number): number {
-    const { buffer, byteOffset, length } = out;
-    const view = this.#view;
-    if (view.buffer !== buffer || view.byteOffset !== byteOffset || view.byteLength !== length)
-      this.#view = new DataView(buffer, byteOffset, length);
+    if (output.bytes !== out) {
+      output.bytes = out;
+      output.view = new DataView(out.buffer, out.byteOffset, out.length);
+    }
     this.#textTo = 0;
     for (;;) {
       const to = this.#lastFitting(out.length - p, rows);
@@ -190,7 +207,7 @@ export class RowEncoder {
     const forms = this.#forms;
     const numbers = this.#numbers;
     const isCsv = this.#isCsv;
-    const view = this.#view;
+    const { view } = output;
     const integersTo = this.#integersTo;
     const textFrom = this.#repeated?.from;
     if (!isCsv) out[p++] = OPEN;

@@ -15,7 +15,8 @@ export function refuseSubscribe(sql: Uint8Array): void {
 
 /** True for nearly all statements, which are then not decoded here. */
 function startsWithOtherWord(sql: Uint8Array): boolean {
-  const at = sql.findIndex((byte) => byte > 0x20);
+  let at = 0;
+  while (at < sql.length && sql[at]! <= 0x20) at++;
   const first = (sql[at] ?? 0) | 0x20;
   const second = (sql[at + 1] ?? 0) | 0x20;
   const isLetter = first >= 0x61 && first <= 0x7a;
