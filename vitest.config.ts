@@ -37,6 +37,7 @@ const LONG = [
   'sim/src/sim',
   'sql/src/parse-cache/parse-cache',
   'sync/src/core/simulation',
+  'taosd/src/prepared-selects',
   'taosd/src/spilled-groups',
   'taosd/src/stored-statements',
   'tsdb/src/store/store.crash',

@@ -1,5 +1,5 @@
 /**
- * Random queries that combine clauses give DuckDB's results, both as generated and rewritten. Even
+ * Random queries that combine clauses give DuckDB's results, as generated, rewritten and prepared. Even
  * cases run on one dnode and odd ones on three. Case n is made from the seed n alone;
  * `TDNODE_SEED` is the first case and `TDNODE_CASES` their number.
  */
@@ -126,6 +126,11 @@ test.each(slices)('cases %i to %i', async (from, to) => {
       tdnodeRows(dnode, db, text, one, data);
     const results = new Map([['as generated', run(one.td)]]);
     if (one.rewritten !== one.td) results.set('rewritten', run(one.rewritten));
+    // The second run of a select from one table prepares it.
+    if (!one.isLarge && !/ join |.select /.test(one.td)) {
+      const again = (): Promise<Row[] | string> => run(one.td);
+      results.set('prepared', results.get('as generated')!.then(again).then(again));
+    }
     const answer =
       one.duck === undefined
         ? results.get('as generated')!

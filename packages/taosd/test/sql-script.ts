@@ -110,8 +110,8 @@ export class SqlScript {
   async #query(forms: readonly string[], words: readonly string[], line: number): Promise<string> {
     const runs = {
       planned: this.#current,
-      parsed: this.#current,
-      cached: this.#current,
+      preparing: this.#current,
+      prepared: this.#current,
       ...(words.includes('current') ? {} : { 'at the oldest level': this.#oldest }),
     };
     let first: string | undefined;
