@@ -27,7 +27,9 @@ const suites = {
   'fleet-wide': ofFleet('wide'),
   'fleet-dense': ofFleet('dense'),
 };
-const names = [...Object.keys(workloads), ...Object.keys(suites), 'costs'];
+/** The parts that start their own servers. */
+const standalone = ['short', 'costs'];
+const names = [...Object.keys(workloads), ...Object.keys(suites), ...standalone];
 
 const HELP = `Measures servers that speak TDengine's REST (taos=) or InfluxDB's (influx=, victoria= for writes).
 
@@ -37,11 +39,12 @@ const HELP = `Measures servers that speak TDengine's REST (taos=) or InfluxDB's 
   --scale 0.1          fewer rows, to try it out
   --turns 30           how often a question is asked
 
-The part \`costs\` starts a server of this build itself, so \`--only costs\` needs no address.
+The parts \`short\` and \`costs\` start a server of this build themselves, and need no address.
 
-  --rows 50000000      its rows before --scale; by default 5000000
-  --queries top,asof   only these of its queries
-  --port 7030          the serverPort of its server
+  --baseline ../old    short: also a server of the build in this folder
+  --rows 50000000      costs: its rows before --scale; by default 5000000
+  --queries top,asof   costs: only these of its queries
+  --port 7030          the serverPort of their server
 
 It fills databases of its own, tdnode_bench_1, …, and leaves them there. CPU times are of servers on this machine.`;
 
@@ -53,11 +56,13 @@ const { values, positionals } = parseArgs({
     turns: { type: 'string', default: '30' },
     rows: { type: 'string', default: '5000000' },
     queries: { type: 'string' },
+    baseline: { type: 'string' },
     port: { type: 'string', default: '7030' },
     help: { type: 'boolean', short: 'h' },
   },
 });
-if (values.help === true || (positionals.length === 0 && values.only !== 'costs')) {
+const needsAddress = values.only.split(',').some((name) => !standalone.includes(name));
+if (values.help === true || (positionals.length === 0 && needsAddress)) {
   console.log(HELP);
   process.exit(values.help === true ? 0 : 2);
 }
@@ -136,6 +141,12 @@ if (servers.length > 0) {
 }
 for (const name of values.only.split(',')) {
   if (!names.includes(name)) throw new Error(`--only: there is no ${name}`);
+  if (name === 'short') {
+    const { run } = await import('./short.mjs');
+    const { scale, port, baseline } = values;
+    await run({ scale: Number(scale), port: Number(port), baseline, showProgress });
+    continue;
+  }
   if (name === 'costs') {
     const { run } = await import('./costs.mjs');
     const isRight = await run({

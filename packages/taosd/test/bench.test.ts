@@ -27,6 +27,7 @@ test('every schema is written, and queried with SQL and InfluxQL', async () => {
       3, 3, 3,
     ]);
     expect(stdout.match(/\d {2}(?:holds|MISSED)/gu)).toHaveLength(12);
+    expect(stdout.match(/last 500 +[\d.]+ +[\d.]+$/gmu)).toHaveLength(4);
   } finally {
     ports.release();
     await taosd.dispose();
