@@ -26,8 +26,18 @@ const TESTS = [
   ...['v', 'f', 'u', 'g', 'k', 'b', 's'].map((name) => `${name} ~ N`),
   ...['s', 'h', 'v'].map((name) => `${name} = S`),
   ...['T', 'T', 'D', 'D + 1h', 'now - 3h', 'now - 1n'].map((time) => `ts ~ ${time}`),
-  ...['f ~ 0.3', 'v ~ 2.5', 'k ~ 0.3', 'v ~ -N', 'N ~ v', 'v between N and N', 'h ~ S'],
-  ...['ts between T and D', 'g in (N, N)', 'h in (S, S)', 'v in (N, N)', "tbname = 't#'"],
+  'f ~ 0.3',
+  'v ~ 2.5',
+  'k ~ 0.3',
+  'v ~ -N',
+  'N ~ v',
+  'v between N and N',
+  'h ~ S',
+  'ts between T and D',
+  'g in (N, N)',
+  'h in (S, S)',
+  'v in (N, N)',
+  "tbname = 't#'",
 ];
 const JUNCTIONS = ['?', '?', '? and ?', '? or ?', '(? or ? or ?) and ?', '? and ? or ?'];
 const NUMBERS = '0 1 2 3 4 5 02 16777217 9007199254740993 99999999999999999999'.split(' ');

@@ -88,7 +88,8 @@ test('an equality lookup visits only the matching tables', () => {
   ];
   expect(lookUp()).toHaveLength(3000);
 
-  const index = meta.tagIndex(meta.schema(SUPERTABLE)!, 2);
+  // The first tag finds the tables, and the second is tested for each.
+  const index = meta.tagIndex(meta.schema(SUPERTABLE)!, 3);
   const testOf = index.test.bind(index);
   let visits = 0;
   index.test = (test) => {
