@@ -325,6 +325,11 @@ export class Replica {
     });
   }
 
+  /** Whether `wake` has anything to do. */
+  get hasMissedTicks(): boolean {
+    return this.#ticks.isOverdue;
+  }
+
   /**
    * Catches up on missed ticks. Call it before serving a read, because a paused leader may have to
    * step down.

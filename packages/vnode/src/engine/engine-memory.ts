@@ -45,7 +45,8 @@ export interface EngineMemoryHost<Vnode extends MemoryUser> {
   readonly index: number;
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly cache: Pick<PageCache, 'limitBytes' | 'usedBytes'>;
-  vnodes(): Iterable<Vnode>;
+  /** The vnodes that may have changed since the last `balance`. */
+  activeVnodes(): Iterable<Vnode>;
   /** Bytes of the delayed writes. */
   waitingBytes(): number;
   /**
@@ -53,6 +54,15 @@ export interface EngineMemoryHost<Vnode extends MemoryUser> {
    * terminate.
    */
   flush(vnode: Vnode): void;
+}
+
+/** What a vnode held when it was last measured. */
+interface VnodeUse {
+  activeBytes: number;
+  frozenBytes: number;
+  /** `activeBytes` if a flush could begin, otherwise 0. */
+  flushableBytes: number;
+  isFlushing: boolean;
 }
 
 /**
@@ -64,6 +74,9 @@ export class EngineMemory<Vnode extends MemoryUser> {
   readonly #host: EngineMemoryHost<Vnode>;
   #limits: EngineLimits;
   #dnodeUse: EngineUse;
+  readonly #uses = new Map<Vnode, VnodeUse>();
+  /** This engine's row of the ledger. Its sums are kept equal to those over `#uses`. */
+  readonly #own = { memtables: 0, flushing: 0, largest: 0, caches: 0, writes: 0, vnodes: 0 };
   #largest: Vnode | undefined;
   #frozenVnodeCount = 0;
   #flushingVnodeCount = 0;
@@ -79,11 +92,13 @@ export class EngineMemory<Vnode extends MemoryUser> {
   balance(): boolean {
     const { ledger, clock } = this.#host;
     let hasStarted = false;
+    for (const vnode of this.#host.activeVnodes()) this.#measure(vnode);
     for (;;) {
       this.#publish();
       const largest = this.#largest;
       if (largest === undefined || !this.#shouldFlush(largest)) return hasStarted;
       this.#host.flush(largest);
+      this.#measure(largest);
       this.#lastFlushStartedAt = clock.monotonic();
       ledger.recordEvent('earlyFlushes');
       hasStarted = true;
@@ -144,22 +159,55 @@ export class EngineMemory<Vnode extends MemoryUser> {
       : `the dnode's memtables hold ${this.#dnodeUse.memtables} of ${this.#limits.memtables} bytes (memoryLimit)`;
   }
 
+  /** Removes a closed vnode from the figures. */
+  forget(vnode: Vnode): void {
+    const use = this.#uses.get(vnode);
+    if (use === undefined) return;
+    this.#count(use, -1);
+    this.#uses.delete(vnode);
+    if (vnode === this.#largest) this.#findLargest();
+  }
+
+  #measure(vnode: Vnode): void {
+    let use = this.#uses.get(vnode);
+    if (use === undefined) {
+      use = { activeBytes: 0, frozenBytes: 0, flushableBytes: 0, isFlushing: false };
+      this.#uses.set(vnode, use);
+    }
+    this.#count(use, -1);
+    use.activeBytes = vnode.activeBytes;
+    use.frozenBytes = vnode.frozenBytes;
+    use.flushableBytes = vnode.canFlush ? use.activeBytes : 0;
+    use.isFlushing = use.frozenBytes > 0 && vnode.isFlushing;
+    this.#count(use, 1);
+    if (vnode === this.#largest && use.flushableBytes < this.#own.largest) this.#findLargest();
+    else this.#keepIfLargest(vnode, use);
+  }
+
+  #count({ activeBytes, frozenBytes, isFlushing }: VnodeUse, sign: 1 | -1): void {
+    this.#own.memtables += sign * (activeBytes + frozenBytes);
+    this.#own.flushing += sign * frozenBytes;
+    if (frozenBytes > 0) this.#frozenVnodeCount += sign;
+    if (isFlushing) this.#flushingVnodeCount += sign;
+  }
+
+  /** Searches all vnodes, which is needed only when the largest memtable is flushed or closed. */
+  #findLargest(): void {
+    this.#largest = undefined;
+    this.#own.largest = 0;
+    for (const [vnode, use] of this.#uses) this.#keepIfLargest(vnode, use);
+  }
+
+  #keepIfLargest(vnode: Vnode, { flushableBytes }: VnodeUse): void {
+    if (flushableBytes <= this.#own.largest) return;
+    this.#own.largest = flushableBytes;
+    this.#largest = vnode;
+  }
+
   #publish(): void {
     const { ledger, index, cache } = this.#host;
-    const own = { memtables: 0, flushing: 0, largest: 0, caches: 0, writes: 0, vnodes: 0 };
-    this.#largest = undefined;
-    this.#frozenVnodeCount = this.#flushingVnodeCount = 0;
-    for (const vnode of this.#host.vnodes()) {
-      const { activeBytes, frozenBytes } = vnode;
-      own.vnodes++;
-      own.memtables += activeBytes + frozenBytes;
-      own.flushing += frozenBytes;
-      if (frozenBytes > 0) this.#frozenVnodeCount++;
-      if (frozenBytes > 0 && vnode.isFlushing) this.#flushingVnodeCount++;
-      if (activeBytes <= own.largest || !vnode.canFlush) continue;
-      own.largest = activeBytes;
-      this.#largest = vnode;
-    }
+    const own = this.#own;
+    own.vnodes = this.#uses.size;
     own.writes = this.#host.waitingBytes();
     this.#limits = ledger.limits;
     cache.limitBytes = Math.floor(this.#limits.caches / ledger.engines);

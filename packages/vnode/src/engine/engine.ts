@@ -42,6 +42,7 @@ import {
   type ToEngine,
 } from './protocol.ts';
 import { EngineReplication } from './replication.ts';
+import { SyncTimer } from './sync-timer.ts';
 import { VnodeDisks, type DiskServices } from './vnode-disks.ts';
 import { createVnodeFolder, setVnodeAside, writeConfig } from './vnode-folder.ts';
 import { VnodeSlots } from './vnode-slots.ts';
@@ -114,6 +115,9 @@ export interface EngineServices extends DiskServices {
  * background work (flush, compaction, retention) run in short time slices, which bounds the latency
  * that they add to writes.
  *
+ * Only the tick, once a second, visits all vnodes. Everything else ends with `#followUp`, which
+ * examines the vnodes that were used, and schedules a time slice only if work is left.
+ *
  * A vnode that cannot be opened is quarantined: calls to it fail with the reason, and the other
  * vnodes are not affected (see `VnodeSlots`).
  */
@@ -127,36 +131,44 @@ export class Engine {
   readonly #replication: EngineReplication;
   readonly #memory: EngineMemory<Vnode>;
   readonly #background = new BackgroundScheduler<Vnode>();
+  /** The vnodes that have background work, or wait for permission to compact. */
+  readonly #working = new Set<Vnode>();
+  readonly #syncs: SyncTimer;
   readonly #delayed: DelayedWrites;
   readonly #images: EngineImages;
   readonly #handlers: EngineHandlers;
   /** Executed batches whose responses have not been sent. */
   #unansweredBatches: WriteBatch[] = [];
   #isScheduled = false;
+  #isDraining = false;
   #isClosed = false;
   #cancelTimer: (() => void) | undefined;
   #cancelMemoryTimer: (() => void) | undefined;
-  #timerDue = Infinity;
   #scrubGrantedAt = -Infinity;
 
   constructor(services: EngineServices) {
     this.#services = services;
-    this.#runner = new FragmentRunner(services.post, services.clock);
-    const { clock, logger, scheduler, post, random = systemRandom } = services;
+    this.#runner = new FragmentRunner(services.post, services.clock, (vgId) => this.#slots.markActive(vgId as VgId));
+    const { clock, logger } = services;
     this.#disks = new VnodeDisks(services);
     this.#slots = new VnodeSlots({
       disks: this.#disks,
       clock,
       logger,
       open: (folder, config) => this.#open(folder, config),
+      onRemoved: (vnode) => {
+        this.#memory.forget(vnode);
+        this.#working.delete(vnode);
+      },
     });
+    this.#syncs = new SyncTimer(services, (vgIds) => this.#sync(vgIds));
     const { index, count, ledger = MemoryLedger.of(count) } = services;
     this.#memory = new EngineMemory({
       ledger,
       index,
       clock,
       cache: this.#cache,
-      vnodes: () => this.#slots.vnodes(),
+      activeVnodes: () => this.#slots.active,
       waitingBytes: () => this.#delayed.bytes,
       flush: (vnode) => this.#flushEarly(vnode),
     });
@@ -167,7 +179,15 @@ export class Engine {
       find: (vgId) => this.#slots.find(vgId),
       run: (vgId, writes) => this.#runWrites(vgId, writes),
     });
-    this.#replication = new EngineReplication(
+    this.#replication = this.#newReplication();
+    this.#images = this.#newImages();
+    this.#handlers = this.#newHandlers();
+  }
+
+  #newReplication(): EngineReplication {
+ const services = this.#services;
+ const { clock, logger, scheduler, post, random = systemRandom } = services;
+    return new EngineReplication(
       {
         clock,
         logger,
@@ -176,7 +196,8 @@ export class Engine {
         random,
         hasArbitrator: services.hasArbitrator ?? false,
         electionTimeoutMs: services.electionTimeoutMs,
-        vnodes: () => this.#slots.vnodes(),
+        allVnodes: () => this.#slots.all(),
+ activeVnodes: () => this.#slots.active,
         find: (vgId) => this.#slots.find(vgId),
         abortReads: (vgId) =>
           this.#runner.abort(vgId, toWire(new TaosError(ErrorCode.VND_NOT_SYNCED))),
@@ -185,14 +206,13 @@ export class Engine {
         isOverloaded: (vnode) => this.#memory.isOverloaded(vnode),
         reopen: (vnode) => this.#reopen(vnode),
         touched: (vnode) => {
+          this.#slots.markActive(vnode.config.vgId);
           this.#tickOne(vnode);
           if (vnode.hasWork) this.#schedule();
         },
       },
       services.dnodeId,
     );
-    this.#images = this.#newImages();
-    this.#handlers = this.#newHandlers();
   }
 
   #newHandlers(): EngineHandlers {
@@ -265,8 +285,8 @@ export class Engine {
     post({ kind: 'ready', vnodes: opened }, []);
     this.#replication.sendOutput();
     this.#replication.armTimer();
-    this.#armTimers();
-    this.#schedule();
+    this.#armTick();
+    this.#followUp();
   }
 
   /**
@@ -276,13 +296,14 @@ export class Engine {
   #flushAfterReplay(): void {
     this.#memory.balance();
     if (!this.#memory.isOverLimit) return;
-    for (const vnode of this.#slots.vnodes())
+    for (const vnode of this.#slots.all())
       if (vnode.isFlushing) this.#runMaintenance(vnode, () => vnode.flush());
     this.#memory.balance();
   }
 
   /** Processes the queued messages. */
   drain(messages: readonly ToEngine[]): void {
+    this.#isDraining = true;
     let batch = new WriteBatch();
     let frames: Uint8Array<ArrayBuffer>[] = [];
     let hasNonWorkMessages = false;
@@ -303,9 +324,9 @@ export class Engine {
     this.#runBatch(batch);
     this.#replication.receive(frames);
     this.#replication.endIteration();
-    this.#manageMemory();
     if (hasNonWorkMessages) this.#runner.pump(this.#services.clock.monotonic() + SLICE_MS);
-    this.#schedule();
+    this.#isDraining = false;
+    this.#followUp();
   }
 
   #open(folder: string, config: VnodeConfig): Vnode {
@@ -400,21 +421,37 @@ export class Engine {
 
   /** Starts a flush before the vnode's own threshold is reached. */
   #flushEarly(vnode: Vnode): void {
+    this.#slots.markActive(vnode.config.vgId);
     this.#replication.touch(vnode);
     this.#runMaintenance(vnode, () => vnode.flushUpTo(vnode.appliedVersion));
   }
 
+  /** Does or schedules what the changes to the active vnodes require, and makes them inactive. */
+  #followUp(): void {
+    if (this.#isClosed) return;
+    this.#manageMemory();
+    for (const vnode of this.#slots.takeActive()) {
+      const { vgId } = vnode.config;
+      if (vnode.hasWork) this.#working.add(vnode);
+      if (vnode.waiting.hasSettled) this.#slots.markActive(vgId); // until the next output
+      this.#syncs.set(vgId, vnode.syncDue);
+    }
+    if (this.#working.size > 0 || this.#runner.isRunnable) this.#schedule();
+  }
+
   /** Starts the flushes that the memory limit requires, and resumes delayed writes. */
   #manageMemory(): void {
-    if (this.#isClosed) return;
-    const hasStartedFlush = this.#memory.balance();
-    const hasResumed = this.#delayed.resume();
-    if (hasResumed) this.#memory.balance();
-    if (hasStartedFlush || hasResumed) {
+    for (;;) {
+      const hasStartedFlush = this.#memory.balance();
+      const hasResumed = this.#delayed.resume();
+      if (!hasStartedFlush && !hasResumed) break;
       this.#replication.endIteration();
-      this.#schedule();
     }
-    this.#armTimers();
+    if (!this.#memory.isNearLimit && this.#delayed.isEmpty) return;
+    this.#cancelMemoryTimer ??= this.#services.scheduler.later(MEMORY_TICK_MS, () => {
+      this.#cancelMemoryTimer = undefined;
+      this.#followUp();
+    });
   }
 
   #handle(message: Exclude<ToEngine, { kind: 'work' }>): void {
@@ -564,11 +601,12 @@ export class Engine {
     this.#isClosed = true;
     this.#cancelTimer?.();
     this.#cancelMemoryTimer?.();
+    this.#syncs.close();
     this.#replication.close();
     this.#removeUnfinishedVnodes(Infinity);
     this.#delayed.rejectAll(new TaosError(ErrorCode.VND_IS_CLOSING));
     let failure: unknown;
-    for (const vnode of this.#slots.vnodes()) {
+    for (const vnode of this.#slots.all()) {
       const { vgId } = vnode.config;
       this.#runner.abort(vgId, toWire(new TaosError(ErrorCode.VND_IS_CLOSING)));
       vnode.waiting.reject(new TaosError(ErrorCode.VND_IS_CLOSING));
@@ -590,9 +628,9 @@ export class Engine {
     if (failure !== undefined) throw failure;
   }
 
-  /** Schedules `#work` to run after the queued messages. */
+  /** Schedules `#work` to run after the queued messages. A drain decides that when it ends. */
   #schedule(): void {
-    if (this.#isScheduled || this.#isClosed) return;
+    if (this.#isScheduled || this.#isDraining || this.#isClosed) return;
     this.#isScheduled = true;
     this.#services.scheduler.soon(() => {
       this.#isScheduled = false;
@@ -606,35 +644,31 @@ export class Engine {
   #work(): void {
     const { clock } = this.#services;
     this.#runner.pump(clock.monotonic() + SLICE_MS);
-    const vnodes = Array.from(this.#slots.vnodes());
-    let hasFreed = false;
+    for (const vnode of this.#slots.active) if (vnode.hasWork) this.#working.add(vnode);
+    const vnodes = Array.from(this.#working);
     this.#background.run(vnodes, (vnode, mayCompact) => {
+      this.#slots.markActive(vnode.config.vgId);
       const isUrgent = this.#memory.isUrgent(vnode) || vnode.store.isCompactionBehind;
       const sliceMs = isUrgent ? URGENT_MS : BACKGROUND_MS;
       vnode.runSlice(clock.monotonic() + sliceMs, mayCompact);
-      if (!vnode.needsWalTrim) return;
-      hasFreed = true;
-      this.#tickOne(vnode);
+      if (vnode.needsWalTrim) this.#tickOne(vnode);
+      if (mayCompact && !vnode.hasWork) this.#working.delete(vnode);
     });
-    if (hasFreed) this.#manageMemory();
-    if (this.#runner.isRunnable || vnodes.some(({ hasWork }) => hasWork)) this.#schedule();
+    if (!vnodes.some(({ hasWork }) => hasWork)) this.#working.clear();
+    this.#followUp();
   }
 
-  /** Arms the timers for the next memory check and the next tick. */
-  #armTimers(): void {
-    if (this.#isClosed) return;
-    const { clock, scheduler } = this.#services;
-    if (this.#memory.isNearLimit || !this.#delayed.isEmpty)
-      this.#cancelMemoryTimer ??= scheduler.later(MEMORY_TICK_MS, () => {
-        this.#cancelMemoryTimer = undefined;
-        this.#manageMemory();
-      });
-    let due = clock.monotonic() + TICK_MS;
-    for (const { syncDue } of this.#slots.vnodes()) due = Math.min(due, syncDue);
-    if (this.#cancelTimer !== undefined && due >= this.#timerDue) return;
-    this.#cancelTimer?.();
-    this.#timerDue = due;
-    this.#cancelTimer = scheduler.later(Math.max(0, due - clock.monotonic()), () => this.#tick());
+  /** Starts the WAL syncs that are due. */
+  #sync(vgIds: readonly VgId[]): void {
+    for (const vgId of vgIds) {
+      const vnode = this.#slots.find(vgId);
+      if (vnode !== undefined) this.#tickOne(vnode);
+    }
+    this.#followUp();
+  }
+
+  #armTick(): void {
+    this.#cancelTimer = this.#services.scheduler.later(TICK_MS, () => this.#tick());
   }
 
   /**
@@ -649,27 +683,28 @@ export class Engine {
     }
   }
 
-  #grantScrub(): void {
+  #grantScrub(vnodes: readonly Vnode[]): void {
     const { clock, scrubRate = 0 } = this.#services;
     if (scrubRate === 0) return;
     const now = clock.monotonic();
     const seconds = Math.min(now - this.#scrubGrantedAt, TICK_MS) / 1000;
     this.#scrubGrantedAt = now;
-    const scrubs = Array.from(this.#slots.vnodes(), ({ healer }) => healer.scrub);
+    const scrubs = vnodes.map(({ healer }) => healer.scrub);
     shareScrubBytes(scrubs, scrubRate * seconds);
   }
 
+  /** Lets every vnode look for work that time alone makes due, such as retention or a retry. */
   #tick(): void {
-    this.#cancelTimer = undefined;
+    this.#armTick();
     if (this.#replication.isIdentified && this.#slots.retry()) this.#replication.sendOutput();
-    for (const vnode of this.#slots.vnodes()) {
+    const vnodes = this.#slots.all();
+    for (const vnode of vnodes) {
       this.#tickOne(vnode);
       vnode.hasWork = true;
     }
-    this.#grantScrub();
+    this.#grantScrub(vnodes);
     this.#removeUnfinishedVnodes(this.#services.clock.monotonic());
-    this.#manageMemory();
-    this.#replication.armTimer();
-    this.#schedule();
+    this.#replication.armTimer(vnodes);
+    if (!this.#isScheduled) this.#work();
   }
 }

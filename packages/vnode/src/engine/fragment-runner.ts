@@ -103,9 +103,12 @@ export class FragmentRunner {
   /** The runnable streams: new ones, and long-running ones. */
   readonly #short = new FairQueue<number, Stream>();
   readonly #long = new FairQueue<number, Stream>();
+  readonly #onFailure: ((vgId: number) => void) | undefined;
   #prefersLong = false;
 
-  constructor(post: PostFromEngine, clock: Clock) {
+  /** `onFailure` is called when a fragment throws, since it may have found damage to repair. */
+  constructor(post: PostFromEngine, clock: Clock, onFailure?: (vgId: number) => void) {
+    this.#onFailure = onFailure;
     this.#post = post;
     this.#clock = clock;
   }
@@ -206,6 +209,7 @@ export class FragmentRunner {
       }
     } catch (cause) {
       error = toWire(cause);
+      this.#onFailure?.(stream.head.vgId);
     }
     stream.cursorBytes += cursorBytes() - cursorsBefore;
     try {

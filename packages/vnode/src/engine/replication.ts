@@ -47,7 +47,9 @@ export interface ReplicationHost {
   readonly hasArbitrator: boolean;
   /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
-  vnodes(): Iterable<Vnode>;
+  allVnodes(): Iterable<Vnode>;
+  /** See `VnodeSlots.active`. */
+  activeVnodes(): Iterable<Vnode>;
   find(vgId: VgId): Vnode | undefined;
   /** Aborts the reads of a vnode whose in-memory state is being rebuilt. */
   abortReads(vgId: VgId): void;
@@ -89,6 +91,8 @@ export class EngineReplication {
   readonly #handovers: Handovers;
   readonly #feeds: FeedWaits;
   #touched = new Set<Vnode>();
+  /** The vgroups whose replicas get the next tick. */
+  readonly #ticking = new Set<VgId>();
   #cancelTimer: (() => void) | undefined;
   #isClosed = false;
 
@@ -158,7 +162,7 @@ export class EngineReplication {
 
   /** Notifies all replicas of a broken connection to a dnode. */
   peerLost(peer: number): void {
-    for (const vnode of this.#host.vnodes())
+    for (const vnode of this.#host.allVnodes())
       if (!vnode.replica.isAlone) this.#guard(vnode, (replica) => replica.peerLost(peer));
   }
 
@@ -185,7 +189,7 @@ export class EngineReplication {
    * after a pause of this process it may have lost leadership.
    */
   wake(vnode: Vnode): void {
-    this.#guard(vnode, (replica) => replica.wake());
+    if (vnode.replica.hasMissedTicks) this.#guard(vnode, (replica) => replica.wake());
   }
 
   /** Cancels the queued read with this response stream id. */
@@ -235,7 +239,7 @@ export class EngineReplication {
    */
   handOver(): Promise<void> {
     const leaving: { vgId: VgId; replica: Replica; replicaDnodeIds: number[] }[] = [];
-    for (const vnode of this.#host.vnodes()) {
+    for (const vnode of this.#host.allVnodes()) {
       const { replica, config } = vnode;
       if (replica.isAlone) continue;
       this.#touched.add(vnode);
@@ -274,8 +278,9 @@ export class EngineReplication {
       for (const vnode of this.#touched) {
         this.#guard(vnode, (replica) => replica.persist());
         this.#host.touched(vnode);
+        if (!vnode.replica.isAlone) this.armTimer([vnode]);
       }
-      this.#touched.clear();
+      if (this.#touched.size > 0) this.#touched.clear();
       this.#settleReads();
       this.#feeds.settle();
       this.#settleChanges();
@@ -306,7 +311,7 @@ export class EngineReplication {
   #takeLate(): LateResponse[] {
     const late: LateResponse[] = [];
     for (const write of this.#host.takeDelayed()) late.push(lateResponse(write));
-    for (const vnode of this.#host.vnodes())
+    for (const vnode of this.#host.activeVnodes())
       for (const write of vnode.waiting.takeSettled()) late.push(lateResponse(write));
     return late;
   }
@@ -315,13 +320,10 @@ export class EngineReplication {
    * Arms the tick timer if one of the `changed` vnodes needs ticks. It is rearmed for as long as
    * any replica does.
    */
-  armTimer(changed: Iterable<Vnode> = this.#host.vnodes()): void {
-    if (this.#cancelTimer !== undefined || this.#isClosed) return;
-    for (const { replica } of changed) {
-      if (!replica.needsTicks) continue;
-      this.#cancelTimer = this.#host.scheduler.later(REPLICA_TICK_MS, () => this.#tick());
-      return;
-    }
+  armTimer(changed: Iterable<Vnode> = this.#host.allVnodes()): void {
+    for (const { replica, config } of changed) if (replica.needsTicks) this.#ticking.add(config.vgId);
+    if (this.#ticking.size === 0 || this.#isClosed) return;
+    this.#cancelTimer ??= this.#host.scheduler.later(REPLICA_TICK_MS, () => this.#tick());
   }
 
   close(): void {
@@ -332,14 +334,14 @@ export class EngineReplication {
 
   #tick(): void {
     this.#cancelTimer = undefined;
-    const vnodes = Array.from(this.#host.vnodes());
-    for (const vnode of vnodes) {
-      if (!vnode.replica.needsTicks) continue;
-      if (vnode.replica.failure === undefined) this.#guard(vnode, (replica) => replica.tick());
+    for (const vgId of this.#ticking) {
+      const vnode = this.#host.find(vgId);
+      if (vnode?.replica.needsTicks !== true) this.#ticking.delete(vgId);
+      else if (vnode.replica.failure === undefined) this.#guard(vnode, (replica) => replica.tick());
       else this.#host.reopen(vnode);
     }
     this.endIteration();
-    this.armTimer();
+    this.armTimer([]);
   }
 
   /**

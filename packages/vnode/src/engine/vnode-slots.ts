@@ -21,6 +21,8 @@ export interface SlotServices {
   readonly logger: Logger;
   /** Opens the vnode in a folder, or throws. */
   readonly open: (folder: string, config: VnodeConfig) => Vnode;
+  /** Called when an open vnode is removed or replaced. */
+  readonly onRemoved: (vnode: Vnode) => void;
 }
 
 interface Slot {
@@ -36,10 +38,14 @@ interface Slot {
  * A corrupt vnode stays closed until it is repaired or the mnode rebuilds it. Other failures (no
  * file descriptors, no space, an I/O error) are retried, since the vnode may have the only copy of
  * its data.
+ *
+ * Every method that returns a vnode marks it as active, since its caller may change it. The engine
+ * examines only active vnodes after a request, so that the others add nothing to its cost.
  */
 export class VnodeSlots {
   readonly #services: SlotServices;
   readonly #slots = new Map<VgId, Slot>();
+  #active = new Set<Vnode>();
   #retryAt = Infinity;
 
   constructor(services: SlotServices) {
@@ -52,7 +58,7 @@ export class VnodeSlots {
     const { vgId } = config;
     try {
       const folder = vnodeFolder(disks.of(vgId), vgId);
-      this.#slots.set(vgId, { vnode: open(folder, config), error: undefined });
+      this.#set(vgId, { vnode: open(folder, config), error: undefined });
       return undefined;
     } catch (error) {
       if (!(error instanceof CorruptionError)) this.#retryLater();
@@ -64,7 +70,7 @@ export class VnodeSlots {
   quarantine(vgId: VgId, error: unknown): unknown {
     const why = error instanceof Error ? error.message : String(error);
     this.#services.logger.error('VND', `vgId:${vgId}, not opened and out of service: ${why}`);
-    this.#slots.set(vgId, { vnode: undefined, error });
+    this.#set(vgId, { vnode: undefined, error });
     return error;
   }
 
@@ -112,6 +118,19 @@ export class VnodeSlots {
     return isAnyOpen;
   }
 
+  #set(vgId: VgId, slot: Slot): void {
+    this.#forget(vgId);
+    this.#slots.set(vgId, slot);
+    if (slot.vnode !== undefined) this.#active.add(slot.vnode);
+  }
+
+  #forget(vgId: VgId): void {
+    const vnode = this.#slots.get(vgId)?.vnode;
+    if (vnode === undefined) return;
+    this.#active.delete(vnode);
+    this.#services.onRemoved(vnode);
+  }
+
   #retryLater(): void {
     this.#retryAt = this.#services.clock.monotonic() + RETRY_MS;
   }
@@ -122,13 +141,16 @@ export class VnodeSlots {
 
   /** Returns the vnode if it is open. */
   find(vgId: VgId): Vnode | undefined {
-    return this.#slots.get(vgId)?.vnode;
+    const vnode = this.#slots.get(vgId)?.vnode;
+    if (vnode !== undefined) this.#active.add(vnode);
+    return vnode;
   }
 
   /** Returns the vnode, or throws the reason why it is not open. */
   get(vgId: VgId): Vnode {
+    const vnode = this.find(vgId);
+    if (vnode !== undefined) return vnode;
     const slot = this.#slots.get(vgId);
-    if (slot?.vnode !== undefined) return slot.vnode;
     if (slot !== undefined) throw slot.error;
     throw new TaosError(ErrorCode.VND_INVALID_VGROUP_ID, undefined, {
       detail: `this dnode has no vnode of vgroup ${vgId}`,
@@ -136,15 +158,33 @@ export class VnodeSlots {
   }
 
   delete(vgId: VgId): void {
+    this.#forget(vgId);
     this.#slots.delete(vgId);
   }
 
   clear(): void {
-    this.#slots.clear();
+    for (const vgId of this.#slots.keys()) this.delete(vgId);
   }
 
-  /** Iterates over the open vnodes. */
-  *vnodes(): Generator<Vnode> {
-    for (const { vnode } of this.#slots.values()) if (vnode !== undefined) yield vnode;
+  /** Returns all open vnodes. For rare events and the periodic tick, not for requests. */
+  all(): Vnode[] {
+    return Array.from(this.#slots.keys(), (vgId) => this.find(vgId)).filter((vnode) => vnode !== undefined);
+  }
+
+  /** Marks a vnode that was changed through a reference from an earlier iteration. */
+  markActive(vgId: VgId): void {
+    this.find(vgId);
+  }
+
+  /** The vnodes that may have changed since the last `takeActive`. */
+  get active(): ReadonlySet<Vnode> {
+    return this.#active;
+  }
+
+  /** Returns `active`, and makes all vnodes inactive. */
+  takeActive(): ReadonlySet<Vnode> {
+    const active = this.#active;
+    this.#active = new Set();
+    return active;
   }
 }

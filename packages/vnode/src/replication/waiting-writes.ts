@@ -66,6 +66,11 @@ export class WaitingWrites {
     }
   }
 
+  /** Whether `takeSettled` would return any write. */
+  get hasSettled(): boolean {
+    return this.#settled.length > 0;
+  }
+
   /** Removes and returns the settled writes that need a late response. */
   takeSettled(): readonly VnodeWrite[] {
     const settled = this.#settled;
