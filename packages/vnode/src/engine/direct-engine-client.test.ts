@@ -38,7 +38,7 @@ test('batch ids carry the number of the writing thread', async () => {
   const [work] = sent;
   if (work?.kind !== 'work') throw new Error('nothing was sent');
   expect(work.batchId % MAX_REQUESTERS).toBe(5);
-  const response = { batchId: work.batchId, versions: [7], errors: [] };
+  const response = [work.batchId, 7] as const;
   emit({ kind: 'output', responses: [response] });
   expect(await written).toEqual({ version: 7 });
 });

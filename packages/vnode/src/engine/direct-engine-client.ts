@@ -23,7 +23,6 @@ export class DirectEngineClient {
   readonly #scheduler: Scheduler;
   readonly #engines: (EngineConnection | undefined)[] = [];
   readonly #queueBytes: number | undefined;
-  #isSendScheduled = false;
 
   /**
    * `requester` is this thread's number, above 0 and below `MAX_REQUESTERS`. `queueBytes` limits
@@ -61,21 +60,14 @@ export class DirectEngineClient {
 
   /** Writes rows, like `VnodeService.write`. */
   submit(vgId: VgId, payload: Uint8Array): Promise<WriteResult> {
-    const written = this.#of(vgId).outbox.add(vgId, 'submit', payload);
-    if (!this.#isSendScheduled) {
-      this.#isSendScheduled = true;
-      this.#scheduler.soon(() => this.#sendBatches());
-    }
+const { outbox } = this.#of(vgId);
+const written = outbox.add(vgId, 'submit', payload);
+outbox.sendSoon(this.#scheduler);
     return written;
   }
 
   #of(vgId: VgId): EngineConnection {
     return this.#engines[vgId % this.#engines.length]!;
-  }
-
-  #sendBatches(): void {
-    this.#isSendScheduled = false;
-    for (const connection of this.#engines) connection?.outbox.sendIfIdle();
   }
 }
 

@@ -20,7 +20,7 @@ import { EngineSupervisor, type EngineEvent } from './engine-supervisor.ts';
 import { visitFrames } from './frame-run.ts';
 import type { Outbox } from './outbox.ts';
 import type { Scheduler, StartEngine } from './port.ts';
-import type { FromEngine, OpenedVnode, ReplicaFrame, RoleChange } from './protocol.ts';
+import { MIN_TRANSFER_BYTES, type FromEngine, type OpenedVnode, type ReplicaFrame, type RoleChange } from './protocol.ts';
 
 /** Dependencies and settings of an `EngineClient`. */
 export interface EngineClientServices {
@@ -42,17 +42,17 @@ export interface EngineClientServices {
  * The main thread's client of its engines, and the `VnodeService` for this dnode's vnodes. A vnode
  * belongs to engine `vgId % engines`.
  *
- * Writes and inbound replication frames (messages between replicas) are batched until the end of
- * the event loop iteration, or for as long as the engine is busy, and sent as one message per
- * engine. Any other message is sent at once, after the pending batch.
+ * Writes and inbound replication frames (messages between replicas) are batched by each engine's
+ * `Outbox`. Any other message is sent at once, after the pending batch.
  */
 export class EngineClient {
   /** The vnodes of this dnode. */
   readonly vnodes: VnodeService = {
     ...vnodeMethods((vgId) => this.#engine(vgId)),
     write: (vgId, kind, payload) => {
-      const written = this.#engine(vgId).outbox.add(vgId, kind, payload);
-      this.#sendSoon();
+      const { outbox } = this.#engine(vgId);
+const written = outbox.add(vgId, kind, payload);
+ outbox.sendSoon(this.#services.scheduler);
       return written;
     },
   };
@@ -68,7 +68,6 @@ export class EngineClient {
   readonly #services: EngineClientServices;
   readonly #opened: OpenedVnode[] = [];
   readonly #onOpen = new Set<(engine: number) => void>();
-  #isSendScheduled = false;
   #onReady: (() => void) | undefined;
   #onStartFailed: ((error: Error) => void) | undefined;
   #enginesReady = 0;
@@ -170,8 +169,9 @@ export class EngineClient {
 
   /** Queues a frame from another dnode's replica. `bytes` is copied. */
   receiveFrame(vgId: VgId, bytes: Uint8Array): void {
-    this.#engine(vgId).outbox.addFrame(vgId, bytes);
-    this.#sendSoon();
+    const { outbox } = this.#engine(vgId);
+ outbox.addFrame(vgId, bytes);
+ outbox.sendSoon(this.#services.scheduler);
   }
 
   /** Reports a broken connection to a dnode, so that elections need not wait for the timeout. */
@@ -225,17 +225,6 @@ export class EngineClient {
     return this.#engines[vgId % this.#engines.length]!;
   }
 
-  #sendSoon(): void {
-    if (this.#isSendScheduled) return;
-    this.#isSendScheduled = true;
-    this.#services.scheduler.soon(() => this.#sendBatches());
-  }
-
-  #sendBatches(): void {
-    this.#isSendScheduled = false;
-    for (const { outbox } of this.#engines) outbox.sendIfIdle();
-  }
-
   /** Calls every engine that is running. */
   #callAll(method: 'handOver' | 'close'): Promise<void>[] {
     const running = this.#engines.filter((engine) => engine.isRunning);
@@ -270,9 +259,9 @@ export class EngineClient {
    */
   #handleOutput(outbox: Outbox, output: Extract<FromEngine, { kind: 'output' }>): void {
     const { responses, sent = [], late = [], roles = [] } = output;
-    for (const { peer, lane, run } of sent) {
+    for (const [peer, lane, run] of sent) {
       visitFrames(run, (vgId, bytes) => this.#sendFrame?.({ vgId, peer, bytes, lane }));
-      if (lane !== 'bulk') outbox.recycle(run.buffer);
+      if (lane !== 'bulk' && run.length >= MIN_TRANSFER_BYTES) outbox.recycle(run.buffer);
     }
     for (const response of responses) outbox.settle(response);
     for (const response of late) outbox.settleLate(response);

@@ -127,20 +127,19 @@ test('an idle engine wakes once a second and sends nothing', async () => {
 
 test('the ledger follows writes, flushes and drops without a tick', async () => {
   const { client, ledger, insert } = await start();
-  const check = async (vgIds: readonly VgId[]): Promise<void> => {
-    const published = ledger.sum();
-    const stats = await Promise.all(vgIds.map((vgId) => client.vnodes.stats({ vgId })));
-    const sizes = stats.map(({ memoryBytes }) => memoryBytes);
-    expect(published).toMatchObject({
+  const vnodes = vi.mocked(Vnode).open.mock.results.map(({ value }) => value as Vnode);
+  const check = (vgIds: readonly VgId[]): void => {
+    const sizes = vgIds.map((vgId) => vnodes[VG_IDS.indexOf(vgId)]!.activeBytes);
+    expect(ledger.sum()).toMatchObject({
       vnodes: vgIds.length,
       memtables: sizes.reduce((sum, bytes) => sum + bytes) & ~1023,
       largest: Math.max(...sizes) & ~1023,
     });
   };
   for (let i = 0; i < 300; i++) await insert(i % 3 === 0 ? VG_IDS[0]! : BUSY);
-  await check(VG_IDS);
+  check(VG_IDS);
   await client.flush(BUSY);
-  await check(VG_IDS);
+  check(VG_IDS);
   await client.drop(VG_IDS[0]!);
-  await check(VG_IDS.slice(1));
+  check(VG_IDS.slice(1));
 });

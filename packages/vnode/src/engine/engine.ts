@@ -304,25 +304,20 @@ export class Engine {
   /** Processes the queued messages. */
   drain(messages: readonly ToEngine[]): void {
     this.#isDraining = true;
-    let batch = new WriteBatch();
-    let frames: Uint8Array<ArrayBuffer>[] = [];
+    let batch: WriteBatch | undefined;
     let hasNonWorkMessages = false;
     for (const message of messages) {
       if (message.kind === 'work') {
-        batch.add(message);
-        if (message.frames !== undefined) frames.push(...message.frames);
+        (batch ??= new WriteBatch()).add(message);
         if (message.spent !== undefined) this.#replication.recycle(message.spent);
         continue;
       }
       hasNonWorkMessages = true;
-      this.#runBatch(batch);
-      this.#replication.receive(frames);
-      batch = new WriteBatch();
-      frames = [];
+      if (batch !== undefined) this.#runBatch(batch);
+      batch = undefined;
       this.#handle(message);
     }
-    this.#runBatch(batch);
-    this.#replication.receive(frames);
+    if (batch !== undefined) this.#runBatch(batch);
     this.#replication.endIteration();
     if (hasNonWorkMessages) this.#runner.pump(this.#services.clock.monotonic() + SLICE_MS);
     this.#isDraining = false;
@@ -378,16 +373,16 @@ export class Engine {
   }
 
   #runBatch(batch: WriteBatch): void {
-    if (batch.isEmpty) return;
     for (const [vgId, writes] of batch.byVnode) this.#delayed.submit(vgId, writes);
     this.#unansweredBatches.push(batch);
+    this.#replication.receive(batch.frames);
   }
 
   #takeResponses(): BatchResponse[] {
     if (this.#unansweredBatches.length === 0) return [];
     const done = this.#unansweredBatches;
     this.#unansweredBatches = [];
-    return done.flatMap((batch) => batch.responses());
+    return done.length === 1 ? done[0]!.responses() : done.flatMap((batch) => batch.responses());
   }
 
   #runWrites(vgId: VgId, writes: readonly VnodeWrite[]): void {

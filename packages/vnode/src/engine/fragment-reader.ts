@@ -70,10 +70,12 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
     return new Promise<void>((resolve) => (this.#wake = resolve)).then(() => this.next());
   }
 
-  async atOnce(): Promise<readonly Uint8Array[] | undefined> {
-    const hasNothing = this.#batches.length === 0 && this.#error === undefined && !this.#isEnded;
-    if (hasNothing) await new Promise<void>((resolve) => (this.#wake = resolve));
-    return this.#isEnded && this.#error === undefined ? this.#batches : undefined;
+  /** A `next` that is called meanwhile takes the stream over, and this promise then never settles. */
+  atOnce(): Promise<readonly Uint8Array[] | undefined> {
+    return new Promise((resolve) => {
+      this.#wake = () => resolve(this.#isEnded && this.#error === undefined ? this.#batches : undefined);
+      if (this.#batches.length > 0 || this.#isEnded) this.#wakeReader();
+    });
   }
 
   return(): Promise<IteratorResult<Uint8Array>> {

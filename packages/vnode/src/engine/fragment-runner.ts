@@ -8,7 +8,7 @@ import {
   type Clock,
 } from '@tdnode/common';
 import { cursorBytes } from '@tdnode/tsdb';
-import { MAX_REQUESTERS, STREAM_CREDIT, toWire, type WireError } from './protocol.ts';
+import { MAX_REQUESTERS, MIN_TRANSFER_BYTES, STREAM_CREDIT, toWire, type Draft, type FromEngine, type WireError } from './protocol.ts';
 import type { PostFromEngine } from './port.ts';
 
 /** A running fragment. Yields encoded batches, or undefined where it may be interrupted. */
@@ -225,19 +225,12 @@ export class FragmentRunner {
     else if (stream.mayRun) this.#enqueue(stream);
     else stream.state = 'waiting';
     if (batches.length === 0 && stream.state === 'ready') return;
-    const awaitsReader = stream.state !== 'ready' && stream.hasUnreadPages;
-    const message = {
-      kind: 'rows',
-      stream: stream.head.id,
-      batches,
-      isLast,
-      ...(error === undefined ? {} : { error }),
-      ...(awaitsReader ? { awaitsReader } : {}),
-    } as const;
-    this.#post(
-      message,
-      batches.map((batch) => batch.buffer as ArrayBuffer),
-    );
+    const message: Draft<FromEngine, 'rows'> = { kind: 'rows', stream: stream.head.id, batches, isLast };
+    if (error !== undefined) message.error = error;
+    if (stream.state !== 'ready' && stream.hasUnreadPages) message.awaitsReader = true;
+    const transfer: ArrayBuffer[] = [];
+    for (const batch of batches) if (batch.length >= MIN_TRANSFER_BYTES) transfer.push(batch.buffer as ArrayBuffer);
+    this.#post(message, transfer);
   }
 }
 

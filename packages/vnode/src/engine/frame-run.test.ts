@@ -50,8 +50,8 @@ test('live frames form one run per peer, split in order when it grows large', ()
   expect(outgoing.isEmpty).toBe(true);
   const seen = (peer: number, lane: string): number[] =>
     sent
-      .filter((one) => one.peer === peer && one.lane === lane)
-      .flatMap(({ run }) => framesOf(run).map(([, bytes]) => bytes[0]!));
+      .filter((one) => one[0] === peer && one[1] === lane)
+      .flatMap(([, , run]) => framesOf(run).map(([, bytes]) => bytes[0]!));
   expect(seen(2, 'live')).toEqual([0, 1, 2, 3]);
   expect(seen(3, 'live')).toEqual([0, 1, 2, 3]);
   expect(seen(2, 'bulk')).toEqual([9]);
@@ -60,7 +60,7 @@ test('live frames form one run per peer, split in order when it grows large', ()
 
 test('a run is lazy only if all its frames are', () => {
   const outgoing = new OutgoingFrames();
-  const lanes = (): string[] => outgoing.take().map(({ lane }) => lane);
+  const lanes = (): string[] => outgoing.take().map(([, lane]) => lane);
   for (let i = 0; i < 2; i++) outgoing.add(7 as VgId, 2, [Uint8Array.of(i)], 'lazy');
   expect(lanes()).toEqual(['lazy']);
   for (const lane of ['lazy', 'live', 'lazy'] as const)
@@ -73,12 +73,12 @@ test('returned buffers are reused, except large ones', () => {
   const outgoing = new OutgoingFrames();
   const bufferOf = (bytes: number): ArrayBuffer => {
     outgoing.add(7 as VgId, 2, [new Uint8Array(bytes)], 'live');
-    return outgoing.take()[0]!.run.buffer;
+    return outgoing.take()[0]![2].buffer;
   };
-  const small = bufferOf(10);
+  const small = bufferOf(5000);
   outgoing.recycle([small]);
-  expect(bufferOf(10)).toBe(small);
+  expect(bufferOf(5000)).toBe(small);
   const large = bufferOf(2 * 1024 * 1024);
   outgoing.recycle([large]);
-  expect(bufferOf(10)).not.toBe(large);
+  expect(bufferOf(5000)).not.toBe(large);
 });

@@ -2,7 +2,7 @@
 import { ErrorCode, type VgId } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { Outbox } from './outbox.ts';
-import type { EnginePort } from './port.ts';
+import type { EnginePort, Scheduler } from './port.ts';
 import type { ToEngine } from './protocol.ts';
 
 type Work = Extract<ToEngine, { kind: 'work' }>;
@@ -23,7 +23,7 @@ function newOutbox(): { readonly outbox: Outbox; readonly sent: Work[] } {
 }
 
 const respond = (outbox: Outbox, { batchId }: Work, versions: number[]): void =>
-  outbox.settle({ batchId, versions, errors: [] });
+  outbox.settle([batchId, ...versions]);
 
 test('writes accumulate while the engine is busy, and are sent together when it responds', async () => {
   const { outbox, sent } = newOutbox();
@@ -77,4 +77,24 @@ test('writes for a blocked engine are rejected beyond a limit, and accepted agai
   outbox.send();
   respond(outbox, sent[1]!, [6]);
   expect(await next).toEqual({ version: 6 });
+});
+
+test('only concurrent writes wait for the end of the event loop iteration', () => {
+  const { outbox, sent } = newOutbox();
+  const tasks: [string, () => void][] = [];
+  const scheduler: Scheduler = {
+    next: (task) => void tasks.push(['next', task]),
+    soon: (task) => void tasks.push(['soon', task]),
+    later: () => () => {},
+  };
+  for (const versions of [[1], [2, 3], [4, 5], [6], [7]]) {
+    for (let i = 0; i < versions.length; i++) {
+      void outbox.add(two, 'submit', payload);
+      outbox.sendSoon(scheduler);
+    }
+    tasks.at(-1)![1]();
+    respond(outbox, sent.at(-1)!, versions);
+  }
+  expect(tasks.map(([when]) => when)).toEqual(['next', 'next', 'soon', 'soon', 'next']);
+  expect(sent).toHaveLength(5);
 });

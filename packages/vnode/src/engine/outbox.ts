@@ -3,13 +3,17 @@ import type { WriteKind, WriteResult } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 import { RecordType } from '../record-type.ts';
 import { FrameRun, singleRun } from './frame-run.ts';
-import type { EnginePort } from './port.ts';
+import type { EnginePort, Scheduler } from './port.ts';
 import {
   MAX_REQUESTERS,
+  MIN_TRANSFER_BYTES,
   LATER,
   fromWire,
   type BatchResponse,
+  type Draft,
   type LateResponse,
+  type ToEngine,
+  type WriteOutcome,
 } from './protocol.ts';
 
 interface PendingWrite {
@@ -25,6 +29,11 @@ interface SentWrites {
 
 const NOTHING_SENT: SentWrites = { waiting: [], bytes: 0 };
 
+function settleWrite(write: PendingWrite, outcome: WriteOutcome): void {
+  if (typeof outcome === 'number') write.resolve({ version: outcome });
+  else write.reject(fromWire(outcome));
+}
+
 function queueFullError(bytes: number): TaosError {
   return new TaosError(ErrorCode.VND_IS_FLOWCTRL, undefined, {
     detail: `${bytes} bytes of writes are queued for a busy vnode engine: reduce the write rate or retry`,
@@ -37,11 +46,6 @@ function queueFullError(bytes: number): TaosError {
  */
 const STAGING_BYTES = 4 * 1024;
 const SPARE_BYTES = 4 * 1024 * 1024;
-/**
- * A batch with fewer payload bytes is copied into the message, which is cheaper than transferring
- * its buffers.
- */
-const MIN_TRANSFER_BYTES = 4 * 1024;
 /**
  * Replication frames up to this size carry no records that the memtable would retain, so they share
  * a buffer.
@@ -86,7 +90,7 @@ class Staging {
  * Batches the writes and inbound replication frames for one engine into one message. The writes of
  * each vnode form a chunk: one buffer in the layout of the WAL.
  *
- * A batch is sent at the end of the event loop iteration or, if the engine is busy, when it
+ * A batch is sent within the event loop iteration (see `sendSoon`) or, if the engine is busy, when it
  * responds to the previous one. A busy engine thus gets few large messages; waking a thread costs
  * more than a small write. Chunks and frames with records are sized exactly, because the memtable
  * retains their buffers.
@@ -98,6 +102,7 @@ export class Outbox {
   #spareBytes = 0;
   readonly #queueBytes: number;
   #smallFrames: FrameRun | undefined;
+  readonly #smallFramesBuffer = new ArrayBuffer(STAGING_BYTES);
   #frames: Uint8Array<ArrayBuffer>[] = [];
   #spent: ArrayBuffer[] = [];
   readonly #inFlight = new InFlightMap<SentWrites>();
@@ -107,6 +112,9 @@ export class Outbox {
    */
   readonly #late = new InFlightMap<Map<number, PendingWrite>>();
   #lastBatchId: number;
+  #isSendScheduled = false;
+  /** Whether the last batch had several writes, or others arrived before its response. */
+  #hasConcurrentWrites = false;
   /** Payload bytes of unsent writes, and of sent ones whose batch has no response yet. */
   #stagedBytes = 0;
   #sentBytes = 0;
@@ -165,7 +173,7 @@ export class Outbox {
   addFrame(vgId: VgId, bytes: Uint8Array): void {
     if (this.#failure !== undefined) return; // replication tolerates lost frames
     if (bytes.length <= SMALL_FRAME_BYTES) {
-      this.#smallFrames ??= new FrameRun();
+      this.#smallFrames ??= new FrameRun(this.#smallFramesBuffer);
       this.#smallFrames.add(vgId, [bytes]);
       return;
     }
@@ -180,6 +188,23 @@ export class Outbox {
   recycle(buffer: ArrayBuffer): void {
     this.#spent.push(buffer);
   }
+
+  /**
+   * Schedules `sendIfIdle`. While writes are concurrent, it waits for the end of the event loop
+   * iteration, so that they share a WAL write. A lone writer has nobody to wait for.
+   */
+  sendSoon(scheduler: Scheduler): void {
+    if (this.#isSendScheduled || this.#inFlight.size > 0) return;
+    this.#isSendScheduled = true;
+    const isLone = !this.#hasConcurrentWrites && this.#stagings.size > 0;
+    if (isLone && scheduler.next !== undefined) scheduler.next(this.#sendScheduled);
+    else scheduler.soon(this.#sendScheduled);
+  }
+
+  readonly #sendScheduled = (): void => {
+    this.#isSendScheduled = false;
+    this.sendIfIdle();
+  };
 
   /**
    * Sends the batch unless an earlier one is in flight. In that case it is sent when the engine
@@ -206,35 +231,32 @@ export class Outbox {
     this.#sentBytes += bytes;
     this.#stagedBytes = 0;
     this.#sealSmallFrames();
-    const frames = this.#frames;
-    const spent = this.#spent;
-    this.#frames = [];
-    this.#spent = [];
-    const moved = bytes < MIN_TRANSFER_BYTES ? [] : chunks;
-    if (frames.length + spent.length === 0) {
-      this.#port.post({ kind: 'work', batchId, vgIds, chunks }, moved);
-      return;
-    }
-    const transfer = [...moved, ...frames.map((run) => run.buffer), ...spent];
-    this.#port.post({ kind: 'work', batchId, vgIds, chunks, frames, spent }, transfer);
+    const work: Draft<ToEngine, 'work'> = { kind: 'work', batchId, vgIds, chunks };
+    const transfer = bytes < MIN_TRANSFER_BYTES ? [] : [...chunks];
+    for (const run of this.#frames) if (run.length >= MIN_TRANSFER_BYTES) transfer.push(run.buffer);
+    for (const buffer of this.#spent) transfer.push(buffer);
+    if (this.#frames.length > 0) work.frames = this.#frames.splice(0);
+    if (this.#spent.length > 0) work.spent = this.#spent.splice(0);
+    this.#port.post(work, transfer);
   }
 
   #sealSmallFrames(): void {
     if (this.#smallFrames === undefined) return;
-    this.#frames.push(this.#smallFrames.take());
+    this.#frames.push(this.#smallFrames.take().slice());
     this.#smallFrames = undefined;
   }
 
   /** Settles the writes of one batch. The next batch is sent first, to keep the engine busy. */
-  settle({ batchId, versions, errors }: BatchResponse): void {
+  settle(response: BatchResponse): void {
+ const batchId = response[0];
     const { waiting, bytes } = this.#inFlight.take(batchId) ?? NOTHING_SENT;
     this.#sentBytes -= bytes;
+    if (waiting.length > 0) this.#hasConcurrentWrites = waiting.length + this.#stagings.size > 1;
     this.sendIfIdle();
-    for (const [i, error] of errors) waiting[i]!.reject(fromWire(error));
     for (let i = 0; i < waiting.length; i++) {
-      const version = versions[i]!;
-      if (version > 0) waiting[i]!.resolve({ version });
-      else if (version === LATER) this.#keepLate(batchId, i, waiting[i]!);
+      const outcome = response[i + 1]!;
+      if (outcome === LATER) this.#keepLate(batchId, i, waiting[i]!);
+      else settleWrite(waiting[i]!, outcome);
     }
   }
 
@@ -245,13 +267,12 @@ export class Outbox {
   }
 
   /** Settles one write that was answered `LATER`. */
-  settleLate({ batchId, index, version, error }: LateResponse): void {
+  settleLate([batchId, index, outcome]: LateResponse): void {
     const late = this.#late.get(batchId);
     const waiting = late?.get(index);
     late?.delete(index);
     if (late?.size === 0) this.#late.take(batchId);
-    if (error === undefined) waiting?.resolve({ version });
-    else waiting?.reject(fromWire(error));
+    if (waiting !== undefined) settleWrite(waiting, outcome);
   }
 
   /**

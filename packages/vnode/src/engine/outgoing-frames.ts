@@ -1,7 +1,7 @@
 import type { VgId } from '@tdnode/common';
 import type { SendLane } from '@tdnode/sync';
 import { FrameRun, singleRun } from './frame-run.ts';
-import type { SentRun } from './protocol.ts';
+import { MIN_TRANSFER_BYTES, type SentRun } from './protocol.ts';
 
 /** Maximum number of buffers kept for reuse. */
 const KEPT_BUFFERS = 8;
@@ -21,7 +21,7 @@ interface OpenRun {
 /**
  * Collects the frames that an engine's replicas send during one iteration. A frame's lane is `live`
  * for ordinary Raft messages, `lazy` for those that may wait briefly, or `bulk` for file transfers.
- * Live and lazy frames share one run per peer. The main thread returns that run's buffer for reuse,
+ * Live and lazy frames share one run per peer. The main thread returns a large run's buffer for reuse,
  * because allocating buffers that move between threads triggers garbage collections. Each bulk
  * frame gets its own run.
  */
@@ -37,7 +37,7 @@ export class OutgoingFrames {
   /** Copies a frame. */
   add(vgId: VgId, peer: number, parts: readonly Uint8Array[], lane: SendLane): void {
     if (lane === 'bulk') {
-      this.#runs.push({ peer, lane, run: singleRun(vgId, parts) });
+      this.#runs.push([peer, lane, singleRun(vgId, parts)]);
       return;
     }
     let open = this.#open.get(peer);
@@ -65,7 +65,10 @@ export class OutgoingFrames {
   }
 
   #seal(peer: number, { run, isLazy }: OpenRun): void {
-    this.#runs.push({ peer, lane: isLazy ? 'lazy' : 'live', run: run.take() });
+    const bytes = run.take();
+    const isCopied = bytes.length < MIN_TRANSFER_BYTES;
+    this.#runs.push([peer, isLazy ? 'lazy' : 'live', isCopied ? bytes.slice() : bytes]);
+    if (isCopied) this.#spare.push(bytes.buffer);
     this.#open.delete(peer);
   }
 }

@@ -61,7 +61,9 @@ export class PendingRequests {
     const stream = (this.#lastId += MAX_REQUESTERS);
     const reader = new FragmentReader(stream, port, () => void this.#streams.take(stream));
     this.#streams.set(stream, reader);
-    return { message: { kind: 'read', stream, name: nameOfWork(), ...read }, reader };
+    const { method, request } = read;
+    const message = { kind: 'read', stream, name: nameOfWork(), method, request } as ReadMessage;
+    return { message, reader };
   }
 
   /** Delivers batches to their stream, or a reply to its call. */

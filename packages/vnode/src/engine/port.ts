@@ -29,6 +29,8 @@ export type PostFromEngine = (message: FromEngine, transfer: readonly ArrayBuffe
 export interface Scheduler {
   /** Runs `task` after the pending I/O events. */
   soon(task: () => void): void;
+  /** Runs `task` when the current event has been handled. If omitted, `soon` is used. */
+  next?(task: () => void): void;
   /** Runs `task` after `ms`. Returns a function that cancels it. */
   later(ms: number, task: () => void): () => void;
 }
@@ -36,6 +38,7 @@ export interface Scheduler {
 /** The `Scheduler` on Node's event loop. Its timers do not keep the process alive. */
 export const nodeScheduler: Scheduler = {
   soon: (task) => void setImmediate(task),
+  next: (task) => process.nextTick(task),
   later: (ms, task) => {
     const timer = setTimeout(task, ms);
     timer.unref();

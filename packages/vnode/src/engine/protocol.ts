@@ -34,11 +34,10 @@ export interface ReplicaFrame {
  * A run for one dnode: frames packed into one buffer, as `visitFrames` reads them. Its lane is
  * `lazy` (it may wait briefly to be batched) only if that of all its frames is.
  */
-export interface SentRun {
-  readonly peer: number;
-  readonly lane: SendLane;
-  readonly run: Uint8Array<ArrayBuffer>;
-}
+export type SentRun = readonly [peer: number, lane: SendLane, run: Uint8Array<ArrayBuffer>];
+
+/** Fewer bytes are copied into a message, which is cheaper than transferring their buffer. */
+export const MIN_TRANSFER_BYTES = 4 * 1024;
 
 /** Reports a change of a replica's role or term. */
 export interface RoleChange {
@@ -101,6 +100,9 @@ export type ToEngine =
   | { readonly kind: 'cancel'; readonly stream: number }
   | CallMessage;
 
+/** A message to which optional fields are still being added. */
+export type Draft<Message, Kind> = { -readonly [K in keyof Extract<Message, { kind: Kind }>]: Extract<Message, { kind: Kind }>[K] };
+
 /** Messages from an engine. */
 export type FromEngine =
   /** The output of one engine iteration: a drain of the message queue, or a timer tick. */
@@ -139,24 +141,17 @@ export type FromEngine =
 /** Stands in for a write's version when the result follows in a `LateResponse`. */
 export const LATER = -1;
 
+/** The version of a write, or why it failed. */
+export type WriteOutcome = number | WireError;
+
 /**
- * The versions of a batch's writes, in order of chunks and writes. A version is 0 if the write
- * failed, and `errors` then has the write's index and error. It is `LATER` if the write waits for a
- * quorum or for memory.
+ * The outcomes of a batch's writes, in order of chunks and writes. An outcome is `LATER` if the
+ * write waits for a quorum or for memory.
  */
-export interface BatchResponse {
-  readonly batchId: number;
-  readonly versions: readonly number[];
-  readonly errors: readonly [number, WireError][];
-}
+export type BatchResponse = readonly [batchId: number, ...outcomes: WriteOutcome[]];
 
 /** The result of one write that was answered `LATER`. */
-export interface LateResponse {
-  readonly batchId: number;
-  readonly index: number;
-  readonly version: number;
-  readonly error: WireError | undefined;
-}
+export type LateResponse = readonly [batchId: number, index: number, outcome: WriteOutcome];
 
 /** A vnode that an engine found on disk. */
 export interface OpenedVnode {

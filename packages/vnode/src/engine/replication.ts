@@ -19,11 +19,14 @@ import type { PendingRead } from './pending-read.ts';
 import type { PostFromEngine, Scheduler } from './port.ts';
 import {
   MAX_REQUESTERS,
-  toWire,
+  MIN_TRANSFER_BYTES,
+  type Draft,
+  type FromEngine,
   type BatchResponse,
   type LateResponse,
   type RoleChange,
 } from './protocol.ts';
+import { outcomeOf } from './write-batch.ts';
 
 /** How long a read waits for a lagging follower to catch up before it is redirected. */
 const READ_WAIT_MS = 100;
@@ -295,13 +298,14 @@ export class EngineReplication {
     const responses = this.#host.takeResponses();
     const late = this.#takeLate();
     const sent = this.#outgoing.take();
-    const roles = this.#roles.splice(0);
-    if (late.length + sent.length + roles.length === 0) {
-      if (responses.length > 0) post({ kind: 'output', responses }, []);
-      return;
-    }
-    const transfer = sent.map(({ run }) => run.buffer);
-    post({ kind: 'output', responses, late, sent, roles }, transfer);
+    if (responses.length + late.length + sent.length + this.#roles.length === 0) return;
+    const output: Draft<FromEngine, 'output'> = { kind: 'output', responses };
+    if (late.length > 0) output.late = late;
+    if (sent.length > 0) output.sent = sent;
+    if (this.#roles.length > 0) output.roles = this.#roles.splice(0);
+    const transfer: ArrayBuffer[] = [];
+    for (const [, , run] of sent) if (run.length >= MIN_TRANSFER_BYTES) transfer.push(run.buffer);
+    post(output, transfer);
   }
 
   /**
@@ -397,8 +401,8 @@ export class EngineReplication {
   }
 }
 
-function lateResponse({ batchId, index, version, error }: VnodeWrite): LateResponse {
-  return { batchId, index, version, error: error === undefined ? undefined : toWire(error) };
+function lateResponse(write: VnodeWrite): LateResponse {
+  return [write.batchId, write.index, outcomeOf(write)];
 }
 
 /** Whether the membership already reflects the change. Always true for a transfer. */

@@ -17,7 +17,7 @@ function routed(): {
   return { router, got: got as ReturnType<typeof routed>['got'], detach };
 }
 
-const response = (batchId: number) => ({ batchId, versions: [1], errors: [] });
+const response = (batchId: number) => [batchId, 1] as const;
 const turn = (...batchIds: number[]): FromEngine => ({
   kind: 'output',
   responses: batchIds.map(response),

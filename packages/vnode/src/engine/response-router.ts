@@ -60,8 +60,8 @@ export class ResponseRouter {
       if (part === undefined) parts.set(requester, (part = { responses: [], late: [] }));
       return part;
     };
-    for (const response of output.responses) partOf(response.batchId).responses.push(response);
-    for (const response of late) partOf(response.batchId).late.push(response);
+    for (const response of output.responses) partOf(response[0]).responses.push(response);
+    for (const response of late) partOf(response[0]).late.push(response);
     const own = parts.get(0);
     if (own !== undefined || sent.length + roles.length > 0) {
       const { responses, late: ownLate } = own ?? { responses: [], late: [] };

@@ -2,7 +2,7 @@ import type { VgId } from '@tdnode/common';
 import { recordBytes } from '@tdnode/wal';
 import { RecordType } from '../record-type.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
-import { LATER, toWire, type BatchResponse, type ToEngine, type WireError } from './protocol.ts';
+import { LATER, toWire, type BatchResponse, type ToEngine, type WriteOutcome } from './protocol.ts';
 
 type WorkMessage = Extract<ToEngine, { kind: 'work' }>;
 
@@ -12,15 +12,13 @@ type WorkMessage = Extract<ToEngine, { kind: 'work' }>;
  */
 export class WriteBatch {
   readonly byVnode = new Map<VgId, VnodeWrite[]>();
+  /** The runs of replication frames, which are delivered after the writes. */
+  readonly frames: Uint8Array<ArrayBuffer>[] = [];
   readonly #batches: { readonly batchId: number; readonly writes: VnodeWrite[] }[] = [];
-
-  /** Whether no message was added. A message without writes counts, since it needs a response. */
-  get isEmpty(): boolean {
-    return this.#batches.length === 0;
-  }
 
   /** Adds one message's writes. */
   add(message: WorkMessage): void {
+    if (message.frames !== undefined) this.frames.push(...message.frames);
     const all: VnodeWrite[] = [];
     message.chunks.forEach((chunk, i) => {
       const vgId = message.vgIds[i]!;
@@ -42,18 +40,19 @@ export class WriteBatch {
    */
   responses(): BatchResponse[] {
     return this.#batches.map(({ batchId, writes }) => {
-      const errors: [number, WireError][] = [];
-      const versions = writes.map((write, i) => {
-        const { version, error, isWaiting } = write;
+      const response: [number, ...WriteOutcome[]] = [batchId];
+      for (const write of writes) {
         write.isPosted = true;
-        if (isWaiting) return LATER;
-        if (error === undefined) return version;
-        errors.push([i, toWire(error)]);
-        return 0;
-      });
-      return { batchId, versions, errors };
+        response.push(write.isWaiting ? LATER : outcomeOf(write));
+      }
+      return response;
     });
   }
+}
+
+/** The outcome of a write that no longer waits. */
+export function outcomeOf({ version, error }: VnodeWrite): WriteOutcome {
+  return error === undefined ? version : toWire(error);
 }
 
 function readChunk(chunk: ArrayBuffer, take: (write: VnodeWrite) => void): void {
