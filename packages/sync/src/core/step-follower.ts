@@ -160,12 +160,14 @@ export function acknowledge(state: CoreState): void {
 
 /**
  * Resets the election timer, adopts the leader's `commit`, `final` and sync request (`wanted`), and
- * reports progress.
+ * reports progress, unless the heartbeat only announces a commit.
  */
 export function onHeartbeat(state: CoreState, message: Heartbeat): void {
   becomeFollower(state, message.term, message.from);
   state.wanted = Math.max(state.wanted, message.wanted);
+  const isNotice = isCommitNotice(state, message);
   learnCommitAndFinal(state, message);
+  if (isNotice) return;
   state.draft.messages.push({
     kind: 'heartbeatAck',
     ...envelope(state, message.from),
@@ -176,6 +178,16 @@ export function onHeartbeat(state: CoreState, message: Heartbeat): void {
     wanted: Math.min(state.wanted, state.matched),
     inSync: NO_IN_SYNC,
   });
+}
+
+/**
+ * Whether a heartbeat is the first to announce a commit of entries that this follower has
+ * acknowledged, and a response would add nothing. One follows every lone write. If the
+ * acknowledgement was lost, the next heartbeat announces nothing new and gets a response.
+ */
+function isCommitNotice(state: CoreState, { commit, sentVersion }: Heartbeat): boolean {
+  const hasAll = state.matched === sentVersion && state.persisted === sentVersion;
+  return hasAll && commit === sentVersion && commit > state.knownCommit && state.wanted <= state.final;
 }
 
 /**

@@ -9,6 +9,7 @@ import {
   BULK_ACK_BYTES,
   BULK_CHUNK_BYTES,
   BULK_WINDOW_BYTES,
+  LAZY_MS,
   LIVE_AHEAD_BYTES,
   type TransportTiming,
 } from './limits.ts';
@@ -71,6 +72,9 @@ export class Link {
   #bulkAcked = 0;
   #bulkReceived = 0;
   #bulkReceivedAcked = 0;
+  #lazyTimer: NodeJS.Timeout | undefined;
+  /** Whether `#lazyTimer` was set for frames that are still queued. */
+  #hasLazyFrames = false;
   #bulkTimer: NodeJS.Timeout | undefined;
 
   constructor(options: LinkOptions) {
@@ -119,9 +123,17 @@ export class Link {
     return !this.#isEnded && this.#queue.offer(vgId, parts, lane);
   }
 
+  /** Calls `pump` when the oldest lazy frame has waited for `LAZY_MS`. */
+  pumpLater(): void {
+    if (this.#hasLazyFrames) return;
+    this.#hasLazyFrames = true;
+    this.#lazyTimer = this.#lazyTimer?.refresh() ?? setTimeout(() => this.pump(), LAZY_MS);
+  }
+
   /** Sends queued frames for as long as the socket accepts them. */
   pump(): void {
     if (this.#isEnded) return;
+    this.#hasLazyFrames = false;
     const { socket } = this.#options;
     while (this.#queue.hasLive && socket.bufferedAmount < LIVE_AHEAD_BYTES) {
       const message = this.#queue.takeLive()!;
@@ -166,6 +178,7 @@ export class Link {
     if (this.#isEnded) return;
     this.#isEnded = true;
     clearTimeout(this.#bulkTimer);
+    clearTimeout(this.#lazyTimer);
     this.#options.onEnd(this, reason);
   }
 

@@ -6,7 +6,7 @@ import type * as Ws from 'ws';
 import { Acceptor, type AcceptorOptions, type SyncCaller } from './acceptor.ts';
 import { dial } from './dialler.ts';
 import { acceptorHandshake, diallerHandshake, type HandshakeContext } from './handshake.ts';
-import { BULK_BYTES_PER_SECOND, LAZY_MS, STANDARD_TIMING, type TransportTiming } from './limits.ts';
+import { BULK_BYTES_PER_SECOND, STANDARD_TIMING, type TransportTiming } from './limits.ts';
 import { Link, type LinkOptions } from './link.ts';
 import { Peer, type Dialling, type PeerAddress } from './peer.ts';
 import type { Lane, SendLane } from './send-queue.ts';
@@ -89,9 +89,6 @@ export class Transport {
   readonly #peerListeners: ((event: PeerEvent) => void)[] = [];
   #ws: typeof Ws | undefined;
   #ticker: NodeJS.Timeout | undefined;
-  /** The links that have queued lazy frames since the timer started. */
-  readonly #lazy = new Set<Link>();
-  #lazyTimer: NodeJS.Timeout | undefined;
   #isPumping = false;
   #isClosed = false;
 
@@ -168,8 +165,7 @@ export class Transport {
     if (link === undefined || !link.offer(vgId, parts, lane === 'lazy' ? 'live' : lane))
       return false;
     if (lane === 'lazy') {
-      this.#lazy.add(link);
-      this.#lazyTimer ??= setTimeout(() => this.#pumpLazy(), LAZY_MS);
+      link.pumpLater();
       return true;
     }
     this.#dirty.add(link);
@@ -194,7 +190,6 @@ export class Transport {
   async close(): Promise<void> {
     this.#isClosed = true;
     clearInterval(this.#ticker);
-    clearTimeout(this.#lazyTimer);
     for (const peer of this.#peers.values()) peer.close('this dnode is stopping');
     for (const link of this.#links) link.terminate('this dnode is stopping');
     await this.#acceptor.close();
@@ -211,12 +206,6 @@ export class Transport {
     this.#isPumping = false;
     for (const link of this.#dirty) link.pump();
     this.#dirty.clear();
-  }
-
-  #pumpLazy(): void {
-    this.#lazyTimer = undefined;
-    for (const link of this.#lazy) link.pump();
-    this.#lazy.clear();
   }
 
   #tick(): void {
