@@ -34,6 +34,7 @@ import {
   type TlsOptions,
 } from '@tdnode/rpc';
 import { Admission } from './admission.ts';
+import type { IncomingQueries } from './incoming-queries.ts';
 import type { MnodeRouter } from './mnode-router.ts';
 import { feedOf, localLeaderSource, serveMnode } from './serve/serve-mnode.ts';
 import { serveSqlClients, type SqlBackend } from './serve/serve-sql.ts';
@@ -100,6 +101,9 @@ export class ClusterRpc {
   readonly secret: ClusterSecret;
   readonly admission: Admission;
   readonly tls: TlsOptions | undefined;
+  readonly featureLevel: () => number;
+  /** The fragments that the replication connections have started, which `vnode.query` takes over. */
+  startedQueries: Pick<IncomingQueries, 'take'> | undefined;
   readonly #options: ClusterRpcOptions;
   readonly #auth: Authenticator;
   readonly #server: RpcServer;
@@ -120,6 +124,7 @@ export class ClusterRpc {
       isMember,
     });
     this.tls = options.tls;
+    this.featureLevel = options.featureLevel;
     const auth = new Authenticator(this.secret.rpc, { clusterId, endPoint: this.#endPoint }, clock);
     this.#auth = auth;
     this.#server = new RpcServer({ auth, clock, logger, tls: this.tls });
@@ -170,7 +175,7 @@ export class ClusterRpc {
     const server = this.#server;
     const metadata = localLeaderSource(mnodes, requireLeader);
     const leader = metadata.current;
-    serveVnodes(server, vnodes);
+    serveVnodes(server, { ...vnodes, query: (request) => this.startedQueries?.take(request) ?? vnodes.query(request) });
     serve(server, commandCalls, services.commands);
     serve(server, imageCalls, images);
     serve(server, operationCalls, services.operations);

@@ -8,15 +8,18 @@ import {
   type Logger,
   type VgId,
 } from '@tdnode/common';
-import type { DnodeAddress, VnodeService } from '@tdnode/contracts';
+import { vnodeCalls, type DnodeAddress, type VnodeService } from '@tdnode/contracts';
 import { MNODE_VGID } from '@tdnode/mnode';
 import type { PeerAddress, SendLane, Transport } from '@tdnode/sync';
 import type { EngineClient } from '@tdnode/vnode';
 import type { ClusterMap } from './cluster-map.ts';
 import type { ClusterRpc } from './cluster-rpc.ts';
 import type { IdentityFiles } from './identity.ts';
+import { IncomingQueries } from './incoming-queries.ts';
 import { KnownArbitrator } from './known-arbitrator.ts';
 import type { MnodeHost } from './mnode-host.ts';
+import { QueryForwarder } from './query-forwarder.ts';
+import { QueryFrameKind, encodeQueryFrame, readQueryFrame, type SendQueryFrame } from './query-frames.ts';
 import { NO_VGROUP } from './write-frames.ts';
 import { WriteForwarder } from './write-forwarder.ts';
 
@@ -30,6 +33,8 @@ const ARBITRATOR_PORT = 6042;
 const RETRY_MS = 5_000;
 /** Interval at which a disconnected arbitrator is asked whether it needs the secret. */
 const OFFER_SECRET_MS = 1_000;
+/** Interval between checks for overdue forwarded queries. */
+const EXPIRY_CHECK_MS = 1_000;
 
 /** Dependencies of `ReplicationNetwork`. */
 export interface ReplicationNetworkOptions {
@@ -37,7 +42,7 @@ export interface ReplicationNetworkOptions {
   readonly engines: Pick<EngineClient, 'onSend' | 'receiveFrame' | 'peerLost' | 'vnodes'>;
   readonly mnode: Pick<MnodeHost, 'receiveFrame' | 'peerLost'>;
   readonly map: ClusterMap;
-  readonly rpc: Pick<ClusterRpc, 'admission' | 'secret' | 'tls'>;
+  readonly rpc: Pick<ClusterRpc, 'admission' | 'secret' | 'tls' | 'calls' | 'featureLevel' | 'startedQueries'>;
   /** Stores the address of the arbitrator that has proved that it knows the cluster secret. */
   readonly files: IdentityFiles;
   readonly clock: Clock;
@@ -56,23 +61,37 @@ export interface ReplicationNetworkOptions {
 export class ReplicationNetwork {
   readonly #options: ReplicationNetworkOptions;
   readonly #writes: WriteForwarder;
+  readonly #queries: QueryForwarder;
+  readonly #incomingQueries: IncomingQueries;
   readonly #arbitrator: KnownArbitrator;
   #transport: Transport | undefined;
   #arbitratorSince = 0;
   #isStarting = false;
   #isClosed = false;
   #retry: NodeJS.Timeout | undefined;
+  #expiryTimer: NodeJS.Timeout | undefined;
   #offerTimer: NodeJS.Timeout | undefined;
 
   constructor(options: ReplicationNetworkOptions) {
     this.#options = options;
-    const { engines, map, clock, files, logger } = options;
+    const { engines, map, clock, files, logger, rpc, identity } = options;
     this.#arbitrator = new KnownArbitrator(files, logger, clock);
     this.#writes = new WriteForwarder({
       vnodes: engines.vnodes,
       clock,
       send: (dnodeId, vgId, parts) => this.send(dnodeId, vgId, parts, 'live'),
     });
+    const send: SendQueryFrame = (dnodeId, frame) => !this.#isClosed && this.send(dnodeId, NO_VGROUP, [encodeQueryFrame(frame)], 'live');
+    this.#queries = new QueryForwarder({
+      self: () => identity().dnodeId,
+      featureLevel: rpc.featureLevel,
+      byRpc: (dnodeId, request) => rpc.calls.stream(map.endPointOf(dnodeId), vnodeCalls.query, request),
+      send,
+      clock,
+      random: systemRandom,
+    });
+    this.#incomingQueries = new IncomingQueries({ vnodes: engines.vnodes, send, clock });
+    rpc.startedQueries = this.#incomingQueries;
     engines.onSend(({ vgId, peer, bytes, lane }) => this.send(peer, vgId, [bytes], lane));
     map.onChange(() => this.updatePeers());
   }
@@ -111,10 +130,10 @@ export class ReplicationNetwork {
     });
   }
 
-  /** Returns a writer for the vnodes of a dnode, or undefined while it is disconnected. */
-  writesTo(dnodeId: number): Pick<VnodeService, 'write'> | undefined {
+  /** Returns the calls that use the connection to a dnode, or undefined while it is disconnected. */
+  writesTo(dnodeId: number): Pick<VnodeService, 'write' | 'query'> | undefined {
     if (this.#transport?.isUp(dnodeId) !== true) return undefined;
-    return { write: (vgId, kind, payload) => this.#writes.write(dnodeId, vgId, kind, payload) };
+    return { write: (vgId, kind, payload) => this.#writes.write(dnodeId, vgId, kind, payload), query: (request) => this.#queries.query(dnodeId, request) };
   }
 
   /**
@@ -128,18 +147,34 @@ export class ReplicationNetwork {
     this.#isClosed = true;
     clearTimeout(this.#retry);
     clearInterval(this.#offerTimer);
+    clearInterval(this.#expiryTimer);
+    this.#expireQueries(Infinity);
     await this.#writes.close();
     await this.#transport?.close();
   }
 
+  #expireQueries(now: number): void {
+    this.#queries.expire(now);
+    this.#incomingQueries.expire(now);
+  }
+
+  /** Handles a frame of a forwarded write or query. */
+  #receiveForwarded(from: number, bytes: Uint8Array): void {
+    const frame = readQueryFrame(bytes);
+    if (frame === undefined) this.#writes.receive(from, bytes);
+    else if (frame.kind === QueryFrameKind.result || frame.kind === QueryFrameKind.useRpc) this.#queries.receive(from, frame);
+    else if (!this.#isClosed) this.#incomingQueries.receive(from, frame);
+  }
+
   async #start(): Promise<void> {
-    const { config, logger } = this.#options;
+    const { config, logger, clock } = this.#options;
     const port = config.serverPort + TRANSPORT_OFFSET;
     this.#isStarting = true;
     try {
       const transport = await this.#open(port);
       if (this.#isClosed) return await transport.close();
       this.#transport = transport;
+      this.#expiryTimer = setInterval(() => this.#expireQueries(clock.monotonic()), EXPIRY_CHECK_MS);
       logger.info('SYN', `replication server listening on port ${port}`);
       if (config.arbitrator !== '')
         this.#offerTimer = setInterval(() => void this.#offerSecret(transport), OFFER_SECRET_MS);
@@ -195,7 +230,7 @@ export class ReplicationNetwork {
       timing: sync.transportTiming(config.electionTimeout),
     });
     transport.onFrame((from, vgId, bytes) => {
-      if (vgId === NO_VGROUP) this.#writes.receive(from, bytes);
+      if (vgId === NO_VGROUP) this.#receiveForwarded(from, bytes);
       else if (vgId === MNODE_VGID) mnode.receiveFrame(bytes);
       else engines.receiveFrame(vgId as VgId, bytes);
     });
@@ -204,6 +239,8 @@ export class ReplicationNetwork {
       if (kind === 'up' && dnodeId === ARBITRATOR_ID) this.#arbitratorSince = clock.now();
       if (kind !== 'down') return;
       this.#writes.peerLost(dnodeId);
+      this.#queries.peerLost(dnodeId);
+      this.#incomingQueries.peerLost(dnodeId);
       mnode.peerLost(dnodeId);
       engines.peerLost(dnodeId);
       setImmediate(() => {

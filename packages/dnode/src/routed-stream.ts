@@ -47,8 +47,8 @@ export class RoutedStream implements ResponseStream {
    * Returns all batches if the response came in one piece, and otherwise undefined. Does not retry:
    * a failure here recurs when the stream is iterated, and is handled there.
    */
-  async atOnce(): Promise<readonly Uint8Array[] | undefined> {
-    return this.#current?.atOnce?.();
+  atOnce(): Promise<readonly Uint8Array[] | undefined> {
+    return this.#current?.atOnce?.() ?? Promise.resolve(undefined);
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {

@@ -118,9 +118,17 @@ test('a change waits for the previous one, however long that searches for the le
   expect(asked.slice(0, 2)).toEqual([2, 3]);
 });
 
-test('an unknown vgroup fails immediately', async () => {
+test('a read finds a vgroup whose placement was forgotten, but rows are not sent on a guess', async () => {
   const gone = new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
-  const { router } = routerOf({ 1: [gone] }, []);
+  const { router, asked } = routerOf({ 1: [gone, gone], 2: [gone] }, []);
+  expect(await router.vnodes.stats({ vgId: VG })).toEqual({ version: 3 });
+  await expect(router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toBe(gone);
+  expect(asked).toEqual([1, 2, 3, 1]);
+});
+
+test('an unknown vgroup fails once every reachable dnode has been asked', async () => {
+  const gone = new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
+  const { router } = routerOf({ 1: [gone], 3: [gone] }, [], { silent: 2 });
   await expect(router.vnodes.stats({ vgId: VG })).rejects.toMatchObject({
     code: ErrorCode.VND_INVALID_VGROUP_ID,
   });

@@ -58,10 +58,10 @@ export interface VnodeRouterOptions {
   /** False for a dnode that is known to be unreachable; it is tried last. */
   readonly mayBeReachable: (dnodeId: number) => boolean;
   /**
-   * Returns a writer that uses the replication connection to that dnode; undefined if writes must
+   * Returns the calls that use the replication connection to that dnode; undefined if all must
    * use RPC.
    */
-  readonly writesTo?: (dnodeId: number) => Pick<VnodeService, 'write'> | undefined;
+  readonly writesTo?: (dnodeId: number) => Pick<VnodeService, 'write' | 'query'> | undefined;
   readonly map: ClusterMap;
   readonly client: CallClient;
   readonly clock: Clock;
@@ -96,6 +96,8 @@ interface Search {
   readonly failed: Set<number>;
   /** The dnode of the current attempt. */
   dnodeId: number;
+  /** The dnode to try for a vgroup whose placement is unknown. */
+  guess?: number | undefined;
   /**
    * The error of the first replica with damaged files. It is reported if no other replica serves
    * the call by the deadline.
@@ -224,10 +226,12 @@ export class VnodeRouter {
     const { vgId, failed } = search;
     const { self, hasLocal, placements } = this.#options;
     const own = self();
+    const first = this.#leaders.get(vgId) ?? (hasLocal(vgId) ? own : undefined);
+    if (first !== undefined && !failed.has(first) && this.#mayBeReachable(first)) return (search.dnodeId = first);
     const likely = [
       this.#leaders.get(vgId),
       hasLocal(vgId) ? own : undefined,
-      ...(placements.replicasOf(vgId) ?? []),
+      ...(placements.replicasOf(vgId) ?? [search.guess]),
     ].filter((id) => id !== undefined);
     const untried = likely.filter((id) => !failed.has(id));
     const reachable = untried.find((id) => this.#mayBeReachable(id));
@@ -249,6 +253,7 @@ export class VnodeRouter {
     if (decision === 'timeout') throw search.damage ?? this.#timeoutError(vgId, error);
     this.#setLeader(vgId, attempt.redirectTo);
     if (decision === 'refresh') {
+      if (attempt.replicas === undefined && this.#guessHost(search)) return;
       const placement = await this.#refresh(vgId);
       decision = decideRetry({ ...attempt, placement, replicas: placements.replicasOf(vgId) });
     }
@@ -265,6 +270,21 @@ export class VnodeRouter {
       default:
         throw error;
     }
+  }
+
+  /**
+   * Directs the next attempt to a dnode that has not been asked; returns false if none is left. A
+   * vgroup without a placement may exist all the same: a dnode whose mnode loses the leadership
+   * knows no placements, while its statements are still running. Rows are not sent on a guess, since
+   * the coordinator looks their tables up again.
+   */
+  #guessHost(search: Search): boolean {
+ const { dnodeId, failed, isIdempotent } = search;
+    if (!isIdempotent) return false;
+    failed.add(dnodeId);
+    const next = this.#options.map.dnodes.find(({ dnodeId: id }) => !failed.has(id) && this.#mayBeReachable(id));
+    search.guess = next?.dnodeId;
+    return next !== undefined;
   }
 
   #describeFailure(search: Search, error: unknown): FailedAttempt {
@@ -397,7 +417,7 @@ export class VnodeRouter {
     let remote = this.#remotes.get(dnodeId);
     if (remote === undefined) {
       const calls = remoteVnodes(client, () => map.endPointOf(dnodeId));
-      remote = { ...calls, write: (...write) => (writesTo?.(dnodeId) ?? calls).write(...write) };
+      remote = { ...calls, write: (...write) => (writesTo?.(dnodeId) ?? calls).write(...write), query: (request) => (writesTo?.(dnodeId) ?? calls).query(request) };
       this.#remotes.set(dnodeId, remote);
     }
     return remote;

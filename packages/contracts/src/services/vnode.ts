@@ -110,6 +110,8 @@ export const vnodeCalls = service('vnode', {
       /** The last split that the query knows. It reads the tables that the vgroup had then. */
       lastSplit: optional(count),
       owner,
+      /** The sender and number of the `query` frame that may have started this fragment already. */
+      started: advisory(Level.declaredCalls, struct({ dnodeId: count, id: f64 })),
     }),
     isIdempotent: true,
     maxBytes: MAX_LARGE_BYTES,
