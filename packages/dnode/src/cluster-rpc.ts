@@ -175,7 +175,10 @@ export class ClusterRpc {
     const server = this.#server;
     const metadata = localLeaderSource(mnodes, requireLeader);
     const leader = metadata.current;
-    serveVnodes(server, { ...vnodes, query: (request) => this.startedQueries?.take(request) ?? vnodes.query(request) });
+    serveVnodes(server, {
+      ...vnodes,
+      query: (request) => this.startedQueries?.take(request) ?? vnodes.query(request),
+    });
     serve(server, commandCalls, services.commands);
     serve(server, imageCalls, images);
     serve(server, operationCalls, services.operations);

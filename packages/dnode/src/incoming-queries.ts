@@ -1,7 +1,17 @@
 import { decode } from '@tdnode/codec';
 import { InFlightMap, TaosError, threadWatch, type Clock } from '@tdnode/common';
-import { vnodeCalls, type QueryRequest, type ResponseStream, type VnodeService } from '@tdnode/contracts';
-import { MAX_FORWARDED_BYTES, QueryFrameKind, type QueryFrame, type SendQueryFrame } from './query-frames.ts';
+import {
+  vnodeCalls,
+  type QueryRequest,
+  type ResponseStream,
+  type VnodeService,
+} from '@tdnode/contracts';
+import {
+  MAX_FORWARDED_BYTES,
+  QueryFrameKind,
+  type QueryFrame,
+  type SendQueryFrame,
+} from './query-frames.ts';
 
 /** Fragments held for one dnode. Further ones start only when they arrive by RPC. */
 const MAX_HELD = 128;
@@ -65,7 +75,8 @@ export class IncomingQueries {
   /** Cancels the fragments that were not taken over by `now` (monotonic ms). */
   expire(now: number): void {
     for (const held of this.#held.values())
-      for (const { id, deadline } of held.values()) if (deadline <= now) held.take(id)?.stream.cancel();
+      for (const { id, deadline } of held.values())
+        if (deadline <= now) held.take(id)?.stream.cancel();
   }
 
   #start({ level, items: [bytes] }: Required<QueryFrame>): ResponseStream | undefined {
@@ -81,8 +92,11 @@ export class IncomingQueries {
     const held = this.#held.get(to);
     if (held?.get(id) === undefined) return; // cancelled, or already taken over
     const { send } = this.#options;
-    const isSmall = items !== undefined && items.reduce((sum, { length }) => sum + length, 0) <= MAX_FORWARDED_BYTES;
-    if (isSmall && send(to, { kind: QueryFrameKind.result, id, items })) held.take(id)?.stream.cancel();
+    const isSmall =
+      items !== undefined &&
+      items.reduce((sum, { length }) => sum + length, 0) <= MAX_FORWARDED_BYTES;
+    if (isSmall && send(to, { kind: QueryFrameKind.result, id, items }))
+      held.take(id)?.stream.cancel();
     else send(to, { kind: QueryFrameKind.useRpc, id });
   }
 }

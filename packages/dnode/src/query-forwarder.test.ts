@@ -5,7 +5,13 @@ import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { IncomingQueries } from './incoming-queries.ts';
 import { QueryForwarder } from './query-forwarder.ts';
-import { MAX_FORWARDED_BYTES, QueryFrameKind, encodeQueryFrame, readQueryFrame, type QueryFrame } from './query-frames.ts';
+import {
+  MAX_FORWARDED_BYTES,
+  QueryFrameKind,
+  encodeQueryFrame,
+  readQueryFrame,
+  type QueryFrame,
+} from './query-frames.ts';
 
 const tables = { kind: 'children', stableUid: 5 };
 const fragment = { kind: 'count-tables', tables, functions: 1, memoryBudgetBytes: 9 };
@@ -132,7 +138,8 @@ test('held fragments are limited in number and time', async () => {
 
 test('truncated frames are ignored, and a malformed request starts nothing', () => {
   const bytes = encodeQueryFrame({ kind: QueryFrameKind.query, id: 7, items: SMALL });
-  for (let cut = 0; cut < bytes.length; cut++) expect(readQueryFrame(bytes.subarray(0, cut))).toBeUndefined();
+  for (let cut = 0; cut < bytes.length; cut++)
+    expect(readQueryFrame(bytes.subarray(0, cut))).toBeUndefined();
   const { receiver, counts } = pair();
   receiver.receive(1, readQueryFrame(bytes)!);
   expect(counts).toEqual({ frames: 1, rpcs: 0, starts: 0 });

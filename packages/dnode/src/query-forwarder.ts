@@ -1,7 +1,12 @@
 import { encode } from '@tdnode/codec';
 import { InFlightMap, type Clock, type Random } from '@tdnode/common';
 import { Level, vnodeCalls, type QueryRequest, type ResponseStream } from '@tdnode/contracts';
-import { MAX_FORWARDED_BYTES, QueryFrameKind, type QueryFrame, type SendQueryFrame } from './query-frames.ts';
+import {
+  MAX_FORWARDED_BYTES,
+  QueryFrameKind,
+  type QueryFrame,
+  type SendQueryFrame,
+} from './query-frames.ts';
 
 /** A query without a response for this long continues by RPC, which also recovers a lost frame. */
 const WAIT_MS = 1000;
@@ -70,12 +75,14 @@ export class QueryForwarder {
   }
 
   peerLost(dnodeId: number): void {
-    for (const query of this.#pending.values()) if (query.dnodeId === dnodeId) this.#continueByRpc(query);
+    for (const query of this.#pending.values())
+      if (query.dnodeId === dnodeId) this.#continueByRpc(query);
   }
 
   /** Stops waiting for the responses that are overdue at `now` (monotonic ms). */
   expire(now: number): void {
-    for (const query of this.#pending.values()) if (query.deadline <= now) this.#continueByRpc(query);
+    for (const query of this.#pending.values())
+      if (query.deadline <= now) this.#continueByRpc(query);
   }
 
   #continueByRpc({ id, dnodeId, request, stream }: PendingQuery): void {

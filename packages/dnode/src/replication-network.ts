@@ -19,7 +19,12 @@ import { IncomingQueries } from './incoming-queries.ts';
 import { KnownArbitrator } from './known-arbitrator.ts';
 import type { MnodeHost } from './mnode-host.ts';
 import { QueryForwarder } from './query-forwarder.ts';
-import { QueryFrameKind, encodeQueryFrame, readQueryFrame, type SendQueryFrame } from './query-frames.ts';
+import {
+  QueryFrameKind,
+  encodeQueryFrame,
+  readQueryFrame,
+  type SendQueryFrame,
+} from './query-frames.ts';
 import { NO_VGROUP } from './write-frames.ts';
 import { WriteForwarder } from './write-forwarder.ts';
 
@@ -42,7 +47,10 @@ export interface ReplicationNetworkOptions {
   readonly engines: Pick<EngineClient, 'onSend' | 'receiveFrame' | 'peerLost' | 'vnodes'>;
   readonly mnode: Pick<MnodeHost, 'receiveFrame' | 'peerLost'>;
   readonly map: ClusterMap;
-  readonly rpc: Pick<ClusterRpc, 'admission' | 'secret' | 'tls' | 'calls' | 'featureLevel' | 'startedQueries'>;
+  readonly rpc: Pick<
+    ClusterRpc,
+    'admission' | 'secret' | 'tls' | 'calls' | 'featureLevel' | 'startedQueries'
+  >;
   /** Stores the address of the arbitrator that has proved that it knows the cluster secret. */
   readonly files: IdentityFiles;
   readonly clock: Clock;
@@ -81,11 +89,13 @@ export class ReplicationNetwork {
       clock,
       send: (dnodeId, vgId, parts) => this.send(dnodeId, vgId, parts, 'live'),
     });
-    const send: SendQueryFrame = (dnodeId, frame) => !this.#isClosed && this.send(dnodeId, NO_VGROUP, [encodeQueryFrame(frame)], 'live');
+    const send: SendQueryFrame = (dnodeId, frame) =>
+      !this.#isClosed && this.send(dnodeId, NO_VGROUP, [encodeQueryFrame(frame)], 'live');
     this.#queries = new QueryForwarder({
       self: () => identity().dnodeId,
       featureLevel: rpc.featureLevel,
-      byRpc: (dnodeId, request) => rpc.calls.stream(map.endPointOf(dnodeId), vnodeCalls.query, request),
+      byRpc: (dnodeId, request) =>
+        rpc.calls.stream(map.endPointOf(dnodeId), vnodeCalls.query, request),
       send,
       clock,
       random: systemRandom,
@@ -133,7 +143,10 @@ export class ReplicationNetwork {
   /** Returns the calls that use the connection to a dnode, or undefined while it is disconnected. */
   writesTo(dnodeId: number): Pick<VnodeService, 'write' | 'query'> | undefined {
     if (this.#transport?.isUp(dnodeId) !== true) return undefined;
-    return { write: (vgId, kind, payload) => this.#writes.write(dnodeId, vgId, kind, payload), query: (request) => this.#queries.query(dnodeId, request) };
+    return {
+      write: (vgId, kind, payload) => this.#writes.write(dnodeId, vgId, kind, payload),
+      query: (request) => this.#queries.query(dnodeId, request),
+    };
   }
 
   /**
@@ -162,7 +175,8 @@ export class ReplicationNetwork {
   #receiveForwarded(from: number, bytes: Uint8Array): void {
     const frame = readQueryFrame(bytes);
     if (frame === undefined) this.#writes.receive(from, bytes);
-    else if (frame.kind === QueryFrameKind.result || frame.kind === QueryFrameKind.useRpc) this.#queries.receive(from, frame);
+    else if (frame.kind === QueryFrameKind.result || frame.kind === QueryFrameKind.useRpc)
+      this.#queries.receive(from, frame);
     else if (!this.#isClosed) this.#incomingQueries.receive(from, frame);
   }
 
@@ -174,7 +188,10 @@ export class ReplicationNetwork {
       const transport = await this.#open(port);
       if (this.#isClosed) return await transport.close();
       this.#transport = transport;
-      this.#expiryTimer = setInterval(() => this.#expireQueries(clock.monotonic()), EXPIRY_CHECK_MS);
+      this.#expiryTimer = setInterval(
+        () => this.#expireQueries(clock.monotonic()),
+        EXPIRY_CHECK_MS,
+      );
       logger.info('SYN', `replication server listening on port ${port}`);
       if (config.arbitrator !== '')
         this.#offerTimer = setInterval(() => void this.#offerSecret(transport), OFFER_SECRET_MS);

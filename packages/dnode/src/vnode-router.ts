@@ -227,7 +227,8 @@ export class VnodeRouter {
     const { self, hasLocal, placements } = this.#options;
     const own = self();
     const first = this.#leaders.get(vgId) ?? (hasLocal(vgId) ? own : undefined);
-    if (first !== undefined && !failed.has(first) && this.#mayBeReachable(first)) return (search.dnodeId = first);
+    if (first !== undefined && !failed.has(first) && this.#mayBeReachable(first))
+      return (search.dnodeId = first);
     const likely = [
       this.#leaders.get(vgId),
       hasLocal(vgId) ? own : undefined,
@@ -279,10 +280,12 @@ export class VnodeRouter {
    * the coordinator looks their tables up again.
    */
   #guessHost(search: Search): boolean {
- const { dnodeId, failed, isIdempotent } = search;
+    const { dnodeId, failed, isIdempotent } = search;
     if (!isIdempotent) return false;
     failed.add(dnodeId);
-    const next = this.#options.map.dnodes.find(({ dnodeId: id }) => !failed.has(id) && this.#mayBeReachable(id));
+    const next = this.#options.map.dnodes.find(
+      ({ dnodeId: id }) => !failed.has(id) && this.#mayBeReachable(id),
+    );
     search.guess = next?.dnodeId;
     return next !== undefined;
   }
@@ -417,7 +420,11 @@ export class VnodeRouter {
     let remote = this.#remotes.get(dnodeId);
     if (remote === undefined) {
       const calls = remoteVnodes(client, () => map.endPointOf(dnodeId));
-      remote = { ...calls, write: (...write) => (writesTo?.(dnodeId) ?? calls).write(...write), query: (request) => (writesTo?.(dnodeId) ?? calls).query(request) };
+      remote = {
+        ...calls,
+        write: (...write) => (writesTo?.(dnodeId) ?? calls).write(...write),
+        query: (request) => (writesTo?.(dnodeId) ?? calls).query(request),
+      };
       this.#remotes.set(dnodeId, remote);
     }
     return remote;

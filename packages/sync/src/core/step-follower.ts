@@ -187,7 +187,9 @@ export function onHeartbeat(state: CoreState, message: Heartbeat): void {
  */
 function isCommitNotice(state: CoreState, { commit, sentVersion }: Heartbeat): boolean {
   const hasAll = state.matched === sentVersion && state.persisted === sentVersion;
-  return hasAll && commit === sentVersion && commit > state.knownCommit && state.wanted <= state.final;
+  return (
+    hasAll && commit === sentVersion && commit > state.knownCommit && state.wanted <= state.final
+  );
 }
 
 /**

@@ -60,9 +60,9 @@ export class DirectEngineClient {
 
   /** Writes rows, like `VnodeService.write`. */
   submit(vgId: VgId, payload: Uint8Array): Promise<WriteResult> {
-const { outbox } = this.#of(vgId);
-const written = outbox.add(vgId, 'submit', payload);
-outbox.sendSoon(this.#scheduler);
+    const { outbox } = this.#of(vgId);
+    const written = outbox.add(vgId, 'submit', payload);
+    outbox.sendSoon(this.#scheduler);
     return written;
   }
 

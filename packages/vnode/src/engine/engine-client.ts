@@ -20,7 +20,13 @@ import { EngineSupervisor, type EngineEvent } from './engine-supervisor.ts';
 import { visitFrames } from './frame-run.ts';
 import type { Outbox } from './outbox.ts';
 import type { Scheduler, StartEngine } from './port.ts';
-import { MIN_TRANSFER_BYTES, type FromEngine, type OpenedVnode, type ReplicaFrame, type RoleChange } from './protocol.ts';
+import {
+  MIN_TRANSFER_BYTES,
+  type FromEngine,
+  type OpenedVnode,
+  type ReplicaFrame,
+  type RoleChange,
+} from './protocol.ts';
 
 /** Dependencies and settings of an `EngineClient`. */
 export interface EngineClientServices {
@@ -51,8 +57,8 @@ export class EngineClient {
     ...vnodeMethods((vgId) => this.#engine(vgId)),
     write: (vgId, kind, payload) => {
       const { outbox } = this.#engine(vgId);
-const written = outbox.add(vgId, kind, payload);
- outbox.sendSoon(this.#services.scheduler);
+      const written = outbox.add(vgId, kind, payload);
+      outbox.sendSoon(this.#services.scheduler);
       return written;
     },
   };
@@ -170,8 +176,8 @@ const written = outbox.add(vgId, kind, payload);
   /** Queues a frame from another dnode's replica. `bytes` is copied. */
   receiveFrame(vgId: VgId, bytes: Uint8Array): void {
     const { outbox } = this.#engine(vgId);
- outbox.addFrame(vgId, bytes);
- outbox.sendSoon(this.#services.scheduler);
+    outbox.addFrame(vgId, bytes);
+    outbox.sendSoon(this.#services.scheduler);
   }
 
   /** Reports a broken connection to a dnode, so that elections need not wait for the timeout. */

@@ -26,7 +26,7 @@ function watchVnodes(): Set<VgId> {
         examined.add(config.vgId);
         return value;
       };
-      Object.defineProperty(vnode, name, { get, set: (next: unknown) => void (value = next) });
+      Object.defineProperty(vnode, name, { get, set: (next: unknown) => { value = next; } });
     }
     return vnode;
   });
@@ -77,14 +77,19 @@ async function start() {
     onExit: () => {},
     terminate: async () => {},
   };
-  const client = await EngineClient.start([() => port], { scheduler: nodeScheduler, logger: silentLogger });
-  const insert = (vgId: VgId) => client.vnodes.write(vgId, 'submit', submitMeters([{ uid: 7, rows: [[clock.now(), 1]] }]));
+  const client = await EngineClient.start([() => port], {
+    scheduler: nodeScheduler,
+    logger: silentLogger,
+  });
+  const insert = (vgId: VgId) =>
+    client.vnodes.write(vgId, 'submit', submitMeters([{ uid: 7, rows: [[clock.now(), 1]] }]));
   /** Lets time pass, and returns how many timers and tasks ran. */
   const pass = (ms: number): number => {
     let count = 0;
     for (let passed = 0; passed < ms; passed += 10) {
       clock.advance(10);
-      for (const [task, due] of timers) if (due <= clock.monotonic() && timers.delete(task)) tasks.push(task);
+      for (const [task, due] of timers)
+        if (due <= clock.monotonic() && timers.delete(task)) tasks.push(task);
       for (; tasks.length > 0; count++) tasks.shift()!();
     }
     return count;

@@ -148,7 +148,9 @@ export class Engine {
 
   constructor(services: EngineServices) {
     this.#services = services;
-    this.#runner = new FragmentRunner(services.post, services.clock, (vgId) => this.#slots.markActive(vgId as VgId));
+    this.#runner = new FragmentRunner(services.post, services.clock, (vgId) =>
+      this.#slots.markActive(vgId as VgId),
+    );
     const { clock, logger } = services;
     this.#disks = new VnodeDisks(services);
     this.#slots = new VnodeSlots({
@@ -185,8 +187,8 @@ export class Engine {
   }
 
   #newReplication(): EngineReplication {
- const services = this.#services;
- const { clock, logger, scheduler, post, random = systemRandom } = services;
+    const services = this.#services;
+    const { clock, logger, scheduler, post, random = systemRandom } = services;
     return new EngineReplication(
       {
         clock,
@@ -197,7 +199,7 @@ export class Engine {
         hasArbitrator: services.hasArbitrator ?? false,
         electionTimeoutMs: services.electionTimeoutMs,
         allVnodes: () => this.#slots.all(),
- activeVnodes: () => this.#slots.active,
+        activeVnodes: () => this.#slots.active,
         find: (vgId) => this.#slots.find(vgId),
         abortReads: (vgId) =>
           this.#runner.abort(vgId, toWire(new TaosError(ErrorCode.VND_NOT_SYNCED))),

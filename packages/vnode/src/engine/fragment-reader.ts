@@ -73,7 +73,8 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
   /** A `next` that is called meanwhile takes the stream over, and this promise then never settles. */
   atOnce(): Promise<readonly Uint8Array[] | undefined> {
     return new Promise((resolve) => {
-      this.#wake = () => resolve(this.#isEnded && this.#error === undefined ? this.#batches : undefined);
+      this.#wake = () =>
+        resolve(this.#isEnded && this.#error === undefined ? this.#batches : undefined);
       if (this.#batches.length > 0 || this.#isEnded) this.#wakeReader();
     });
   }

@@ -8,7 +8,15 @@ import {
   type Clock,
 } from '@tdnode/common';
 import { cursorBytes } from '@tdnode/tsdb';
-import { MAX_REQUESTERS, MIN_TRANSFER_BYTES, STREAM_CREDIT, toWire, type Draft, type FromEngine, type WireError } from './protocol.ts';
+import {
+  MAX_REQUESTERS,
+  MIN_TRANSFER_BYTES,
+  STREAM_CREDIT,
+  toWire,
+  type Draft,
+  type FromEngine,
+  type WireError,
+} from './protocol.ts';
 import type { PostFromEngine } from './port.ts';
 
 /** A running fragment. Yields encoded batches, or undefined where it may be interrupted. */
@@ -225,11 +233,17 @@ export class FragmentRunner {
     else if (stream.mayRun) this.#enqueue(stream);
     else stream.state = 'waiting';
     if (batches.length === 0 && stream.state === 'ready') return;
-    const message: Draft<FromEngine, 'rows'> = { kind: 'rows', stream: stream.head.id, batches, isLast };
+    const message: Draft<FromEngine, 'rows'> = {
+      kind: 'rows',
+      stream: stream.head.id,
+      batches,
+      isLast,
+    };
     if (error !== undefined) message.error = error;
     if (stream.state !== 'ready' && stream.hasUnreadPages) message.awaitsReader = true;
     const transfer: ArrayBuffer[] = [];
-    for (const batch of batches) if (batch.length >= MIN_TRANSFER_BYTES) transfer.push(batch.buffer as ArrayBuffer);
+    for (const batch of batches)
+      if (batch.length >= MIN_TRANSFER_BYTES) transfer.push(batch.buffer as ArrayBuffer);
     this.#post(message, transfer);
   }
 }

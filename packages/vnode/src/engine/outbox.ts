@@ -248,7 +248,7 @@ export class Outbox {
 
   /** Settles the writes of one batch. The next batch is sent first, to keep the engine busy. */
   settle(response: BatchResponse): void {
- const batchId = response[0];
+    const batchId = response[0];
     const { waiting, bytes } = this.#inFlight.take(batchId) ?? NOTHING_SENT;
     this.#sentBytes -= bytes;
     if (waiting.length > 0) this.#hasConcurrentWrites = waiting.length + this.#stagings.size > 1;

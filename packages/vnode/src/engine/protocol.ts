@@ -101,7 +101,9 @@ export type ToEngine =
   | CallMessage;
 
 /** A message to which optional fields are still being added. */
-export type Draft<Message, Kind> = { -readonly [K in keyof Extract<Message, { kind: Kind }>]: Extract<Message, { kind: Kind }>[K] };
+export type Draft<Message, Kind> = {
+  -readonly [K in keyof Extract<Message, { kind: Kind }>]: Extract<Message, { kind: Kind }>[K];
+};
 
 /** Messages from an engine. */
 export type FromEngine =

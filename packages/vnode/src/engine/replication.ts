@@ -325,7 +325,8 @@ export class EngineReplication {
    * any replica does.
    */
   armTimer(changed: Iterable<Vnode> = this.#host.allVnodes()): void {
-    for (const { replica, config } of changed) if (replica.needsTicks) this.#ticking.add(config.vgId);
+    for (const { replica, config } of changed)
+      if (replica.needsTicks) this.#ticking.add(config.vgId);
     if (this.#ticking.size === 0 || this.#isClosed) return;
     this.#cancelTimer ??= this.#host.scheduler.later(REPLICA_TICK_MS, () => this.#tick());
   }

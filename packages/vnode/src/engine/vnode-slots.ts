@@ -168,7 +168,9 @@ export class VnodeSlots {
 
   /** Returns all open vnodes. For rare events and the periodic tick, not for requests. */
   all(): Vnode[] {
-    return Array.from(this.#slots.keys(), (vgId) => this.find(vgId)).filter((vnode) => vnode !== undefined);
+    return Array.from(this.#slots.keys(), (vgId) => this.find(vgId)).filter(
+      (vnode) => vnode !== undefined,
+    );
   }
 
   /** Marks a vnode that was changed through a reference from an earlier iteration. */
