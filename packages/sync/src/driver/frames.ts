@@ -5,11 +5,10 @@
  */
 import { ByteReader, ByteWriter, dnodeOf } from '@tdnode/common';
 import { DamagedRecordError } from '@tdnode/wal';
-import type { CoreOptions, ReplicaId } from '../core/types.ts';
+import type { ReplicaId } from '../core/types.ts';
 import { decodeMessage, encodeMessage } from '../messages/codec.ts';
 import type { Message } from '../messages/message.ts';
 import { checkRecords, type ReplicaLog } from './replica-log.ts';
-import type { SendLane } from '../transport/send-queue.ts';
 
 /**
  * Frame kinds from this one on belong to snapshot transfers and to refills, which restore damaged
@@ -60,16 +59,6 @@ export function frameParts(
     if (error instanceof DamagedRecordError) return undefined;
     throw error;
   }
-}
-
-/**
- * Chooses the transport's lazy lane, in which a frame waits briefly to be batched with others, for
- * messages that no client waits for: heartbeats, their responses, and `appendAck` at quorum 1.
- * Other messages use the live lane and are sent without delay.
- */
-export function laneOf({ kind }: Message, quorum: CoreOptions['quorum']): SendLane {
-  if (kind === 'heartbeat' || kind === 'heartbeatAck') return 'lazy';
-  return kind === 'appendAck' && quorum === 1 ? 'lazy' : 'live';
 }
 
 /**

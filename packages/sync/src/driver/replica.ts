@@ -8,8 +8,9 @@ import type { Message } from '../messages/message.ts';
 import { SnapshotTransfer } from '../snapshot/snapshot-transfer.ts';
 import { Applier } from './applier.ts';
 import { WalDamageHandler } from './wal-damage-handler.ts';
-import { checkedFrame, frameParts, isSnapshotFrame, laneOf } from './frames.ts';
+import { checkedFrame, frameParts, isSnapshotFrame, type ReplicaFrame } from './frames.ts';
 import { DurabilityTracker } from './durability-tracker.ts';
+import { LaneChooser } from './lane-chooser.ts';
 import { openLog } from './open-log.ts';
 import { InternalEntryWriter } from './internal-entry-writer.ts';
 import { AckTracker } from './ack-tracker.ts';
@@ -53,6 +54,7 @@ export class Replica {
   readonly #internalWriter: InternalEntryWriter;
   readonly #ticks: TickClock;
   readonly #damage: WalDamageHandler;
+  readonly #lanes = new LaneChooser();
   #configVersion = -1;
   /**
    * The role as `show vgroups` prints it: `master` is the leader, `slave` a follower that has
@@ -307,7 +309,7 @@ export class Replica {
       if (isSnapshotFrame(frame)) return this.#snapshots.receive(frame);
       const read = checkedFrame(frame, this.#options);
       if (typeof read === 'object')
-        this.#step({ kind: 'message', message: read.message }, read.records);
+        this.#stepMessage(read);
       else if (read !== undefined)
         this.#services.logger.warn('SYN', `vgId:${this.#options.vgId}, frame dropped: ${read}`);
     });
@@ -524,11 +526,19 @@ export class Replica {
   }
 
   #tick(): void {
+    this.#lanes.tick();
     this.#step({
       kind: 'tick',
       jitter: this.#services.random.next(),
       elapsedTicks: this.#ticks.take(),
     });
+  }
+
+  #stepMessage({ message, records }: ReplicaFrame): void {
+    const { commit } = this.#core;
+    this.#step({ kind: 'message', message }, records);
+    if (message.kind === 'appendAck' && this.#core.commit > commit)
+      this.#lanes.committedBy(message.from, this.#core.config.config.voters.length);
   }
 
   #request(input: Extract<Input, { kind: 'change' | 'transfer' }>): Refusal | undefined {
@@ -592,10 +602,10 @@ export class Replica {
   }
 
   #send(message: Message): void {
-    const { vgId, quorum } = this.#options;
+    const { vgId } = this.#options;
     const parts = frameParts(vgId, message, this.#log);
     if (parts !== undefined)
-      this.#services.send(dnodeOf(message.to), parts, laneOf(message, quorum));
+      this.#services.send(dnodeOf(message.to), parts, this.#lanes.laneOf(message, this.#options));
   }
 
   #retryInternalEntries(): void {
