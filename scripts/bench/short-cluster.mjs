@@ -70,7 +70,10 @@ async function fill(dnode, settings = '') {
   await dnode.sql(`create database ${DB} ${settings}`);
   await dnode.sql(`create table ${DB}.m (ts timestamp, a float, b int) tags (site int)`);
   const rows = Array.from({ length: 360 }, (_, r) => `(${START + r * 10_000},${r / 4},${r})`);
-  const tables = Array.from({ length: DEVICES }, (_, d) => `${DB}.d${d} using ${DB}.m tags (${d}) values ${rows.join('')}`);
+  const tables = Array.from(
+    { length: DEVICES },
+    (_, d) => `${DB}.d${d} using ${DB}.m tags (${d}) values ${rows.join('')}`,
+  );
   await dnode.sql(`insert into ${tables.join(' ')}`);
 }
 

@@ -25,7 +25,10 @@ export class LaneChooser {
    * At quorum 2, a write needs only the faster follower, so the other gets several appends in one
    * message. That does not apply if each append is synced, since sync times vary too much.
    */
-  laneOf({ kind, to }: Pick<Message, 'kind' | 'to'>, { quorum, durability }: Pick<ReplicaOptions, 'quorum' | 'durability'>): SendLane {
+  laneOf(
+    { kind, to }: Pick<Message, 'kind' | 'to'>,
+    { quorum, durability }: Pick<ReplicaOptions, 'quorum' | 'durability'>,
+  ): SendLane {
     if (kind === 'heartbeat' || kind === 'heartbeatAck') return 'lazy';
     if (kind === 'appendAck') return quorum === 1 ? 'lazy' : 'live';
     if (kind !== 'append' || quorum !== 2 || durability === 'synced') return 'live';

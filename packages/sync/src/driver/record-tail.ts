@@ -2,6 +2,8 @@ import { RECORD_HEADER_BYTES, RecordField, recordBytes, type LogRecord } from '@
 
 /** The cache size. The latest batch is kept even if it is larger. */
 const TAIL_BYTES = 2 * 1024 * 1024;
+/** A full cache shrinks to this size, so that its chunks are not moved for every small write. */
+const TRIMMED_BYTES = (TAIL_BYTES * 7) / 8;
 
 interface Chunk {
   readonly from: number;
@@ -29,8 +31,9 @@ export class RecordTail {
       version += count;
       this.#bytes += bytes.length;
     }
+    if (this.#bytes <= TAIL_BYTES) return;
     let drop = 0;
-    while (this.#bytes > TAIL_BYTES && this.#chunks[drop]!.to < from)
+    while (this.#bytes > TRIMMED_BYTES && this.#chunks[drop]!.to < from)
       this.#bytes -= this.#chunks[drop++]!.bytes.length;
     if (drop > 0) this.#chunks.splice(0, drop);
   }
@@ -40,8 +43,8 @@ export class RecordTail {
    * their buffers alive.
    */
   dropUpTo(version: number): void {
-    while (this.#chunks.length > 0 && this.#chunks[0]!.to <= version)
-      this.#bytes -= this.#chunks.shift()!.bytes.length;
+    for (const { bytes } of this.#chunks.splice(0, this.#indexOf(version + 1)))
+      this.#bytes -= bytes.length;
   }
 
   clear(): void {
@@ -55,13 +58,26 @@ export class RecordTail {
     const last = this.#chunks.at(-1);
     if (first === undefined || from < first.from || to > last!.to) return undefined;
     const parts: Uint8Array<ArrayBuffer>[] = [];
-    for (const chunk of this.#chunks) {
-      if (chunk.to < from || chunk.from > to) continue;
+    for (let i = this.#indexOf(from); i < this.#chunks.length; i++) {
+      const chunk = this.#chunks[i]!;
+      if (chunk.from > to) break;
       const begin = offsetOf(chunk.bytes, Math.max(0, from - chunk.from));
       const end = to >= chunk.to ? chunk.bytes.length : offsetOf(chunk.bytes, to - chunk.from + 1);
       parts.push(chunk.bytes.subarray(begin, end));
     }
     return parts;
+  }
+
+  /** The number of chunks that end before `version`. One-row writes leave over 10,000 chunks. */
+  #indexOf(version: number): number {
+    let low = 0;
+    let high = this.#chunks.length;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (this.#chunks[middle]!.to < version) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 }
 

@@ -308,8 +308,7 @@ export class Replica {
     this.#guard(() => {
       if (isSnapshotFrame(frame)) return this.#snapshots.receive(frame);
       const read = checkedFrame(frame, this.#options);
-      if (typeof read === 'object')
-        this.#stepMessage(read);
+      if (typeof read === 'object') this.#stepMessage(read);
       else if (read !== undefined)
         this.#services.logger.warn('SYN', `vgId:${this.#options.vgId}, frame dropped: ${read}`);
     });

@@ -26,7 +26,12 @@ function watchVnodes(): Set<VgId> {
         examined.add(config.vgId);
         return value;
       };
-      Object.defineProperty(vnode, name, { get, set: (next: unknown) => { value = next; } });
+      Object.defineProperty(vnode, name, {
+        get,
+        set: (next: unknown) => {
+          value = next;
+        },
+      });
     }
     return vnode;
   });
