@@ -128,8 +128,10 @@ export class SharedRunPiece extends DecodedPiece implements Piece {
     const index = block.columnIndex(this.#spec.colIds[i]!);
     if (index < 0) return nullVector(this.#spec.types[i]!, rows, scratch.column(i));
     const to = begin + rows;
-    const vector =
-      rows < UNCACHED_ROWS ? block.cachedColumn(index) : block.readRun(index, begin, to);
+    // A run at the edge of the time range is cached too, since dashboards read their newest rows again.
+    const isCached =
+      rows < UNCACHED_ROWS || this.tsFirst < this.#spec.from || this.tsLast > this.#spec.to;
+    const vector = isCached ? block.cachedColumn(index) : block.readRun(index, begin, to);
     return concatVectors([{ vector, from: begin, to }], rows, scratch.column(i));
   }
 }
