@@ -22,6 +22,10 @@ export function setRuntimeFlags(): void {
   if (process.versions.v8.startsWith('11.')) {
     setFlagsFromString('--interrupt-budget-factor-for-feedback-allocation=2');
     setFlagsFromString('--interrupt-budget=10000');
+    // It also counts new buffers as growth of the heap, so an engine would collect all of its heap
+    // after every 10 MB of rows. This skips full collections below 48 MB, in worker threads only,
+    // since the main thread's heap exists already.
+    setFlagsFromString('--initial-old-space-size=48');
   }
   // Lets threads trigger garbage collection when they are idle or memory is tight
   // (threads/idle-garbage.ts).
