@@ -68,3 +68,22 @@ test.each([
   );
   expect(lines).toEqual([expect.stringMatching(/^a login from .* refused: user ".{4,65}"$/u)]);
 });
+
+test('a database with capitals in the URL keeps the computed properties of the request', async () => {
+  const lines = [];
+  const audit = new Audit({ ...silentLogger, info: (_, text) => lines.push(text) }, systemClock);
+  const mnode = {
+    onChange: () => () => {},
+    database: async () => undefined,
+    execute: async () => ({ kind: 'affected', rows: 0 }),
+  };
+  const context = {
+    __proto__: { clientAddress: '10.0.0.1' },
+    user: 'root',
+    password: 'x',
+    dialect: 2,
+    pathDb: 'Power',
+  };
+  await coordinatorOf(mnode, audit).execute(Buffer.from('drop database d'), context);
+  expect(lines).toEqual(['user root at 10.0.0.1: drop database d']);
+});

@@ -269,7 +269,7 @@ export class Coordinator implements DataService {
     context: RequestContext,
   ): Promise<Subscription> {
     const pathDb = context.pathDb && (await this.#databaseNamed(context.pathDb));
-    const session = this.#session({ ...context, pathDb }, await this.dialectOf(context));
+    const session = this.#session(withPathDb(context, pathDb), await this.dialectOf(context));
     const text = `subscribe ${'topic' in source ? `topic ${source.topic}` : source.sql}`;
     const what = 'topic' in source ? source : { select: this.#parseSelect(source.sql, session) };
     const query = this.#begin(text, context, false);
@@ -360,7 +360,7 @@ export class Coordinator implements DataService {
     sql: Uint8Array,
     context: RequestContext,
   ): Promise<SqlResult> {
-    return this.#execute(sql, { ...context, pathDb: await this.#databaseNamed(db) });
+    return this.#execute(sql, withPathDb(context, await this.#databaseNamed(db)));
   }
 
   async #databaseNamed(db: string): Promise<string> {
@@ -661,6 +661,12 @@ export class Coordinator implements DataService {
   #adminResult(result: Awaited<ReturnType<MnodeService['execute']>>): SqlResult {
     return result.kind === 'affected' ? result : { precision: 'ms', ...result };
   }
+}
+
+/** A spread alone would lose the properties that an HTTP request computes on demand. */
+function withPathDb(context: RequestContext, pathDb: string | undefined): RequestContext {
+  const { signal, timeoutSeconds, clientAddress, socket } = context;
+  return { ...context, pathDb, signal, timeoutSeconds, clientAddress, socket };
 }
 
 function clientOf({ user, clientAddress, connection }: SqlCaller): Client {

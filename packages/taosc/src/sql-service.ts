@@ -38,7 +38,7 @@ export interface RequestContext {
    * Any object that identifies the request's socket. A `use` on the same socket takes precedence
    * over one that the same login ran on another.
    */
-  readonly socket?: object;
+  readonly socket?: object | undefined;
 }
 
 /**
