@@ -11,6 +11,7 @@ import {
   assert,
   invalidOperation,
   yieldToEventLoop,
+  requireAccess,
   silentLogger,
   syntaxError,
   threadWatch,
@@ -68,6 +69,7 @@ import type { MergeThreads } from './merge/merge-threads.ts';
 import { FairSemaphore } from './merge/fair-semaphore.ts';
 import { withTdengine3Names } from './tdengine3-names.ts';
 import { ObservedStatement, codeOf, type StatementObserver } from './observe.ts';
+import { readSupertables, type SupertableRead } from './read-supertables.ts';
 import { mayRead, requirePassword, requireRights, requireWriteTo, writeCheckOf } from './rights.ts';
 import { RunningWork, type Client, type RunningQuery } from './running-work.ts';
 import { executeExplain, executeSelect, type SelectEnvironment } from './select.ts';
@@ -250,6 +252,23 @@ export class Coordinator implements DataService {
     const result = await this.execute(Buffer.from(sql), context);
     assert(result.kind === 'rows', 'a query returns rows');
     return result;
+  }
+
+  async readSupertables(read: SupertableRead, context: RequestContext): Promise<void> {
+    const { user } = context;
+    const observed = new ObservedStatement('select', user, Buffer.from(read.text), this.#options);
+    let query: RunningQuery | undefined;
+    try {
+      const rights = await this.#options.mnode.user(user);
+      requireAccess(rights, [{ db: read.database.name, right: 'read' }]);
+      query = this.#begin(read.text, context, true);
+      observed.report(0, await readSupertables(read, this.#selectEnvironment, query.account));
+    } catch (error) {
+      observed.report(codeOf(error), 0);
+      throw error;
+    } finally {
+      query?.finish();
+    }
   }
 
   async dialectOf({

@@ -10,6 +10,7 @@ import type {
   SubscriptionSource,
 } from './feed/feed-types.ts';
 import type { SubscriptionStart } from './feed/subscription.ts';
+import type { SupertableRead } from './read-supertables.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult, SqlService } from './sql-service.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 import type { TagInput } from './write/tables/bind-columns.ts';
@@ -31,6 +32,8 @@ export interface DataService extends SqlService {
   writeRows(write: RowWrite<TagInput>, context: WriteContext): Promise<RowsWritten>;
   /** Runs a statement that returns rows. */
   query(sql: string, context: GeneratedSqlContext): Promise<QueryResult>;
+  /** Reads the rows of many supertables as one query. */
+  readSupertables(read: SupertableRead, context: RequestContext): Promise<void>;
   /** Reads a topic or a select from the change feed, outside any consumer group. The caller closes it. */
   subscribe(
     source: SubscriptionSource,

@@ -18,7 +18,8 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { Level } from '../levels.ts';
-import { sqlType, tagValue } from '../values.ts';
+import { MAX_LARGE_BYTES } from '../limits.ts';
+import { batchOf, sqlType, tagValue } from '../values.ts';
 import { condition } from './condition.ts';
 import { aggregateName } from './function-names.ts';
 import { program } from './program.ts';
@@ -248,9 +249,36 @@ export type TagsFragment = Member<Fragment, 'tags'>;
 export type CountTablesFragment = Member<Fragment, 'count-tables'>;
 export type AggregateFragment = Member<Fragment, 'aggregate'>;
 
-/**
- * A fragment, or for `explain analyze` a wrapped one whose last batch is a row of scan counters.
- */
-export const runnableFragment = union({ ...operators, counted: variant(255, { fragment }) });
+/** What is read of some supertables whose columns and tags have the same ids and types. */
+const supertableGroup = struct({
+  uids: list(f64),
+  /** On tags only. */
+  filter: maybe(condition),
+  columns: list(struct({ colId: f64, type: sqlType })),
+  tags: list(struct({ colId: f64, type: sqlType })),
+});
+export type SupertableGroup = TypeOf<typeof supertableGroup>;
+
+/** Consecutive rows of one child table: their stored times, then the columns of its group. */
+export const tableRows = struct({
+  supertableUid: f64,
+  tags: list(tagValue),
+  batch: batchOf(MAX_LARGE_BYTES, { isTrusted: false }),
+});
+export type TableRows = TypeOf<typeof tableRows>;
+
+/** A fragment of a plan, or one of two others that a vnode runs in the same way. */
+export const runnableFragment = union({
+  ...operators,
+  /** The rows of many supertables. Each frame is a sequence of `tableRows` instead of a batch. */
+  supertables: variant(
+    254,
+    { ...bounds, groups: list(supertableGroup), memoryBudgetBytes: f64 },
+    { since: Level.declaredCalls },
+  ),
+  /** For `explain analyze`: its last batch is a row of scan counters. */
+  counted: variant(255, { fragment }),
+});
 export type RunnableFragment = TypeOf<typeof runnableFragment>;
+export type SupertablesFragment = Member<RunnableFragment, 'supertables'>;
 export type CountedFragment = Member<RunnableFragment, 'counted'>;

@@ -100,7 +100,7 @@ const replicaAt = { vgId, dnodeId: count, version: count };
 
 /** A request with a `dnodeId` goes to the replica there. Any other goes to the vgroup's leader, and is retried after a failover. */
 export const vnodeCalls = service('vnode', {
-  /** Runs one fragment of a query. The frames are encoded batches. */
+  /** Runs one fragment of a query. The frames are encoded batches, unless the fragment says otherwise. */
   query: stream({
     since: Level.declaredCalls,
     request: struct({

@@ -1,9 +1,11 @@
-/** The label matchers of remote read, as tests and as SQL. A label that a series lacks counts as empty. Pure. */
-import { isTextType, type Column, type Schema } from '@tdnode/common';
+/** The label matchers of remote read, as tests and as filters. A label that a series lacks counts as empty. Pure. */
+import { SqlType, isTextType, type Column, type Schema } from '@tdnode/common';
+import type { Condition, Program, Step } from '@tdnode/contracts';
 import { compileRe2 } from '@tdnode/query';
-import { printLiteral, printName } from '@tdnode/sql';
 import { PLACEHOLDER_TAG, sentName } from '@tdnode/taosc';
 import type { Matcher } from './read-request.ts';
+
+const encoder = new TextEncoder();
 
 /** A matcher whose regular expression is compiled. */
 export interface LabelMatcher extends Matcher {
@@ -35,18 +37,33 @@ export function labelsOf({ tags }: Schema): Map<string, Column> {
 }
 
 /**
- * Returns the SQL condition on a tag; undefined for a non-string tag, whose values the caller must
- * test.
+ * Returns the condition on a tag; undefined for a non-string tag, whose values the caller must test.
  */
-export function matcherSql(
-  { operator, value, matches }: LabelMatcher,
-  tag: Column,
-): string | undefined {
+export function matcherCondition(matcher: LabelMatcher, tag: Column): Condition | undefined {
   if (!isTextType(tag.type)) return undefined;
-  const name = printName(tag.name);
-  const quoted = (text: string): string => printLiteral({ form: 'string', text });
-  const term = operator.endsWith('~')
-    ? `${operator === '!~' ? 'not ' : ''}regexp_matches(${name}, ${quoted(anchored(value))})`
-    : `${name} ${operator === '=' ? '=' : '<>'} ${quoted(value)}`;
-  return matches('') ? `(${term} or ${name} is null)` : term;
+  const { operator, value, matches } = matcher;
+  const operand = { source: 'tag', colId: tag.colId } as const;
+  const term: Condition = operator.endsWith('~')
+    ? { kind: 'table', program: patternProgram(matcher, tag) }
+    : {
+        kind: 'test',
+        operand,
+        test: { kind: 'text', bytes: encoder.encode(value), negated: operator === '!=' },
+      };
+  if (!matches('')) return term;
+  return {
+    kind: 'or',
+    parts: [term, { kind: 'test', operand, test: { kind: 'null', negated: false } }],
+  };
+}
+
+function patternProgram({ operator, value }: Matcher, { colId, type }: Column): Program {
+  const call = { kind: 'call', type: SqlType.BOOL, bytes: 1 } as const;
+  const steps: Step[] = [
+    { kind: 'tag', colId, type },
+    { kind: 'constant', type: SqlType.BINARY, value: encoder.encode(anchored(value)) },
+    { ...call, name: 'regexp_matches', args: [0, 1] },
+  ];
+  if (operator === '!~') steps.push({ ...call, name: 'not', args: [2] });
+  return { steps, precision: 'ms', zone: 'UTC' }; // it reads no time
 }

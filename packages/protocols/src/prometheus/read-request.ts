@@ -28,8 +28,9 @@ export interface ReadQuery {
 export interface SampleSeries {
   readonly labels: readonly (readonly [name: string, value: string])[];
   readonly times: readonly number[];
-  /** null is a staleness marker. */
-  readonly values: readonly (number | null)[];
+  /** NaN is a staleness marker, unless `nans` has its index. */
+  readonly values: readonly number[];
+  readonly nans: ReadonlySet<number>;
 }
 
 const operators = ['=', '!=', '=~', '!~'] as const;
@@ -91,7 +92,7 @@ function writeResult(series: readonly SampleSeries[], writer: PbfWriter): void {
   for (const one of series) writer.writeMessage(1, writeSeries, one);
 }
 
-function writeSeries({ labels, times, values }: SampleSeries, writer: PbfWriter): void {
+function writeSeries({ labels, times, values, nans }: SampleSeries, writer: PbfWriter): void {
   for (const label of labels)
     writer.writeMessage(
       1,
@@ -101,27 +102,27 @@ function writeSeries({ labels, times, values }: SampleSeries, writer: PbfWriter)
       },
       label,
     );
-  times.forEach((time, i) => {
-    writer.writeMessage(
-      2,
-      (value, one) => {
-        if (value === null) writeBits(one, STALE_MARKER);
-        else if (Number.isNaN(value)) writeBits(one, NORMAL_NAN);
-        else one.writeDoubleField(1, value);
-        one.writeVarintField(2, time);
-      },
-      values[i]!,
-    );
-  });
+  for (let i = 0; i < times.length; i++) {
+    writer.realloc(SAMPLE_HEAD_BYTES);
+    const { buf, dataView, pos } = writer;
+    const value = values[i]!;
+    buf[pos] = Key.sample;
+    buf[pos + 2] = Key.value;
+    // A JavaScript number may not preserve a NaN's payload.
+    if (Number.isNaN(value))
+      dataView.setBigUint64(pos + 3, nans.has(i) ? NORMAL_NAN : STALE_MARKER, true);
+    else dataView.setFloat64(pos + 3, value, true);
+    buf[pos + 11] = Key.time;
+    writer.pos += SAMPLE_HEAD_BYTES;
+    writer.writeVarint(times[i]!);
+    writer.buf[pos + 1] = writer.pos - pos - 2; // the length, always one byte
+  }
 }
 
 /** The NaN that Prometheus itself uses as a value. */
 const NORMAL_NAN = 0x7ff8000000000001n;
 
-/** Writes the bits directly, since a JavaScript number may not preserve a NaN's payload. */
-function writeBits(writer: PbfWriter, bits: bigint): void {
-  writer.writeTag(1, 1);
-  writer.realloc(8);
-  writer.dataView.setBigUint64(writer.pos, bits, true);
-  writer.pos += 8;
-}
+/** Field numbers with their wire types. */
+const Key = { sample: 0x12, value: 0x09, time: 0x10 } as const;
+/** The bytes of a sample before its time: three keys, the length and the value. */
+const SAMPLE_HEAD_BYTES = 12;

@@ -9,6 +9,7 @@ import { runInterp } from './run-interp.ts';
 import { runOrdered } from './run-ordered.ts';
 import { runRows } from './run-rows.ts';
 import { runSeries } from './run-series.ts';
+import { runSupertables } from './run-supertables.ts';
 import { runCountTables, runTags } from './run-tags.ts';
 import { runTop, topOf } from './run-top.ts';
 import { withShortBlocks } from './short-blocks.ts';
@@ -54,6 +55,8 @@ function run(
     }
     case 'counted':
       return runCounted(work, scan, memory);
+    case 'supertables':
+      return runSupertables(work, scan);
     case 'tags':
       return runTags(work, scan, memory);
     case 'count-tables':

@@ -28,7 +28,7 @@ export interface FilteredTable {
  * at the end of each time slice.
  */
 export function* tablesOfFragment(
-  fragment: Fragment,
+  fragment: Pick<Fragment, 'tables' | 'filter'>,
   scan: Scan,
   slice: Slice,
 ): Generator<FilteredTable | undefined> {
@@ -41,7 +41,10 @@ export function* tablesOfFragment(
   }
 }
 
-function candidates(fragment: Fragment, scan: Scan): Iterable<ScanTable> {
+function candidates(
+  fragment: Pick<Fragment, 'tables' | 'filter'>,
+  scan: Scan,
+): Iterable<ScanTable> {
   const { tables } = fragment;
   if (tables.kind === 'children')
     return scan.childTables(tables.stableUid, tagTestsOf(fragment.filter));

@@ -1,0 +1,149 @@
+import { malformed } from '@tdnode/codec';
+import { ByteReader, decodeBatch, vectorValue, type Account, type StrVector } from '@tdnode/common';
+import {
+  Level,
+  tableRows,
+  type DbMeta,
+  type ResponseStream,
+  type RowsFragment,
+  type RunnableFragment,
+  type SupertableGroup,
+  type TableRows,
+  type TimeRange,
+} from '@tdnode/contracts';
+import { sliceBatch } from '@tdnode/query';
+import { emptyIfDropped } from './dropped-vgroups.ts';
+import { placedVnodes } from './placed-vnodes.ts';
+import type { SelectEnvironment } from './select.ts';
+
+/** A read of many supertables of one database. */
+export interface SupertableRead extends TimeRange {
+  readonly database: DbMeta;
+  readonly groups: readonly SupertableGroup[];
+  /** What `show queries` and the slow query log show. */
+  readonly text: string;
+  /** Receives each table's rows in time order. They are valid only during the call. */
+  readonly visit: (rows: TableRows) => void;
+}
+
+/**
+ * Reads all supertables with one fragment per vgroup, or at the base level with one per supertable
+ * and vgroup. Resolves with the number of rows.
+ */
+export async function readSupertables(
+  { database, groups, from, to, visit }: SupertableRead,
+  environment: SelectEnvironment,
+  account: Account,
+): Promise<number> {
+  const { memoryBudgetBytes, featureLevel } = environment;
+  let count = 0;
+  const run = async (
+    fragment: RunnableFragment,
+    split: (frame: Uint8Array) => Iterable<TableRows>,
+  ): Promise<void> => {
+    for await (const frame of framesOf(fragment, database, environment, account))
+      for (const rows of split(frame)) {
+        count += rows.batch.rows;
+        visit(rows);
+      }
+  };
+  if (featureLevel() >= Level.declaredCalls)
+    await run({ kind: 'supertables', from, to, groups, memoryBudgetBytes }, decodeTables);
+  else
+    for (const group of groups)
+      for (const uid of group.uids)
+        await run(rowsFragment(uid, group, { from, to }, memoryBudgetBytes), (frame) =>
+          splitByTable(frame, uid, group),
+        );
+  return count;
+}
+
+/** Starts the fragment in all vgroups, and yields the frames of one after another. */
+async function* framesOf(
+  fragment: RunnableFragment,
+  database: DbMeta,
+  { vnodes, mnode }: SelectEnvironment,
+  account: Account,
+): AsyncGenerator<Uint8Array> {
+  account.throwIfAborted();
+  const placed = placedVnodes(vnodes, [database]);
+  const lookup = { databases: () => [database.name], mnode };
+  const streams = new Map<number, ResponseStream>();
+  const cancel = (): void => streams.forEach((stream) => stream.cancel());
+  account.addEventListener('abort', cancel);
+  try {
+    for (const { vgId } of database.vgroups)
+      streams.set(vgId, placed.query({ vgId, fragment, owner: account.owner }));
+    for (const [vgId, stream] of streams)
+      for await (const frame of emptyIfDropped(stream, vgId, lookup)) {
+        account.resume();
+        yield frame;
+        if (account.isDue()) await account.pause();
+      }
+    account.throwIfAborted(); // a cancelled stream looks like a finished one
+  } finally {
+    account.removeEventListener('abort', cancel);
+    cancel();
+  }
+}
+
+function* decodeTables(frame: Uint8Array): Generator<TableRows> {
+  const reader = new ByteReader(frame);
+  while (reader.remaining > 0) {
+    const rows = tableRows.read(reader, 0);
+    if (reader.error !== undefined) throw malformed(reader.error);
+    yield rows;
+  }
+}
+
+/** Selects the time, the columns, the tags and the table's name. */
+function rowsFragment(
+  stableUid: number,
+  { filter, columns, tags }: SupertableGroup,
+  range: TimeRange,
+  memoryBudgetBytes: number,
+): RowsFragment {
+  return {
+    kind: 'rows',
+    tables: { kind: 'children', stableUid },
+    filter,
+    memoryBudgetBytes,
+    scan: { ...range, columns },
+    outputs: [
+      { kind: 'time' },
+      ...columns.map((_, index) => ({ kind: 'column', index }) as const),
+      ...tags.map((tag) => ({ kind: 'tag', ...tag }) as const),
+      { kind: 'tbname' },
+    ],
+    order: 'none',
+    descending: false,
+    limit: undefined,
+    tableLimit: undefined,
+  };
+}
+
+function* splitByTable(
+  frame: Uint8Array,
+  supertableUid: number,
+  group: SupertableGroup,
+): Generator<TableRows> {
+  const { rows, columns } = decodeBatch(frame);
+  const firstTag = 1 + group.columns.length;
+  const values = { rows, columns: columns.slice(0, firstTag) };
+  const names = columns.at(-1) as StrVector;
+  for (let from = 0, to = 1; to <= rows; to++) {
+    if (to < rows && repeatsPrevious(names, to)) continue;
+    const tags = columns.slice(firstTag, -1).map((tag) => vectorValue(tag, to - 1));
+    yield { supertableUid, tags, batch: sliceBatch(values, from, to) };
+    from = to;
+  }
+}
+
+function repeatsPrevious({ offsets, bytes }: StrVector, row: number): boolean {
+  const start = offsets[row]!;
+  const length = start - offsets[row - 1]!;
+  if (offsets[row + 1]! - start !== length) return false;
+  for (let at = start; at < start + length; at++)
+    if (bytes[at] !== bytes[at - length]) return false;
+  return true;
+}
