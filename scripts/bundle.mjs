@@ -120,7 +120,9 @@ const own = await build({
       builtAt: new Date().toISOString().slice(0, 19).replace('T', ' '),
     }),
   },
-  banner: { js: "const importMetaUrl = require('node:url').pathToFileURL(__filename).href;" },
+  banner: {
+    js: "'use strict';const importMetaUrl = require('node:url').pathToFileURL(__filename).href;",
+  },
   plugins: [separateLibraries, ownModules],
 });
 const foreign = await build({
