@@ -81,7 +81,10 @@ async function fill(dnode, settings = '') {
 async function startCluster(program) {
   const first = start(program);
   await first.connect();
-  const others = [1, 2].map(() => start(program, `firstEp localhost:${first.port}\n`));
+  // Without follower reads, every query on a follower is forwarded.
+  const others = [1, 2].map(() =>
+    start(program, `firstEp localhost:${first.port}\nslaveQuery 0\n`),
+  );
   for (const { port } of others) await first.sql(`create dnode "localhost:${port}"`);
   for (const dnode of others) await dnode.connect();
   await fill(first, 'replica 3 quorum 2');
