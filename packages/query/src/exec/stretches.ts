@@ -1,5 +1,5 @@
 import { grownInts } from '../functions/aggregator.ts';
-import { newInts } from '../functions/short-arrays.ts';
+import { NO_DOUBLES, newInts } from '../functions/short-arrays.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import type { BlockRange } from './block-range.ts';
 
@@ -42,8 +42,14 @@ export class Stretches {
       for (; to < end; to += rows | 0, start += step) this.#add(to, slots.slot(group, start));
       return this.#add(end, slots.slot(group, start));
     }
-    while (true) {
-      const to = range.firstAt(windows.end(start), from, end);
+    const ts = range.stride === 0 ? range.ts : NO_DOUBLES;
+    for (let length = 1; ;) {
+      // A window usually has as many rows as the one before it.
+      const limit = windows.end(start);
+      let to = from + length;
+      if (to >= end || to >= ts.length || ts[to]! < limit || ts[to - 1]! >= limit)
+        to = range.firstAt(limit, from, end);
+      length = Math.max(1, to - from);
       this.#add(to, slots.slot(group, start));
       if (to === end) return;
       from = to;

@@ -116,8 +116,13 @@ function firstRow(pool: GroupPool, list: RunList, run: number, ts: number, after
   const group = list.group[run]!;
   let low = list.from[run]!;
   let high = list.to[run]!;
-  while (low < high) {
-    const middle = (low + high) >> 1;
+  // Each probe of a bisection misses the CPU's cache. So the first two are where the time would lie
+  // among evenly spaced rows.
+  const first = pool.ts(group, low);
+  const share = (ts - first) / (pool.ts(group, high - 1) - first);
+  const guess = share > 0 ? low + Math.round(Math.min(1, share) * (high - 1 - low)) : low;
+  for (let probe = 0; low < high; probe++) {
+    const middle = probe < 2 ? Math.max(low, Math.min(high - 1, guess)) : (low + high) >> 1;
     const value = pool.ts(group, middle);
     if (after ? value > ts : value >= ts) high = middle;
     else low = middle + 1;
