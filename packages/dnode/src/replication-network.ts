@@ -141,7 +141,7 @@ export class ReplicationNetwork {
   }
 
   /** Returns the calls that use the connection to a dnode, or undefined while it is disconnected. */
-  writesTo(dnodeId: number): Pick<VnodeService, 'write' | 'query'> | undefined {
+  connectionTo(dnodeId: number): Pick<VnodeService, 'write' | 'query'> | undefined {
     if (this.#transport?.isUp(dnodeId) !== true) return undefined;
     return {
       write: (vgId, kind, payload) => this.#writes.write(dnodeId, vgId, kind, payload),

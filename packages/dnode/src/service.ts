@@ -226,7 +226,7 @@ export class Dnode {
       hasLocal: (vgId) => this.#executor.has(vgId),
       placements: this.#mnodes,
       mayBeReachable: (dnodeId) => this.#replication.mayBeReachable(dnodeId),
-      writesTo: (dnodeId) => this.#replication.writesTo(dnodeId),
+      connectionTo: (dnodeId) => this.#replication.connectionTo(dnodeId),
       map,
       client: this.#rpc.calls,
       clock,

@@ -61,7 +61,7 @@ export interface VnodeRouterOptions {
    * Returns the calls that use the replication connection to that dnode; undefined if all must
    * use RPC.
    */
-  readonly writesTo?: (dnodeId: number) => Pick<VnodeService, 'write' | 'query'> | undefined;
+  readonly connectionTo?: (dnodeId: number) => Pick<VnodeService, 'write' | 'query'> | undefined;
   readonly map: ClusterMap;
   readonly client: CallClient;
   readonly clock: Clock;
@@ -415,15 +415,15 @@ export class VnodeRouter {
   }
 
   #service(dnodeId: number): VnodeService {
-    const { self, local, client, map, writesTo } = this.#options;
+    const { self, local, client, map, connectionTo } = this.#options;
     if (dnodeId === self()) return local;
     let remote = this.#remotes.get(dnodeId);
     if (remote === undefined) {
       const calls = remoteVnodes(client, () => map.endPointOf(dnodeId));
       remote = {
         ...calls,
-        write: (...write) => (writesTo?.(dnodeId) ?? calls).write(...write),
-        query: (request) => (writesTo?.(dnodeId) ?? calls).query(request),
+        write: (...write) => (connectionTo?.(dnodeId) ?? calls).write(...write),
+        query: (request) => (connectionTo?.(dnodeId) ?? calls).query(request),
       };
       this.#remotes.set(dnodeId, remote);
     }
