@@ -109,7 +109,7 @@ test('when the leader dies, another is elected without loss, and the old one ret
   const before = await metadata(group);
   group.kill(1);
   const ms = await group.until(() => group.leader !== undefined);
-  expect(ms).toBeLessThan(2000);
+  expect(ms).toBeLessThanOrEqual(2000); // the longest election timeout
   expect(await metadata(group)).toBe(before);
   expect(await group.sql('create table b using s tags (2)', 'd')).toMatchObject({ status: 'succ' });
   await group.restart(1);
