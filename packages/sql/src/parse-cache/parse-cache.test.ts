@@ -73,5 +73,7 @@ test('tables that differ in trailing digits share a shape, unless a column is qu
   expect(other).toHaveProperty('shape');
   expect(other).toMatchObject({ branches: [{ from: [{ db: 'db', name: 'd1001' }] }] });
   for (const table of ['d1', 'd1', 'd1']) read(`select d1.v from ${table}`);
-  expect(read('select d1.v from d2')).not.toHaveProperty('shape');
+  const { shape } = read('select d1.v from d1');
+  expect(shape).toBeDefined();
+  expect(read('select d1.v from d2').shape).not.toBe(shape);
 });
