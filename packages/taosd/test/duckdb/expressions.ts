@@ -132,7 +132,9 @@ function operation(
       () => sql`${dice.pick(['lower', 'upper'])}(${of('text')})`,
       () => sql`substr(${of('text')}, 1, ${dice.between(1, 2)})`,
       // The arithmetic of dialect 2 gives doubles, which have other digits.
-      () => cast(of(dialect === 3 ? 'int' : 'text'), 'nchar(40)'),
+      // DuckDB's cast has no length.
+      () =>
+        sql`${spelled('', 'left(')}${cast(of(dialect === 3 ? 'int' : 'text'), 'nchar(40)')}${spelled('', ', 40)')}`,
     );
   const seconds = dice.pick([20, 60, 90, 300]);
   const duration = spelled(`${seconds}s`, `interval ${seconds} second`);
