@@ -24,5 +24,5 @@ export { compileRe2, type Re2Pattern } from './scalar/re2.ts';
 export { QueryMemory } from './exec/query-memory.ts';
 export { stringVector } from './functions/cells.ts';
 export { planSubscription, subscribedTable, wholeRowsFragment } from './plan/plan-subscription.ts';
-export { sliceBatch } from './operators/vectors.ts';
+export { sameRowsEnd, sliceBatch } from './operators/vectors.ts';
 export { withTicks } from './exec/result-ticks.ts';

@@ -1,5 +1,5 @@
 import { malformed } from '@tdnode/codec';
-import { ByteReader, decodeBatch, vectorValue, type Account, type StrVector } from '@tdnode/common';
+import { ByteReader, decodeBatch, vectorValue, type Account } from '@tdnode/common';
 import {
   Level,
   tableRows,
@@ -11,7 +11,7 @@ import {
   type TableRows,
   type TimeRange,
 } from '@tdnode/contracts';
-import { sliceBatch } from '@tdnode/query';
+import { sameRowsEnd, sliceBatch } from '@tdnode/query';
 import { emptyIfDropped } from './dropped-vgroups.ts';
 import { placedVnodes } from './placed-vnodes.ts';
 import type { SelectEnvironment } from './select.ts';
@@ -130,20 +130,11 @@ function* splitByTable(
   const { rows, columns } = decodeBatch(frame);
   const firstTag = 1 + group.columns.length;
   const values = { rows, columns: columns.slice(0, firstTag) };
-  const names = columns.at(-1) as StrVector;
-  for (let from = 0, to = 1; to <= rows; to++) {
-    if (to < rows && repeatsPrevious(names, to)) continue;
+  const names = columns.slice(-1);
+  for (let from = 0; from < rows;) {
+    const to = sameRowsEnd(names, from, rows);
     const tags = columns.slice(firstTag, -1).map((tag) => vectorValue(tag, to - 1));
     yield { supertableUid, tags, batch: sliceBatch(values, from, to) };
     from = to;
   }
-}
-
-function repeatsPrevious({ offsets, bytes }: StrVector, row: number): boolean {
-  const start = offsets[row]!;
-  const length = start - offsets[row - 1]!;
-  if (offsets[row + 1]! - start !== length) return false;
-  for (let at = start; at < start + length; at++)
-    if (bytes[at] !== bytes[at - length]) return false;
-  return true;
 }
