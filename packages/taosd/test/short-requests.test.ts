@@ -1,12 +1,11 @@
 /** Counts what a prepared statement costs the main thread of a server, so that layers cannot creep in. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Taosd } from './harness.ts';
-import { reservePorts } from './ports.ts';
+import { newTaosd } from './harness.ts';
 
 let taosd;
 
 beforeAll(async () => {
-  taosd = new Taosd({ httpWorkers: 0 }, await reservePorts());
+  taosd = await newTaosd({ httpWorkers: 1 });
   await taosd.start([
     'env',
     `NODE_OPTIONS=--import=${new URL('count-request-work.mjs', import.meta.url).href}`,
