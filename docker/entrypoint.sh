@@ -28,8 +28,8 @@ for name in "${!TAOS_@}"; do
   lines=0
   while IFS= read -r value; do
     [ -n "$value" ] || continue
-    if ((++lines > 1)) && [ "$key" != DATADIR ] && [ "$key" != ALERTTARGET ]; then
-      echo "$name has several lines, which only TAOS_DATA_DIR and TAOS_ALERT_TARGET may have" >&2
+    if ((++lines > 1)) && [[ ! $key =~ ^(DATADIR|ALERTTARGET|MQTTBROKER|PIPETARGET)$ ]]; then
+      echo "$name has several lines, which only TAOS_DATA_DIR, TAOS_ALERT_TARGET, TAOS_MQTT_BROKER and TAOS_PIPE_TARGET may have" >&2
       exit 1
     fi
     flags=

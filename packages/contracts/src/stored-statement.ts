@@ -3,7 +3,7 @@ import type { Session } from './services/catalog.ts';
 
 /**
  * SQL that the cluster keeps and runs later, with everything that decides its meaning. Continuous
- * queries, topics and alert rules have this form, also in backups and dumps.
+ * queries, topics, alert rules, sources and pipes have this form, also in backups and dumps.
  */
 export interface StoredStatement {
   readonly sql: string;

@@ -4,6 +4,7 @@ import {
   requestJoin,
   status,
   streamsHash,
+  transfersHash,
   type ClusterParameters,
   type DnodeRole,
   type HostLoad,
@@ -11,6 +12,8 @@ import {
   type StatusReport,
   type StreamDefinition,
   type StreamProgress,
+  type TransferDefinition,
+  type TransferProgress,
   type VnodeCommand,
   type VnodeReport,
 } from '@tdnode/contracts';
@@ -46,6 +49,8 @@ export interface MembershipOptions {
   };
   /** Progress of the continuous queries that run here, by uid. */
   readonly streamRuns: ReadonlyMap<number, StreamProgress>;
+  /** Likewise for sources and pipes. */
+  readonly transferRuns: ReadonlyMap<number, TransferProgress>;
   readonly load: { read(): Promise<HostLoad> };
   /** Finds the mnode leader among `candidates()`. */
   readonly finder: LeaderFinder;
@@ -118,6 +123,7 @@ export class Membership {
   #isOnline = false;
   #reports = 0;
   #streams: readonly StreamDefinition[] = [];
+  #transfers: readonly TransferDefinition[] = [];
 
   constructor(options: MembershipOptions, identity: DnodeIdentity | undefined) {
     this.#options = options;
@@ -146,6 +152,11 @@ export class Membership {
    */
   get streams(): readonly StreamDefinition[] | undefined {
     return this.#isOnline ? this.#streams : undefined;
+  }
+
+  /** Like `streams`, for sources and pipes. */
+  get transfers(): readonly TransferDefinition[] | undefined {
+    return this.#isOnline ? this.#transfers : undefined;
   }
 
   /**
@@ -273,15 +284,15 @@ export class Membership {
   }
 
   async #buildReport(): Promise<StatusReport> {
-    const { self, vnodes, load, streamRuns } = this.#options;
-    const runs = Array.from(streamRuns, ([uid, progress]) => ({ uid, ...progress }));
+    const { self, vnodes, load, streamRuns, transferRuns } = this.#options;
     return {
       ...self,
       dnodeId: this.dnodeId,
       clusterId: this.clusterId,
       load: await load.read(),
       vnodes: await vnodes.reports(),
-      streams: { hash: streamsHash(this.#streams), runs },
+      streams: { hash: streamsHash(this.#streams), runs: listRuns(streamRuns) },
+      transfers: { hash: transfersHash(this.#transfers), runs: listRuns(transferRuns) },
     };
   }
 
@@ -321,6 +332,7 @@ export class Membership {
     if (!this.#isOnline && this.#lastWarning.text !== '')
       logger.info('DND', `dnode ${dnodeId} is online in its cluster`);
     if (answer.streams !== undefined) this.#streams = answer.streams;
+    if (answer.transfers !== undefined) this.#transfers = answer.transfers;
     this.#setOnline(true);
     this.#lastWarning = { text: '', at: 0 };
     const applied = answer.commands.map((command) => {
@@ -353,4 +365,8 @@ export class Membership {
     this.#lastWarning = { text, at: now };
     logger.warn('DND', text);
   }
+}
+
+function listRuns<Progress>(runs: ReadonlyMap<number, Progress>): (Progress & { uid: number })[] {
+  return Array.from(runs, ([uid, progress]) => ({ uid, ...progress }));
 }

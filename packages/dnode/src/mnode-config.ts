@@ -1,6 +1,12 @@
 /** Derives the mnode's settings from taos.cfg. */
 import { openTarget } from '@tdnode/backup';
-import { alertTargetsOf, type Config, type Precision } from '@tdnode/common';
+import {
+  alertTargetsOf,
+  mqttBrokersOf,
+  pipeTargetsOf,
+  type Config,
+  type Precision,
+} from '@tdnode/common';
 import type { MnodeConfig } from '@tdnode/mnode';
 
 /** Returns the mnode's directory within dataDir. */
@@ -49,6 +55,8 @@ export function mnodeConfig(config: Config): MnodeConfig {
     splitGraceMs: config.splitGrace * 1000,
     feedKeep: { ms: config.feedKeep * 1000, bytes: config.feedMaxSize * 1024 ** 2 },
     alertTargets: alertTargetsOf(config).map(({ name }) => name),
+    mqttBrokers: mqttBrokersOf(config).map(({ name }) => name),
+    pipeTargets: pipeTargetsOf(config).map(({ name }) => name),
     backup: {
       openTarget: () => openTarget(config, process.env),
       bytesPerSecond: config.backupRate * 1024 ** 2,

@@ -26,6 +26,8 @@ import {
   type Service,
   type StreamDefinition,
   type StreamProgress,
+  type TransferDefinition,
+  type TransferProgress,
   type VnodeService,
 } from '@tdnode/contracts';
 import { EarlyCheckpoint, MNODE_VGID, type AlertStore, type BackupAge } from '@tdnode/mnode';
@@ -76,6 +78,8 @@ export interface DnodeOptions {
   readonly operations: DnodeOperations;
   /** Progress of the continuous queries that run here, by uid. */
   readonly streamRuns?: ReadonlyMap<number, StreamProgress>;
+  /** Likewise for sources and pipes. */
+  readonly transferRuns?: ReadonlyMap<number, TransferProgress>;
   /**
    * Called when this dnode was dropped from its cluster. The process must exit and not be
    * restarted.
@@ -279,6 +283,11 @@ export class Dnode {
     return this.#mnodes.local?.streams() ?? this.#membership.streams;
   }
 
+  /** Like `streams`, for sources and pipes. */
+  get transfers(): readonly TransferDefinition[] | undefined {
+    return this.#mnodes.local?.transfers() ?? this.#membership.transfers;
+  }
+
   /** This dnode's id; 0 before it has joined a cluster. */
   get dnodeId(): number {
     return this.#membership.dnodeId;
@@ -447,7 +456,7 @@ export class Dnode {
     backup: ClusterBackupParameters,
   ): Membership {
     const { features } = this;
-    const { config, clock, logger, cores, secondaryDirs, streamRuns = new Map() } = this.#options;
+    const { config, clock, logger, cores, secondaryDirs } = this.#options;
     const endPoint = endPointOf(config);
     return new Membership(
       {
@@ -468,7 +477,8 @@ export class Dnode {
           reports: async () => [...this.#host.reports(), ...(await this.#executor.reports())],
           applyCommand: (command) => this.#executor.applyCommand(command),
         },
-        streamRuns,
+        streamRuns: this.#options.streamRuns ?? new Map(),
+        transferRuns: this.#options.transferRuns ?? new Map(),
         load: new LoadMeter([config.dataDir, ...secondaryDirs], config.minimalDataDirGB * GIB),
         finder: new LeaderFinder({ ...this.#leaderFinderOptions(), searchMs: SEARCH_MS }),
         hasSecret: () => !this.#rpc.secret.isMissing,
@@ -524,7 +534,7 @@ export class Dnode {
   }
 
   #newHost(early: EarlyCheckpoint): MnodeHost {
-    const { config, fs, clock, logger, cores, variables, streamRuns } = this.#options;
+    const { config, fs, clock, logger, cores, variables, streamRuns, transferRuns } = this.#options;
     return new MnodeHost({
       fs,
       dir: mnodeFolder(config),
@@ -549,7 +559,8 @@ export class Dnode {
         images: this.#byDnode(imageCalls, dnodeId, this.#images()),
         pool: this.#options.pool,
         operations: this.#byDnode(operationCalls, dnodeId, this.#options.operations),
-        ...(streamRuns === undefined ? {} : { streamRuns }),
+        streamRuns,
+        transferRuns,
       }),
       send: (dnodeId, parts, lane) => void this.#replication.send(dnodeId, MNODE_VGID, parts, lane),
       onLeader: (mnode) => this.#mnodes.setLocal(mnode),

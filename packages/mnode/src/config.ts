@@ -23,6 +23,10 @@ export interface MnodeConfig {
   readonly feedKeep: FeedKeep;
   /** The names of the `alertTarget` lines. */
   readonly alertTargets: readonly string[];
+  /** The names of the `mqttBroker` lines. */
+  readonly mqttBrokers: readonly string[];
+  /** The names of the `pipeTarget` lines. */
+  readonly pipeTargets: readonly string[];
   readonly backup: BackupConfig;
   /** This build's version, in the format that dnodes report. */
   readonly version: string;
@@ -70,6 +74,8 @@ export const defaultMnodeConfig: MnodeConfig = {
   splitGraceMs: 600_000,
   feedKeep: { ms: 86_400_000, bytes: 1024 ** 3 },
   alertTargets: [],
+  mqttBrokers: [],
+  pipeTargets: [],
   backup: {
     openTarget: () => Promise.resolve(undefined),
     bytesPerSecond: 0,

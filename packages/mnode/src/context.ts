@@ -6,13 +6,15 @@ import type {
   ImageService,
   SdbRecord,
   Session,
+  StreamProgress,
+  TransferProgress,
   UserState,
   VnodeService,
 } from '@tdnode/contracts';
 import type { ClusterContext } from './cluster/cluster-context.ts';
 import type { ClusterWork } from './cluster/cluster-work.ts';
 import type { Cluster } from './cluster/cluster.ts';
-import type { StreamRuns } from './cluster/stream-runs.ts';
+import type { LocalRuns } from './cluster/assigned-work.ts';
 import type { ChangeSender } from './delivery/change-sender.ts';
 import type { VgroupCommand } from './delivery/vnode-commands.ts';
 import type { DbState } from './sdb/db-state.ts';
@@ -28,7 +30,8 @@ export interface Context extends ClusterContext {
   /** The connections and queries of all coordinators. */
   readonly work: ClusterWork;
   readonly operations: (dnodeId: number) => DnodeOperations;
-  readonly streamRuns: StreamRuns;
+  readonly streamRuns: LocalRuns<StreamProgress>;
+  readonly transferRuns: LocalRuns<TransferProgress>;
   readonly images: (dnodeId: number) => ImageService;
   /** Pays for the memory of jobs. */
   readonly pool?: ResourcePool | undefined;

@@ -25,6 +25,7 @@ import * as dnodes from './catalog/dnodes.ts';
 import * as streams from './catalog/streams.ts';
 import * as tokens from './catalog/tokens.ts';
 import * as users from './catalog/users.ts';
+import { alterTransfer, createTransfer, dropTransfer } from './transfers/transfers.ts';
 
 /** Additional dependencies of some handlers. */
 export interface HandlerServices {
@@ -156,6 +157,10 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   dropStream: streams.dropStream,
   createAlert: withSql(createAlert),
   dropAlert,
+  createSource: withSql(createTransfer),
+  createPipe: withSql(createTransfer),
+  alterTransfer,
+  dropTransfer,
   createTopic: withSql(createTopic),
   dropTopic: (context, statement, session, { leadership }) =>
     dropTopic(context, statement, session, leadership.feeds.members),
@@ -173,6 +178,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   select: refuse,
   showTags: refuse,
   explain: refuse,
+  checkPipe: refuse,
   subscribe: refuse,
   insert: refuse,
   insertSelect: refuse,

@@ -11,6 +11,9 @@ import type {
   StatusReport,
   JoinCaller,
   StreamDefinition,
+  StreamProgress,
+  TransferDefinition,
+  TransferProgress,
   VnodeReport,
   VnodeService,
 } from '@tdnode/contracts';
@@ -19,7 +22,7 @@ import type { AlertStore } from './alerts/alert-store.ts';
 import type { DnodeInfo } from './cluster/cluster-context.ts';
 import type { SecretCourier } from './cluster/admission.ts';
 import type { Ping } from './cluster/prober.ts';
-import type { StreamRuns } from './cluster/stream-runs.ts';
+import type { LocalRuns } from './cluster/assigned-work.ts';
 import type { MnodeConfig } from './config.ts';
 import type { BackupAge, OpenJobs } from './job-service.ts';
 import type { EarlyCheckpoint } from './sdb/early-checkpoint.ts';
@@ -61,7 +64,9 @@ export interface MnodeOptions {
    */
   readonly courier?: SecretCourier;
   /** The progress that `show streams` prints. If omitted, queries appear as never run. */
-  readonly streamRuns?: StreamRuns;
+  readonly streamRuns?: LocalRuns<StreamProgress> | undefined;
+  /** Like `streamRuns`, for sources and pipes. */
+  readonly transferRuns?: LocalRuns<TransferProgress> | undefined;
   /**
    * The dnode's cache of verified credentials, shared by all mnodes that it uses. Defaults to a
    * private cache.
@@ -103,6 +108,8 @@ export interface Mnode extends MnodeService {
    * status responses.
    */
   streams(): readonly StreamDefinition[];
+  /** Like `streams`, for sources and pipes. */
+  transfers(): readonly TransferDefinition[];
   /**
    * The alert rules and their state; undefined unless this mnode is the leader. Each leadership
    * term has its own store.

@@ -36,6 +36,7 @@ import {
   type StreamDefinition,
   type TableMeta,
   type TaggedSupertable,
+  type TransferDefinition,
   type UserMeta,
   type UserState,
   type VgroupMeta,
@@ -53,7 +54,6 @@ import { ChildTableBatcher } from './catalog/child-table-batcher.ts';
 import { vnodeConfig, type DnodeInfo } from './cluster/cluster-context.ts';
 import { ClusterWork, noOperations } from './cluster/cluster-work.ts';
 import { Cluster } from './cluster/cluster.ts';
-import { noStreamRuns } from './cluster/stream-runs.ts';
 import {
   unavailabilityOf,
   replicasLeaderFirst,
@@ -181,7 +181,8 @@ class LocalMnode implements Mnode {
       arbitratorSince: options.arbitratorSince ?? (() => undefined),
       operations,
       work: new ClusterWork(operations, () => [...sdb.state.dnodes.keys()].filter(isOnline)),
-      streamRuns: options.streamRuns ?? noStreamRuns,
+      streamRuns: options.streamRuns ?? new Map(),
+      transferRuns: options.transferRuns ?? new Map(),
       images,
       pool: options.pool,
       archiveNow: (db) => this.#leadership.jobs.archiveNow(db),
@@ -209,7 +210,12 @@ class LocalMnode implements Mnode {
 
   streams(): readonly StreamDefinition[] {
     const { cluster, dnode } = this.#context;
-    return cluster.streamsOf(dnode.id);
+    return cluster.streams.shareOf(dnode.id);
+  }
+
+  transfers(): readonly TransferDefinition[] {
+    const { cluster, dnode } = this.#context;
+    return cluster.transfers.shareOf(dnode.id);
   }
 
   /** The first version of this mnode's WAL that the archive lacks. */

@@ -2,6 +2,7 @@ export { Monitor } from './monitor.ts';
 export { readHostCounters } from './host-counters.ts';
 export type { MetricsPage } from './metrics.ts';
 export type { AlertFigures } from './alert-metrics.ts';
+export type { TransferFigures } from './transfer-metrics.ts';
 export type { MemoryReport } from './memory-report.ts';
 export { scraper } from './scrape.ts';
 export { ClusterWatch } from './events/cluster-watch.ts';

@@ -1,6 +1,6 @@
 /** Tests that the page shows the values of known sources in the text format. */
 import { silentLogger, type Logger } from '@tdnode/common';
-import type { VnodeStats } from '@tdnode/contracts';
+import { NO_TRANSFER_PROGRESS, type VnodeStats } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { StallMeter } from './stall-meter.ts';
@@ -61,6 +61,10 @@ function page(
     mnodeDamagedFiles: () => 1,
     vnodes: async () => vnodes.map((vnode) => ({ ...vnode, db: 'd' })),
     streams: async () => [{ db: 'd', table: 'r', lagMs: 1500, isFailing: true }],
+    transfers: async () => [
+      { ...NO_TRANSFER_PROGRESS, kind: 'source', db: 'd', name: 's', rejected: 2, errorAt: 5000 },
+      { ...NO_TRANSFER_PROGRESS, kind: 'pipe', db: 'd', name: 'p', status: 'failing', lagMs: 2500 },
+    ],
     backups: async () => [{ db: 'd', backupSeconds: 3600, restoreSeconds: 7 }],
     alerts: async () => ({
       rules: [{ db: 'd', alert: 'hot', firing: 2, pending: 1, failures: 3 }],
@@ -91,6 +95,10 @@ test('a vnode: role, versions, lag, sizes', async () => {
     'tdnode_alert_queue_bytes{target="ops"} 300',
     'tdnode_alert_notification_failures_total{target="ops"} 4',
     'tdnode_alert_notifications_dropped_total{target="ops"} 5',
+    'tdnode_source_rejected_total{db="d",source="s"} 2',
+    'tdnode_source_last_error_timestamp_seconds{db="d",source="s"} 5',
+    'tdnode_pipe_status{db="d",pipe="p",status="failing"} 1',
+    'tdnode_pipe_lag_seconds{db="d",pipe="p"} 2.5',
     'tdnode_logins_refused_total 7',
     'tdnode_vnode_role{vgroup="5",db="d",role="slave"} 1',
     'tdnode_vnode_lag_versions{vgroup="5",db="d"} 1',

@@ -15,6 +15,7 @@ import {
 } from 'prom-client';
 import { registerAlerts, type AlertFigures } from './alert-metrics.ts';
 import { stallBounds, type StallMeter } from './stall-meter.ts';
+import { registerTransfers, type TransferFigures } from './transfer-metrics.ts';
 import { registerMemory } from './memory-metrics.ts';
 import type { MemoryReport } from './memory-report.ts';
 import { latencyBounds, type StatementMeter } from './statement-meter.ts';
@@ -54,6 +55,8 @@ export interface MetricsSources {
   vnodes(user: string | undefined): Promise<readonly VnodeGauges[]>;
   /** Filtered like `vnodes`. */
   streams(user: string | undefined): Promise<readonly StreamGauges[]>;
+  /** Filtered like `vnodes`. */
+  transfers(user: string | undefined): Promise<readonly TransferFigures[]>;
   /** 0 on a dnode without an mnode. */
   mnodeDamagedFiles(): number;
   /** Filtered like `vnodes`; empty unless the mnode leader is here. */
@@ -148,18 +151,23 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   registerStalls(registry, sources.stalls);
   const fillVnodes = registerVnodes(registry);
   const fillStreams = registerStreams(registry);
+  const fillSources = registerTransfers(registry, 'source');
+  const fillPipes = registerTransfers(registry, 'pipe');
   const fillBackups = registerBackups(registry);
   const fillAlerts = registerAlerts(registry);
   const fillMemory = registerMemory(registry);
   return async (user) => {
-    const [vnodes, streams, backups, alerts] = await Promise.all([
+    const [vnodes, streams, transfers, backups, alerts] = await Promise.all([
       sources.vnodes(user),
       sources.streams(user),
+      sources.transfers(user),
       sources.backups(user),
       sources.alerts(user),
     ]);
     fillVnodes(vnodes);
     fillStreams(streams);
+    fillSources(transfers);
+    fillPipes(transfers);
     fillBackups(backups);
     fillAlerts(alerts);
     fillMemory(sources.memory());

@@ -6,7 +6,9 @@ export type * from './ast/admin.ts';
 export type * from './ast/alert.ts';
 export type * from './ast/feed.ts';
 export type * from './ast/operations.ts';
+export type * from './ast/source.ts';
 export type * from './ast/statement.ts';
+export * from './ast/transfer.ts';
 export { conjunctsOf, expressionsOf, mapParts, partsOf, someExpression } from './ast/map-parts.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
@@ -38,7 +40,9 @@ export { boundTableName, fillPlaceholders, placeholdersOf } from './prepared/pla
 export { printOrigin } from './printer/origin.ts';
 export { columnUses, expandedStar, type ColumnUse } from './stored/column-uses.ts';
 export {
+  describePaused,
   describeStored,
+  isTransferKind,
   parseStored,
   queryOfStored,
   type StoredKind,

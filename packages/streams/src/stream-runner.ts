@@ -112,11 +112,11 @@ export class StreamRunner {
     this.#clockOffset = options.clock.now() - options.clock.monotonic();
   }
 
-  /** Starts ticking until `close`. */
-  start(): void {
+  /** Ticks until `close`. Each tick also calls `tickOthers`, which returns whether it has work. */
+  start(tickOthers: () => boolean): void {
     this.#ticker ??= new Ticker(TICK_MS, () => {
       this.tick();
-      return this.#entries.size > 0;
+      return tickOthers() || this.#entries.size > 0;
     });
   }
 

@@ -47,6 +47,7 @@ export class Audit {
   }
 }
 
+/* oxlint-disable max-lines-per-function -- one case for each statement */
 /**
  * The audit text of a statement, or undefined if it is not audited, such as reads, writes and most
  * table DDL.
@@ -80,6 +81,10 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'dropStream':
     case 'createAlert':
     case 'dropAlert':
+    case 'createSource':
+    case 'createPipe':
+    case 'alterTransfer':
+    case 'dropTransfer':
     case 'undrop':
     case 'purge':
     case 'backup':
@@ -105,6 +110,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'syncDatabase':
     case 'flushDatabase':
     case 'checkDatabase':
+    case 'checkPipe':
     case 'show':
     case 'showCreateDatabase':
     case 'showCreateTable':

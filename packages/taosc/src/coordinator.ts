@@ -537,6 +537,7 @@ export class Coordinator implements DataService {
       case 'alterDnode':
       case 'alterTable':
       case 'alterToken':
+      case 'alterTransfer':
       case 'alterUser':
       case 'backup':
       case 'balanceDatabase':
@@ -546,6 +547,9 @@ export class Coordinator implements DataService {
       case 'createDnode':
       case 'createStable':
       case 'createTable':
+      case 'checkPipe':
+      case 'createPipe':
+      case 'createSource':
       case 'createToken':
       case 'createUser':
       case 'describe':
@@ -558,6 +562,7 @@ export class Coordinator implements DataService {
       case 'dropTable':
       case 'dropToken':
       case 'dropTopic':
+      case 'dropTransfer':
       case 'dropUser':
       case 'dropVgroup':
       case 'explainBalance':

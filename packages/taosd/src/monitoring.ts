@@ -12,10 +12,15 @@ import {
   type ResourcePool,
   type ThreadStall,
 } from '@tdnode/common';
-import { NO_STREAM_PROGRESS, type StreamProgress } from '@tdnode/contracts';
+import {
+  NO_STREAM_PROGRESS,
+  NO_TRANSFER_PROGRESS,
+  type StreamProgress,
+  type TransferProgress,
+} from '@tdnode/contracts';
 import type { Dnode, ReadinessCheck } from '@tdnode/dnode';
 import type { MetricsSource } from '@tdnode/http';
-import { Monitor, readHostCounters, scraper } from '@tdnode/monitor';
+import { Monitor, readHostCounters, scraper, type TransferFigures } from '@tdnode/monitor';
 import type { Protocols } from '@tdnode/protocols';
 import type { CertificateFiles } from '@tdnode/rpc';
 import type { StreamRunner } from '@tdnode/streams';
@@ -92,6 +97,13 @@ async function visibleTo<Item extends { readonly db: string }>(
   return items.filter(({ db }) => mayAccess(rights, { db, right: 'any' }));
 }
 
+function transferFigures(
+  { transfers = [] }: Dnode,
+  runs: ReadonlyMap<number, TransferProgress>,
+): TransferFigures[] {
+  return transfers.map((one) => ({ ...one, ...(runs.get(one.uid) ?? NO_TRANSFER_PROGRESS) }));
+}
+
 /** Creates the source of `/metrics`, which combines the counters of all HTTP threads. */
 export function metricsSource(
   { version }: Config,
@@ -105,6 +117,7 @@ export function metricsSource(
     readonly memory: MemoryGovernor;
     readonly certificates: CertificateFiles;
     readonly progress: ReadonlyMap<number, StreamProgress>;
+    readonly transferRuns: ReadonlyMap<number, TransferProgress>;
     /** Undefined if the main thread serves REST alone. */
     readonly workers: HttpWorkers | undefined;
   },
@@ -140,6 +153,7 @@ export function metricsSource(
       }));
       return visibleTo(user, all, dnode);
     },
+    transfers: (user) => visibleTo(user, transferFigures(dnode, parts.transferRuns), dnode),
     backups: (user) => visibleTo(user, dnode.backupAges, dnode),
     alerts: (user) => alertFigures(dnode, user),
     work: async () => {

@@ -1,6 +1,6 @@
 /** The REST port and the threads that serve it. */
 import { systemClock } from '@tdnode/common';
-import type { StreamProgress } from '@tdnode/contracts';
+import type { StreamProgress, TransferProgress } from '@tdnode/contracts';
 import { RestServer, type MetricsSource } from '@tdnode/http';
 import type { Protocols } from '@tdnode/protocols';
 import type { Audit, DataService } from '@tdnode/taosc';
@@ -20,6 +20,8 @@ export interface RestParts extends Omit<HttpWorkersOptions, 'metrics' | 'follow'
   readonly console: Console;
   /** The continuous queries of this dnode, by uid. */
   readonly progress: ReadonlyMap<number, StreamProgress>;
+  /** Likewise its sources and pipes. */
+  readonly transferRuns: ReadonlyMap<number, TransferProgress>;
 }
 
 /** The open REST port. */

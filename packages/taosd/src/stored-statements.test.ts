@@ -157,7 +157,7 @@ test('only a superuser restores for another owner, and others see only what they
   await run(`restore statement owner eve created 5 as ${stream}`);
   expect(await refusal(`restore statement owner root as ${topic}`, 'eve')).toContain('privilege');
   expect(await refusal(`restore statement owner bob as ${topic}`)).toBe('there is no user bob');
-  expect(await refusal('restore statement as create database x')).toContain('topic or alert');
+  expect(await refusal('restore statement as create database x')).toContain('topic, alert');
   await server.sql(`restore statement owner eve as ${topic}`, 'eve');
   const rows = [
     ['topic', 't', 'd', 'eve', 1, 'd', 'UTC', 2, clock.now(), 'd.p.y', '', topic],

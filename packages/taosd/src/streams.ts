@@ -2,7 +2,7 @@
 import { systemClock, type Config, type Logger, type ResourcePool } from '@tdnode/common';
 import type { StreamProgress } from '@tdnode/contracts';
 import type { Dnode } from '@tdnode/dnode';
-import { StreamRunner } from '@tdnode/streams';
+import { StreamRunner, type TransferRunner } from '@tdnode/streams';
 import type { DataService, MergeThreads } from '@tdnode/taosc';
 import { queryMemoryBytes } from './memory-limit.ts';
 
@@ -25,6 +25,8 @@ export function startStreams(
     readonly merges: MergeThreads;
     /** The coordinator, which writes the results. */
     readonly service: DataService;
+    /** Shares the runner's tick, whatever `isOn` returns. */
+    readonly transfers: TransferRunner;
   },
 ): StreamRunner {
   const { logger, isOn, progress, pool, merges, service } = parts;
@@ -54,6 +56,6 @@ export function startStreams(
     },
     progress,
   });
-  runner.start();
+  runner.start(() => parts.transfers.tick());
   return runner;
 }

@@ -10,7 +10,7 @@ import {
   type Logger,
   type ResourcePool,
 } from '@tdnode/common';
-import type { StreamProgress } from '@tdnode/contracts';
+import type { StreamProgress, TransferProgress } from '@tdnode/contracts';
 import { Dnode, refuseCopiedFolder, type DnodeOptions } from '@tdnode/dnode';
 import { Protocols } from '@tdnode/protocols';
 import { CertificateFiles } from '@tdnode/rpc';
@@ -38,6 +38,7 @@ import { coordinatorSettings } from './serving.ts';
 import { Settings } from './settings.ts';
 import { portError } from './startup-error.ts';
 import { startStreams } from './streams.ts';
+import { newTransfers } from './transfers.ts';
 
 /** The running services. They stop in the reverse order of their start. */
 export interface Services {
@@ -73,6 +74,7 @@ export async function startServices(
   );
   const setVariable: SetVariable = (name, value) => settings.change(name, value);
   const progress = new Map<number, StreamProgress>();
+  const transferRuns = new Map<number, TransferProgress>();
   const { dropped, lost, ...endCallbacks } = shutdownPromises();
   const passwordReset = new PasswordReset(nodeFileSystem, config.dataDir, logger);
   const certificates = new CertificateFiles(config, systemClock, logger);
@@ -88,6 +90,7 @@ export async function startServices(
     variables: () => showVariables(settings.config, systemClock.now()),
     operations: work.operations(setVariable),
     streamRuns: progress,
+    transferRuns,
     ...endCallbacks,
   });
   let streams: StreamRunner | undefined;
@@ -102,22 +105,20 @@ export async function startServices(
     const console = newConsole(config, dnode, monitor, memory);
     const parts = { config, httpThreads, dnode, monitor, memory, protocols };
     const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
-    const served = { console, service, certificates, work, isReady, progress };
+    const served = { console, service, certificates, work, isReady, progress, transferRuns };
     const rest = await startRest({ ...own, ...parts, ...served });
     await openPorts(protocols, config);
     const points = (): number => protocols.counts.points + (rest?.workerPoints() ?? 0);
     startMonitor(monitor, service, { dnode, settings }, points);
     void warnOfDefaultPassword(dnode.mnode, logger);
     const isOn = (): boolean => settings.config.stream === 1;
-    streams = startStreams(config, dnode, { logger, isOn, progress, pool, merges, service });
+    const transfers = newTransfers({ config, dnode, service, pool, logger, transferRuns });
+    streams = startStreams(config, dnode, { ...own, logger, isOn, progress, service, transfers });
     const alerts = startAlerts(config, dnode, service, logger);
     const front = [certificates, passwordReset, console, rest, protocols];
-    return {
-      dropped,
-      lost,
-      reloadCertificates: () => certificates.reload(),
-      stop: () => closeInOrder([...front, alerts, monitor, streams, merges, dnode]),
-    };
+    const back = [transfers, alerts, monitor, streams, merges, dnode];
+    const stop = (): Promise<void> => closeInOrder([...front, ...back]);
+    return { dropped, lost, reloadCertificates: () => certificates.reload(), stop };
   } catch (error) {
     passwordReset.close();
     await dnode.close();

@@ -1,7 +1,7 @@
-import { alertTargetsOf } from './alert-targets.ts';
 import { timeZoneLabel } from './dump.ts';
 import type { ConfigEntry, LoadedConfig } from './load.ts';
 import { hasFlag, parameters, type Config, type Parameter } from './parameters.ts';
+import { describeLastRemote, isRemoteParameter } from './remotes.ts';
 import { formatAmount } from './units.ts';
 
 /**
@@ -18,7 +18,7 @@ export function explainConfig(
     const { name, line } = entry;
     const head = `line ${line}: ${name}`;
     if (hasFlag(name, 'unused')) return `${head} has no effect`;
-    if (name !== 'dataDir' && name !== 'alertTarget' && lastLines.get(name) !== line)
+    if (name !== 'dataDir' && !isRemoteParameter(name) && lastLines.get(name) !== line)
       return `${head} is replaced by line ${lastLines.get(name)}`;
     return `${head} = ${shownValue(entry, config, epochMs)}`;
   });
@@ -28,10 +28,7 @@ function shownValue({ name, value }: ConfigEntry, config: Config, epochMs: numbe
   const row: Parameter = parameters[name];
   if (name === 'dataDir') return String(value);
   if (name === 'timezone') return timeZoneLabel(config.timezone, epochMs);
-  if (name === 'alertTarget') {
-    const target = alertTargetsOf({ alertTarget: String(value) }).at(-1)!;
-    return `${target.name} ${target.kind} ******`;
-  }
+  if (isRemoteParameter(name)) return describeLastRemote(name, String(value));
   if (hasFlag(name, 'secret')) return '******';
   return row.unit === undefined ? String(config[name]) : formatAmount(Number(value), row.unit);
 }

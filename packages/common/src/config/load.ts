@@ -8,16 +8,16 @@
  * - Surplus words are an error for a `strict` parameter, and otherwise a warning.
  *
  * If a name is repeated, the last valid line wins. The exceptions are `dataDir`, whose lines are
- * also returned as a list, and `alertTarget`, whose lines accumulate.
+ * also returned as a list, and remotes (remotes.ts), whose lines accumulate.
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '../text/decode.ts';
-import { isTargetName } from './alert-targets.ts';
 import type { HostDefaults } from './host.ts';
 import { splitLine, splitPlainLine, type ConfigLine } from './line.ts';
 import { nearestName } from './nearest-name.ts';
 import type { Config, ParameterName } from './parameters.ts';
 import { hasFlag, parameterNames, parameters } from './parameters.ts';
 import { readValue, type Finding, type Reading } from './read-value.ts';
+import { isRemoteName, isRemoteParameter } from './remotes.ts';
 
 /** A warning or error about one line. */
 export interface ConfigProblem extends Finding {
@@ -160,8 +160,9 @@ function quotable(
   known: ParameterName | undefined,
 ): Pick<ConfigProblem, 'name' | 'value'> {
   const [first = ''] = words;
-  // An alert target begins with its name, unless the URL is misplaced.
-  if (known === 'alertTarget') return { name, value: isTargetName(first) ? first : '' };
+  // A remote begins with its name, unless the URL is misplaced.
+  if (known !== undefined && isRemoteParameter(known))
+    return { name, value: isRemoteName(first) ? first : '' };
   if (known !== undefined) return { name, value: hasFlag(known, 'secret') ? '' : words.join(' ') };
   const word = keyOf(name);
   const isMistyped = nearestName(word, parameterNames) !== undefined;

@@ -22,6 +22,7 @@ import { feedParameters } from './table/feed.ts';
 import { clusterParameters } from './table/cluster.ts';
 import { logParameters } from './table/log.ts';
 import { serviceParameters } from './table/service.ts';
+import { transferParameters } from './table/transfers.ts';
 import type { NumberParameter } from './table/row.ts';
 
 export type { NumberParameter, Parameter, TextParameter } from './table/row.ts';
@@ -34,6 +35,7 @@ export const parameters = {
   ...backupParameters,
   ...feedParameters,
   ...alertParameters,
+  ...transferParameters,
 } as const;
 
 /** The name of a parameter. */

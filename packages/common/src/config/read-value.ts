@@ -1,10 +1,10 @@
 /** Reads the words after a parameter's name as its value. No word is dropped without a finding. */
 import { hasInvalidBytes } from '../text/decode.ts';
 import { isoZone } from '../time/zone.ts';
-import { withAlertTarget } from './alert-targets.ts';
 import type { ConfigLine } from './line.ts';
 import type { NumberParameter, Parameter, ParameterName, TextParameter } from './parameters.ts';
 import { hasFlag, parameters } from './parameters.ts';
+import { isRemoteParameter, withRemote } from './remotes.ts';
 import { convert, isDuration, unitsLike } from './units.ts';
 
 /** What is wrong with a line. An error keeps the server from starting. */
@@ -42,9 +42,10 @@ export function readValue(name: ParameterName, line: ConfigLine, before: string 
   const row: Parameter = parameters[name];
   // Where a value has several parts, they may be quoted together, as a container's variables are.
   const parts = line.words.join(' ').trim().split(/\s+/u);
-  if (name === 'alertTarget') {
-    const outcome = withAlertTarget(String(before), line.words.length === 1 ? parts : line.words);
-    return 'problem' in outcome ? error(outcome.problem) : { value: outcome.alertTarget };
+  if (isRemoteParameter(name)) {
+    const words = line.words.length === 1 ? parts : line.words;
+    const outcome = withRemote(name, String(before), { ...line, words });
+    return 'problem' in outcome ? error(outcome.problem) : outcome;
   }
   if (hasFlag(name, 'fixed'))
     return warning('is fixed at build time and cannot be set, the line is ignored');

@@ -8,6 +8,7 @@ import { dropRecords } from './drops.ts';
 import { jobRecords } from './jobs.ts';
 import { feedRecords } from './feed.ts';
 import { streamRecords } from './streams.ts';
+import { transferRecords } from './transfers.ts';
 import { userRecords } from './users.ts';
 import { vgroupRecords } from './vgroups.ts';
 
@@ -23,6 +24,7 @@ export const sdbRecord = withOwnLevel(
     ...streamRecords,
     ...feedRecords,
     ...alertRecords,
+    ...transferRecords,
   }),
 );
 export type SdbRecord = TypeOf<typeof sdbRecord>;

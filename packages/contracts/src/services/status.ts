@@ -20,6 +20,7 @@ import { Level } from '../levels.ts';
 import { DNODES_MAX } from '../limits.ts';
 import { checkedByte, endPoint } from '../values.ts';
 import { streamDefinitions, streamsReport } from './streams.ts';
+import { assignedTransfers, transfersReport } from './transfers.ts';
 import { dnodeAddress, vnodeConfig } from './vnode-config.ts';
 import { vnodeReport } from './vnode-state.ts';
 
@@ -80,6 +81,7 @@ const report = struct({
   vnodes: list(vnodeReport, MAX_VNODES),
   /** Omitted if it neither runs nor accepts continuous queries. */
   streams: optional(streamsReport),
+  transfers: advisory(Level.declaredCalls, transfersReport),
 });
 export type StatusReport = TypeOf<typeof report>;
 
@@ -111,6 +113,8 @@ const response = union({
      */
     streams: optional(streamDefinitions),
     backup: advisory(Level.declaredCalls, backupParameters),
+    /** Like `streams`, for sources and pipes. */
+    transfers: advisory(Level.declaredCalls, assignedTransfers),
     /** The cluster's committed feature level. */
     featureLevel: trailing(count),
   }),

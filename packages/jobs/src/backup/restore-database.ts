@@ -35,7 +35,7 @@ import {
   type SchemaState,
   type StoredEntry,
 } from '@tdnode/mnode';
-import { describeStored } from '@tdnode/sql';
+import { describePaused, describeStored, isTransferKind } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
 import {
   placeVgroups,
@@ -160,10 +160,9 @@ export class DatabaseRestore {
     for (const [vgId] of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
     const places = placeVgroups(this.#context, used.length, this.#copies);
     const positions = uidPositions(selection, this.#isUpgraded);
-    const { vgroups, firstUid } = await building.reserve(
-      places,
-      ([...positions.values()].at(-1) ?? -1) + 1,
-    );
+    let uids = ([...positions.values()].at(-1) ?? -1) + 1;
+    for (const uid of point.db.transfers.keys()) positions.set(uid, uids++);
+    const { vgroups, firstUid } = await building.reserve(places, uids);
     for (const [uid, position] of positions) this.#uids.set(uid, firstUid + position);
     for (const schema of selection.schemas)
       this.#schemas.set(schema, { ...schema, uid: this.#uids.get(schema.uid)! });
@@ -301,6 +300,8 @@ export class DatabaseRestore {
     const obstacleTo = (entry: StoredEntry): string | undefined => {
       if (!this.#replacesOriginal) return 'it may name the old database';
       if (taken.has(describeStored(entry))) return 'its name is taken';
+      if (isTransferKind(entry.kind) && !this.#isUpgraded)
+        return `it needs feature level ${Level.declaredCalls}`;
       return entry.sourceUid && !this.#uids.has(entry.sourceUid)
         ? 'its table was dropped'
         : undefined;
@@ -311,7 +312,10 @@ export class DatabaseRestore {
     }));
   }
 
-  /** Topics are among the records of `#feed`. Alert rules start without series. */
+  /**
+   * Topics are among the records of `#feed`. Alert rules start without series. Sources and pipes are
+   * paused, because their originals may still be using the same broker or target.
+   */
   #statementRecords(): SdbRecord[] {
     const { point, name: db } = this.#order;
     return this.#statements().flatMap((entry): SdbRecord[] => {
@@ -321,6 +325,15 @@ export class DatabaseRestore {
       if (obstacle !== undefined || kind === 'topic') return [];
       if (kind === 'stream')
         return streamRecords(db, { ...point.db.streams.get(uid)!, uid: this.#uids.get(uid)! });
+      if (isTransferKind(kind)) {
+        this.remarks.push(describePaused(entry));
+        const transfer = {
+          ...point.db.transfers.get(uid)!,
+          uid: this.#uids.get(uid)!,
+          isPaused: true,
+        };
+        return [{ kind: 'putTransfer', db, transfer }];
+      }
       const rule = { ...point.db.alerts.get(name)!, uid: this.#context.sdb.version + 1 };
       return [{ kind: 'putAlert', db, rule }];
     });

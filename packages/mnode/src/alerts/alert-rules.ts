@@ -19,6 +19,7 @@ import { commit, requireDb, requireUser, stateOf, type Context } from '../contex
 import type { DbState } from '../sdb/db-state.ts';
 import { findAlert } from '../sdb/state.ts';
 import { newStored } from '../stored/new-stored.ts';
+import { requireRemote } from '../stored/remotes.ts';
 
 /** Size limit of the labels or the values of one series (one label set in a rule's result). */
 export const ALERT_TEXT_BYTES = 16_000;
@@ -53,8 +54,9 @@ export async function createAlert(
     ...newStored(context, statement, session, text),
     intervalMs: durationMsOf('every', every, INTERVAL_MIN_MS),
     forMs: pendingFor === undefined ? 0 : durationMsOf('for', pendingFor, 0),
-    targets: knownTargets(context, statement.targets),
+    targets: [...new Set(statement.targets)],
   };
+  for (const target of rule.targets) requireRemote(context, 'alertTarget', target);
   await commit(context, [{ kind: 'putAlert', db: db.name, rule }]);
   return done;
 }
@@ -105,15 +107,5 @@ function durationMsOf(clause: string, duration: DurationLiteral, minMs: number):
   throw invalidOperation(
     'invalid alert duration',
     `${clause} ${printExpression(duration)}: expected ${minMs / 1000}s to 365d in whole milliseconds, not months or years`,
-  );
-}
-
-function knownTargets({ config }: Context, names: readonly string[]): string[] {
-  const unknown = names.find((name) => !config.alertTargets.includes(name));
-  if (unknown === undefined) return [...new Set(names)];
-  const known = config.alertTargets.join(', ') || 'none';
-  throw invalidOperation(
-    'unknown alert target',
-    `taos.cfg of the mnode leader has no alertTarget ${unknown}; it has ${known}`,
   );
 }

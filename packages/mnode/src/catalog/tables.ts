@@ -20,7 +20,8 @@ import { vgroupsFullError, placeTables } from './place.ts';
 import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
 import { checkTableOptions, checkTimestampTags, setComment } from './table-options.ts';
 
-const NAME_BYTES_MAX = 192;
+/** The longest name of a table. */
+export const NAME_BYTES_MAX = 192;
 /** A supertable belongs to no single vgroup. */
 const SUPERTABLE_VGID = 0 as VgId;
 

@@ -6,23 +6,27 @@
 import { BoundedCache, nextIncarnation, errorMessageOf } from '@tdnode/common';
 import {
   streamsHash,
+  transfersHash,
   type DnodeState,
   type StatusResponse,
   type StatusReport,
   type StreamDefinition,
+  type StreamProgress,
+  type TransferDefinition,
+  type TransferProgress,
 } from '@tdnode/contracts';
 import { BalanceRunner } from '../balance/runner.ts';
-import { mnodeReplicaId } from '../sdb/state.ts';
+import { mnodeReplicaId, transferDefinitions } from '../sdb/state.ts';
 import { dnodeList, mnodeList, repairCommands } from './status-response.ts';
 import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
 import { AdmissionController } from './admission.ts';
+import { AssignedWork } from './assigned-work.ts';
 import { JoiningMnodes } from './joining-mnodes.ts';
 import { LevelGate } from './level-gate.ts';
 import { Liveness } from './liveness.ts';
 import { obstacleToExpiry, type Obstacle } from './obstacles.ts';
 import { Prober } from './prober.ts';
-import { runnerOf, streamDefinitions } from './stream-assignment.ts';
-import { ReportedRuns } from './stream-runs.ts';
+import { streamDefinitions } from './stream-assignment.ts';
 import {
   MNODE_VGID,
   unavailabilityOf,
@@ -37,7 +41,8 @@ export class Cluster implements ClusterView {
   readonly self: number;
   readonly admission: AdmissionController;
   readonly joiningMnodes: JoiningMnodes;
-  readonly streamRuns = new ReportedRuns();
+  readonly streams: AssignedWork<StreamDefinition, StreamProgress>;
+  readonly transfers: AssignedWork<TransferDefinition, TransferProgress>;
   /**
    * Ids of the vgroups that this leader is about to add. Their vnodes are opened before the sdb
    * lists them, and must not be dropped as unknown meanwhile.
@@ -71,6 +76,8 @@ export class Cluster implements ClusterView {
     this.#leaderSince = clock.monotonic();
     this.liveness.putSelf(dnode.id, dnode.cores, this.#leaderSince);
     this.joiningMnodes = new JoiningMnodes(context, this.liveness);
+    this.streams = new AssignedWork(this, () => streamDefinitions(this.state), streamsHash);
+    this.transfers = new AssignedWork(this, () => transferDefinitions(this.state), transfersHash);
     this.#runner = new BalanceRunner(context, this);
     this.#levelGate = new LevelGate(context, this);
     const { sdb, logger, courier } = context;
@@ -92,7 +99,8 @@ export class Cluster implements ClusterView {
     this.liveness.putSelf(dnode.id, dnode.cores, this.#leaderSince);
     this.#lastLogged.clear();
     this.#awaitingReplacement.clear();
-    this.streamRuns.clear();
+    this.streams.clear();
+    this.transfers.clear();
     this.#runner.reset();
     this.admission.begin();
   }
@@ -143,6 +151,8 @@ export class Cluster implements ClusterView {
     const commands = repairCommands(this, dnode.id, report, ({ db, vgroup }) =>
       vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas),
     );
+    const streams = this.streams.onReport(dnode.id, report.streams);
+    const transfers = this.transfers.onReport(dnode.id, report.transfers);
     return {
       kind: 'welcome',
       dnodeId: dnode.id,
@@ -151,39 +161,18 @@ export class Cluster implements ClusterView {
       mnodes: mnodeList(this),
       mnodeId: this.#mnodeIdOf(dnode.id),
       commands: report.dnodeId === 0 ? [] : commands,
-      ...this.#newStreams(dnode.id, report),
+      ...(streams && { streams }),
+      ...(transfers && { transfers }),
       backup: this.#context.config.backup.parameters,
       featureLevel,
     };
   }
 
   /**
-   * Returns the dnode's continuous queries for the response, if they differ from those that it
-   * runs.
-   */
-  #newStreams(
-    dnodeId: number,
-    { streams: reported }: StatusReport,
-  ): { readonly streams?: readonly StreamDefinition[] } {
-    if (reported === undefined) return {};
-    this.streamRuns.note(dnodeId, reported);
-    const streams = this.streamsOf(dnodeId);
-    return streamsHash(streams) === reported.hash ? {} : { streams };
-  }
-
-  /** The continuous queries that a dnode runs. */
-  streamsOf(dnodeId: number): StreamDefinition[] {
-    const streams = streamDefinitions(this.state);
-    if (streams.length === 0) return streams;
-    const runners = this.streamRunners();
-    return streams.filter(({ uid }) => runnerOf(uid, runners) === dnodeId);
-  }
-
-  /**
-   * Returns the dnodes that run continuous queries: all that are online and not being dropped. A
+   * Returns the dnodes that run background work: all that are online and not being dropped. A
    * new leader assumes that dnodes are online until their reports are due.
    */
-  streamRunners(): readonly number[] {
+  runners(): readonly number[] {
     const { isAwaitingReports } = this;
     const isRunning = (id: number): boolean => {
       const { isOnline, hasReported } = this.liveness.of(id);

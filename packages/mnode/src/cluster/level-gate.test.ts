@@ -47,7 +47,14 @@ test('leaving the level of 0.2.0 gives root the continuous queries of dropped us
     ['ann', 'dropped', NO_STREAM_OWNER].map((user, uid) => [uid, { ...stream, uid, user }]),
   );
   const schemaByUid = new Map([...streams.keys()].map((uid) => [uid, { name: `r${uid}` }]));
-  const db = { name: 'd', streams, schemaByUid, feed: emptyFeed(), alerts: new Map() };
+  const db = {
+    name: 'd',
+    streams,
+    schemaByUid,
+    feed: emptyFeed(),
+    alerts: new Map(),
+    transfers: new Map(),
+  };
   state.dbs.set('d', db as unknown as DbState);
   const liveness = new Liveness({ parameters: defaultParameters, version: '2.1.2.0' });
   const sdb = { state, propose } as unknown as Sdb;

@@ -1,6 +1,6 @@
 /**
  * Moves dropped databases off a dnode that is being dropped. Such a database is opened as a carrier:
- * under a name that no statement can use, and without its grants, readers and alert rules. The balancer
+ * under a name that no statement can use, and without its grants, readers and stored statements. The balancer
  * moves its vnodes like any others. Then it is closed, and its entry gets the new placement. No undrop
  * or purge may run meanwhile.
  */
@@ -23,6 +23,7 @@ const LEFT_OUT: ReadonlySet<SdbRecord['kind']> = new Set([
   'putTopic',
   'putOffsets',
   'putAlert',
+  'putTransfer',
 ]);
 
 /** Opens a dropped database. Throws if too few of its copies can be opened. */

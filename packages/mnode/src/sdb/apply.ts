@@ -157,6 +157,12 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   changeAlertSeries: applyAlertRecord,
   queueAlertMessage: applyAlertRecord,
   trimAlertMessages: applyAlertRecord,
+
+  putTransfer: inDb((db, { transfer }, state) => {
+    db.transfers.set(transfer.uid, transfer);
+    state.nextUid = Math.max(state.nextUid, transfer.uid + 1);
+  }),
+  dropTransfer: inDb((db, { uid }) => void db.transfers.delete(uid)),
 };
 
 function putJob({ jobs }: SdbState, { job }: RecordOf<'putJob'>): void {

@@ -6,6 +6,7 @@ import type {
   Move,
   SupertableKeep,
   StreamState,
+  TransferState,
   VgroupMarks,
 } from '@tdnode/contracts';
 import { emptyFeed, type FeedState } from './feed-state.ts';
@@ -103,6 +104,8 @@ export interface DbState {
   readonly feed: FeedState;
   /** By name. */
   readonly alerts: Map<string, AlertRule>;
+  /** The sources that write it and the pipes that read it, by uid. */
+  readonly transfers: Map<number, TransferState>;
   /**
    * The dropped objects that can be undropped, by id, oldest first. A table's id is its uid. A
    * vgroup that was closed with its last table, below feature level 36, has its negated vgId.
@@ -136,6 +139,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     streams: new Map(),
     feed: emptyFeed(),
     alerts: new Map(),
+    transfers: new Map(),
     dropped: new Map(),
   };
 }

@@ -26,6 +26,11 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
     ...[...db.streams.values()].flatMap((stream) => streamRecords(name, stream)),
     ...feedRecords(name, db.feed),
     ...Array.from(db.alerts.values(), (rule) => ({ kind: 'putAlert' as const, db: name, rule })),
+    ...Array.from(db.transfers.values(), (transfer) => ({
+      kind: 'putTransfer' as const,
+      db: name,
+      transfer,
+    })),
     ...Array.from(db.dropped.values(), (dropped) => ({
       kind: 'putDropped' as const,
       db: name,

@@ -28,7 +28,7 @@ import {
   streamRecords,
   vgroupRecords,
 } from './definitions.ts';
-import { findAlert, findTopic, type SdbState } from './state.ts';
+import { findAlert, findTopic, findTransfer, type SdbState } from './state.ts';
 import { encodeTableRows, entryOf, visitTableRows, type TableEntry } from './table-rows.ts';
 
 /** The type of `applyRecord`, which is passed in as an argument. */
@@ -199,16 +199,18 @@ export function childName(child: string, supertable: string, newSupertable: stri
   return newSupertable === supertable ? child : `${newSupertable}_${child}`;
 }
 
-/**
- * Continuous queries, topics and alert rules are restored only under the old name, because their
- * SQL may name the database.
- */
+/** Stored statements are restored only under the old name, because their SQL may name the database. */
 function undropDatabase(state: SdbState, entry: Dropped, name: string, apply: Apply): void {
   for (const record of recordsOf(entry, name)) {
-    if (['putStream', 'putTopic', 'putAlert'].includes(record.kind) && name !== entry.name)
+    if (
+      ['putStream', 'putTopic', 'putAlert', 'putTransfer'].includes(record.kind) &&
+      name !== entry.name
+    )
       continue;
     if (record.kind === 'putAlert' && findAlert(state, record.rule.name) !== undefined) continue;
     if (record.kind === 'putTopic' && findTopic(state, record.topic.name) !== undefined) continue;
+    if (record.kind === 'putTransfer' && findTransfer(state, record.transfer) !== undefined)
+      continue;
     if (record.kind !== 'setGrants') {
       apply(state, record);
       continue;

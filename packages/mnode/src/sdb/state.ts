@@ -12,6 +12,8 @@ import {
   type MnodeState,
   type SkippedIds,
   type StoredJob,
+  type TransferDefinition,
+  type TransferState,
   type UserState,
 } from '@tdnode/contracts';
 import type { AlertState } from './alert-state.ts';
@@ -105,4 +107,20 @@ export function findAlert(
     if (rule !== undefined) return { db, rule };
   }
   return undefined;
+}
+
+/** All sources and pipes of the cluster. */
+export function transferDefinitions({ dbs, clusterId }: SdbState): TransferDefinition[] {
+  const definitions: TransferDefinition[] = [];
+  for (const { name: db, transfers } of dbs.values())
+    for (const transfer of transfers.values()) definitions.push({ ...transfer, db, clusterId });
+  return definitions;
+}
+
+/** The source or pipe of this name, in any database. */
+export function findTransfer(
+  state: SdbState,
+  { kind, name }: Pick<TransferState, 'kind' | 'name'>,
+): TransferDefinition | undefined {
+  return transferDefinitions(state).find((one) => one.kind === kind && one.name === name);
 }

@@ -1,11 +1,12 @@
 /**
- * Continuous queries, topics and alert rules in one form. Their records differ, since those are
- * released. Listings, schema changes, restores and dumps know only the entries of this file.
+ * Continuous queries, topics, alert rules, sources and pipes in one form, although their records
+ * differ. Listings, schema changes, restores and dumps know only the entries of this file.
  */
 import type { Access } from '@tdnode/common';
 import { sessionOfStored, type StoredStatement, type StreamState } from '@tdnode/contracts';
 import {
   accessesOf,
+  isTransferKind,
   parseStored,
   printStreamHead,
   printTableName,
@@ -30,7 +31,7 @@ export interface StoredEntry extends StoredStatement {
 
 /** The stored statements of one database. */
 export function storedIn(db: DbState): StoredEntry[] {
-  const { name, streams, feed, alerts } = db;
+  const { name, streams, feed, alerts, transfers } = db;
   return [
     ...Array.from(streams.values(), (stream) => entryOfStream(db, stream)),
     ...Array.from(feed.topics.values(), ({ definition }) => ({
@@ -40,6 +41,7 @@ export function storedIn(db: DbState): StoredEntry[] {
       sessionDb: name,
     })),
     ...Array.from(alerts.values(), (rule) => ({ ...rule, kind: 'alert' as const, db: name })),
+    ...Array.from(transfers.values(), (transfer) => ({ ...transfer, db: name })),
   ];
 }
 
@@ -57,9 +59,12 @@ function entryOfStream(db: DbState, stream: StreamState): StoredEntry {
   return { ...stream, kind: 'stream', name, db: db.name, sessionDb: stream.db, dialect, sql };
 }
 
-/** The rights that the owner needs at every run. A topic runs with those of its readers. */
+/**
+ * The rights that the owner needs at every run. A topic runs with those of its readers, and a
+ * transfer belongs to a superuser.
+ */
 export function accessesOfStored(entry: StoredEntry): readonly Access[] {
-  if (entry.kind === 'topic') return [];
+  if (entry.kind === 'topic' || isTransferKind(entry.kind)) return [];
   const statement = parseStored(entry);
   const runs = statement.kind === 'createStream' ? statement : queryOfStored(statement)!;
   return accessesOf(runs, sessionOfStored(entry).db);

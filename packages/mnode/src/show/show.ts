@@ -7,6 +7,7 @@ import type { Context } from '../context.ts';
 import { showConsumers, showSubscriptions, showTopics } from '../feed/show-feed.ts';
 import type { Leadership } from '../leadership.ts';
 import { showStatements } from '../stored/show-statements.ts';
+import { showTransfers } from '../transfers/show-transfers.ts';
 import { showClusterDnodes, showClusterVnodes } from './cluster-overview.ts';
 import { showDatabases } from './databases.ts';
 import { showDropped } from './dropped.ts';
@@ -73,6 +74,8 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   alerts: (context, _statement, session, { alerts }) => showAlerts(context, session, alerts),
   'alert states': (context, _statement, session, { alerts }) =>
     showAlertStates(context, session, alerts),
+  sources: (context, _statement, session) => showTransfers(context, session, 'source'),
+  pipes: (context, _statement, session) => showTransfers(context, session, 'pipe'),
   backups: (_context, _statement, session, { jobs }) => jobs.showBackups(session),
   jobs: (_context, { argument }, session, { jobs }) => jobs.show(argument?.text, session),
   topics: forUser(showTopics),

@@ -12,7 +12,7 @@ import {
   type StreamProgress,
 } from '@tdnode/contracts';
 import { printTableName } from '@tdnode/sql';
-import { runnerOf, streamDefinitions } from '../cluster/stream-assignment.ts';
+import { streamDefinitions } from '../cluster/stream-assignment.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
 import { bigint, int, rowsResult, text, time } from './rows.ts';
 
@@ -93,17 +93,14 @@ function listStreams(context: Context, session: Session): ListedStream[] {
   requireSuperRight(context, session);
   const { streamRuns, dnode, cluster } = context;
   const state = stateOf(context);
-  const runners = cluster.streamRunners();
   return streamDefinitions(state).map((definition) => {
     const { uid, db, table } = definition;
-    const runner = runnerOf(uid, runners) ?? dnode.id;
-    const progress =
-      runner === dnode.id ? streamRuns.get(uid) : cluster.streamRuns.progressOf(uid, runner);
+    const { dnodeId, progress } = cluster.streams.locate(uid, streamRuns);
     return {
       ...definition,
       ...(progress ?? NO_STREAM_PROGRESS),
       table: printTableName({ db, name: table }),
-      endPoint: state.dnodes.get(runner)?.endPoint ?? dnode.endPoint,
+      endPoint: state.dnodes.get(dnodeId)?.endPoint ?? dnode.endPoint,
     };
   });
 }

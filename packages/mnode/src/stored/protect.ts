@@ -1,10 +1,22 @@
 import { invalidOperation, type Column } from '@tdnode/common';
 import { NO_STREAM_OWNER, type Session, type TableMeta } from '@tdnode/contracts';
-import { describeStored, printName, printTableName, type ColumnUse } from '@tdnode/sql';
+import {
+  describeStored,
+  isTransferKind,
+  printName,
+  printTableName,
+  type ColumnUse,
+  type StoredKind,
+} from '@tdnode/sql';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import { storedStatements } from '../sdb/stored-statements.ts';
 import { Needs, type Need } from './needs.ts';
 import { mayList } from './show-statements.ts';
+
+const KIND_NAMES: Partial<Record<StoredKind, string>> = {
+  stream: 'a continuous query',
+  alert: 'an alert rule',
+};
 
 /** A column or tag that is dropped or, with `newName`, renamed. */
 export interface Removal {
@@ -14,7 +26,7 @@ export interface Removal {
 
 /**
  * Throws TSC_INVALID_OPERATION, naming the stored statements, if the removal would change what a
- * name in one of them stands for.
+ * name in one of them stands for. Sources and pipes follow every change.
  */
 export function protectStored(
   context: Context,
@@ -25,7 +37,7 @@ export function protectStored(
   const state = stateOf(context);
   const user = requireUser(context, session.user);
   const all = storedStatements(state)
-    .filter((entry) => entry.user !== NO_STREAM_OWNER)
+    .filter((entry) => entry.user !== NO_STREAM_OWNER && !isTransferKind(entry.kind))
     .map((entry) => new Needs(state, entry));
   const tables = affectedTables(all, table, removal);
   const conflicts = all.flatMap((needs) => {
@@ -40,9 +52,7 @@ export function protectStored(
   );
   // Some clients show no detail, so the message names the first.
   const { entry } = conflicts[0]!.needs;
-  const kind = { stream: 'a continuous query', topic: 'a topic', alert: 'an alert rule' }[
-    entry.kind
-  ];
+  const kind = KIND_NAMES[entry.kind] ?? `a ${entry.kind}`;
   throw invalidOperation(
     `name is used by ${kind}${mayList(user, entry) ? `: ${entry.name}` : ''}`,
     `${reasons.join('; ')}. Copy the text from show statements, drop the statement, alter the table, and create it again`,

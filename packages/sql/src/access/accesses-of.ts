@@ -115,12 +115,16 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'alterDnode':
     case 'alterLocal':
     case 'alterToken':
+    case 'alterTransfer':
     case 'alterUser':
     case 'backup':
     case 'balanceDatabase':
+    case 'checkPipe':
     case 'createAccount':
     case 'createAlert':
     case 'createDnode':
+    case 'createPipe':
+    case 'createSource':
     case 'createToken':
     case 'createUser':
     case 'dropAccount':
@@ -130,6 +134,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'dropStream':
     case 'dropToken':
     case 'dropTopic':
+    case 'dropTransfer':
     case 'dropUser':
     case 'dropVgroup':
     case 'grant':

@@ -5,6 +5,7 @@ import type { OperationStatement } from './operations.ts';
 import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 import type * as table from './table.ts';
+import type { TransferStatement } from './transfer.ts';
 
 /**
  * Any statement, as a union by `kind`. Nodes are plain and readonly, carry their span, and hold
@@ -19,6 +20,7 @@ export type Statement =
   | OperationStatement
   | FeedStatement
   | AlertStatement
+  | TransferStatement
   | admin.Explain
   | admin.InsertSelect
   | admin.Delete;
@@ -79,8 +81,8 @@ export interface InsertStatement extends Span {
 /** `kind` of a statement. */
 export type StatementKind = Statement['kind'];
 
-/** Creates a continuous query, a topic or an alert rule. */
+/** Creates a continuous query, a topic, an alert rule, a source or a pipe. */
 export type CreateStored = Extract<
   Statement,
-  { kind: 'createStream' | 'createTopic' | 'createAlert' }
+  { kind: 'createStream' | 'createTopic' | 'createAlert' | 'createSource' | 'createPipe' }
 >;

@@ -37,6 +37,8 @@ const unreserved = [
   'consumers',
   'dropped',
   'jobs',
+  'pipes',
+  'sources',
   'statements',
   'subscriptions',
   'tokens',
@@ -51,7 +53,7 @@ type ShowStatement =
   | ast.ShowCreateTable
   | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | user | tags | (name '.')? 'comments' | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
+/** show ::= 'show' (create | user | tags | (name '.')? 'comments' | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | 'sources' | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');

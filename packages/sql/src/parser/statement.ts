@@ -21,8 +21,10 @@ import { expectedStatement } from './other-dialects.ts';
 import { parseGrant, parseRevoke } from './rights.ts';
 import { parseSelectStatement } from './select.ts';
 import { parseShow } from './show.ts';
+import { parseCreateSource } from './source.ts';
 import * as table from './table.ts';
 import * as token from './token.ts';
+import * as transfer from './transfer.ts';
 import * as user from './user.ts';
 
 /**
@@ -62,7 +64,7 @@ function parseWhole(cursor: Cursor, sql: string): Statement {
   return statement;
 }
 
-/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | flush | compact | explain | delete | grant | revoke | subscribe | restoreStatement | operation */
+/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | flush | compact | explain | delete | grant | revoke | subscribe | alterTransfer | restoreStatement | operation */
 function parseOne(cursor: Cursor): Statement {
   switch (cursor.kind) {
     case Keyword.select:
@@ -91,6 +93,10 @@ function parseOne(cursor: Cursor): Statement {
       return parseExplain(cursor);
     default:
       if (cursor.atWord('with')) return parseSelectStatement(cursor);
+      if (cursor.atWord('pause') || cursor.atWord('resume'))
+        return transfer.parseAlterTransfer(cursor);
+      if (cursor.atWord('check') && cursor.peek().word === 'pipe')
+        return transfer.parseCheckPipe(cursor);
       if (cursor.atWord('check')) return database.parseCheckDatabase(cursor);
       if (cursor.atWord('flush')) return database.parseFlushDatabase(cursor);
       if (cursor.atWord('compact')) return cluster.parseCompact(cursor);
@@ -115,20 +121,26 @@ function parseRestoreStatement(cursor: Cursor): CreateStored {
   const { start } = cursor;
   const statement = cursor.atKeyword('create') ? parseCreate(cursor) : undefined;
   if (statement === undefined || !isCreateStored(statement))
-    return cursor.failAt(start, 'the create statement of a continuous query, topic or alert');
+    return cursor.failAt(
+      start,
+      'the create statement of a continuous query, topic, alert, source or pipe',
+    );
   return { ...statement, origin: { owner, created } };
 }
 
-/** Whether the cluster keeps the statement's query. */
+/** Whether the cluster keeps the statement. */
 export function isCreateStored(statement: Statement): statement is CreateStored {
-  const { kind } = statement;
-  return kind === 'createStream' || kind === 'createTopic' || kind === 'createAlert';
+  return ['createStream', 'createTopic', 'createAlert', 'createSource', 'createPipe'].includes(
+    statement.kind,
+  );
 }
 
-/** create ::= 'create' (table | stable | database | topic | stream | alert | user | account | dnode | token) */
+/** create ::= 'create' (table | stable | database | topic | stream | alert | source | pipe | user | account | dnode | token) */
 function parseCreate(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
+  if (cursor.optionalWord('source')) return parseCreateSource(cursor, start);
+  if (cursor.optionalWord('pipe')) return transfer.parseCreatePipe(cursor, start);
   const { kind } = cursor;
   const isToken = cursor.atWord('token');
   const isAlert = cursor.atWord('alert');
@@ -190,10 +202,12 @@ function parseAlter(cursor: Cursor): Statement {
   }
 }
 
-/** drop ::= 'drop' (table | stable | database | topic | consumer | stream | alert | user | account | dnode | vgroup | token) */
+/** drop ::= 'drop' (table | stable | database | topic | consumer | stream | alert | source | pipe | user | account | dnode | vgroup | token) */
 function parseDrop(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
+  const what = transfer.optionalTransferKind(cursor);
+  if (what !== undefined) return transfer.parseDropTransfer(cursor, start, what);
   const { kind } = cursor;
   const isVgroup = cursor.atWord('vgroup');
   const isGroup = cursor.atWord('consumer');

@@ -10,6 +10,7 @@ import { printName, printTableName } from './name.ts';
 import { printOperation } from './operations.ts';
 import { printSelect } from './select.ts';
 import { printTableStatement } from './table.ts';
+import { printTransferStatement } from './transfer.ts';
 
 /* oxlint-disable max-lines-per-function -- one case for each statement */
 /** A statement as SQL; `insert` cannot be printed, because its tree does not hold its rows. */
@@ -62,6 +63,12 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'createAlert':
     case 'dropAlert':
       return printAlertStatement(statement);
+    case 'createSource':
+    case 'createPipe':
+    case 'alterTransfer':
+    case 'dropTransfer':
+    case 'checkPipe':
+      return printTransferStatement(statement);
     case 'alterAccount':
     case 'alterDnode':
     case 'alterLocal':

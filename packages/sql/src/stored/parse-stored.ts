@@ -1,18 +1,32 @@
-/** Reads the `create` statements of continuous queries, topics and alert rules in one way. */
+/** Reads the `create` statements that the cluster keeps in one way. */
 import { invalidOperation, type SqlDialect } from '@tdnode/common';
 import type { SelectStatement } from '../ast/query.ts';
 import type { CreateStored } from '../ast/statement.ts';
+import type { TransferKind } from '../ast/transfer.ts';
 import { isCreateStored, parseStatement } from '../parser/statement.ts';
+import { printName } from '../printer/name.ts';
 
 /** The kinds of stored statements, as `drop` names them. */
-export type StoredKind = 'stream' | 'topic' | 'alert';
+export type StoredKind = 'stream' | 'topic' | 'alert' | TransferKind;
 
-/** Names a stored statement in a message, such as `topic north`. */
-export function describeStored(stored: {
+/** Whether it is a source or a pipe. */
+export function isTransferKind(kind: StoredKind): kind is TransferKind {
+  return kind === 'source' || kind === 'pipe';
+}
+
+interface StoredName {
   readonly kind: StoredKind;
   readonly name: string;
-}): string {
+}
+
+/** Names a stored statement in a message, such as `topic north`. */
+export function describeStored(stored: StoredName): string {
   return `${stored.kind === 'stream' ? 'continuous query' : stored.kind} ${stored.name}`;
+}
+
+/** Tells the user how to start a restored source or pipe. */
+export function describePaused({ kind, name }: StoredName): string {
+  return `${kind} ${name} is paused until you run: resume ${kind} ${printName(name)}`;
 }
 
 /** The text of a stored statement. */
@@ -30,14 +44,16 @@ export function parseStored({ sql, dialect }: StoredText): CreateStored {
   throw invalidOperation('not a stored statement', sql);
 }
 
-/** A select that reads what the statement reads. Undefined for the topic of a whole database. */
+/** A select that reads what the statement reads. Undefined for a source, and for a whole database. */
 export function queryOfStored(statement: CreateStored): SelectStatement | undefined {
   if (statement.kind === 'createStream') return statement.select;
+  if (statement.kind === 'createSource') return undefined;
   const { source } = statement;
   if (source.what === 'database') return undefined;
   if (source.what === 'select') return source.select;
   const select = parseStatement('select * from t') as SelectStatement;
   const from = [{ ...source.table, kind: 'table', alias: undefined } as const];
-  const where = source.what === 'stable' ? source.where : source.where?.condition;
+  const filter = 'where' in source ? source.where : undefined;
+  const where = filter === undefined || 'kind' in filter ? filter : filter.condition;
   return { ...select, branches: [{ ...select.branches[0]!, from, where }] };
 }

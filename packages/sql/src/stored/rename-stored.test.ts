@@ -24,3 +24,13 @@ test.each([
     `create topic t as ${after}`,
   );
 });
+
+test.each([
+  ['pipe p from database d to c', 'pipe p from database `New` to c.d'],
+  ['pipe p from stable t to c.x rate 5', 'pipe p from stable `New`.u to c.x rate 5'],
+  ['pipe p FROM stable e.t to c', 'pipe p FROM stable e.t to c'],
+  ["source s from d topic 'd/t' into t qos 0", "source s from d topic 'd/t' into `New`.u qos 0"],
+])('only the local side is renamed in: %s', (before, after) => {
+  const stored = { sql: `create ${before}`, dialect: 3, sessionDb: 'd' } as const;
+  expect(renameStored(stored, rename)).toBe(`create ${after}`);
+});

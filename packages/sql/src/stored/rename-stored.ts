@@ -1,6 +1,7 @@
 import type { TableName } from '../ast/name.ts';
 import type { ColumnReference, FromTable, Star } from '../ast/query.ts';
 import type { Span } from '../ast/span.ts';
+import type { CreatePipe } from '../ast/transfer.ts';
 import { printName, printTableName } from '../printer/name.ts';
 import { printStatement } from '../printer/statement.ts';
 import { parseStored, type StoredText } from './parse-stored.ts';
@@ -21,6 +22,7 @@ export function renameStored(stored: StoredText, rename: Renamer): string {
     if (db === statement.source.db) return stored.sql;
     return printStatement({ ...statement, source: { what: 'database', db } });
   }
+  if (statement.kind === 'createPipe') return renamePipe(statement, stored, rename);
   const nodes = [...objectsIn(statement)].filter(isNaming);
   const qualifiers = new Set(nodes.map((node) => ('table' in node ? node.table : undefined)));
   const hasFrom = nodes.some(({ kind }) => kind === 'table');
@@ -46,6 +48,20 @@ export function renameStored(stored: StoredText, rename: Renamer): string {
     return only && moved(only.db, only.name) && column;
   };
   return replaced(stored.sql, nodes, textOf);
+}
+
+/** The database in the target keeps its name. */
+function renamePipe(pipe: CreatePipe, { sql, sessionDb }: StoredText, rename: Renamer): string {
+  const table = pipe.source.what === 'stable' ? pipe.source.table : undefined;
+  const oldDb = pipe.source.what === 'database' ? pipe.source.db : (table?.db ?? sessionDb ?? '');
+  const db = rename(oldDb);
+  const moved = table && { ...table, db, name: rename(oldDb, table.name) };
+  if (db === oldDb && moved?.name === table?.name) return sql;
+  return printStatement({
+    ...pipe,
+    source: moved === undefined ? { what: 'database', db } : { what: 'stable', table: moved },
+    targetDb: pipe.targetDb ?? oldDb,
+  });
 }
 
 function isNaming(node: object): node is NamingNode {

@@ -2,7 +2,7 @@
 
 /** Words that can start a statement. */
 export const firstWords: readonly string[] =
-  'alter clear create delete describe drop exit explain grant help import insert kill quit reset revoke select set show source subscribe use'.split(
+  'alter check clear create delete describe drop exit explain grant help import insert kill pause quit reset resume revoke select set show source subscribe use'.split(
     ' ',
   );
 
@@ -12,14 +12,14 @@ export const keywords: readonly string[] = (
   'ceil change column comp connection connections consumer consumers contains count create current databases database days desc diff distinct dnode dnodes ' +
   'double earliest exists fill first float floor from fsync grants group having if in int interp interval into is json keep last last_row ' +
   'leastsquares like limit linear max max_binary_display_width maxrows min minrows mnodes modify modules nchar next none not now ' +
-  'null offset on or order pass percentile precision prev privilege privileges queries query quorum read replica round scores server_status() ' +
-  'server_version() session set slimit sliding smallint soffset spread stable stables state_window stddev stream streams subscriptions sum ' +
+  'null offset on or order pass percentile pipe pipes precision prev privilege privileges queries query quorum read replica round scores server_status() ' +
+  'server_version() session set slimit sliding smallint soffset source sources spread stable stables state_window stddev stream streams subscriptions sum ' +
   'table tables tag tags tbname timestamp tinyint to token tokens top topic topics twa union unsigned update user users using value values varbinary variables ' +
   'vgroups vnodes wal walLevel where write'
 ).split(' ');
 
 /** Words that can follow `show`. */
 export const showWords: readonly string[] =
-  'accounts alert alerts connections consumers create databases dnodes grants modules mnodes queries scores stables streams subscriptions tables tokens topics user users variables vgroups vnodes'.split(
+  'accounts alert alerts connections consumers create databases dnodes grants modules mnodes pipes queries scores sources stables streams subscriptions tables tokens topics user users variables vgroups vnodes'.split(
     ' ',
   );

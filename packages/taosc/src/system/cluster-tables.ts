@@ -1,5 +1,6 @@
 /** The system tables that describe the cluster and its work: results of `show` under TDengine 3's column names. */
-import { STREAM_ERROR_CHARACTERS } from '@tdnode/contracts';
+import { STREAM_ERROR_CHARACTERS, transferColumns } from '@tdnode/contracts';
+import type { TransferKind } from '@tdnode/sql';
 import {
   DB_NAME_BYTES,
   TABLE_NAME_BYTES,
@@ -168,6 +169,8 @@ export const clusterTables: Readonly<Record<string, SystemTable>> = {
     ],
     pages: (scan) => shown(scan, 'show alert states'),
   },
+  ins_sources: transferTable('source'),
+  ins_pipes: transferTable('pipe'),
   ins_configs: {
     columns: [text('name', 64), text('value', 1024)],
     pages: (scan) => shown(scan, 'show variables'),
@@ -240,4 +243,16 @@ const ROLES: ReadonlyMap<Cell | undefined, string> = new Map([
 /** Translates the Raft roles in these columns to TDengine 3's words. */
 function roles(row: Row, columns: readonly string[]): Row {
   return Object.fromEntries(columns.map((name) => [name, ROLES.get(row[name]) ?? row[name]]));
+}
+
+function transferTable(kind: TransferKind): SystemTable {
+  return {
+    columns: transferColumns(kind).map(({ name, type, bytes }) => ({
+      name,
+      type,
+      bytes,
+      from: name,
+    })),
+    pages: (scan) => shown(scan, `show ${kind}s`),
+  };
 }

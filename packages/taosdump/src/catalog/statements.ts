@@ -1,4 +1,4 @@
-/** Lists a cluster's continuous queries, topics and alert rules. */
+/** Lists a cluster's stored statements. */
 import { ErrorCode, TaosError, type SqlDialect } from '@tdnode/common';
 import { parseStatement, printName } from '@tdnode/sql';
 import type { StatementDef, StreamDef } from '../format/manifest.ts';

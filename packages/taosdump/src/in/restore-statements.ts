@@ -1,9 +1,11 @@
-/** Creates the continuous queries, topics and alert rules of a dump, after its rows and users. */
+/** Creates the stored statements of a dump, after its rows and users. */
 import type { ClusterClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { NO_STREAM_OWNER } from '@tdnode/contracts';
 import {
+  describePaused,
   describeStored,
+  isTransferKind,
   parseStored,
   printOrigin,
   printStreamHead,
@@ -37,7 +39,7 @@ export async function restoreStatements(
   if (chosen.length === 0) return [];
   if (hasTableList) {
     output.print(
-      'continuous queries, topics and alerts are restored only with their whole database',
+      'continuous queries, topics, alerts, sources and pipes are restored only with their whole database',
     );
     return [];
   }
@@ -61,6 +63,9 @@ export async function restoreStatements(
   for (const wanted of restored)
     for (const difference of [...differencesOf(wanted, after), ...staleStrings(wanted, renames)])
       output.warn(`${describeStored(wanted)} ${difference}`);
+  for (const wanted of restored)
+    if (isTransferKind(wanted.kind) && findIn(target, wanted) === undefined)
+      output.warn(describePaused(wanted));
   if (scope.tables === undefined) return failures;
   // A dump of selected tables also lists the statements of other tables, so failures are expected.
   for (const failure of failures) output.print(failure);

@@ -78,7 +78,7 @@ export const logParameters = {
     'Log level of configuration and certificate handling (UTL).',
   ),
   httpDebugFlag: int32(131, 0, 255, 'server log alterable', 'Log level of the HTTP server (HTP).'),
-  mqttDebugFlag: int32(131, 0, 255, 'server log alterable unused', 'MQTT is not built in.'),
+  mqttDebugFlag: int32(131, 0, 255, 'server log alterable unused', 'See `mqttBroker`.'),
   monDebugFlag: int32(131, 0, 255, 'server log alterable', 'Log level of the monitor (MON).'),
   qDebugFlag: int32(131, 0, 255, 'client server log alterable', 'Log level of queries (QRY).'),
   vDebugFlag: int32(135, 0, 255, 'server log alterable', 'Log level of vnodes (VND).'),

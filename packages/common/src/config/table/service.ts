@@ -6,9 +6,9 @@ import { float, int32, int8, text, uint16 } from './row.ts';
  * arguments.
  */
 export const serviceParameters = {
-  mqttHostName: text('test.mosquitto.org', 64, 'server hidden unused', 'MQTT is not built in.'),
-  mqttPort: text('1883', 8, 'server hidden unused', 'MQTT is not built in.'),
-  mqttTopic: text('/test', 64, 'server hidden unused', 'MQTT is not built in.'),
+  mqttHostName: text('test.mosquitto.org', 64, 'server hidden unused', 'See `mqttBroker`.'),
+  mqttPort: text('1883', 8, 'server hidden unused', 'See `mqttBroker`.'),
+  mqttTopic: text('/test', 64, 'server hidden unused', 'See `mqttBroker`.'),
   compressMsgSize: int32(
     -1,
     -1,
@@ -166,7 +166,7 @@ export const serviceParameters = {
     'server show',
     '1: HTTP is served on serverPort+11. 0: no REST, console, /metrics or health checks.',
   ),
-  mqtt: int8(0, 0, 1, 'server show unused', 'MQTT is not built in.'),
+  mqtt: int8(0, 0, 1, 'server show unused', 'See `mqttBroker`.'),
   monitor: int8(
     1,
     0,

@@ -1,0 +1,87 @@
+/** Productions for pipes, and those that sources share with them. They reserve no word. */
+import { invalidOperation } from '@tdnode/common';
+import type * as ast from '../ast/transfer.ts';
+import { isIdentifier } from '../lexer/identifier.ts';
+import { TokenKind } from '../lexer/token-kind.ts';
+import type { Cursor } from './cursor.ts';
+import { parseIfExists, parseIfNotExists, parseName, parseSigned, parseTableName } from './name.ts';
+
+const KINDS = ['source', 'pipe'] as const;
+
+/** Consumes `source` or `pipe`, if it is next. */
+export function optionalTransferKind(cursor: Cursor): ast.TransferKind | undefined {
+  return KINDS.find((word) => cursor.optionalWord(word));
+}
+
+/** createPipe ::= ifNotExists name 'from' copied 'to' name ('.' name)? ('tag' name STRING)? ('prefix' STRING)? ('with' 'deletes')? ('rate' signed)? */
+export function parseCreatePipe(cursor: Cursor, start: number): ast.CreatePipe {
+  const ifNotExists = parseIfNotExists(cursor);
+  const name = parseName(cursor, 'a pipe name');
+  cursor.expectKeyword('from');
+  const source = parseCopied(cursor);
+  cursor.expectWord('to');
+  const target = parseName(cursor, 'the name of a pipeTarget');
+  const targetDb = cursor.optional(TokenKind.DOT)
+    ? parseName(cursor, 'a database name')
+    : undefined;
+  const tag = cursor.optionalKeyword('tag') ? parsePipeTag(cursor) : undefined;
+  const prefix = cursor.optionalWord('prefix') ? parseString(cursor, 'the prefix') : undefined;
+  const withDeletes = cursor.optionalWord('with');
+  if (withDeletes) cursor.expectWord('deletes');
+  const rateKiB = cursor.optionalWord('rate') ? parseSigned(cursor) : undefined;
+  if (cursor.kind !== TokenKind.END && cursor.kind !== TokenKind.SEMICOLON)
+    cursor.fail('tag, prefix, with deletes or rate, in this order');
+  const clauses = { source, target, targetDb, tag, prefix, withDeletes, rateKiB };
+  return { kind: 'createPipe', ifNotExists, name, ...clauses, start, end: cursor.previousEnd };
+}
+
+/** copied ::= 'database' name | 'stable' tableName */
+function parseCopied(cursor: Cursor): ast.CreatePipe['source'] {
+  if (cursor.optionalKeyword('stable')) return { what: 'stable', table: parseTableName(cursor) };
+  if (!cursor.optionalKeyword('database')) cursor.fail('database or stable');
+  return { what: 'database', db: parseName(cursor, 'a database name') };
+}
+
+function parsePipeTag(cursor: Cursor): ast.CreatePipe['tag'] {
+  const isQuoted = cursor.kind === TokenKind.QUOTED_NAME;
+  const name = parseName(cursor, 'a tag name');
+  if (!isQuoted && !isIdentifier(name)) throw invalidOperation('invalid tag name', name);
+  return { name, value: parseString(cursor, `the value of ${name}`) };
+}
+
+function parseString(cursor: Cursor, what: string): string {
+  if (cursor.kind !== TokenKind.STRING) cursor.fail(`${what} as a string`);
+  const value = cursor.stringValue();
+  cursor.next();
+  return value;
+}
+
+/** checkPipe ::= 'check' 'pipe' name */
+export function parseCheckPipe(cursor: Cursor): ast.CheckPipe {
+  const { start } = cursor;
+  cursor.expectWord('check');
+  cursor.expectWord('pipe');
+  const name = parseName(cursor, 'a pipe name');
+  return { kind: 'checkPipe', name, start, end: cursor.previousEnd };
+}
+
+/** alterTransfer ::= ('pause' | 'resume') ('source' | 'pipe') name */
+export function parseAlterTransfer(cursor: Cursor): ast.AlterTransfer {
+  const { start } = cursor;
+  const isPaused = cursor.atWord('pause');
+  cursor.next();
+  const what = optionalTransferKind(cursor) ?? cursor.fail('source or pipe');
+  const name = parseName(cursor, `a ${what} name`);
+  return { kind: 'alterTransfer', what, name, isPaused, start, end: cursor.previousEnd };
+}
+
+/** dropTransfer ::= ifExists name */
+export function parseDropTransfer(
+  cursor: Cursor,
+  start: number,
+  what: ast.TransferKind,
+): ast.DropTransfer {
+  const ifExists = parseIfExists(cursor);
+  const name = parseName(cursor, `a ${what} name`);
+  return { kind: 'dropTransfer', what, ifExists, name, start, end: cursor.previousEnd };
+}

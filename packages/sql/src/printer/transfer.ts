@@ -1,0 +1,37 @@
+import type * as ast from '../ast/transfer.ts';
+import { quoteEscaped } from '../lexer/quoted.ts';
+import { printName, printTableName } from './name.ts';
+import { printOrigin } from './origin.ts';
+import { printCreateSource } from './source.ts';
+
+/** SQL of a statement on a source or a pipe. */
+export function printTransferStatement(statement: ast.TransferStatement): string {
+  const name = printName(statement.name);
+  switch (statement.kind) {
+    case 'createSource':
+      return printCreateSource(statement);
+    case 'createPipe':
+      return printCreatePipe(statement);
+    case 'checkPipe':
+      return `check pipe ${name}`;
+    case 'alterTransfer':
+      return `${statement.isPaused ? 'pause' : 'resume'} ${statement.what} ${name}`;
+    case 'dropTransfer':
+      return `drop ${statement.what} ${statement.ifExists ? 'if exists ' : ''}${name}`;
+  }
+}
+
+function printCreatePipe(statement: ast.CreatePipe): string {
+  const { ifNotExists, name, source, target, targetDb, tag, prefix, rateKiB } = statement;
+  const copied = source.what === 'stable' ? printTableName(source.table) : printName(source.db);
+  return [
+    printOrigin(statement.origin),
+    `create pipe ${ifNotExists ? 'if not exists ' : ''}${printName(name)}`,
+    ` from ${source.what} ${copied} to ${printName(target)}`,
+    targetDb === undefined ? '' : `.${printName(targetDb)}`,
+    tag === undefined ? '' : ` tag ${printName(tag.name)} ${quoteEscaped(tag.value)}`,
+    prefix === undefined ? '' : ` prefix ${quoteEscaped(prefix)}`,
+    statement.withDeletes ? ' with deletes' : '',
+    rateKiB === undefined ? '' : ` rate ${rateKiB}`,
+  ].join('');
+}

@@ -1,0 +1,124 @@
+import { TaosError, type Clock, type Logger } from '@tdnode/common';
+import type { TransferDefinition, TransferProgress } from '@tdnode/contracts';
+import { describeStored } from '@tdnode/sql';
+import type { RunTransfer } from './transfer-run.ts';
+import { TransferTracker } from './transfer-tracker.ts';
+
+/** The delay after a failure doubles between these. A run that outlasts the maximum resets it. */
+const RETRY_MIN_MS = 500;
+const RETRY_MAX_MS = 10_000;
+
+/** The dependencies of a `TransferRunner`. */
+export interface TransferRunnerOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Returns the transfers assigned to this dnode; undefined while it is offline in its cluster. */
+  readonly definitions: () => readonly TransferDefinition[] | undefined;
+  readonly run: Readonly<Record<TransferDefinition['kind'], RunTransfer>>;
+  /** Receives the progress of each transfer, by uid, and keeps it until its last run has ended. */
+  readonly progress: Map<number, TransferProgress>;
+}
+
+interface Entry {
+  readonly tracker: TransferTracker;
+  /** Set while it runs. */
+  abort: AbortController | undefined;
+  /** The earliest start of its next run, in monotonic ms. */
+  notBefore: number;
+  retryMs: number;
+}
+
+/**
+ * Starts, stops and retries the sources and pipes that the cluster assigns to this dnode. It has no
+ * timer: only `tick` starts work.
+ */
+export class TransferRunner {
+  readonly #options: TransferRunnerOptions;
+  readonly #entries = new Map<number, Entry>();
+  /** By kind and name, so that a transfer also waits for the last run of a dropped one of its name. */
+  readonly #runs = new Map<string, Promise<void>>();
+  #isClosed = false;
+
+  constructor(options: TransferRunnerOptions) {
+    this.#options = options;
+  }
+
+  /** Makes the runs match the assignment. Returns whether this dnode has any transfer. */
+  tick(): boolean {
+    const definitions = this.#isClosed ? [] : this.#options.definitions();
+    const uids = new Set(definitions?.map(({ uid }) => uid));
+    for (const [uid, { abort, tracker }] of this.#entries) {
+      tracker.tick();
+      if (uids.has(uid)) continue;
+      if (abort !== undefined) abort.abort(new Error('it no longer runs on this dnode'));
+      // The totals and the lag outlast an election of the mnode leader.
+      else if (definitions !== undefined) this.#remove(uid);
+    }
+    for (const definition of definitions ?? []) this.#advance(definition);
+    return this.#entries.size > 0;
+  }
+
+  /** Aborts all runs, waits for them, and starts no more. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.tick();
+    await Promise.all(this.#runs.values());
+  }
+
+  #advance(definition: TransferDefinition): void {
+    const label = describeStored(definition);
+    const entry = this.#entries.get(definition.uid) ?? this.#add(definition.uid, label);
+    if (entry.abort !== undefined) {
+      if (definition.isPaused) entry.abort.abort(new Error('it is paused'));
+    } else if (definition.isPaused) {
+      entry.tracker.setStatus('paused');
+      entry.notBefore = -Infinity;
+      entry.retryMs = RETRY_MIN_MS;
+    } else if (!this.#runs.has(label) && entry.notBefore <= this.#options.clock.monotonic()) {
+      const ended = this.#run(definition, entry).finally(() => this.#runs.delete(label));
+      this.#runs.set(label, ended);
+    }
+  }
+
+  #add(uid: number, label: string): Entry {
+    const { clock, logger, progress } = this.#options;
+    const tracker = new TransferTracker(label, clock, logger);
+    const entry = { tracker, abort: undefined, notBefore: -Infinity, retryMs: RETRY_MIN_MS };
+    this.#entries.set(uid, entry);
+    progress.set(uid, tracker.progress);
+    return entry;
+  }
+
+  #remove(uid: number): void {
+    this.#entries.delete(uid);
+    this.#options.progress.delete(uid);
+  }
+
+  async #run(definition: TransferDefinition, entry: Entry): Promise<void> {
+    const { clock, run } = this.#options;
+    const abort = (entry.abort = new AbortController());
+    const beganAt = clock.monotonic();
+    let reason = 'it ended unexpectedly';
+    try {
+      await run[definition.kind](entry.tracker.begin(definition, abort.signal));
+    } catch (error) {
+      reason = reasonOf(error);
+    }
+    entry.abort = undefined;
+    if (abort.signal.aborted) return entry.tracker.setStatus('waiting');
+    abort.abort(new Error(reason));
+    entry.tracker.fail(reason);
+    if (clock.monotonic() - beganAt >= RETRY_MAX_MS) entry.retryMs = RETRY_MIN_MS;
+    entry.notBefore = clock.monotonic() + entry.retryMs;
+    entry.retryMs = Math.min(2 * entry.retryMs, RETRY_MAX_MS);
+  }
+}
+
+function reasonOf(error: unknown): string {
+  if (error instanceof TaosError && error.detail !== undefined)
+    return `${error.message}: ${error.detail}`;
+  // A connection to a host with several addresses fails without a message of its own.
+  if (error instanceof AggregateError && error.message === '')
+    return error.errors.map(reasonOf).join('; ');
+  return (error instanceof Error && error.message) || String(error);
+}
