@@ -75,7 +75,17 @@ test.each([
   [
     '',
     'describe p',
-    ['pass', 'percentile', 'power.', 'precision', 'prev', 'privilege', 'privileges'],
+    [
+      'pass',
+      'percentile',
+      'pipe',
+      'pipes',
+      'power.',
+      'precision',
+      'prev',
+      'privilege',
+      'privileges',
+    ],
   ],
   ['select avg(current) from meters', 'where vol', ['voltage']],
   ['', "select * from meters where location = 'x v", []],
