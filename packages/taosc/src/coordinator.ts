@@ -78,6 +78,7 @@ import { statementKind } from './statement-kind.ts';
 import { tagsSelect } from './system/show-tags.ts';
 import { isSystemDatabase } from './system/system-databases.ts';
 import { CurrentDatabases } from './current-databases.ts';
+import type { PointOptions } from './write/points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 import { PointWriter, type PointCounts, type PointSettings } from './write/points/point-writer.ts';
 import { Payloads } from './write/rows/payloads.ts';
@@ -227,11 +228,15 @@ export class Coordinator implements DataService {
     return this.#points.counts;
   }
 
-  async writePoints(db: string, read: ReadPoints, { user }: WriteContext): Promise<PointsWritten> {
+  async writePoints(
+    db: string,
+    read: ReadPoints,
+    context: WriteContext & PointOptions,
+  ): Promise<PointsWritten> {
     const { mnode, timezone } = this.#options;
-    const session: Session = { user, db: undefined, timezone, dialect: 2 };
+    const session: Session = { user: context.user, db: undefined, timezone, dialect: 2 };
     await requireWriteTo([db], session, mnode);
-    return this.#points.write(db, read, session);
+    return this.#points.write(db, read, session, context);
   }
 
   async writeRows(write: RowWrite<TagInput>, { user, signal }: WriteContext): Promise<RowsWritten> {

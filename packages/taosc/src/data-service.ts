@@ -12,6 +12,7 @@ import type {
 import type { SubscriptionStart } from './feed/subscription.ts';
 import type { SupertableRead } from './read-supertables.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult, SqlService } from './sql-service.ts';
+import type { PointOptions } from './write/points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 import type { TagInput } from './write/tables/bind-columns.ts';
 
@@ -27,7 +28,11 @@ export type WriteContext = Pick<RequestContext, 'user'> & Partial<Pick<RequestCo
 /** Each call checks the user's rights and throws TaosError. */
 export interface DataService extends SqlService {
   /** Writes schemaless points, creating and extending tables for them. Valid points are stored even if others are refused. */
-  writePoints(db: string, read: ReadPoints, context: WriteContext): Promise<PointsWritten>;
+  writePoints(
+    db: string,
+    read: ReadPoints,
+    context: WriteContext & PointOptions,
+  ): Promise<PointsWritten>;
   /** Writes typed rows to named tables. */
   writeRows(write: RowWrite<TagInput>, context: WriteContext): Promise<RowsWritten>;
   /** Runs a statement that returns rows. */

@@ -24,7 +24,12 @@ export type { ReadKey, Refusal } from './write/points/point-batch.ts';
 export { POINT_DATABASE_KEEP, POINT_DATABASE_OPTIONS } from './write/points/point-catalog.ts';
 export type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 export type { PointCounts } from './write/points/point-writer.ts';
-export { seriesKey, writeSeriesKey, type SeriesKey } from './write/points/series-key.ts';
+export {
+  childTableName,
+  seriesKey,
+  writeSeriesKey,
+  type SeriesKey,
+} from './write/points/series-key.ts';
 export { PLACEHOLDER_TAG, qualifiedName, sentName } from './write/points/stored-names.ts';
 export type { FieldColumn } from './write/rows/field-column.ts';
 export { kindOf, type FieldKind } from './write/rows/field-kind.ts';

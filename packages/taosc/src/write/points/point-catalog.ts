@@ -30,6 +30,14 @@ export interface PointEnvironment {
   readonly createsDatabases: boolean;
 }
 
+/** What a write of points may change. By default, all that the settings allow. */
+export interface PointOptions {
+  /** Fails instead of creating the database. */
+  readonly needsDatabase?: boolean;
+  /** Changes nothing, and reports the points that the schema or the database's options refuse. */
+  readonly isDryRun?: boolean;
+}
+
 /** The maximum number of names in one call to the mnode. */
 const TABLES_PER_CALL = 5000;
 
@@ -39,13 +47,18 @@ export class PointCatalog {
   readonly failedStatements = new Map<string, string>();
   /** The number of series that the series limit has refused. */
   seriesOverLimit = 0;
+  readonly isDryRun: boolean;
+  readonly #createsDatabase: boolean;
   /** Why a series cannot have a table, by measurement and table name. */
   readonly #refusedTables = new Map<string, string>();
   readonly #environment: PointEnvironment;
   readonly #db: string;
   readonly #session: Session;
 
-  constructor(environment: PointEnvironment, db: string, session: Session) {
+  constructor(environment: PointEnvironment, db: string, session: Session, options: PointOptions) {
+    this.isDryRun = options.isDryRun === true;
+    this.#createsDatabase =
+      environment.createsDatabases && !this.isDryRun && options.needsDatabase !== true;
     this.#environment = environment;
     this.#db = db;
     this.#session = session;
@@ -53,7 +66,7 @@ export class PointCatalog {
 
   /** Looks the database up, and creates it if that is allowed; throws TaosError. */
   async openDatabase(database: PointDatabase): Promise<void> {
-    const { mnode, invalidator, createsDatabases, logger } = this.#environment;
+    const { mnode, invalidator, logger } = this.#environment;
     const db = this.#db;
     if (!isTableName(db))
       throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
@@ -66,7 +79,7 @@ export class PointCatalog {
         (found) => (database.meta = found),
       );
     let meta = await load();
-    if (meta === undefined && createsDatabases) {
+    if (meta === undefined && this.#createsDatabase) {
       const statement = `create database if not exists ${printName(db)} keep ${POINT_DATABASE_KEEP} ${POINT_DATABASE_OPTIONS}`;
       await mnode.execute(statement, this.#session);
       logger.info('DND', `user ${this.#session.user}, by writing points: ${statement}`);

@@ -80,6 +80,10 @@ export class PointSource implements WriteSource<PointsWritten> {
       if (growth.statements.length > 0 || growth.series.length > 0)
         (growing ??= new Map()).set(rows, growth);
     }
+    if (this.#catalog.isDryRun) {
+      this.#result = outcomeOf(batch);
+      return [];
+    }
     return growing === undefined
       ? this.#encode(batch, meta, storedTables)
       : this.#grow([...growing], batch);
@@ -189,17 +193,21 @@ export class PointSource implements WriteSource<PointsWritten> {
     { options }: DbMeta,
     stored: Progress['storedTables'],
   ): readonly VgroupSubmit[] {
-    const refusals = [...batch.refusals];
-    let count = 0;
     this.#payloads.begin();
-    for (const rows of batch.used) {
-      for (const [row, reason] of rows.refused) refusals.push({ line: rows.lines[row]!, reason });
-      if (rows.refused.size === rows.rows) continue;
-      count += rows.rows - rows.refused.size;
-      this.#payloads.add(rows, batch.series, options, stored);
-    }
-    this.#result = { rows: count, refusals: refusals.sort((a, b) => a.line - b.line) };
+    for (const rows of batch.used)
+      if (rows.refused.size < rows.rows) this.#payloads.add(rows, batch.series, options, stored);
+    this.#result = outcomeOf(batch);
     this.end();
     return this.#payloads.take();
   }
+}
+
+function outcomeOf(batch: PointBatch): PointsWritten {
+  const refusals = [...batch.refusals];
+  let count = 0;
+  for (const rows of batch.used) {
+    for (const [row, reason] of rows.refused) refusals.push({ line: rows.lines[row]!, reason });
+    count += rows.rows - rows.refused.size;
+  }
+  return { rows: count, refusals: refusals.sort((a, b) => a.line - b.line) };
 }

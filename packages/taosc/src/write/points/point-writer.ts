@@ -4,7 +4,7 @@ import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/contra
 import { CacheInvalidator } from '../../cache-invalidator.ts';
 import type { Payloads } from '../rows/payloads.ts';
 import { runWrite } from '../run-write.ts';
-import { PointCatalog, type PointEnvironment } from './point-catalog.ts';
+import { PointCatalog, type PointEnvironment, type PointOptions } from './point-catalog.ts';
 import { PointDatabase } from './point-database.ts';
 import { PointSource, type PointsWritten, type ReadPoints } from './point-source.ts';
 import { SeriesLimit } from './series-limit.ts';
@@ -66,16 +66,22 @@ export class PointWriter {
   }
 
   /** Stores the valid points and reports the others. Throws TaosError if the request as a whole fails. */
-  async write(db: string, read: ReadPoints, session: Session): Promise<PointsWritten> {
+  async write(
+    db: string,
+    read: ReadPoints,
+    session: Session,
+    options: PointOptions = {},
+  ): Promise<PointsWritten> {
     const { vnodes, clock, payloads, pool } = this.#options;
     let database = this.#databases.get(db);
     if (database === undefined)
       this.#databases.set(db, (database = new PointDatabase(this.#databases)));
-    const catalog = new PointCatalog(this.#environment, db, session);
+    const catalog = new PointCatalog(this.#environment, db, session, options);
     const account = new Account(pool, newOwner(session.user));
     const source = new PointSource(database, catalog, payloads, read, clock.now(), account);
     try {
       const written = await runWrite(source, vnodes);
+      if (catalog.isDryRun) return written;
       this.#counts.points += written.rows;
       this.#counts.refusedPoints += written.refusals.length;
       this.#counts.refusedSeries += catalog.seriesOverLimit;

@@ -123,6 +123,9 @@ export class SchemaDraft {
     if (name === '') return `missing ${role} key`;
     if (Buffer.byteLength(name) > COLUMN_NAME_MAX)
       return `the name of ${role} "${name}" is longer than ${COLUMN_NAME_MAX} bytes`;
+    // The DDL would fail, and with it the changes that other points need.
+    if (/\p{Cc}/u.test(name))
+      return `the name of ${role} ${JSON.stringify(name)} has a control character`;
     if (need.bytes > LONGEST[role])
       return `${what} is longer than ${LONGEST[role]} ${need.type === SqlType.NCHAR ? 'characters' : 'bytes'}`;
     if (role === 'tag' && this.#stored.schema.tags[0]?.type === SqlType.JSON)
