@@ -2,6 +2,7 @@ export { RestServer } from './rest-server.ts';
 export type { RestOptions } from './rest-server.ts';
 export { MissingLoginError } from './authentication.ts';
 export { isFromBrowser } from './browser.ts';
+export { sqlParametersOf } from './sql-parameters.ts';
 export { refuseSubscribe } from './subscribe/refusal.ts';
 export type { WebRequest } from './web-request.ts';
 export type {

@@ -1,6 +1,6 @@
 export { Protocols } from './protocols.ts';
 export type { ProtocolCounts } from './protocols.ts';
-export { readPoints } from './add-point.ts';
+export { readPoints, setField, type FieldValue, type Point } from './add-point.ts';
 export { parseJson } from './body-text.ts';
 export { BadRequestError } from './failure.ts';
 export { LineParser } from './line-protocol/line-parser.ts';

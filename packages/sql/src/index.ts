@@ -13,6 +13,7 @@ export { conjunctsOf, expressionsOf, mapParts, partsOf, someExpression } from '.
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
 export { tablesOf } from './access/tables-of.ts';
+export { sourcePaths, templateParts } from './parser/source.ts';
 export { parseStatement } from './parser/statement.ts';
 export { isIdentifier } from './lexer/identifier.ts';
 export { dequoteName } from './lexer/quoted.ts';

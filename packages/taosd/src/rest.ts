@@ -1,7 +1,8 @@
 /** The REST port and the threads that serve it. */
-import { systemClock } from '@tdnode/common';
+import { mqttBrokersOf, systemClock } from '@tdnode/common';
 import type { StreamProgress, TransferProgress } from '@tdnode/contracts';
 import { RestServer, type MetricsSource } from '@tdnode/http';
+import { previewRoute } from '@tdnode/mqtt';
 import type { Protocols } from '@tdnode/protocols';
 import type { Audit, DataService } from '@tdnode/taosc';
 import { webSocketRoutes } from '@tdnode/websocket';
@@ -51,7 +52,16 @@ export async function startRest(parts: RestParts): Promise<RestPort | undefined>
     logger,
     isReady,
     metrics,
-    routes: [...protocols.routes, ...console.routes],
+    routes: [
+      ...protocols.routes,
+      ...console.routes,
+      previewRoute({
+        data: service,
+        mnode: parts.dnode.mnode,
+        clock: systemClock,
+        brokers: mqttBrokersOf(config),
+      }),
+    ],
     sockets: webSocketRoutes(service, systemClock),
     ...(workers === undefined ? {} : { handOff: (socket) => workers.dispatch(socket) }),
   });

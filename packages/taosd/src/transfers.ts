@@ -1,7 +1,14 @@
 /** Wires up the sources and pipes that the mnode leader assigns to this dnode. */
-import { systemClock, type Config, type Logger, type ResourcePool } from '@tdnode/common';
+import {
+  mqttBrokersOf,
+  systemClock,
+  type Config,
+  type Logger,
+  type ResourcePool,
+} from '@tdnode/common';
 import type { TransferProgress } from '@tdnode/contracts';
 import type { Dnode } from '@tdnode/dnode';
+import { sourceRunner } from '@tdnode/mqtt';
 import { TransferRunner } from '@tdnode/streams';
 import type { Coordinator } from '@tdnode/taosc';
 
@@ -16,7 +23,7 @@ export interface TransferParts {
   readonly transferRuns: Map<number, TransferProgress>;
 }
 
-/** Creates the runner. The package of each kind is loaded at its first run. */
+/** Creates the runner. */
 export function newTransfers(parts: TransferParts): TransferRunner {
   return new TransferRunner({
     clock: systemClock,
@@ -24,7 +31,11 @@ export function newTransfers(parts: TransferParts): TransferRunner {
     definitions: () => parts.dnode.transfers,
     progress: parts.transferRuns,
     run: {
-      source: () => Promise.reject(new Error('this build cannot run sources')),
+      source: sourceRunner({
+        data: parts.service,
+        clock: systemClock,
+        brokers: mqttBrokersOf(parts.config),
+      }),
 
       pipe: () => Promise.reject(new Error('this build cannot run pipes')),
     },

@@ -11,6 +11,7 @@ import {
   assert,
   collectWhenIdle,
   collectWhenTight,
+  mqttBrokersOf,
   systemClock,
   systemRandom,
   threadLogger,
@@ -18,6 +19,7 @@ import {
 import { clientOf, operationCalls, serve, sharedLevel } from '@tdnode/contracts';
 import { RestServer } from '@tdnode/http';
 import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
+import { previewRoute } from '@tdnode/mqtt';
 import { Protocols } from '@tdnode/protocols';
 import { ReloadableTls, ThreadCalls } from '@tdnode/rpc';
 import { Audit, Coordinator, RunningWork, CurrentDatabases } from '@tdnode/taosc';
@@ -121,7 +123,11 @@ const rest = new RestServer({
   logger,
   isReady: () => main.ready(),
   metrics: (user) => main.metrics({ user }),
-  routes: [...protocols.routes, ...consoleRoutes({ isFull: false, follow })],
+  routes: [
+    ...protocols.routes,
+    ...consoleRoutes({ isFull: false, follow }),
+    previewRoute({ data: sql, mnode, clock, brokers: mqttBrokersOf(config) }),
+  ],
   sockets: webSocketRoutes(sql, clock),
 });
 

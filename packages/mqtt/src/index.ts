@@ -1,0 +1,2 @@
+export { previewRoute } from './preview.ts';
+export { sourceRunner } from './run-source.ts';

@@ -1,0 +1,92 @@
+/**
+ * Times for rows that have none. A table has one row per time, so each gets a later one than the
+ * last, even if that is ahead of the clock. All times here are microseconds since 1970.
+ */
+import { ticksPerSecond, vectorValue, type Precision } from '@tdnode/common';
+import { printName, printTableName } from '@tdnode/sql';
+import type { Decoded } from '../decode/row.ts';
+import type { Message } from '../message.ts';
+import { contextOf, type Target } from './target.ts';
+
+/** How far ahead of the clock a time of arrival may be stored. */
+export const LEAD_MS_MAX = 600_000;
+const MIN_TABLES = 100_000;
+
+/** The last time of each table of one database. Its sources on one dnode share it. */
+export class LastTimes {
+  readonly #tables = new Map<string, { last: number }>();
+  /** Forgotten tables have no later time. */
+  #floor = 0;
+  #capacity = MIN_TABLES;
+
+  of(table: string, now: number): { last: number } {
+    let entry = this.#tables.get(table);
+    if (entry !== undefined) return entry;
+    if (this.#tables.size >= this.#capacity) {
+      this.#floor = Math.max(this.#floor, now - 1);
+      for (const [name, { last }] of this.#tables) if (last < now) this.#tables.delete(name);
+      this.#capacity = Math.max(MIN_TABLES, 2 * this.#tables.size);
+    }
+    this.#tables.set(table, (entry = { last: this.#floor }));
+    return entry;
+  }
+}
+
+/** Gives out the times of one run of a source. */
+export class ArrivalTimes {
+  readonly #target: Target;
+  readonly #precision: Precision;
+  readonly #times: LastTimes;
+  /** The supertables that `#readAhead` has read. */
+  readonly #known = new Set<string>();
+
+  constructor(target: Target, precision: Precision, times: LastTimes) {
+    this.#target = target;
+    this.#precision = precision;
+    this.#times = times;
+  }
+
+  /**
+   * Sets the time of the rows that have none yet, and returns the latest in milliseconds, or 0.
+   * Throws TaosError, after which it can be called again.
+   */
+  async assign(messages: readonly Message[], decoded: readonly Decoded[]): Promise<number> {
+    const step = this.#precision === 'ms' ? 1000 : 1;
+    let latest = 0;
+    for (let i = 0; i < messages.length; i++) {
+      const { receivedMs } = messages[i]!;
+      for (const row of decoded[i]!) {
+        if (typeof row === 'string' || !Number.isNaN(row.seconds)) continue;
+        const { key, table } = row.series;
+        if (!this.#known.has(key.measurement)) await this.#readAhead(key.measurement, receivedMs);
+        const entry = this.#times.of(table, receivedMs * 1000);
+        const time = (entry.last = Math.max(receivedMs * 1000, entry.last + step));
+        row.seconds = Math.floor(time / 1e6);
+        row.nanoseconds = (time - row.seconds * 1e6) * 1000;
+        latest = Math.max(latest, time);
+      }
+    }
+    return latest / 1000;
+  }
+
+  /** Learns the times ahead of the clock that were given out before a restart, or by another dnode. */
+  async #readAhead(name: string, fromMs: number): Promise<void> {
+    const { data, db, user } = this.#target;
+    const [table] = await data.catalog(user).tables(db, [name]);
+    if (table?.kind === 'stable') {
+      const perMs = BigInt(ticksPerSecond(this.#precision) / 1000);
+      const ts = printName(table.schema.columns[0]!.name);
+      const range = `${ts} >= ${BigInt(fromMs) * perMs} and ${ts} <= now + ${LEAD_MS_MAX}a`;
+      const sql = `select tbname, last(${ts}) from ${printTableName({ db, name })} where ${range} group by tbname`;
+      for await (const { rows, columns } of (await data.query(sql, contextOf(user))).batches)
+        for (let row = 0; row < rows; row++) {
+          const child = Buffer.from(vectorValue(columns[0]!, row) as Uint8Array).toString();
+          const ticks = BigInt((vectorValue(columns[1]!, row) as number | bigint | null) ?? 0);
+          const entry = this.#times.of(child, fromMs * 1000);
+          entry.last = Math.max(entry.last, Number((ticks * 1000n) / perMs));
+        }
+    }
+    if (this.#known.size >= MIN_TABLES) this.#known.clear();
+    this.#known.add(name);
+  }
+}
