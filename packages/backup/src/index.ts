@@ -2,7 +2,6 @@ export { openTarget } from './target.ts';
 export type { ObjectStore, StoredObject } from './object-store.ts';
 export { Repository, backupId, databaseId } from './repository.ts';
 export type * from './manifest.ts';
-export { RateLimit } from './rate-limit.ts';
 export { objectsOf, pruneBackups } from './prune.ts';
 export { verifyBackup } from './verify.ts';
 export { ChainChecker, type Chain, type Gap } from './chain.ts';

@@ -36,7 +36,14 @@ export {
 } from './block/vector.ts';
 export type { Batch, F64Vector, I64Vector, StrVector, Vector } from './block/vector.ts';
 export { decodeBatch, decodeOwnBatch, encodeBatch } from './block/batch-codec.ts';
-export { ColumnForm, readSubmit, summarizeSubmit } from './block/submit.ts';
+export { ValueHash } from './block/value-hash.ts';
+export {
+  ColumnForm,
+  copiedFromOf,
+  markAsCopy,
+  readSubmit,
+  summarizeSubmit,
+} from './block/submit.ts';
 export type { SubmitColumn, SubmitGroup, SubmitSummary } from './block/submit.ts';
 export { SubmitWriter, encodeSubmit } from './block/submit-writer.ts';
 export type { SubmitColumnSource } from './block/submit-writer.ts';
@@ -166,6 +173,7 @@ export {
 export { StopController } from './accounts/stop-signal.ts';
 export type { StopSignal } from './accounts/stop-signal.ts';
 export { isHeapFull } from './threads/heap-limit.ts';
+export { RateLimit } from './threads/rate-limit.ts';
 export { IDLE_TICK_MS, Ticker } from './threads/ticker.ts';
 export { collectWhenIdle, collectWhenTight } from './threads/idle-garbage.ts';
 export { STALL_MS, nameOfWork, threadWatch } from './threads/thread-watch.ts';

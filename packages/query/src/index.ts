@@ -24,5 +24,6 @@ export { compileRe2, type Re2Pattern } from './scalar/re2.ts';
 export { QueryMemory } from './exec/query-memory.ts';
 export { stringVector } from './functions/cells.ts';
 export { planSubscription, subscribedTable, wholeRowsFragment } from './plan/plan-subscription.ts';
-export { sameRowsEnd, sliceBatch } from './operators/vectors.ts';
+export { concatBatches, sameRowsEnd, sliceBatch, takeBatch } from './operators/vectors.ts';
+export { MAX_TIME, MIN_TIME } from './types/all-time.ts';
 export { withTicks } from './exec/result-ticks.ts';

@@ -20,7 +20,9 @@ const HARMLESS: ReadonlySet<StatementKind> = new Set<StatementKind>([
 const HARMLESS_WORDS: ReadonlySet<string> = new Set([
   'backup',
   'balance',
+  'check',
   'compact',
+  'flush',
   'pause',
   'purge',
   'restore',

@@ -93,12 +93,32 @@ export function readSubmit(payload: Uint8Array): SubmitGroup[] {
   assert(payload.byteOffset % 8 === 0, 'a submit payload starts at a multiple of 8');
   const groups: SubmitGroup[] = [];
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
-  for (let at = 0; at < payload.length;) {
+  for (let at = isCopy(payload) ? SUBMIT_GROUP_HEADER_BYTES : 0; at < payload.length;) {
     const group = readGroup(view, payload, at);
     groups.push(group);
     at += group.byteLength;
   }
   return groups;
+}
+
+/** Returns the payload after a mark, a header without columns, that names the database which a pipe has copied it from. */
+export function markAsCopy(payload: Uint8Array, copiedFrom: number): Uint8Array {
+  const marked = new Uint8Array(SUBMIT_GROUP_HEADER_BYTES + payload.length);
+  const view = new DataView(marked.buffer);
+  view.setUint32(0, SUBMIT_GROUP_HEADER_BYTES, true);
+  view.setFloat64(16, copiedFrom, true);
+  marked.set(payload, SUBMIT_GROUP_HEADER_BYTES);
+  return marked;
+}
+
+/** Returns the id that `markAsCopy` has put into a payload, or 0. */
+export function copiedFromOf(payload: Uint8Array): number {
+  if (!isCopy(payload)) return 0;
+  return new DataView(payload.buffer, payload.byteOffset).getFloat64(16, true);
+}
+
+function isCopy(payload: Uint8Array): boolean {
+  return payload.length > SUBMIT_GROUP_HEADER_BYTES && payload[12] === 0 && payload[13] === 0;
 }
 
 /** The number of rows in a payload and the tables that they belong to. */

@@ -1,14 +1,13 @@
 /** Backups on the mnode leader: on request and on schedule, with pruning and WAL archiving. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  RateLimit,
   Repository,
   backupId,
   pruneBackups,
   type DatabaseBackup,
   type ObjectStore,
 } from '@tdnode/backup';
-import { ErrorCode, ROOT_USER, TaosError, errorMessageOf } from '@tdnode/common';
+import { ErrorCode, ROOT_USER, RateLimit, TaosError, errorMessageOf } from '@tdnode/common';
 import {
   encodeBatch,
   shownDatabases,

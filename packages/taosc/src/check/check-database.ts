@@ -1,28 +1,15 @@
 /** `check database d`: compares the replicas of every vgroup and returns one row per replica. */
-import {
-  ErrorCode,
-  MAX_BATCH_ROWS,
-  SqlType,
-  TaosError,
-  f64Vector,
-  type Batch,
-  type Vector,
-} from '@tdnode/common';
-import type { MnodeService, ReplicaDigest, ResultColumn } from '@tdnode/contracts';
-import { stringVector } from '@tdnode/query';
+import { ErrorCode, SqlType, TaosError } from '@tdnode/common';
+import type { MnodeService, ReplicaDigest } from '@tdnode/contracts';
 import type { SqlResult } from '../sql-service.ts';
+import { tabulate, type TabulatedColumn } from '../tabulate.ts';
 import { compareReplicas, type CompareEnvironment, type ReplicaCheck } from './compare-replicas.ts';
 
 /** Vgroups that are scanned at the same time. */
 const CONCURRENT_VGROUPS = 4;
 const DETAIL_BYTES = 512;
 
-/** A column of the result; undefined is NULL. */
-interface CheckColumn extends ResultColumn {
-  readonly cell: (check: ReplicaCheck) => string | number | undefined;
-}
-
-const COLUMNS: readonly CheckColumn[] = [
+const COLUMNS: readonly TabulatedColumn<ReplicaCheck>[] = [
   { name: 'vgId', type: SqlType.INT, bytes: 4, cell: ({ vgId }) => vgId },
   { name: 'dnode', type: SqlType.INT, bytes: 4, cell: ({ dnodeId }) => dnodeId },
   { name: 'status', type: SqlType.BINARY, bytes: 12, cell: ({ status }) => status },
@@ -37,8 +24,6 @@ const COLUMNS: readonly CheckColumn[] = [
   },
   { name: 'detail', type: SqlType.BINARY, bytes: DETAIL_BYTES, cell: ({ detail }) => detail },
 ];
-
-const encoder = new TextEncoder();
 
 /** Runs the statement. A replica that fails is a row of the result, not an error. */
 export async function checkDatabase(
@@ -58,26 +43,7 @@ export async function checkDatabase(
   };
   await Promise.all(Array.from({ length: CONCURRENT_VGROUPS }, work));
   checks.sort((a, b) => a.vgId - b.vgId || a.dnodeId - b.dnodeId);
-  const batches: Batch[] = [];
-  for (let from = 0; from < checks.length; from += MAX_BATCH_ROWS) {
-    const part = checks.slice(from, from + MAX_BATCH_ROWS);
-    batches.push({ rows: part.length, columns: COLUMNS.map((column) => vectorOf(column, part)) });
-  }
-  const columns = COLUMNS.map((column) => ({
-    name: column.name,
-    type: column.type,
-    bytes: column.bytes,
-  }));
-  return { kind: 'rows', columns, precision: 'ms', batches };
-}
-
-function vectorOf({ type, bytes, cell }: CheckColumn, checks: readonly ReplicaCheck[]): Vector {
-  const values = checks.map(cell);
-  if (type !== SqlType.BINARY) return f64Vector(Float64Array.from(values, Number));
-  const texts = values.map((value) =>
-    value === undefined ? undefined : encoder.encode(String(value)).subarray(0, bytes),
-  );
-  return stringVector(texts, texts.length);
+  return tabulate(COLUMNS, checks);
 }
 
 function hexOf({ schemaHash, tableHash, rowHash }: ReplicaDigest): string {

@@ -7,12 +7,11 @@
  * columns, or which rows have been flushed.
  */
 import { encode } from '@tdnode/codec';
-import { ErrorCode, TaosError, type Clock, type Column } from '@tdnode/common';
+import { ErrorCode, TaosError, ValueHash, type Clock, type Column } from '@tdnode/common';
 import { replicaDigest, type DigestRequest, type ReplicaDigest } from '@tdnode/contracts';
 import type { CursorSpec } from '@tdnode/tsdb';
 import { findTag } from '../meta/tag-codec.ts';
 import type { ReadView, ReadViews, SchemaView } from './read-views.ts';
-import { ValueHash } from './value-hash.ts';
 
 /** Values hashed between two yield points. */
 const STEP_VALUES = 16_384;

@@ -1,8 +1,7 @@
 /** The hash must ignore how values are represented, and nothing else. */
-import { f64Vector, type Vector } from '@tdnode/common';
+import { ValueHash, f64Vector, type Vector } from '@tdnode/common';
 import { stringVector } from '@tdnode/query';
 import { expect, test } from 'vitest';
-import { ValueHash } from './value-hash.ts';
 
 type Block = readonly [Vector, number];
 

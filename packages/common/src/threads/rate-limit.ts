@@ -1,6 +1,6 @@
 /** Limits the combined bytes per second of concurrent transfers. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Clock } from '@tdnode/common';
+import type { Clock } from '../clock/clock.ts';
 
 /** Unused capacity accumulates for at most this long. */
 const BURST_MS = 100;

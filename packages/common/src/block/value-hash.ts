@@ -2,15 +2,10 @@
  * A 64-bit running hash of logical values. It detects accidental differences and is not cryptographic.
  *
  * The result depends only on the sequence of values: not on how they are split into vectors, nor on whether an integer arrives
- * as a double or as 64 bits.
+ * as a double or as 64 bits. Releases compare their hashes, so it must not change.
  */
-import {
-  isNullString,
-  type I64Vector,
-  type StrVector,
-  type TagValue,
-  type Vector,
-} from '@tdnode/common';
+import type { TagValue } from '../types/schema.ts';
+import { isNullString, type I64Vector, type StrVector, type Vector } from './vector.ts';
 
 const TWO_32 = 2 ** 32;
 const SIGN_BIT = -(2 ** 31);
