@@ -102,6 +102,8 @@ export const change = withOwnLevel(
     purgeMoved: variant(12, { upTo: u32 }),
     /** The deletes of this payload were planned after the vgroup's split to `lastSplit`. */
     placement: variant(13, { lastSplit: u32 }),
+    /** First in a payload that a pipe has copied from the database with this id. */
+    copy: variant(14, { copiedFrom: f64 }, { since: Level.declaredCalls }),
   }),
 );
 export type Change = TypeOf<typeof change>;

@@ -27,6 +27,8 @@ export * from './services/feed-events.ts';
 export * from './services/feed-position.ts';
 export * from './services/feed-read.ts';
 export * from './services/feed.ts';
+export * from './services/pipes.ts';
+export * from './records/pipes.ts';
 export * from './services/images.ts';
 export * from './services/joining.ts';
 export * from './services/mnode-service.ts';
@@ -38,7 +40,13 @@ export * from './services/transfers.ts';
 export * from './services/vnode-config.ts';
 export type * from './services/vnode-state.ts';
 export * from './services/vnode.ts';
-export { schema as schemaShape, tagValue, uids as uidList } from './values.ts';
+export {
+  precision as precisionShape,
+  sqlType as sqlTypeShape,
+  schema as schemaShape,
+  tagValue,
+  uids as uidList,
+} from './values.ts';
 export type { StoredJob } from './records/jobs.ts';
 export type { FeedKeep, ResultColumn } from './values.ts';
 export * from './stored-statement.ts';

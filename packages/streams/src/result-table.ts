@@ -4,7 +4,7 @@
  */
 import { TaosError, type Batch } from '@tdnode/common';
 import { Level, encodeChanges, type RowSet, type TableMeta } from '@tdnode/contracts';
-import { isPermanent, pickRows, type DataService } from '@tdnode/taosc';
+import { announceDelete, isPermanent, pickRows, type DataService } from '@tdnode/taosc';
 import {
   nullsIn,
   partitionsOf,
@@ -170,7 +170,13 @@ export class ResultTable {
     const rows = { kind: 'deleteRows', uid: table.uid, isStable: false } as const;
     const mark = isRetraction ? { isRetraction } : {};
     const changes = windows.map((from) => ({ ...rows, from, to: from, ...mark }));
-    await this.#host.environment.vnodes.write(table.vgId, 'change', encodeChanges(changes));
+    const { environment } = this.#host;
+    const { db, schemaUid, name, vgId } = table;
+    const sorted = Float64Array.from(windows).sort();
+    const deletion = { db, schemaUid, tables: [name], from: sorted[0]!, to: sorted.at(-1)! };
+    await announceDelete(environment, deletion, () =>
+      environment.vnodes.write(vgId, 'change', encodeChanges(changes)),
+    );
   }
 
   async #targetsOf(

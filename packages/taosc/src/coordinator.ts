@@ -64,7 +64,7 @@ import { openSubscription, type SubscriptionStart } from './feed/subscription.ts
 import { Inserter } from './insert.ts';
 import { killable } from './killable.ts';
 import { requireLoginLength } from './login-length.ts';
-import { executeLongStatement, type LongStatement } from './long-statements.ts';
+import { executeLongStatement, type LongStatement, type PipeCheck } from './long-statements.ts';
 import type { MergeThreads } from './merge/merge-threads.ts';
 import { FairSemaphore } from './merge/fair-semaphore.ts';
 import { withTdengine3Names } from './tdengine3-names.ts';
@@ -121,6 +121,8 @@ export interface CoordinatorOptions {
   readonly observer?: StatementObserver;
   /** Records administrative statements and refused logins. */
   readonly audit?: Audit;
+  /** Default: `check pipe` is refused. */
+  readonly checkPipe?: PipeCheck;
   /** Default: nothing is logged. */
   readonly logger?: Logger;
   /** Default: schemaless writes create no databases and have no series limit. */
@@ -196,6 +198,11 @@ export class Coordinator implements DataService {
       plans: new PlanCache(),
       ...(options.merges === undefined ? {} : { merges: options.merges }),
     };
+  }
+
+  /** For pipes, which read like a coordinator. It checks no rights. */
+  get environment(): SelectEnvironment {
+    return this.#selectEnvironment;
   }
 
   isKnown(user: string, password: string): boolean {
@@ -507,6 +514,7 @@ export class Coordinator implements DataService {
       case 'compactDatabase':
       case 'compactVnodes':
       case 'checkDatabase':
+      case 'checkPipe':
         await requireRights(statement, session, this.#options.mnode);
         return this.#runListed(statement, text, session, context);
       case 'createStream':
@@ -552,7 +560,6 @@ export class Coordinator implements DataService {
       case 'createDnode':
       case 'createStable':
       case 'createTable':
-      case 'checkPipe':
       case 'createPipe':
       case 'createSource':
       case 'createToken':
@@ -665,7 +672,13 @@ export class Coordinator implements DataService {
     const query = this.#begin(text, context, isTimed);
     try {
       const { account } = query;
-      const environment = { select: this.#selectEnvironment, writer: this.#rows, account };
+      const { checkPipe } = this.#options;
+      const environment = {
+        select: this.#selectEnvironment,
+        writer: this.#rows,
+        account,
+        checkPipe,
+      };
       return await executeLongStatement(statement, session, environment);
     } finally {
       query.finish();

@@ -15,6 +15,7 @@ import {
   type Delete,
   type Expression,
 } from '@tdnode/sql';
+import { announceDelete } from './announce-delete.ts';
 import { splitDeleteCondition, withoutNumbersForStrings } from './delete-condition.ts';
 import { readScalarNumber } from './scalar-query.ts';
 import { parseSelect } from './parse-select.ts';
@@ -46,6 +47,7 @@ interface Deletion {
 
 /** A child table and the number of its rows in the range. */
 interface Target {
+  readonly name: string;
   readonly uid: number;
   readonly vgId: VgId;
   rows: number;
@@ -82,7 +84,14 @@ async function deleteOnce(attempt: Omit<Deletion, 'vnodes'>): Promise<number> {
   const range =
     time === undefined ? ALL_TIMES : planDelete({ ...statement, where: time }, planEnvironment);
   const targets = await findTargets(table, chosen, deletion);
-  return range.from > range.to ? 0 : deleteFromTables(targets, range, deletion);
+  const { from, to } = range;
+  if (from > to) return 0;
+  const names = targets.map((target) => target.name);
+  return announceDelete(
+    environment,
+    { db: table.db, schemaUid: table.uid, tables: names, from, to },
+    () => deleteFromTables(targets, range, deletion),
+  );
 }
 
 /** Deletes a time range with one change per vgroup. */
@@ -99,7 +108,11 @@ async function deleteRange(
   const payload = encodeChanges([
     { kind: 'deleteRows', uid: table.uid, isStable: isSupertable, from, to },
   ]);
-  await allSettled(vgIds.map((vgId) => vnodes.write(vgId as VgId, 'change', payload)));
+  const { db, schemaUid = table.uid, name } = table;
+  const tables = isSupertable ? undefined : [name];
+  await announceDelete(deletion.environment, { db, schemaUid, tables, from, to }, () =>
+    allSettled(vgIds.map((vgId) => vnodes.write(vgId as VgId, 'change', payload))),
+  );
   return counted.rows;
 }
 
@@ -117,7 +130,7 @@ async function findTargets(
   for await (const batch of query('distinct tbname', condition, '', deletion))
     for (const meta of await environment.mnode.tables(supertable.db, namesOf(batch)))
       if (meta?.schemaUid === supertable.uid)
-        targets.set(meta.name, { uid: meta.uid, vgId: meta.vgId, rows: 0 });
+        targets.set(meta.name, { name: meta.name, uid: meta.uid, vgId: meta.vgId, rows: 0 });
   const counts = query('tbname, count(*)', statement.where, 'partition by tbname', deletion);
   for await (const batch of counts)
     namesOf(batch).forEach((name, row) => {

@@ -41,9 +41,21 @@ export type * from './feed/feed-types.ts';
 export type { SubscriptionStart } from './feed/subscription.ts';
 export type { AlertRows } from './alerts/plan-alert.ts';
 
-// For the `streams` package, which reads and writes like a coordinator.
+// For the packages `streams` and `pipes`, which read and write like a coordinator.
+export { announceDelete } from './announce-delete.ts';
+export { pipeSource } from './feed/feed-source.ts';
+export { TopicReader } from './feed/topic-reader.ts';
+export { Waker } from './feed/waker.ts';
+export { tabulate, type TabulatedColumn } from './tabulate.ts';
+export { framesOf } from './read-supertables.ts';
 export { StatementQuarantine } from './statement-quarantine.ts';
-export { boundsOf, fetchFeedHeader, positionIn } from './feed/feed-requests.ts';
+export {
+  boundsOf,
+  fetchFeedHeader,
+  isTransient,
+  positionIn,
+  startOffsets,
+} from './feed/feed-requests.ts';
 export { NOT_READ, endOffsets, vgroupsOf } from './feed/table-offsets.ts';
 export { scalarSelect, readScalarTime, storedTime } from './scalar-query.ts';
 export { pickRows } from './pick-rows.ts';

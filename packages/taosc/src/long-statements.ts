@@ -1,8 +1,9 @@
 /** Statements other than queries that the coordinator runs itself, over many vgroups and for any length of time. */
-import type { TimeZone } from '@tdnode/common';
+import { ErrorCode, TaosError, type Account, type TimeZone } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import type {
   CheckDatabase,
+  CheckPipe,
   CompactDatabase,
   CompactVnodes,
   Delete,
@@ -14,6 +15,7 @@ import { executeInsertSelect, type CopyEnvironment } from './copy/insert-select.
 import { executeDelete } from './delete.ts';
 import { flushReplicas } from './flush/flush-replicas.ts';
 import { vgroupsById, vgroupsOfDatabase } from './flush/named-vgroups.ts';
+import type { SelectEnvironment } from './select.ts';
 import type { SqlResult } from './sql-service.ts';
 
 /** A statement that `executeLongStatement` runs. */
@@ -23,13 +25,21 @@ export type LongStatement =
   | FlushDatabase
   | CompactDatabase
   | CompactVnodes
-  | CheckDatabase;
+  | CheckDatabase
+  | CheckPipe;
+
+/** Compares the two ends of the named pipe. */
+export type PipeCheck = (
+  name: string,
+  environment: SelectEnvironment,
+  account: Account,
+) => Promise<SqlResult>;
 
 /** Runs a statement whose rights have been checked. Throws TaosError. */
 export async function executeLongStatement(
   statement: LongStatement,
   session: Session & { readonly zone: TimeZone },
-  environment: CopyEnvironment,
+  environment: CopyEnvironment & { readonly checkPipe: PipeCheck | undefined },
 ): Promise<SqlResult> {
   const { select, account } = environment;
   const { mnode, vnodes, clock } = select;
@@ -54,5 +64,12 @@ export async function executeLongStatement(
     }
     case 'checkDatabase':
       return checkDatabase(statement.name, mnode, { vnodes, clock, signal: account });
+    case 'checkPipe':
+      if ((await mnode.user(session.user)).privilege !== 'super')
+        throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
+          detail: 'only a superuser may check a pipe',
+        });
+      if (environment.checkPipe === undefined) throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT);
+      return environment.checkPipe(statement.name, select, account);
   }
 }

@@ -59,7 +59,7 @@ export async function readSupertables(
 }
 
 /** Starts the fragment in all vgroups, and yields the frames of one after another. */
-async function* framesOf(
+export async function* framesOf(
   fragment: RunnableFragment,
   database: DbMeta,
   { vnodes, mnode }: SelectEnvironment,

@@ -3,8 +3,9 @@ import { mqttBrokersOf, systemClock } from '@tdnode/common';
 import type { StreamProgress, TransferProgress } from '@tdnode/contracts';
 import { RestServer, type MetricsSource } from '@tdnode/http';
 import { previewRoute } from '@tdnode/mqtt';
+import { pipeRoutes } from '@tdnode/pipes';
 import type { Protocols } from '@tdnode/protocols';
-import type { Audit, DataService } from '@tdnode/taosc';
+import type { Audit, Coordinator } from '@tdnode/taosc';
 import { webSocketRoutes } from '@tdnode/websocket';
 import type { Console } from './console.ts';
 import { startHttpWorkers, type HttpWorkersOptions } from './http-workers/http-workers.ts';
@@ -15,7 +16,7 @@ import { portError, reasonOf } from './startup-error.ts';
 
 /** The services that the REST port depends on. */
 export interface RestParts extends Omit<HttpWorkersOptions, 'metrics' | 'follow'> {
-  readonly service: DataService;
+  readonly service: Coordinator;
   readonly audit: Audit;
   readonly protocols: Protocols;
   readonly console: Console;
@@ -54,6 +55,7 @@ export async function startRest(parts: RestParts): Promise<RestPort | undefined>
     metrics,
     routes: [
       ...protocols.routes,
+      ...pipeRoutes(service),
       ...console.routes,
       previewRoute({
         data: service,

@@ -1,6 +1,7 @@
 /** Derives coordinator and REST settings from taos.cfg. They are the same in every HTTP thread. */
-import { systemClock, timeZone, type Config, type Logger } from '@tdnode/common';
+import { pipeTargetsOf, systemClock, timeZone, type Config, type Logger } from '@tdnode/common';
 import type { ResponseFormatChoice, RestOptions } from '@tdnode/http';
+import { checkPipe } from '@tdnode/pipes';
 import type { TlsOptions } from '@tdnode/rpc';
 import type { CoordinatorOptions, DataService } from '@tdnode/taosc';
 import { capsOf, queryMemoryBytes } from './memory-limit.ts';
@@ -30,6 +31,8 @@ export function coordinatorSettings(
     queryMemoryBytes: queryMemoryBytes(config),
     queryTimeout: config.queryTimeout,
     catalogBytes: capsOf(config).catalogs / httpThreads,
+    checkPipe: (name, environment, account) =>
+      checkPipe(name, { environment, targets: pipeTargetsOf(config) }, account),
     points: {
       createsDatabases: config.smlAutoCreateDB === 1,
       maxSeries: config.smlMaxSeries,

@@ -1,6 +1,7 @@
 /** Wires up the sources and pipes that the mnode leader assigns to this dnode. */
 import {
   mqttBrokersOf,
+  pipeTargetsOf,
   systemClock,
   type Config,
   type Logger,
@@ -9,6 +10,7 @@ import {
 import type { TransferProgress } from '@tdnode/contracts';
 import type { Dnode } from '@tdnode/dnode';
 import { sourceRunner } from '@tdnode/mqtt';
+import { runPipe } from '@tdnode/pipes';
 import { TransferRunner } from '@tdnode/streams';
 import type { Coordinator } from '@tdnode/taosc';
 
@@ -36,8 +38,11 @@ export function newTransfers(parts: TransferParts): TransferRunner {
         clock: systemClock,
         brokers: mqttBrokersOf(parts.config),
       }),
-
-      pipe: () => Promise.reject(new Error('this build cannot run pipes')),
+      pipe: (run) =>
+        runPipe(run, {
+          environment: parts.service.environment,
+          targets: pipeTargetsOf(parts.config),
+        }),
     },
   });
 }

@@ -16,6 +16,7 @@ import {
   CorruptionError,
   ErrorCode,
   TaosError,
+  copiedFromOf,
   readSubmit,
   type SubmitGroup,
 } from '@tdnode/common';
@@ -33,6 +34,7 @@ interface CheckedSubmit {
   readonly write: VnodeWrite;
   readonly groups: readonly SubmitGroup[];
   readonly tids: readonly Uint32Array[];
+  readonly isCopy: boolean;
 }
 
 /**
@@ -80,9 +82,10 @@ function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   }
   const logged = checked.map((submit) => submit.write);
   if (!logAll(vnode, logged, RecordType.submit)) return;
-  for (const { write, groups, tids } of checked) {
+  for (const { write, groups, tids, isCopy } of checked) {
     for (let i = 0; i < groups.length; i++) vnode.append(write.version, groups[i]!, tids[i]!);
     vnode.appliedVersion = write.version;
+    if (isCopy) awaitFinal(vnode, write);
   }
 }
 
@@ -104,13 +107,18 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     if (droppedTids.length > 0) vnode.dropTables(write.version, droppedTids);
     deleteRows(vnode, write.version, changes);
     vnode.appliedVersion = write.version;
-    // The mnode's numbered changes and new tag values must be final before the response: the mnode
-    // forgets acknowledged changes, and only the vnode has tag values.
-    if (changes.some(({ kind }) => kind === 'sequence' || kind === 'setTag')) {
-      vnode.waiting.holdUntilFinal(write);
-      vnode.replica.requestFinal(write.version);
-    }
+    if (changes.some(({ kind }) => kind === 'sequence' || kind === 'setTag' || kind === 'copy'))
+      awaitFinal(vnode, write);
   }
+}
+
+/**
+ * Delays a write's response until it is final. The mnode and pipes do not repeat what is
+ * acknowledged, and only the vnode has tag values.
+ */
+function awaitFinal(vnode: Vnode, write: VnodeWrite): void {
+  vnode.waiting.holdUntilFinal(write);
+  vnode.replica.requestFinal(write.version);
 }
 
 function runDigests(vnode: Vnode, writes: readonly VnodeWrite[]): void {
@@ -143,13 +151,14 @@ function payloadOf({ bytes, at, length }: VnodeWrite): Uint8Array<ArrayBuffer> {
 
 function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): CheckedSubmit | undefined {
   try {
-    const groups = readSubmit(payloadOf(write));
+    const payload = payloadOf(write);
+    const groups = readSubmit(payload);
     const tids: Uint32Array[] = [];
     for (const group of groups) {
       tids.push(checkGroup(meta, group));
       checkTimes(group, bounds);
     }
-    return { write, groups, tids };
+    return { write, groups, tids, isCopy: copiedFromOf(payload) !== 0 };
   } catch (error) {
     write.error = error;
     return undefined;

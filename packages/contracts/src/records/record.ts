@@ -7,6 +7,7 @@ import { databaseRecords } from './databases.ts';
 import { dropRecords } from './drops.ts';
 import { jobRecords } from './jobs.ts';
 import { feedRecords } from './feed.ts';
+import { pipeRecords } from './pipes.ts';
 import { streamRecords } from './streams.ts';
 import { transferRecords } from './transfers.ts';
 import { userRecords } from './users.ts';
@@ -23,6 +24,7 @@ export const sdbRecord = withOwnLevel(
     ...jobRecords,
     ...streamRecords,
     ...feedRecords,
+    ...pipeRecords,
     ...alertRecords,
     ...transferRecords,
   }),

@@ -16,7 +16,7 @@ import {
   type RequestOf,
   type ResponseStream,
 } from '../service.ts';
-import { feedCalls, type FeedService } from '../services/feed.ts';
+import { readerCalls, type FeedService } from '../services/feed.ts';
 import { imageCalls, type ImageService } from '../services/images.ts';
 import {
   vnodeCalls,
@@ -62,7 +62,7 @@ function operationsOf(calls: CallTable): ReadonlyMap<AnyCall, string> {
 const vnodeOperations = operationsOf(vnodeCalls);
 const { digestSeed: _, ...releasedImageCalls } = imageCalls;
 const imageOperations = operationsOf(releasedImageCalls);
-const feedOperations = operationsOf(feedCalls);
+const feedOperations = operationsOf(readerCalls);
 
 /** The calls that have a form at the base level. That form includes their field names. */
 export const callsWithFallback: ReadonlySet<AnyCall> = new Set(

@@ -59,6 +59,10 @@ export const feedRead = {
   restoredAt: advisory(Level.declaredCalls, f64),
   /** For `rows` and `database`: whether the header lists the events. */
   withEvents: advisory(Level.declaredCalls, bool),
+  /** For `database`: leaves out the records that a pipe has copied from the database with this id. */
+  exceptFrom: advisory(Level.declaredCalls, f64),
+  /** For `database`: only the rows of the supertable with this name. */
+  supertable: advisory(Level.declaredCalls, string),
 };
 
 export type TimeSpan = TypeOf<typeof timeRange>;

@@ -21,6 +21,7 @@ import { MAX_LARGE_BYTES } from '../limits.ts';
 import type { Service } from '../service.ts';
 import { sqlDialect } from '../values.ts';
 import { feedOffsets } from './feed-position.ts';
+import { pipeCalls } from './pipes.ts';
 
 /** A topic as it was created, without its database. */
 export const topicFields = {
@@ -67,8 +68,8 @@ export type FeedLayout = TypeOf<typeof layout>;
 export const feedProgress = {
   offsets: feedOffsets,
   /**
-   * For a continuous query, the windows that begin before this stored time are complete. NaN for a
-   * group.
+   * For a continuous query, the windows that begin before this stored time are complete. For a pipe,
+   * what was written before these ms since 1970 is copied. NaN for a group.
    */
   completeBefore: f64,
 };
@@ -108,8 +109,8 @@ function feedCall<Q, R>(request: Shape<Q>, response: Shape<R>): Call<Q, R> {
   return call({ ...options, request, response });
 }
 
-/** Served by the mnode leader. The caller has already checked the user's rights. */
-export const feedCalls = service('feed', {
+/** The calls of topics and continuous queries. */
+export const readerCalls = service('feed', {
   topic: feedCall(struct({ name: string }), topic),
   layout: feedCall(struct({ db: string }), layout),
   /** Returns undefined if the group has never read this topic. */
@@ -124,7 +125,7 @@ export const feedCalls = service('feed', {
    */
   commit: feedCall(struct({ ...groupKey, consumerId: string, offsets: feedOffsets }), list(count)),
   leave: feedCall(struct({ consumerId: string }), nothing),
-  /** Returns the stored progress of the continuous query `uid` in the feed of `db`, if any. */
+  /** Returns the stored progress of the continuous query or pipe `uid` in the feed of `db`, if any. */
   streamProgress: feedCall(struct({ db: string, uid: f64 }), maybe(struct(feedProgress))),
   /** Stores that progress; with `isFirst`, only if there is none. */
   saveStream: feedCall(struct({ db: string, uid: f64, isFirst: bool, ...feedProgress }), nothing),
@@ -134,5 +135,8 @@ export const feedCalls = service('feed', {
    */
   recover: feedCall(struct({ vgId: count, offset: f64 }), bool),
 });
+
+/** Served by the mnode leader. The caller has already checked the user's rights. */
+export const feedCalls = { ...readerCalls, ...pipeCalls };
 
 export type FeedService = Service<typeof feedCalls>;

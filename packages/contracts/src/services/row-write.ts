@@ -66,6 +66,8 @@ const rowSet = struct({
 /** Rows of one or more tables of a database that share their columns. Omitted columns are NULL. */
 export interface RowSet<Tag = TagValue> extends Omit<TypeOf<typeof rowSet>, 'tables'> {
   readonly tables: readonly RowSetTable<Tag>[];
+  /** If set, a table with another supertable or schema fails the write. */
+  readonly schemaUid?: number;
 }
 
 /** The shape of a `RowWrite`. */
@@ -85,6 +87,8 @@ export const rowWrite = struct({
  */
 export interface RowWrite<Tag = TagValue> extends Omit<TypeOf<typeof rowWrite>, 'sets'> {
   readonly sets: readonly RowSet<Tag>[];
+  /** For a pipe, the id of the database that the rows come from. The write ends once they are final. */
+  readonly copiedFrom?: number;
 }
 
 /** A row that was not stored. */

@@ -245,6 +245,9 @@ export class DatabaseRestore {
     const { point, target } = this.#order;
     if (target !== undefined) return target.feed;
     const feed = { ...emptyFeed(), keep: point.db.feed.keep };
+    // Without their progress, the pipes into it compare all rows again.
+    for (const [key, inflow] of this.#isUpgraded ? point.db.feed.inflows : [])
+      feed.inflows.set(key, { ...inflow, run: 0, progress: new Uint8Array(0) });
     for (const { kind, name: topic, obstacle } of this.#statements()) {
       if (kind !== 'topic' || obstacle !== undefined) continue;
       const { definition } = point.db.feed.topics.get(topic)!;

@@ -12,6 +12,7 @@ import { holdersOf } from '../cluster/view.ts';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
 import type { VgroupCommand } from '../delivery/vnode-commands.ts';
 import { removeHiddenVgroups } from '../dropped/hidden-vgroups.ts';
+import { dropRemovalRecords } from '../pipes/removals.ts';
 import { vgroupOf, type DbState, type VgroupState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { done } from './databases.ts';
@@ -50,8 +51,15 @@ export async function dropTable(
   return done;
 }
 
-/** Dropping a vgroup's last table hides the vgroup or, in a cluster that is still being upgraded, closes it. */
-async function dropAll(context: Context, tables: readonly TableMeta[]): Promise<void> {
+/**
+ * Dropping a vgroup's last table hides the vgroup or, in a cluster that is still being upgraded,
+ * closes it. `copiedFrom` is the id of the database whose pipe asks for the drop.
+ */
+export async function dropAll(
+  context: Context,
+  tables: readonly TableMeta[],
+  copiedFrom = 0,
+): Promise<void> {
   const emptied = emptiedVgroups(context, tables);
   const hides = levelInForce(stateOf(context)) >= Level.declaredCalls;
   const records = tables.map(
@@ -69,7 +77,11 @@ async function dropAll(context: Context, tables: readonly TableMeta[]): Promise<
   }
   const dbs = new Set(emptied.values());
   try {
-    await commit(context, records, commands);
+    await commit(
+      context,
+      [...records, ...dropRemovalRecords(context, tables, copiedFrom)],
+      commands,
+    );
     if (hides) for (const db of dbs) await removeHiddenVgroups(context, db);
   } finally {
     for (const { name } of dbs) context.notify({ db: name, table: undefined });

@@ -9,6 +9,7 @@ import { allVgroups, findVgroup, type VgroupPlace } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { changeRecord, marksRecord } from '../delivery/marks.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
+import { pipesOf } from '../pipes/removals.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
 
 /**
@@ -67,12 +68,13 @@ export class Cleanup {
   }
 
   /**
-   * Returns how long a vgroup keeps the tables that a split has moved. Subscribers need their names
-   * and tags for as long as the WAL has their rows.
+   * Returns how long a vgroup keeps the tables that a split has moved. Subscribers and pipes need
+   * their names and tags for as long as the WAL has their rows.
    */
-  #graceOf({ db: { feed } }: VgroupPlace): number {
+  #graceOf({ db }: VgroupPlace): number {
     const { splitGraceMs, feedKeep } = this.#context.config;
-    return Math.max(splitGraceMs, feed.topics.size === 0 ? 0 : feedKeepOf(feed, feedKeep)!.ms);
+    const isRead = db.feed.topics.size > 0 || pipesOf(db).length > 0;
+    return Math.max(splitGraceMs, isRead ? (feedKeepOf(db.feed, feedKeep)?.ms ?? 0) : 0);
   }
 
   /**

@@ -13,8 +13,8 @@ export async function commitReaders(
   db: DbState,
   record: FeedRecord,
 ): Promise<void> {
-  const { topics, streams, keep } = db.feed;
-  const after = { ...db, feed: { topics: new Map(topics), streams: new Map(streams), keep } };
+  const { topics, streams } = db.feed;
+  const after = { ...db, feed: { ...db.feed, topics: new Map(topics), streams: new Map(streams) } };
   applyFeedRecord(after, record);
   const isRead = ({ feed }: DbState): boolean =>
     feedKeepOf(feed, context.config.feedKeep) !== undefined;

@@ -8,11 +8,14 @@ import {
   type FeedOffsets,
   type FeedProgress,
   type FeedService,
+  type Service,
   type TopicAssignment,
+  type readerCalls,
 } from '@tdnode/contracts';
 import { dbByName } from '../catalog/databases.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { LogHolds } from '../delivery/log-holds.ts';
+import { pipeService } from '../pipes/pipe-service.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import type { ReaderState } from '../sdb/feed-state.ts';
 import { levelInForce } from '../sdb/state.ts';
@@ -47,7 +50,8 @@ export class Feeds {
    * The handlers may read uncommitted state, so the caller must wait for `Sdb.settled` before it
    * responds.
    */
-  readonly service: FeedService = {
+  readonly service: FeedService;
+  readonly #readerService: Service<typeof readerCalls> = {
     topic: async ({ name }) => {
       const { db, topic } = requireTopic(this.#context, name);
       return { ...topic.definition, db: db.name };
@@ -67,6 +71,7 @@ export class Feeds {
 
   constructor(context: Context) {
     this.#context = context;
+    this.service = { ...this.#readerService, ...pipeService(context) };
     this.filler = new LogFiller(context);
     this.members = new Members(context.clock);
     this.#holds = new LogHolds(context, 'feed');
@@ -81,7 +86,7 @@ export class Feeds {
   }
 
   /**
-   * Removes the offsets of dropped continuous queries, and sends replicas their WAL holds: the
+   * Removes the offsets of dropped continuous queries and pipes, and sends replicas their WAL holds: the
    * first version that the remaining readers need.
    */
   async updateHolds(): Promise<void> {
@@ -96,7 +101,12 @@ export class Feeds {
           reader: String(uid),
         });
       }
-      const { topics, streams } = db.feed;
+      const { topics, streams, removals } = db.feed;
+      const ids = [...removals.values()].flatMap(({ id, pipe }) =>
+        db.transfers.has(pipe) ? [] : id,
+      );
+      if (ids.length > 0 && stateOf(context).dbs.get(db.name) === db)
+        await commit(context, [{ kind: 'dropRemovals', db: db.name, ids }]);
       if (topics.size + streams.size > 0)
         await this.#holds.update(db, (vgId) => neededFrom(db, vgId));
     }
@@ -117,8 +127,8 @@ export class Feeds {
   }
 
   #isRunning(uid: number): boolean {
-    for (const { streams } of stateOf(this.#context).dbs.values())
-      if (streams.has(uid)) return true;
+    for (const { streams, transfers } of stateOf(this.#context).dbs.values())
+      if (streams.has(uid) || transfers.has(uid)) return true;
     return false;
   }
 

@@ -5,7 +5,15 @@ import type { FeedState, ReaderState } from './feed-state.ts';
 
 /** The records that change a database's feed. */
 export type FeedRecord = RecordOf<
-  'putTopic' | 'dropTopic' | 'putOffsets' | 'dropReader' | 'setFeedKeep' | 'setStreamOptions'
+  | 'putTopic'
+  | 'dropTopic'
+  | 'putOffsets'
+  | 'dropReader'
+  | 'setFeedKeep'
+  | 'setStreamOptions'
+  | 'putInflow'
+  | 'putRemoval'
+  | 'dropRemovals'
 >;
 
 /**
@@ -29,6 +37,12 @@ export function applyFeedRecord({ feed, streams }: DbState, record: FeedRecord):
       return void feed.topics.get(record.topic)?.groups.delete(record.reader);
     case 'setFeedKeep':
       return void (feed.keep = record.keep);
+    case 'putInflow':
+      return void feed.inflows.set(record.key, record.inflow);
+    case 'putRemoval':
+      return void feed.removals.set(record.removal.id, record.removal);
+    case 'dropRemovals':
+      return record.ids.forEach((id) => feed.removals.delete(id));
     case 'setStreamOptions': {
       const stream = streams.get(record.uid);
       if (stream !== undefined) streams.set(record.uid, { ...stream, options: record.options });
@@ -48,7 +62,10 @@ function putProgress<Key>(
 }
 
 /** The records that would create a database's feed state. */
-export function feedRecords(db: string, { topics, streams, keep }: FeedState): FeedRecord[] {
+export function feedRecords(
+  db: string,
+  { topics, streams, keep, inflows, removals }: FeedState,
+): FeedRecord[] {
   const progress = (topic: string, reader: string, state: ReaderState): FeedRecord => {
     const { positions, completeBefore } = state;
     return { kind: 'putOffsets', db, topic, reader, offsets: offsetsOf(positions), completeBefore };
@@ -60,5 +77,7 @@ export function feedRecords(db: string, { topics, streams, keep }: FeedState): F
       ...Array.from(groups, ([group, state]) => progress(name, group, state)),
     ]),
     ...Array.from(streams, ([uid, state]) => progress('', String(uid), state)),
+    ...Array.from(inflows, ([key, inflow]) => ({ kind: 'putInflow', db, key, inflow }) as const),
+    ...Array.from(removals.values(), (removal) => ({ kind: 'putRemoval', db, removal }) as const),
   ];
 }

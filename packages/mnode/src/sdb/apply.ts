@@ -150,6 +150,9 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   dropTopic: inDb(applyFeedRecord),
   putOffsets: inDb(applyFeedRecord),
   dropReader: inDb(applyFeedRecord),
+  putInflow: inDb(applyFeedRecord),
+  putRemoval: inDb(applyFeedRecord),
+  dropRemovals: inDb(applyFeedRecord),
   setFeedKeep: inDb(applyFeedRecord),
 
   putAlert: applyAlertRecord,

@@ -1,7 +1,7 @@
 /** What the mnode stores of one database's change feed: its topics, and how far each reader is. */
-import type { FeedKeep, FeedPosition, TopicDefinition } from '@tdnode/contracts';
+import type { FeedKeep, FeedPosition, Inflow, Removal, TopicDefinition } from '@tdnode/contracts';
 
-/** A consumer group in one topic, or a continuous query. */
+/** A consumer group in one topic, a continuous query or a pipe. */
 export interface ReaderState {
   /** By vgroup. */
   readonly positions: Map<number, FeedPosition>;
@@ -23,16 +23,26 @@ export interface FeedState {
   readonly topics: Map<string, TopicState>;
   /**
    * The continuous queries that read this database, by the uid of their result table, which may be
-   * in another database.
+   * in another database; and its pipes, by their own uid.
    */
   readonly streams: Map<number, ReaderState>;
+  /** What its pipes have yet to delete or drop at their targets, by id, oldest first. */
+  readonly removals: Map<string, Removal>;
+  /** The pipes that copy into this database. */
+  readonly inflows: Map<string, Inflow>;
   /** `wal_retention_period` and `wal_retention_size`; 0 means the default from taos.cfg. */
   keep: FeedKeep;
 }
 
 /** Returns the feed state of a new database. */
 export function emptyFeed(): FeedState {
-  return { topics: new Map(), streams: new Map(), keep: { ms: 0, bytes: 0 } };
+  return {
+    topics: new Map(),
+    streams: new Map(),
+    removals: new Map(),
+    inflows: new Map(),
+    keep: { ms: 0, bytes: 0 },
+  };
 }
 
 /**

@@ -35,7 +35,8 @@ export function checkPipeOptions(pipe: CreatePipe): void {
 export function checkCopiedTables({ source, tag }: CreatePipe, db: DbState): void {
   const copied =
     source.what === 'stable' ? [requireSupertable(db, source.table.name)] : db.supertables.values();
-  if (tag === undefined) return;
+  // In a circle, the pipe in the other direction has added the tag. The target checks each table.
+  if (tag === undefined || db.feed.inflows.size > 0) return;
   for (const { name, schema } of copied)
     if ([...schema.columns, ...schema.tags].some((column) => column.name === tag.name))
       throw invalidOperation(

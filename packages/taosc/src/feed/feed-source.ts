@@ -18,6 +18,8 @@ import {
 import {
   feedFrame,
   sessionOfStored,
+  type FeedHead,
+  type FeedRequest,
   type FeedSchema,
   type FeedSelection,
   type Session,
@@ -62,9 +64,11 @@ export interface FeedSource {
   /** The table or supertable that is read. Undefined if the source is a whole database. */
   readonly table: TableMeta | undefined;
   readonly selection: FeedSelection;
+  /** Further fields of each request. */
+  readonly options?: Pick<FeedRequest, 'withEvents' | 'exceptFrom' | 'supertable'>;
   readonly head: Subscription['head'];
   /** Decodes the frames that follow a response's header. */
-  rowsOf(frames: AsyncIterable<Uint8Array>): AsyncGenerator<FeedRows>;
+  rowsOf(frames: AsyncIterable<Uint8Array>, header: FeedHead): AsyncGenerator<FeedRows>;
 }
 
 /** The source of a stored topic. */
@@ -172,7 +176,31 @@ async function databaseSource(db: string, { mnode }: SelectEnvironment): Promise
     table: undefined,
     selection,
     head: undefined,
-    rowsOf: (frames) => databaseRows(frames, precision),
+    async *rowsOf(frames) {
+      for await (const rows of databaseRows(frames, precision))
+        yield precision === 'ns' ? { ...rows, batch: withTicks(rows.batch, rows.columns) } : rows;
+    },
+  };
+}
+
+/** A database as a pipe reads it: with events, and with timestamps as they are stored. */
+export function pipeSource(
+  db: string,
+  precision: Precision,
+  options: Pick<FeedRequest, 'exceptFrom' | 'supertable'>,
+): FeedSource {
+  return {
+    db,
+    table: undefined,
+    selection: { kind: 'database' },
+    options: { ...options, withEvents: true },
+    head: undefined,
+    async *rowsOf(frames, { events = [] }) {
+      const batch = { rows: 0, columns: [] };
+      if (events.length > 0)
+        yield { columns: [], precision, source: '', tables: undefined, batch, events };
+      yield* databaseRows(frames, precision);
+    },
   };
 }
 
@@ -187,14 +215,7 @@ async function* databaseRows(
     if (frame !== undefined) continue;
     assert(schema !== undefined, 'a schema precedes its rows');
     const { columns, name } = schema;
-    const { batch, tables } = withTables(decodeOwnBatch(bytes));
-    yield {
-      columns,
-      precision,
-      source: name,
-      tables,
-      batch: precision === 'ns' ? withTicks(batch, columns) : batch,
-    };
+    yield { columns, precision, source: name, ...withTables(decodeOwnBatch(bytes)) };
   }
 }
 

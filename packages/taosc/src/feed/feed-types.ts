@@ -1,5 +1,6 @@
 /** The change feed's interface for protocol adapters (docs/protocol/feed.md). */
 import type { Batch, Precision, StrVector } from '@tdnode/common';
+import type { FeedEvent } from '@tdnode/contracts';
 import type { SqlResultColumn } from '../sql-service.ts';
 
 /**
@@ -15,6 +16,8 @@ export interface FeedRows {
   readonly source: string;
   /** In topics of a supertable or database, the table of each row. Undefined for a select. */
   readonly tables: StrVector | undefined;
+  /** Only for a pipe: the events before the next rows. The batch is then empty. */
+  readonly events?: readonly FeedEvent[];
 }
 
 /** The result of a poll. */

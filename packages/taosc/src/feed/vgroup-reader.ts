@@ -180,6 +180,7 @@ export class VgroupReader {
     const request: FeedRequest = {
       vgId: this.vgId as VgId,
       selection: source.selection,
+      ...source.options,
       from: offset,
       ...(history === undefined ? {} : { history }),
       waitMs: LONG_POLL_MS,
@@ -192,7 +193,7 @@ export class VgroupReader {
       const reserve = host.account.claim();
       try {
         if (head.next > request.from) reserve.set(RESPONSE_BYTES);
-        await this.#queueRows(source.rowsOf(rest), head, stream);
+        await this.#queueRows(source.rowsOf(rest, head), head, stream);
       } finally {
         reserve.set(0);
       }

@@ -20,6 +20,7 @@ import { clientOf, operationCalls, serve, sharedLevel } from '@tdnode/contracts'
 import { RestServer } from '@tdnode/http';
 import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
 import { previewRoute } from '@tdnode/mqtt';
+import { pipeRoutes } from '@tdnode/pipes';
 import { Protocols } from '@tdnode/protocols';
 import { ReloadableTls, ThreadCalls } from '@tdnode/rpc';
 import { Audit, Coordinator, RunningWork, CurrentDatabases } from '@tdnode/taosc';
@@ -125,6 +126,7 @@ const rest = new RestServer({
   metrics: (user) => main.metrics({ user }),
   routes: [
     ...protocols.routes,
+    ...pipeRoutes(sql),
     ...consoleRoutes({ isFull: false, follow }),
     previewRoute({ data: sql, mnode, clock, brokers: mqttBrokersOf(config) }),
   ],

@@ -28,6 +28,7 @@ export const LAYERS: Readonly<Record<string, number>> = {
   dnode: 7,
   alerts: 7,
   monitor: 8,
+  pipes: 8,
   protocols: 8,
   mqtt: 9,
   websocket: 9,
@@ -64,6 +65,7 @@ export const PURE_FOLDERS: readonly string[] = [
   'mnode/src/cluster',
   'mnode/src/sdb',
   'alerts/src/core',
+  'pipes/src/protocol',
 ];
 
 /** Packages in which every export must have a docstring. Entries are never removed. */
@@ -80,6 +82,7 @@ export const DOCUMENTED: ReadonlySet<string> = new Set([
   'influxql',
   'jobs',
   'mqtt',
+  'pipes',
   'protocols',
   'sql',
   'streams',

@@ -66,6 +66,7 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
     case 'purgeMoved':
     case 'placement':
     case 'sequence':
+    case 'copy':
       return [];
   }
 }

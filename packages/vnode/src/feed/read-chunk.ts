@@ -1,5 +1,6 @@
 /** Reads a bounded run of final WAL records for the change feed. */
-import { readSubmit, type SubmitGroup } from '@tdnode/common';
+import { copiedFromOf, readSubmit, type SubmitGroup } from '@tdnode/common';
+import { decodeChanges } from '@tdnode/contracts';
 import { verifiedRecordsIn, type CopiedRecord } from '@tdnode/wal';
 import { RecordType } from '../record-type.ts';
 import type { RecordProofs } from './record-proofs.ts';
@@ -17,19 +18,21 @@ export interface Chunk {
   readonly changes: readonly Pick<CopiedRecord, 'version' | 'payload'>[];
 }
 
-/** Where a chunk ends early. */
+/** Where a chunk ends early, and what it leaves out. */
 export interface ChunkLimits {
   /** Before this offset. */
   readonly end?: number;
   /** Before a change that follows rows, so that all changes of the chunk precede its rows. */
   readonly hasChangesFirst?: boolean;
+  /** Without the records that were copied from this database. */
+  readonly exceptFrom?: number | undefined;
 }
 
 /** Returns the chunk that begins at `from`. It is empty if that record is not final or not retained. */
 export function readChunk(
   { log, proofs }: { readonly log: RetainedLog; readonly proofs: RecordProofs },
   from: number,
-  { end = Infinity, hasChangesFirst = false }: ChunkLimits = {},
+  { end = Infinity, hasChangesFirst = false, exceptFrom }: ChunkLimits = {},
 ): Chunk {
   const groups: SubmitGroup[] = [];
   const changes: CopiedRecord[] = [];
@@ -38,10 +41,18 @@ export function readChunk(
     const { version, type, payload } = record;
     const isChange = type === RecordType.change;
     if (version >= end || (isChange && hasChangesFirst && groups.length > 0)) break;
+    last = record;
+    if (exceptFrom !== undefined && originOf(record) === exceptFrom) continue;
     if (isChange) changes.push(record);
     if (type === RecordType.submit) for (const group of readSubmit(payload)) groups.push(group);
-    last = record;
   }
   if (last !== undefined) proofs.remember(last);
   return { from, next: last === undefined ? from : last.version + 1, groups, changes };
+}
+
+/** The id of the database that a pipe has copied a record from, or 0. */
+function originOf({ type, payload }: CopiedRecord): number {
+  if (type === RecordType.submit) return copiedFromOf(payload);
+  const [first] = type === RecordType.change ? decodeChanges(payload) : [];
+  return first?.kind === 'copy' ? first.copiedFrom : 0;
 }

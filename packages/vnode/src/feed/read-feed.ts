@@ -91,9 +91,9 @@ function isOutdated(meta: Meta, selection: FeedSelection): boolean {
 
 /** Yields the skipped rows of undropped tables, and then the rows of one chunk. */
 function* readRows(read: Read, selection: RowSelection): Frames {
-  const { vnode, from, history, withEvents = false } = read;
+  const { vnode, from, history, withEvents = false, exceptFrom } = read;
   const { meta, log } = vnode;
-  const chunk = readChunk(vnode, from, { hasChangesFirst: withEvents });
+  const chunk = readChunk(vnode, from, { hasChangesFirst: withEvents, exceptFrom });
   const { replays, excluded, skipped } = planSkips(meta, {
     selection,
     skipped: history?.skipped ?? [],
@@ -115,7 +115,7 @@ function* readRows(read: Read, selection: RowSelection): Frames {
       (uids.has(uid) || uids.has(schemaUid)) && isVisible(uid, schemaUid);
     for (let offset = start; offset < from;) {
       log.lease(start);
-      const { groups, next } = readChunk(vnode, offset, { end: from });
+      const { groups, next } = readChunk(vnode, offset, { end: from, exceptFrom });
       // The records were removed meanwhile. The client retries, and gets the status `missing`.
       if (next === offset) throw new TaosError(ErrorCode.VND_NOT_SYNCED);
       yield* rowsOf(read, selection, groups, isDue);
@@ -132,7 +132,7 @@ function* readRows(read: Read, selection: RowSelection): Frames {
 type TableTest = (uid: number, schemaUid: number) => boolean;
 
 function* rowsOf(
-  { vnode: { meta }, runFragment }: Read,
+  { vnode: { meta }, runFragment, supertable }: Read,
   selection: RowSelection,
   groups: readonly SubmitGroup[],
   isWanted: TableTest,
@@ -147,7 +147,7 @@ function* rowsOf(
   }
   for (const [schemaUid, rows] of bySchema) {
     const known = meta.schema(schemaUid);
-    if (known === undefined) continue;
+    if (known === undefined || known.name !== (supertable ?? known.name)) continue;
     const scan = new FeedScan(meta, { ...known }, rows, (uid) => isWanted(uid, schemaUid));
     const { name, schema } = known;
     if (selection.kind === 'rows') {

@@ -201,6 +201,7 @@ export class Meta {
         return change.uids.flatMap((uid) => this.#dropTable(uid));
       case 'dropStable':
         return this.#dropSupertable(change.uid);
+      case 'copy':
       case 'deleteRows':
         // The store applies deletes.
         return [];

@@ -160,6 +160,8 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       let from = 0;
       for (const { name, rows: count } of set.tables) {
         const schema = schemas[series++]!;
+        if (schema.schemaUid !== (set.schemaUid ?? schema.schemaUid))
+          throw invalidOperation('invalid table name', `${set.db}.${name} has another supertable`);
         if (count === 0) continue;
         if (!bindings.has(schema)) bindings.set(schema, bindColumns(set, schema.schema, name));
         if (!groups.has(schema)) groups.set(schema, emptyRows(name, schema, memory));

@@ -1,5 +1,12 @@
 /** Writes of typed rows, from prepared statements and tools. */
-import { Account, newOwner, timeZone, type ResourcePool, type StopSignal } from '@tdnode/common';
+import {
+  Account,
+  markAsCopy,
+  newOwner,
+  timeZone,
+  type ResourcePool,
+  type StopSignal,
+} from '@tdnode/common';
 import type { RowWrite, RowsWritten, Session } from '@tdnode/contracts';
 import type { InsertEnvironment } from '../../insert.ts';
 import { requireWriteTo } from '../../rights.ts';
@@ -45,8 +52,12 @@ export class RowWriter {
       zone: timeZone(session.timezone),
       signal,
     });
+    const { copiedFrom } = write;
     try {
-      return await runWrite(source, vnodes);
+      if (copiedFrom === undefined) return await runWrite(source, vnodes);
+      return await runWrite(source, {
+        write: (vgId, kind, payload) => vnodes.write(vgId, kind, markAsCopy(payload, copiedFrom)),
+      });
     } finally {
       account.close();
     }

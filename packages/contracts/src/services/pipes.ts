@@ -1,0 +1,102 @@
+/** The mnode calls of both ends of a pipe. The caller has checked the user's rights. */
+import {
+  bool,
+  count,
+  f64,
+  list,
+  maybe,
+  nothing,
+  string,
+  struct,
+  type Shape,
+  type TypeOf,
+} from '@tdnode/codec';
+import { call, service, type Call } from '../call.ts';
+import { Level } from '../levels.ts';
+import { MAX_LARGE_BYTES } from '../limits.ts';
+import { inflowContent, pipeOrigins, removal } from '../records/pipes.ts';
+import { dbOptions } from '../values.ts';
+import { transferDefinition } from './transfers.ts';
+
+/** A database at either end of a pipe. */
+const end = struct({
+  /** A hash of its name and its cluster's id, above 0 and below 2⁴⁸. */
+  id: f64,
+  options: dbOptions,
+  /** The supertables with a retention of their own. */
+  keeps: list(struct({ name: string, days: count })),
+  /** Whether any pipe copies from it. */
+  hasPipes: bool,
+});
+export type PipeEnd = TypeOf<typeof end>;
+
+/** What a pipe needs of its own cluster besides the feed. */
+const outflow = struct({
+  definition: transferDefinition,
+  source: end,
+  /** What other pipes bring to the database. */
+  upstream: pipeOrigins,
+  /** Its oldest removals that are due. */
+  removals: list(removal),
+  /** No removal so far has a higher version. */
+  lastRemoval: f64,
+  /** No vgroup's feed tells of these. */
+  emptySupertables: list(struct({ name: string, uid: f64, version: count })),
+});
+export type Outflow = TypeOf<typeof outflow>;
+
+/** A position in the order of tables by their schema's uid, and then their own. */
+export const tableCursor = struct({ schemaUid: f64, uid: f64 });
+export type TableCursor = TypeOf<typeof tableCursor>;
+
+const listing = struct({
+  schemas: list(
+    struct({ name: string, uid: f64, tables: list(struct({ name: string, uid: f64 })) }),
+  ),
+  /** The number of tables after these. */
+  remaining: count,
+});
+export type TableListing = TypeOf<typeof listing>;
+
+const inflowKey = { db: string, key: string };
+const inflowStatus = struct({ target: end, run: f64, progress: inflowContent.progress });
+export type InflowStatus = TypeOf<typeof inflowStatus>;
+
+const deletion = struct({
+  db: string,
+  schemaUid: f64,
+  /** Undefined for all tables of that schema. */
+  tables: maybe(list(string)),
+  from: f64,
+  to: f64,
+  /** The id of the database whose pipe has asked for it, or 0. */
+  copiedFrom: f64,
+});
+export type Deletion = TypeOf<typeof deletion>;
+
+function pipeCall<Q, R>(request: Shape<Q>, response: Shape<R>): Call<Q, R> {
+  const options = { since: Level.declaredCalls, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
+  return call({ ...options, request, response });
+}
+
+/** A part of `feedCalls`. */
+export const pipeCalls = service('feed', {
+  outflow: pipeCall(struct({ name: string }), outflow),
+  /** The next tables of a database, or of one schema. Schemas without tables are left out. */
+  listTables: pipeCall(struct({ db: string, schema: maybe(string), after: tableCursor }), listing),
+  /**
+   * Records a delete for the pipes that copy deletes, and returns the ids of their removals. It is
+   * called before the delete, and afterwards with those ids as `ended`.
+   */
+  recordDelete: pipeCall(struct({ deletion, ended: list(string) }), list(string)),
+  dropRemovals: pipeCall(struct({ db: string, ids: list(string) }), nothing),
+
+  /** A pipe that has never connected has run 0 and an empty progress. */
+  inflow: pipeCall(struct(inflowKey), inflowStatus),
+  /** Begins a new run; with `resets`, without the stored progress. */
+  openInflow: pipeCall(struct({ ...inflowKey, resets: bool }), inflowStatus),
+  /** Has no effect unless `run` is the current one. */
+  saveInflow: pipeCall(struct({ ...inflowKey, run: f64, ...inflowContent }), inflowStatus),
+  /** Drops those of the tables that exist. A supertable is dropped only if it is empty. */
+  dropCopies: pipeCall(struct({ db: string, names: list(string), copiedFrom: f64 }), nothing),
+});

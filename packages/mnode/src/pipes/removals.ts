@@ -1,0 +1,89 @@
+/**
+ * The deletes and drops that pipes have yet to copy. They are kept here because they must outlast
+ * the feed: once it has a gap, a missing row may also have expired or been lost.
+ */
+import { exactText, invalidOperation } from '@tdnode/common';
+import type { RecordOf, Removal, TableMeta } from '@tdnode/contracts';
+import { parseStored } from '@tdnode/sql';
+import { stateOf, type Context } from '../context.ts';
+import type { DbState, SchemaState } from '../sdb/db-state.ts';
+
+const REMOVALS_MAX = 100_000;
+const TABLES_PER_REMOVAL = 1000;
+
+/** The pipes that copy from a database. */
+export function pipesOf(db: DbState) {
+  return [...db.transfers.values()].filter(({ kind }) => kind === 'pipe');
+}
+
+/**
+ * Returns the records of a removal for each pipe that copies it, to be committed at once.
+ * `tablesOf` is called only if there is one. Throws if too many removals are waiting.
+ */
+export function removalRecords(
+  { sdb }: Context,
+  { db, of }: { readonly db: DbState; readonly of: SchemaState },
+  fields: Pick<Removal, 'part' | 'copiedFrom' | 'notBefore'>,
+  tablesOf: () => Removal['tables'],
+): RecordOf<'putRemoval'>[] {
+  const pipes = pipesOf(db).filter((pipe) => {
+    const statement = parseStored(pipe);
+    if (statement.kind !== 'createPipe' || !statement.withDeletes) return false;
+    return statement.source.what === 'database' || statement.source.table.name === of.name;
+  });
+  if (pipes.length === 0) return [];
+  if (db.feed.removals.size >= REMOVALS_MAX)
+    throw invalidOperation(
+      'too many deletes',
+      `${REMOVALS_MAX} deletes and drops wait to be copied from ${db.name}: let its pipes catch up, or drop them`,
+    );
+  const names = tablesOf();
+  const version = sdb.version + 1;
+  const records: RecordOf<'putRemoval'>[] = [];
+  for (const { uid: pipe } of pipes)
+    for (let at = 0; at === 0 || at < (names?.length ?? 0); at += TABLES_PER_REMOVAL) {
+      const id = `${version}.${of.uid}.${records.length}`;
+      const tables = names?.slice(at, at + TABLES_PER_REMOVAL);
+      const removal = {
+        ...fields,
+        id,
+        version,
+        pipe,
+        schemaName: of.name,
+        schema: of.schema,
+        tables,
+      };
+      records.push({ kind: 'putRemoval', db: db.name, removal });
+    }
+  return records;
+}
+
+/** The `removalRecords` of dropping one supertable, or any other tables. */
+export function dropRemovalRecords(
+  context: Context,
+  tables: readonly TableMeta[],
+  copiedFrom: number,
+): RecordOf<'putRemoval'>[] {
+  const bySchema = new Map<number, TableMeta[]>();
+  for (const table of tables) {
+    if (!bySchema.has(table.schemaUid)) bySchema.set(table.schemaUid, []);
+    bySchema.get(table.schemaUid)!.push(table);
+  }
+  return [...bySchema].flatMap(([uid, own]) => {
+    const db = stateOf(context).dbs.get(own[0]!.db)!;
+    const of = db.schemaByUid.get(uid)!;
+    const isSupertable = own[0]!.kind === 'stable';
+    const part = { kind: isSupertable ? 'supertable' : 'tables' } as const;
+    return removalRecords(context, { db, of }, { part, copiedFrom, notBefore: 0 }, () =>
+      isSupertable ? childNames(db, of) : own.map(({ name }) => name),
+    );
+  });
+}
+
+function childNames({ tables }: DbState, supertable: SchemaState): string[] {
+  const names: string[] = [];
+  tables.forEach((name, ordinal) => {
+    if (tables.schema(ordinal) === supertable.ordinal) names.push(exactText(name));
+  });
+  return names;
+}

@@ -1,0 +1,166 @@
+/** Reads tables by name from a database of this cluster, at either end of a pipe. */
+import {
+  ErrorCode,
+  TaosError,
+  decodeBatch,
+  exactText,
+  vectorValue,
+  type Account,
+  type Batch,
+  type Column,
+  type Schema,
+  type StrVector,
+  type TagValue,
+} from '@tdnode/common';
+import type { DbMeta, Fragment, TableMeta, TimeRange } from '@tdnode/contracts';
+import { MAX_TIME, MIN_TIME, sameRowsEnd, sliceBatch, wholeRowsFragment } from '@tdnode/query';
+import { framesOf, type SelectEnvironment } from '@tdnode/taosc';
+import { GROUP_TABLES, type Layout } from '../protocol/calls.ts';
+
+/** Includes every row. */
+export const ALL_TIMES: TimeRange = { from: MIN_TIME, to: MAX_TIME };
+
+/** A normal table, or a supertable and some of its child tables. */
+export interface Group {
+  readonly database: DbMeta;
+  readonly schemaUid: number;
+  readonly layout: Schema & Pick<Layout, 'name' | 'isSupertable'>;
+  readonly tables: TableMeta[];
+}
+
+/** Rows of one table. */
+export interface TableBatch {
+  readonly table: string;
+  readonly batch: Batch;
+}
+
+/** The layout of a supertable or normal table. */
+export function layoutOf(name: string, schema: Schema): Group['layout'] {
+  return { name, isSupertable: schema.tags.length > 0, ...schema };
+}
+
+/** Cuts a list into parts of `GROUP_TABLES`. */
+export function* inGroups<T>(items: readonly T[]): Generator<T[]> {
+  for (let at = 0; at < items.length; at += GROUP_TABLES) yield items.slice(at, at + GROUP_TABLES);
+}
+
+/** Yields each run of equal table names, as the rows `[from, to)`. */
+export function* tableRuns(
+  names: StrVector,
+  rows: number,
+): Generator<{ readonly table: string; readonly from: number; readonly to: number }> {
+  const keys = [names];
+  for (let from = 0, to = 0; from < rows; from = to) {
+    to = sameRowsEnd(keys, from, rows);
+    yield { table: exactText(vectorValue(names, from) as Uint8Array), from, to };
+  }
+}
+
+/** It checks no rights, and reads from the vgroups' leaders. */
+export class LocalDatabase {
+  readonly name: string;
+  readonly environment: SelectEnvironment;
+  readonly account: Account;
+
+  constructor(name: string, environment: SelectEnvironment, account: Account) {
+    this.name = name;
+    this.environment = environment;
+    this.account = account;
+  }
+
+  /** Yields those of the tables and supertables that exist. */
+  async *groups(names: readonly string[]): AsyncGenerator<Group> {
+    for (const some of inGroups(names)) {
+      this.account.throwIfAborted();
+      const found = await this.environment.mnode.lookUp(this.name, some);
+      if (found === undefined)
+        throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
+          detail: `there is no database ${this.name}`,
+        });
+      const { database } = found;
+      const groups = new Map<number, Group>();
+      for (const table of found.tables) {
+        if (table === undefined) continue;
+        const { schemaUid, schema, stableName = table.name } = table;
+        if (!groups.has(schemaUid))
+          groups.set(schemaUid, {
+            database,
+            schemaUid,
+            layout: layoutOf(stableName, schema),
+            tables: [],
+          });
+        if (table.kind !== 'stable') groups.get(schemaUid)!.tables.push(table);
+      }
+      yield* groups.values();
+    }
+  }
+
+  /** The tag values of child tables, by name. A table that its vnode does not have is left out. */
+  async tags(group: Group): Promise<Map<string, TagValue[]>> {
+    const tags = new Map<string, TagValue[]>();
+    if (!group.layout.isSupertable) return tags;
+    const values = group.layout.tags.map(
+      ({ colId, type }) => ({ kind: 'tag', colId, type }) as const,
+    );
+    const fragment: Fragment = {
+      kind: 'tags',
+      ...this.#selection(group),
+      outputs: [...values, { kind: 'tbname' }],
+      distinct: false,
+      order: 'none',
+      descending: false,
+      limit: undefined,
+    };
+    for await (const { rows, columns } of this.#run(fragment, group))
+      for (const { table, from } of tableRuns(columns.at(-1) as StrVector, rows))
+        tags.set(
+          table,
+          values.map((_, i) => vectorValue(columns[i]!, from)),
+        );
+    return tags;
+  }
+
+  /** Yields rows table by table, in time order. The first of `columns` is the timestamp. */
+  async *rows(
+    group: Group,
+    columns: readonly Column[],
+    { from, to }: TimeRange,
+  ): AsyncGenerator<TableBatch> {
+    const whole = wholeRowsFragment(group.schemaUid, { ...group.layout, columns });
+    const fragment = { ...whole, ...this.#selection(group), scan: { ...whole.scan, from, to } };
+    for await (const batch of this.#run(fragment, group)) {
+      const values = { rows: batch.rows, columns: batch.columns.slice(0, -1) };
+      for (const run of tableRuns(batch.columns.at(-1) as StrVector, batch.rows))
+        yield { table: run.table, batch: sliceBatch(values, run.from, run.to) };
+    }
+  }
+
+  #selection({
+    schemaUid,
+    layout,
+    tables,
+  }: Group): Pick<Fragment, 'tables' | 'filter' | 'memoryBudgetBytes'> {
+    const { memoryBudgetBytes } = this.environment;
+    if (!layout.isSupertable)
+      return { tables: { kind: 'one', uid: schemaUid }, filter: undefined, memoryBudgetBytes };
+    const test = { kind: 'names', names: tables.map(({ name }) => name) } as const;
+    return {
+      tables: { kind: 'children', stableUid: schemaUid },
+      filter: { kind: 'test', operand: { source: 'tbname' }, test },
+      memoryBudgetBytes,
+    };
+  }
+
+  /** Reads one vgroup at a time, since the reader may stop early. */
+  async *#run(fragment: Fragment, { database, tables }: Group): AsyncGenerator<Batch> {
+    for (const vgId of new Set(tables.map((table) => table.vgId))) {
+      const vgroups = database.vgroups.filter((vgroup) => vgroup.vgId === vgId);
+      if (vgroups.length === 0)
+        throw new TaosError(ErrorCode.VND_INVALID_VGROUP_ID, undefined, {
+          detail: `vgroup ${vgId} was created during the read`,
+        });
+      const frames = framesOf(fragment, { ...database, vgroups }, this.environment, this.account);
+      for await (const frame of frames) yield decodeBatch(frame);
+    }
+  }
+}

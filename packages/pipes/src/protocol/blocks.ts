@@ -1,0 +1,68 @@
+/** Selects and cuts blocks of rows. Pure. */
+import { batchBytes } from '@tdnode/common';
+import { sliceBatch, takeBatch } from '@tdnode/query';
+import { BLOCK_TABLES, WRITE_BLOCKS, type Block } from './calls.ts';
+
+/** At least what a column's definition takes in a request. */
+const COLUMN_BYTES = 80;
+
+/** Returns the rows of the tables that pass the test. */
+export function filterBlock(block: Block, isWanted: (table: string) => boolean): Block {
+  const tables = block.tables.filter(({ name }) => isWanted(name));
+  if (tables.length === block.tables.length) return block;
+  const selection = new Uint32Array(tables.reduce((sum, { rows }) => sum + rows, 0));
+  let [first, count] = [0, 0];
+  for (const { name, rows } of block.tables) {
+    if (isWanted(name)) for (let i = 0; i < rows; i++) selection[count++] = first + i;
+    first += rows;
+  }
+  return { ...block, tables, batch: takeBatch(block.batch, selection) };
+}
+
+/**
+ * Distributes the rows over writes of up to `maxBytes` before compression, or of one row. A write has
+ * one block per schema, so that the rows of a table are stored in order.
+ */
+export function* writesOf(blocks: readonly Block[], maxBytes: number): Generator<Block[]> {
+  const write = new Map<string, Block>();
+  let bytes = 0;
+  for (const whole of blocks)
+    for (const block of partsOf(whole, maxBytes)) {
+      const size = sizeOf(block);
+      const isFull = bytes + size > maxBytes || write.size === WRITE_BLOCKS;
+      if (write.size > 0 && (isFull || write.has(block.layout.name))) {
+        yield [...write.values()];
+        write.clear();
+        bytes = 0;
+      }
+      write.set(block.layout.name, block);
+      bytes += size;
+    }
+  if (write.size > 0) yield [...write.values()];
+}
+
+function* partsOf(block: Block, maxBytes: number): Generator<Block> {
+  const { rows } = block.batch;
+  const parts = Math.ceil(Math.max(sizeOf(block) / maxBytes, block.tables.length / BLOCK_TABLES));
+  if (rows === 0) return;
+  if (rows === 1 || parts === 1) return yield block;
+  const step = Math.ceil(rows / parts);
+  for (let from = 0; from < rows; from += step)
+    yield* partsOf(sliceBlock(block, from, Math.min(rows, from + step)), maxBytes);
+}
+
+function sliceBlock({ layout, tables, batch }: Block, from: number, to: number): Block {
+  const within: Block['tables'][number][] = [];
+  let first = 0;
+  for (const table of tables) {
+    const rows = Math.min(first + table.rows, to) - Math.max(first, from);
+    if (rows > 0) within.push({ name: table.name, rows });
+    first += table.rows;
+  }
+  return { layout, tables: within, batch: sliceBatch(batch, from, to) };
+}
+
+function sizeOf({ layout, tables, batch }: Block): number {
+  const names = tables.reduce((sum, { name }) => sum + name.length, 0);
+  return layout.columns.length * COLUMN_BYTES + names + batchBytes(batch);
+}

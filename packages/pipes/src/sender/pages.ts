@@ -1,0 +1,106 @@
+/**
+ * Reads stored rows in pages. No query stays open while a page is sent, since that would keep the
+ * vnode's files and memtables for as long as a slow link takes.
+ */
+import { batchBytes, nextTime, type Batch } from '@tdnode/common';
+import type { TimeRange } from '@tdnode/contracts';
+import { concatBatches, sliceBatch } from '@tdnode/query';
+import { timesOf } from '../local/digest.ts';
+import type { Group, LocalDatabase, TableBatch } from '../local/local-database.ts';
+import { SPAN_ROWS, type Layout } from '../protocol/calls.ts';
+
+const PAGE_BYTES = 4 * 1024 * 1024;
+/** A page as it was read, cut into spans, and selected for sending; and the next one. */
+const PAGES_HELD = 4;
+
+/** All rows of a table in a range: at most `SPAN_ROWS`. */
+export type SpanRows = TableBatch & TimeRange;
+
+/** Rows of one schema. */
+export interface Page {
+  readonly layout: Layout;
+  readonly spans: readonly SpanRows[];
+}
+
+interface Read extends TimeRange {
+  readonly names: readonly string[];
+}
+
+/** Yields spans that cover the whole range of each table. The next page is read meanwhile. */
+export async function* pagesOf(
+  database: LocalDatabase,
+  names: readonly string[],
+  range: TimeRange,
+): AsyncGenerator<Page> {
+  const { account } = database;
+  const bytes = account.hasSpareMemory ? PAGE_BYTES : PAGE_BYTES / 16;
+  const memory = account.claim();
+  memory.set(PAGES_HELD * bytes);
+  const pages = readPages(database, [{ names, ...range }], bytes);
+  try {
+    for (let next = pages.next(); ;) {
+      const { done, value } = await next;
+      if (done === true) return;
+      next = pages.next();
+      next.catch(() => undefined); // thrown by the next iteration, if there is one
+      yield value;
+    }
+  } finally {
+    await pages.return(undefined);
+    memory.set(0);
+  }
+}
+
+async function* readPages(
+  database: LocalDatabase,
+  reads: Read[],
+  maxBytes: number,
+): AsyncGenerator<Page> {
+  for (let read = reads.pop(); read !== undefined; read = reads.pop())
+    for await (const group of database.groups(read.from > read.to ? [] : read.names)) {
+      const { layout } = group;
+      const { batches, unfinished } = await readSome(database, group, read, maxBytes);
+      const unread = group.tables.map(({ name }) => name).filter((name) => !batches.has(name));
+      if (unfinished === undefined) for (const name of unread) batches.set(name, []);
+      else reads.push({ ...read, names: unread });
+      const spans: SpanRows[] = [];
+      for (const [table, parts] of batches) {
+        const batch = concatBatches(parts, layout.columns);
+        const to = table === unfinished ? timesOf(batch).at(-1)! : read.to;
+        if (table === unfinished) reads.push({ ...read, names: [table], from: nextTime(to, 1) });
+        spans.push(...spansOf({ table, batch, from: read.from, to }));
+      }
+      yield { layout: { ...layout, tags: [] }, spans };
+    }
+}
+
+/** If the page fills, `unfinished` is the table that was being read. */
+async function readSome(
+  database: LocalDatabase,
+  group: Group,
+  range: TimeRange,
+  maxBytes: number,
+): Promise<{ readonly batches: Map<string, Batch[]>; readonly unfinished?: string }> {
+  const batches = new Map<string, Batch[]>();
+  let bytes = 0;
+  for await (const { table, batch } of database.rows(group, group.layout.columns, range)) {
+    if (!batches.has(table)) batches.set(table, []);
+    batches.get(table)!.push(batch);
+    bytes += batchBytes(batch);
+    if (bytes >= maxBytes) return { batches, unfinished: table };
+  }
+  return { batches };
+}
+
+function* spansOf({ table, batch, from, to }: SpanRows): Generator<SpanRows> {
+  const times = timesOf(batch);
+  for (let first = 0; first === 0 || first < batch.rows; first += SPAN_ROWS) {
+    const end = Math.min(batch.rows, first + SPAN_ROWS);
+    yield {
+      table,
+      batch: sliceBatch(batch, first, end),
+      from: first === 0 ? from : nextTime(times[first - 1]!, 1),
+      to: end === batch.rows ? to : times[end - 1]!,
+    };
+  }
+}

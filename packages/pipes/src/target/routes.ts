@@ -1,0 +1,76 @@
+/** The routes on the REST port through which pipes of other clusters write. */
+import { promisify } from 'node:util';
+import { gzip, gzipSync } from 'node:zlib';
+import { decode, encode, levelNotReached } from '@tdnode/codec';
+import { Account, ErrorCode, TaosError, newOwner, requireAccess } from '@tdnode/common';
+import { Level, failureOf, failureShape, type Call } from '@tdnode/contracts';
+import type { WebRequest, WebResponse, WebRoute } from '@tdnode/http';
+import { isTransient, type Coordinator } from '@tdnode/taosc';
+import { LocalDatabase } from '../local/local-database.ts';
+import { CONTENT_TYPE, PATH_PREFIX, requestShape, targetCalls } from '../protocol/calls.ts';
+import { Copies } from './copies.ts';
+import { targetService } from './target-service.ts';
+
+/** The memory that a byte of a request takes when it is decoded: a value may have one byte. */
+const DECODED_BYTES = 8;
+
+const HEADERS = { 'content-type': CONTENT_TYPE, 'content-encoding': 'gzip' };
+
+type CallName = keyof typeof targetCalls;
+
+/** A route per call. The database is the URL's `db`, so that rights are checked before the body is read. */
+export function pipeRoutes(coordinator: Coordinator): WebRoute[] {
+  return (Object.keys(targetCalls) as CallName[]).map((name) => ({
+    methods: ['POST'],
+    paths: [PATH_PREFIX + name],
+    auth: 'protocol',
+    handle: (request) => serve(name, request, coordinator),
+    failure: (error) =>
+      error instanceof TaosError
+        ? {
+            status: statusOf(error),
+            headers: HEADERS,
+            body: gzipSync(encode(failureShape, failureOf(error))),
+          }
+        : undefined,
+  }));
+}
+
+async function serve(
+  name: CallName,
+  web: WebRequest,
+  coordinator: Coordinator,
+): Promise<WebResponse> {
+  const { environment } = coordinator;
+  const { user } = web;
+  const db = web.query.get('db') ?? '';
+  // Digests reveal values, so writing is not enough.
+  requireAccess(await environment.mnode.user(user), [
+    { db, right: 'write' },
+    { db, right: 'read' },
+  ]);
+  if (environment.featureLevel() < Level.declaredCalls) throw levelNotReached(Level.declaredCalls);
+  const body = await web.body();
+  const account = new Account(environment.pool, newOwner(user), web.signal);
+  try {
+    account.claim().set(body.length * DECODED_BYTES);
+    account.resume();
+    const call = targetCalls[name] as Call<unknown, unknown>;
+    const { sender, request } = decode(requestShape(call.request), body);
+    const copies = new Copies(new LocalDatabase(db, environment, account), sender, user);
+    const response = await targetService(copies, coordinator)[name](request as never);
+    return {
+      status: 200,
+      headers: HEADERS,
+      body: await promisify(gzip)(encode(call.response, response)),
+    };
+  } finally {
+    account.close();
+  }
+}
+
+function statusOf(error: TaosError): number {
+  if (error.code === ErrorCode.RPC_AUTH_FAILURE) return 401;
+  if (error.code === ErrorCode.MND_NO_RIGHTS) return 403;
+  return isTransient(error) ? 503 : 400;
+}

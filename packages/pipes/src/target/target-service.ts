@@ -1,0 +1,69 @@
+/** The handlers of `targetCalls`. */
+import { retryAfterSplit } from '@tdnode/client';
+import type { DbOptions } from '@tdnode/common';
+import type { InflowStatus } from '@tdnode/contracts';
+import type { DataService } from '@tdnode/taosc';
+import { digestSpans } from '../local/digest.ts';
+import type { TargetService, TargetStatus } from '../protocol/calls.ts';
+import { pipeError } from '../protocol/pipe-error.ts';
+import type { Copies } from './copies.ts';
+import { define } from './define.ts';
+import { remove } from './remove.ts';
+import { write } from './write.ts';
+
+/** Returns the handlers for one request, whose user may read and write the database. */
+export function targetService(
+  copies: Copies,
+  writer: Pick<DataService, 'writeRows'>,
+): TargetService {
+  const { database, sender } = copies;
+  const { mnode } = database.environment;
+  const { id, pipe, prefix, run } = sender;
+  const key = { db: database.name, key: JSON.stringify([id, pipe, prefix]) };
+
+  const current = (status: InflowStatus): InflowStatus => {
+    if (status.run === run && run > 0) return status;
+    throw pipeError('Connection replaced', `this connection of pipe ${pipe} is not the latest`);
+  };
+
+  /** Runs a change, unless the sender has connected again since it sent it. */
+  async function inOrder<T>(
+    change: (options: DbOptions) => Promise<T>,
+    overwrites = (_options: DbOptions): boolean => true,
+  ): Promise<T> {
+    const { options } = current(await mnode.feed.inflow(key)).target;
+    try {
+      return await retryAfterSplit(() => change(options));
+    } finally {
+      // It may have undone changes of the new run, so the sender must compare everything.
+      if (overwrites(options) && (await mnode.feed.inflow(key)).run !== run)
+        await mnode.feed.openInflow({ ...key, resets: true });
+    }
+  }
+
+  return {
+    status: async () => (await mnode.database(key.db)) && statusOf(await mnode.feed.inflow(key)),
+    open: async () => statusOf(await mnode.feed.openInflow({ ...key, resets: false })),
+    save: async (content) =>
+      statusOf(current(await mnode.feed.saveInflow({ ...key, run, ...content }))),
+    define: (request) =>
+      request.mode === 'check' ? define(copies, request) : inOrder(() => define(copies, request)),
+    write: (blocks) =>
+      inOrder(
+        (options) => write(copies, blocks, writer, options),
+        ({ update }) => update !== 0,
+      ),
+    digest: ({ layout, spans }) =>
+      digestSpans(
+        database,
+        layout,
+        spans.map((span) => ({ ...span, table: copies.nameOf(span.table) })),
+      ),
+    remove: (request) => inOrder(() => remove(copies, request)),
+  };
+}
+
+function statusOf({ target, run, progress }: InflowStatus): TargetStatus {
+  const { precision, update, keep } = target.options;
+  return { ...target, precision, update, keepDays: keep[2], run, progress };
+}

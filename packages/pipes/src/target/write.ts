@@ -1,0 +1,59 @@
+/** The call `write`. */
+import type { DbOptions } from '@tdnode/common';
+import type { RowSet, TableMeta } from '@tdnode/contracts';
+import { withTicks } from '@tdnode/query';
+import type { DataService } from '@tdnode/taosc';
+import { filterBlock } from '../protocol/blocks.ts';
+import type { Block, Conflict, Written } from '../protocol/calls.ts';
+import { MISSING, refusalOf, type Copies } from './copies.ts';
+
+/** Stores the rows of all tables that are ready for them, and returns the others as conflicts. */
+export async function write(
+  copies: Copies,
+  blocks: readonly Block[],
+  writer: Pick<DataService, 'writeRows'>,
+  { precision, keep }: DbOptions,
+): Promise<Written> {
+  const { database, sender, session } = copies;
+  const conflicts: Conflict[] = [];
+  const ready: { readonly schema: TableMeta; block: Block }[] = [];
+  for (const block of blocks) {
+    const schema = await copies.grow(block.layout, { creates: false });
+    if (typeof schema === 'string') conflicts.push({ name: block.layout.name, reason: schema });
+    else ready.push({ schema, block });
+  }
+  const store = async (): Promise<Written> => {
+    const sets = ready.map(({ schema, block: { layout, tables, batch } }): RowSet => ({
+      db: database.name,
+      schemaUid: schema.uid,
+      columns: layout.columns,
+      tables: tables.map(({ name, rows }) => ({ name: copies.nameOf(name), rows, tags: [] })),
+      batch: precision === 'ns' ? withTicks(batch, layout.columns) : batch,
+    }));
+    const {
+      rows,
+      expired,
+      refused,
+      refusals: [first],
+    } = await writer.writeRows(
+      { sets, isPartial: true, copiedFrom: sender.id },
+      { user: session.user, signal: database.account },
+    );
+    const tooOld = expired === 0 ? '' : `they are older than its keep ${keep[2]}`;
+    const reason = first === undefined ? tooOld : `${first.table}: ${first.reason}`;
+    return { conflicts, rows, rejected: expired + refused, reason };
+  };
+  try {
+    return await store();
+  } catch (error) {
+    refusalOf(error);
+  }
+  // A table was dropped or replaced here. That is rare, so the tables are looked up only now.
+  for (const entry of ready) {
+    const names = entry.block.tables.map(({ name }) => name);
+    const { found } = await copies.find(entry.schema, names);
+    for (const name of names) if (!found.has(name)) conflicts.push({ name, reason: MISSING });
+    entry.block = filterBlock(entry.block, (name) => found.has(name));
+  }
+  return store();
+}
