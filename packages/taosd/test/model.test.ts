@@ -2,8 +2,9 @@
  * Concurrent clients run a random mix of statements (`model/operations.ts`) against three dnodes
  * that suffer faults (`model/faults.ts`). In the end, every dnode must return results that the
  * model allows, every table must accept rows, and all replicas must be equal. Consumer groups
- * (`model/consumers.ts`) must have received the rows of the replicated databases. The same must
- * hold after each database is dropped and restored from its backups.
+ * (`model/consumers.ts`) must have received the rows of the replicated databases, and a second
+ * cluster (`model/centre.ts`) equal copies. The model must also hold after each database is dropped
+ * and restored from its backups.
  *
  * TDNODE_MODEL_SEED and TDNODE_MODEL_SECONDS choose the run. The seed fixes each client's sequence
  * of choices, not their timing. Odd seeds run with one mnode, even seeds with three.
@@ -15,6 +16,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql } from './cluster-harness.ts';
 import { isFull } from './harness.ts';
+import { Centre } from './model/centre.ts';
 import { Client, type World } from './model/client.ts';
 import { expectModel } from './model/compare.ts';
 import { Consumers } from './model/consumers.ts';
@@ -141,7 +143,9 @@ test(
   async () => {
     const backups = mkdtempSync(`${tmpdir()}/tdnode-backups-`);
     onTestFinished(() => rmSync(backups, { recursive: true, force: true }));
+    const centre = await Centre.start(new Dice(SEED * 1000 + CLIENTS));
     const cluster = new TestCluster({
+      pipeTarget: centre.pipeTarget,
       backupTarget: `file://${backups}`,
       backupWal: 1,
       backupWalInterval: 2,
@@ -162,11 +166,12 @@ test(
     onTestFinished(stopGroups);
     const run = new Run();
     try {
-      await run.execute(world, clients);
+      await centre.copy(world, () => run.execute(world, clients));
       await Promise.all(clients.map((client) => verify(client, world)));
       for (const { name } of world.model.databases) await expectEqualReplicas(cluster.first, name);
       for (const group of groups) await group.verify(clients[0]!);
       await stopGroups();
+      await centre.verify(world);
       await verifyRestored(clients, world);
     } catch (error) {
       for (const { history } of clients) process.stdout.write(`${history.join('\n')}\n`);

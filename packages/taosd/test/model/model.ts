@@ -33,6 +33,8 @@ export class Entity {
   readonly exists = new Register(false);
   /** Whether its creation was acknowledged and no client has started to drop it. */
   isUsable = false;
+  /** Whether its drop was acknowledged. */
+  isDropped = false;
 
   constructor(name: string) {
     this.name = name;
@@ -47,7 +49,8 @@ export class Entity {
   /** Records the outcome of the statement that drops it. */
   async drop(statement: Promise<boolean>): Promise<void> {
     this.isUsable = false;
-    this.exists.write(false, await statement);
+    this.isDropped = await statement;
+    this.exists.write(false, this.isDropped);
   }
 }
 
