@@ -26,7 +26,7 @@ const files = ['test', 'clients'].flatMap((folder) =>
  * a load, or a recorded delay.
  */
 const PAUSING =
-  `balance.test clocks.test console.test corpus election-timeout.test meter-load model/client model/faults model/operations
+  `balance.test clocks.test console.test corpus election-timeout.test meter-load model/centre model/client model/faults model/operations
   pauses.test sigkill.test split.test steady-consumer streams.test`.split(/\s+/u);
 
 test.each([
