@@ -1,7 +1,7 @@
 /** Runs statements over REST. Aborting the request cancels the statement on the server. */
 import type { SqlDialect } from '@tdnode/common';
 import { ResultReader } from '../model/result-reader.ts';
-import type { Table } from '../model/table.ts';
+import type { Row, Table } from '../model/table.ts';
 import { serverErrorOf } from './server-error.ts';
 import type { Session } from './session.ts';
 
@@ -109,8 +109,11 @@ export async function queryRows(
   options?: Omit<RunOptions, 'dialect'>,
 ): Promise<Record<string, string | number | null>[]> {
   const result = await runSql(session, sql, { ...options, dialect: 2 });
-  if (result.kind === 'affected') return [];
-  const { columns, rows } = result.table;
+  return result.kind === 'affected' ? [] : rowsOf(result.table);
+}
+
+/** The rows of a small result, as objects keyed by column name. */
+export function rowsOf({ columns, rows }: Table): Row[] {
   return Array.from({ length: rows }, (_, row) =>
     Object.fromEntries(
       columns.map((column) => [

@@ -22,6 +22,8 @@ export interface Field {
   /** Display names of the choices. */
   readonly labels?: Readonly<Record<string, string>>;
   readonly value?: string;
+  /** An example, or what an empty field means. */
+  readonly placeholder?: string;
   readonly isOptional?: boolean;
 }
 
@@ -33,6 +35,12 @@ export interface Action {
   /** Returns the statements for the entered values. */
   readonly sql: (values: Readonly<Record<string, string>>) => readonly string[];
   readonly isDangerous?: boolean;
+  /** Puts the fields side by side, and leaves room for a table. */
+  readonly isWide?: boolean;
+  /** Renders, below the SQL, a way to try the entered values without running it. */
+  readonly showTrial?: (values: Readonly<Record<string, string>>) => ComponentChildren;
+  /** Renders the rows of the last statement. By default they are plain text. */
+  readonly showResult?: (table: Table) => ComponentChildren;
   /** Closes the dialog even if the last statement returns rows. */
   readonly hidesResult?: boolean;
   /** Called on confirmation, for a caller that runs the statements itself. */
@@ -65,14 +73,12 @@ async function perform(
   action: Action,
   { session, dialect }: NonNullable<Action['editor']>,
   values: Readonly<Record<string, string>>,
-): Promise<string | undefined> {
+): Promise<Table | undefined> {
   let result: StatementResult | undefined;
   if (action.run !== undefined) action.run();
   else for (const sql of action.sql(values)) result = await runSql(session, sql, { dialect });
   action.onDone?.();
-  return result?.kind === 'rows' && action.hidesResult !== true
-    ? plainText(result.table)
-    : undefined;
+  return result?.kind === 'rows' && action.hidesResult !== true ? result.table : undefined;
 }
 
 /**
@@ -86,7 +92,7 @@ export function ActionDialog({ action, session, onClose }: Props) {
     Object.fromEntries(fields.map(({ name, value = '' }) => [name, value])),
   );
   const [errorMessage, setErrorMessage] = useState('');
-  const [result, setResult] = useState<string | undefined>();
+  const [result, setResult] = useState<Table | undefined>();
   const [isBusy, setIsBusy] = useState(false);
   useEffect(() => dialog.current!.showModal(), []);
   const secrets = fields.filter(({ kind, name }) => kind === 'password' && values[name] !== '');
@@ -96,17 +102,23 @@ export function ActionDialog({ action, session, onClose }: Props) {
   const submit = async (event: TargetedSubmitEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
     setIsBusy(true);
+    setErrorMessage('');
     try {
-      const text = await perform(action, context, values);
-      if (text === undefined) close();
-      else setResult(text);
+      const table = await perform(action, context, values);
+      if (table === undefined) close();
+      else setResult(table);
     } catch (error) {
       setErrorMessage(errorMessageOf(error));
       setIsBusy(false);
     }
   };
   return (
-    <dialog ref={dialog} onClose={onClose} aria-labelledby="action-title">
+    <dialog
+      ref={dialog}
+      class={action.isWide === true ? 'wide-dialog' : ''}
+      onClose={onClose}
+      aria-labelledby="action-title"
+    >
       <form onSubmit={(event) => void submit(event)}>
         <h2 id="action-title">{action.title}</h2>
         {action.help !== undefined && <p>{action.help}</p>}
@@ -119,12 +131,13 @@ export function ActionDialog({ action, session, onClose }: Props) {
           />
         ))}
         <Preview statements={action.sql(shown)} {...context} />
+        {action.showTrial?.(values)}
         <p role="alert" class="trouble">
           {errorMessage}
         </p>
         {result !== undefined && (
           <output class="will-run">
-            <pre>{result}</pre>
+            {action.showResult?.(result) ?? <pre>{plainText(result)}</pre>}
           </output>
         )}
         <Buttons action={action} isBusy={isBusy} isDone={result !== undefined} onClose={close} />
@@ -206,7 +219,14 @@ function FieldInput({
         onInput={listen}
       />
     ) : (
-      <input type="text" autocomplete="off" value={value} required={isRequired} onInput={listen} />
+      <input
+        type="text"
+        autocomplete="off"
+        placeholder={field.placeholder}
+        value={value}
+        required={isRequired}
+        onInput={listen}
+      />
     );
   return (
     <label>

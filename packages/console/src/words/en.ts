@@ -2,6 +2,7 @@ import { inLargestUnit } from '../model/format.ts';
 import { durationEn } from './duration.ts';
 import { importEn } from './import.ts';
 import { operationsEn } from './operations.ts';
+import { transfersEn } from './transfers.ts';
 
 function vnodes(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'vnode' : 'vnodes'} ${ids.join(', ')}`;
@@ -248,6 +249,7 @@ export const en = {
     ended: 'The server has closed the subscription.',
   },
   ...operationsEn,
+  transfers: transfersEn,
   health: {
     running: 'Running queries',
     noQueries: 'No queries are running.',

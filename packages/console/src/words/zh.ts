@@ -3,6 +3,7 @@ import { durationZh } from './duration.ts';
 import type { Words } from './en.ts';
 import { importZh } from './import.ts';
 import { operationsZh } from './operations.ts';
+import { transfersZh } from './transfers.ts';
 
 export const zh: Words = {
   language: '中文',
@@ -219,6 +220,7 @@ export const zh: Words = {
     ended: '服务器已关闭订阅。',
   },
   ...operationsZh,
+  transfers: transfersZh,
   health: {
     running: '正在执行的查询',
     noQueries: '当前没有耗时的查询。',

@@ -1,7 +1,5 @@
-import { durationText } from '../../model/format.ts';
 import { continuousQueriesOf } from '../../model/streams.ts';
 import type { Row } from '../../model/table.ts';
-import { timeCell } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
 import { queryRows } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
@@ -9,6 +7,7 @@ import { ActionButton } from '../action-button.tsx';
 import type { Action } from '../action.tsx';
 import { LongList, Statement, timeColumn } from '../long-list.tsx';
 import { useListing, type ListColumn } from '../list.tsx';
+import { LastError, Status, lagText } from './status.tsx';
 
 const EVERY_MS = 3000;
 
@@ -24,7 +23,6 @@ export function ContinuousQueries({ session }: { readonly session: Session }) {
     [session],
     EVERY_MS,
   );
-  const statuses: Readonly<Record<string, string>> = streams.statuses;
   const end = (row: Row): Action => ({
     title: streams.endTitle(String(row['table_name'])),
     help: streams.endHelp,
@@ -34,35 +32,17 @@ export function ContinuousQueries({ session }: { readonly session: Session }) {
   });
   const columns: ListColumn<Row>[] = [
     { header: streams.table, cell: (row) => row['table_name'] },
-    {
-      header: streams.status,
-      cell: ({ status }) => (
-        <span class="alert-status" data-status={status}>
-          {statuses[String(status)] ?? status}
-        </span>
-      ),
-    },
+    { header: streams.status, cell: (row) => <Status row={row} /> },
     {
       header: 'SQL',
       cell: (row) => (
         <>
           <Statement sql={row['sql']} facts={[row['stream_name'], row['user'], row['end_point']]} />
-          {Boolean(row['last_error']) && (
-            <p class={row['status'] === 'failing' ? 'trouble' : 'hint'}>
-              {streams.lastError(
-                timeCell(row['last_error_time'], session.zone),
-                String(row['last_error']),
-              )}
-            </p>
-          )}
+          <LastError row={row} session={session} />
         </>
       ),
     },
-    {
-      header: streams.lag,
-      cell: (row) => (row['lag_ms'] === 0 ? '0' : durationText(Number(row['lag_ms']))),
-      isNumber: true,
-    },
+    { header: streams.lag, cell: lagText, isNumber: true },
     timeColumn(streams.lastRun, 'exec time', session),
     { header: '', cell: (row) => <ActionButton action={end(row)} label={streams.end} /> },
   ];

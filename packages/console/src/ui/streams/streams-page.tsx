@@ -3,19 +3,22 @@ import { useWords } from '../../words/choose.ts';
 import type { Live } from '../use-cluster.ts';
 import { ContinuousQueries } from './continuous-queries.tsx';
 import { Subscriptions } from './subscriptions.tsx';
+import { Transfers } from './transfers.tsx';
 
 interface Props {
   readonly live: Live;
   readonly session: Session;
 }
 
-/** What follows the writes, and how far behind it is: continuous queries, topics and their consumers. */
+/** What runs in the background, and how far behind it is: sources, pipes, continuous queries, topics and their consumers. */
 export function StreamsPage({ live, session }: Props) {
   const { streams } = useWords();
   const privilege = live.state?.here['dnode']?.privilege;
   return (
     <div class="streams page">
       <h1>{streams.title}</h1>
+      <Transfers kind="source" live={live} session={session} />
+      <Transfers kind="pipe" live={live} session={session} />
       {privilege === 'super' ? (
         <ContinuousQueries session={session} />
       ) : (

@@ -1,0 +1,70 @@
+/** Requests about MQTT sources. See docs/connect/mqtt.md. */
+import { ErrorCode } from '@tdnode/common';
+import { quoteText } from '../model/quote.ts';
+import type { Row } from '../model/table.ts';
+import { ServerError, serverErrorOf } from './server-error.ts';
+import type { Session } from './session.ts';
+import { queryRows } from './sql.ts';
+
+/** A row that a source would store. */
+export interface PreviewedRow {
+  readonly supertable: string;
+  readonly table: string;
+  /** ISO 8601. */
+  readonly time: string;
+  readonly tags: Readonly<Record<string, unknown>>;
+  readonly columns: Readonly<Record<string, unknown>>;
+}
+
+/** A message, with the first of its `rowCount` rows, and the reason if it would be rejected. */
+export interface PreviewedMessage {
+  readonly topic: string;
+  readonly payload: string;
+  readonly rowCount: number;
+  readonly rows: readonly PreviewedRow[];
+  readonly reason: string | null;
+}
+
+/** The response of `/mqtt/preview`. */
+export interface SourcePreview {
+  readonly messages: readonly PreviewedMessage[];
+  readonly warning: string | null;
+}
+
+/** The errors of a query on the table of rejections before any source has created it. */
+const NO_TABLE: readonly number[] = [
+  ErrorCode.MND_DB_NOT_SELECTED,
+  ErrorCode.MND_INVALID_TABLE_NAME,
+];
+
+/** Tries a `create source` on the next five messages within `seconds`. Throws ServerError. */
+export async function previewSource(
+  session: Session,
+  sql: string,
+  seconds: number,
+  signal: AbortSignal,
+): Promise<SourcePreview> {
+  const response = await fetch(`/mqtt/preview?seconds=${seconds}&limit=5&dialect=2`, {
+    method: 'POST',
+    headers: { Authorization: session.authorization, 'Content-Type': 'text/plain' },
+    body: sql,
+    signal,
+  });
+  if (!response.ok) throw await serverErrorOf(response);
+  return (await response.json()) as SourcePreview;
+}
+
+/** The last 100 messages that a source could not store, newest first. */
+export async function rejectedMessages(
+  session: Session,
+  source: string,
+  signal: AbortSignal,
+): Promise<Row[]> {
+  const sql = `select ts, mqtt_topic, payload, bytes, reason from mqtt_log.rejected where source = ${quoteText(source)} order by ts desc limit 100`;
+  try {
+    return await queryRows(session, sql, { signal });
+  } catch (error) {
+    if (error instanceof ServerError && NO_TABLE.includes(error.code)) return [];
+    throw error;
+  }
+}
