@@ -1,9 +1,10 @@
 /** The image's entrypoint, run on this host with `taosd --check-config`. */
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { parse } from 'yaml';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 const folder = mkdtempSync(path.join(tmpdir(), 'container-variables-'));
@@ -52,4 +53,16 @@ test.each([
   const { status, stderr } = check({ TAOS_KEEP: value });
   expect(status).toBe(1);
   expect(stderr).toContain(reason);
+});
+
+test('the plant of the compose example has its broker and target, and does not start without a token', () => {
+  const file = readFileSync(`${root}/docker/plant/docker-compose.yml`, 'utf8');
+  const checkWith = (token: string) => {
+    const { services } = parse(file.replace(/\$\{PIPE_TOKEN:-\}/u, token));
+    return check({ ...services.plant.environment, TAOS_FQDN: '127.0.0.1' });
+  };
+  expect(checkWith('tdn.north.x').stdout).toMatch(
+    /mqttBroker = hall .*\n.*pipeTarget = centre .*\nno errors/u,
+  );
+  expect(checkWith('').stderr).toContain('token= has no value');
 });

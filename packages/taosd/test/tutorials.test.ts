@@ -11,6 +11,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { isFull, skipUnless } from './harness.ts';
 import { Machines, NEEDS_MACHINES, hasOverlays, hasSystemd } from './lab-machine.ts';
 import { hasLab } from './lab.ts';
+import { hasMosquitto } from './mosquitto.ts';
 
 const docs = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../../docs/tutorials');
 const canRun = hasLab && hasOverlays() && hasSystemd();
@@ -83,6 +84,7 @@ function mismatchText(step: Step & { kind: 'console' }, outputs: readonly string
 describe.each([
   { page: 'first-cluster.md', size: 1, first: 'nothing' },
   { page: 'two-node-cluster.md', size: 2, first: 'systemd' },
+  { page: 'sensor-to-centre.md', size: 1, first: 'nothing' },
   ...(isFull ? [{ page: 'uneven-data-distribution.md', size: 1, first: 'nothing' } as const] : []),
 ] as const)('$page', ({ page, size, first }) => {
   const machines = new Machines('tut', first);
@@ -98,6 +100,7 @@ describe.each([
   for (const { title, steps } of parseTutorial(readFileSync(path.join(docs, page), 'utf8')))
     test(title, async (context) => {
       skipUnless(context, canRun, NEEDS_MACHINES);
+      skipUnless(context, hasMosquitto || page !== 'sensor-to-centre.md', 'there is no mosquitto');
       expect(failed, 'what comes after a failed section means nothing').toBeUndefined();
       failed = title;
       for (const step of steps) await reader.follow(step);

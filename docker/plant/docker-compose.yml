@@ -1,0 +1,66 @@
+# A sensor, an MQTT broker, a plant and a centre. docs/tutorials/sensor-to-centre.md has the steps.
+#
+# Start the centre first: it issues the token that the plant reads from PIPE_TOKEN.
+# The consoles are at http://localhost:6041 (plant) and http://localhost:7041 (centre).
+
+name: tdnode-plant
+
+x-dnode: &dnode
+  image: tdnode
+  build:
+    context: ../..
+    dockerfile: docker/Dockerfile
+  restart: unless-stopped
+  stop_grace_period: 90s
+
+services:
+  sensor:
+    image: eclipse-mosquitto:2
+    command: sh /sensor.sh -h broker
+    init: true
+    depends_on: [broker]
+    networks: [hall]
+    volumes:
+      - ./sensor.sh:/sensor.sh:ro
+
+  broker:
+    image: eclipse-mosquitto:2
+    restart: unless-stopped
+    networks: [hall]
+    volumes:
+      - ./mosquitto.conf:/mosquitto/config/mosquitto.conf:ro
+      - messages:/mosquitto/data
+
+  plant:
+    <<: *dnode
+    hostname: plant
+    environment:
+      TAOS_FQDN: plant
+      TAOS_MQTT_BROKER: hall mqtt://broker
+      TAOS_PIPE_TARGET: centre http://centre:6041 token=${PIPE_TOKEN:-}
+    networks: [hall, link]
+    ports:
+      - "127.0.0.1:6041:6041"
+    volumes:
+      - plant:/var/lib/taos
+
+  centre:
+    <<: *dnode
+    hostname: centre
+    environment:
+      TAOS_FQDN: centre
+    networks: [link]
+    ports:
+      - "127.0.0.1:7041:6041"
+    volumes:
+      - centre:/var/lib/taos
+
+networks:
+  hall:
+  link:
+    name: tdnode-link
+
+volumes:
+  messages:
+  plant:
+  centre:
