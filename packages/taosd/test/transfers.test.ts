@@ -57,7 +57,9 @@ test('they are spread over the dnodes, controlled from any, and move when one di
   const metric = (status: string) => `tdnode_pipe_status{db="d",pipe="${name}",status="${status}"}`;
   await sql(first, `pause pipe ${name}`);
   await until(async () => (await second.metrics())[metric('paused')] === 1);
-  expect(Object.keys(await first.metrics()).join()).not.toContain(`pipe="${name}"`);
+  await until(async () =>
+    expect(Object.keys(await first.metrics()).join()).not.toContain(`pipe="${name}"`),
+  );
   await sql(second, `resume pipe ${name}`);
   await until(async () => (await second.metrics())[metric('failing')] === 1);
   await second.stop('SIGKILL');
