@@ -35,9 +35,9 @@ export const shapes = {
 const RECORDING_ROWS = 8191;
 const DEVICE_OFFSET = 1277;
 
-function record() {
+function record(length) {
   const levels = COLUMNS.map(() => 500);
-  return Array.from({ length: RECORDING_ROWS }, (_, row) =>
+  return Array.from({ length }, (_, row) =>
     COLUMNS.map(({ type }, column) => {
       levels[column] += Math.round(noise(0, row, column) * 7 - 3.5);
       return type === 'float' ? levels[column] / 10 : levels[column];
@@ -45,15 +45,18 @@ function record() {
   );
 }
 
-const recording = record();
-const recordingTexts = recording.map(String);
-const positionOf = (device, tick) => (device * DEVICE_OFFSET + tick) % RECORDING_ROWS;
 const definitions = COLUMNS.map(({ name, type }) => `${name} ${type}`).join(', ');
 
 /** One shape at one size. */
 export class Fleet {
   /** `scale` is shared evenly between devices and ticks. */
-  constructor({ devices, ticks, stepMs, burst }, scale) {
+  constructor(
+    { devices, ticks, stepMs, burst, recordingRows = RECORDING_ROWS, deviceOffset = DEVICE_OFFSET },
+    scale,
+  ) {
+    this.recording = record(recordingRows);
+    this.deviceOffset = deviceOffset;
+    this.texts = this.recording.map(String);
     this.devices = Math.ceil(devices * Math.sqrt(scale));
     this.ticks = Math.ceil(ticks * Math.sqrt(scale));
     this.rows = this.devices * this.ticks;
@@ -62,13 +65,17 @@ export class Fleet {
     this.burst = burst;
   }
 
+  positionOf(device, tick) {
+    return (device * this.deviceOffset + tick) % this.recording.length;
+  }
+
   timeOf(tick) {
     return FIRST_MS + tick * this.stepMs;
   }
 
   /** A row's values, before floats are rounded to 32 bits. */
   valuesOf(device, tick) {
-    return recording[positionOf(device, tick)];
+    return this.recording[this.positionOf(device, tick)];
   }
 
   *createStatements() {
@@ -93,7 +100,7 @@ export class Fleet {
       for (let device = 0; device < this.devices; device++) {
         clauses += ` d${device} values`;
         for (let tick = from; tick < to; tick++, rows++)
-          clauses += `(${this.timeOf(tick)},${recordingTexts[positionOf(device, tick)]})`;
+          clauses += `(${this.timeOf(tick)},${this.texts[this.positionOf(device, tick)]})`;
         if (rows < ROWS_PER_REQUEST) continue;
         yield { sql: `insert into${clauses}`, rows };
         [clauses, rows] = ['', 0];
@@ -105,7 +112,7 @@ export class Fleet {
   /** Statements that give DuckDB the same rows, in the order of devices and times. */
   *duckDbStatements() {
     yield `create table recording (place integer, ${definitions})`;
-    yield `insert into recording values ${recordingTexts.map((text, i) => `(${i},${text})`).join(',')}`;
+    yield `insert into recording values ${this.texts.map((text, i) => `(${i},${text})`).join(',')}`;
     yield `create table m (ts timestamp, ${definitions}, device integer, site integer)`;
     const step = Math.ceil(1_000_000 / this.ticks);
     for (let first = 0; first < this.devices; first += step)
@@ -113,7 +120,7 @@ export class Fleet {
         select epoch_ms(${FIRST_MS} + tick * ${this.stepMs}), recording.* exclude (place), device, device % ${this.sites}
         from range(${first}, ${Math.min(first + step, this.devices)}) devices(device)
         cross join range(${this.ticks}) ticks(tick)
-        join recording on place = (device * ${DEVICE_OFFSET} + tick) % ${RECORDING_ROWS}
+        join recording on place = (device * ${this.deviceOffset} + tick) % ${this.recording.length}
         order by device, tick`;
     yield 'checkpoint';
   }

@@ -24,7 +24,11 @@ const { values } = parseArgs({
 });
 const [devices, burst, port] = [values.devices, values.burst, values.port].map(Number);
 const ticks = Math.ceil(Number(values.rows) / devices);
-const fleet = new Fleet({ ...shapes.dense, devices, burst, ticks }, 1);
+// With the usual short recording, gzip would find whole devices repeated.
+const fleet = new Fleet(
+  { ...shapes.dense, devices, burst, ticks, recordingRows: 262_139, deviceOffset: 100_003 },
+  1,
+);
 const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
 const root = path.join(import.meta.dirname, '../..');
 const centre = new OwnServer(root, path.join(folder, 'centre'), port + 100);
@@ -49,15 +53,20 @@ async function untilPipe(condition) {
     (await plant.server.rows(`select 1 from information_schema.ins_pipes where ${condition}`))
       .length === 0
   )
-    await pause(100);
+    await pause(200);
 }
 
 /** Runs a statement that starts the pipe, until it has sent `rows` rows. Then checks and drops the pipe. */
 async function copy(statement, rows) {
-  const [start, before] = [performance.now(), linkBytes];
+  const cpuMs = () => plant.server.cpuMs + centre.server.cpuMs;
+  const [start, before, cpuBefore] = [performance.now(), linkBytes, cpuMs()];
   await plant.sql(statement);
   await untilPipe(`\`rows\` >= ${rows}`);
-  const result = { seconds: (performance.now() - start) / 1000, bytes: linkBytes - before };
+  const result = {
+    seconds: (performance.now() - start) / 1000,
+    bytes: linkBytes - before,
+    cpu: cpuMs() - cpuBefore,
+  };
   const [[, status, , , checked]] = await plant.server.rows('check pipe p');
   if (status !== 'equal' || checked !== fleet.rows) throw new Error(`${checked} rows: ${status}`);
   await plant.sql('drop pipe p');
@@ -79,9 +88,9 @@ async function measure() {
   const du = execFileSync('du', ['-sb', '--exclude=wal*', path.join(plant.home, 'data/vnode')]);
   const disk = Number.parseInt(du, 10);
   const rate = (seconds) => `${Math.round(fleet.rows / seconds / 1000)} k rows/s`;
-  const print = (name, { seconds, bytes }) =>
+  const print = (name, { seconds, bytes, cpu }) =>
     console.log(
-      `${name}: ${rate(seconds)}, ${(ingest / seconds).toFixed(2)} of ingest; ${(bytes / disk).toFixed(3)} of the size on disk`,
+      `${name}: ${rate(seconds)}, ${(ingest / seconds).toFixed(2)} of ingest; ${((cpu * 1000) / fleet.rows).toFixed(1)} CPU s per million rows; ${(bytes / disk).toFixed(3)} of the size on disk`,
     );
   console.log(`ingest: ${rate(ingest)}; ${(disk / fleet.rows).toFixed(1)} bytes per row on disk`);
   print('from the feed', await copy('resume pipe p', fleet.rows));

@@ -173,6 +173,7 @@ export {
 export { StopController } from './accounts/stop-signal.ts';
 export type { StopSignal } from './accounts/stop-signal.ts';
 export { isHeapFull } from './threads/heap-limit.ts';
+export { freeBatch, freeBuffers } from './threads/free-buffers.ts';
 export { RateLimit } from './threads/rate-limit.ts';
 export { IDLE_TICK_MS, Ticker } from './threads/ticker.ts';
 export { collectWhenIdle, collectWhenTight } from './threads/idle-garbage.ts';

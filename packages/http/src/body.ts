@@ -4,8 +4,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { gunzip } from 'node:zlib';
-import { ErrorCode, TaosError } from '@tdnode/common';
-import { freeBuffers } from './free-buffers.ts';
+import { ErrorCode, TaosError, freeBuffers } from '@tdnode/common';
 
 /** Applies before and after decompression. */
 const MAX_BODY_BYTES = 8 * 1024 * 1024;

@@ -2,11 +2,10 @@ import type { ServerResponse } from 'node:http';
 import type { Writable } from 'node:stream';
 import { promisify } from 'node:util';
 import { createGzip, gzip } from 'node:zlib';
-import { isTimeSliceOver, yieldToEventLoop, systemClock } from '@tdnode/common';
+import { freeBuffers, isTimeSliceOver, systemClock, yieldToEventLoop } from '@tdnode/common';
 import { headersOf } from './responses.ts';
 import type { BufferPool } from './buffer-pool.ts';
 import type { RowFormat, RowsResult } from './row-format.ts';
-import { freeBuffers } from './free-buffers.ts';
 import { storedGzip } from './stored-gzip.ts';
 
 /** Cells encoded between checks of the time slice. */

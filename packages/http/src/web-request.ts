@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
-import { assert, type SqlDialect } from '@tdnode/common';
+import { assert, freeBuffers, type SqlDialect } from '@tdnode/common';
 import type { Login } from '@tdnode/rpc';
 import type { RequestContext } from '@tdnode/taosc';
 import { SMALL_BODY_BYTES, type BodyLimit } from './body-limit.ts';
@@ -7,7 +7,6 @@ import type { BodyPool } from './body-pool.ts';
 import { readBody, decompressBody } from './body.ts';
 import { ClientContext, type StatementSettings } from './client-context.ts';
 import { disconnectSignal } from './disconnect-signal.ts';
-import { freeBuffers } from './free-buffers.ts';
 
 /** What the requests of one thread share for their bodies. */
 export interface BodyMemory {

@@ -24,6 +24,13 @@ export { compileRe2, type Re2Pattern } from './scalar/re2.ts';
 export { QueryMemory } from './exec/query-memory.ts';
 export { stringVector } from './functions/cells.ts';
 export { planSubscription, subscribedTable, wholeRowsFragment } from './plan/plan-subscription.ts';
-export { concatBatches, sameRowsEnd, sliceBatch, takeBatch } from './operators/vectors.ts';
+export {
+  concatBatches,
+  concatColumn,
+  sameRowsEnd,
+  sliceBatch,
+  takeBatch,
+  takeRows,
+} from './operators/vectors.ts';
 export { MAX_TIME, MIN_TIME } from './types/all-time.ts';
 export { withTicks } from './exec/result-ticks.ts';

@@ -58,7 +58,12 @@ export function pipeService(context: Context): Service<typeof pipeCalls> {
       const tables = [...new Set(names)]
         .filter((name) => (named(db).supertables.get(name)?.tables ?? 0) === 0)
         .flatMap((name) => tableMeta(named(db), name) ?? []);
-      if (tables.length > 0) await dropAll(context, tables, copiedFrom);
+      if (tables.length === 0) return;
+      await dropAll(context, tables, copiedFrom);
+      context.logger.info(
+        'MND',
+        `a pipe has dropped from ${db}: ${tables.map(({ name }) => name).join(', ')}`,
+      );
     },
   };
 }

@@ -2,7 +2,7 @@
 import {
   ErrorCode,
   TaosError,
-  decodeBatch,
+  decodeOwnBatch,
   exactText,
   vectorValue,
   type Account,
@@ -120,18 +120,21 @@ export class LocalDatabase {
     return tags;
   }
 
-  /** Yields rows table by table, in time order. The first of `columns` is the timestamp. */
+  /**
+   * Yields rows table by table, in time order, as parts of a `whole` batch that the caller may free.
+   * The first of `columns` is the timestamp.
+   */
   async *rows(
     group: Group,
     columns: readonly Column[],
     { from, to }: TimeRange,
-  ): AsyncGenerator<TableBatch> {
-    const whole = wholeRowsFragment(group.schemaUid, { ...group.layout, columns });
-    const fragment = { ...whole, ...this.#selection(group), scan: { ...whole.scan, from, to } };
+  ): AsyncGenerator<TableBatch & { readonly whole: Batch }> {
+    const all = wholeRowsFragment(group.schemaUid, { ...group.layout, columns });
+    const fragment = { ...all, ...this.#selection(group), scan: { ...all.scan, from, to } };
     for await (const batch of this.#run(fragment, group)) {
       const values = { rows: batch.rows, columns: batch.columns.slice(0, -1) };
       for (const run of tableRuns(batch.columns.at(-1) as StrVector, batch.rows))
-        yield { table: run.table, batch: sliceBatch(values, run.from, run.to) };
+        yield { table: run.table, batch: sliceBatch(values, run.from, run.to), whole: batch };
     }
   }
 
@@ -160,7 +163,7 @@ export class LocalDatabase {
           detail: `vgroup ${vgId} was created during the read`,
         });
       const frames = framesOf(fragment, { ...database, vgroups }, this.environment, this.account);
-      for await (const frame of frames) yield decodeBatch(frame);
+      for await (const frame of frames) yield decodeOwnBatch(frame);
     }
   }
 }

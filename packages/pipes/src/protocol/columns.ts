@@ -25,6 +25,7 @@ const VERBATIM_CODE = 1;
 const FIRST_DIFFERENCE = 2;
 /** Keeps every code below 2⁵³. */
 const SCALED_MAX = 2 ** 51 - 2;
+const VALUE_BYTES_MAX = 9;
 const SAMPLES = 64;
 
 /** Appends the first `rows` values of a vector. */
@@ -53,13 +54,14 @@ export function readColumn(reader: ByteReader, type: SqlType, rows: number): Vec
 }
 
 function unscaled(scaled: number, scale: number, isFloat: boolean): number {
-  return isFloat ? Math.fround(scaled / scale) : scaled / scale;
+  const value = scale === 1 ? scaled : scaled / scale;
+  return isFloat ? Math.fround(value) : value;
 }
 
 /** Returns the integer from which `unscaled` gives exactly this value, or NaN. */
 function scaledOf(value: number, scale: number, isFloat: boolean): number {
-  const scaled = Math.round(value * scale) + 0;
-  const isExact = Object.is(unscaled(scaled, scale, isFloat), value);
+  const scaled = Math.floor(value * scale + 0.5);
+  const isExact = unscaled(scaled, scale, isFloat) === value && !Object.is(value, -0);
   return isExact && Math.abs(scaled) <= SCALED_MAX ? scaled : NaN;
 }
 
@@ -81,12 +83,18 @@ function placesOf(data: Float64Array, rows: number, isFloat: boolean): number {
 }
 
 function writeDecimals(out: ByteWriter, data: Float64Array, scale: number, isFloat: boolean): void {
+  const bytes = out.reserve(data.length * VALUE_BYTES_MAX);
   let previous = 0;
   for (let row = 0; row < data.length; row++) {
     const value = data[row]!;
     const scaled = scaledOf(value, scale, isFloat);
-    if (scaled === scaled) {
-      const step = scaled - previous;
+    const step = scaled - previous;
+    if (step >= -63 && step <= 62) {
+      // The usual case, without a branch on the sign.
+      bytes[out.length] = FIRST_DIFFERENCE + ((step << 1) ^ (step >> 31));
+      out.advance(1);
+      previous = scaled;
+    } else if (scaled === scaled) {
       out.varint(FIRST_DIFFERENCE + (step < 0 ? -2 * step - 1 : 2 * step));
       previous = scaled;
     } else if (value !== value) {
@@ -112,9 +120,9 @@ function readDecimals(
       data[row] = code === NULL_CODE ? NaN : reader.f64();
       continue;
     }
-    const half = (code - FIRST_DIFFERENCE) / 2;
-    const size = Math.ceil(half);
-    scaled += size === half ? size : -size;
+    const zigzag = code - FIRST_DIFFERENCE;
+    if (zigzag < 2 ** 31) scaled += (zigzag >> 1) ^ -(zigzag & 1);
+    else scaled += zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
     data[row] = unscaled(scaled, scale, isFloat);
   }
   return data;

@@ -1,4 +1,5 @@
 /** Changes the target: defines tables, sends rows, and repeats deletes and drops. */
+import { freeBatch } from '@tdnode/common';
 import type { FeedEvent, Removal, TimeRange } from '@tdnode/contracts';
 import { concatBatches, takeBatch } from '@tdnode/query';
 import type { TransferRun } from '@tdnode/streams';
@@ -38,8 +39,11 @@ export class Copier {
         pipe.source,
         ready,
         pipe.kept(group.layout.name, 'target', range),
-      ))
-        this.#stop(await this.#write([await this.#lacking(page)]));
+      )) {
+        const block = await this.#lacking(page);
+        this.#stop(await this.#write([block]));
+        freeBatch(block.batch);
+      }
     }
   }
 

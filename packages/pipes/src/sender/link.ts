@@ -33,7 +33,7 @@ const DIGEST_MS = 600_000;
 const KEEP_ALIVE_MS = 10_000;
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
 /** Higher levels save a few percent, in several times the CPU time. */
-const GZIP_LEVEL = 2;
+const GZIP_LEVEL = 1;
 
 /** The settings of a `Link`. */
 export interface LinkOptions {

@@ -2,7 +2,7 @@
  * Reads stored rows in pages. No query stays open while a page is sent, since that would keep the
  * vnode's files and memtables for as long as a slow link takes.
  */
-import { batchBytes, nextTime, type Batch } from '@tdnode/common';
+import { batchBytes, freeBatch, nextTime, type Batch } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import { concatBatches, sliceBatch } from '@tdnode/query';
 import { timesOf } from '../local/digest.ts';
@@ -26,7 +26,7 @@ interface Read extends TimeRange {
   readonly names: readonly string[];
 }
 
-/** Yields spans that cover the whole range of each table. The next page is read meanwhile. */
+/** Yields spans that cover the whole range of each table. A page is valid until the next is asked for, which is read meanwhile. */
 export async function* pagesOf(
   database: LocalDatabase,
   names: readonly string[],
@@ -44,6 +44,7 @@ export async function* pagesOf(
       next = pages.next();
       next.catch(() => undefined); // thrown by the next iteration, if there is one
       yield value;
+      value.held.forEach(freeBatch);
     }
   } finally {
     await pages.return(undefined);
@@ -55,22 +56,23 @@ async function* readPages(
   database: LocalDatabase,
   reads: Read[],
   maxBytes: number,
-): AsyncGenerator<Page> {
+): AsyncGenerator<Page & { readonly held: ReadonlySet<Batch> }> {
   for (let read = reads.pop(); read !== undefined; read = reads.pop())
     for await (const group of database.groups(read.from > read.to ? [] : read.names)) {
       const { layout } = group;
-      const { batches, unfinished } = await readSome(database, group, read, maxBytes);
+      const { batches, unfinished, held } = await readSome(database, group, read, maxBytes);
       const unread = group.tables.map(({ name }) => name).filter((name) => !batches.has(name));
       if (unfinished === undefined) for (const name of unread) batches.set(name, []);
       else reads.push({ ...read, names: unread });
       const spans: SpanRows[] = [];
       for (const [table, parts] of batches) {
         const batch = concatBatches(parts, layout.columns);
+        held.add(batch);
         const to = table === unfinished ? timesOf(batch).at(-1)! : read.to;
         if (table === unfinished) reads.push({ ...read, names: [table], from: nextTime(to, 1) });
         spans.push(...spansOf({ table, batch, from: read.from, to }));
       }
-      yield { layout: { ...layout, tags: [] }, spans };
+      yield { layout: { ...layout, tags: [] }, spans, held };
     }
 }
 
@@ -80,16 +82,22 @@ async function readSome(
   group: Group,
   range: TimeRange,
   maxBytes: number,
-): Promise<{ readonly batches: Map<string, Batch[]>; readonly unfinished?: string }> {
+): Promise<{
+  readonly batches: Map<string, Batch[]>;
+  readonly held: Set<Batch>;
+  readonly unfinished?: string;
+}> {
   const batches = new Map<string, Batch[]>();
+  const held = new Set<Batch>();
   let bytes = 0;
-  for await (const { table, batch } of database.rows(group, group.layout.columns, range)) {
+  for await (const { table, batch, whole } of database.rows(group, group.layout.columns, range)) {
     if (!batches.has(table)) batches.set(table, []);
     batches.get(table)!.push(batch);
+    held.add(whole);
     bytes += batchBytes(batch);
-    if (bytes >= maxBytes) return { batches, unfinished: table };
+    if (bytes >= maxBytes) return { batches, held, unfinished: table };
   }
-  return { batches };
+  return { batches, held };
 }
 
 function* spansOf({ table, batch, from, to }: SpanRows): Generator<SpanRows> {

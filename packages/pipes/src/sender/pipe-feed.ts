@@ -1,12 +1,19 @@
 /** Reads the feeds of all vgroups, and gathers their rows by table, where they compress best. */
-import { ErrorCode, TaosError, batchBytes, type Batch } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  batchBytes,
+  freeBatch,
+  freeBuffers,
+  type Batch,
+} from '@tdnode/common';
 import {
   sessionOfStored,
   type FeedEvent,
   type FeedLayout,
   type FeedOffsets,
 } from '@tdnode/contracts';
-import { concatBatches, takeBatch } from '@tdnode/query';
+import { concatColumn, takeRows } from '@tdnode/query';
 import { TopicReader, Waker, pipeSource, type FeedRows } from '@tdnode/taosc';
 import { tableRuns } from '../local/local-database.ts';
 import type { Block, PipeColumn } from '../protocol/calls.ts';
@@ -38,6 +45,7 @@ class Gathered {
   readonly #name: string;
   readonly #columns: readonly PipeColumn[];
   readonly #batches: Batch[] = [];
+  readonly #frames: Uint8Array[] = [];
   /** For each table, the start and end of each of its runs of rows. */
   readonly #runs = new Map<string, number[]>();
   #rows = 0;
@@ -48,13 +56,14 @@ class Gathered {
     this.#columns = columns;
   }
 
-  add({ batch, tables }: FeedRows): void {
+  add({ batch, tables, frame }: FeedRows): void {
     for (const { table, from, to } of tableRuns(tables!, batch.rows)) {
       const runs = this.#runs.get(table);
       if (runs === undefined) this.#runs.set(table, [this.#rows + from, this.#rows + to]);
       else runs.push(this.#rows + from, this.#rows + to);
     }
     this.#batches.push(batch);
+    this.#frames.push(frame!);
     this.#rows += batch.rows;
   }
 
@@ -69,11 +78,14 @@ class Gathered {
     });
     const [name, columns] = [this.#name, this.#columns];
     const layout = { name, isSupertable: !this.#runs.has(name), columns, tags: [] };
-    return {
-      layout,
-      tables,
-      batch: takeBatch(concatBatches(this.#batches.splice(0), columns), order),
-    };
+    const vectors = columns.map(({ type }, at) => {
+      const whole = concatColumn(this.#batches, at, type);
+      const ordered = takeRows(whole, order);
+      freeBuffers([whole.kind === 'str' ? whole.bytes : whole.data]);
+      return ordered;
+    });
+    freeBuffers(this.#frames);
+    return { layout, tables, batch: { rows: count, columns: vectors } };
   }
 }
 
@@ -165,12 +177,12 @@ export class PipeFeed {
       memory.set(0);
       throw error;
     }
-    return {
-      events,
-      blocks: all.map((one) => one.block()),
-      offsets: this.#offsets(),
-      release: () => memory.set(0),
+    const blocks = all.map((one) => one.block());
+    const release = (): void => {
+      for (const { batch } of blocks) freeBatch(batch);
+      memory.set(0);
     };
+    return { events, blocks, offsets: this.#offsets(), release };
   }
 
   close(): void {

@@ -36,6 +36,7 @@ export async function runPipe(run: TransferRun, host: PipeHost): Promise<void> {
   const { mnode, pool } = host.environment;
   const account = new Account(pool, newOwner(user), run.signal);
   let pipe: Pipe | undefined;
+  let copying: PipeRun | undefined;
   try {
     run.setState('connecting');
     const caughtUpAt = (await mnode.feed.streamProgress({ db, uid }))?.completeBefore ?? created;
@@ -45,10 +46,12 @@ export async function runPipe(run: TransferRun, host: PipeHost): Promise<void> {
     );
     await pipe.connect();
     await pipe.open();
-    await new PipeRun(pipe, run, caughtUpAt).run();
+    await (copying = new PipeRun(pipe, run, caughtUpAt)).run();
   } finally {
     await pipe?.close();
     account.close();
+    // For the next run's lag. If this fails, that is a few seconds too high.
+    if (!run.signal.aborted) await Promise.allSettled([copying?.saveAtSource([])]);
   }
 }
 
@@ -223,10 +226,15 @@ class PipeRun {
     if (this.#isDue('save', IDLE_SAVE_MS) || !isSame)
       pipe.status = await pipe.target.save({ origins, progress });
     this.#savedOrigins = JSON.stringify(origins);
-    if (!this.#isDue('release', RELEASE_MS)) return;
-    const { db, uid } = definition;
-    const held = { db, uid, isFirst: false, offsets, completeBefore: this.#caughtUpAt };
-    await pipe.source.environment.mnode.feed.saveStream(held);
+    if (this.#isDue('release', RELEASE_MS)) await this.saveAtSource(offsets);
+  }
+
+  /** Stores the lag, and lets vnodes remove the WAL before these offsets. */
+  saveAtSource(offsets: FeedOffsets): Promise<void> {
+    const { outflow, source } = this.#pipe;
+    const { db, uid } = outflow.definition;
+    const progress = { offsets, completeBefore: this.#caughtUpAt };
+    return source.environment.mnode.feed.saveStream({ db, uid, isFirst: false, ...progress });
   }
 
   #reportProblem(): void {

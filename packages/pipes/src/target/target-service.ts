@@ -1,6 +1,6 @@
 /** The handlers of `targetCalls`. */
 import { retryAfterSplit } from '@tdnode/client';
-import type { DbOptions } from '@tdnode/common';
+import { freeBatch, type DbOptions } from '@tdnode/common';
 import type { InflowStatus } from '@tdnode/contracts';
 import type { DataService } from '@tdnode/taosc';
 import { digestSpans } from '../local/digest.ts';
@@ -52,7 +52,7 @@ export function targetService(
       inOrder(
         (options) => write(copies, blocks, writer, options),
         ({ update }) => update !== 0,
-      ),
+      ).finally(() => blocks.forEach(({ batch }) => freeBatch(batch))),
     digest: ({ layout, spans }) =>
       digestSpans(
         database,

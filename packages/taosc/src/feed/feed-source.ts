@@ -215,7 +215,7 @@ async function* databaseRows(
     if (frame !== undefined) continue;
     assert(schema !== undefined, 'a schema precedes its rows');
     const { columns, name } = schema;
-    yield { columns, precision, source: name, ...withTables(decodeOwnBatch(bytes)) };
+    yield { columns, precision, source: name, frame: bytes, ...withTables(decodeOwnBatch(bytes)) };
   }
 }
 

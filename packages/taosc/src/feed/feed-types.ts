@@ -16,6 +16,8 @@ export interface FeedRows {
   readonly source: string;
   /** In topics of a supertable or database, the table of each row. Undefined for a select. */
   readonly tables: StrVector | undefined;
+  /** In the feed of a database, the buffer of `batch` and `tables`, which the reader may free. */
+  readonly frame?: Uint8Array;
   /** Only for a pipe: the events before the next rows. The batch is then empty. */
   readonly events?: readonly FeedEvent[];
 }

@@ -5,6 +5,7 @@
 import {
   ErrorCode,
   TaosError,
+  freeBuffers,
   invalidOperation,
   tableKey,
   type Account,
@@ -157,24 +158,27 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     let line = 1;
     for (const set of this.#write.sets) {
       const bindings = new Map<TableSchema, readonly Column[]>();
-      let from = 0;
-      for (const { name, rows: count } of set.tables) {
+      let [from, count] = [0, 0];
+      for (const [at, { name, rows: own }] of set.tables.entries()) {
         const schema = schemas[series++]!;
         if (schema.schemaUid !== (set.schemaUid ?? schema.schemaUid))
           throw invalidOperation('invalid table name', `${set.db}.${name} has another supertable`);
+        count += own;
         if (count === 0) continue;
         if (!bindings.has(schema)) bindings.set(schema, bindColumns(set, schema.schema, name));
         if (!groups.has(schema)) groups.set(schema, emptyRows(name, schema, memory));
         const rows = groups.get(schema)!;
-        const range = { from, first: rows.rows, count };
-        for (let i = 0; i < count; i++) rows.add(series - 1, line++);
+        for (let i = 0; i < own; i++) rows.add(series - 1, line++);
+        // Consecutive tables of one schema are copied together.
+        if (at + 1 < set.tables.length && schemas[series] === schema) continue;
+        const range = { from, first: rows.rows - count, count };
         const precisions = { sent: set.precision ?? schema.precision, stored: schema.precision };
         bindings
           .get(schema)!
           .forEach((column, i) =>
             copyColumn(rows, column, set.batch.columns[i]!, range, precisions),
           );
-        from += count;
+        [from, count] = [from + count, 0];
       }
     }
     return groups;
@@ -203,7 +207,10 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     }
     this.#result = tally(groups.values(), targets);
     payloads.begin();
-    for (const [schema, rows] of groups) payloads.add(rows, targets, schema, stored);
+    for (const [schema, rows] of groups) {
+      payloads.add(rows, targets, schema, stored);
+      freeBuffers([rows.seconds, ...rows.fields.map(({ numbers }) => numbers)]);
+    }
     return payloads.take();
   }
 }

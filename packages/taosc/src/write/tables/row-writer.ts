@@ -1,6 +1,7 @@
 /** Writes of typed rows, from prepared statements and tools. */
 import {
   Account,
+  freeBuffers,
   markAsCopy,
   newOwner,
   timeZone,
@@ -56,7 +57,10 @@ export class RowWriter {
     try {
       if (copiedFrom === undefined) return await runWrite(source, vnodes);
       return await runWrite(source, {
-        write: (vgId, kind, payload) => vnodes.write(vgId, kind, markAsCopy(payload, copiedFrom)),
+        write: (vgId, kind, payload) => {
+          const marked = markAsCopy(payload, copiedFrom);
+          return vnodes.write(vgId, kind, marked).finally(() => freeBuffers([marked]));
+        },
       });
     } finally {
       account.close();
