@@ -1,6 +1,13 @@
 /** Replicated vnodes: three engines in one thread, with a simulated clock and network. */
 import { crc32 } from 'node:zlib';
-import { ErrorCode, dnodeOf, replicaIdOf, type DbOptions, type VgId } from '@tdnode/common';
+import {
+  ErrorCode,
+  dnodeOf,
+  markAsCopy,
+  replicaIdOf,
+  type DbOptions,
+  type VgId,
+} from '@tdnode/common';
 import { RedirectError, encodeChanges, type VnodeConfig } from '@tdnode/contracts';
 import { visitIntactRecords } from '@tdnode/wal';
 import { expect, test } from 'vitest';
@@ -138,6 +145,17 @@ test("a partitioned leader's writes are rolled back: acknowledged at quorum 1, r
     expect(await cluster.values(first, two, 1)).toEqual([1, 3]);
     expect(await cluster.values(second, two)).toEqual([1, 3]);
   }
+});
+
+test('rows that a pipe has copied need a majority even at quorum 1', async () => {
+  const cluster = await group([1, 2, 3], { quorum: 1 });
+  const first = await withTable(cluster);
+  const copy = (value: number) =>
+    cluster.wait(first.client.vnodes.write(two, 'submit', markAsCopy(row(cluster, value), 7)));
+  await copy(1);
+  expect(await cluster.values(first, two)).toEqual([1]);
+  for (const id of [1, 2, 3]) if (id !== first.id) cluster.cut(first.id, id);
+  await expect(copy(2)).rejects.toHaveProperty('code');
 });
 
 test("a partitioned leader's delete of flushed rows is rolled back", async () => {

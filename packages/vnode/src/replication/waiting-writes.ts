@@ -23,7 +23,7 @@ export class WaitingWrites {
     this.#writes.push(write);
   }
 
-  /** Makes a table change that was just added also wait until it is final. */
+  /** Makes a write that was just added also wait until it is final. */
   holdUntilFinal(write: VnodeWrite): void {
     this.#unsynced.set(write, false);
   }
@@ -43,7 +43,7 @@ export class WaitingWrites {
     let count = 0;
     while (count < this.#writes.length && this.#writes[count]!.version <= upTo) {
       const write = this.#writes[count++]!;
-      if (write.kind === 'change' && this.#unsynced.has(write)) this.#unsynced.set(write, true);
+      if (this.#unsynced.size > 0 && this.#unsynced.has(write)) this.#unsynced.set(write, true);
       else this.#settle(write);
     }
     if (count > 0) this.#writes = this.#writes.slice(count);
