@@ -21,6 +21,8 @@ async function start(isUpgraded = true) {
   const sql = (text: string, user?: string) => server.sql(text, user);
   return {
     sql,
+    clock,
+    mnode: () => server.coordinator.environment.mnode,
     run: async (...texts: string[]) => {
       for (const text of texts) await sql(text);
     },
@@ -159,4 +161,29 @@ test('a restored one is paused, and needs its line in taos.cfg only to resume', 
   await run('restore statement as create pipe p from stable gone to elsewhere');
   expect(await refusal('resume pipe p')).toContain('no pipeTarget elsewhere');
   expect(await listed()).toEqual(['p d paused']);
+});
+
+test('deletes and drops wait for their pipes through a restart, even if their coordinator dies', async () => {
+  const { run, restart, mnode, clock } = await start();
+  await run(
+    PIPE,
+    'create pipe all_rows from database d to centre with deletes',
+    'create pipe only_m from stable m to centre with deletes',
+  );
+  await run('create table n (ts timestamp, v int)', 'delete from n where ts < 5', 'drop table n');
+  const [{ uid }] = await mnode().tables('d', ['m']);
+  const deletion = { db: 'd', schemaUid: uid, tables: undefined, from: 1, to: 2, copiedFrom: 0 };
+  await mnode().feed.recordDelete({ deletion, ended: [] });
+  await restart();
+  const due = () =>
+    Promise.all(
+      ['p', 'all_rows', 'only_m'].map(async (name) =>
+        (await mnode().feed.outflow({ name })).removals.map(
+          ({ schemaName, part }) => `${schemaName} ${part.kind}`,
+        ),
+      ),
+    );
+  expect(await due()).toEqual([[], ['n rows', 'n tables'], []]);
+  clock.advance(30_000);
+  expect(await due()).toEqual([[], ['n rows', 'n tables', 'm rows'], ['m rows']]);
 });
