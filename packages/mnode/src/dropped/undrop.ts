@@ -9,6 +9,7 @@ import type { DataObject, Undrop } from '@tdnode/sql';
 import { done, requireFreeDbName } from '../catalog/databases.ts';
 import { checkTableName, nameTaken } from '../catalog/tables.ts';
 import { commit, requireDb, stateOf, type Context } from '../context.ts';
+import { undropRemovalRecords } from '../pipes/removals.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { childName, closedVgroups, droppedIn, recordsOf } from '../sdb/dropped.ts';
 import { scratchDatabase } from '../sdb/scratch.ts';
@@ -60,7 +61,10 @@ export async function undropObject(
     )
       throw invalidOperation('undrop failed', `${object.name} has changed meanwhile; try again`);
     requireRestorable(context, db, entry, name);
-    await commit(context, [{ kind: 'undrop', db: db?.name ?? '', id: entry.id, name }]);
+    await commit(context, [
+      { kind: 'undrop', db: db?.name ?? '', id: entry.id, name },
+      ...(db === undefined ? [] : undropRemovalRecords(context, db, entry, name)),
+    ]);
   };
   try {
     await withReopened(context, { db: db ?? closed, vgroups: closed.vgroups }, adopt);

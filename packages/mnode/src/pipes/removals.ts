@@ -3,10 +3,11 @@
  * the feed: once it has a gap, a missing row may also have expired or been lost.
  */
 import { exactText, invalidOperation } from '@tdnode/common';
-import type { RecordOf, Removal, TableMeta } from '@tdnode/contracts';
+import type { Dropped, RecordOf, Removal, TableMeta } from '@tdnode/contracts';
 import { parseStored } from '@tdnode/sql';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
+import { childName } from '../sdb/dropped.ts';
 
 const REMOVALS_MAX = 100_000;
 const TABLES_PER_REMOVAL = 1000;
@@ -78,6 +79,33 @@ export function dropRemovalRecords(
       isSupertable ? childNames(db, of) : own.map(({ name }) => name),
     );
   });
+}
+
+/**
+ * Repeats the waiting deletes of an object under the name that `undrop` gives it, because the feed
+ * returns its earlier rows under that name too.
+ */
+export function undropRemovalRecords(
+  { sdb }: Context,
+  db: DbState,
+  { what, name: oldName, stableUid }: Dropped,
+  name: string,
+): RecordOf<'putRemoval'>[] {
+  const version = sdb.version + 1;
+  const schemaName = db.schemaByUid.get(stableUid)?.name ?? name;
+  return [...db.feed.removals.values()]
+    .filter(
+      (one) => one.part.kind === 'rows' && (name !== oldName || one.schemaName !== schemaName),
+    )
+    .filter((one) =>
+      what === 'stable' ? one.schemaName === oldName : one.tables?.includes(oldName),
+    )
+    .map((one, i) => {
+      const tables =
+        what === 'stable' ? one.tables?.map((child) => childName(child, oldName, name)) : [name];
+      const removal = { ...one, id: `${version}.${i}`, version, schemaName, tables };
+      return { kind: 'putRemoval', db: db.name, removal };
+    });
 }
 
 function childNames({ tables }: DbState, supertable: SchemaState): string[] {

@@ -232,7 +232,8 @@ function apply(vnode: FakeVnode, change: Change): void {
     case 'placement':
       return; // these decide which tables queries see; tests read them from `log`
     case 'deleteRows':
-      throw new Error('the mnode deletes no rows');
+    case 'copy':
+      throw new Error(`the mnode sends no ${change.kind}`);
   }
 }
 
