@@ -1,5 +1,5 @@
 /** Changes the target: defines tables, sends rows, and repeats deletes and drops. */
-import { freeBatch } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, freeBatch } from '@tdnode/common';
 import type { FeedEvent, Removal, TimeRange } from '@tdnode/contracts';
 import { concatBatches, takeBatch } from '@tdnode/query';
 import type { TransferRun } from '@tdnode/streams';
@@ -35,14 +35,19 @@ export class Copier {
     const pipe = this.#pipe;
     for await (const group of pipe.groups(names)) {
       const ready = await this.#define(group);
-      for await (const page of pagesOf(
-        pipe.source,
-        ready,
-        pipe.kept(group.layout.name, 'target', range),
-      )) {
-        const block = await this.#lacking(page);
-        this.#stop(await this.#write([block]));
-        freeBatch(block.batch);
+      const kept = pipe.kept(group.layout.name, 'target', range);
+      try {
+        for await (const page of pagesOf(pipe.source, ready, kept)) {
+          const block = await this.#lacking(page);
+          this.#stop(await this.#write([block]));
+          freeBatch(block.batch);
+        }
+      } catch (error) {
+        // Rows that are too wide for memoryLimit must not hold up the other tables.
+        if (!(error instanceof TaosError) || error.code !== ErrorCode.QRY_NOT_ENOUGH_BUFFER)
+          throw error;
+        const reason = `there is not enough memory to read it: ${errorMessageOf(error)}`;
+        this.#stop(ready.map((name) => ({ name, reason })));
       }
     }
   }

@@ -10,6 +10,8 @@ import type { Group, LocalDatabase, TableBatch } from '../local/local-database.t
 import { SPAN_ROWS, type Layout } from '../protocol/calls.ts';
 
 const PAGE_BYTES = 4 * 1024 * 1024;
+/** Of the dnode's buffers, so that the query which fills a page has room too. */
+const PAGE_SHARE = 1 / 64;
 /** A page as it was read, cut into spans, and selected for sending; and the next one. */
 const PAGES_HELD = 4;
 
@@ -32,8 +34,9 @@ export async function* pagesOf(
   names: readonly string[],
   range: TimeRange,
 ): AsyncGenerator<Page> {
-  const { account } = database;
-  const bytes = account.hasSpareMemory ? PAGE_BYTES : PAGE_BYTES / 16;
+  const { account, environment } = database;
+  const share = (environment.pool?.limitBytes('buffers') ?? Infinity) * PAGE_SHARE;
+  const bytes = Math.min(account.hasSpareMemory ? PAGE_BYTES : PAGE_BYTES / 16, Math.ceil(share));
   const memory = account.claim();
   memory.set(PAGES_HELD * bytes);
   const pages = readPages(database, [{ names, ...range }], bytes);
