@@ -33,7 +33,9 @@ export function parseExactJson(text: string): unknown {
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     const hint = /^\s*[[{]/.test(text) ? '' : '; other payloads need format value or format line';
-    throw new MessageError(`the payload is not valid JSON: ${error.message}${hint}`);
+    throw new MessageError(
+      `the payload is not valid JSON: ${error.message.replace(/ is not valid JSON$/, '')}${hint}`,
+    );
   }
 }
 
