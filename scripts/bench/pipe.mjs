@@ -67,7 +67,7 @@ async function copy(statement, rows) {
     bytes: linkBytes - before,
     cpu: cpuMs() - cpuBefore,
   };
-  const [[, status, , , checked]] = await plant.server.rows('check pipe p');
+  const [[, status, , , , checked]] = await plant.server.rows('check pipe p');
   if (status !== 'equal' || checked !== fleet.rows) throw new Error(`${checked} rows: ${status}`);
   await plant.sql('drop pipe p');
   return result;

@@ -80,6 +80,17 @@ function rows(table: string, seconds: readonly number[], v = (i: number) => i): 
 const range = (length: number, from = 0, step = 1) =>
   Array.from({ length }, (_, i) => from + i * step);
 
+/** Statements that write about this many MB to a new table. Its rows repeat unless `step` is 60. */
+const filler = (megabytes: number, step = 0) => [
+  'create table filler (ts timestamp, v binary(16000))',
+  ...range(megabytes, T, step).map(
+    (from) =>
+      `insert into filler values ${range(60, from)
+        .map((ts) => `(${ts}, '${'x'.repeat(16_000)}')`)
+        .join('')}`,
+  ),
+];
+
 /** Waits until a query has the same `count` rows at both ends. */
 async function same(text: string, count: number): Promise<void> {
   await until(async () => {
@@ -220,6 +231,35 @@ describe.concurrent('a pipe', () => {
     await has(centre, 'select count(*) from archive.m', [[25]]);
   });
 
+  test('does not copy the deleted rows of a table that is undropped under another name', async () => {
+    await databases('undo', 'update 1');
+    await run(
+      plant,
+      'undo',
+      'create table n (ts timestamp, v int)',
+      'create pipe undo from database undo to centre with deletes',
+    );
+    await untilPipe(plant, 'undo', { status: 'running' });
+    await sql(plant, 'pause pipe undo');
+    await untilPipe(plant, 'undo', { status: 'paused' });
+    await run(
+      plant,
+      'undo',
+      rows('a', range(3)),
+      `insert into n values (${T}, 0) (${T + 1}, 1)`,
+      ...['a', 'n'].map((name) => `delete from ${name} where ts = ${T}`),
+      `delete from m where ts = ${T + 1000}`,
+      ...filler(24), // more than the pipe reads at once
+      ...['a', 'n', 'm'].flatMap((name) => [
+        `drop table ${name}`,
+        `undrop table ${name} as ${name}2`,
+      ]),
+      'resume pipe undo',
+    );
+    expect(await verdicts('undo')).toEqual({ filler: 'equal', m2: 'equal', n2: 'equal' });
+    await same('select tbname, * from undo.m2', 1);
+  });
+
   test('of each plant fills one supertable, and a conflict stops only its table', async () => {
     await sql(centre, 'create database fleet');
     await run(
@@ -228,7 +268,7 @@ describe.concurrent('a pipe', () => {
       'create table odd (ts timestamp, v float) tags (site int)',
       'create table n_taken (ts timestamp, v int)',
     );
-    for (const db of ['n', 'n_e']) {
+    for (const db of ['n', 's']) {
       await sql(plant, `create database ${db}`);
       await run(
         plant,
@@ -242,8 +282,16 @@ describe.concurrent('a pipe', () => {
       'select tbname, plant, count(*) from fleet.m partition by tbname order by tbname';
     await has(centre, counts, [
       ['n_d1', 'n', 3],
-      ['n_e_d1', 'n_e', 3],
+      ['s_d1', 's', 3],
     ]);
+    for (const value of ['n', 'n_e']) {
+      await sql(
+        plant,
+        `create pipe as_${value} from database s to centre.fleet tag plant '${value}'`,
+      );
+      await fails(plant, `as_${value}`, "another database's tables arrive with the prefix 'n_'");
+    }
+    await run(centre, 'fleet', "create table n_e_d1 using m tags (1, 'own')");
     const before = await sql(centre, 'describe fleet.odd');
     await run(
       plant,
@@ -265,25 +313,21 @@ describe.concurrent('a pipe', () => {
     });
     expect(await sql(centre, counts)).toEqual([
       ['n_d1', 'n', 4],
-      ['n_e_d1', 'n_e', 3],
+      ['s_d1', 's', 3],
     ]);
-    expect(await sql(centre, 'select * from fleet.n_taken')).toEqual([]);
+    for (const name of ['n_taken', 'n_e_d1'])
+      expect(await sql(centre, `select * from fleet.${name}`)).toEqual([]);
     expect(await sql(centre, 'describe fleet.odd')).toEqual(before);
     await sql(centre, 'drop stable fleet.odd');
     await has(centre, 'select added, v from fleet.n_o1', [[1, 2]]);
     await untilPipe(plant, 'n', { status: 'running' });
     await sql(plant, 'drop stable n.m');
-    await has(centre, counts, [['n_e_d1', 'n_e', 3]]);
+    await has(centre, counts, [['s_d1', 's', 3]]);
   });
 
   test('and one in the other direction do not echo', async () => {
     await databases('ring', 'update 1');
-    await run(
-      plant,
-      'ring',
-      rows('a', range(5)),
-      'create pipe ring from database ring to centre with deletes',
-    );
+    await run(plant, 'ring', rows('a', range(5)), 'create pipe ring from database ring to centre');
     await same('select tbname, * from ring.m', 5);
     await run(
       centre,
@@ -291,6 +335,8 @@ describe.concurrent('a pipe', () => {
       rows('b', range(2)),
       'create pipe ring from database ring to plant with deletes',
     );
+    await fails(centre, 'ring', 'a copied delete could erase rows');
+    await run(centre, 'ring', 'drop pipe ring', 'create pipe ring from database ring to plant');
     await same('select tbname, * from ring.m', 7);
     await untilPipe(centre, 'ring', { status: 'running' });
     for (const i of range(20)) {
@@ -302,11 +348,12 @@ describe.concurrent('a pipe', () => {
       );
       await run(centre, 'ring', rows('a', [10 + i]));
     }
-    await run(centre, 'ring', `delete from a where ts = ${T + 1000}`, 'drop table b');
     for (const server of [centre, plant, centre])
       expect(await verdicts('ring', server)).toEqual({ m: 'equal' });
-    await same('select tbname, * from ring.m', 24);
-    expect(await sql(plant, `select v, site from ring.m where ts = ${T}`)).toEqual([[19, 19]]);
+    await same('select tbname, * from ring.m', 27);
+    expect(await sql(plant, `select v, site from ring.m where ts = ${T} and tbname = 'a'`)).toEqual(
+      [[19, 19]],
+    );
     await untilPipe(plant, 'ring', { rows: 25 });
     await untilPipe(centre, 'ring', { rows: 22 });
   });
@@ -326,6 +373,9 @@ describe.concurrent('a pipe', () => {
     for (const [server, db] of [...ring, ...ring]) await verdicts(db, server);
     for (const [server, db] of ring)
       expect(await sql(server, `select count(*) from ${db}.m`)).toEqual([[6]]);
+    expect(await objectsOf(plant, 'check pipe ra')).toMatchObject([
+      { tables: 2, skipped_tables: 1 },
+    ]);
     expect((await sql(plant, 'show ra.tables')).map(([name]) => name).sort()).toEqual([
       'rc_rb_t',
       'rc_t',
@@ -441,16 +491,7 @@ test('a pipe sends only what is missing after an outage that outlasts the feed',
     `delete from d19 where ts = ${T - 800_000_000}`,
   );
   // The WAL is removed in segments of 64 MiB.
-  const filler = range(60, T)
-    .map((ts) => `(${ts}, '${'x'.repeat(16_000)}')`)
-    .join('');
-  await run(plant, 'gap', 'create table filler (ts timestamp, v binary(16000))');
-  await run(
-    plant,
-    'gap',
-    ...range(75).map(() => `insert into filler values ${filler}`),
-    'flush database gap',
-  );
+  await run(plant, 'gap', ...filler(75), 'flush database gap');
   const [[vgId]] = await sql(plant, 'show gap.vgroups');
   await until(() => readdirSync(`${plant.dataDir}/vnode/vnode${Number(vgId)}/wal`).length === 1);
   cable.restore();
@@ -463,6 +504,45 @@ test('a pipe sends only what is missing after an outage that outlasts the feed',
   await same('select tbname, site, count(*), sum(v), last(ts) from gap.m partition by tbname', 3);
   expect(cable.bytes - whole).toBeLessThan(whole / 20);
   expect(await verdicts('gap')).toEqual({ m: 'equal' });
+});
+
+test('a table that is too wide for memoryLimit is stopped alone, until there is more', async () => {
+  const small = await startTaosd({
+    memoryLimit: 256,
+    ...targets(`centre ${centre.rest} token=${token}`),
+  });
+  onTestFinished(() => small.dispose());
+  for (const server of [small, centre]) await sql(server, 'create database wide');
+  await run(
+    small,
+    'wide',
+    ...filler(70, 60),
+    `create table m ${METERS}`,
+    rows('a', [0]),
+    'flush database wide',
+    'create pipe p from database wide to centre',
+  );
+  await fails(small, 'p', 'filler is stopped: there is not enough memory', 'degraded');
+  await run(small, 'wide', rows('a', [1]));
+  await has(centre, 'select count(*) from wide.m', [[2]]);
+  small.change({ memoryLimit: 2048 });
+  await small.stop();
+  await small.start();
+  await has(centre, 'select count(*) from wide.filler', [[4200]]);
+});
+
+test('a pipe keeps to its rate', async () => {
+  await databases('slow');
+  await run(
+    plant,
+    'slow',
+    rows('a', range(30_000), (i) => Math.imul(i * i + 1, 0x9e3779b1) >> 1),
+  );
+  const began = performance.now();
+  await sql(plant, 'create pipe slow from database slow to centre rate 16');
+  const { bytes } = await untilPipe(plant, 'slow', { rows: 30_000, status: 'running' });
+  expect(bytes).toBeGreaterThan(100_000);
+  expect(bytes).toBeLessThan(16 * 1024 * ((performance.now() - began) / 1000 + 2));
 });
 
 test('no token is logged', async () => {

@@ -19,6 +19,10 @@ import { name, schema } from '../values.ts';
 const origin = struct({
   /** The ids of the databases that they came through, their home first. */
   path: list(f64, 16),
+  /** When the pipe at their home was created, which identifies it there. */
+  pipeCreated: f64,
+  /** Whether that pipe copies deletes. */
+  withDeletes: bool,
   /** What their names begin with here. */
   prefix: text(1024),
   /** Undefined if they are a whole database. */

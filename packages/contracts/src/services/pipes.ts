@@ -25,8 +25,8 @@ const end = struct({
   options: dbOptions,
   /** The supertables with a retention of their own. */
   keeps: list(struct({ name: string, days: count })),
-  /** Whether any pipe copies from it. */
-  hasPipes: bool,
+  /** When each pipe that copies from it was created. */
+  pipesCreated: list(f64),
 });
 export type PipeEnd = TypeOf<typeof end>;
 
@@ -95,7 +95,7 @@ export const pipeCalls = service('feed', {
   inflow: pipeCall(struct(inflowKey), inflowStatus),
   /** Begins a new run; with `resets`, without the stored progress. */
   openInflow: pipeCall(struct({ ...inflowKey, resets: bool }), inflowStatus),
-  /** Has no effect unless `run` is the current one. */
+  /** Has no effect unless `run` is the current one. Refuses table names that another sender may use. */
   saveInflow: pipeCall(struct({ ...inflowKey, run: f64, ...inflowContent }), inflowStatus),
   /** Drops those of the tables that exist. A supertable is dropped only if it is empty. */
   dropCopies: pipeCall(struct({ db: string, names: list(string), copiedFrom: f64 }), nothing),

@@ -7,6 +7,7 @@ import type {
   InflowStatus,
   Outflow,
   PipeEnd,
+  PipeOrigin,
   Removal,
   Service,
   pipeCalls,
@@ -18,6 +19,7 @@ import { commit, stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { requireTransfer } from '../transfers/transfers.ts';
 import { listTables } from './list-tables.ts';
+import { requireOwnPrefix } from './own-prefix.ts';
 import { pipesOf, removalRecords } from './removals.ts';
 
 /** A delete whose coordinator has not reported its end is copied after this long. */
@@ -50,10 +52,13 @@ export function pipeService(context: Context): Service<typeof pipeCalls> {
       const { progress } = resets ? NO_INFLOW : old;
       return putInflow(context, named(db), key, { ...old, run, progress });
     },
-    saveInflow: async ({ db, key, ...inflow }) =>
-      named(db).feed.inflows.get(key)?.run === inflow.run
-        ? putInflow(context, named(db), key, { ...inflow, savedAt: context.clock.now() })
-        : statusOf(context, named(db), key),
+    saveInflow: async ({ db, key, ...inflow }) => {
+      if (named(db).feed.inflows.get(key)?.run !== inflow.run)
+        return statusOf(context, named(db), key);
+      const savedAt = context.clock.now();
+      requireOwnPrefix(inflow.origins, originsOf(named(db), savedAt));
+      return putInflow(context, named(db), key, { ...inflow, savedAt });
+    },
     dropCopies: async ({ db, names, copiedFrom }) => {
       const tables = [...new Set(names)]
         .filter((name) => (named(db).supertables.get(name)?.tables ?? 0) === 0)
@@ -76,7 +81,7 @@ function endOf(context: Context, db: DbState): PipeEnd {
     keeps: [...db.supertables.values()].flatMap(({ name, keep }) =>
       keep === undefined ? [] : [{ name, days: keep }],
     ),
-    hasPipes: pipesOf(db).length > 0,
+    pipesCreated: pipesOf(db).map(({ created }) => created),
   };
 }
 
@@ -95,15 +100,19 @@ function outflowOf(context: Context, pipe: string): Outflow {
   return {
     definition,
     source: endOf(context, db),
-    upstream: [...db.feed.inflows.values()].flatMap(({ origins, savedAt }) =>
-      origins.map((one) => ({ ...one, isLive: one.isLive && now - savedAt < LIVE_MS })),
-    ),
+    upstream: originsOf(db, now),
     removals,
     lastRemoval: context.sdb.version,
     emptySupertables: [...db.supertables.values()]
       .filter(({ tables }) => tables === 0)
       .map(({ name, uid, schema }) => ({ name, uid, version: schema.version })),
   };
+}
+
+function originsOf(db: DbState, now: number): PipeOrigin[] {
+  return [...db.feed.inflows.values()].flatMap(({ origins, savedAt }) =>
+    origins.map((one) => ({ ...one, isLive: one.isLive && now - savedAt < LIVE_MS })),
+  );
 }
 
 async function recordDelete(

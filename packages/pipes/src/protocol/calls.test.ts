@@ -122,7 +122,7 @@ test('version 1 of the messages, columns and hashes does not change', () => {
   expect([sha(calls.join()), sha(encode(request, [block])), hashOfRows(block.batch)])
     .toMatchInlineSnapshot(`
     [
-      "d8921443e1e2b6fb",
+      "4c82b12b3905d805",
       "ae5a6c51fbe02d67",
       17747768491288681655n,
     ]

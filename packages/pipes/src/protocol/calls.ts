@@ -142,7 +142,8 @@ const status = struct({
   keepDays: count,
   /** The supertables with a shorter retention. */
   keeps: list(struct({ name, days: count }), 100_000),
-  hasPipes: bool,
+  /** When each pipe that copies from it was created. */
+  pipesCreated: list(f64, 10_000),
   run: f64,
   progress: inflowContent.progress,
 });

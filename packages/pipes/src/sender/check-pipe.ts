@@ -28,6 +28,8 @@ interface Tally {
   /** The first finding with that verdict. */
   detail: string;
   tables: number;
+  /** The tables that the pipe leaves out, since their names are those of its target's. */
+  skipped: number;
   rows: number;
   missing: number;
   extra: number;
@@ -35,9 +37,15 @@ interface Tally {
 
 const COLUMNS: readonly TabulatedColumn<Tally>[] = [
   { name: 'name', type: SqlType.BINARY, bytes: 193, cell: ({ name }) => name },
-  { name: 'status', type: SqlType.BINARY, bytes: 8, cell: ({ verdict }) => verdict },
+  {
+    name: 'status',
+    type: SqlType.BINARY,
+    bytes: 8,
+    cell: ({ verdict, tables, skipped }) => (tables === 0 && skipped > 0 ? 'skipped' : verdict),
+  },
   { name: 'written_before', type: SqlType.TIMESTAMP, bytes: 8, cell: ({ position }) => position },
   { name: 'tables', type: SqlType.INT, bytes: 4, cell: ({ tables }) => tables },
+  { name: 'skipped_tables', type: SqlType.INT, bytes: 4, cell: ({ skipped }) => skipped },
   { name: 'rows', type: SqlType.BIGINT, bytes: 8, cell: ({ rows }) => rows },
   { name: 'missing_rows', type: SqlType.BIGINT, bytes: 8, cell: ({ missing }) => missing },
   { name: 'extra_rows', type: SqlType.BIGINT, bytes: 8, cell: ({ extra }) => extra },
@@ -75,8 +83,11 @@ class Check {
     const pipe = this.#pipe;
     const empty = pipe.outflow.emptySupertables.map(({ name }) => name);
     await this.#awaitPipe();
-    for await (const { names } of pipe.list())
+    for await (const { schema, names } of pipe.list()) {
+      for (const name of names)
+        if (!pipe.scope.includes(schema, name)) this.#tallyOf(schema).skipped++;
       for await (const group of pipe.groups(names)) await this.#checkGroup(group);
+    }
     if (empty.length > 0 && !this.#isStalled) await sleep(EMPTY_SUPERTABLE_MS);
     for await (const group of pipe.groups(empty)) await this.#checkGroup(group);
     return [...this.#tallies.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -154,7 +165,7 @@ class Check {
   }
 
   #tallyOf(name: string): Tally {
-    const counts = { tables: 0, rows: 0, missing: 0, extra: 0 };
+    const counts = { tables: 0, skipped: 0, rows: 0, missing: 0, extra: 0 };
     if (!this.#tallies.has(name))
       this.#tallies.set(name, {
         name,

@@ -33,6 +33,7 @@ export interface PipeHost {
 
 /** Some tables of one schema, in the order of `TableCursor`. */
 export interface ListedTables {
+  readonly schema: string;
   readonly names: readonly string[];
   /** The position after them. */
   readonly cursor: TableCursor;
@@ -53,6 +54,7 @@ export class Pipe {
   onRefresh = async (): Promise<void> => {};
   readonly #link: Link;
   readonly #prefix: string;
+  readonly #withDeletes: boolean;
   readonly #targetDb: string;
   #run = 0;
 
@@ -74,6 +76,7 @@ export class Pipe {
       );
     const bytesPerSecond = rateKiB * 1024;
     const prefix = (this.#prefix = prefixOfPipe(statement));
+    this.#withDeletes = statement.withDeletes;
     this.#targetDb = db;
     this.supertable = statement.source.what === 'stable' ? statement.source.table.name : undefined;
     this.writeBytes = Math.min(
@@ -117,7 +120,7 @@ export class Pipe {
 
   /** Reads `outflow` again. The scope then applies to all tables that were read or listed before. */
   async refresh(): Promise<void> {
-    const { name, uid } = this.outflow.definition;
+    const { name, uid, created: pipeCreated } = this.outflow.definition;
     const outflow = await this.source.environment.mnode.feed.outflow({ name });
     if (outflow.definition.uid !== uid)
       throw pipeError('Pipe does not exist', `pipe ${name} was dropped`);
@@ -130,7 +133,13 @@ export class Pipe {
         );
     this.outflow = outflow;
     this.scope = scopeOf(
-      { id, prefix: this.#prefix, supertable: this.supertable },
+      {
+        id,
+        prefix: this.#prefix,
+        supertable: this.supertable,
+        pipeCreated,
+        withDeletes: this.#withDeletes,
+      },
       this.status,
       outflow.upstream,
     );
@@ -144,11 +153,11 @@ export class Pipe {
       const page = await environment.mnode.feed.listTables({ db, schema, after: cursor });
       await this.refresh();
       remaining = page.schemas.reduce((sum, { tables }) => sum + tables.length, page.remaining);
-      for (const { uid: schemaUid, tables } of page.schemas)
+      for (const { name: listed, uid: schemaUid, tables } of page.schemas)
         for (const some of inGroups(tables)) {
           cursor = { schemaUid, uid: some.at(-1)!.uid };
           remaining -= some.length;
-          yield { names: some.map(({ name }) => name), cursor, remaining };
+          yield { schema: listed, names: some.map(({ name }) => name), cursor, remaining };
         }
     }
   }

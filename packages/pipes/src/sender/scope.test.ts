@@ -3,13 +3,13 @@ import { expect, test } from 'vitest';
 import { scopeOf } from './scope.ts';
 
 /** The scope of the last pipe in a chain of databases, or its error. Each hop is `[from, to, prefix, supertable]`. */
-function last(hops, { hasPipes = true, isLive = true } = {}) {
+function last(hops, { hasPipes = true, isLive = true, deleting = 0 } = {}) {
   let scope = { origins: [] };
   try {
     for (const [id, to, prefix = '', supertable] of hops)
       scope = scopeOf(
-        { id, prefix, supertable },
-        { id: to, hasPipes },
+        { id, prefix, supertable, pipeCreated: id, withDeletes: id === deleting },
+        { id: to, pipesCreated: hasPipes ? [to, 99] : [99] },
         scope.origins.map((one) => Object.assign(one, { isLive })),
       );
     return scope;
@@ -94,4 +94,14 @@ test('a circle that would echo is refused until it is broken', () => {
   ];
   expect(last(three)).toMatch('three or more');
   expect(last(three, { isLive: false }).includes('m', 't')).toBe(true);
+});
+
+test.each([1, 2])('deletes of database %d are refused while its tables are shared', (deleting) => {
+  const [plain, prefixed] = ['', 'p_'].map((prefix) => [
+    [1, 2, prefix],
+    [2, 1, prefix],
+  ]);
+  expect(last(plain, { deleting })).toMatch('could erase rows');
+  expect(last(plain, { deleting, hasPipes: false }).isShared).toBe(false);
+  expect(last(prefixed, { deleting }).isShared).toBe(false);
 });

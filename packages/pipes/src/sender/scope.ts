@@ -13,17 +13,18 @@ export interface Scope {
   includes(schema: string, table?: string): boolean;
 }
 
-/** Throws if the pipe would close a circle in which rows cannot be kept from returning. */
+/** Throws if the pipe would close a circle in which rows could return, or be lost. */
 export function scopeOf(
-  pipe: Pick<PipeOrigin, 'prefix' | 'supertable'> & { readonly id: number },
-  target: Pick<TargetStatus, 'id' | 'hasPipes'>,
+  pipe: Omit<PipeOrigin, 'path' | 'isLive'> & { readonly id: number },
+  target: Pick<TargetStatus, 'id' | 'pipesCreated'>,
   upstream: readonly PipeOrigin[],
 ): Scope {
-  const { id, prefix, supertable } = pipe;
+  const { id, prefix, supertable, pipeCreated, withDeletes } = pipe;
   if (target.id === id) throw circle('its target is the database that it copies');
   const passing = upstream.filter((one) => supertable === undefined || covers(one, supertable));
   const returning = passing.filter(({ path }) => path[0] === target.id);
-  for (const one of target.hasPipes ? returning : []) {
+  const circling = returning.filter((one) => target.pipesCreated.includes(one.pipeCreated));
+  for (const one of circling) {
     const isDirect = one.path.length === 1;
     if ((isDirect || one.isLive) && (one.prefix === '') !== (prefix === ''))
       throw circle(
@@ -31,17 +32,23 @@ export function scopeOf(
       );
     if (!isDirect && one.isLive && prefix === '')
       throw circle('in a circle of three or more databases, each pipe needs a tag or prefix');
+    if (isDirect && prefix === '' && (withDeletes || one.withDeletes))
+      throw circle(
+        'the target copies the same tables back, so a copied delete could erase rows written after it: drop one of the pipes, or create both without `with deletes`',
+      );
   }
   const foreign = returning.filter((one) => one.prefix !== '');
-  const own = { path: [], prefix: '', supertable, isLive: true };
+  const own = { path: [], prefix: '', supertable, pipeCreated, withDeletes, isLive: true };
   return {
     origins: [own, ...passing.filter(({ path }) => !path.includes(target.id))].map((one) => ({
       path: [...one.path, id],
+      pipeCreated: one.pipeCreated,
+      withDeletes: one.withDeletes,
       prefix: prefix + one.prefix,
       supertable: one.supertable ?? supertable,
       isLive: one.isLive,
     })),
-    isShared: target.hasPipes && foreign.length < returning.length,
+    isShared: circling.some((one) => one.prefix === ''),
     includes: (schema, table = '') =>
       covers(pipe, schema) &&
       !foreign.some((one) => covers(one, schema) && table.startsWith(one.prefix)),

@@ -6,7 +6,7 @@ import type { ListColumn } from '../list.tsx';
 import { LongList, timeColumn } from '../long-list.tsx';
 
 /** In the order of the list, which may be cut short. */
-const STATUSES: readonly unknown[] = ['differs', 'changing', 'superset', 'equal'];
+const STATUSES: readonly unknown[] = ['differs', 'changing', 'skipped', 'superset', 'equal'];
 
 /** The result of `check pipe`. */
 export function PipeCheck({
