@@ -1,4 +1,4 @@
-import type { TagValue, Vector } from '@tdnode/common';
+import type { SqlType, TagValue, Vector } from '@tdnode/common';
 
 export interface ScanTable {
   readonly uid: number;
@@ -24,6 +24,8 @@ export interface TagTest {
 export interface ScanSpec {
   /** The columns to read besides the time column. A column that a block lacks reads as all NULL. */
   readonly colIds: readonly number[];
+  /** The planned type of each, since a vnode may not know of a column yet, or any longer. */
+  readonly columns: readonly { readonly type: SqlType }[];
   /** The inclusive range of stored times to read. */
   readonly from: number;
   readonly to: number;

@@ -1,4 +1,10 @@
-import { CorruptionError, silentLogger, type FileSystem, type Random } from '@tdnode/common';
+import {
+  CorruptionError,
+  SqlType,
+  silentLogger,
+  type FileSystem,
+  type Random,
+} from '@tdnode/common';
 import {
   bootstrapReplica,
   type InitialState,
@@ -194,7 +200,11 @@ export class VnodeProcess implements SimProcess {
     const rest: string[] = [];
     for (const table of tables) {
       const range = { from: -Infinity, to: Infinity, descending: false };
-      const cursor = scan.open(table, { colIds: [VALUE_COLUMN], ...range });
+      const cursor = scan.open(table, {
+        colIds: [VALUE_COLUMN],
+        columns: [{ type: SqlType.DOUBLE }],
+        ...range,
+      });
       try {
         for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
           const column = block.column(0);

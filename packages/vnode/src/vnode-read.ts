@@ -2,7 +2,7 @@
  * The read path of a vnode: the streaming calls, and the `Scan` through which query fragments read
  * its tables and store.
  */
-import { SqlType, type TagValue } from '@tdnode/common';
+import type { SqlType, TagValue } from '@tdnode/common';
 import type {
   BlockCursor,
   RunBatch,
@@ -18,6 +18,7 @@ import type { EngineRead, PackedQuery } from './engine/engine-calls.ts';
 import { readFeed } from './feed/read-feed.ts';
 import { childTids } from './meta/child-tids.ts';
 import type { MetaSchema } from './meta/meta.ts';
+import { scannedTypes } from './meta/scanned-types.ts';
 import { outdatedPlacement } from './meta/table-marks.ts';
 import { unpackFragment } from './packed-fragment.ts';
 import type { Vnode } from './vnode.ts';
@@ -157,15 +158,17 @@ export class VnodeScan implements Scan {
   }
 
   /** Without a spread, whose results would each have a hidden class of their own. */
-  #typed(schema: MetaSchema, { colIds, from, to, descending, nullsOnly }: ScanSpec): CursorSpec {
-    return { colIds, types: this.#typesOf(schema, colIds), from, to, descending, nullsOnly };
+  #typed(schema: MetaSchema, spec: ScanSpec): CursorSpec {
+    const { colIds, from, to, descending, nullsOnly } = spec;
+    return { colIds, types: this.#typesOf(schema, spec), from, to, descending, nullsOnly };
   }
 
   /** Caches the last result, since a scan requests the same columns for every table. */
-  #typesOf(schema: MetaSchema, colIds: readonly number[]): readonly SqlType[] {
+  #typesOf(schema: MetaSchema, spec: ScanSpec): readonly SqlType[] {
+    const { colIds } = spec;
     const last = this.#lastTypes;
     if (last?.typeOf === schema.typeOf && last.colIds === colIds) return last.types;
-    const types = colIds.map((colId) => typeOf(schema, colId));
+    const types = scannedTypes(schema, spec);
     this.#lastTypes = { typeOf: schema.typeOf, colIds, types };
     return types;
   }
@@ -175,13 +178,9 @@ export class VnodeScan implements Scan {
   }
 
   lastRow(table: ScanTable, colIds: readonly number[]): ReturnType<Scan['lastRow']> {
-    if (!this.#vnode.meta.tables.has(table.tid)) return null;
+    const schema = this.#vnode.meta.schemaOf(table.tid);
+    if (schema === undefined) return null;
+    for (const colId of colIds) if (!schema.typeOf[colId]) return undefined;
     return this.#vnode.store.lastRow(table.tid, colIds);
   }
-}
-
-/** Returns the type of a column. A missing or dropped column reads as a NULL double. */
-function typeOf(schema: MetaSchema, colId: number): SqlType {
-  const type = schema.typeOf[colId];
-  return type === undefined || type === 0 ? SqlType.DOUBLE : (type as SqlType);
 }

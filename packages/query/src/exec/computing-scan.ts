@@ -35,8 +35,8 @@ export function withComputed(
 
 class ComputingScan extends ForwardingScan {
   readonly #programs: ReadonlyMap<number, Program>;
-  /** The ids of the stored columns that must be read. */
-  readonly #stored: readonly number[];
+  /** The stored columns that must be read. */
+  readonly #stored: Pick<ScanSpec, 'colIds' | 'columns'>;
   readonly #columns: readonly ScanColumn[];
   readonly #filter: Condition | undefined;
 
@@ -44,15 +44,21 @@ class ComputingScan extends ForwardingScan {
     super(scan);
     this.#columns = columns;
     this.#filter = filter;
-    this.#stored = storedColumns(columns);
+    const stored = storedColumns(columns);
+    this.#stored = { colIds: stored.map(({ colId }) => colId), columns: stored };
     this.#programs = new Map(
       columns.flatMap(({ colId, program }) => (program === undefined ? [] : [[colId, program]])),
     );
   }
 
   override open(table: ScanTable, spec: ScanSpec): BlockCursor {
-    const stored = this.#stored;
-    const cursor = this.scan.open(table, { ...spec, colIds: stored, nullsOnly: undefined });
+    const { colIds: stored, columns } = this.#stored;
+    const cursor = this.scan.open(table, {
+      ...spec,
+      colIds: stored,
+      columns,
+      nullsOnly: undefined,
+    });
     return {
       next: () => {
         const block = cursor.next();
@@ -155,7 +161,13 @@ class ComputedBlock implements ScanBlock {
     const { from, count, selection } = new BlockRowsFinder(
       { columns, from: spec.from, to: spec.to },
       condition === true ? undefined : condition,
-    ).find(new ComputedBlock(this.#block, { ...this.#context, spec: { ...spec, colIds }, filter }));
+    ).find(
+      new ComputedBlock(this.#block, {
+        ...this.#context,
+        spec: { ...spec, colIds, columns },
+        filter,
+      }),
+    );
     for (let i = 0; i < count; i++) {
       const failure = failures[selection === undefined ? from + i : selection[i]!];
       if (failure !== undefined) throw failure();

@@ -76,6 +76,7 @@ export class ConsecutiveRows {
     const finder = new BlockRowsFinder({ columns, ...range }, this.#table.condition);
     const cursor = scan.open(this.#table.table, {
       colIds: columns.map(({ colId }) => colId),
+      columns,
       descending: true,
       ...range,
     });

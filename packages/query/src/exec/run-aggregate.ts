@@ -89,6 +89,7 @@ function* runChunk(
   const { fragment, colIds, nullsOnly } = first;
   const spec = {
     colIds,
+    columns: fragment.scan.columns,
     from: fragment.scan.from,
     to: fragment.scan.to,
     descending: false,
@@ -157,6 +158,7 @@ function* runTable(
   finder.switchTable(scanned, filtered.condition);
   const cursor = scan.open(filtered.table, {
     colIds: run.colIds,
+    columns: run.fragment.scan.columns,
     from: scanned.from,
     to: scanned.to,
     descending: reading === 'newest' || run.fragment.windowLimit?.descending === true,

@@ -122,6 +122,7 @@ function* atGrid(
   );
   const cursor = context.scan.open(context.filtered.table, {
     colIds: run.colIds,
+    columns: run.fragment.scan.columns,
     descending: false,
     ...range,
   });
@@ -159,7 +160,11 @@ function* firstSample(
   const { table, condition } = context.filtered;
   const { columns } = run.fragment.scan;
   const finder = new BlockRowsFinder({ columns, from: range.from, to: range.to }, condition);
-  const cursor = context.scan.open(table, { colIds: run.colIds, ...range });
+  const cursor = context.scan.open(table, {
+    colIds: run.colIds,
+    columns: run.fragment.scan.columns,
+    ...range,
+  });
   try {
     for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
       const { count, selection, from, units } = finder.find(block);
@@ -187,7 +192,13 @@ function* atWindows(
   const windows = windowCutter(window);
   const finder = new BlockRowsFinder(fragment.scan, condition);
   const { from, to } = fragment.scan;
-  const cursor = context.scan.open(table, { colIds: run.colIds, from, to, descending: false });
+  const cursor = context.scan.open(table, {
+    colIds: run.colIds,
+    columns: run.fragment.scan.columns,
+    from,
+    to,
+    descending: false,
+  });
   let before: Sample | undefined;
   let start = NaN;
   try {

@@ -37,7 +37,13 @@ class TableReader {
     this.#descending = fragment.descending;
     this.#left = fragment.tableLimit ?? Infinity;
     this.#finder = new BlockRowsFinder(fragment.scan, filtered.condition);
-    this.#cursor = scan.open(filtered.table, { colIds, from, to, descending: fragment.descending });
+    this.#cursor = scan.open(filtered.table, {
+      colIds,
+      columns,
+      from,
+      to,
+      descending: fragment.descending,
+    });
   }
 
   /** Time of the next row. */

@@ -34,7 +34,7 @@ export function* runRows(
     projector: new Projector(fragment.outputs, fragment.scan.columns),
     slice: new Slice(),
     finder: new BlockRowsFinder(fragment.scan),
-    spec: { colIds: columns.map(({ colId }) => colId), from, to, descending },
+    spec: { colIds: columns.map(({ colId }) => colId), columns, from, to, descending },
     left: fragment.limit ?? Infinity,
     leftOfTable: 0,
   };

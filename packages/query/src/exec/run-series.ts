@@ -48,7 +48,7 @@ function* runTable(run: Run, filtered: FilteredTable): Generator<Uint8Array | un
   const series = functions.map((call) => findFunction(call.name)!.start!(call));
   const values = projector.valuesOf(filtered.table);
   const colIds = columns.map((column) => column.colId);
-  const cursor = scan.open(filtered.table, { colIds, from, to, descending: false });
+  const cursor = scan.open(filtered.table, { colIds, columns, from, to, descending: false });
   let left = fragment.limit ?? Infinity;
   let seen = 0;
   try {

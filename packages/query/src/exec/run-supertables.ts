@@ -28,7 +28,13 @@ export function* runSupertables(
   const finder = new BlockRowsFinder({ from, to, columns: [] });
   const run: Run = { scan, slice, finder, frame: new ByteWriter(1024) };
   for (const { uids, filter, columns, tags } of groups) {
-    const spec = { colIds: columns.map(({ colId }) => colId), from, to, descending: false };
+    const spec = {
+      colIds: columns.map(({ colId }) => colId),
+      columns,
+      from,
+      to,
+      descending: false,
+    };
     for (const stableUid of uids) {
       if (slice.spend(BLOCK_UNITS)) yield undefined;
       const tables = { kind: 'children', stableUid } as const;

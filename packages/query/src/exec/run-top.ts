@@ -83,7 +83,7 @@ class TopRun {
     this.#finder = new BlockRowsFinder(scan);
     this.#projector = new Projector(outputs, columns);
     this.#buffer = new SortBuffer({ keys, types });
-    this.#spec = { colIds: columns.map(({ colId }) => colId), from, to, descending };
+    this.#spec = { colIds: columns.map(({ colId }) => colId), columns, from, to, descending };
     this.#isReadInOrder = isByTime || ofRows === undefined;
     this.#mustSort = fragment.order === 'time';
   }

@@ -37,7 +37,13 @@ export function* tablesByKey(
       const bytes = list.length * TABLE_BYTES + 2 * keys.byteSize;
       const sharesBlocks =
         tids.length >= FEW_TABLES &&
-        scan.openBatches?.(tids, { colIds, from, to, descending: false }) !== undefined;
+        scan.openBatches?.(tids, {
+          colIds,
+          columns: fragment.scan.columns,
+          from,
+          to,
+          descending: false,
+        }) !== undefined;
       if (sharesBlocks || bytes > fragment.pieces!.bytes / 2 || !claim.trySet(bytes)) break;
       for (const { table } of list.slice(keys.count))
         keys.group(fragment.groupBy.map((key) => valueOfKey(key, table)));

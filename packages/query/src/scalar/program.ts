@@ -2,13 +2,13 @@
 import type { Program, ScanColumn } from '@tdnode/contracts';
 
 /** The distinct stored columns needed to read these stored or computed columns. */
-export function storedColumns(columns: readonly ScanColumn[]): number[] {
-  const stored = new Set<number>();
-  for (const { colId, program } of columns) {
-    if (program === undefined) stored.add(colId);
-    else for (const step of program.steps) if (step.kind === 'column') stored.add(step.colId);
+export function storedColumns(columns: readonly ScanColumn[]): ScanColumn[] {
+  const stored = new Map<number, ScanColumn>();
+  for (const { colId, type, program } of columns) {
+    if (program === undefined) stored.set(colId, { colId, type });
+    else for (const step of program.steps) if (step.kind === 'column') stored.set(step.colId, step);
   }
-  return [...stored];
+  return [...stored.values()];
 }
 
 /** Whether the program's value is constant for all rows of a table. */

@@ -148,10 +148,12 @@ export class Engine {
 
   constructor(services: EngineServices) {
     this.#services = services;
-    this.#runner = new FragmentRunner(services.post, services.clock, (vgId) =>
-      this.#slots.markActive(vgId as VgId),
-    );
     const { clock, logger } = services;
+    this.#runner = new FragmentRunner(services.post, clock, (vgId, cause) => {
+      this.#slots.markActive(vgId as VgId);
+      if (cause instanceof Error && toWire(cause).code === ErrorCode.VND_APP_ERROR)
+        logger.error('VND', `vgId:${vgId}, a read failed: ${cause.stack}`);
+    });
     this.#disks = new VnodeDisks(services);
     this.#slots = new VnodeSlots({
       disks: this.#disks,

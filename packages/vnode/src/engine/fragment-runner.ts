@@ -111,11 +111,15 @@ export class FragmentRunner {
   /** The runnable streams: new ones, and long-running ones. */
   readonly #short = new FairQueue<number, Stream>();
   readonly #long = new FairQueue<number, Stream>();
-  readonly #onFailure: ((vgId: number) => void) | undefined;
+  readonly #onFailure: ((vgId: number, cause: unknown) => void) | undefined;
   #prefersLong = false;
 
   /** `onFailure` is called when a fragment throws, since it may have found damage to repair. */
-  constructor(post: PostFromEngine, clock: Clock, onFailure?: (vgId: number) => void) {
+  constructor(
+    post: PostFromEngine,
+    clock: Clock,
+    onFailure?: (vgId: number, cause: unknown) => void,
+  ) {
     this.#onFailure = onFailure;
     this.#post = post;
     this.#clock = clock;
@@ -217,7 +221,7 @@ export class FragmentRunner {
       }
     } catch (cause) {
       error = toWire(cause);
-      this.#onFailure?.(stream.head.vgId);
+      this.#onFailure?.(stream.head.vgId, cause);
     }
     stream.cursorBytes += cursorBytes() - cursorsBefore;
     try {

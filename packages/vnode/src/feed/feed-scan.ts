@@ -2,10 +2,11 @@
  * The rows of some WAL records, as a query fragment reads them. Names, tags and column types are
  * the current ones.
  */
-import { SqlType, type TagValue } from '@tdnode/common';
+import type { TagValue } from '@tdnode/common';
 import type { BlockCursor, Scan, ScanSpec, ScanTable } from '@tdnode/query';
 import type { WrittenCursor, WrittenRows } from '@tdnode/tsdb';
 import type { Meta, MetaSchema } from '../meta/meta.ts';
+import { scannedTypes } from '../meta/scanned-types.ts';
 
 class FeedTable implements ScanTable {
   readonly uid: number;
@@ -75,8 +76,11 @@ export class FeedScan implements Scan {
     return [...this.childTables()].length;
   }
 
-  open(table: ScanTable, { colIds }: ScanSpec): BlockCursor {
-    this.#cursor ??= this.#rows.cursor({ colIds, types: colIds.map((id) => this.#typeOf(id)) });
+  open(table: ScanTable, spec: ScanSpec): BlockCursor {
+    this.#cursor ??= this.#rows.cursor({
+      colIds: spec.colIds,
+      types: scannedTypes(this.#schema, spec),
+    });
     this.#cursor.open((table as FeedTable).position);
     return this.#cursor;
   }
@@ -93,9 +97,5 @@ export class FeedScan implements Scan {
     const uid = this.#rows.uids[position]!;
     const tid = this.#isWanted(uid) ? this.#meta.tables.find(uid) : 0;
     return tid === 0 ? undefined : new FeedTable(this.#meta, uid, tid, position);
-  }
-
-  #typeOf(colId: number): SqlType {
-    return (this.#schema.typeOf[colId] ?? SqlType.DOUBLE) as SqlType;
   }
 }
