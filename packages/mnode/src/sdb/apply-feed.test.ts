@@ -65,6 +65,8 @@ test('a checkpoint has the topics, merged offsets and stream options', () => {
   ]);
   expect(feed).toEqual({
     keep: { ms: 1000, bytes: 0 },
+    inflows: new Map(),
+    removals: new Map(),
     topics: new Map([
       [
         't',
