@@ -382,7 +382,12 @@ class LocalMnode implements Mnode {
       ...(vgroup.marks.lastSplit === 0 ? {} : { lastSplit: vgroup.marks.lastSplit }),
     });
     const hidden = db.vgroups.filter(isHidden).map(metaOf);
-    const meta = { name, options: db.options, vgroups: shownVgroups(db).map(metaOf) };
+    const meta = {
+      name,
+      options: db.options,
+      created: db.created,
+      vgroups: shownVgroups(db).map(metaOf),
+    };
     return hidden.length === 0 ? meta : { ...meta, hidden };
   }
 

@@ -9,7 +9,7 @@ import {
   type Clock,
   type MqttBroker,
 } from '@tdnode/common';
-import type { TransferDefinition } from '@tdnode/contracts';
+import type { DbMeta, TransferDefinition } from '@tdnode/contracts';
 import { parseStored, type CreateSource } from '@tdnode/sql';
 import type { RunTransfer, TransferRun } from '@tdnode/streams';
 import type { DataService } from '@tdnode/taosc';
@@ -28,6 +28,8 @@ const RETRY = { firstMs: 100, maxMs: 2000 };
 const PREPARE_LOG_MS = 60_000;
 /** Times of arrival that are further ahead of the clock are reported. */
 const REPORTED_LEAD_MS = 1000;
+const AHEAD =
+  "times of arrival run ahead of the clock: more than 1000 rows per second and table need a time of their own, or a database with precision 'us'";
 
 /** What sources need of their dnode. */
 export interface SourceServices {
@@ -69,6 +71,7 @@ class SourceRun {
   readonly #log: RejectedLog;
   /** About the subscription; it shows whenever no write is failing. */
   #warning: string | undefined;
+  #databaseCreated: number | undefined;
 
   constructor(services: SourceServices, run: TransferRun, account: Account) {
     const { data, clock } = services;
@@ -87,11 +90,10 @@ class SourceRun {
 
   /** Ends only by throwing. */
   async run(lastTimes: LastTimes): Promise<void> {
-    const { data, clock, brokers } = this.#services;
-    const { db, user } = this.#target;
+    const { clock, brokers } = this.#services;
     const run = this.#run;
     run.setState('connecting');
-    const { precision } = (await data.catalog(user).requireDatabase(db)).options;
+    const { precision } = (await this.#database()).options;
     const times = new ArrivalTimes(this.#target, precision, lastTimes);
     const hadSession = await this.#log.exists();
     const connection = await Connection.open({
@@ -121,6 +123,15 @@ class SourceRun {
       run.setLag(waitingSince ?? clock.now());
       await connection.close();
     }
+  }
+
+  /** A run outlasts its dropped database by a moment, and must not write to a new one of that name. */
+  async #database(): Promise<DbMeta> {
+    const { data, db, user } = this.#target;
+    const database = await data.catalog(user).requireDatabase(db);
+    if (database.created !== (this.#databaseCreated ??= database.created))
+      throw new Error(`database ${db} was dropped and created again`);
+    return database;
   }
 
   async #start(connection: Connection, hadSession: boolean): Promise<void> {
@@ -157,15 +168,17 @@ class SourceRun {
     const decoded = this.#decoder.decode(messages);
     const latestMs = await this.#retry(() => times.assign(messages, decoded), ended);
     const leadMs = latestMs - this.#services.clock.now();
-    if (leadMs > REPORTED_LEAD_MS)
-      this.#run.noteError(
-        "times of arrival run ahead of the clock: more than 1000 rows per second and table need a time of their own, or a database with precision 'us'",
-      );
+    if (leadMs > REPORTED_LEAD_MS) this.#run.noteError(AHEAD);
     if (leadMs > LEAD_MS_MAX) {
+      this.#run.setProblem(AHEAD);
       await sleep(leadMs - LEAD_MS_MAX, ended);
       ended.throwIfAborted();
+      this.#run.setProblem(this.#warning);
     }
-    const { rows, reasons } = await this.#retry(() => writeMessages(this.#target, decoded), ended);
+    const { rows, reasons } = await this.#retry(
+      () => this.#database().then(() => writeMessages(this.#target, decoded)),
+      ended,
+    );
     if (reasons.size > 0)
       await this.#reject(
         Array.from(reasons, ([i, reason]) => ({ message: messages[i], reason })),

@@ -170,6 +170,22 @@ test('a fault of one message rejects no other of its batch', async () => {
   );
 });
 
+test('a rejected integer does not decide the type of a new column', async () => {
+  const { column, deliver } = await setUp();
+  for (const name of ['v', 'w'])
+    await deliver(`{"${name}":18446744073709551615}`, `{"${name}":21.5}`);
+  expect(await column('select v, w from r')).toEqual([21.5, null, null, 21.5]);
+});
+
+test('a row from a fast clock does not move the times of arrival', async () => {
+  const { clock, seen, column, deliver } = await setUp("table 'own'");
+  await column('create table r (ts timestamp, `value` double) tags (d binary(8))');
+  await column("insert into own using r tags ('a') values (now + 5m, 0)");
+  await deliver('1');
+  expect(await column('select ts from r where value = 1')).toEqual([clock.now() + 1]);
+  expect(seen.error).toBe('');
+});
+
 test('a message that is too sparse for any write is rejected alone', async () => {
   const { column, deliver } = await setUp();
   await deliver('1', JSON.stringify(numbers(20_000).map((i) => ({ [i % 1000]: 1 }))), '2');
@@ -200,11 +216,15 @@ test('the log of rejected messages is bounded, and comes back after a drop', asy
   ]);
 });
 
-test('a source does not bring back its dropped database', async () => {
-  const { broker, seen, column, deliver } = await setUp();
+test('a source does not bring back its dropped database, or write to a new one', async () => {
+  const { broker, clock, seen, column, deliver } = await setUp();
   await deliver('1');
   await column('drop database d');
   broker.publish(['2']);
   await until(() => expect(seen.problem).toContain('database not found'));
+  clock.advance(1);
+  await column('create database d');
+  await until(() => expect(seen.failure).toContain('dropped and created again'));
+  expect(await column('show stables')).toEqual([]);
   expect(broker.acknowledged).toEqual([1]);
 });

@@ -91,6 +91,8 @@ const dbMeta = struct({
   vgroups: list(vgroupMeta, MAX_VGROUPS),
   /** The vgroups whose tables are all dropped. Only the change feed reads them. */
   hidden: advisory(Level.declaredCalls, list(vgroupMeta, MAX_VGROUPS)),
+  /** Ms since 1970. Tells it from an earlier database of its name. */
+  created: advisory(Level.declaredCalls, f64),
 });
 export type DbMeta = TypeOf<typeof dbMeta>;
 

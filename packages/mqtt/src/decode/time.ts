@@ -6,7 +6,8 @@ import { MessageError, type Time } from './row.ts';
 const DIGITS = { s: 9, ms: 6, us: 3, ns: 0 } as const;
 const PER_SECOND = { s: 1, ms: 1e3, us: 1e6, ns: 1e9 } as const;
 const DECIMAL = /^(-?\d{1,20})(?:\.(\d+))?$/;
-const ISO = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?( ?(?:Z|[+-]\d\d(?::?\d\d)?))?$/i;
+const ISO =
+  /^(\d{4})-?(\d\d)-?(\d\d)[T ](\d\d):?(\d\d)(?::?(\d\d(?:\.\d+)?))?( ?(?:Z|[+-]\d\d(?::?\d\d)?))?$/;
 
 /** Sets a time from a value in the form that the statement states. Throws MessageError. */
 export function readTime(
@@ -35,10 +36,12 @@ function nanosecondsOf(text: string, { path, form, zone }: SourceTime): bigint {
     if (whole === undefined) throw invalid(`is not a number of ${form} since 1970`);
     return BigInt(whole + fraction.slice(0, DIGITS[form]).padEnd(DIGITS[form], '0'));
   }
-  const match = ISO.exec(text);
-  if (match !== null && match[1] === undefined && zone === undefined)
+  const match = ISO.exec(text.toUpperCase());
+  const [, year, month, day, hour, minute, second = '00', offset = ''] = match ?? [];
+  if (match !== null && offset === '' && zone === undefined)
     throw invalid("has no offset: state its zone, as in as iso timezone 'UTC'");
-  const nanoseconds = match && parseNanoseconds(text.toUpperCase(), timeZone(zone ?? 'UTC'));
+  const full = `${year}-${month}-${day}T${hour}:${minute}:${second}${offset.trim()}`;
+  const nanoseconds = match && parseNanoseconds(full, timeZone(zone ?? 'UTC'));
   if (typeof nanoseconds === 'bigint') return nanoseconds;
   throw invalid('is not a date and time such as 2026-03-01T12:00:00Z');
 }

@@ -10,6 +10,11 @@ import { contextOf, type Target } from './target.ts';
 
 /** How far ahead of the clock a time of arrival may be stored. */
 export const LEAD_MS_MAX = 600_000;
+/**
+ * Times that were given out ahead of the clock are dense, apart from refused rows and differences
+ * between clocks. Sparser rows have times of their own, as from a device whose clock is fast.
+ */
+const DENSE = { stepsPerRow: 10, skew: 1e6 };
 const MIN_TABLES = 100_000;
 
 /** The last time of each table of one database. Its sources on one dnode share it. */
@@ -36,6 +41,8 @@ export class LastTimes {
 export class ArrivalTimes {
   readonly #target: Target;
   readonly #precision: Precision;
+  /** The least time between two rows of a table. */
+  readonly #step: number;
   readonly #times: LastTimes;
   /** The supertables that `#readAhead` has read. */
   readonly #known = new Set<string>();
@@ -43,6 +50,7 @@ export class ArrivalTimes {
   constructor(target: Target, precision: Precision, times: LastTimes) {
     this.#target = target;
     this.#precision = precision;
+    this.#step = precision === 'ms' ? 1000 : 1;
     this.#times = times;
   }
 
@@ -51,7 +59,6 @@ export class ArrivalTimes {
    * Throws TaosError, after which it can be called again.
    */
   async assign(messages: readonly Message[], decoded: readonly Decoded[]): Promise<number> {
-    const step = this.#precision === 'ms' ? 1000 : 1;
     let latest = 0;
     for (let i = 0; i < messages.length; i++) {
       const { receivedMs } = messages[i]!;
@@ -60,7 +67,7 @@ export class ArrivalTimes {
         const { key, table } = row.series;
         if (!this.#known.has(key.measurement)) await this.#readAhead(key.measurement, receivedMs);
         const entry = this.#times.of(table, receivedMs * 1000);
-        const time = (entry.last = Math.max(receivedMs * 1000, entry.last + step));
+        const time = (entry.last = Math.max(receivedMs * 1000, entry.last + this.#step));
         row.seconds = Math.floor(time / 1e6);
         row.nanoseconds = (time - row.seconds * 1e6) * 1000;
         latest = Math.max(latest, time);
@@ -77,13 +84,16 @@ export class ArrivalTimes {
       const perMs = BigInt(ticksPerSecond(this.#precision) / 1000);
       const ts = printName(table.schema.columns[0]!.name);
       const range = `${ts} >= ${BigInt(fromMs) * perMs} and ${ts} <= now + ${LEAD_MS_MAX}a`;
-      const sql = `select tbname, last(${ts}) from ${printTableName({ db, name })} where ${range} group by tbname`;
+      const sql = `select tbname, last(${ts}), count(*) from ${printTableName({ db, name })} where ${range} group by tbname`;
       for await (const { rows, columns } of (await data.query(sql, contextOf(user))).batches)
         for (let row = 0; row < rows; row++) {
           const child = Buffer.from(vectorValue(columns[0]!, row) as Uint8Array).toString();
           const ticks = BigInt((vectorValue(columns[1]!, row) as number | bigint | null) ?? 0);
-          const entry = this.#times.of(child, fromMs * 1000);
-          entry.last = Math.max(entry.last, Number((ticks * 1000n) / perMs));
+          const [from, last] = [fromMs * 1000, Number((ticks * 1000n) / perMs)];
+          const filled = Number(vectorValue(columns[2]!, row)) * this.#step;
+          const isDense = last - from <= DENSE.skew + DENSE.stepsPerRow * filled;
+          const entry = this.#times.of(child, from);
+          entry.last = Math.max(entry.last, isDense ? last : from + filled - this.#step);
         }
     }
     if (this.#known.size >= MIN_TABLES) this.#known.clear();

@@ -1,8 +1,8 @@
 /** Writes the rows of many messages together, so that a fault of one rejects no other. */
 import { ErrorCode, TaosError, cutText, errorMessageOf } from '@tdnode/common';
 import { setField } from '@tdnode/protocols';
-import { isPermanent, type PointBatch, type Refusal } from '@tdnode/taosc';
-import type { Decoded, Row } from '../decode/row.ts';
+import { isPermanent, type MeasurementRows, type PointBatch, type Refusal } from '@tdnode/taosc';
+import type { Decoded, Field, Row } from '../decode/row.ts';
 import type { Target } from './target.ts';
 
 /** What became of a batch of messages. */
@@ -79,13 +79,19 @@ function addRow(batch: PointBatch, row: Row, line: number, isShared: boolean): s
   const at = rows.add(series, line);
   rows.seconds[at] = row.seconds;
   rows.nanoseconds[at] = row.nanoseconds;
-  for (const { name, value, kind } of row.fields) {
+  for (const field of row.fields) {
+    const { name, value, kind } = field;
     if (kind !== undefined) rows.named(name, kind);
     let reason = setField(rows, at, name, value);
-    if (reason === undefined) continue;
     // A field without a column takes its kind from the first row that has it, and counts against
     // the write's limit, even if that row is refused later.
-    if (isShared && rows.stored?.fields.has(name) === false) throw new MixedFaultError();
+    if (
+      isShared &&
+      rows.stored?.fields.has(name) === false &&
+      (reason !== undefined || hasOtherKind(rows, field))
+    )
+      throw new MixedFaultError();
+    if (reason === undefined) continue;
     if (row.text !== undefined && typeof value !== 'string')
       reason = setField(rows, at, name, row.text) && reason;
     if (reason === undefined) continue;
@@ -93,6 +99,13 @@ function addRow(batch: PointBatch, row: Row, line: number, isShared: boolean): s
     return reason;
   }
   return undefined;
+}
+
+/** Whether a number has joined a field that another kind of number has begun. */
+function hasOtherKind(rows: MeasurementRows, { name, value, kind = 'float' }: Field): boolean {
+  if (typeof value === 'string' || typeof value === 'boolean') return false;
+  const column = rows.named(name, kind);
+  return typeof column === 'string' || column.kind !== kind;
 }
 
 function reasonsOf(
