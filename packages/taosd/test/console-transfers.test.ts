@@ -80,7 +80,7 @@ test('a source is previewed, and it and a pipe are created, watched and removed'
   await pipes.getByText('Running').waitFor();
   await button(page, 'Check pipe up').click();
   await button(page, 'Run').click();
-  await list(page, 'Result').getByRole('row', { name: 'readings Equal 1 1 0 0' }).waitFor();
+  await list(page, 'Result').getByRole('row', { name: 'readings Equal 1 0 1 0 0' }).waitFor();
   await button(page, 'Close').click();
   expect(await sql(centre, 'select plant, temp from iot.readings')).toEqual([["O'Hare 北", 21.5]]);
 
