@@ -66,3 +66,20 @@ test('leaving the level of 0.2.0 gives root the continuous queries of dropped us
     ['ann', 'root', NO_STREAM_OWNER].map((user, uid) => ({ ...stream, uid, user })),
   );
 });
+
+test('during an upgrade, a report checks no dnode after the first old one', async () => {
+  const state = emptyState();
+  applyRecord(state, { kind: 'setFeatureLevel', level: 35 });
+  const dnodes = new Map([1, 2, 3, 4].map((id) => [id, { id, hasJoined: true }]));
+  const checked: number[] = [];
+  const of = (id: number) => {
+    checked.push(id);
+    return { isOnline: true, hasReported: true, featureLevel: id === 1 ? BUILD_LEVEL : 35 };
+  };
+  const gate = new LevelGate(
+    { sdb: { state: { ...state, dnodes } } as unknown as Sdb, logger: silentLogger },
+    { liveness: { of } as unknown as Liveness, isAwaitingReports: false },
+  );
+  expect(await gate.committedLevel()).toBe(35);
+  expect(checked).toEqual([1, 2]);
+});

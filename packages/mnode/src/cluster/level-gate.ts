@@ -49,11 +49,13 @@ export class LevelGate {
   /**
    * Returns the highest level that all dnodes support. An offline dnode counts as the base level,
    * because it may come back with an older build. One that has never joined or reported is ignored:
-   * it holds no data, and is refused if it is too old.
+   * it holds no data, and is refused if it is too old. During an upgrade this runs for every report,
+   * so it stops at the first dnode that rules out a raise.
    */
   #supportedLevel(): number {
+    const { state } = this.#context.sdb;
     let supported = BUILD_LEVEL;
-    for (const { id, endPoint, hasJoined } of this.#context.sdb.state.dnodes.values()) {
+    for (const { id, endPoint, hasJoined } of state.dnodes.values()) {
       const { isOnline, hasReported, featureLevel } = this.#reports.liveness.of(id);
       const level = isOnline && hasReported ? featureLevel : Level.base;
       if ((!hasJoined && !hasReported) || level >= supported) continue;
@@ -65,6 +67,7 @@ export class LevelGate {
           `feature level ${BUILD_LEVEL} waits for dnode ${id} (${endPoint}), which ${why}`,
         );
       supported = level;
+      if (supported <= state.featureLevel) break;
     }
     return supported;
   }
