@@ -49,3 +49,4 @@ export {
   type StoredKind,
 } from './stored/parse-stored.ts';
 export { renameStored } from './stored/rename-stored.ts';
+export type { Parameter } from './postgres/parameter.ts';

@@ -31,6 +31,7 @@ export const LAYERS: Readonly<Record<string, number>> = {
   pipes: 8,
   protocols: 8,
   mqtt: 9,
+  postgres: 9,
   websocket: 9,
   taos: 10,
   taosd: 10,

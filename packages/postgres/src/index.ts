@@ -1,0 +1,1 @@
+export type { PreparedStatement } from './statements/statement.ts';
