@@ -9,9 +9,11 @@ export {
   invalidOperation,
   errorMessageOf,
   syntaxError,
+  type TaosErrorOptions,
 } from './errors/taos-error.ts';
 export { CorruptionError } from './errors/corruption-error.ts';
 export * from './types/sql-type.ts';
+export * from './types/postgres-types.ts';
 export { parseSqlDialect, type SqlDialect } from './types/sql-dialect.ts';
 export { JSON_BYTES_MAX, jsonTagOf } from './types/json-tag.ts';
 export { unsupportedType } from './types/unsupported-types.ts';

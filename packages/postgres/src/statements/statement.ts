@@ -16,14 +16,60 @@ export interface StatementHost {
   settings(): ReadonlyMap<string, string>;
 }
 
+/** A column of a result. */
+export type ShapeColumn = QueryResult['columns'][number] & {
+  /** The strings are PostgreSQL's array text (`{a,b}`), announced as `text[]` or `int4[]`. */
+  readonly arrayOf?: 'text' | 'int';
+};
+
 /** The columns of a result. */
-export type ResultShape = Pick<QueryResult, 'columns' | 'precision'>;
+export interface ResultShape extends Pick<QueryResult, 'precision'> {
+  readonly columns: readonly ShapeColumn[];
+}
+
+/** A result with its rows. A QueryResult is one. */
+export type Rows = ResultShape & Omit<QueryResult, 'columns'>;
+
+/** The form of a COPY's data. CSV counts as text. */
+export interface CopyShape {
+  readonly columnCount: number;
+  readonly format: 'text' | 'binary';
+}
+
+/** `copy … from stdin`. */
+export interface CopyIn extends CopyShape {
+  readonly kind: 'copyIn';
+  /**
+   * Stores the client's bytes, which may be split anywhere and are never overwritten, and resolves
+   * with the row count. Reading throws if the client gives up. What it leaves unread is discarded.
+   */
+  consume(data: AsyncIterable<Uint8Array>): Promise<number>;
+}
+
+/** Payloads that follow each other in `bytes`, from 0. Each is sent as one CopyData message. */
+export interface CopyPayloads {
+  readonly bytes: Uint8Array;
+  /** Where each payload ends. */
+  readonly ends: ArrayLike<number>;
+  /** How many of them are rows, as opposed to a header or a trailer. */
+  readonly rows: number;
+}
+
+/** `copy … to stdout`. */
+export interface CopyOut extends CopyShape {
+  readonly kind: 'copyOut';
+  /** An item need only be valid until the next is read. */
+  readonly payloads: AsyncIterable<CopyPayloads>;
+}
 
 /** The result of one execution. */
 export type Outcome =
   /** `tag` is the command tag, such as `INSERT 0 2`. */
   | { readonly kind: 'done'; readonly tag: string }
-  | { readonly kind: 'rows'; readonly result: QueryResult };
+  /** The tag is `SELECT` and the row count, unless one is given. */
+  | { readonly kind: 'rows'; readonly result: Rows; readonly tag?: string }
+  | CopyIn
+  | CopyOut;
 
 /** A statement that can run many times. Its methods reject with TaosError. */
 export interface PreparedStatement {
