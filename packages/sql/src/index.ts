@@ -50,3 +50,12 @@ export {
 } from './stored/parse-stored.ts';
 export { renameStored } from './stored/rename-stored.ts';
 export type { Parameter } from './postgres/parameter.ts';
+export { splitStatements, type StatementText } from './postgres/split-statements.ts';
+export { nativeType } from './postgres/type-name.ts';
+export { allFrom, selectOfRows } from './ast/branch.ts';
+export { durationOfText } from './lexer/duration.ts';
+export { POSTGRES_RESERVED } from './lexer/keyword.ts';
+export { TokenKind } from './lexer/token-kind.ts';
+export { Cursor } from './parser/cursor.ts';
+export { parseExpression } from './parser/expression.ts';
+export { parseName, parseTableName } from './parser/name.ts';

@@ -49,7 +49,7 @@ import { awaitJob } from './await-job.ts';
 import { CatalogCache } from './catalog-cache.ts';
 import { Catalog } from './catalog.ts';
 import { createStream } from './create-stream.ts';
-import type { DataService, QueryResult, WriteContext } from './data-service.ts';
+import type { DataService, QueryResult, ResultShape, WriteContext } from './data-service.ts';
 import { StatementQuarantine } from './statement-quarantine.ts';
 import { joinGroup } from './feed/consumer.ts';
 import { planSource } from './feed/feed-source.ts';
@@ -72,7 +72,7 @@ import { ObservedStatement, codeOf, type StatementObserver } from './observe.ts'
 import { readSupertables, type SupertableRead } from './read-supertables.ts';
 import { mayRead, requirePassword, requireRights, requireWriteTo, writeCheckOf } from './rights.ts';
 import { RunningWork, type Client, type RunningQuery } from './running-work.ts';
-import { executeExplain, executeSelect, type SelectEnvironment } from './select.ts';
+import { executeExplain, executeSelect, planOnly, type SelectEnvironment } from './select.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
 import { statementKind } from './statement-kind.ts';
 import { tagsSelect } from './system/show-tags.ts';
@@ -381,6 +381,27 @@ export class Coordinator implements DataService {
       : this.#executeWithPathDb(pathDb, sql, context);
   }
 
+  executeParsed(statement: Statement, text: string, context: RequestContext): Promise<SqlResult> {
+    const sql = Buffer.from(text);
+    const observed = new ObservedStatement(statementKind(sql), context.user, sql, this.#options);
+    return this.#parseAndExecute(sql, context, observed, statement);
+  }
+
+  async describeSelect(
+    select: SelectStatement,
+    text: string,
+    context: RequestContext,
+  ): Promise<ResultShape> {
+    const session = this.#session(context, await this.dialectOf(context));
+    await requireRights(select, session, this.#options.mnode);
+    const query = this.#begin(text, context, true);
+    try {
+      return await planOnly(select, session, this.#selectEnvironment, query.account);
+    } finally {
+      query.finish();
+    }
+  }
+
   /**
    * Runs a statement whose URL (`/rest/sql/{db}`) names a database with capital letters. The name
    * is used as written if that database exists (schemaless writes and backquotes can create one),
@@ -430,6 +451,7 @@ export class Coordinator implements DataService {
     sql: Uint8Array,
     context: RequestContext,
     observed: ObservedStatement,
+    parsed?: Statement,
   ): Promise<SqlResult> {
     const { mnode, clock, audit } = this.#options;
     const isLarge = sql.length >= LONG_STATEMENT_BYTES;
@@ -447,7 +469,7 @@ export class Coordinator implements DataService {
       const session = this.#session(context, dialect);
       const text = decoder.decode(sql);
       threadWatch.begin(text, clock.monotonic());
-      const statement = this.#parseCache.parse(text, { dialect });
+      const statement = parsed ?? this.#parseCache.parse(text, { dialect });
       if (isLarge) await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
       const executed = await (statement.kind === 'select' && mayRead(user, statement, session.db)
         ? this.#executeQuery(statement, text, session, context)

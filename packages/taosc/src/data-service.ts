@@ -2,6 +2,7 @@
 import type { Account, SqlDialect } from '@tdnode/common';
 import type { RowWrite, RowsWritten } from '@tdnode/contracts';
 import type { QueryMemory } from '@tdnode/query';
+import type { SelectStatement, Statement } from '@tdnode/sql';
 import type { Catalog } from './catalog.ts';
 import type {
   Consumer,
@@ -18,6 +19,9 @@ import type { TagInput } from './write/tables/bind-columns.ts';
 
 /** The result of a query, as typed batches. */
 export type QueryResult = Extract<SqlResult, { kind: 'rows' }>;
+
+/** The columns of a result. */
+export type ResultShape = Pick<QueryResult, 'columns' | 'precision'>;
 
 /**
  * The user of a write. Without a signal, a received write completes even if its client has
@@ -37,6 +41,17 @@ export interface DataService extends SqlService {
   writeRows(write: RowWrite<TagInput>, context: WriteContext): Promise<RowsWritten>;
   /** Runs a statement that returns rows. */
   query(sql: string, context: GeneratedSqlContext): Promise<QueryResult>;
+  /**
+   * Like `execute`, for a syntax tree. For a select, `explain`, `delete` or `insert … select`, `text`
+   * is only listed and logged; for any other statement it must parse to the tree.
+   */
+  executeParsed(statement: Statement, text: string, context: RequestContext): Promise<SqlResult>;
+  /** Plans a select without running it. */
+  describeSelect(
+    select: SelectStatement,
+    text: string,
+    context: RequestContext,
+  ): Promise<ResultShape>;
   /** Reads the rows of many supertables as one query. */
   readSupertables(read: SupertableRead, context: RequestContext): Promise<void>;
   /** Reads a topic or a select from the change feed, outside any consumer group. The caller closes it. */

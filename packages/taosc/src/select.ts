@@ -129,6 +129,17 @@ function held(batches: readonly Batch[], bytes: number, account: Account): Async
   })();
 }
 
+/** Plans a SELECT, for the columns of its result. */
+export async function planOnly(
+  statement: SelectStatement,
+  session: Session & { readonly zone: TimeZone },
+  environment: SelectEnvironment,
+  account: Account,
+): Promise<QueryPlan> {
+  const planEnvironment = await planEnvironmentOf(statement, session, environment, account);
+  return makePlan({ statement, session, planEnvironment, environment, account });
+}
+
 /** Runs `explain` or `explain analyze`. */
 export async function executeExplain(
   { select, analyze }: Explain,

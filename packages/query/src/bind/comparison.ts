@@ -105,8 +105,8 @@ export function constantBeside(
     );
   }
   if (constant.type === SqlType.TIMESTAMP) return constant;
-  if (family === 'bool' && text !== undefined && /^(true|false)$/i.test(text.trim()))
-    return exprs.constant(text.trim().length === 4 ? 1 : 0, BOOL);
+  if (family === 'bool' && text !== undefined && /^(t|true|f|false)$/i.test(text.trim()))
+    return exprs.constant(/t/i.test(text) ? 1 : 0, BOOL);
   const number = value instanceof Uint8Array ? numberOf(text!) : value;
   // A literal is compared as the value that it would be stored as: `f > 0.3` does not find a FLOAT's 0.3.
   if (type === SqlType.FLOAT) return exprs.constant(Math.fround(Number(number)), DOUBLE);

@@ -162,7 +162,7 @@ export class Scope {
 
   /** An error hint for a column name that was written as a string literal. */
   quotedName(expression: Expression): string | undefined {
-    if (expression.kind !== 'string') return undefined;
+    if (expression.kind !== 'string' || expression.isValue) return undefined;
     const { value, start, end } = expression;
     for (const name of [value, value.toLowerCase()]) {
       if (

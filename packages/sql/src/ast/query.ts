@@ -206,6 +206,8 @@ export interface NumberLiteral extends Span {
 export interface StringLiteral extends Span {
   readonly kind: 'string';
   readonly value: string;
+  /** It cannot be a column's name in the wrong quotes. */
+  readonly isValue?: true;
 }
 
 /** `true` or `false`. */

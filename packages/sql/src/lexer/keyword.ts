@@ -225,3 +225,31 @@ export function isKeyword(kind: number): boolean {
 export function fallsBackToName(kind: number): boolean {
   return kind >= FIRST_FALLBACK;
 }
+
+/** The words that a query in PostgreSQL's syntax reserves. Its clients do not quote any others. */
+export const POSTGRES_RESERVED: readonly KeywordName[] = [
+  'and',
+  'as',
+  'between',
+  'column',
+  'create',
+  'distinct',
+  'from',
+  'group',
+  'having',
+  'in',
+  'is',
+  'isnull',
+  'limit',
+  'not',
+  'notnull',
+  'null',
+  'or',
+  'order',
+  'select',
+  'table',
+  'union',
+  'user',
+  'using',
+  'where',
+];

@@ -52,7 +52,7 @@ export class Lexer {
     else this.readOther(start, code);
   }
 
-  private set(kind: number, end: number): void {
+  protected set(kind: number, end: number): void {
     this.kind = kind;
     this.end = end;
   }

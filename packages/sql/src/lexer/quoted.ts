@@ -72,9 +72,10 @@ export function patternOf(token: string): string {
   return result;
 }
 
-/** The name that a backquoted token stands for. The only escape is a doubled backquote. */
+/** The name that a QUOTED_NAME stands for. The only escape is a doubled quote. */
 export function dequoteName(token: string): string {
-  return token.slice(1, -1).replaceAll('``', '`');
+  const mark = token[0]!;
+  return token.slice(1, -1).replaceAll(mark + mark, mark);
 }
 
 /** `name` as a token that `dequoteName` reads back. */

@@ -39,6 +39,10 @@ export const TokenKind = {
   OPERATOR: 26,
   TILDE: 27,
   ARROW: 28,
+  /** `$1`, `[` and `]`, in PostgreSQL's syntax only. */
+  PARAMETER: 29,
+  LEFT_BRACKET: 30,
+  RIGHT_BRACKET: 31,
 } as const;
 
 /** The kind of the first keyword. All smaller kinds are in `TokenKind`. */

@@ -2,6 +2,7 @@
 import { syntaxError } from '@tdnode/common';
 import type { Case, CaseBranch, Cast, Expression } from '../ast/query.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import { parsePostgresType } from '../postgres/type-name.ts';
 import type { Cursor } from './cursor.ts';
 import { parseName, parseSigned } from './name.ts';
 
@@ -20,6 +21,7 @@ export function parseCast(cursor: Cursor, start: number, parseExpression: Parse)
 
 /** type ::= name ('(' signed ')' | 'unsigned' | 'precision')? */
 export function parseType(cursor: Cursor): Pick<Cast, 'type' | 'length'> {
+  if (cursor.postgres) return parsePostgresType(cursor);
   const { start } = cursor;
   const type = parseName(cursor, 'a type');
   if (cursor.optionalKeyword('unsigned')) return { type: `${type} unsigned`, length: undefined };

@@ -7,11 +7,18 @@ import {
   type SqlDialect,
 } from '@tdnode/common';
 import type { SelectStatement } from '../ast/query.ts';
-import { Keyword, fallsBackToName } from '../lexer/keyword.ts';
+import { Keyword, POSTGRES_RESERVED, fallsBackToName, isKeyword } from '../lexer/keyword.ts';
 import type { KeywordName } from '../lexer/keyword.ts';
 import { Lexer } from '../lexer/lexer.ts';
 import { textOf } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import { PostgresLexer } from '../postgres/lexer.ts';
+import type { Parameter } from '../postgres/parameter.ts';
+import { postgresString } from '../postgres/strings.ts';
+
+const RESERVED_IN_POSTGRES: ReadonlySet<number> = new Set(
+  POSTGRES_RESERVED.map((word) => Keyword[word]),
+);
 
 /**
  * The dialect and resource limits of the parser. The defaults allow everything that 2.1.2 accepts.
@@ -19,6 +26,11 @@ import { TokenKind } from '../lexer/token-kind.ts';
 export interface ParseOptions {
   /** Decides the escapes in strings. Default 2. */
   readonly dialect?: SqlDialect;
+  /**
+   * Selects PostgreSQL's syntax. The tree then has its names of types and functions, and package
+   * `postgres` translates it before it is planned or printed.
+   */
+  readonly postgres?: { readonly parameters: readonly Parameter[] };
   /** In characters; a longer statement fails with 537. Default 1048576. */
   readonly maxSqlLength?: number;
   /** A statement with more tokens fails with 534. Default 1048576. */
@@ -77,6 +89,10 @@ export class Cursor {
    */
   parseSubquery: ((cursor: Cursor) => SelectStatement) | undefined = undefined;
 
+  /** The items of the array parameters consumed so far. */
+  arrayItems = 0;
+  readonly postgres: ParseOptions['postgres'];
+
   private readonly lexer: Lexer;
   private readonly maxDepth: number;
   private readonly maxHeight: number;
@@ -93,12 +109,17 @@ export class Cursor {
         detail: `the statement has ${sql.length} characters, ${maxSqlLength} are allowed`,
       });
     }
-    this.lexer = new Lexer(sql);
+    this.postgres = options.postgres;
+    this.lexer = this.newLexer(sql);
     this.dialect = options.dialect ?? 2;
     this.maxDepth = options.maxDepth ?? 100;
     this.maxHeight = options.maxHeight ?? 512;
     this.tokensLeft = options.maxTokens ?? 1_048_576;
     this.next();
+  }
+
+  private newLexer(sql: string): Lexer {
+    return this.postgres ? new PostgresLexer(sql) : new Lexer(sql);
   }
 
   /** Moves to the next token. */
@@ -120,7 +141,7 @@ export class Cursor {
    * word from a name.
    */
   peek(): { readonly kind: number; readonly word: string } {
-    const lexer = new Lexer(this.lexer.text);
+    const lexer = this.newLexer(this.lexer.text);
     lexer.end = this.end;
     lexer.advance();
     return { kind: lexer.kind, word: this.slice(lexer.start, lexer.end).toLowerCase() };
@@ -128,7 +149,7 @@ export class Cursor {
 
   /** A new lexer at the current token, for the few decisions that need more lookahead. */
   forkLexer(): Lexer {
-    const lexer = new Lexer(this.lexer.text);
+    const lexer = this.newLexer(this.lexer.text);
     lexer.end = this.start;
     lexer.advance();
     return lexer;
@@ -151,6 +172,7 @@ export class Cursor {
 
   /** The value of the current token, which is a string. */
   stringValue(): string {
+    if (this.postgres) return postgresString(this.text(), this.start);
     const value = textOf(this.text(), this.dialect);
     return this.isAfterLike && this.dialect === 3 ? withEscapedWildcards(value) : value;
   }
@@ -203,6 +225,16 @@ export class Cursor {
     if (kind === TokenKind.ID || kind === TokenKind.STRING || kind === TokenKind.QUOTED_NAME)
       return true;
     return isLiteralName(kind) || fallsBackToName(kind);
+  }
+
+  /** Whether the current token is an unquoted word, reserved or not. */
+  atAnyWord(): boolean {
+    return this.kind === TokenKind.ID || isKeyword(this.kind);
+  }
+
+  /** Whether the current token is a word that PostgreSQL's syntax allows where a name must follow. */
+  atPostgresName(): boolean {
+    return this.postgres !== undefined && this.atAnyWord() && !RESERVED_IN_POSTGRES.has(this.kind);
   }
 
   /** `item (',' item)*` */

@@ -1,18 +1,23 @@
 /** Productions for durations: `10s`, `'10s'` and `interval '1 day'`. */
-import type { DurationLiteral, DurationUnit } from '../ast/query.ts';
+import type { DurationLiteral, DurationUnit, Expression } from '../ast/query.ts';
 import { durationOfText, unitOfWord, integerDuration } from '../lexer/duration.ts';
 import { dequote } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import { takeParameter } from '../postgres/bound-value.ts';
 import type { Cursor } from './cursor.ts';
 import { integerOf } from './name.ts';
 
 /**
- * duration ::= DURATION | STRING — a fraction becomes an integer number of a smaller unit: `1.5s`
+ * duration ::= DURATION | STRING | PARAMETER — a fraction becomes an integer number of a smaller unit: `1.5s`
  * is `1500a`
  */
 export function parseDuration(cursor: Cursor): DurationLiteral {
   const { start, end } = cursor;
   const text = cursor.text();
+  if (cursor.kind === TokenKind.PARAMETER) {
+    const parameter = takeParameter(cursor);
+    return spelled(cursor, 'text' in parameter ? parameter.text : '', start);
+  }
   if (cursor.optional(TokenKind.STRING)) return spelled(cursor, dequote(text), start);
   cursor.expect(TokenKind.DURATION, 'a duration such as 10s');
   const unit = text.slice(-1).toLowerCase() as DurationUnit;
@@ -25,7 +30,7 @@ export function parseDuration(cursor: Cursor): DurationLiteral {
 }
 
 /** intervalLiteral ::= 'interval' (STRING | (STRING | INTEGER) unit) */
-export function parseIntervalLiteral(cursor: Cursor): DurationLiteral {
+export function parseIntervalLiteral(cursor: Cursor): Expression {
   const { start } = cursor;
   const { kind } = cursor.peek();
   if (kind !== TokenKind.STRING && kind !== TokenKind.INTEGER) cursor.fail('an expression');
@@ -36,7 +41,10 @@ export function parseIntervalLiteral(cursor: Cursor): DurationLiteral {
     text += cursor.text();
     cursor.next();
   }
-  return spelled(cursor, text, start);
+  if (!cursor.postgres) return spelled(cursor, text, start);
+  const end = cursor.previousEnd;
+  const operand: Expression = { kind: 'string', value: text, start, end };
+  return { kind: 'cast', operand, type: 'interval', length: undefined, start, end };
 }
 
 function spelled(cursor: Cursor, text: string, start: number): DurationLiteral {

@@ -10,13 +10,19 @@ import type { BinaryOperator, Comparison, Expression, Subquery } from '../ast/qu
 import { Keyword, fallsBackToName } from '../lexer/keyword.ts';
 import { lowerOutsideQuotes, patternOf } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import {
+  callOf,
+  parsePostgresPrimary,
+  parsePostgresSuffix,
+  parsePostgresTest,
+} from '../postgres/expression.ts';
 import type { Cursor } from './cursor.ts';
 import { parseCallClauses } from './call-clauses.ts';
 import { parseCall } from './call.ts';
 import { parseCase, parseCast, parseType } from './conversion.ts';
 import { parseDuration, parseIntervalLiteral } from './duration.ts';
 import { atSignedSubject, atSubquery } from './lookahead.ts';
-import { takeQuotedName } from './name.ts';
+import { parseLabel, takeQuotedName } from './name.ts';
 
 /**
  * The most `and` and `or` operators in one statement, since each condition is evaluated for every
@@ -32,6 +38,7 @@ const MAX_CONDITIONS = 8192;
 const MAX_OPERATIONS = 4096;
 
 const OPERANDS = { expression: parseExpression, comparison: parseComparison };
+const COMMON = { expression: parseExpression, subquery: parseSubquery, primary: parsePrimary };
 
 function countOperation(cursor: Cursor): void {
   if (++cursor.operations > MAX_OPERATIONS)
@@ -132,7 +139,12 @@ function parseSum(cursor: Cursor): Expression {
 
 /** product ::= postfix (('*' | '/' | '%') postfix)* */
 function parseProduct(cursor: Cursor): Expression {
-  return parseRun(cursor, parsePostfix, productOperator);
+  return parseRun(cursor, cursor.postgres ? parsePower : parsePostfix, productOperator);
+}
+
+/** power ::= postfix ('^' postfix)* — in PostgreSQL's syntax, where `^` is not a bit operator */
+function parsePower(cursor: Cursor): Expression {
+  return parseRun(cursor, parsePostfix, (at) => (otherOperator(at) === '^' ? '^' : undefined));
 }
 
 /** postfix ::= primary ('::' type | '->' primary)* */
@@ -140,7 +152,10 @@ function parsePostfix(cursor: Cursor): Expression {
   let operand = parsePrimary(cursor);
   for (;;) {
     const { height } = cursor;
-    if (cursor.optional(TokenKind.ARROW)) operand = binary('->', operand, parsePrimary(cursor));
+    const extended = cursor.postgres && parsePostgresSuffix(cursor, operand, COMMON);
+    if (extended) operand = extended;
+    else if (cursor.optional(TokenKind.ARROW))
+      operand = binary('->', operand, parsePrimary(cursor));
     else if (cursor.kind === TokenKind.COLON && cursor.peek().kind === TokenKind.COLON) {
       cursor.next();
       cursor.next();
@@ -237,7 +252,10 @@ function parseEqualityTail(cursor: Cursor, left: Expression): Expression | undef
       return { kind: 'unary', op: 'not', operand, start: left.start, end: operand.end };
     }
     default:
-      return parseTest(cursor, left);
+      return (
+        (cursor.postgres && parsePostgresTest(cursor, left, parseOperation)) ??
+        parseTest(cursor, left)
+      );
   }
 }
 
@@ -254,10 +272,10 @@ function parseTest(cursor: Cursor, left: Expression): Expression | undefined {
       return parseIn(cursor, left);
     default:
       if (cursor.atWord('nmatch')) return parseRegex(cursor, left, 'nmatch');
-      if (cursor.atWord('ilike') && startsPattern(cursor.peek()))
+      if (cursor.atWord('ilike') && (cursor.postgres ?? startsPattern(cursor.peek())))
         return parseLike(cursor, left, 'ilike');
       if (!(cursor.atWord('contains') || cursor.atWord('regexp'))) return undefined;
-      if (cursor.peek().kind !== TokenKind.STRING) return undefined;
+      if (!cursor.postgres && cursor.peek().kind !== TokenKind.STRING) return undefined;
       if (cursor.atWord('regexp')) return parseRegex(cursor, left, 'match');
       cursor.next();
       return binary('contains', left, parseComparison(cursor));
@@ -291,7 +309,8 @@ function parseLike(cursor: Cursor, left: Expression, op: 'like' | 'ilike'): Expr
 function parseRegex(cursor: Cursor, left: Expression, op: BinaryOperator): Expression {
   cursor.next();
   const { kind, start, end } = cursor;
-  if (kind !== TokenKind.STRING) return binary(op, left, parseComparison(cursor));
+  if (kind !== TokenKind.STRING || cursor.postgres)
+    return binary(op, left, parseComparison(cursor));
   const value = patternOf(cursor.text());
   cursor.height = 0;
   cursor.next();
@@ -347,12 +366,16 @@ function parseQuantified(
   const isAll = cursor.atKeyword('all') && cursor.peek().kind === TokenKind.LEFT_PAREN;
   if (!isAll && !cursor.atClause('any') && !cursor.atClause('some')) return undefined;
   cursor.next();
-  const { select, text, end } = parseSubquery(cursor);
+  const any = parseAny(cursor, isAll ? NEGATED[op] : op, operand);
+  return isAll ? { kind: 'unary', op: 'not', operand: any, start: any.start, end: any.end } : any;
+}
+
+function parseAny(cursor: Cursor, op: Comparison, operand: Expression): Expression {
   const { start } = operand;
-  const any = { kind: 'inSubquery', op, operand, select, text, start, end } as const;
-  return isAll
-    ? { kind: 'unary', op: 'not', operand: { ...any, op: NEGATED[op] }, start, end }
-    : any;
+  if (cursor.postgres && !atSubquery(cursor))
+    return callOf(cursor, `any ${op}`, [operand, parseParens(cursor)], start);
+  const { select, text, end } = parseSubquery(cursor);
+  return { kind: 'inSubquery', op, operand, select, text, start, end };
 }
 
 /** subquery ::= '(' query ')' */
@@ -390,8 +413,12 @@ function parseArguments(cursor: Cursor): Expression[] {
 
 /** primary ::= '(' expression ')' | 'exists'? subquery | ('+' | '-' | '~') postfix | interval | number | STRING | BOOL | 'null' | 'now' ('(' ')')? | case | cast | reference | call */
 function parsePrimary(cursor: Cursor): Expression {
-  const { kind, start, end } = cursor;
   cursor.height = 0;
+  return (cursor.postgres && parsePostgresPrimary(cursor, COMMON)) ?? parseCommonPrimary(cursor);
+}
+
+function parseCommonPrimary(cursor: Cursor): Expression {
+  const { kind, start, end } = cursor;
   switch (kind) {
     case TokenKind.LEFT_PAREN:
       return atSubquery(cursor) ? parseSubquery(cursor) : parseParens(cursor);
@@ -445,6 +472,7 @@ function parseParens(cursor: Cursor): Expression {
 function parseSigned(cursor: Cursor): Expression {
   const start = cursor.start;
   const op = cursor.text() as '+' | '-' | '~';
+  if (op.length > 1) cursor.fail('an expression');
   cursor.next();
   const operand = cursor.nested(parsePostfix);
   cursor.setHeight(cursor.height + 1);
@@ -466,10 +494,16 @@ function parseReferenceOrCall(cursor: Cursor): Expression {
   const { kind, start, end } = cursor;
   const isQuoted = kind === TokenKind.QUOTED_NAME;
   const isIf = kind === Keyword.if && cursor.peek().kind === TokenKind.LEFT_PAREN;
-  if (kind !== TokenKind.ID && !isQuoted && !fallsBackToName(kind) && !isIf)
+  if (
+    kind !== TokenKind.ID &&
+    !isQuoted &&
+    !fallsBackToName(kind) &&
+    !isIf &&
+    !cursor.atPostgresName()
+  )
     cursor.fail('an expression');
   const name = takeReferenceName(cursor);
-  if (name === 'case' && !isQuoted && !endsColumn(cursor)) {
+  if (name === 'case' && !isQuoted && (cursor.postgres ?? !endsColumn(cursor))) {
     countOperation(cursor);
     return parseCase(cursor, start, parseExpression);
   }
@@ -496,7 +530,7 @@ function parseQualified(
 ): Expression {
   if (cursor.optional(TokenKind.STAR))
     return { kind: 'star', ...owner, start, end: cursor.previousEnd };
-  if (!cursor.atName()) cursor.fail('a column name');
+  if (!cursor.atName() && !cursor.postgres) cursor.fail('a column name');
   const name = takeReferenceName(cursor);
   if (owner.db === undefined && cursor.optional(TokenKind.DOT))
     return parseQualified(cursor, { db: owner.table, table: name }, start);
@@ -513,6 +547,7 @@ function isTypedTime(word: string, quoted: string): boolean {
  * column.
  */
 function takeReferenceName(cursor: Cursor): string {
+  if (cursor.postgres) return parseLabel(cursor);
   if (cursor.kind === TokenKind.QUOTED_NAME) return takeQuotedName(cursor);
   const name = cursor.text().toLowerCase();
   cursor.next();

@@ -1,8 +1,10 @@
 /** Productions for the `from` clause: tables, subqueries, common table expressions and joins. */
 import { invalidOperation } from '@tdnode/common';
+import { selectOfRows } from '../ast/branch.ts';
 import type * as ast from '../ast/query.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import { skipFunctionSchema } from '../postgres/expression.ts';
 import type { CommonTable, Cursor } from './cursor.ts';
 import { parseExpression } from './expression.ts';
 import { atFetch } from './limit.ts';
@@ -78,12 +80,14 @@ function parseJoin(cursor: Cursor): ast.FromItem {
   return { ...source, join: { side, mode, on, using, offsets, limit } };
 }
 
-/** source ::= tableName alias? | '(' query ')' (alias names?)? */
+/** source ::= tableName alias? | ('(' query ')' | call) (alias names?)? — `f(x) a` is `(select f(x) a) a` */
 function parseSource(cursor: Cursor): ast.FromItem {
-  if (cursor.kind === TokenKind.LEFT_PAREN) {
-    const { start } = cursor;
-    const select = cursor.parseSubquery!(cursor);
-    const alias = parseAlias(cursor);
+  const call = cursor.postgres && parseTableFunction(cursor);
+  if (call !== undefined || cursor.kind === TokenKind.LEFT_PAREN) {
+    const { start } = call ?? cursor;
+    const query = call ? undefined : cursor.parseSubquery!(cursor);
+    const alias = parseAlias(cursor) ?? call?.name;
+    const select = query ?? selectOfRows([alias!], [[call!]], call!);
     const hasNames = alias !== undefined && cursor.kind === TokenKind.LEFT_PAREN;
     const names = hasNames ? { columns: cursor.listInParens(parseName) } : {};
     return { kind: 'subquery', select, alias, ...names, start, end: cursor.previousEnd };
@@ -103,6 +107,13 @@ function parseSource(cursor: Cursor): ast.FromItem {
     start,
     end,
   };
+}
+
+function parseTableFunction(cursor: Cursor): ast.Call | undefined {
+  skipFunctionSchema(cursor);
+  if (!cursor.atAnyWord() || cursor.peek().kind !== TokenKind.LEFT_PAREN) return undefined;
+  const call = parseExpression(cursor);
+  return call.kind === 'call' ? call : cursor.failAt(call.start, 'a table or a function');
 }
 
 function countInlined(cursor: Cursor, { name, length, depth }: CommonTable): void {

@@ -13,7 +13,7 @@ export function parseRowLimit(cursor: Cursor): ast.LimitClause | undefined {
   const offset = cursor.optionalKeyword('offset') ? parseSigned(cursor) : 0;
   if (atRows(cursor)) cursor.next();
   let limit = -1;
-  if (cursor.optionalKeyword('limit')) limit = parseSigned(cursor);
+  if (cursor.optionalKeyword('limit')) limit = parseCount(cursor);
   else if (atFetch(cursor)) {
     cursor.next();
     cursor.next();
@@ -30,6 +30,13 @@ export function atFetch(cursor: Cursor): boolean {
   return cursor.atWord('fetch') && ['first', 'next'].includes(cursor.peek().word);
 }
 
+/** count ::= signed | 'all' | 'null' — the words only in PostgreSQL's syntax */
+function parseCount(cursor: Cursor): number {
+  const isAll =
+    cursor.postgres && (cursor.optionalKeyword('all') || cursor.optionalKeyword('null'));
+  return isAll ? -1 : parseSigned(cursor);
+}
+
 function atRows(cursor: Cursor): boolean {
   return cursor.atWord('rows') || cursor.atKeyword('row');
 }
@@ -42,7 +49,7 @@ export function parseLimit(
 ): ast.LimitClause | undefined {
   const start = cursor.start;
   if (!cursor.optionalKeyword(word)) return undefined;
-  const first = parseSigned(cursor);
+  const first = parseCount(cursor);
   let limit = first;
   let offset = 0;
   if (cursor.optional(Keyword[offsetWord])) offset = parseSigned(cursor);

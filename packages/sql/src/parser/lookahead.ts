@@ -53,6 +53,7 @@ export function atSubquery(cursor: Cursor): boolean {
   }
   const isQuery =
     lexer.kind === Keyword.select ||
+    (cursor.postgres !== undefined && ['values', 'with'].includes(wordOf(lexer))) ||
     (wordOf(lexer) === 'with' &&
       /^\(\s*with\s+(\w+|`[^`]+`)\s*(as\b|\()/i.test(cursor.slice(innermost, innermost + 512)));
   if (!isQuery || depth === 1) return isQuery;

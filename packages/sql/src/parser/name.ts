@@ -11,18 +11,40 @@ import { isWord } from '../lexer/identifier.ts';
 import { isKeyword } from '../lexer/keyword.ts';
 import { dequote, dequoteName } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import { takeParameter } from '../postgres/bound-value.ts';
+import { nativeType, parsePostgresType } from '../postgres/type-name.ts';
 import type { Cursor } from './cursor.ts';
 
 /** name ::= ID | STRING | fallback keyword | QUOTED_NAME — lower-cased, except for QUOTED_NAME */
 export function parseName(cursor: Cursor, what = 'a name'): string {
-  if (!cursor.atName())
-    cursor.fail(isKeyword(cursor.kind) ? `${what} (reserved words need backquotes)` : what);
+  if (!cursor.atName() && !cursor.atPostgresName())
+    cursor.fail(
+      isKeyword(cursor.kind)
+        ? `${what} (reserved words need ${cursor.postgres ? 'double ' : 'back'}quotes)`
+        : what,
+    );
   const { kind } = cursor;
   if (kind === TokenKind.QUOTED_NAME) return takeQuotedName(cursor);
   const text = cursor.text();
-  const name = kind === TokenKind.STRING ? checkedName(cursor, dequote(text)) : text;
+  const name =
+    kind === TokenKind.STRING
+      ? checkedName(cursor, cursor.postgres ? cursor.stringValue() : dequote(text))
+      : text;
   cursor.next();
-  return name.toLowerCase();
+  return cursor.postgres ? lowerAscii(name) : name.toLowerCase();
+}
+
+/** label ::= word | QUOTED_NAME — in PostgreSQL's syntax, no word is reserved after `as` or a dot */
+export function parseLabel(cursor: Cursor): string {
+  if (cursor.kind === TokenKind.QUOTED_NAME) return takeQuotedName(cursor);
+  if (!cursor.atAnyWord()) cursor.fail('a name');
+  const name = lowerAscii(cursor.text());
+  cursor.next();
+  return name;
+}
+
+function lowerAscii(name: string): string {
+  return name.replaceAll(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }
 
 /** QUOTED_NAME */
@@ -73,7 +95,7 @@ export function parseTableName(cursor: Cursor): TableName {
 export function parseNewTableName(cursor: Cursor): TableName {
   const table = parseTableName(cursor);
   if (cursor.atName() && cursor.start === table.end) cursor.fail('a table name'); // 1t
-  const isExact = cursor.slice(table.end - 1, table.end) === '`';
+  const isExact = cursor.postgres !== undefined || cursor.slice(table.end - 1, table.end) === '`';
   if (!isExact && !isWord(table.name))
     throw invalidOperation('table name invalid', `the name ${table.name} needs backquotes`);
   return table;
@@ -83,6 +105,7 @@ export function parseNewTableName(cursor: Cursor): TableName {
 export function parseAfterDot(cursor: Cursor, isSystem = false): string {
   const blankBefore = cursor.start > cursor.previousEnd;
   cursor.expect(TokenKind.DOT, '.');
+  if (cursor.postgres) return parseLabel(cursor);
   const blankAfter = cursor.start > cursor.previousEnd;
   const name =
     isSystem && cursor.optionalKeyword('tables') ? 'tables' : parseName(cursor, 'a table name');
@@ -194,13 +217,26 @@ export function integerOf(digits: string): number {
   return Math.min(Number(digits), MAX_INTEGER);
 }
 
-/** signed ::= ('+' | '-')? INTEGER */
+/** signed ::= ('+' | '-')? INTEGER | PARAMETER ('::' type)? */
 export function parseSigned(cursor: Cursor): number {
+  if (cursor.kind === TokenKind.PARAMETER) return parseBoundInteger(cursor);
   const minus = cursor.kind === TokenKind.MINUS;
   if (minus || cursor.kind === TokenKind.PLUS) cursor.next();
   const value = integerOf(cursor.text());
   cursor.expect(TokenKind.INTEGER, 'an integer');
   return minus ? 0 - value : value;
+}
+
+function parseBoundInteger(cursor: Cursor): number {
+  const { start } = cursor;
+  const parameter = takeParameter(cursor);
+  const text = 'text' in parameter ? parameter.text : parameter.type;
+  if (!/^\d+$/.test(text)) cursor.failAt(start, `an integer of at least 0, not ${text}`);
+  if (cursor.optional(TokenKind.COLON)) {
+    cursor.expect(TokenKind.COLON, '::');
+    if (!parsePostgresType(cursor).type.includes('int')) cursor.failAt(start, 'an integer');
+  }
+  return integerOf(text);
 }
 
 /** columns ::= '(' column (',' column)* ')' */
@@ -224,19 +260,11 @@ const TYPE_ALIASES: ReadonlyMap<string, string> = new Map([
 /** column ::= name name ('(' signed ')' | 'unsigned')? hints */
 export function parseColumn(cursor: Cursor): ColumnDefinition {
   const start = cursor.start;
-  const quoted = cursor.kind === TokenKind.QUOTED_NAME;
+  const quoted = cursor.kind === TokenKind.QUOTED_NAME || cursor.postgres !== undefined;
   const name = parseName(cursor, 'a column name');
-  const written = parseName(cursor, 'a type');
-  let type = TYPE_ALIASES.get(written) ?? written;
-  let length: number | undefined;
-  if (cursor.optional(TokenKind.LEFT_PAREN)) {
-    length = parseSigned(cursor);
-    const refusal = cursor.kind === TokenKind.COMMA ? unsupportedType(type) : undefined;
-    if (refusal !== undefined) throw syntaxError(`column ${name}: ${refusal}`, start);
-    cursor.expect(TokenKind.RIGHT_PAREN, ')');
-  } else if (cursor.optionalKeyword('unsigned')) {
-    type += ' unsigned';
-  }
+  const { type, length } = cursor.postgres
+    ? parsePostgresColumnType(cursor)
+    : parseColumnType(cursor, name, start);
   const hints = parseHints(cursor);
   const end = cursor.previousEnd;
   return {
@@ -249,6 +277,32 @@ export function parseColumn(cursor: Cursor): ColumnDefinition {
     start,
     end,
   };
+}
+
+type ColumnType = Pick<ColumnDefinition, 'type' | 'length'>;
+
+function parseColumnType(cursor: Cursor, name: string, start: number): ColumnType {
+  const written = parseName(cursor, 'a type');
+  let type = TYPE_ALIASES.get(written) ?? written;
+  let length: number | undefined;
+  if (cursor.optional(TokenKind.LEFT_PAREN)) {
+    length = parseSigned(cursor);
+    const refusal = cursor.kind === TokenKind.COMMA ? unsupportedType(type) : undefined;
+    if (refusal !== undefined) throw syntaxError(`column ${name}: ${refusal}`, start);
+    cursor.expect(TokenKind.RIGHT_PAREN, ')');
+  } else if (cursor.optionalKeyword('unsigned')) {
+    type += ' unsigned';
+  }
+  return { type, length };
+}
+
+/** A name that both have keeps TDnode's meaning, so that a schema is the same over every protocol. */
+function parsePostgresColumnType(cursor: Cursor): ColumnType {
+  const { start } = cursor;
+  const { type, length } = parsePostgresType(cursor);
+  if (nativeType(type) === 'nchar' && length === undefined)
+    cursor.failAt(start, 'a string type with a length, such as varchar(64)');
+  return { type: TYPE_ALIASES.get(type) ?? (type === 'float' ? type : nativeType(type)), length };
 }
 
 /** Whether a lower-case word begins one of a column's `hints`. */

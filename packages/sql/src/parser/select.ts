@@ -3,6 +3,7 @@
  * so may `order by` and `having`: TDengine 2 and 3 differ in this, and tools generate both.
  */
 import { invalidOperation } from '@tdnode/common';
+import { NO_CLAUSES, allFrom, selectOfRows, type Clauses } from '../ast/branch.ts';
 import type * as ast from '../ast/query.ts';
 import { dequote, lowerOutsideQuotes } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
@@ -11,8 +12,8 @@ import type { Cursor } from './cursor.ts';
 import { parseExpression } from './expression.ts';
 import { atSetOperator, parseFrom } from './from.ts';
 import { parseBy, parseOrderItem } from './keys.ts';
-import { parseLimit, parseRowLimit } from './limit.ts';
-import { parseName } from './name.ts';
+import { atFetch, parseLimit, parseRowLimit } from './limit.ts';
+import { parseLabel, parseName } from './name.ts';
 import { atWindow, parseDurationClause, parseFill, parseWindow } from './windows.ts';
 
 /** The most selects in a union. */
@@ -87,6 +88,7 @@ function parseSubquery(cursor: Cursor): ast.SelectStatement {
 
 /** select ::= '(' query ')' | branch — a query of several selects becomes `select * from (query)` */
 function parseSelect(cursor: Cursor): ast.SelectBranch {
+  if (cursor.postgres && cursor.atKeyword('values')) return parseValues(cursor);
   if (!cursor.optional(TokenKind.LEFT_PAREN)) return parseBranch(cursor);
   const select = cursor.nested(parseSelectStatement);
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
@@ -94,10 +96,22 @@ function parseSelect(cursor: Cursor): ast.SelectBranch {
   const only = branches[0]!;
   if (branches.length === 1 && tail === undefined)
     return isArranged(only) ? { ...only, enclosed: true } : only;
-  const expression: ast.Expression = { kind: 'star', table: undefined, start, end };
-  const items = [{ expression, alias: undefined, text: '*', start, end }];
-  const from = [{ kind: 'subquery', select, alias: undefined, start, end } as const];
-  return { distinct: false, items, ...emptyTail, from, start, end };
+  return allFrom({ kind: 'subquery', select, alias: undefined, start, end });
+}
+
+/** values ::= 'values' '(' expression, … ')', … order? limit? */
+function parseValues(cursor: Cursor): ast.SelectBranch {
+  const { start } = cursor;
+  cursor.next();
+  const rows = cursor.list((at) => at.listInParens(parseExpression));
+  const names = rows[0]!.map((_, i) => `column${i + 1}`);
+  if (rows.length > MAX_BRANCHES || names.length > MAX_ITEMS)
+    throw invalidOperation('too many values', `at most ${MAX_BRANCHES} rows of ${MAX_ITEMS}`);
+  if (rows.some((row) => row.length !== names.length)) cursor.failAt(start, 'rows of one length');
+  const span = { start, end: cursor.previousEnd };
+  const select = selectOfRows(names, rows, span);
+  const branch = allFrom({ kind: 'subquery', select, alias: undefined, ...span });
+  return { ...branch, ...parseOrderAndLimit(cursor), end: cursor.previousEnd };
 }
 
 function isArranged({ orderBy, limit }: Pick<ast.SelectBranch, 'orderBy' | 'limit'>): boolean {
@@ -115,7 +129,9 @@ function parseBranch(cursor: Cursor): ast.SelectBranch {
     modifiers = { distinctOn: cursor.listInParens(parseKey) };
     distinct = false;
   }
-  if (cursor.optionalKeyword('tags')) modifiers = { ...modifiers, tagsOnly: true };
+  const isColumn =
+    cursor.postgres && cursor.atKeyword('tags') && /^(?:from$|as$|[,.:-])/.test(cursor.peek().word);
+  if (!isColumn && cursor.optionalKeyword('tags')) modifiers = { ...modifiers, tagsOnly: true };
   let count = 0;
   const items = cursor.list((at) => {
     if (++count > MAX_ITEMS)
@@ -123,35 +139,20 @@ function parseBranch(cursor: Cursor): ast.SelectBranch {
     return parseItem(at);
   });
   const tail = cursor.optionalKeyword('from')
-    ? parseTail(cursor)
-    : { ...emptyTail, ...parseOrderAndLimit(cursor) };
+    ? parseTail(cursor, parseFrom(cursor))
+    : cursor.postgres
+      ? parseTail(cursor, [])
+      : { ...NO_CLAUSES, ...parseOrderAndLimit(cursor) };
   return { distinct, items, start, end: cursor.previousEnd, ...tail, ...modifiers };
 }
 
-type Tail = Omit<ast.SelectBranch, 'distinct' | 'items' | 'start' | 'end'>;
-
-const emptyTail: Tail = {
-  from: [],
-  where: undefined,
-  window: undefined,
-  sliding: undefined,
-  fill: undefined,
-  groupBy: [],
-  partitionBy: [],
-  having: undefined,
-  orderBy: [],
-  slimit: undefined,
-  limit: undefined,
-};
-
 /** tail ::= from where? cut* (order | having | namedWindows | qualify)* slimit? limit? */
-function parseTail(cursor: Cursor): Tail {
-  const from = parseFrom(cursor);
+function parseTail(cursor: Cursor, from: readonly ast.FromItem[]): Clauses {
   const where = cursor.optionalKeyword('where') ? parseExpression(cursor) : undefined;
   const cuts = parseCuts(cursor);
   let orderBy: readonly ast.OrderItem[] = [];
   let having: ast.Expression | undefined;
-  let more: Pick<Tail, 'namedWindows' | 'qualify'> | undefined;
+  let more: Pick<Clauses, 'namedWindows' | 'qualify'> | undefined;
   for (;;) {
     if (having === undefined && cursor.optionalKeyword('having')) having = parseExpression(cursor);
     else if (orderBy.length === 0 && cursor.atKeyword('order')) orderBy = parseOrder(cursor);
@@ -169,7 +170,7 @@ function parseTail(cursor: Cursor): Tail {
 }
 
 type Cuts = Pick<
-  Tail,
+  Clauses,
   'window' | 'fill' | 'sliding' | 'groupBy' | 'partitionBy' | 'range' | 'every'
 >;
 
@@ -178,7 +179,7 @@ type Cuts = Pick<
  * order
  */
 function parseCuts(cursor: Cursor): Cuts {
-  let { window, fill, sliding, groupBy, partitionBy }: Cuts = emptyTail;
+  let { window, fill, sliding, groupBy, partitionBy }: Cuts = NO_CLAUSES;
   let points: Pick<Cuts, 'range' | 'every'> | undefined;
   for (;;) {
     if (atWindow(cursor) && !(window !== undefined && cursor.atKeyword('interval'))) {
@@ -234,6 +235,11 @@ function defaultColumnName(cursor: Cursor, expression: ast.Expression): string {
 
 /** alias ::= name — a quoted one keeps its case */
 function parseAlias(cursor: Cursor): string | undefined {
+  if (cursor.postgres) {
+    const isBare = cursor.kind === TokenKind.QUOTED_NAME || cursor.atPostgresName();
+    const isClause = atSetOperator(cursor) || cursor.atKeyword('offset') || atFetch(cursor);
+    return cursor.optionalKeyword('as') || (isBare && !isClause) ? parseLabel(cursor) : undefined;
+  }
   if (!cursor.optionalKeyword('as') && (!cursor.atName() || atSetOperator(cursor)))
     return undefined;
   if (cursor.kind !== TokenKind.STRING) return parseName(cursor, 'an alias');
@@ -248,6 +254,8 @@ function parseKey(cursor: Cursor): ast.Expression {
   const { kind, start, end } = expression;
   const isName = kind === 'string' || kind === 'number' || kind === 'bool' || kind === 'now';
   if (!isName || cursor.slice(end - 1, end) === ')') return expression;
+  if (cursor.postgres && !/^\d+$/.test(cursor.slice(start, end)))
+    cursor.failAt(start, 'a column, a position or an expression, not a constant');
   const name = kind === 'string' ? expression.value : cursor.slice(start, end);
   return { kind: 'column', table: undefined, name: name.toLowerCase(), start, end };
 }

@@ -15,6 +15,7 @@ import type { ParseOptions } from './cursor.ts';
 import * as database from './database.ts';
 import { parseExpression } from './expression.ts';
 import * as feed from './feed.ts';
+import { atSubquery } from './lookahead.ts';
 import { integerOf, parseName, parseTableName } from './name.ts';
 import { parseExplainBalance, parseOperation } from './operations.ts';
 import { expectedStatement } from './other-dialects.ts';
@@ -49,7 +50,7 @@ export function parseStatement(sql: string, options?: ParseOptions): Statement {
 function parseWhole(cursor: Cursor, sql: string): Statement {
   const isInsert = cursor.kind === Keyword.insert || cursor.kind === Keyword.import;
   const form = isInsert ? insertSelectForm(new TextEncoder().encode(sql)) : undefined;
-  if (isInsert && form === undefined)
+  if (isInsert && form === undefined && !cursor.postgres)
     return { kind: 'insert', start: cursor.start, end: sql.length };
   const statement = isInsert
     ? parseInsertSelect(cursor, form === 'listedColumns')
@@ -92,7 +93,8 @@ function parseOne(cursor: Cursor): Statement {
     case Keyword.explain:
       return parseExplain(cursor);
     default:
-      if (cursor.atWord('with')) return parseSelectStatement(cursor);
+      if (cursor.atWord('with') || (cursor.postgres && cursor.atKeyword('values')))
+        return parseSelectStatement(cursor);
       if (cursor.atWord('pause') || cursor.atWord('resume'))
         return transfer.parseAlterTransfer(cursor);
       if (cursor.atWord('check') && cursor.peek().word === 'pipe')
@@ -271,7 +273,10 @@ function parseInsertSelect(cursor: Cursor, hasColumns: boolean): InsertSelect {
   cursor.next();
   cursor.expectKeyword('into');
   const name = parseTableName(cursor);
-  const columns = hasColumns
+  const isListed = cursor.postgres
+    ? cursor.kind === TokenKind.LEFT_PAREN && !atSubquery(cursor)
+    : hasColumns;
+  const columns = isListed
     ? cursor.listInParens((one) => parseName(one, 'a column name'))
     : undefined;
   const select = parseSelectStatement(cursor);
