@@ -16,6 +16,7 @@ export type * from './records/drops.ts';
 export * from './records/record.ts';
 export type { StreamState } from './records/streams.ts';
 export type * from './records/transfers.ts';
+export { MAX_VIEWS, type ViewDefinition } from './records/views.ts';
 export type * from './records/users.ts';
 export type * from './records/vgroups.ts';
 export { serveFallbacks, withFallbacks } from './release-0.2/fallbacks.ts';

@@ -1,9 +1,9 @@
-import { invalidOperation, type SqlDialect } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, type SqlDialect } from '@tdnode/common';
 import type { Session } from './services/catalog.ts';
 
 /**
  * SQL that the cluster keeps and runs later, with everything that decides its meaning. Continuous
- * queries, topics, alert rules, sources and pipes have this form, also in backups and dumps.
+ * queries, topics, alert rules, sources, pipes and views have this form, also in backups and dumps.
  */
 export interface StoredStatement {
   readonly sql: string;
@@ -13,7 +13,7 @@ export interface StoredStatement {
   readonly sessionDb: string | undefined;
   readonly timezone: string;
   readonly dialect: SqlDialect;
-  /** Ms since 1970. It is the value of `now`, except in an alert rule. */
+  /** Ms since 1970. It is the value of `now`, except in an alert rule or a view. */
   readonly created: number;
 }
 
@@ -29,4 +29,11 @@ export function checkStoredLength(sql: string): void {
 /** The session in which a stored statement runs. */
 export function sessionOfStored({ user, sessionDb, timezone, dialect }: StoredStatement): Session {
   return { user, db: sessionDb === '' ? undefined : sessionDb, timezone, dialect };
+}
+
+/** The error for a view in a place that needs a table. */
+export function notATableError(db: string, name: string): TaosError {
+  return new TaosError(ErrorCode.MND_INVALID_TABLE_TYPE, undefined, {
+    detail: `${db}.${name} is a view, and this statement needs a table`,
+  });
 }

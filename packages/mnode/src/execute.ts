@@ -26,6 +26,8 @@ import * as streams from './catalog/streams.ts';
 import * as tokens from './catalog/tokens.ts';
 import * as users from './catalog/users.ts';
 import { alterTransfer, createTransfer, dropTransfer } from './transfers/transfers.ts';
+import { showCreateView } from './views/show-views.ts';
+import { createView, dropView } from './views/views.ts';
 
 /** Additional dependencies of some handlers. */
 export interface HandlerServices {
@@ -153,6 +155,9 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   resetQueryCache: () => cluster.emptyResult,
   kill,
 
+  createView: withSql(createView),
+  dropView,
+  showCreateView,
   createStream: withSql(streams.createStream),
   dropStream: streams.dropStream,
   createAlert: withSql(createAlert),

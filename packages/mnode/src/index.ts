@@ -73,3 +73,4 @@ export { encodeTableRows } from './sdb/table-rows.ts';
 export { type VgroupPlace } from './sdb/vgroup-index.ts';
 export { bigint, float, int, rowsResult, text, time, type Cell } from './show/rows.ts';
 export { shownDatabases } from './sdb/stranded.ts';
+export { movedViewRecord } from './views/moved-view.ts';

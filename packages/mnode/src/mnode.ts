@@ -398,8 +398,13 @@ class LocalMnode implements Mnode {
     return names.map((name) => tableMeta(state, name));
   }
 
-  lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
-    return lookUpInTwoCalls(this, db, names);
+  async lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
+    const { sdb } = this.#context;
+    // Read first, so that `database` waits until they are committed.
+    const all = sdb.state.dbs.get(db)?.views;
+    const views = all?.size ? names.flatMap((name) => all.get(name) ?? []) : [];
+    const found = await lookUpInTwoCalls(this, db, names);
+    return found && views.length > 0 ? { ...found, views: [...new Set(views)] } : found;
   }
 
   peekDatabase(name: string): DbMeta | undefined {

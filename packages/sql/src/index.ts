@@ -9,6 +9,7 @@ export type * from './ast/operations.ts';
 export type * from './ast/source.ts';
 export type * from './ast/statement.ts';
 export * from './ast/transfer.ts';
+export type * from './ast/view.ts';
 export { conjunctsOf, expressionsOf, mapParts, partsOf, someExpression } from './ast/map-parts.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
@@ -39,6 +40,8 @@ export { isPreparedInsert, parsePreparedInsert } from './prepared/prepared-inser
 export type { PreparedInsert } from './prepared/prepared-insert.ts';
 export { boundTableName, fillPlaceholders, placeholdersOf } from './prepared/placeholders.ts';
 export { printOrigin } from './printer/origin.ts';
+export { printStoredView } from './printer/view.ts';
+export { expandViews, parseView } from './stored/expand-views.ts';
 export { columnUses, expandedStar, type ColumnUse } from './stored/column-uses.ts';
 export {
   describePaused,

@@ -79,6 +79,8 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'dropTopic':
     case 'dropConsumerGroup':
     case 'dropStream':
+    case 'createView':
+    case 'dropView':
     case 'createAlert':
     case 'dropAlert':
     case 'createSource':
@@ -112,6 +114,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'checkDatabase':
     case 'checkPipe':
     case 'show':
+    case 'showCreateView':
     case 'showCreateDatabase':
     case 'showCreateTable':
     case 'showCreateUser':

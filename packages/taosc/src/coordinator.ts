@@ -77,6 +77,7 @@ import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-servi
 import { statementKind } from './statement-kind.ts';
 import { tagsSelect } from './system/show-tags.ts';
 import { isSystemDatabase } from './system/system-databases.ts';
+import { checkNewView, describeView } from './views/view-statements.ts';
 import { CurrentDatabases } from './current-databases.ts';
 import type { PointOptions } from './write/points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
@@ -554,6 +555,13 @@ export class Coordinator implements DataService {
       case 'createAlert':
         await planAlert(statement.source, text, session, this.#selectEnvironment);
         return this.#executeOnMnode(statement, text, session, context);
+      case 'createView':
+        await checkNewView(statement, text, session, this.#selectEnvironment);
+        return this.#executeOnMnode(statement, text, session, context);
+      case 'describe':
+        return this.#executeOnMnode(statement, text, session, context).catch((error: unknown) =>
+          describeView(statement, error, session, this.#selectEnvironment),
+        );
       case 'use': {
         const result = await this.#useDatabase(statement.name, text, session);
         if (context.connection !== undefined && result.kind === 'affected')
@@ -586,7 +594,6 @@ export class Coordinator implements DataService {
       case 'createSource':
       case 'createToken':
       case 'createUser':
-      case 'describe':
       case 'dropAccount':
       case 'dropAlert':
       case 'dropConsumerGroup':
@@ -599,6 +606,7 @@ export class Coordinator implements DataService {
       case 'dropTransfer':
       case 'dropUser':
       case 'dropVgroup':
+      case 'dropView':
       case 'explainBalance':
       case 'grant':
       case 'kill':
@@ -610,6 +618,7 @@ export class Coordinator implements DataService {
       case 'showCreateDatabase':
       case 'showCreateTable':
       case 'showCreateUser':
+      case 'showCreateView':
       case 'splitVgroup':
       case 'syncDatabase':
       case 'undrop':

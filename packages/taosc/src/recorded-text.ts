@@ -46,6 +46,7 @@ const HARMLESS_OBJECTS: ReadonlySet<string> = new Set([
   'stream',
   'table',
   'topic',
+  'view',
 ]);
 
 /**
@@ -62,7 +63,7 @@ const decoder = new TextDecoder();
  */
 export function recordedText(sql: Uint8Array, maxBytes: number): string {
   const kind = statementKind(sql);
-  const object = kind === 'create' || kind === 'alter' ? firstWord(sql, afterWord(sql)) : '';
+  const object = kind === 'create' || kind === 'alter' ? objectOf(sql) : '';
   if (HARMLESS.has(kind) || HARMLESS_OBJECTS.has(object) || HARMLESS_WORDS.has(firstWord(sql)))
     return decoder
       .decode(sql.subarray(0, maxBytes))
@@ -70,4 +71,12 @@ export function recordedText(sql: Uint8Array, maxBytes: number): string {
       .replace(SECOND_STATEMENT, '; …');
   const what = kind === 'other' ? 'a statement' : `${kind} ${object === 'user' ? 'user' : '…'}`;
   return `${what} (${sql.length} bytes, omitted: it may hold a password)`;
+}
+
+/** What a `create` or `alter` statement is about. */
+function objectOf(sql: Uint8Array): string {
+  const word = firstWord(sql, afterWord(sql));
+  if (word !== 'or') return word;
+  const head = decoder.decode(sql.subarray(afterWord(sql), afterWord(sql) + 64));
+  return /^\s*or\s+replace\s+view\b/i.test(head) ? 'view' : word;
 }

@@ -1,6 +1,7 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { MnodeService, Session, TableMeta } from '@tdnode/contracts';
-import type { TableName } from '@tdnode/sql';
+import { printTableName, type TableName } from '@tdnode/sql';
+import { failureOf } from './write/write-errors.ts';
 
 /** Looks up a table that a statement names. Throws TaosError if there is none, or no database is selected. */
 export async function requireTable(
@@ -15,7 +16,18 @@ export async function requireTable(
     });
   const [meta] = await mnode.tables(db, [name]);
   if (meta !== undefined) return meta;
+  await refuseView({ db, name }, session, mnode);
   throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
     detail: `there is no table ${db}.${name}`,
   });
+}
+
+/** For a name that is not a table's: throws a clearer error if it is a view's. `describe` tells at any feature level. */
+export async function refuseView(
+  table: Pick<TableName, 'db' | 'name'>,
+  session: Session,
+  mnode: MnodeService,
+): Promise<void> {
+  const failure = await failureOf(mnode.execute(`describe ${printTableName(table)}`, session));
+  if (failure?.code === ErrorCode.MND_INVALID_TABLE_TYPE) throw failure;
 }

@@ -1,15 +1,25 @@
 /** Reads the metadata that a SELECT is planned with. Nothing is cached here, so none is stale. */
-import { ErrorCode, TaosError, invalidOperation, tableKey, type Precision } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  invalidOperation,
+  yieldToEventLoop,
+  tableKey,
+  type Precision,
+} from '@tdnode/common';
 import {
   Level,
   lookUpInTwoCalls,
   type DbMeta,
   type LookedUp,
   type MnodeService,
+  type Session,
+  type ViewDefinition,
 } from '@tdnode/contracts';
 import type { Listing, PlanEnvironment, PlanTable } from '@tdnode/query';
-import { tablesOf, type SelectStatement } from '@tdnode/sql';
+import { expandViews, tablesOf, type SelectStatement } from '@tdnode/sql';
 import { namedTables } from './named-tables.ts';
+import { requireRights } from './rights.ts';
 
 /** The databases and tables that one SELECT names. */
 export interface SelectMetadata {
@@ -24,6 +34,26 @@ export interface SelectMetadata {
 export interface MetadataSource {
   readonly mnode: MnodeService;
   readonly featureLevel: () => number;
+  /** A view that is planned only for its columns. It hides what is stored under its name. */
+  readonly described?: PlacedView;
+}
+
+/** A view and its database. */
+export interface PlacedView extends Omit<ViewDefinition, 'user' | 'created'> {
+  readonly db: string;
+}
+
+/** A select whose names have been looked up. */
+export interface LookedUpSelect {
+  /** With subqueries in place of views. */
+  readonly statement: SelectStatement;
+  readonly views: readonly PlacedView[];
+  /** `found` is undefined for a database that the mnode does not have. */
+  readonly byDatabase: readonly {
+    readonly db: string;
+    readonly names: readonly string[];
+    readonly found: LookedUp | undefined;
+  }[];
 }
 
 const noListing = (): undefined => undefined;
@@ -49,9 +79,43 @@ export function peekMetadata(
   };
 }
 
+/**
+ * Looks up the names in a select, and expands its views, one level in each round. The caller checks
+ * the rights for the select as it is written, and this function those for what its views read.
+ */
+export async function lookUpSelect(
+  written: SelectStatement,
+  session: Session,
+  source: MetadataSource,
+): Promise<LookedUpSelect> {
+  const views = source.described === undefined ? [] : [source.described];
+  for (let statement = written; ;) {
+    const known = views.length;
+    if (known > 0) {
+      if (statement !== written) await yieldToEventLoop();
+      for (const { db, name, dialect, timezone } of views)
+        if (dialect !== session.dialect || timezone !== session.timezone)
+          throw invalidOperation(
+            'view has other settings',
+            `read ${db}.${name} in dialect ${dialect} and the time zone ${timezone}`,
+          );
+      const byName = new Map(views.map((view) => [tableKey(view.db, view.name), view]));
+      statement = expandViews(written, session.db, (db, name) => byName.get(tableKey(db, name)));
+      await requireRights(statement, session, source.mnode);
+    }
+    const byDatabase: LookedUpSelect['byDatabase'][number][] = [];
+    for (const [db, names] of namesByDatabase(statement, session.db)) {
+      const found = await lookUp(db, names, source);
+      byDatabase.push({ db, names, found });
+      for (const view of found?.views ?? []) views.push({ ...view, db });
+    }
+    if (views.length === known) return { statement, views, byDatabase };
+  }
+}
+
 /** The metadata of any select. `readListing` returns the rows of a system table. */
 export async function readMetadata(
-  statement: SelectStatement,
+  { statement, byDatabase }: LookedUpSelect,
   sessionDb: string | undefined,
   source: MetadataSource,
   readListing: (db: string, name: string) => Promise<Listing | undefined>,
@@ -59,8 +123,7 @@ export async function readMetadata(
   const databases: DbMeta[] = [];
   const tables = new Map<string, PlanTable | undefined>();
   const listings = new Map<string, Listing | undefined>();
-  for (const [db, names] of namesByDatabase(statement, sessionDb)) {
-    const found = await lookUp(db, names, source);
+  for (const { db, names, found } of byDatabase) {
     if (found === undefined)
       for (const name of names) listings.set(tableKey(db, name), await readListing(db, name));
     else {
@@ -96,7 +159,8 @@ function namesByDatabase(
   return byDb;
 }
 
-function lookUp(
+/** `MnodeService.lookUp`, at any feature level. */
+export function lookUp(
   db: string,
   names: readonly string[],
   { mnode, featureLevel }: MetadataSource,

@@ -13,7 +13,7 @@ import {
   type ResourcePool,
   type TimeZone,
 } from '@tdnode/common';
-import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
+import { notATableError, type Session, type VnodeService } from '@tdnode/contracts';
 import {
   type PlanCache,
   type PlanEnvironment,
@@ -29,15 +29,20 @@ import { runMerge } from './merge/run-merge.ts';
 import { placedVnodes, type PlacedVnodes } from './placed-vnodes.ts';
 import { readForPlanner } from './planner-rows.ts';
 import { QueryFragments } from './query-fragments.ts';
-import { peekMetadata, readMetadata, type SelectMetadata } from './select-metadata.ts';
+import {
+  lookUpSelect,
+  peekMetadata,
+  readMetadata,
+  type LookedUpSelect,
+  type MetadataSource,
+  type SelectMetadata,
+} from './select-metadata.ts';
 import type { SqlResult } from './sql-service.ts';
 import { readListing } from './system/system-databases.ts';
 
 /** The dependencies and settings of a SELECT. */
-export interface SelectEnvironment {
-  readonly mnode: MnodeService;
+export interface SelectEnvironment extends MetadataSource {
   readonly vnodes: VnodeService;
-  readonly featureLevel: () => number;
   readonly version: string;
   readonly keepColumnName: boolean;
   /** Bytes a query may hold at the coordinator and in each fragment. */
@@ -63,27 +68,35 @@ const ARRAY_BYTES = 256 * 1024;
 
 /** Plans and starts a SELECT; aborting the account ends it. Throws or rejects with TaosError. */
 export function executeSelect(
-  statement: SelectStatement,
+  written: SelectStatement,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
   account: Account,
 ): Promise<SelectResult> {
-  const start = (planEnvironment: SelectRun['planEnvironment']): Promise<SelectResult> => {
+  const start = ({ statement, planEnvironment }: ResolvedSelect): Promise<SelectResult> => {
     const run = { statement, session, planEnvironment, environment, account };
     const plan = cachedPlan(run);
     return plan ? startPlan(plan, run) : makePlan(run).then((made) => startPlan(made, run));
   };
-  const metadata = peekMetadata(statement, session.db, environment.mnode);
+  const metadata = peekMetadata(written, session.db, environment.mnode);
   return metadata === undefined
-    ? planEnvironmentOf(statement, session, environment, account).then(start)
-    : start(environmentOver(metadata, session, environment));
+    ? resolveSelect(written, session, environment, account).then(start)
+    : start({
+        statement: written,
+        planEnvironment: environmentOver(metadata, session, environment),
+      });
+}
+
+/** A SELECT with subqueries in place of its views, and what it is planned with. */
+export interface ResolvedSelect {
+  readonly statement: SelectStatement;
+  /** A plan must run on these `vnodes`, which tell each vnode the vgroup splits that the metadata reflects. */
+  readonly planEnvironment: PlanEnvironment & { readonly vnodes: PlacedVnodes };
 }
 
 /** One execution of a SELECT. */
-interface SelectRun {
-  readonly statement: SelectStatement;
+interface SelectRun extends ResolvedSelect {
   readonly session: Session;
-  readonly planEnvironment: PlanEnvironment & { readonly vnodes: PlacedVnodes };
   readonly environment: SelectEnvironment;
   readonly account: Account;
 }
@@ -131,12 +144,17 @@ function held(batches: readonly Batch[], bytes: number, account: Account): Async
 
 /** Plans a SELECT, for the columns of its result. */
 export async function planOnly(
-  statement: SelectStatement,
+  written: SelectStatement,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
   account: Account,
 ): Promise<QueryPlan> {
-  const planEnvironment = await planEnvironmentOf(statement, session, environment, account);
+  const { statement, planEnvironment } = await resolveSelect(
+    written,
+    session,
+    environment,
+    account,
+  );
   return makePlan({ statement, session, planEnvironment, environment, account });
 }
 
@@ -147,14 +165,8 @@ export async function executeExplain(
   environment: SelectEnvironment,
   account: Account,
 ): Promise<SelectResult> {
-  const planEnvironment = await planEnvironmentOf(select, session, environment, account);
-  const plan = await makePlan({
-    statement: select,
-    session,
-    planEnvironment,
-    environment,
-    account,
-  });
+  const { statement, planEnvironment } = await resolveSelect(select, session, environment, account);
+  const plan = await makePlan({ statement, session, planEnvironment, environment, account });
   const batches = analyze
     ? explainAnalyze(plan, { ...environment, vnodes: planEnvironment.vnodes }, account)
     : explain(plan);
@@ -198,17 +210,39 @@ async function makePlan(selectRun: SelectRun): Promise<QueryPlan> {
   return plan;
 }
 
-/**
- * Fetches the metadata that a SELECT needs. A plan made from the result must run on the returned
- * `vnodes`, which tell each vnode the vgroup splits that this metadata reflects.
- */
+/** Expands the views of a SELECT, and fetches the metadata that it needs. */
+export async function resolveSelect(
+  written: SelectStatement,
+  session: Session & { readonly zone: TimeZone },
+  environment: SelectEnvironment,
+  account = new Account(),
+): Promise<ResolvedSelect> {
+  const found = await lookUpSelect(written, session, environment);
+  const planEnvironment = await readEnvironment(found, session, environment, account);
+  return { statement: found.statement, planEnvironment };
+}
+
+/** Like `resolveSelect`, for statements that work on stored tables. Throws TaosError for a view. */
 export async function planEnvironmentOf(
   statement: SelectStatement,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
   account = new Account(),
-): Promise<PlanEnvironment & { readonly vnodes: PlacedVnodes }> {
-  const metadata = await readMetadata(statement, session.db, environment, (db, name) =>
+): Promise<ResolvedSelect['planEnvironment']> {
+  const found = await lookUpSelect(statement, session, environment);
+  const [view] = found.views;
+  if (view !== undefined) throw notATableError(view.db, view.name);
+  return readEnvironment(found, session, environment, account);
+}
+
+async function readEnvironment(
+  found: LookedUpSelect,
+  session: Session & { readonly zone: TimeZone },
+  environment: SelectEnvironment,
+  account: Account,
+): Promise<ResolvedSelect['planEnvironment']> {
+  const { statement } = found;
+  const metadata = await readMetadata(found, session.db, environment, (db, name) =>
     readListing({ db, name }, statement, session, environment, account),
   );
   return environmentOver(metadata, session, environment);

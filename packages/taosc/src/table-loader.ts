@@ -7,6 +7,7 @@ import {
 } from '@tdnode/contracts';
 import type { ChildTable, InsertNeeds } from '@tdnode/sql';
 import type { CatalogCache } from './catalog-cache.ts';
+import { refuseView } from './require-table.ts';
 
 /**
  * Loads the databases and tables that one insert needs into the catalog cache, and creates missing
@@ -58,6 +59,7 @@ export class TableLoader {
     }
     if (isProgress) return;
     const { db, name } = needs.tables[0]!;
+    await refuseView({ db, name }, this.#session, this.#mnode);
     throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
       detail: `there is no table '${name}' in database '${db}'`,
     });

@@ -12,6 +12,7 @@ import { streamRecords } from './streams.ts';
 import { transferRecords } from './transfers.ts';
 import { userRecords } from './users.ts';
 import { vgroupRecords } from './vgroups.ts';
+import { viewRecords } from './views.ts';
 
 /** One change of the metadata. */
 export const sdbRecord = withOwnLevel(
@@ -27,6 +28,7 @@ export const sdbRecord = withOwnLevel(
     ...pipeRecords,
     ...alertRecords,
     ...transferRecords,
+    ...viewRecords,
   }),
 );
 export type SdbRecord = TypeOf<typeof sdbRecord>;

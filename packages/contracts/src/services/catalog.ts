@@ -31,6 +31,7 @@ import {
   MAX_REPLICAS,
   MAX_SMALL_BYTES,
 } from '../limits.ts';
+import { MAX_VIEWS, viewDefinition } from '../records/views.ts';
 import {
   batchOf,
   dbOptions,
@@ -113,7 +114,12 @@ const tableMeta = struct({
 export type TableMeta = TypeOf<typeof tableMeta>;
 
 /** A database, and one entry per table name. */
-const lookedUp = struct({ database: dbMeta, tables: list(maybe(tableMeta), MAX_NAMES) });
+const lookedUp = struct({
+  database: dbMeta,
+  tables: list(maybe(tableMeta), MAX_NAMES),
+  /** The views among the names. Omitted if there are none. */
+  views: optional(list(viewDefinition, MAX_VIEWS)),
+});
 export type LookedUp = TypeOf<typeof lookedUp>;
 
 const userMeta = struct({
@@ -180,7 +186,7 @@ export const catalogCalls = service('mnode', {
     isIdempotent: true,
     maxBytes: MAX_LIST_BYTES,
   }),
-  /** `database` and then `tables`, in one round trip. */
+  /** `database` and then `tables` with views, in one round trip. */
   lookUp: call({
     since: Level.declaredCalls,
     request: struct({ db: name, names: list(name, MAX_NAMES) }),

@@ -48,7 +48,7 @@ export interface MnodeService {
   database(name: string): Promise<DbMeta | undefined>;
   /** One entry per name, undefined if there is no such table. Throws if there is no such database. */
   tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]>;
-  /** `database` and then `tables`, in one round trip. Needs feature level `declaredCalls`. */
+  /** `database` and then `tables` with views, in one round trip. Needs feature level `declaredCalls`. */
   lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined>;
   /** Like `peekTable`, for a database. */
   readonly peekDatabase?: (name: string) => DbMeta | undefined;
@@ -80,7 +80,7 @@ export interface MnodeService {
   onChange(listener: (change: CatalogChange) => void): () => void;
 }
 
-/** `MnodeService.lookUp`, for an mnode on this thread or of an older feature level. */
+/** `MnodeService.lookUp` without views, which an older feature level does not have. */
 export async function lookUpInTwoCalls(
   mnode: Pick<MnodeService, 'database' | 'tables'>,
   db: string,

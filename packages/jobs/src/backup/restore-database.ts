@@ -26,6 +26,7 @@ import {
   stateOf,
   storedIn,
   storedStatements,
+  movedViewRecord,
   streamRecords,
   supertableKeepsOf,
   vnodeConfig,
@@ -35,7 +36,7 @@ import {
   type SchemaState,
   type StoredEntry,
 } from '@tdnode/mnode';
-import { describePaused, describeStored, isTransferKind } from '@tdnode/sql';
+import { describePaused, describeStored, isTransferKind, parseView } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
 import {
   placeVgroups,
@@ -301,10 +302,13 @@ export class DatabaseRestore {
     const { point, isWhole } = this.#order;
     const taken = new Set(storedStatements(stateOf(this.#context)).map(describeStored));
     const obstacleTo = (entry: StoredEntry): string | undefined => {
+      const needsLevel = this.#isUpgraded
+        ? undefined
+        : `it needs feature level ${Level.declaredCalls}`;
+      if (entry.kind === 'view') return needsLevel;
       if (!this.#replacesOriginal) return 'it may name the old database';
       if (taken.has(describeStored(entry))) return 'its name is taken';
-      if (isTransferKind(entry.kind) && !this.#isUpgraded)
-        return `it needs feature level ${Level.declaredCalls}`;
+      if (isTransferKind(entry.kind)) return needsLevel;
       return entry.sourceUid && !this.#uids.has(entry.sourceUid)
         ? 'its table was dropped'
         : undefined;
@@ -326,6 +330,10 @@ export class DatabaseRestore {
       if (obstacle !== undefined)
         this.remarks.push(`${describeStored(entry)} is left out, because ${obstacle}`);
       if (obstacle !== undefined || kind === 'topic') return [];
+      if (kind === 'view') {
+        const view = point.db.views.get(parseView(entry).table.name)!;
+        return [movedViewRecord(view, point.db.name, db)];
+      }
       if (kind === 'stream')
         return streamRecords(db, { ...point.db.streams.get(uid)!, uid: this.#uids.get(uid)! });
       if (isTransferKind(kind)) {

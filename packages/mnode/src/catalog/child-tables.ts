@@ -24,7 +24,13 @@ import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
 import { vgroupsFullError, placeTables } from './place.ts';
 import { checkTableOptions, setComment } from './table-options.ts';
-import { tableExistsError, checkTableName, nameTaken, awaitDelivery } from './tables.ts';
+import {
+  tableExistsError,
+  checkTableName,
+  nameTaken,
+  refuseView,
+  awaitDelivery,
+} from './tables.ts';
 import { tagConverter } from './tag-literal.ts';
 
 /** A child table to create. */
@@ -52,6 +58,7 @@ export async function createChildTables(
   for (const entry of entries) {
     const db = requireDb(context, entry.table.db, session);
     checkTableName(entry.table.name);
+    refuseView(db, entry.table.name);
     const supertable = requireDb(context, entry.stable.db, session).supertables.get(
       entry.stable.name,
     );

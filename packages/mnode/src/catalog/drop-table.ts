@@ -17,7 +17,7 @@ import { vgroupOf, type DbState, type VgroupState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { done } from './databases.ts';
 import { softDropRecord } from './soft-drop.ts';
-import { tableMeta } from './tables.ts';
+import { refuseView, tableMeta } from './tables.ts';
 
 /** A commit is applied without a pause. */
 const TABLES_MAX = 10_000;
@@ -34,8 +34,10 @@ export async function dropTable(
     );
   const tables = new Map<number, TableMeta>();
   for (const { ifExists, table } of entries) {
-    const meta = tableMeta(requireDb(context, table.db, session), table.name);
+    const db = requireDb(context, table.db, session);
+    const meta = tableMeta(db, table.name);
     if (meta === undefined) {
+      refuseView(db, table.name);
       if (ifExists) continue;
       throw noSuchTable(table.name);
     }

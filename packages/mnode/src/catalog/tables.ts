@@ -10,7 +10,13 @@ import {
   type Schema,
   type VgId,
 } from '@tdnode/common';
-import { type AdminResult, type SdbRecord, type Session, type TableMeta } from '@tdnode/contracts';
+import {
+  notATableError,
+  type AdminResult,
+  type SdbRecord,
+  type Session,
+  type TableMeta,
+} from '@tdnode/contracts';
 import type { CreateSupertable, CreateTable } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
 import { schemaOfTable, type DbState } from '../sdb/db-state.ts';
@@ -25,9 +31,14 @@ export const NAME_BYTES_MAX = 192;
 /** A supertable belongs to no single vgroup. */
 const SUPERTABLE_VGID = 0 as VgId;
 
-/** Returns whether a supertable or table has this name. */
+/** Returns whether a supertable, table or view has this name. */
 export function nameTaken(db: DbState, name: string): boolean {
-  return db.supertables.has(name) || db.tables.findText(name) >= 0;
+  return db.supertables.has(name) || db.tables.findText(name) >= 0 || db.views.has(name);
+}
+
+/** Throws if a view has this name. */
+export function refuseView(db: DbState, name: string): void {
+  if (db.views.has(name)) throw notATableError(db.name, name);
 }
 
 /** Throws TSC_INVALID_OPERATION for a name that is too long. */
@@ -116,6 +127,7 @@ function dbForNewTable(
   const { name } = statement.table;
   const db = requireDb(context, statement.table.db, session);
   if (!nameTaken(db, name)) return db;
+  refuseView(db, name);
   if (statement.ifNotExists) return undefined;
   throw tableExistsError(name);
 }
@@ -190,6 +202,7 @@ export function tableMeta(db: DbState, name: string): TableMeta | undefined {
 /** Like `tableMeta`, but throws if the table does not exist. */
 export function requireTable(db: DbState, name: string): TableMeta {
   const meta = tableMeta(db, name);
-  if (meta === undefined) throw noSuchTable(name);
-  return meta;
+  if (meta !== undefined) return meta;
+  refuseView(db, name);
+  throw noSuchTable(name);
 }

@@ -25,6 +25,7 @@ const LEFT_OUT: ReadonlySet<SdbRecord['kind']> = new Set([
   'putOffsets',
   'putAlert',
   'putTransfer',
+  'putView',
 ]);
 
 /** Opens a dropped database. Throws if too few of its copies can be opened. */

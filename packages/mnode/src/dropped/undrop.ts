@@ -15,6 +15,7 @@ import { childName, closedVgroups, droppedIn, recordsOf } from '../sdb/dropped.t
 import { scratchDatabase } from '../sdb/scratch.ts';
 import { visitTableRows } from '../sdb/table-rows.ts';
 import { closeCarrier } from './carriers.ts';
+import { movedViewRecord } from '../views/moved-view.ts';
 import { withReopened } from './reopen.ts';
 
 /** The drops of an object, oldest first, and the database that they are in. Throws if there is none. */
@@ -63,7 +64,9 @@ export async function undropObject(
     requireRestorable(context, db, entry, name);
     await commit(context, [
       { kind: 'undrop', db: db?.name ?? '', id: entry.id, name },
-      ...(db === undefined ? [] : undropRemovalRecords(context, db, entry, name)),
+      ...(db === undefined
+        ? Array.from(closed.views.values(), (view) => movedViewRecord(view, entry.name, name))
+        : undropRemovalRecords(context, db, entry, name)),
     ]);
   };
   try {

@@ -166,6 +166,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     state.nextUid = Math.max(state.nextUid, transfer.uid + 1);
   }),
   dropTransfer: inDb((db, { uid }) => void db.transfers.delete(uid)),
+  putView: inDb((db, { view }) => void db.views.set(view.name, view)),
+  dropView: inDb((db, { name }) => void db.views.delete(name)),
 };
 
 function putJob({ jobs }: SdbState, { job }: RecordOf<'putJob'>): void {

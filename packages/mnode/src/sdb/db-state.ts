@@ -8,6 +8,7 @@ import type {
   StreamState,
   TransferState,
   VgroupMarks,
+  ViewDefinition,
 } from '@tdnode/contracts';
 import { emptyFeed, type FeedState } from './feed-state.ts';
 import { TableIndex } from './table-index.ts';
@@ -106,6 +107,8 @@ export interface DbState {
   readonly alerts: Map<string, AlertRule>;
   /** The sources that write it and the pipes that read it, by uid. */
   readonly transfers: Map<number, TransferState>;
+  /** By name. */
+  readonly views: Map<string, ViewDefinition>;
   /**
    * The dropped objects that can be undropped, by id, oldest first. A table's id is its uid. A
    * vgroup that was closed with its last table, below feature level 36, has its negated vgId.
@@ -140,6 +143,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     feed: emptyFeed(),
     alerts: new Map(),
     transfers: new Map(),
+    views: new Map(),
     dropped: new Map(),
   };
 }

@@ -31,6 +31,7 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
       db: name,
       transfer,
     })),
+    ...Array.from(db.views.values(), (view) => ({ kind: 'putView' as const, db: name, view })),
     ...Array.from(db.dropped.values(), (dropped) => ({
       kind: 'putDropped' as const,
       db: name,

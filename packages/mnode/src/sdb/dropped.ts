@@ -199,7 +199,10 @@ export function childName(child: string, supertable: string, newSupertable: stri
   return newSupertable === supertable ? child : `${newSupertable}_${child}`;
 }
 
-/** Stored statements are restored only under the old name, because their SQL may name the database. */
+/**
+ * Stored statements are restored only under the old name, because their SQL may name the database.
+ * Views always are: the records that follow an undrop rewrite them.
+ */
 function undropDatabase(state: SdbState, entry: Dropped, name: string, apply: Apply): void {
   for (const record of recordsOf(entry, name)) {
     if (

@@ -1,6 +1,6 @@
 /**
- * Continuous queries, topics, alert rules, sources and pipes in one form, although their records
- * differ. Listings, schema changes, restores and dumps know only the entries of this file.
+ * Continuous queries, topics, alert rules, sources, pipes and views in one form, although their
+ * records differ. Listings, schema changes, restores and dumps know only the entries of this file.
  */
 import type { Access } from '@tdnode/common';
 import { sessionOfStored, type StoredStatement, type StreamState } from '@tdnode/contracts';
@@ -19,7 +19,7 @@ import type { SdbState } from './state.ts';
 /** A stored statement whose `sql` is the whole `create` statement. */
 export interface StoredEntry extends StoredStatement {
   readonly kind: StoredKind;
-  /** Unique in the cluster for its kind. A continuous query without one has that of its table. */
+  /** Unique in the cluster for its kind. A continuous query without one has that of its table, and a view's includes its database. */
   readonly name: string;
   /** The database with which it is dropped and restored. */
   readonly db: string;
@@ -31,7 +31,7 @@ export interface StoredEntry extends StoredStatement {
 
 /** The stored statements of one database. */
 export function storedIn(db: DbState): StoredEntry[] {
-  const { name, streams, feed, alerts, transfers } = db;
+  const { name, streams, feed, alerts, transfers, views } = db;
   return [
     ...Array.from(streams.values(), (stream) => entryOfStream(db, stream)),
     ...Array.from(feed.topics.values(), ({ definition }) => ({
@@ -42,6 +42,13 @@ export function storedIn(db: DbState): StoredEntry[] {
     })),
     ...Array.from(alerts.values(), (rule) => ({ ...rule, kind: 'alert' as const, db: name })),
     ...Array.from(transfers.values(), (transfer) => ({ ...transfer, db: name })),
+    ...Array.from(views.values(), (view) => ({
+      ...view,
+      kind: 'view' as const,
+      name: printTableName({ db: name, name: view.name }),
+      db: name,
+      uid: 0,
+    })),
   ];
 }
 
@@ -60,11 +67,11 @@ function entryOfStream(db: DbState, stream: StreamState): StoredEntry {
 }
 
 /**
- * The rights that the owner needs at every run. A topic runs with those of its readers, and a
+ * The rights that the owner needs at every run. A topic or view runs with those of its readers, and a
  * transfer belongs to a superuser.
  */
 export function accessesOfStored(entry: StoredEntry): readonly Access[] {
-  if (entry.kind === 'topic' || isTransferKind(entry.kind)) return [];
+  if (entry.kind === 'topic' || entry.kind === 'view' || isTransferKind(entry.kind)) return [];
   const statement = parseStored(entry);
   const runs = statement.kind === 'createStream' ? statement : queryOfStored(statement)!;
   return accessesOf(runs, sessionOfStored(entry).db);

@@ -8,11 +8,11 @@ import { showConsumers, showSubscriptions, showTopics } from '../feed/show-feed.
 import type { Leadership } from '../leadership.ts';
 import { showStatements } from '../stored/show-statements.ts';
 import { showTransfers } from '../transfers/show-transfers.ts';
+import { showViews } from '../views/show-views.ts';
 import { showClusterDnodes, showClusterVnodes } from './cluster-overview.ts';
 import { showDatabases } from './databases.ts';
 import { showDropped } from './dropped.ts';
 import { showPrivileges } from './privileges.ts';
-import { rowsResult, text } from './rows.ts';
 import { showClusterStreams, showStreams } from './streams.ts';
 import { showTables } from './table-list.ts';
 import { showComments, showSupertables, showVgroups } from './tables.ts';
@@ -48,7 +48,7 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   comments: showComments,
   vgroups: showVgroups,
   dropped: forUser(showDropped),
-  views: () => rowsResult([text('view_name', 192)], []), // there is no `create view`
+  views: showViews,
   cluster: cluster.showCluster,
   'cluster alive': cluster.showClusterAlive,
   'cluster dnodes': showClusterDnodes,

@@ -1,7 +1,8 @@
-import { SqlType, type Column, type Schema } from '@tdnode/common';
-import type { TableMeta } from '@tdnode/contracts';
+import { SqlType, TaosError, type Column, type Schema } from '@tdnode/common';
+import type { TableMeta, ViewDefinition } from '@tdnode/contracts';
 import {
   columnUses,
+  expandViews,
   expandedStar,
   parseStored,
   queryOfStored,
@@ -36,9 +37,9 @@ export interface ProposedSchema extends Pick<Schema, 'columns' | 'tags'> {
  */
 export class Needs {
   readonly entry: StoredEntry;
-  /** The existing tables that it reads. */
+  /** The existing tables that it reads, also through views. */
   readonly sources: readonly TableMeta[];
-  /** The dropped tables that it reads. */
+  /** The dropped tables and views that it names. */
   readonly missing: readonly Pick<TableMeta, 'db' | 'name'>[];
   /** The result table of a continuous query. */
   readonly target: TableMeta | undefined;
@@ -49,17 +50,17 @@ export class Needs {
     const statement = parseStored(entry);
     this.entry = entry;
     this.#state = state;
-    this.#select = queryOfStored(statement);
-    const named = this.#select === undefined ? [] : tablesOf(this.#select);
-    // A topic does not read a new table of its table's name.
-    const found = named.map((name) => {
-      const table = this.#tableOf(name);
-      return table?.uid === (entry.sourceUid ?? table?.uid) ? table : undefined;
-    });
-    this.sources = found.filter((table) => table !== undefined);
+    const written = queryOfStored(statement);
+    const named = written === undefined ? [] : tablesOf(written);
+    const hasViews = named.some((name) => this.#viewOf(name));
+    this.#select = hasViews ? this.#expanded(written!) : written;
+    this.sources = (hasViews ? tablesOf(this.#select!) : named).flatMap(
+      (name) => this.#sourceOf(name) ?? [],
+    );
     this.missing = named
+      .filter((name) => (this.#sourceOf(name) ?? this.#viewOf(name)) === undefined)
       .map(({ db = entry.sessionDb ?? '', name }) => ({ db, name }))
-      .filter(({ db }, at) => found[at] === undefined && !SYSTEM_DATABASES.includes(db));
+      .filter(({ db }) => !SYSTEM_DATABASES.includes(db));
     this.target = statement.kind === 'createStream' ? this.#tableOf(statement.table) : undefined;
   }
 
@@ -107,6 +108,28 @@ export class Needs {
       ({ expression }) => expression.kind !== 'column' || !keys.includes(expression.name),
     );
     return needsOf(target, 'column', target.schema.columns.slice(1, 1 + results.length));
+  }
+
+  /** Views that cannot be expanded cannot be read either, so nothing is needed through them. */
+  #expanded(select: SelectStatement): SelectStatement {
+    try {
+      return expandViews(select, this.entry.sessionDb, (db, name) => this.#viewOf({ db, name }));
+    } catch (error) {
+      if (error instanceof TaosError) return select;
+      throw error;
+    }
+  }
+
+  #viewOf({ db, name }: Pick<TableName, 'db' | 'name'>): ViewDefinition | undefined {
+    const { kind, sessionDb = '' } = this.entry;
+    if (kind !== 'view' && kind !== 'alert') return undefined;
+    return this.#state.dbs.get(db ?? sessionDb)?.views.get(name);
+  }
+
+  /** A topic does not read a new table of its table's name. */
+  #sourceOf(name: Pick<TableName, 'db' | 'name'>): TableMeta | undefined {
+    const table = this.#tableOf(name);
+    return table?.uid === (this.entry.sourceUid ?? table?.uid) ? table : undefined;
   }
 
   #tableOf({ db, name }: Pick<TableName, 'db' | 'name'>): TableMeta | undefined {

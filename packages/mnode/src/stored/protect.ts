@@ -107,6 +107,7 @@ function idsOf(use: ColumnUse<Need>): string | undefined {
 }
 
 function dropStatementOf({ entry: { kind, name }, target }: Needs): string {
+  if (kind === 'view') return `drop view ${name}`;
   if (target === undefined || name !== printTableName(target))
     return `drop ${kind} ${printName(name)}`;
   return `kill stream ${target.kind === 'stable' ? 0 : target.vgId}:${target.uid}`;

@@ -53,7 +53,7 @@ export function mayList(user: UserRights, entry: StoredEntry): boolean {
 /** System databases, which are not in the catalog, need no right. */
 function ownerMayRun({ users, dbs }: SdbState, entry: StoredEntry): boolean {
   const owner = users.get(entry.user);
-  if (owner === undefined) return entry.kind === 'topic';
+  if (owner === undefined) return entry.kind === 'topic' || entry.kind === 'view';
   return accessesOfStored(entry).every((one) => !dbs.has(one.db) || mayAccess(owner, one));
 }
 

@@ -2,7 +2,7 @@
 import { invalidOperation } from '@tdnode/common';
 import { prefixOfPipe, printTableName, type CreatePipe } from '@tdnode/sql';
 import { isColumnName } from '../catalog/column.ts';
-import { NAME_BYTES_MAX, tableMeta } from '../catalog/tables.ts';
+import { NAME_BYTES_MAX, refuseView, tableMeta } from '../catalog/tables.ts';
 import { noSuchTable } from '../context.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 
@@ -48,6 +48,7 @@ export function checkCopiedTables({ source, tag }: CreatePipe, db: DbState): voi
 function requireSupertable(db: DbState, name: string): SchemaState {
   const supertable = db.supertables.get(name);
   if (supertable !== undefined) return supertable;
+  refuseView(db, name);
   const shown = printTableName({ db: db.name, name });
   if (tableMeta(db, name) === undefined) throw noSuchTable(shown);
   throw invalidOperation(

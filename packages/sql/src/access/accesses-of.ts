@@ -60,6 +60,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'createStable':
     case 'createTable':
     case 'alterTable':
+    case 'dropView':
       return to('write', statement.table);
     case 'dropTable':
       return to(
@@ -77,6 +78,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
       return to('write', { db: statement.name });
     case 'insertSelect':
     case 'createStream':
+    case 'createView':
       return [...to('write', statement.table), ...reads(statement.select)];
     case 'createTopic': {
       const tables = tablesOfTopic(statement.source);
@@ -84,6 +86,8 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     }
     case 'subscribe': // a topic's database is checked at lookup
       return 'select' in statement.source ? reads(statement.source.select) : [];
+    case 'showCreateView':
+      return to('read', statement.table);
     case 'describe':
     case 'showCreateTable':
       return to('any', statement.table);

@@ -3,6 +3,7 @@
  * readonly unions with `kind`. Names are in catalog form, and other strings as written. An optional
  * property is absent unless its syntax is used.
  */
+import type { SqlDialect } from '@tdnode/common';
 import type { Span } from './span.ts';
 
 /** One or more selects joined by set operators. Common table expressions are already inlined as subqueries. */
@@ -19,6 +20,15 @@ export interface SelectStatement extends Span {
    * and has no subquery.
    */
   readonly shape?: object;
+  /** Set by `expandViews` on every select that is part of a view. */
+  readonly view?: ViewSettings;
+}
+
+/** A view's qualified name, and the settings of the session that created it. */
+export interface ViewSettings {
+  readonly name: string;
+  readonly dialect: SqlDialect;
+  readonly timezone: string;
 }
 
 /** `union`, `except` or `intersect`; `all` keeps duplicates. */
@@ -93,6 +103,8 @@ export interface FromSelect extends Span {
   readonly kind: 'subquery';
   readonly select: SelectStatement;
   readonly alias: string | undefined;
+  /** For a view without an alias, the database that may qualify its columns. */
+  readonly db?: string;
   /** New names for its first columns. */
   readonly columns?: readonly string[];
   readonly join?: JoinClause;

@@ -6,6 +6,7 @@ import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 import type * as table from './table.ts';
 import type { TransferStatement } from './transfer.ts';
+import type { ViewStatement } from './view.ts';
 
 /**
  * Any statement, as a union by `kind`. Nodes are plain and readonly, carry their span, and hold
@@ -21,6 +22,7 @@ export type Statement =
   | FeedStatement
   | AlertStatement
   | TransferStatement
+  | ViewStatement
   | admin.Explain
   | admin.InsertSelect
   | admin.Delete;
@@ -81,8 +83,16 @@ export interface InsertStatement extends Span {
 /** `kind` of a statement. */
 export type StatementKind = Statement['kind'];
 
-/** Creates a continuous query, a topic, an alert rule, a source or a pipe. */
+/** Creates a continuous query, a topic, an alert rule, a source, a pipe or a view. */
 export type CreateStored = Extract<
   Statement,
-  { kind: 'createStream' | 'createTopic' | 'createAlert' | 'createSource' | 'createPipe' }
+  {
+    kind:
+      | 'createStream'
+      | 'createTopic'
+      | 'createAlert'
+      | 'createSource'
+      | 'createPipe'
+      | 'createView';
+  }
 >;

@@ -1,6 +1,7 @@
 /** Productions for SHOW. */
 import type * as ast from '../ast/admin.ts';
 import type { ShowTags } from '../ast/table.ts';
+import type { ShowCreateView } from '../ast/view.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
@@ -48,6 +49,7 @@ const LISTS = 'tables, stables, databases, dnodes, queries or another list';
 
 type ShowStatement =
   | ShowTags
+  | ShowCreateView
   | ast.Show
   | ast.ShowCreateDatabase
   | ast.ShowCreateTable
@@ -182,7 +184,7 @@ function parseLike(cursor: Cursor, what: ast.ShowWhat): ast.Show['like'] {
   return cursor.optionalKeyword('like') ? parseWord(cursor, 'a pattern') : undefined;
 }
 
-/** create ::= 'create' (('database' | 'user') name | ('table' | 'stable') tableName) */
+/** create ::= 'create' (('database' | 'user') name | ('table' | 'stable' | 'view') tableName) */
 function parseShowCreate(cursor: Cursor, start: number): ShowStatement {
   if (cursor.optionalKeyword('database')) {
     const name = parseName(cursor, 'a database name');
@@ -192,8 +194,12 @@ function parseShowCreate(cursor: Cursor, start: number): ShowStatement {
     const name = parseName(cursor, 'a user name');
     return { kind: 'showCreateUser', name, start, end: cursor.previousEnd };
   }
+  if (cursor.optionalKeyword('view')) {
+    const table = parseTableName(cursor);
+    return { kind: 'showCreateView', table, start, end: cursor.previousEnd };
+  }
   const supertable = cursor.optionalKeyword('stable');
-  if (!supertable) cursor.expect(Keyword.table, 'database, user, table or stable');
+  if (!supertable) cursor.expect(Keyword.table, 'database, user, table, stable or view');
   const table = parseTableName(cursor);
   return {
     kind: 'showCreateTable',

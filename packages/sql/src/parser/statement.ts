@@ -27,6 +27,7 @@ import * as table from './table.ts';
 import * as token from './token.ts';
 import * as transfer from './transfer.ts';
 import * as user from './user.ts';
+import { parseCreateView, parseDropView } from './view.ts';
 
 /**
  * Parses one statement. A second statement after `;` is rejected, since it would not be executed.
@@ -125,22 +126,28 @@ function parseRestoreStatement(cursor: Cursor): CreateStored {
   if (statement === undefined || !isCreateStored(statement))
     return cursor.failAt(
       start,
-      'the create statement of a continuous query, topic, alert, source or pipe',
+      'the create statement of a continuous query, topic, alert, source, pipe or view',
     );
   return { ...statement, origin: { owner, created } };
 }
 
 /** Whether the cluster keeps the statement. */
 export function isCreateStored(statement: Statement): statement is CreateStored {
-  return ['createStream', 'createTopic', 'createAlert', 'createSource', 'createPipe'].includes(
-    statement.kind,
-  );
+  return [
+    'createStream',
+    'createTopic',
+    'createAlert',
+    'createSource',
+    'createPipe',
+    'createView',
+  ].includes(statement.kind);
 }
 
-/** create ::= 'create' (table | stable | database | topic | stream | alert | source | pipe | user | account | dnode | token) */
+/** create ::= 'create' (table | stable | view | database | topic | stream | alert | source | pipe | user | account | dnode | token) */
 function parseCreate(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
+  if (cursor.atKeyword('or') || cursor.atKeyword('view')) return parseCreateView(cursor, start);
   if (cursor.optionalWord('source')) return parseCreateSource(cursor, start);
   if (cursor.optionalWord('pipe')) return transfer.parseCreatePipe(cursor, start);
   const { kind } = cursor;
@@ -167,7 +174,10 @@ function parseCreate(cursor: Cursor): Statement {
     case Keyword.dnode:
       return cluster.parseCreateDnode(cursor, start);
     default:
-      return cursor.failAt(start, 'create table, stable, database, topic, user, account or dnode');
+      return cursor.failAt(
+        start,
+        'create table, stable, view, database, topic, user, account or dnode',
+      );
   }
 }
 
@@ -204,7 +214,7 @@ function parseAlter(cursor: Cursor): Statement {
   }
 }
 
-/** drop ::= 'drop' (table | stable | database | topic | consumer | stream | alert | source | pipe | user | account | dnode | vgroup | token) */
+/** drop ::= 'drop' (table | stable | view | database | topic | consumer | stream | alert | source | pipe | user | account | dnode | vgroup | token) */
 function parseDrop(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
@@ -225,6 +235,8 @@ function parseDrop(cursor: Cursor): Statement {
       return table.parseDropTable(cursor, start, false);
     case Keyword.stable:
       return table.parseDropTable(cursor, start, true);
+    case Keyword.view:
+      return parseDropView(cursor, start);
     case Keyword.database:
       return database.parseDropDatabase(cursor, start);
     case Keyword.topic:
@@ -240,7 +252,7 @@ function parseDrop(cursor: Cursor): Statement {
     default:
       return cursor.failAt(
         start,
-        'drop table, stable, database, topic, user, account, dnode or vgroup',
+        'drop table, stable, view, database, topic, user, account, dnode or vgroup',
       );
   }
 }

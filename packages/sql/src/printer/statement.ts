@@ -11,6 +11,7 @@ import { printOperation } from './operations.ts';
 import { printSelect } from './select.ts';
 import { printTableStatement } from './table.ts';
 import { printTransferStatement } from './transfer.ts';
+import { printViewStatement } from './view.ts';
 
 /* oxlint-disable max-lines-per-function -- one case for each statement */
 /** A statement as SQL; `insert` cannot be printed, because its tree does not hold its rows. */
@@ -60,6 +61,10 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'dropStream':
     case 'subscribe':
       return printFeedStatement(statement);
+    case 'createView':
+    case 'dropView':
+    case 'showCreateView':
+      return printViewStatement(statement);
     case 'createAlert':
     case 'dropAlert':
       return printAlertStatement(statement);

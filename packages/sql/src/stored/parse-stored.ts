@@ -7,7 +7,7 @@ import { isCreateStored, parseStatement } from '../parser/statement.ts';
 import { printName } from '../printer/name.ts';
 
 /** The kinds of stored statements, as `drop` names them. */
-export type StoredKind = 'stream' | 'topic' | 'alert' | TransferKind;
+export type StoredKind = 'stream' | 'topic' | 'alert' | 'view' | TransferKind;
 
 /** Whether it is a source or a pipe. */
 export function isTransferKind(kind: StoredKind): kind is TransferKind {
@@ -46,7 +46,7 @@ export function parseStored({ sql, dialect }: StoredText): CreateStored {
 
 /** A select that reads what the statement reads. Undefined for a source, and for a whole database. */
 export function queryOfStored(statement: CreateStored): SelectStatement | undefined {
-  if (statement.kind === 'createStream') return statement.select;
+  if (statement.kind === 'createStream' || statement.kind === 'createView') return statement.select;
   if (statement.kind === 'createSource') return undefined;
   const { source } = statement;
   if (source.what === 'database') return undefined;

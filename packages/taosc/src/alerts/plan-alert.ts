@@ -8,7 +8,7 @@ import { planIdentity, planSelect, type ColumnIdentity } from '@tdnode/query';
 import type { AlertSource, SelectStatement } from '@tdnode/sql';
 import type { QueryResult } from '../data-service.ts';
 import { requireRights } from '../rights.ts';
-import { planEnvironmentOf, type SelectEnvironment } from '../select.ts';
+import { resolveSelect, type SelectEnvironment } from '../select.ts';
 import { noDataSelect } from './no-data-select.ts';
 
 /** The role of one result column in an alert. */
@@ -51,10 +51,10 @@ export async function planAlert(
   const select =
     source.what === 'select' ? source.select : await noDataSelect(source, text, session, mnode);
   await requireRights(select, session, mnode);
-  const planEnvironment = await planEnvironmentOf(select, session, environment);
-  const columnNames = planSelect(select, planEnvironment).columns.map(({ name }) => name);
-  const columns = namedColumns(planIdentity(select, planEnvironment), source.what === 'select');
-  return { select, columnNames, columns };
+  const { statement, planEnvironment } = await resolveSelect(select, session, environment);
+  const columnNames = planSelect(statement, planEnvironment).columns.map(({ name }) => name);
+  const columns = namedColumns(planIdentity(statement, planEnvironment), source.what === 'select');
+  return { select: statement, columnNames, columns };
 }
 
 /** Without `takesAliases`, a column whose name is taken is named after its position. */

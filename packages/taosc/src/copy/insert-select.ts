@@ -19,9 +19,11 @@ import {
 } from '@tdnode/common';
 import type { MnodeService, RowSet, Session, TableMeta } from '@tdnode/contracts';
 import { QueryMemory } from '@tdnode/query';
-import { tablesOf, type InsertSelect } from '@tdnode/sql';
+import { type InsertSelect } from '@tdnode/sql';
 import { killable } from '../killable.ts';
 import { afterProgress } from '../partial-failure.ts';
+import { refuseView } from '../require-table.ts';
+import { lookUpSelect, type LookedUpSelect } from '../select-metadata.ts';
 import { executeSelect, type SelectEnvironment } from '../select.ts';
 import type { RowWriter } from '../write/tables/row-writer.ts';
 import { ResultMapping } from './result-mapping.ts';
@@ -47,8 +49,9 @@ export async function executeInsertSelect(
 ): Promise<number> {
   const { select, account } = environment;
   const { table, precision } = await findTarget(statement, session, select.mnode);
-  const mustBuffer = await readsTarget(statement, table, session, select.mnode);
-  const result = await executeSelect(statement.select, session, select, account);
+  const query = await lookUpSelect(statement.select, session, select);
+  const mustBuffer = readsTarget(query, table);
+  const result = await executeSelect(query.statement, session, select, account);
   const sources = result.columns.map(({ type, precision: own }) => ({
     type,
     precision: own ?? result.precision,
@@ -177,27 +180,19 @@ async function findTarget(
       detail: `there is no database '${db}'`,
     });
   const [table] = await mnode.tables(db, [name]);
-  if (table === undefined)
-    throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
-      detail: `there is no table '${name}' in database '${db}'`,
-    });
-  return { table, precision: meta.options.precision };
+  if (table !== undefined) return { table, precision: meta.options.precision };
+  await refuseView({ db, name }, session, mnode);
+  throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
+    detail: `there is no table '${name}' in database '${db}'`,
+  });
 }
 
 /**
  * Whether the query reads the target itself, the supertable of a target child table, or a child
  * table of a target supertable.
  */
-async function readsTarget(
-  { select }: InsertSelect,
-  target: TableMeta,
-  session: Session,
-  mnode: MnodeService,
-): Promise<boolean> {
-  const names = tablesOf(select).flatMap(({ db = session.db, name }) =>
-    db === target.db ? [name] : [],
-  );
-  const sources = await mnode.tables(target.db, names);
+function readsTarget({ byDatabase }: LookedUpSelect, target: TableMeta): boolean {
+  const sources = byDatabase.find(({ db }) => db === target.db)?.found?.tables ?? [];
   return sources.some(
     (source) =>
       source?.schemaUid === target.schemaUid &&

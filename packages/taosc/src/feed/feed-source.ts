@@ -42,6 +42,7 @@ import {
   type SelectStatement,
   type TopicSource,
 } from '@tdnode/sql';
+import { refuseView } from '../require-table.ts';
 import { planEnvironmentOf, type SelectEnvironment } from '../select.ts';
 import type { FeedRows, Subscription } from './feed-types.ts';
 
@@ -135,6 +136,7 @@ async function tableOf(
     });
   const [table] = await mnode.tables(db, [name]);
   if (table !== undefined && table.uid === (uid ?? table.uid)) return table;
+  if (uid === undefined) await refuseView({ db, name }, session, mnode);
   const detail =
     uid === undefined
       ? `there is no table ${db}.${name}`

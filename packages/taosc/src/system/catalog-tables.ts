@@ -10,7 +10,7 @@ import {
   type Column,
   type TagValue,
 } from '@tdnode/common';
-import { Level, type TableMeta } from '@tdnode/contracts';
+import { Level, STORED_SQL_BYTES, type TableMeta } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
 import {
   DB_NAME_BYTES,
@@ -105,8 +105,14 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
     pages: tagPages,
   },
   ins_views: {
-    columns: [text('view_name', TABLE_NAME_BYTES), dbName],
-    pages: (scan) => shown(scan, 'show views'),
+    columns: [
+      text('view_name', TABLE_NAME_BYTES),
+      dbName,
+      text('owner', 24),
+      time('create_time'),
+      text('sql', STORED_SQL_BYTES),
+    ],
+    pages: (scan) => shownPerDatabase(scan, 'views'),
   },
 };
 

@@ -27,6 +27,7 @@ const PERMANENT: ReadonlySet<number> = new Set([
   ErrorCode.MND_INVALID_DB,
   ErrorCode.MND_INVALID_TABLE_NAME,
   ErrorCode.MND_INVALID_TABLE_ID,
+  ErrorCode.MND_INVALID_TABLE_TYPE,
   ErrorCode.MND_INVALID_CREATE_TABLE_MSG,
   ErrorCode.MND_TOO_MANY_TAGS,
   ErrorCode.MND_TOO_MANY_COLUMNS,

@@ -1,6 +1,12 @@
 /** The lookups and DDL for a write of points: its database, supertables and child tables. */
 import { ErrorCode, TaosError, errorMessageOf, type Logger } from '@tdnode/common';
-import { taggedSupertable, type DbMeta, type MnodeService, type Session } from '@tdnode/contracts';
+import {
+  taggedSupertable,
+  type DbMeta,
+  type MnodeService,
+  type Session,
+  type TableMeta,
+} from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
 import type { CacheInvalidator } from '../../cache-invalidator.ts';
 import { isPermanent } from '../write-errors.ts';
@@ -145,14 +151,15 @@ export class PointCatalog {
       const wanted = series
         .slice(from, from + TABLES_PER_CALL)
         .map((one) => ({ ...one, name: childTableName(one.key) }));
-      const tables = await this.#withinLimit(wanted);
-      const metas = await this.#environment.mnode.ensureChildTables(
-        this.#db,
-        tagged,
-        tables,
-        this.#session,
-        true,
-      );
+      let tables = await this.#withinLimit(wanted);
+      const ensure = (): Promise<TableMeta[]> =>
+        this.#environment.mnode.ensureChildTables(this.#db, tagged, tables, this.#session, true);
+      const metas = await ensure().catch(async (error: unknown) => {
+        if (!(error instanceof TaosError) || error.code !== ErrorCode.MND_INVALID_TABLE_TYPE)
+          throw error;
+        tables = await this.#withoutViews(name, tables);
+        return ensure();
+      });
       tables.forEach((table, i) => {
         const meta = metas[i]!;
         if (meta.kind === 'child' && meta.schemaUid === supertable.schemaUid)
@@ -164,6 +171,19 @@ export class PointCatalog {
           );
       });
     }
+  }
+
+  /** Refuses the series whose table names belong to views, and returns the others. */
+  async #withoutViews<T extends { readonly name: string }>(
+    measurement: string,
+    tables: readonly T[],
+  ): Promise<T[]> {
+    const names = tables.map(({ name }) => name);
+    const found = await this.#environment.mnode.lookUp(this.#db, names);
+    const views = new Set(found?.views?.map(({ name }) => name));
+    for (const name of views)
+      this.#refusedTables.set(tableKeyOf(measurement, name), `"${name}" is a view`);
+    return tables.filter(({ name }) => !views.has(name));
   }
 
   /** Selects the tables that already exist, and as many new ones as the series limit allows. */

@@ -1,0 +1,67 @@
+/** `create view` and `drop view`. The coordinator has already planned a new view's select. */
+import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
+import {
+  Level,
+  MAX_VIEWS,
+  type AdminResult,
+  type Session,
+  type ViewDefinition,
+} from '@tdnode/contracts';
+import { printStoredView, type CreateView, type DropView } from '@tdnode/sql';
+import { done } from '../catalog/databases.ts';
+import { checkTableName, nameTaken, tableExistsError } from '../catalog/tables.ts';
+import { commit, requireDb, requireLevel, type Context } from '../context.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import { newStored } from '../stored/new-stored.ts';
+
+/** `text` is the SQL that `statement` was parsed from. */
+export async function createView(
+  context: Context,
+  statement: CreateView,
+  session: Session,
+  text: string,
+): Promise<AdminResult> {
+  requireLevel(context, Level.declaredCalls, 'a view');
+  const { name } = statement.table;
+  const db = requireDb(context, statement.table.db, session);
+  checkTableName(name);
+  const old = db.views.get(name);
+  if (old === undefined) {
+    if (nameTaken(db, name)) throw tableExistsError(`${name} is a table`);
+    if (db.views.size >= MAX_VIEWS)
+      throw invalidOperation('too many views', `a database can have ${MAX_VIEWS} views`);
+  } else if (statement.ifNotExists) return done;
+  else if (!statement.orReplace)
+    throw tableExistsError(`${name} is a view; change it with create or replace view`);
+  const sql = printStoredView(statement, db.name, text);
+  const stored = newStored(context, { ...statement, start: 0, end: sql.length }, session, sql);
+  const view = { name, ...stored, created: old?.created ?? stored.created };
+  await commit(context, [{ kind: 'putView', db: db.name, view }]);
+  return done;
+}
+
+/** As after `drop table`, what reads the view fails until it is back. */
+export async function dropView(
+  context: Context,
+  { table, ifExists }: DropView,
+  session: Session,
+): Promise<AdminResult> {
+  const db = requireDb(context, table.db, session);
+  if (ifExists && !nameTaken(db, table.name)) return done;
+  const { name } = requireView(db, table.name);
+  await commit(context, [{ kind: 'dropView', db: db.name, name }]);
+  return done;
+}
+
+/** Throws TaosError if the database has no such view. */
+export function requireView(db: DbState, name: string): ViewDefinition {
+  const view = db.views.get(name);
+  if (view !== undefined) return view;
+  throw nameTaken(db, name)
+    ? new TaosError(ErrorCode.MND_INVALID_TABLE_TYPE, undefined, {
+        detail: `${name} is a table, not a view`,
+      })
+    : new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
+        detail: `there is no view ${name}`,
+      });
+}
