@@ -62,3 +62,4 @@ export { pickRows } from './pick-rows.ts';
 export { requireStreamRights } from './rights.ts';
 export { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select.ts';
 export { convertTag } from './write/rows/conversion.ts';
+export { listViews } from './views/list-views.ts';

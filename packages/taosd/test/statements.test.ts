@@ -16,6 +16,7 @@ const pages = [
   'data-model.md',
   'database-options.md',
   'subscriptions.md',
+  'views.md',
 ];
 const examples = pages.flatMap(readExamples);
 

@@ -1,6 +1,6 @@
 /** Creates the stored statements of a dump, after its rows and users. */
 import type { ClusterClient } from '@tdnode/client';
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import { NO_STREAM_OWNER } from '@tdnode/contracts';
 import {
   describePaused,
@@ -35,11 +35,14 @@ export async function restoreStatements(
   output: Output,
 ): Promise<readonly string[]> {
   const { streams = [], statements = streams.map(statementOfStream), scope } = dump.manifest;
-  const chosen = statements.filter(({ db }) => databases.some(({ def }) => def.name === db));
+  // Alert rules may read views. Views need no order, since a restored one is not planned.
+  const chosen = statements
+    .filter(({ db }) => databases.some(({ def }) => def.name === db))
+    .toSorted((a, b) => Number(b.kind === 'view') - Number(a.kind === 'view'));
   if (chosen.length === 0) return [];
   if (hasTableList) {
     output.print(
-      'continuous queries, topics, alerts, sources and pipes are restored only with their whole database',
+      'continuous queries, topics, alerts, sources, pipes and views are restored only with their whole database',
     );
     return [];
   }
@@ -66,10 +69,24 @@ export async function restoreStatements(
   for (const wanted of restored)
     if (isTransferKind(wanted.kind) && findIn(target, wanted) === undefined)
       output.warn(describePaused(wanted));
+  await warnOfUnreadableViews(client, restored, output);
   if (scope.tables === undefined) return failures;
   // A dump of selected tables also lists the statements of other tables, so failures are expected.
   for (const failure of failures) output.print(failure);
   return [];
+}
+
+/** A view is restored even if its tables are not in the dump. */
+async function warnOfUnreadableViews(
+  client: ClusterClient,
+  restored: readonly StatementDef[],
+  output: Output,
+): Promise<void> {
+  for (const { name } of restored.filter(({ kind }) => kind === 'view'))
+    await client.execute(`describe ${name}`).catch((error: unknown) => {
+      if (!(error instanceof TaosError)) throw error;
+      output.warn(`view ${name} cannot be read: ${errorMessageOf(error)}`);
+    });
 }
 
 /** Returns the reason if the statement is rightly left out, and throws if it cannot be created. */
@@ -162,6 +179,7 @@ function renameStatement(dumped: StatementDef, renames: readonly Rename[]): Stat
   const sessionDb = dumped.sessionDb && renamed(renames, dumped.sessionDb);
   const moved = { ...dumped, sql, sessionDb, db: renamed(renames, dumped.db) };
   const [before, after] = [parseStored(dumped), parseStored(moved)];
+  if (after.kind === 'createView') return { ...moved, name: printTableName(after.table) };
   if (before.kind !== 'createStream' || after.kind !== 'createStream') return moved;
   const table = printTableName(after.table);
   if (table === printTableName(before.table)) return moved;
