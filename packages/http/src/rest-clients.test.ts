@@ -84,6 +84,15 @@ test('an HTTP/2 upgrade offer, as Java sends, is ignored', async () => {
   }
 });
 
+test('a connection is not handed to a worker in the middle of an upgrade offer', async () => {
+  let offers = 0;
+  const server = new RestServer({ ...options, handOff: () => ++offers < 0 });
+  const headers = { Authorization: basic, Connection: 'Upgrade', Upgrade: 'h2c' };
+  const { status } = await sendRequest('rows 1', { port: await server.listen(), headers });
+  await server.close();
+  expect([status, offers]).toEqual([200, 1]);
+});
+
 test('incomplete headers get 408 and the connection is closed', async () => {
   const socket = await connect();
   socket.write('POST /rest/sql HTTP/1.1\r\nHost:');

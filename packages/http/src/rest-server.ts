@@ -6,9 +6,9 @@ import { RateLimitedLog, ConnectionLimiter } from '@tdnode/rpc';
 import { Authenticator, type AuthOptions } from './authentication.ts';
 import { healthRoutes, type ReadyProbe } from './health.ts';
 import { metricsRoute, type MetricsSource } from './metrics-route.ts';
-import { ignoreUpgrade, wantsWebSocket } from './other-upgrades.ts';
 import { refuse, refusePlain } from './refusal.ts';
 import { RestApi, type RestApiOptions } from './rest-api.ts';
+import { RestRequest } from './rest-request.ts';
 import { Router } from './router.ts';
 import { WebSockets } from './web-sockets.ts';
 import { interceptConnections } from './intercept-connections.ts';
@@ -77,6 +77,7 @@ export class RestServer {
     const requestTimeout = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
     this.#server = createServer(
       {
+        IncomingMessage: RestRequest,
         headersTimeout,
         requestTimeout,
         keepAliveTimeout: KEEP_ALIVE_MS,
@@ -95,10 +96,9 @@ export class RestServer {
       routes: this.#subscribe === undefined ? routes : [this.#subscribe.route, ...routes],
     });
     this.#sockets = new WebSockets(options.sockets ?? [], authenticator);
-    this.#server.on('upgrade', (request, socket, head) => {
-      if (wantsWebSocket(request)) this.#sockets.upgrade(request, socket, head);
-      else ignoreUpgrade(this.#server, request, socket, head);
-    });
+    this.#server.on('upgrade', (request, socket, head) =>
+      this.#sockets.upgrade(request, socket, head),
+    );
     const log = new RateLimitedLog(options.logger, 'HTP', systemClock);
     this.#server.on('clientError', (error, socket) => refuse(error, socket as Socket, log));
     const { tls } = options;
