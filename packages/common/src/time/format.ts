@@ -9,9 +9,10 @@ import type { TimeZone } from './time-zone.ts';
 /**
  * All styles show the time in the formatter's zone, even `utc`. `local` is
  * `YYYY-MM-DD HH:MM:SS.mmm`; `utc` has `T` instead of the space and ends in the zone's `+hhmm`;
- * `rfc3339` has `T` and ends in `+hh:mm` or `Z`.
+ * `rfc3339` has `T` and ends in `+hh:mm` or `Z`; `postgres` is PostgreSQL's ISO style, such as
+ * `2021-01-01 00:00:00.12+08`.
  */
-export type TimestampStyle = 'local' | 'utc' | 'rfc3339';
+export type TimestampStyle = 'local' | 'utc' | 'rfc3339' | 'postgres';
 
 /**
  * The maximum length of a formatted timestamp: 7 digits of year, 9 of fraction, the zone, and a
@@ -46,6 +47,7 @@ export class TimestampFormatter {
   readonly #text = new Uint8Array(24);
   #textBytes = 0;
   #localDay = Number.NaN;
+  #isBc = false;
   /**
    * The start of the cached UTC day in epoch seconds, and whether the zone's offset is constant
    * throughout that day.
@@ -95,6 +97,7 @@ export class TimestampFormatter {
     target[p + 5] = 46;
     const end = putFraction(target, p + 6, fraction, this.#digits);
     if (this.#style === 'local') return end;
+    if (this.#style === 'postgres') return putPostgresEnd(target, end, this.#offset, this.#isBc);
     return putZone(target, end, this.#offset, this.#style === 'rfc3339');
   }
 
@@ -124,9 +127,10 @@ export class TimestampFormatter {
   /** Writes the date part of the cached text. */
   #rememberDate(localDay: number): void {
     const civil = civilFromDays(localDay);
-    const year = civilYear(civil);
+    this.#isBc = this.#style === 'postgres' && civilYear(civil) < 1;
+    const year = this.#isBc ? 1 - civilYear(civil) : civilYear(civil);
     const sign = year < 0 ? '-' : '';
-    const between = this.#style === 'local' ? ' ' : 'T';
+    const between = this.#style === 'local' || this.#style === 'postgres' ? ' ' : 'T';
     const text = `${sign}${String(Math.abs(year)).padStart(4, '0')}-00-00${between}00:`;
     for (let i = 0; i < text.length; i++) this.#text[i] = text.charCodeAt(i);
     putPair(this.#text, text.length - 9, civilMonth(civil));
@@ -188,4 +192,28 @@ function putZone(
   if (isRfc3339) target[at + 3] = 58;
   putPair(target, minutesAt, minutes - hours * 60);
   return minutesAt + 2;
+}
+
+/** Drops the zeros at the end of the fraction, and writes `+hh[:mm[:ss]]` and the era. */
+function putPostgresEnd(
+  target: Uint8Array,
+  end: number,
+  offsetSeconds: number,
+  isBc: boolean,
+): number {
+  let at = end;
+  while (target[at - 1] === ZERO) at--;
+  if (target[at - 1] === 46) at--;
+  let separator = offsetSeconds < 0 ? 45 : 43;
+  let rest = Math.abs(offsetSeconds) | 0;
+  do {
+    const part = (rest / HOUR_SECONDS) | 0;
+    target[at] = separator;
+    putPair(target, at + 1, part);
+    at += 3;
+    separator = 58;
+    rest = (rest - part * HOUR_SECONDS) * 60;
+  } while (rest > 0);
+  if (isBc) for (const letter of ' BC') target[at++] = letter.charCodeAt(0);
+  return at;
 }

@@ -1,0 +1,89 @@
+/**
+ * Writes `float4` and `float8` as PostgreSQL does: with the fewest digits that read back as the same
+ * value, and with an exponent below 0.0001 and from 10⁶ or 10¹⁵ on.
+ *
+ * Without an exponent, no string is created. The value is multiplied exactly by the power of ten that
+ * gives it 9 or 17 digits before the point. The result is the roundest integer that is nearer to
+ * that product than half the gap between two floats.
+ */
+import { POWERS_OF_TEN, shortestFloat } from '@tdnode/common';
+import { putDigits } from './integers.ts';
+
+const ZERO = 48;
+const MINUS = 45;
+const POINT = 46;
+const MIN_EXPONENT = -4;
+/** 10⁻⁴ to 10¹⁵. */
+const DECADES = Float64Array.from({ length: 20 }, (_, i) => Number(`1e${i + MIN_EXPONENT}`));
+/** Veltkamp's constant, which splits a double into halves whose products are exact. */
+const SPLITTER = 2 ** 27 + 1;
+
+const double = new Float64Array(1);
+const halves = new Int32Array(double.buffer);
+
+/** Writes `values[row]`, which is not NaN, in at most 24 bytes, and returns the end. */
+export function putFloatText(
+  out: Buffer,
+  at: number,
+  values: Float64Array,
+  row: number,
+  isSingle: boolean,
+): number {
+  double[0] = isSingle ? Math.fround(values[row]!) : values[row]!;
+  if (halves[1]! < 0) out[at++] = MINUS;
+  const size = Math.abs(double[0]);
+  if (size === 0) return putDigits(out, at, 0, 1);
+  if (size < 1e-4 || size >= (isSingle ? 1e6 : 1e15))
+    return at + out.write(extremeText(size, isSingle), at, 'latin1');
+
+  halves[0] = 0;
+  halves[1]! &= 0x7ff00000; // leaves the power of two below the value
+  let exponent = (((halves[1]! >> 20) - 1023) * 1233) >> 12; // 1233 / 4096 is log₁₀ 2
+  if (size >= DECADES[exponent + 1 - MIN_EXPONENT]!) exponent++;
+  const scale = POWERS_OF_TEN[(isSingle ? 8 : 16) - exponent]!;
+  const halfGap = double[0] * scale * (isSingle ? 2 ** -24 : 2 ** -53);
+
+  // Dekker's product: size · scale = product + excess = upper · 10⁸ + rest + excess.
+  const product = size * scale;
+  const a = SPLITTER * size - (SPLITTER * size - size);
+  const b = SPLITTER * scale - (SPLITTER * scale - scale);
+  const excess = a * b - product + a * (scale - b) + (size - a) * b + (size - a) * (scale - b);
+  let upper = Math.floor(product / 1e8);
+  const rest = product - upper * 1e8;
+
+  let lower = 0;
+  for (let zeros = isSingle ? 3 : 2; zeros >= 0; zeros--) {
+    const step = POWERS_OF_TEN[zeros]!;
+    const steps = Math.floor((rest + excess) / step);
+    const middle = (steps + 0.5) * step - rest;
+    lower =
+      (excess > middle || (excess === middle && (steps & 1) === 1) ? steps + 1 : steps) * step;
+    if (Math.abs(lower - rest - excess) < halfGap) break;
+  }
+  const carry = Math.floor(lower / 1e8);
+  upper += carry;
+  lower -= carry * 1e8;
+  if (isSingle) return putFixed(out, at, (upper * 1e8 + lower) | 0, 0, exponent);
+  return putFixed(out, at, upper | 0, lower | 0, exponent);
+}
+
+/** Writes the nine digits of `upper` and the eight of `lower`. The first counts 10^`exponent`. */
+function putFixed(out: Buffer, at: number, upper: number, lower: number, exponent: number): number {
+  if (upper === 1e9) return putFixed(out, at, 1e8, 0, exponent + 1);
+  // The digits start one byte late, and those before the point then move into place.
+  let end = at + 1;
+  for (let i = exponent; i < 0; i++) out[end++] = ZERO;
+  end = putDigits(out, end, upper, 9);
+  if (lower > 0 || exponent > 8) end = putDigits(out, end, lower, 8);
+  const point = at + Math.max(exponent, 0) + 1;
+  for (let i = at; i < point; i++) out[i] = out[i + 1]!;
+  out[point] = POINT;
+  while (out[end - 1] === ZERO) end--;
+  return end === point + 1 ? point : end;
+}
+
+function extremeText(size: number, isSingle: boolean): string {
+  const shortest = isSingle ? Number(shortestFloat(size)) : size;
+  if (shortest === 1e-4) return '0.0001';
+  return shortest.toExponential().replace(/(?<=e[+-])(?=\d$)/, '0');
+}

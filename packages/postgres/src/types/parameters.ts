@@ -1,0 +1,257 @@
+/** Checks the values that a client sends, and converts them to `Parameter`s. */
+import { postgresTypes, type PostgresType, type PostgresTypeName } from '@tdnode/common';
+import type { Parameter } from '@tdnode/sql';
+import { PostgresError, SqlState } from '../wire/errors.ts';
+import { strictText } from '../wire/message-body.ts';
+import { binaryArrayItems, textArrayItems } from './arrays.ts';
+import { intervalOfBinary, timeOfMicros, timeOfText } from './times.ts';
+import type { Format } from './value-encoder.ts';
+
+/** Both functions return a parameter's text, or undefined if the input is invalid. */
+interface Decoder {
+  readonly type: Exclude<Parameter['type'], 'null' | 'array'>;
+  text(text: string): string | undefined;
+  /** The length has been checked if the type fixes it. */
+  binary(bytes: Buffer): string | undefined;
+}
+
+const NULL: Parameter = { type: 'null' };
+const UNKNOWN_OID = 705;
+const INTEGER = /^[+-]?\d+$/;
+const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+const US_PER_DAY = 86_400_000_000n;
+
+const text: Decoder = { type: 'text', text: (value) => value, binary: textOf };
+
+const decoders: { readonly [N in PostgresTypeName]: Decoder } = {
+  bool: {
+    type: 'bool',
+    text(value) {
+      const truth = boolOf(value);
+      return truth === undefined ? undefined : truth ? 't' : 'f';
+    },
+    binary: (bytes) => (bytes[0] === 0 ? 'f' : 't'),
+  },
+  bytea: { type: 'bytes', text: byteaOfText, binary: (bytes) => `\\x${bytes.toString('hex')}` },
+  int2: integer('int2', (bytes) => bytes.readInt16BE()),
+  int4: integer('int4', (bytes) => bytes.readInt32BE()),
+  int8: integer('int8', (bytes) => bytes.readBigInt64BE()),
+  oid: integer('oid', (bytes) => bytes.readUInt32BE()),
+  float4: {
+    type: 'float',
+    text: (value) => floatOfText(value, 'float4'),
+    binary: (bytes) => floatText(bytes.readFloatBE()),
+  },
+  float8: {
+    type: 'float',
+    text: (value) => floatOfText(value, 'float8'),
+    binary: (bytes) => floatText(bytes.readDoubleBE()),
+  },
+  numeric: { type: 'float', text: numericOfText, binary: numericOfBinary },
+  date: {
+    type: 'timestamp',
+    text: (value) => timeOfText(value, 'date'),
+    binary: (bytes) => timeOfMicros(BigInt(bytes.readInt32BE()) * US_PER_DAY),
+  },
+  timestamp: {
+    type: 'timestamp',
+    text: (value) => timeOfText(value, 'timestamp'),
+    binary: (bytes) => timeOfMicros(bytes.readBigInt64BE()),
+  },
+  timestamptz: {
+    type: 'timestamp',
+    text: (value) => timeOfText(value, 'timestamptz'),
+    binary: (bytes) => `${timeOfMicros(bytes.readBigInt64BE())}+00`,
+  },
+  // The parser checks the text, like that of an interval literal.
+  interval: { ...text, type: 'interval', binary: intervalOfBinary },
+  uuid: { type: 'text', text: uuidOf, binary: (bytes) => uuidOf(bytes.toString('hex')) },
+  jsonb: { ...text, binary: (bytes) => (bytes[0] === 1 ? textOf(bytes.subarray(1)) : undefined) },
+  json: text,
+  char: text,
+  name: text,
+  text,
+  bpchar: text,
+  varchar: text,
+};
+
+/** Types by their own oids and by those of their arrays. */
+const byOid = new Map<number, PostgresType>();
+for (const type of Object.values(postgresTypes)) byOid.set(type.oid, type).set(type.arrayOid, type);
+
+/** Whether the client has left the type of a parameter open. */
+export function isUntyped(oid: number): boolean {
+  return oid === 0 || oid === UNKNOWN_OID;
+}
+
+/** The type of the values of a parameter. Throws PostgresError if it is not supported. */
+export function parameterType(oid: number): Parameter['type'] {
+  if (isUntyped(oid)) return 'unknown';
+  const type = typeOf(oid);
+  return oid === type.oid ? decoders[type.name].type : 'array';
+}
+
+/** Decodes one value. Throws PostgresError. */
+export function decodeParameter(oid: number, format: Format, bytes: Buffer | null): Parameter {
+  if (bytes === null) return NULL;
+  if (isUntyped(oid)) return { type: 'unknown', text: textOf(bytes) };
+  const type = typeOf(oid);
+  if (oid === type.oid) return decodeValue(type, format === 'text' ? textOf(bytes) : bytes);
+  const items = format === 'text' ? textArrayItems(textOf(bytes)) : binaryArrayItems(bytes, type);
+  return {
+    type: 'array',
+    items: items.map((item) => (item === null ? NULL : decodeValue(type, item))),
+  };
+}
+
+/** Reads PostgreSQL's spellings of true and false. */
+export function boolOf(value: string): boolean | undefined {
+  const word = value.trim().toLowerCase();
+  if (/^(?:t|tr|true?|y|yes?|on|1)$/.test(word)) return true;
+  return /^(?:f|fal?|false?|no?|off?|0)$/.test(word) ? false : undefined;
+}
+
+function typeOf(oid: number): PostgresType {
+  const type = byOid.get(oid);
+  if (type !== undefined) return type;
+  throw new PostgresError(
+    SqlState.featureNotSupported,
+    `the type with oid ${oid} is not supported: send the value as text`,
+  );
+}
+
+function decodeValue({ name, sqlName, length }: PostgresType, value: string | Buffer): Parameter {
+  const decoder = decoders[name];
+  let result: string | undefined;
+  if (typeof value === 'string') result = decoder.text(value);
+  else if (length < 0 || decoder === text || value.length === length)
+    result = decoder.binary(value);
+  if (result === undefined)
+    throw typeof value === 'string'
+      ? new PostgresError(
+          SqlState.invalidTextRepresentation,
+          `invalid input syntax for type ${sqlName}: "${value}"`,
+        )
+      : new PostgresError(
+          SqlState.invalidBinaryRepresentation,
+          `invalid binary data for type ${sqlName}: ${value.length} bytes, \\x${value.toString('hex', 0, 32)}`,
+        );
+  // A double would round an unsigned 64-bit integer, for which clients have no other type.
+  const isInteger = name === 'numeric' && wholeNumber(result) !== undefined;
+  return { type: isInteger ? 'integer' : decoder.type, text: result };
+}
+
+function textOf(bytes: Buffer): string {
+  const value = strictText(bytes);
+  if (!value.includes('\0')) return value;
+  throw new PostgresError(
+    SqlState.characterNotInRepertoire,
+    'invalid byte sequence for encoding "UTF8": 0x00',
+  );
+}
+
+function integer(name: PostgresTypeName, read: (bytes: Buffer) => number | bigint): Decoder {
+  const count = 2n ** BigInt(postgresTypes[name].length * 8);
+  const min = name === 'oid' ? 0n : -count / 2n;
+  return {
+    type: 'integer',
+    text(value) {
+      if (!INTEGER.test(value.trim())) return undefined;
+      const number = wholeNumber(value.trim());
+      if (number === undefined || number < min || number >= min + count)
+        throw outOfRange(value, name);
+      return String(number);
+    },
+    binary: (bytes) => String(read(bytes)),
+  };
+}
+
+/** The value of a text that is a signed or unsigned 64-bit integer. */
+function wholeNumber(value: string): bigint | undefined {
+  if (!INTEGER.test(value) || Math.abs(Number(value)) > 2 ** 64) return undefined;
+  const number = BigInt(value);
+  return number >= -(2n ** 63n) && number < 2n ** 64n ? number : undefined;
+}
+
+function floatText(value: number): string {
+  return Object.is(value, -0) ? '-0' : String(value);
+}
+
+function floatOfText(value: string, name: 'float4' | 'float8'): string | undefined {
+  const word = value.trim();
+  if (/^nan$/i.test(word)) return 'NaN';
+  if (/^[+-]?inf(?:inity)?$/i.test(word)) return word[0] === '-' ? '-Infinity' : 'Infinity';
+  if (!DECIMAL.test(word)) return undefined;
+  const number = name === 'float4' ? Math.fround(Number(word)) : Number(word);
+  if (!Number.isFinite(number) || (number === 0 && /^[+-]?[0.]*[1-9]/.test(word)))
+    throw outOfRange(value, name);
+  return floatText(number);
+}
+
+/** A 64-bit integer stays exact. Any other number becomes the nearest double, and looks like one. */
+function numericOfText(value: string): string | undefined {
+  const word = value.trim();
+  const whole = wholeNumber(word.replace(/\.0*$/, ''));
+  const keepsPoint = word.includes('.') && Number.isSafeInteger(Number(word));
+  if (whole !== undefined && !keepsPoint) return String(whole);
+  const nearest = floatOfText(word, 'float8');
+  return nearest !== undefined && INTEGER.test(nearest) ? `${nearest}.0` : nearest;
+}
+
+const NUMERIC_NEGATIVE = 0x4000;
+const NUMERIC_SPECIALS: Readonly<Record<number, string>> = {
+  0xc000: 'NaN',
+  0xd000: 'Infinity',
+  0xf000: '-Infinity',
+};
+
+/** The format is a count, the first digit's weight, a sign, a scale, and digits in base 10,000. */
+function numericOfBinary(bytes: Buffer): string | undefined {
+  if (bytes.length < 8 || bytes.length !== 8 + bytes.readUInt16BE(0) * 2) return undefined;
+  const sign = bytes.readUInt16BE(4);
+  if (sign !== 0 && sign !== NUMERIC_NEGATIVE) return NUMERIC_SPECIALS[sign];
+  let digits = sign === 0 ? '0' : '-0';
+  for (let at = 8; at < bytes.length; at += 2) {
+    const digit = bytes.readUInt16BE(at);
+    if (digit > 9999) return undefined;
+    digits += String(digit).padStart(4, '0');
+  }
+  const exponent = (bytes.readInt16BE(2) + 1 - bytes.readUInt16BE(0)) * 4;
+  if (exponent < 0 || exponent > 20) return numericOfText(`${digits}e${exponent}`);
+  return numericOfText(digits + '0'.repeat(exponent) + (bytes.readUInt16BE(6) > 0 ? '.0' : ''));
+}
+
+/** Reads the hex format, `\x00ff`, and the escape format, `a\\\377`. */
+function byteaOfText(value: string): string | undefined {
+  if (value.startsWith('\\x')) {
+    const hex = value.slice(2).replaceAll(/\s/g, '').toLowerCase();
+    return hex.length % 2 === 0 && !/[^\da-f]/.test(hex) ? `\\x${hex}` : undefined;
+  }
+  const bytes = Buffer.from(value);
+  let length = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    if (bytes[at] !== 0x5c || bytes[++at] === 0x5c) {
+      bytes[length++] = bytes[at]!;
+      continue;
+    }
+    const octal = bytes.toString('latin1', at, at + 3);
+    if (!/^[0-3][0-7]{2}$/.test(octal)) return undefined;
+    bytes[length++] = Number.parseInt(octal, 8);
+    at += 2;
+  }
+  return `\\x${bytes.toString('hex', 0, length)}`;
+}
+
+function uuidOf(value: string): string | undefined {
+  const parts = /^([\da-f]{8})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{12})$/i.exec(
+    value,
+  );
+  return parts?.slice(1).join('-').toLowerCase();
+}
+
+function outOfRange(value: string, name: PostgresTypeName): PostgresError {
+  return new PostgresError(
+    SqlState.numericValueOutOfRange,
+    `value "${value}" is out of range for type ${postgresTypes[name].sqlName}`,
+  );
+}
