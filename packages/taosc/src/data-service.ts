@@ -1,6 +1,6 @@
 /** The coordinator as protocol adapters see it: their only route to data and metadata. */
 import type { Account, SqlDialect } from '@tdnode/common';
-import type { RowWrite, RowsWritten } from '@tdnode/contracts';
+import type { RowWrite, RowsWritten, SqlCaller, SqlWelcome } from '@tdnode/contracts';
 import type { QueryMemory } from '@tdnode/query';
 import type { SelectStatement, Statement } from '@tdnode/sql';
 import type { Catalog } from './catalog.ts';
@@ -67,6 +67,8 @@ export interface DataService extends SqlService {
   ): Promise<Consumer>;
   /** The dialect that a client's statement runs in: the request's, or else the user's, or else the server's. */
   dialectOf(context: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect>;
+  /** Lists a new connection, and returns the server's version and time zone. */
+  greet(caller: SqlCaller): SqlWelcome;
   /** The databases and tables that a user may see. */
   catalog(user: string): Catalog;
   /** Opens an account for what a session or request holds outside its queries. The caller closes it. */

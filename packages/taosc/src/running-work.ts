@@ -31,6 +31,7 @@ export interface ConnectionNumbering {
 }
 
 interface KnownConnection extends ListedConnection {
+  program: string;
   lastAccessAt: number;
   readonly queries: InFlightMap<RunningQuery>;
 }
@@ -124,6 +125,8 @@ export class RunningWork {
   readonly #clock: Clock;
   /** By `keyOf`, least recently active first. */
   readonly #connections = new Map<string, KnownConnection>();
+  /** The connections that stay listed while they are idle, with the function that closes each. */
+  readonly #attached = new Map<string, () => void>();
   /** The most recently active connection. */
   #latest: KnownConnection | undefined;
   readonly #numbers: ConnectionNumbering;
@@ -151,6 +154,19 @@ export class RunningWork {
   /** Records activity of a client. */
   recordActivity(client: Client): void {
     this.#touch(client);
+  }
+
+  /**
+   * Lists a connection until the returned function is called, however long it is idle.
+   * `kill connection` calls `close`.
+   */
+  attach(client: Client, close: () => void): () => void {
+    this.#attached.set(keyOf(client), close);
+    this.#touch(client);
+    return () => {
+      this.#attached.delete(keyOf(client));
+      this.removeConnection(client);
+    };
   }
 
   /** Removes a closed connection, unless it still has running queries. */
@@ -201,6 +217,7 @@ export class RunningWork {
     }
     for (const query of queries.values()) query.kill(`kill connection ${connectionId}`);
     this.#connections.delete(key);
+    this.#attached.get(key)?.();
     return true;
   }
 
@@ -219,13 +236,14 @@ export class RunningWork {
       lastAccessAt: now,
       queries: new InFlightMap(),
     };
+    connection.program = program;
     connection.lastAccessAt = now;
     if (connection !== this.#latest) {
       this.#connections.delete(key);
       this.#connections.set(key, connection);
       this.#latest = connection;
     }
-    if (this.#connections.size > MAX_CONNECTIONS) this.#evictIdle();
+    if (this.#connections.size > MAX_CONNECTIONS + this.#attached.size) this.#evictIdle();
     return connection;
   }
 
@@ -239,9 +257,9 @@ export class RunningWork {
   #evictIdle(): void {
     const oldest = this.#clock.now() - IDLE_MS;
     for (const [key, connection] of this.#connections) {
-      const isOverLimit = this.#connections.size > MAX_CONNECTIONS;
+      const isOverLimit = this.#connections.size > MAX_CONNECTIONS + this.#attached.size;
       if (!isOverLimit && connection.lastAccessAt >= oldest) return;
-      if (connection.queries.size === 0) this.#connections.delete(key);
+      if (connection.queries.size === 0 && !this.#attached.has(key)) this.#connections.delete(key);
     }
   }
 }

@@ -10,7 +10,7 @@ export interface StatementHost {
   readonly account: Account;
   /** The current database. `use` changes it. */
   database: string | undefined;
-  /** The coordinator's context for one execution, with the current database, zone and timeout. */
+  /** The coordinator's context for one execution, with the current database and zone. */
   context(signal: StopSignal): RequestContext;
   /** What `show all` lists, by lower-case name. */
   settings(): ReadonlyMap<string, string>;
@@ -67,7 +67,11 @@ export type Outcome =
   /** `tag` is the command tag, such as `INSERT 0 2`. */
   | { readonly kind: 'done'; readonly tag: string }
   /** The tag is `SELECT` and the row count, unless one is given. */
-  | { readonly kind: 'rows'; readonly result: Rows; readonly tag?: string }
+  | {
+      readonly kind: 'rows';
+      readonly result: Rows;
+      readonly tag?: string | ((rows: number) => string);
+    }
   | CopyIn
   | CopyOut;
 
@@ -75,6 +79,8 @@ export type Outcome =
 export interface PreparedStatement {
   /** Whether it changes data or metadata, which a rollback cannot undo. */
   readonly isWrite: boolean;
+  /** Whether it may run in a transaction that has failed. */
+  readonly endsFailure?: boolean;
   /**
    * The columns for parameters of these types, found without side effects. Undefined if it returns
    * no rows.

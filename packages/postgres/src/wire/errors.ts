@@ -1,5 +1,5 @@
 /** Errors as a PostgreSQL client sees them: each has a five-character SQLSTATE. */
-import { ErrorCode, TaosError, type TaosErrorOptions } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, type TaosErrorOptions } from '@tdnode/common';
 
 /** The codes in use, by PostgreSQL's condition names. */
 export const SqlState = {
@@ -19,6 +19,7 @@ export const SqlState = {
   readOnlySqlTransaction: '25006',
   noActiveSqlTransaction: '25P01',
   inFailedSqlTransaction: '25P02',
+  idleInTransactionSessionTimeout: '25P03',
   invalidSqlStatementName: '26000',
   invalidAuthorizationSpecification: '28000',
   invalidPassword: '28P01',
@@ -50,6 +51,7 @@ export const SqlState = {
   queryCanceled: '57014',
   adminShutdown: '57P01',
   cannotConnectNow: '57P03',
+  idleSessionTimeout: '57P05',
   systemError: '58000',
   internalError: 'XX000',
   dataCorrupted: 'XX001',
@@ -63,6 +65,19 @@ export class PostgresError extends TaosError {
   constructor(sqlState: SqlState, message: string, options?: TaosErrorOptions) {
     super(ErrorCode.TSC_INVALID_OPERATION, message, options);
     this.sqlState = sqlState;
+  }
+}
+
+/** The columns of a result are not those that the client was told. */
+export class StaleShapeError extends PostgresError {
+  /** By this name, drivers know that they may prepare and run the statement again. */
+  readonly routine: string | undefined;
+
+  constructor(hasWritten: boolean) {
+    super(SqlState.featureNotSupported, 'cached plan must not change result type', {
+      detail: `The columns differ from the statement's description. ${hasWritten ? 'It has been carried out.' : 'Prepare it again.'}`,
+    });
+    this.routine = hasWritten ? undefined : 'RevalidateCachedQuery';
   }
 }
 
@@ -139,11 +154,19 @@ const byCode = new Map<number, SqlState>(
   ),
 );
 
+/** These share the code TSC_INVALID_OPERATION. Their texts are TDengine's, and do not change. */
+const byText = new Map<string, SqlState>([
+  [invalidOperation('invalid column name').message, SqlState.undefinedColumn],
+  [invalidOperation('illegal column name').message, SqlState.undefinedColumn],
+  [invalidOperation('invalid function').message, SqlState.undefinedFunction],
+]);
+
 /** The fields of an ErrorResponse or a NoticeResponse. */
 export interface ErrorFields {
   readonly sqlState: SqlState;
   readonly message: string;
   readonly detail?: string | undefined;
+  readonly routine?: string | undefined;
   /** In characters, from 1. */
   readonly position?: number | undefined;
 }
@@ -153,12 +176,20 @@ export interface ErrorFields {
  * text. Anything but a TaosError is a bug, which the caller logs.
  */
 export function errorFields(error: unknown): ErrorFields {
-  if (error instanceof PostgresError)
-    return { sqlState: error.sqlState, message: error.message, detail: error.detail };
+  if (error instanceof PostgresError) {
+    const { sqlState, message, detail } = error;
+    return {
+      sqlState,
+      message,
+      detail,
+      routine: error instanceof StaleShapeError ? error.routine : undefined,
+    };
+  }
   if (!(error instanceof TaosError))
     return { sqlState: SqlState.internalError, message: "internal error: see the server's log" };
   return {
-    sqlState: byCode.get(error.code) ?? SqlState.objectNotInPrerequisiteState,
+    sqlState:
+      byText.get(error.message) ?? byCode.get(error.code) ?? SqlState.objectNotInPrerequisiteState,
     message: error.detail ?? error.message,
     detail: `TDnode error 0x${error.code.toString(16).padStart(4, '0')}: ${error.message}`,
   };

@@ -15,6 +15,11 @@ export class MessageBody {
     return this.#bytes.length - this.#at;
   }
 
+  /** A second reader of the whole message. */
+  copy(): MessageBody {
+    return new MessageBody(this.#bytes);
+  }
+
   byte(): number {
     return this.#bytes[this.#take(1)]!;
   }

@@ -72,6 +72,7 @@ export class MessageWriter {
     this.string(`C${fields.sqlState}`).string(`M${fields.message}`);
     if (fields.detail !== undefined) this.string(`D${fields.detail}`);
     if (fields.position !== undefined) this.string(`P${fields.position}`);
+    if (fields.routine !== undefined) this.string(`R${fields.routine}`);
     return this.byte(0).end();
   }
 

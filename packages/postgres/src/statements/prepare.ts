@@ -1,0 +1,48 @@
+import { TokenKind } from '@tdnode/sql';
+import type { Session } from '../session/session.ts';
+import { prepareClose, prepareDeclare, prepareFetch } from './cursors.ts';
+import { prepareOrdinary } from './ordinary.ts';
+import {
+  prepareDeallocate,
+  prepareDiscard,
+  prepareReset,
+  prepareSet,
+  prepareShow,
+} from './set-show.ts';
+import type { PreparedStatement } from './statement.ts';
+import { prepareBegin, prepareEnd, prepareRelease, prepareSavepoint } from './transactions.ts';
+import { Words } from './words.ts';
+
+type Grammar = (words: Words, session: Session, firstWord: string) => PreparedStatement | undefined;
+
+const sessionStatements = new Map<string, Grammar>([
+  ['abort', prepareEnd],
+  ['begin', prepareBegin],
+  ['close', prepareClose],
+  ['commit', prepareEnd],
+  ['deallocate', prepareDeallocate],
+  ['declare', prepareDeclare],
+  ['discard', prepareDiscard],
+  ['end', prepareEnd],
+  ['fetch', prepareFetch],
+  ['move', prepareFetch],
+  ['release', prepareRelease],
+  ['reset', prepareReset],
+  ['rollback', prepareEnd],
+  ['savepoint', prepareSavepoint],
+  ['set', prepareSet],
+  ['show', prepareShow],
+  ['start', prepareBegin],
+]);
+
+/** Prepares one statement, whose first word is given in lower case. Throws TaosError. */
+export function prepare(text: string, firstWord: string, session: Session): PreparedStatement {
+  const grammar = sessionStatements.get(firstWord);
+  if (grammar === undefined) return prepareOrdinary(text, session);
+  const words = new Words(text);
+  words.next();
+  const statement = grammar(words, session, firstWord);
+  if (statement === undefined) return prepareOrdinary(text, session);
+  words.expect(TokenKind.END, 'the end of the statement');
+  return statement;
+}
