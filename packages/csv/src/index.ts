@@ -1,4 +1,5 @@
 export { ImportError } from './import-error.ts';
+export { childTableName } from './load/child-name.ts';
 export { importCsv, previewCsv } from './load/import-csv.ts';
 export type { ImportPreview, ImportSummary } from './load/import-csv.ts';
 export type { TimeSummary } from './load/time-summary.ts';
@@ -10,4 +11,5 @@ export { RFC_4180 } from './read/quote-styles.ts';
 export { RecordReader } from './read/record-reader.ts';
 export { zoneInHeading } from './time/header-hints.ts';
 export { FORMAT_NAMES } from './time/time-reading.ts';
+export { stringLiteral } from './values/converters.ts';
 export { csvField, needsQuotes, singleQuotedField, spreadsheetField } from './write/field.ts';

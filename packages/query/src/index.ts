@@ -22,6 +22,7 @@ export { explainPlan } from './physical/explain.ts';
 export { decodeCounts } from './exec/counting-scan.ts';
 export { compileRe2, type Re2Pattern } from './scalar/re2.ts';
 export { QueryMemory } from './exec/query-memory.ts';
+export { ColumnBuilder } from './column-builder.ts';
 export { stringVector } from './functions/cells.ts';
 export { planSubscription, subscribedTable, wholeRowsFragment } from './plan/plan-subscription.ts';
 export {

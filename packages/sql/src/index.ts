@@ -16,6 +16,7 @@ export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
 export { tablesOf } from './access/tables-of.ts';
 export { sourcePaths, templateParts } from './parser/source.ts';
 export { parseStatement } from './parser/statement.ts';
+export { atSubquery } from './parser/lookahead.ts';
 export { isIdentifier } from './lexer/identifier.ts';
 export { dequoteName } from './lexer/quoted.ts';
 export { printStatement } from './printer/statement.ts';
@@ -28,6 +29,7 @@ export type { InsertContext } from './insert/insert-parser.ts';
 export { isInsertSelect } from './insert/insert-select.ts';
 export { awaitsSelect, namesIn, outlineOf, soleCondition } from './parser/outline.ts';
 export {
+  addDuration,
   convertInserted,
   convertLiteral,
   convertTagLiteral,

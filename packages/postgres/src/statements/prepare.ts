@@ -1,4 +1,6 @@
 import { TokenKind } from '@tdnode/sql';
+import { prepareCopy } from '../copy/copy.ts';
+import { prepareInsert } from '../insert/insert.ts';
 import type { Session } from '../session/session.ts';
 import { prepareClose, prepareDeclare, prepareFetch } from './cursors.ts';
 import { prepareOrdinary } from './ordinary.ts';
@@ -37,6 +39,8 @@ const sessionStatements = new Map<string, Grammar>([
 
 /** Prepares one statement, whose first word is given in lower case. Throws TaosError. */
 export function prepare(text: string, firstWord: string, session: Session): PreparedStatement {
+  if (firstWord === 'insert' || firstWord === 'import') return prepareInsert(text, session);
+  if (firstWord === 'copy') return prepareCopy(text, session);
   const grammar = sessionStatements.get(firstWord);
   if (grammar === undefined) return prepareOrdinary(text, session);
   const words = new Words(text);

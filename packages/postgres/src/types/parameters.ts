@@ -222,7 +222,7 @@ function numericOfBinary(bytes: Buffer): string | undefined {
 }
 
 /** Reads the hex format, `\x00ff`, and the escape format, `a\\\377`. */
-function byteaOfText(value: string): string | undefined {
+export function byteaOfText(value: string): string | undefined {
   if (value.startsWith('\\x')) {
     const hex = value.slice(2).replaceAll(/\s/g, '').toLowerCase();
     return hex.length % 2 === 0 && !/[^\da-f]/.test(hex) ? `\\x${hex}` : undefined;

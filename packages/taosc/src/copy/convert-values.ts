@@ -61,7 +61,7 @@ export function convertValue(
   if (isText && needsNoConversion(source, target)) return Uint8Array.from(value);
   if (!isText && source.type === SqlType.TIMESTAMP && target.type === SqlType.TIMESTAMP)
     return rescaled(BigInt(value), source.precision, target, context.precision);
-  const literal = literalOf(value, source.type, target.type);
+  const literal = literalOfValue(value, source.type, target.type);
   const converted = convertInserted(literal, target, context);
   if (converted.reason !== undefined)
     throw misfit(target, `'${literal.text.slice(0, QUOTED_CHARACTERS)}' (${converted.reason})`);
@@ -92,7 +92,8 @@ export function convertVector(
   return { kind: 'i64', data, unsigned, nullCount: -1 };
 }
 
-function literalOf(
+/** The literal that stands for a value of `type` in a column of type `target`. */
+export function literalOfValue(
   value: NonNullable<TagValue>,
   type: SqlType,
   target: SqlType,

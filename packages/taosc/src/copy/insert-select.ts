@@ -26,10 +26,8 @@ import { refuseView } from '../require-table.ts';
 import { lookUpSelect, type LookedUpSelect } from '../select-metadata.ts';
 import { executeSelect, type SelectEnvironment } from '../select.ts';
 import type { RowWriter } from '../write/tables/row-writer.ts';
-import { ResultMapping } from './result-mapping.ts';
+import { ResultMapping, TABLES_PER_WRITE } from './result-mapping.ts';
 
-/** The maximum number of tables per write, because creating them blocks the mnode's thread. */
-const TABLES_PER_WRITE = 4096;
 /** A batch's memory overhead per column. */
 const COLUMN_OVERHEAD_BYTES = 128;
 

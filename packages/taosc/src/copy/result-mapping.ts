@@ -21,6 +21,8 @@ interface Link {
   readonly target: Column;
 }
 
+/** The maximum number of tables per write, because creating them blocks the mnode's thread. */
+export const TABLES_PER_WRITE = 4096;
 const TABLE_NAME_BYTES = 192;
 
 /** The mapping of one statement. */

@@ -43,21 +43,39 @@ export function checkTimes(
   marginOf?: (row: number) => number,
 ): void {
   const { seconds, nanoseconds } = rows;
-  const { keep, precision } = options;
-  const last = LAST_SECOND[precision];
-  const from = nowMs / 1000 - keep[2] * SECONDS_PER_DAY;
-  const to = nowMs / 1000 + daysAhead(options) * SECONDS_PER_DAY;
+  const limits = new TimeLimits(options, nowMs);
   for (let row = 0; row < rows.rows; row++) {
     const time = seconds[row]! + nanoseconds[row]! * 1e-9;
     const margin = marginOf === undefined ? 0 : marginOf(row);
-    if (time < from + margin) rows.refuse(row, `${EXPIRED}: older than keep ${keep[2]} (days)`);
-    else if (!(time <= to - margin))
-      rows.refuse(
-        row,
-        `a point is more than ${daysAhead(options)} days in the future (database option future)`,
-      );
-    else if (Math.abs(time) > last)
-      rows.refuse(row, `the timestamp is outside the range of precision '${precision}'`);
+    if (!limits.allows(time, margin)) rows.refuse(row, limits.reason(time, margin));
+  }
+}
+
+/** The times, in seconds since 1970, that a database accepts at one moment. */
+export class TimeLimits {
+  readonly #options: DbOptions;
+  readonly #from: number;
+  readonly #to: number;
+  readonly #last: number;
+
+  constructor(options: DbOptions, nowMs: number) {
+    this.#options = options;
+    this.#from = nowMs / 1000 - options.keep[2] * SECONDS_PER_DAY;
+    this.#to = nowMs / 1000 + daysAhead(options) * SECONDS_PER_DAY;
+    this.#last = LAST_SECOND[options.precision];
+  }
+
+  allows(time: number, margin = 0): boolean {
+    return time >= this.#from + margin && time <= this.#to - margin && Math.abs(time) <= this.#last;
+  }
+
+  /** Why `allows` has returned false. */
+  reason(time: number, margin = 0): string {
+    const { keep, precision } = this.#options;
+    if (time < this.#from + margin) return `${EXPIRED}: older than keep ${keep[2]} (days)`;
+    return time <= this.#to - margin
+      ? `the timestamp is outside the range of precision '${precision}'`
+      : `a point is more than ${daysAhead(this.#options)} days in the future (database option future)`;
   }
 }
 

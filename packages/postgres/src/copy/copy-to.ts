@@ -1,0 +1,88 @@
+/** `copy … to stdout`: a query's result, with the values encoded as in any other result. */
+import { SqlType, TaosError, assert, timeZone, type StopSignal } from '@tdnode/common';
+import type { Parameter } from '@tdnode/sql';
+import { reworded } from '../insert/steps.ts';
+import { prepareOrdinary } from '../statements/ordinary.ts';
+import type { CopyOut, CopyPayloads, Rows, StatementHost } from '../statements/statement.ts';
+import { ValueEncoder } from '../types/value-encoder.ts';
+import { NanosecondEncoder } from './nanosecond-encoder.ts';
+import type { CopyTo } from './parse-copy.ts';
+import { RecordWriter } from './record-writer.ts';
+
+/** The bytes that are collected before they are sent. */
+const SEND_BYTES = 64 * 1024;
+
+/** Starts the query. Throws TaosError. */
+export async function copyTo(
+  copy: CopyTo,
+  parameters: readonly Parameter[],
+  host: StatementHost,
+  signal: StopSignal,
+): Promise<CopyOut> {
+  const { columns, precision, batches } = await query(copy, parameters, host, signal);
+  try {
+    const format = copy.format.name === 'binary' ? 'binary' : 'text';
+    const zone = timeZone(host.context(signal).timezone!);
+    const encoders = columns.map((column) =>
+      column.type === SqlType.TIMESTAMP && (column.precision ?? precision) === 'ns'
+        ? new NanosecondEncoder(column, zone, format)
+        : new ValueEncoder(column, precision, zone, format),
+    );
+    const writer = new RecordWriter(
+      copy.format,
+      columns.map(({ name }) => name),
+    );
+    const payloads = encode(batches, encoders, writer, host);
+    return { kind: 'copyOut', columnCount: columns.length, format, payloads };
+  } catch (error) {
+    for await (const _ of batches) break; // ends the query
+    throw error;
+  }
+}
+
+async function query(
+  { query: text, start }: CopyTo,
+  parameters: readonly Parameter[],
+  host: StatementHost,
+  signal: StopSignal,
+): Promise<Rows> {
+  try {
+    const outcome = await prepareOrdinary(text, host).execute(parameters, signal);
+    assert(outcome.kind === 'rows', 'a select returns rows');
+    return outcome.result;
+  } catch (error) {
+    if (!(error instanceof TaosError) || error.position === undefined) throw error;
+    throw reworded(error, (message) => message, start && start + error.position);
+  }
+}
+
+async function* encode(
+  batches: Rows['batches'],
+  encoders: readonly ValueEncoder[],
+  writer: RecordWriter,
+  { account }: StatementHost,
+): AsyncGenerator<CopyPayloads> {
+  const memory = account.claim();
+  let value = Buffer.alloc(0);
+  try {
+    for await (const { columns, rows } of batches) {
+      const bound = Math.max(
+        value.length,
+        ...encoders.map((encoder, i) => encoder.bind(columns[i]!, rows)),
+      );
+      memory.set(Math.max(memory.bytes, bound));
+      if (bound > value.length) value = Buffer.alloc(bound);
+      for (let row = 0; row < rows; row++) {
+        for (let i = 0; i < encoders.length; i++)
+          writer.field(i, value, encoders[i]!.put(value, 0, row));
+        if (writer.length < SEND_BYTES) continue;
+        memory.set(Math.max(memory.bytes, bound + 2 * writer.length));
+        yield writer.take();
+      }
+    }
+    writer.end();
+    yield writer.take();
+  } finally {
+    memory.set(0);
+  }
+}

@@ -1,0 +1,104 @@
+import type { Column, TagValue, TimeZone } from '@tdnode/common';
+import type { RowSet, TableMeta } from '@tdnode/contracts';
+import { ColumnBuilder } from '@tdnode/query';
+import { ResultMapping, TimeLimits } from '@tdnode/taosc';
+import { PostgresError, SqlState } from '../wire/errors.ts';
+import { childNames } from './child-names.ts';
+import { ColumnInput } from './column-input.ts';
+import { TBNAME, type Target } from './target.ts';
+
+/** The session's zone, and the current time. */
+export interface Moment {
+  readonly zone: TimeZone;
+  readonly nowMs: number;
+}
+
+/** Values are held twice while they are grouped by table, and strings in buffers that double. */
+export const VALUE_BYTES = 16;
+const STRING_COPIES = 3;
+/** The objects and the first buffer of a column. */
+const COLUMN_BYTES = 1500;
+
+/** Collects the rows of one table or supertable for the typed write, for both INSERT and COPY. */
+export class RowBuilder {
+  /** Converts the values of each column. */
+  readonly inputs: readonly ColumnInput[];
+  readonly #table: TableMeta;
+  readonly #capacity: number;
+  readonly #mapping: ResultMapping;
+  readonly #derivesNames: boolean;
+  /** Made by the first value, after the caller has charged `byteSize`. */
+  readonly #builders: ColumnBuilder[] = [];
+  #stringBytes = 0;
+
+  /** Throws TaosError if the columns do not identify a row. */
+  constructor(
+    { table, options }: Target,
+    columns: readonly Column[],
+    capacity: number,
+    { zone, nowMs }: Moment,
+  ) {
+    const { precision } = options;
+    const { schema } = table;
+    const context = { zone, precision, nowMs };
+    this.#derivesNames = table.kind === 'stable' && !columns.includes(TBNAME);
+    if (this.#derivesNames && !columns.some((column) => schema.tags.includes(column)))
+      throw new PostgresError(
+        SqlState.notNullViolation,
+        `"${table.name}" is a supertable: list tbname or tags among the columns, to choose each row's child table`,
+      );
+    const all = this.#derivesNames ? [...columns, TBNAME] : columns;
+    const sources = all.map(({ type }) => ({ type, precision }));
+    this.#mapping = new ResultMapping(
+      table,
+      all.map(({ name }) => name),
+      sources,
+      context,
+    );
+    const limits = new TimeLimits(options, nowMs);
+    this.inputs = columns.map(
+      (column) =>
+        new ColumnInput(column, context, column === schema.columns[0] ? limits : undefined),
+    );
+    this.#table = table;
+    this.#capacity = capacity;
+  }
+
+  /** The complete rows. */
+  get rows(): number {
+    return this.#builders[this.inputs.length - 1]?.rows ?? 0;
+  }
+
+  get byteSize(): number {
+    return (
+      this.inputs.length * (COLUMN_BYTES + this.#capacity * VALUE_BYTES) +
+      this.#stringBytes * STRING_COPIES
+    );
+  }
+
+  /** Copies a value that `inputs[index]` has returned. */
+  append(index: number, value: TagValue): void {
+    const builder = (this.#builders[index] ??= new ColumnBuilder(
+      this.#capacity,
+      this.inputs[index]!.column.type,
+    ));
+    if (typeof value === 'number') return builder.appendNumber(value);
+    if (value instanceof Uint8Array) this.#stringBytes += value.length;
+    builder.appendValue(value, 1);
+  }
+
+  /** Returns the rows, of which there must be one. It yields where the caller can pause. */
+  *finish(): Generator<void, RowSet> {
+    const { name, schema, schemaUid } = this.#table;
+    const { rows } = this;
+    const columns = this.#builders.map((builder) => builder.finish());
+    if (this.#derivesNames) {
+      const tags = this.inputs.flatMap(({ column }, i) =>
+        schema.tags.includes(column) ? [{ tag: column, values: columns[i]! }] : [],
+      );
+      columns.push(yield* childNames(name, tags, rows));
+    }
+    // The values were converted for this table, so one that has replaced it must not get them.
+    return { ...this.#mapping.rowSetOf({ rows, columns }), schemaUid };
+  }
+}
