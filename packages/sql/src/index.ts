@@ -10,7 +10,14 @@ export type * from './ast/source.ts';
 export type * from './ast/statement.ts';
 export * from './ast/transfer.ts';
 export type * from './ast/view.ts';
-export { conjunctsOf, expressionsOf, mapParts, partsOf, someExpression } from './ast/map-parts.ts';
+export {
+  conjunctsOf,
+  expressionsOf,
+  mapClauses,
+  mapParts,
+  partsOf,
+  someExpression,
+} from './ast/map-parts.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
 export { tablesOf } from './access/tables-of.ts';

@@ -79,6 +79,7 @@ import { tagsSelect } from './system/show-tags.ts';
 import { isSystemDatabase } from './system/system-databases.ts';
 import { checkNewView, describeView } from './views/view-statements.ts';
 import { CurrentDatabases } from './current-databases.ts';
+import { listViews } from './views/list-views.ts';
 import type { PointOptions } from './write/points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 import { PointWriter, type PointCounts, type PointSettings } from './write/points/point-writer.ts';
@@ -197,6 +198,7 @@ export class Coordinator implements DataService {
       clock: options.clock,
       pool: options.pool,
       plans: new PlanCache(),
+      listViews,
       ...(options.merges === undefined ? {} : { merges: options.merges }),
     };
   }

@@ -66,3 +66,4 @@ export { requireStreamRights } from './rights.ts';
 export { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select.ts';
 export { convertTag } from './write/rows/conversion.ts';
 export { listViews } from './views/list-views.ts';
+export { findCatalogTable } from './system/postgres/pg-catalog.ts';

@@ -39,6 +39,7 @@ import {
 } from './select-metadata.ts';
 import type { SqlResult } from './sql-service.ts';
 import { readListing } from './system/system-databases.ts';
+import type { ListedView } from './system/system-table.ts';
 
 /** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment extends MetadataSource {
@@ -52,6 +53,13 @@ export interface SelectEnvironment extends MetadataSource {
   readonly pool?: ResourcePool | undefined;
   /** The threads that merge large results. Default: merge on this thread. */
   readonly merges?: MergeThreads;
+  /** For system tables, which cannot import it because it plans selects. Default: they list no views. */
+  readonly listViews?: (
+    db: string,
+    session: Session,
+    environment: SelectEnvironment,
+    account: Account,
+  ) => Promise<readonly ListedView[]>;
   /** The plan cache. Without it, every select is planned. */
   readonly plans?: PlanCache;
   /** By vgroup, the minimum version that the serving replica must have applied. */
@@ -242,8 +250,10 @@ async function readEnvironment(
   account: Account,
 ): Promise<ResolvedSelect['planEnvironment']> {
   const { statement } = found;
+  const views = async (db: string): Promise<readonly ListedView[]> =>
+    environment.listViews?.(db, session, environment, account) ?? [];
   const metadata = await readMetadata(found, session.db, environment, (db, name) =>
-    readListing({ db, name }, statement, session, environment, account),
+    readListing({ db, name }, statement, session, { ...environment, views }, account),
   );
   return environmentOver(metadata, session, environment);
 }

@@ -1,25 +1,157 @@
-/** Selects, DDL and TDnode's other statements. */
-import { parseStatement, printStatement } from '@tdnode/sql';
-import type { PreparedStatement, StatementHost } from './statement.ts';
+/** Selects, DDL and TDnode's other statements: each is parsed, translated and passed to the coordinator. */
+import { TaosError, assert, invalidOperation, type StopSignal } from '@tdnode/common';
+import { parseStatement, printStatement, type Parameter, type Statement } from '@tdnode/sql';
+import type { SqlResult } from '@tdnode/taosc';
+import { isArray } from '../translate/joined-arrays.ts';
+import type { TranslationSession } from '../translate/scope.ts';
+import { translateStatement } from '../translate/translate.ts';
+import { publicSchemaOf } from './public-schema.ts';
+import { withShape } from './select-shapes.ts';
+import type { Outcome, PreparedStatement, ResultShape, StatementHost } from './statement.ts';
 
-/** Prepares any statement that the coordinator runs. */
+/** The statements that only the coordinator reads, and that can therefore have parameters. */
+const RUN_AS_TREES: ReadonlySet<Statement['kind']> = new Set([
+  'select',
+  'explain',
+  'delete',
+  'insertSelect',
+]);
+const READS = /^(?:\(|(?:select|with|values|show|desc|describe|explain|use|check|subscribe)\b)/i;
+
+/** A value of each type, for a statement that is only described. */
+const PLACEHOLDERS: { readonly [Type in Parameter['type']]: Parameter } = {
+  null: { type: 'null' },
+  unknown: { type: 'unknown', text: '1' },
+  text: { type: 'text', text: '1' },
+  integer: { type: 'integer', text: '1' },
+  float: { type: 'float', text: '1' },
+  bool: { type: 'bool', text: 't' },
+  timestamp: { type: 'timestamp', text: '2000-01-01' },
+  interval: { type: 'interval', text: '1s' },
+  bytes: { type: 'bytes', text: '\\x' },
+  array: { type: 'array', items: [] },
+};
+
+/** Prepares any statement that the coordinator runs. `text` begins with its first token. */
 export function prepareOrdinary(text: string, host: StatementHost): PreparedStatement {
-  return {
-    isWrite: !/^(?:select|with|values|show|desc|explain|use|\()/i.test(text),
-    async describe(types, signal) {
-      const parameters = types.map(() => ({ type: 'integer', text: '1' }) as const);
-      const statement = parseStatement(text, { postgres: { parameters } });
-      return statement.kind === 'select'
-        ? host.service.describeSelect(statement, text, host.context(signal))
-        : undefined;
-    },
-    async execute(parameters, signal) {
-      const statement = parseStatement(text, { postgres: { parameters } });
-      const context = host.context(signal);
-      const result = await (statement.kind === 'select' || statement.kind === 'insert'
-        ? host.service.executeParsed(statement, text, context)
-        : host.service.execute(Buffer.from(printStatement(statement)), context));
-      return result.kind === 'rows' ? { kind: 'rows', result } : { kind: 'done', tag: 'OK' };
-    },
-  };
+  return new OrdinaryStatement(text, host);
+}
+
+class OrdinaryStatement implements PreparedStatement {
+  readonly isWrite: boolean;
+  readonly #text: string;
+  readonly #host: StatementHost;
+  /** Whether the schema `public` may be named, also by a parameter in a query of the catalog. */
+  readonly #mayNamePublic: boolean;
+
+  constructor(text: string, host: StatementHost) {
+    this.isWrite = !READS.test(text);
+    this.#text = text;
+    this.#host = host;
+    this.#mayNamePublic = /public|pg_|information_schema|reg[cn]/i.test(text);
+  }
+
+  async describe(
+    types: readonly Parameter['type'][],
+    signal: StopSignal,
+  ): Promise<ResultShape | undefined> {
+    const text = this.#text;
+    const written = parseStatement(text, {
+      postgres: { parameters: types.map((type) => PLACEHOLDERS[type]) },
+    });
+    if (this.isWrite || written.kind === 'use') return undefined;
+    const statement = await this.#translate(written, ({ start, end }) =>
+      /\$\d/.test(text.slice(start, end)),
+    );
+    if (statement.kind === 'select') {
+      const { columns, precision } = await this.#host.service.describeSelect(
+        statement,
+        text,
+        this.#host.context(signal),
+      );
+      return withArrays({ columns, precision }, written);
+    }
+    const result = await this.#run(
+      statement.kind === 'explain' ? { ...statement, analyze: false } : statement,
+      signal,
+    );
+    if (result.kind !== 'rows') return undefined;
+    if (Symbol.asyncIterator in result.batches)
+      await result.batches[Symbol.asyncIterator]().return?.();
+    return { columns: result.columns, precision: result.precision };
+  }
+
+  async execute(parameters: readonly Parameter[], signal: StopSignal): Promise<Outcome> {
+    const written = parseStatement(this.#text, { postgres: { parameters } });
+    if (parameters.length > 0 && !RUN_AS_TREES.has(written.kind))
+      throw invalidOperation(
+        'invalid parameters',
+        'only queries, insert and delete take parameters',
+      );
+    const statement = await this.#translate(written);
+    const result = await this.#run(
+      statement.kind === 'select' ? withShape(statement) : statement,
+      signal,
+    );
+    if (result.kind === 'rows') return { kind: 'rows', result: withArrays(result, written) };
+    if (result.db !== undefined) this.#host.database = result.db;
+    return { kind: 'done', tag: tagOf(statement, result.rows) };
+  }
+
+  async #translate(
+    written: Statement,
+    hasPlaceholder?: TranslationSession['hasPlaceholder'],
+  ): Promise<Statement> {
+    const host = this.#host;
+    const publicSchema = this.#mayNamePublic ? await publicSchemaOf(host) : undefined;
+    const settings = (): ReadonlyMap<string, string> => host.settings();
+    return translateStatement(written, {
+      database: host.database,
+      publicSchema,
+      settings,
+      hasPlaceholder,
+    });
+  }
+
+  #run(statement: Statement, signal: StopSignal): Promise<SqlResult> {
+    const { service } = this.#host;
+    const context = this.#host.context(signal);
+    if (RUN_AS_TREES.has(statement.kind))
+      return service.executeParsed(statement, this.#text, context);
+    return service.execute(Buffer.from(printed(statement)), context).catch(withoutPosition);
+  }
+}
+
+function printed(statement: Statement): string {
+  assert(statement.kind !== 'insert', "in PostgreSQL's syntax, insert is parsed with a select");
+  return printStatement(statement);
+}
+
+/** A position in the printed text means nothing to the client. */
+function withoutPosition(error: unknown): never {
+  if (!(error instanceof TaosError) || error.position === undefined) throw error;
+  throw new TaosError(
+    error.code,
+    error.message,
+    error.detail === undefined ? {} : { detail: error.detail },
+  );
+}
+
+/** Marks the columns that are selected as arrays. */
+function withArrays<T extends ResultShape>(shape: T, written: Statement): T {
+  const items = written.kind === 'select' ? written.branches[0]!.items : [];
+  if (items.length !== shape.columns.length || !items.some(({ expression }) => isArray(expression)))
+    return shape;
+  const columns = shape.columns.map((column, i) =>
+    isArray(items[i]!.expression) ? { ...column, arrayOf: 'text' } : column,
+  );
+  return { ...shape, columns };
+}
+
+/** The command tag, such as `CREATE TABLE`. */
+function tagOf(statement: Statement, rows: number): string {
+  if (statement.kind === 'insertSelect') return `INSERT 0 ${rows}`;
+  if (statement.kind === 'delete') return `DELETE ${rows}`;
+  const [, verb, object] = /^(\w+)(?: or replace)?( \w+)?/.exec(printed(statement))!;
+  return (/^(?:create|alter|drop)$/.test(verb!) ? verb! + object! : verb!).toUpperCase();
 }

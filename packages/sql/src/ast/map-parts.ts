@@ -45,15 +45,55 @@ function mapCall(call: Call, of: (part: Expression) => Expression): Call {
   const { args, filter, within, over } = call;
   let mapped: Call = { ...call, args: args.map(of) };
   if (filter !== undefined) mapped = { ...mapped, filter: of(filter) };
-  if (within !== undefined)
-    mapped = {
-      ...mapped,
-      within: within.map((item) => ({ ...item, expression: of(item.expression) })),
-    };
-  if (over === undefined) return mapped;
-  const partitionBy = over.partitionBy.map(of);
-  const orderBy = over.orderBy.map((item) => ({ ...item, expression: of(item.expression) }));
-  return { ...mapped, over: { ...over, partitionBy, orderBy } };
+  if (within !== undefined) mapped = { ...mapped, within: mapItems(within, of) };
+  return over === undefined ? mapped : { ...mapped, over: mapOver(over, of) };
+}
+
+type Mapping = (part: Expression) => Expression;
+
+function mapItems<T extends { readonly expression: Expression }>(
+  items: readonly T[],
+  of: Mapping,
+): T[] {
+  return items.map((item) => ({ ...item, expression: of(item.expression) }));
+}
+
+function mapOver(over: Over, of: Mapping): Over {
+  return { ...over, partitionBy: over.partitionBy.map(of), orderBy: mapItems(over.orderBy, of) };
+}
+
+/** A copy of a select with each expression outside its items and subqueries replaced by `of(expression)`. */
+export function mapClauses(branch: SelectBranch, of: Mapping): SelectBranch {
+  const { where, window, fill, having, distinctOn, range, namedWindows, qualify } = branch;
+  return {
+    ...branch,
+    from: branch.from.map((item) => {
+      const { join } = item;
+      return join
+        ? { ...item, join: { ...join, on: join.on && of(join.on), offsets: join.offsets.map(of) } }
+        : item;
+    }),
+    where: where && of(where),
+    window: window && mapWindow(window, of),
+    fill: fill && { ...fill, values: fill.values.map(of) },
+    groupBy: branch.groupBy.map(of),
+    partitionBy: branch.partitionBy.map(of),
+    having: having && of(having),
+    orderBy: mapItems(branch.orderBy, of),
+    ...(distinctOn && { distinctOn: distinctOn.map(of) }),
+    ...(range && { range: range.map(of) }),
+    ...(namedWindows && {
+      namedWindows: namedWindows.map(({ name, over }) => ({ name, over: mapOver(over, of) })),
+    }),
+    ...(qualify && { qualify: of(qualify) }),
+  };
+}
+
+function mapWindow(window: WindowClause, of: Mapping): WindowClause {
+  if (window.kind === 'state') return { ...window, state: of(window.state) };
+  return window.kind === 'event'
+    ? { ...window, opens: of(window.opens), closes: of(window.closes) }
+    : window;
 }
 
 const NONE: readonly Expression[] = [];

@@ -212,6 +212,8 @@ export interface NumberLiteral extends Span {
   readonly kind: 'number';
   readonly form: 'integer' | 'float' | 'hex' | 'binary';
   readonly text: string;
+  /** It is a parameter, so its type must not depend on its value. */
+  readonly isBound?: true;
 }
 
 /** `'…'` or `"…"`. `value` has doubled quotes and escapes resolved as in TDengine. */

@@ -29,7 +29,7 @@ export function parseDuration(cursor: Cursor): DurationLiteral {
   return { kind: 'duration', amount: integerOf(text.slice(0, -1)), unit, start, end };
 }
 
-/** intervalLiteral ::= 'interval' (STRING | (STRING | INTEGER) unit) */
+/** intervalLiteral ::= 'interval' (STRING | (STRING | INTEGER) unit) — PostgreSQL's other forms are casts */
 export function parseIntervalLiteral(cursor: Cursor): Expression {
   const { start } = cursor;
   const { kind } = cursor.peek();
@@ -41,7 +41,7 @@ export function parseIntervalLiteral(cursor: Cursor): Expression {
     text += cursor.text();
     cursor.next();
   }
-  if (!cursor.postgres) return spelled(cursor, text, start);
+  if (!cursor.postgres || durationOfText(text) !== undefined) return spelled(cursor, text, start);
   const end = cursor.previousEnd;
   const operand: Expression = { kind: 'string', value: text, start, end };
   return { kind: 'cast', operand, type: 'interval', length: undefined, start, end };

@@ -50,6 +50,13 @@ function literalOf(parameter: Parameter, span: Span): Expression {
     return { kind: 'cast', operand, type: CASTS[type], length: undefined, start, end };
   const isWhole = (parts[3] ?? parts[4]) === undefined;
   const form = type === 'integer' && isWhole ? 'integer' : 'float';
-  const number: Expression = { kind: 'number', form, text: parts[2]!, start, end };
+  const number: Expression = {
+    kind: 'number',
+    form,
+    text: form === 'float' && isWhole ? `${parts[2]}.0` : parts[2]!,
+    isBound: true,
+    start,
+    end,
+  };
   return parts[1] === '-' ? { kind: 'unary', op: '-', operand: number, start, end } : number;
 }

@@ -1,14 +1,17 @@
 /** The tables of `information_schema` that standard SQL defines, and that BI programs read. */
 import { hasLength, SqlType, typeName } from '@tdnode/common';
+import type { PlanColumn } from '@tdnode/query';
 import { wantedTables } from './catalog-tables.ts';
 import {
   DB_NAME_BYTES,
   TABLE_NAME_BYTES,
+  databasesOf,
   extended,
   int,
   shown,
   shownPerDatabase,
   text,
+  type ListedView,
   type Row,
   type Scan,
   type SystemTable,
@@ -47,6 +50,8 @@ async function* tablePages(scan: Scan): AsyncGenerator<Iterable<Row>> {
       table_name: row['table_name'] ?? row['name'],
       table_type: 'BASE TABLE',
     }));
+  for await (const { db, name } of wantedViews(scan))
+    yield [{ db_name: db, table_name: name, table_type: 'VIEW' }];
 }
 
 /** The columns of `select *`, which include a supertable's tags. */
@@ -54,13 +59,32 @@ async function* columnPages(scan: Scan): AsyncGenerator<Iterable<Row>> {
   for (const what of ['stables', 'tables'] as const)
     for await (const tables of wantedTables(scan, what))
       for (const { db, name, kind, schema } of tables)
-        yield [...schema.columns, ...(kind === 'stable' ? schema.tags : [])].map((column, i) => ({
-          db_name: db,
-          table_name: name,
-          column_name: column.name,
-          ordinal_position: i + 1,
-          is_nullable: i === 0 ? 'NO' : 'YES',
-          data_type: column.type === SqlType.BINARY ? 'VARCHAR' : typeName(column.type),
-          character_maximum_length: hasLength(column.type) ? column.bytes : null,
-        }));
+        yield columnRows(
+          { db, name },
+          [...schema.columns, ...(kind === 'stable' ? schema.tags : [])],
+          true,
+        );
+  for await (const view of wantedViews(scan)) yield columnRows(view, await view.columns(), false);
+}
+
+function columnRows(
+  { db, name }: { readonly db: string; readonly name: string },
+  columns: readonly PlanColumn[],
+  hasKey: boolean,
+): Row[] {
+  return columns.map((column, i) => ({
+    db_name: db,
+    table_name: name,
+    column_name: column.name,
+    ordinal_position: i + 1,
+    is_nullable: hasKey && i === 0 ? 'NO' : 'YES',
+    data_type: column.type === SqlType.BINARY ? 'VARCHAR' : typeName(column.type),
+    character_maximum_length: hasLength(column.type) ? column.bytes : null,
+  }));
+}
+
+async function* wantedViews(scan: Scan): AsyncGenerator<ListedView & { readonly db: string }> {
+  for (const db of await databasesOf(scan))
+    for (const view of await scan.views(db))
+      if (scan.narrowing.allows('table_name', view.name)) yield { ...view, db };
 }

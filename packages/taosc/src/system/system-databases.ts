@@ -1,5 +1,5 @@
 /**
- * `information_schema` and `performance_schema`. They are virtual: a query's rows are built from
+ * `information_schema`, `performance_schema` and `pg_catalog`. A query's rows are built from
  * what `show` returns to its user. A real database of the same name hides the system database.
  */
 import type { Account } from '@tdnode/common';
@@ -10,10 +10,15 @@ import { afterProgress } from '../partial-failure.ts';
 import { catalogTables } from './catalog-tables.ts';
 import { clusterTables, performanceTables } from './cluster-tables.ts';
 import { Narrowing } from './narrowing.ts';
+import { pgCatalog } from './postgres/pg-catalog.ts';
 import { standardTables } from './standard-tables.ts';
 import type { Cell, Scan, SystemTable } from './system-table.ts';
 
-const DATABASES: ReadonlyMap<string, ReadonlyMap<string, SystemTable>> = new Map([
+const DATABASES: ReadonlyMap<string, ReadonlyMap<string, SystemTable>> = new Map<
+  string,
+  ReadonlyMap<string, SystemTable>
+>([
+  ['pg_catalog', pgCatalog],
   [
     'information_schema',
     new Map(Object.entries({ ...catalogTables, ...clusterTables, ...standardTables })),
@@ -26,7 +31,10 @@ const ROW_BYTES = 32;
 const CELL_BYTES = 12;
 
 /** The dependencies for reading system tables. */
-export interface ListingEnvironment extends Pick<Scan, 'mnode' | 'vnodes' | 'featureLevel'> {
+export interface ListingEnvironment extends Pick<
+  Scan,
+  'mnode' | 'vnodes' | 'views' | 'featureLevel'
+> {
   readonly memoryBudgetBytes: number;
 }
 
@@ -43,7 +51,7 @@ export async function readListing(
   { db, name }: { readonly db: string; readonly name: string },
   statement: SelectStatement,
   session: Session,
-  { mnode, vnodes, featureLevel, memoryBudgetBytes }: ListingEnvironment,
+  { mnode, vnodes, views, featureLevel, memoryBudgetBytes }: ListingEnvironment,
   account: Account,
 ): Promise<Listing | undefined> {
   const table = DATABASES.get(db)?.get(name);
@@ -54,18 +62,15 @@ export async function readListing(
   const needs = (column: string): boolean => used.has(column) || used.has('*');
   const memory = new QueryMemory(memoryBudgetBytes, account);
   const rows: Cell[][] = [];
-  for await (const page of table.pages({
-    mnode,
-    vnodes,
-    featureLevel,
-    session,
-    narrowing,
-    needs,
-  })) {
+  const columns = table.columns.filter(
+    (column, i) => !table.isPruned || i === 0 || needs(column.name),
+  );
+  const scan = { mnode, vnodes, views, featureLevel, session, statement, narrowing, needs };
+  for await (const page of table.pages(scan)) {
     let bytes = 0;
     for (const row of page) {
-      const cells = table.columns.map(({ from }) => row[from] ?? null);
-      if (!table.columns.every((column, i) => narrowing.allows(column.name, cells[i]))) continue;
+      const cells = columns.map(({ from, fallback = null }) => row[from] ?? fallback);
+      if (!columns.every((column, i) => narrowing.allows(column.name, cells[i]))) continue;
       bytes += bytesOf(cells);
       rows.push(cells);
     }
@@ -77,8 +82,10 @@ export async function readListing(
       );
     if (account.isDue()) await account.pause();
   }
-  const columns = table.columns.map(({ from: _from, ...column }) => column);
-  return { columns, rows };
+  return {
+    columns: columns.map(({ from: _from, fallback: _fallback, ...column }) => column),
+    rows,
+  };
 }
 
 function bytesOf(cells: readonly Cell[]): number {

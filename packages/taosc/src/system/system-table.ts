@@ -5,7 +5,7 @@
 import { SqlType, yieldToEventLoop, vectorValue, type Vector } from '@tdnode/common';
 import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
-import { printName } from '@tdnode/sql';
+import { printName, type SelectStatement } from '@tdnode/sql';
 import type { Narrowing } from './narrowing.ts';
 
 /** A value of a system table. Timestamps are milliseconds since 1970. */
@@ -14,12 +14,26 @@ export type Cell = number | string | null;
 /** A row by column names; a column that it lacks is NULL. */
 export type Row = Readonly<Record<string, Cell | undefined>>;
 
+/** A view as catalogs list it. */
+export interface ListedView {
+  readonly name: string;
+  /** Ms since 1970. `create or replace` keeps it. Two views may have the same. */
+  readonly created: number;
+  readonly owner: string;
+  /** The text after `as`. */
+  readonly select: string;
+  /** Plans the view. It has no columns while it is invalid, or the user may not read its tables. */
+  readonly columns: () => Promise<readonly PlanColumn[]>;
+}
+
 /** One read of a table. */
 export interface Scan {
   readonly mnode: MnodeService;
   readonly vnodes: Pick<VnodeService, 'tags'>;
   readonly featureLevel: () => number;
   readonly session: Session;
+  readonly statement: SelectStatement;
+  readonly views: (db: string) => Promise<readonly ListedView[]>;
   readonly narrowing: Narrowing;
   /** Whether the statement may use a column. */
   readonly needs: (column: string) => boolean;
@@ -28,12 +42,16 @@ export interface Scan {
 /** A column. `from` is its key in the source rows. */
 export interface SystemColumn extends PlanColumn {
   readonly from: string;
+  /** Its value in a row that lacks it. Default: NULL. */
+  readonly fallback?: Cell;
 }
 
 /** A system table. Its rows come in pages, which are dropped once they have been filtered. */
 export interface SystemTable {
   readonly columns: readonly SystemColumn[];
-  readonly pages: (scan: Scan) => AsyncIterable<Iterable<Row>>;
+  readonly pages: (scan: Scan) => AsyncIterable<Iterable<Row>> | Iterable<Row>[];
+  /** The planner gets only the first column and those that the statement may use. */
+  readonly isPruned?: true;
 }
 
 /** The width of a column of database names. */
@@ -78,14 +96,19 @@ export async function* shown(
   }
 }
 
+/** The names of the databases that the user may see, and that the query's condition allows. */
+export async function databasesOf(scan: Scan): Promise<string[]> {
+  const names: string[] = [];
+  for await (const rows of shown(scan, 'show databases'))
+    names.push(...rows.map(({ name }) => String(name)));
+  return names.filter((name) => scan.narrowing.allows('db_name', name));
+}
+
 /** `show <db>.<what>` for each wanted database that the user may see. The rows get a `db_name`. */
 export async function* shownPerDatabase(scan: Scan, what: string): AsyncGenerator<Row[]> {
-  for await (const databases of shown(scan, 'show databases'))
-    for (const db of databases.map(({ name }) => String(name))) {
-      if (!scan.narrowing.allows('db_name', db)) continue;
-      for await (const rows of shown(scan, `show ${printName(db)}.${what}`))
-        yield rows.map((row) => Object.assign(row, { db_name: db }));
-    }
+  for (const db of await databasesOf(scan))
+    for await (const rows of shown(scan, `show ${printName(db)}.${what}`))
+      yield rows.map((row) => Object.assign(row, { db_name: db }));
 }
 
 /** Adds or replaces columns in each row of the pages. */

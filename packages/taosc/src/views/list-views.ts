@@ -3,20 +3,8 @@ import type { Session } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
 import { parseView, printName } from '@tdnode/sql';
 import type { SelectEnvironment } from '../select.ts';
-import { shown } from '../system/system-table.ts';
+import { shown, type ListedView } from '../system/system-table.ts';
 import { viewColumns } from './view-columns.ts';
-
-/** A view as catalogs list it. */
-export interface ListedView {
-  readonly name: string;
-  /** Ms since 1970. `create or replace` keeps it. Two views may have the same. */
-  readonly created: number;
-  readonly owner: string;
-  /** The text after `as`. */
-  readonly select: string;
-  /** Plans the view. It has no columns while it is invalid, or the user may not read its tables. */
-  readonly columns: () => Promise<readonly PlanColumn[]>;
-}
 
 /**
  * The views of a database, if the user may read it. A system table must pass the `environment` of

@@ -1,0 +1,39 @@
+/** The names that PostgreSQL gives to select items without an alias. */
+import type { Expression } from '@tdnode/sql';
+
+/** Undefined for an item that needs no alias, or stands for several columns, as `last(*)` does. */
+export function defaultAlias(expression: Expression): string | undefined {
+  if (expression.kind === 'star' || expression.kind === 'column') return undefined;
+  if (expression.kind === 'call' && /^(?:first|last|last_row|interp)$/.test(expression.name)) {
+    const { args } = expression;
+    if (args.length > 1 || args[0]?.kind === 'star') return undefined;
+  }
+  return (
+    nameOf(expression) ??
+    (expression.kind === 'cast'
+      ? expression.type.replace('[]', '')
+      : expression.kind === 'case'
+        ? 'case'
+        : '?column?')
+  );
+}
+
+function nameOf(expression: Expression): string | undefined {
+  switch (expression.kind) {
+    case 'column':
+      return expression.name;
+    case 'call':
+      return /^\w+(?=$|\[)/.exec(expression.name)?.[0];
+    case 'cast':
+      return nameOf(expression.operand);
+    case 'now':
+    case 'exists':
+      return expression.kind;
+    case 'subquery': {
+      const item = expression.select.branches[0]!.items[0]!;
+      return item.alias ?? nameOf(item.expression);
+    }
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,213 @@
+/** Translates selects: their sources, items and clauses. */
+import {
+  allFrom,
+  conjunctsOf,
+  mapClauses,
+  printExpression,
+  selectOfRows,
+  someExpression,
+  type Call,
+  type Expression,
+  type FromItem,
+  type FromTable,
+  type SelectBranch,
+  type SelectItem,
+  type SelectStatement,
+  type Span,
+} from '@tdnode/sql';
+import { findCatalogTable } from '@tdnode/taosc';
+import { arrayOf } from './arrays.ts';
+import { objectName } from './casts.ts';
+import { defaultAlias } from './column-names.ts';
+import { arrayText, isArray } from './joined-arrays.ts';
+import { castTo, joinConditions, literal } from './nodes.ts';
+import { arrayInColumn, type ArrayValue, type Member, type Scope } from './scope.ts';
+import { returnsRows, rowsOf } from './set-functions.ts';
+
+/** A translated node, and its columns whose value is a known array or NULL. */
+interface Translated<T> {
+  readonly node: T;
+  readonly arrays: Member['arrays'];
+}
+
+const NO_ARRAYS: Member['arrays'] = new Map();
+
+/** Translates a select with all that it contains. */
+export function translateSelect(
+  select: SelectStatement,
+  scope: Scope,
+): Translated<SelectStatement> {
+  const branches = select.branches.map((branch) => translateBranch(branch, scope));
+  const { tail } = select;
+  const orderBy = tail?.orderBy.map((key) => ({
+    ...key,
+    expression: scope.translate(key.expression),
+  }));
+  return {
+    node: {
+      ...select,
+      branches: branches.map(({ node }) => node),
+      ...(orderBy && { tail: { orderBy, limit: tail!.limit } }),
+    },
+    arrays: branches.length === 1 ? branches[0]!.arrays : NO_ARRAYS,
+  };
+}
+
+function translateBranch(written: SelectBranch, outer: Scope): Translated<SelectBranch> {
+  const { branch, scope } = withSources(written, outer);
+  const { hasPlaceholder } = scope.session;
+  const described = hasPlaceholder && {
+    where: without(branch.where, hasPlaceholder),
+    having: without(branch.having, hasPlaceholder),
+  };
+  const clauses = mapClauses({ ...branch, ...described }, (part) => scope.translate(part));
+  const isEmpty = hasNoRows(branch);
+  const arrays = new Map<string, ArrayValue>();
+  const items = branch.items.map((item) => {
+    const value = valueOfItem(item.expression, scope);
+    const alias = item.alias ?? defaultAlias(item.expression);
+    const array =
+      value.kind === 'null'
+        ? null
+        : value.kind === 'column'
+          ? arrayInColumn(value, scope)
+          : branch.from.length === 0
+            ? arrayOf(item.expression, scope)
+            : undefined;
+    if (array !== undefined) arrays.set(alias ?? printExpression(value), array);
+    return itemOf(value, alias, item);
+  });
+  const where = isEmpty ? literal(false, branch) : clauses.where;
+  const needsRow =
+    branch.from.length === 0 && (where ?? branch.having ?? branch.groupBy[0]) !== undefined;
+  const from = needsRow ? [sourceOfRows(['_one'], [[literal(1, branch)]], branch)] : clauses.from;
+  return { node: { ...clauses, items, from, where }, arrays };
+}
+
+/** Parameters in conditions do not affect the columns, and a placeholder might not fit them. */
+function without(
+  condition: Expression | undefined,
+  isLeftOut: (part: Expression) => boolean,
+): Expression | undefined {
+  const kept = conjunctsOf(condition).filter((part) => !isLeftOut(part));
+  return kept.length === 0 ? undefined : joinConditions('and', kept);
+}
+
+/** A function among the items that returns rows is refused unless it returns none. */
+function hasNoRows({ items }: SelectBranch): boolean {
+  return items.some(({ expression }) => someExpression(expression, returnsRows));
+}
+
+function valueOfItem(expression: Expression, scope: Scope): Expression {
+  if (isArray(expression)) return arrayText(expression, scope);
+  return asInt4(objectName(expression, scope) ?? scope.translate(expression));
+}
+
+/** Clients such as node-postgres return an int8 as a string. */
+function asInt4(value: Expression): Expression {
+  const number = value.kind === 'unary' && value.op === '-' ? value.operand : value;
+  const isSmall =
+    number.kind === 'number' &&
+    number.form === 'integer' &&
+    !number.isBound &&
+    Number(number.text) < 2 ** 31;
+  return isSmall ? castTo('int', value) : value;
+}
+
+function itemOf(
+  expression: Expression,
+  alias: string | undefined,
+  { start, end }: Span,
+): SelectItem {
+  return { expression, alias, text: printExpression(expression), start, end };
+}
+
+/** A subquery that returns rows of translated values. */
+function sourceOfRows(
+  names: readonly string[],
+  rows: readonly (readonly Expression[])[],
+  span: Span,
+): FromItem {
+  const { start, end } = span;
+  const select = selectOfRows(
+    names,
+    rows.length > 0 ? rows : [names.map(() => literal(null, span))],
+    span,
+  );
+  const limit = rows.length > 0 ? undefined : { limit: 0, offset: 0, start, end };
+  const branches = select.branches.map((branch) => ({
+    ...branch,
+    limit,
+    items: branch.items.map(({ expression, alias }) => itemOf(asInt4(expression), alias, span)),
+  }));
+  return { kind: 'subquery', select: { ...select, branches }, alias: undefined, start, end };
+}
+
+/** Translates the sources, but not their join conditions. `select f(x)` of a function that returns rows gets them as its source. */
+function withSources(
+  branch: SelectBranch,
+  outer: Scope,
+): { readonly branch: SelectBranch; readonly scope: Scope } {
+  const { expression, alias } = branch.items[0]!;
+  if (branch.from.length === 0 && branch.items.length === 1 && returnsRows(expression)) {
+    const call = expression as Call;
+    const values = rowsOf(call, outer);
+    outer.charge(values);
+    const name = call.name === 'pg_get_keywords' ? 'word' : (alias ?? call.name);
+    const { items, from } = allFrom(
+      sourceOfRows(
+        [name],
+        values.map((value) => [value]),
+        call,
+      ),
+    );
+    return { branch: { ...branch, items, from }, scope: outer };
+  }
+  const hasOuterJoin = branch.from.some(
+    ({ join }) => join !== undefined && join.side !== 'inner' && join.side !== 'cross',
+  );
+  let scope = outer;
+  const from = branch.from.map((item) => {
+    const { node, arrays } = translateSource(item, scope);
+    scope = scope.within({
+      alias: item.alias ?? (item.kind === 'table' ? item.name : undefined),
+      isCatalog: node.kind === 'table' && node.db === 'pg_catalog',
+      // Beside an outer join, only NULL is the same in every row.
+      arrays: hasOuterJoin ? new Map([...arrays].filter(([, value]) => value === null)) : arrays,
+    });
+    return node;
+  });
+  return { branch: { ...branch, from }, scope };
+}
+
+function translateSource(item: FromItem, scope: Scope): Translated<FromItem> {
+  if (item.kind === 'table') return translateTable(item, scope);
+  const { node, arrays } = translateSelect(item.select, scope);
+  return {
+    node: { ...item, select: node },
+    arrays: item.columns === undefined ? arrays : NO_ARRAYS,
+  };
+}
+
+function translateTable(table: FromTable, scope: Scope): Translated<FromItem> {
+  const { db, name, alias = name, join } = table;
+  const { session } = scope;
+  if (name === 'pg_settings' && (db ?? 'pg_catalog') === 'pg_catalog') {
+    const rows = Array.from(session.settings(), (row) => row.map((text) => literal(text, table)));
+    scope.charge(rows.flat());
+    return {
+      node: { ...sourceOfRows(['name', 'setting'], rows, table), alias, ...(join && { join }) },
+      arrays: NO_ARRAYS,
+    };
+  }
+  const found = findCatalogTable(db, name);
+  if (found === undefined)
+    return {
+      node: db === 'public' ? { ...table, db: session.publicSchema } : table,
+      arrays: NO_ARRAYS,
+    };
+  return {
+    node: { ...table, db: 'pg_catalog', name: found.name, alias },
+    arrays: new Map(found.arrayColumns.map((column) => [column, null])),
+  };
+}

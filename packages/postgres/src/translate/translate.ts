@@ -1,0 +1,106 @@
+/**
+ * Translates a tree in PostgreSQL's syntax to one of dialect 3, which can be planned, and printed as
+ * text that every dnode reads. Pure.
+ */
+import { invalidOperation } from '@tdnode/common';
+import {
+  parseStatement,
+  printExpression,
+  printStatement,
+  type Expression,
+  type SelectStatement,
+  type Statement,
+} from '@tdnode/sql';
+import { translateNode } from './expressions.ts';
+import type { Member, Scope, TranslationSession } from './scope.ts';
+import { translateSelect } from './selects.ts';
+
+/** Templates, parameters and arrays repeat parts of a statement. This bounds the characters of the result. */
+const MAX_SIZE = 4 * 1024 * 1024;
+/** What a node counts besides its text. */
+const NODE_SIZE = 16;
+
+/** Their texts are constants of this package. */
+const templates = new Map<string, Expression>();
+
+class Translator implements Scope {
+  readonly session: TranslationSession;
+  readonly members: readonly Member[];
+  /** Inside a template, its arguments. */
+  readonly #args: readonly Expression[] | undefined;
+  readonly #budget: { left: number };
+
+  constructor(
+    session: TranslationSession,
+    budget: { left: number },
+    members: readonly Member[] = [],
+    args?: readonly Expression[],
+  ) {
+    this.session = session;
+    this.members = members;
+    this.#budget = budget;
+    this.#args = args;
+  }
+
+  within(member: Member): Scope {
+    return new Translator(this.session, this.#budget, [...this.members, member], this.#args);
+  }
+
+  translate(expression: Expression): Expression {
+    this.#spend(expression.kind === 'string' ? expression.value.length : 0);
+    const isArgument =
+      this.#args !== undefined && expression.kind === 'column' && /^_\d$/.test(expression.name);
+    if (isArgument) {
+      const argument = this.#args[Number(expression.name[1]) - 1]!;
+      this.charge([argument]);
+      return argument;
+    }
+    const node = translateNode(expression, this);
+    if (!('select' in expression)) return node;
+    const select = translateSelect(expression.select, this).node;
+    return { ...(node as typeof expression), select, text: `(${printStatement(select)})` };
+  }
+
+  expand(template: string, args: readonly Expression[]): Expression {
+    if (!templates.has(template)) templates.set(template, parseTemplate(template));
+    const session = { ...this.session, hasPlaceholder: undefined };
+    return new Translator(session, this.#budget, [], args).translate(templates.get(template)!);
+  }
+
+  charge(expressions: readonly Expression[]): void {
+    for (const expression of expressions) this.#spend(printExpression(expression).length);
+  }
+
+  #spend(characters: number): void {
+    this.#budget.left -= NODE_SIZE + characters;
+    if (this.#budget.left < 0)
+      throw invalidOperation(
+        'statement too large',
+        `with its parameters, arrays and functions written out, it exceeds ${MAX_SIZE} characters`,
+      );
+  }
+}
+
+/** Throws TaosError for what has no equivalent. */
+export function translateStatement(statement: Statement, session: TranslationSession): Statement {
+  return translatePart(statement, '', new Translator(session, { left: MAX_SIZE })) as Statement;
+}
+
+/** Finds the selects, conditions and table names of any statement, so that no kind can be forgotten. */
+function translatePart(part: unknown, key: string, scope: Scope): unknown {
+  if (key === 'db' && part === 'public') return scope.session.publicSchema;
+  if (typeof part !== 'object' || part === null) return part;
+  if (Array.isArray(part)) return part.map((item) => translatePart(item, key, scope));
+  if ('branches' in part && 'kind' in part && part.kind === 'select')
+    return translateSelect(part as SelectStatement, scope).node;
+  if ('kind' in part && ['where', 'condition', 'expression'].includes(key))
+    return scope.translate(part as Expression);
+  return Object.fromEntries(
+    Object.entries(part).map(([name, value]) => [name, translatePart(value, name, scope)]),
+  );
+}
+
+function parseTemplate(template: string): Expression {
+  const select = parseStatement(`select ${template}`, { postgres: { parameters: [] } });
+  return (select as SelectStatement).branches[0]!.items[0]!.expression;
+}
