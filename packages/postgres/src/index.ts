@@ -1,1 +1,2 @@
 export type { PreparedStatement } from './statements/statement.ts';
+export { PostgresServer } from './server.ts';

@@ -21,7 +21,7 @@ export { openFilesMax, socketsWithin } from './limits/open-files.ts';
 export { RateLimitedLog } from './limits/rate-limited-log.ts';
 export { ConnectionLimiter } from './limits/connection-limiter.ts';
 export { sendStream } from './server/send-stream.ts';
-export { addressOf, hostOf, loginOf } from './server/client-address.ts';
+export { addressOf, hostOf, isLocalPeer, loginOf } from './server/client-address.ts';
 export { watchLogin } from './server/login-watch.ts';
 export { readBody } from './server/request-body.ts';
 export { RpcServer } from './server/rpc-server.ts';

@@ -32,6 +32,7 @@ import { MemoryGovernor } from './memory-governor.ts';
 import { capsOf, createMerges, createPool, reducedSettings } from './memory-limit.ts';
 import { newMonitor, readinessChecks, startMonitor, watchThreads } from './monitoring.ts';
 import { PasswordReset } from './password-reset/submit.ts';
+import { startPostgres } from './postgres.ts';
 import { openPorts } from './protocols.ts';
 import { startRest, type RestParts } from './rest.ts';
 import { coordinatorSettings } from './serving.ts';
@@ -106,6 +107,7 @@ export async function startServices(
     const parts = { config, httpThreads, dnode, monitor, memory, protocols };
     const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
     const served = { console, service, certificates, work, isReady, progress, transferRuns };
+    const postgres = await startPostgres(config, service, certificates.tls, logger);
     const rest = await startRest({ ...own, ...parts, ...served });
     await openPorts(protocols, config);
     const points = (): number => protocols.counts.points + (rest?.workerPoints() ?? 0);
@@ -115,7 +117,7 @@ export async function startServices(
     const transfers = newTransfers({ config, dnode, service, pool, logger, transferRuns });
     streams = startStreams(config, dnode, { ...own, logger, isOn, progress, service, transfers });
     const alerts = startAlerts(config, dnode, service, logger);
-    const front = [certificates, passwordReset, console, rest, protocols];
+    const front = [certificates, passwordReset, console, rest, postgres, protocols];
     const back = [transfers, alerts, monitor, streams, merges, dnode];
     const stop = (): Promise<void> => closeInOrder([...front, ...back]);
     return { dropped, lost, reloadCertificates: () => certificates.reload(), stop };

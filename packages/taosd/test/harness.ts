@@ -32,6 +32,9 @@ export interface SqlResponse {
 
 export type Settings = Readonly<Record<string, string | number>>;
 
+/** Settings that open `Server.postgresPort`. The shared server has them. */
+export const WITH_POSTGRES: Settings = { postgresHost: '127.0.0.1' };
+
 /** Whether this is `npm run test:full`, which runs more seeds, rows and variants. */
 export const isFull = process.env['TDNODE_FULL'] === '1';
 
@@ -54,6 +57,16 @@ export class Server {
 
   get rest(): string {
     return `http://127.0.0.1:${this.port + 11}`;
+  }
+
+  /** Open if the settings include `WITH_POSTGRES`. */
+  get postgresPort(): number {
+    return this.port + 2;
+  }
+
+  /** The address for a PostgreSQL client. `login` is `user:password`. */
+  postgresUrl(database = 'postgres', login = 'root:taosdata'): string {
+    return `postgresql://${login}@127.0.0.1:${this.postgresPort}/${database}`;
   }
 
   /** Sends one statement and resolves with the JSON response. Rejects if the connection fails. */
@@ -226,6 +239,7 @@ export class Taosd extends Server {
       restfulRowLimit: 100000,
       monitor: 0,
       httpWorkers: process.env['TDNODE_HTTP_WORKERS'] ?? 0,
+      ...('postgresHost' in this.#settings && { postgresPort: this.postgresPort }),
       ...this.#settings,
     };
     const lines = Object.entries(all).map(([name, value]) => `${name} ${value}`);

@@ -1,6 +1,6 @@
 /**
  * Reserves ports for servers under test. A block of 16 covers all ports of one taosd (`serverPort`,
- * +10 and +11, which it may open late). The test itself listens on the last port while the block is
+ * +2, +10 and +11, which it may open late). The test itself listens on the last port while the block is
  * in use, so that no other test process takes it. All blocks lie below the ephemeral range.
  */
 import { createServer, type Server } from 'node:net';
@@ -11,7 +11,7 @@ const BLOCK_SIZE = 16;
 /** Offset of the port that marks a block as reserved. */
 const GUARD = BLOCK_SIZE - 1;
 /** The ports that taosd listens on, relative to `serverPort`. */
-const OFFSETS = [0, 10, 11];
+const OFFSETS = [0, 2, 10, 11];
 const ATTEMPTS = 100;
 
 /** A block of ports that is reserved until `release`. */

@@ -1,7 +1,7 @@
 /** Starts the server of `shared-server.ts` before the first test file (`globalSetup`), and stops it after the last. */
 import { rmSync } from 'node:fs';
 import type { TestProject } from 'vitest/node';
-import { startTaosd } from './harness.ts';
+import { WITH_POSTGRES, startTaosd } from './harness.ts';
 import { openLogFolder } from './logs.ts';
 
 declare module 'vitest' {
@@ -12,7 +12,7 @@ declare module 'vitest' {
 
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const logs = openLogFolder('shared-server');
-  const taosd = await startTaosd({ httpWorkers: 2 });
+  const taosd = await startTaosd({ httpWorkers: 2, ...WITH_POSTGRES });
   project.provide('sharedServer', { port: taosd.port, dir: taosd.dir });
   return async () => {
     await taosd.dispose();

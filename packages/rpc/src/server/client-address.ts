@@ -1,9 +1,11 @@
 /** Client addresses, as logs and listings show them. */
 import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import type { LoginClient } from '@tdnode/contracts';
 
 /** The prefix that a dual-stack socket puts before IPv4 addresses. */
 const MAPPED_IPV4 = '::ffff:';
+const LOOPBACK = /^(::ffff:)?127\.|^::1$/;
 
 /** Returns the peer's IP address; empty if the connection is closed. */
 export function hostOf({
@@ -16,12 +18,18 @@ export function hostOf({
     : remoteAddress;
 }
 
+/** Whether the peer is on this host. */
+export function isLocalPeer({ remoteAddress = '', localAddress }: Socket): boolean {
+  // A local client that connects by host name has the server's own address as its source.
+  return LOOPBACK.test(remoteAddress) || remoteAddress === localAddress;
+}
+
 /** Returns the peer of a request as `ip:port`. */
 export function addressOf({ socket }: Pick<IncomingMessage, 'socket'>): string {
   return `${hostOf(socket)}:${socket.remotePort ?? 0}`;
 }
 
 /** Describes the client of a request for the authentication call. */
-export function loginOf(request: IncomingMessage): LoginClient {
+export function loginOf(request: Pick<IncomingMessage, 'socket'>): LoginClient {
   return { address: addressOf(request), isGone: () => request.socket.destroyed };
 }

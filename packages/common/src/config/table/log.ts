@@ -169,6 +169,11 @@ export const logParameters = {
     'server',
     'With tlsCert and tlsKey, the REST port serves HTTPS. allow: plain HTTP is accepted too. require: plain HTTP is rejected.',
   ),
+  postgresTls: choice(
+    ['allow', 'require'],
+    'server',
+    'With tlsCert and tlsKey, postgresPort offers TLS. allow: logins without it are accepted too. require: they are rejected.',
+  ),
   restDefaultPassword: int8(
     1,
     0,

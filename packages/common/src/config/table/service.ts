@@ -230,6 +230,13 @@ export const serviceParameters = {
     'server',
     'Address on which statsdPort and opentsdbTelnetPort listen. Anyone who can reach it can write.',
   ),
+  postgresPort: uint16(0, 0, 65535, 'server', "TCP port for PostgreSQL's clients; 0: closed."),
+  postgresHost: text(
+    '',
+    128,
+    'server',
+    'Address on which postgresPort listens. Empty: all addresses.',
+  ),
   httpMaxThreads: int32(
     2,
     2,

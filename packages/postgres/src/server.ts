@@ -1,0 +1,166 @@
+import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { createSecureContext, type SecureContext } from 'node:tls';
+import { TaosError, systemClock, type Logger } from '@tdnode/common';
+import {
+  ConnectionLimiter,
+  RateLimitedLog,
+  addressOf,
+  secureContextOptions,
+  type TlsOptions,
+} from '@tdnode/rpc';
+import type { DataService } from '@tdnode/taosc';
+import { Connection } from './connection/connection.ts';
+import { authenticate } from './login/authenticate.ts';
+import { firstDatabase } from './login/database.ts';
+import { LoginChannel } from './login/login-channel.ts';
+import { negotiate, type Startup } from './login/startup.ts';
+import { PostgresError, SqlState, errorFields } from './wire/errors.ts';
+import { MessageWriter } from './wire/message-writer.ts';
+
+/** The address, limits and dependencies of a `PostgresServer`. */
+export interface PostgresOptions {
+  /** 0: any free port. */
+  readonly port: number;
+  /** Undefined: all addresses. */
+  readonly host: string | undefined;
+  readonly maxConnections: number;
+  /** Enables TLS. */
+  readonly certificate: TlsOptions | undefined;
+  readonly isTlsRequired: boolean;
+  /** Time limit from the connection to the end of its login. */
+  readonly loginTimeoutMs?: number;
+  readonly service: DataService;
+  readonly logger: Logger;
+}
+
+const LOGIN_TIMEOUT_MS = 20_000;
+/** Sessions have no idle timeout, so TCP must find the clients that have vanished. */
+const KEEP_ALIVE_MS = 75_000;
+/** How long running statements may continue after `close`. */
+const CLOSE_GRACE_MS = 10_000;
+const INT32_END = 2 ** 31;
+
+/** The listener on `postgresPort`. It logs clients in, and hands each to a `Connection`. */
+export class PostgresServer {
+  readonly #options: PostgresOptions;
+  readonly #server: Server;
+  readonly #limiter: ConnectionLimiter;
+  readonly #log: RateLimitedLog;
+  /** Every open TCP socket, with its session once it has logged in. */
+  readonly #sockets = new Map<Socket, Connection | undefined>();
+  /** The sessions by the process id that their clients were told. */
+  readonly #byPid = new Map<number, { readonly secret: number; readonly session: Connection }>();
+  #tls: SecureContext | undefined;
+
+  constructor(options: PostgresOptions) {
+    this.#options = options;
+    const { maxConnections: max, certificate, logger } = options;
+    this.#log = new RateLimitedLog(logger, 'HTP', systemClock);
+    this.#limiter = new ConnectionLimiter({
+      max,
+      isWorking: (socket) => this.#sockets.get(socket)?.isWorking === true,
+      onFull: (address) =>
+        this.#log.warn('full', `all ${max} PostgreSQL connections are taken, most by ${address}`),
+    });
+    this.#server = createServer(
+      { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS },
+      (socket) => void this.#accept(socket),
+    );
+    if (certificate === undefined) return;
+    const load = (): void => {
+      this.#tls = createSecureContext(secureContextOptions(certificate));
+    };
+    load();
+    const stopFollowing = certificate.onChange?.(load);
+    this.#server.once('close', () => stopFollowing?.());
+  }
+
+  /** Opens the port and resolves with its number. Rejects if it is in use. */
+  async listen(): Promise<number> {
+    const { port, host } = this.#options;
+    await once(this.#server.listen({ port, host }), 'listening');
+    this.#server.on('error', ({ message }) =>
+      this.#log.warn('accept', `a PostgreSQL connection cannot be accepted: ${message}`),
+    );
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** Refuses new connections, lets running statements finish, then closes everything. */
+  async close(): Promise<void> {
+    this.#server.close();
+    for (const [socket, session] of this.#sockets) {
+      if (session === undefined) socket.destroy();
+      else session.end();
+    }
+    const grace = setTimeout(() => {
+      for (const socket of this.#sockets.keys()) socket.destroy();
+    }, CLOSE_GRACE_MS).unref();
+    await this.#limiter.allClosed();
+    clearTimeout(grace);
+  }
+
+  async #accept(socket: Socket): Promise<void> {
+    this.#limiter.enter(socket);
+    if (socket.destroyed) return;
+    const { loginTimeoutMs = LOGIN_TIMEOUT_MS, logger } = this.#options;
+    const timeout = setTimeout(() => socket.destroy(), loginTimeoutMs);
+    this.#sockets.set(socket, undefined);
+    socket.once('close', () => {
+      clearTimeout(timeout);
+      this.#sockets.delete(socket);
+    });
+    const channel = new LoginChannel(socket);
+    try {
+      const request = await negotiate(channel, this.#tls);
+      if (request.kind === 'startup') {
+        await this.#logIn(socket, channel, request);
+        return clearTimeout(timeout);
+      }
+      // Accepted without TLS even if that is required, because most clients cancel in plain text.
+      const target = this.#byPid.get(request.pid);
+      if (target?.secret === request.secret) target.session.cancel();
+    } catch (error) {
+      if (!(error instanceof TaosError))
+        logger.error('HTP', `a PostgreSQL login failed: ${(error as Error).stack}`);
+      channel.socket.write(new MessageWriter().error('FATAL', errorFields(error)).take());
+    }
+    channel.socket.destroySoon();
+  }
+
+  async #logIn(socket: Socket, channel: LoginChannel, startup: Startup): Promise<void> {
+    const { service, logger, isTlsRequired } = this.#options;
+    if (isTlsRequired && !channel.isEncrypted)
+      throw new PostgresError(
+        SqlState.invalidAuthorizationSpecification,
+        'this port requires TLS (postgresTls require): connect with sslmode=verify-full',
+      );
+    const { user } = startup;
+    const { password } = await authenticate(channel, user, service);
+    channel.send('ok');
+    const database = await firstDatabase(service, user, startup.database);
+    if (socket.destroyed || channel.socket.destroyed) return;
+    const key = { pid: this.#unusedPid(), secret: randomInt(-INT32_END, INT32_END) };
+    const session = new Connection(channel.socket, {
+      service,
+      user,
+      password,
+      database,
+      startupParameters: startup.parameters,
+      clientAddress: addressOf(channel),
+      key,
+      unread: channel.release(),
+      logger,
+    });
+    this.#sockets.set(socket, session);
+    this.#byPid.set(key.pid, { secret: key.secret, session });
+    socket.once('close', () => this.#byPid.delete(key.pid));
+  }
+
+  /** Random too, because the protocol's secret has only 32 bits. */
+  #unusedPid(): number {
+    const pid = randomInt(1, INT32_END);
+    return this.#byPid.has(pid) ? this.#unusedPid() : pid;
+  }
+}
