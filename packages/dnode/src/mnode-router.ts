@@ -10,6 +10,9 @@ import {
   type LoginClient,
   type LookedUp,
   type MnodeService,
+  type ScramChallenge,
+  type ScramLogin,
+  type ScramProof,
   type Session,
   type TableMeta,
   type TaggedSupertable,
@@ -109,6 +112,14 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
 
   authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta> {
     return this.#callLeader((service) => service.authenticate(user, password, client));
+  }
+
+  scramChallenge(user: string): Promise<ScramChallenge> {
+    return this.#callLeader((service) => service.scramChallenge(user));
+  }
+
+  authenticateScram(proof: ScramProof, client: LoginClient): Promise<ScramLogin> {
+    return this.#callLeader((service) => service.authenticateScram(proof, client));
   }
 
   peekUser(name: string, password?: string): UserMeta | undefined {

@@ -30,6 +30,9 @@ import {
   type LoginClient,
   type LookedUp,
   type MemberChange,
+  type ScramChallenge,
+  type ScramLogin,
+  type ScramProof,
   type Session,
   type StatusReport,
   type StatusResponse,
@@ -46,6 +49,7 @@ import { VerifiedCredentials } from '@tdnode/rpc';
 import { parseStatement, type Statement } from '@tdnode/sql';
 import type { AlertStore } from './alerts/alert-store.ts';
 import { Logins } from './auth/logins.ts';
+import { challengeFor, checkProof, type ScramContext } from './auth/scram-logins.ts';
 import { isValidToken } from './auth/tokens.ts';
 import { userMetaOf } from './auth/user-meta.ts';
 import { tableMeta, awaitDelivery } from './catalog/tables.ts';
@@ -343,6 +347,22 @@ class LocalMnode implements Mnode {
     if (!isCorrect || known === undefined || users.get(user)?.hash !== known.hash)
       throw wrongLogin(user, 'password');
     return this.user(user);
+  }
+
+  async scramChallenge(user: string): Promise<ScramChallenge> {
+    return challengeFor(this.#scramContext(), user);
+  }
+
+  async authenticateScram(proof: ScramProof, client: LoginClient): Promise<ScramLogin> {
+    const signature = await checkProof(this.#scramContext(), proof, client);
+    if (signature === undefined) throw wrongLogin(proof.user, 'password');
+    return { user: await this.user(proof.user), signature };
+  }
+
+  #scramContext(): ScramContext {
+    this.requireLeader();
+    const root = requireUser(this.#context, ROOT_USER);
+    return { users: this.#context.sdb.state.users, root, logins: this.#logins };
   }
 
   #checkToken(user: UserState | undefined, name: string, token: string): UserMeta {

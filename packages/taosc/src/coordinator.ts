@@ -26,12 +26,16 @@ import type {
   MnodeService,
   RowWrite,
   RowsWritten,
+  ScramChallenge,
+  ScramLogin,
+  ScramProof,
   Session,
   SqlCaller,
   SqlWelcome,
   UserMeta,
   VnodeService,
 } from '@tdnode/contracts';
+import { Level } from '@tdnode/contracts';
 import { PlanCache, QueryMemory } from '@tdnode/query';
 import {
   ParseCache,
@@ -212,10 +216,36 @@ export class Coordinator implements DataService {
     return this.#options.mnode.peekUser?.(user, password) !== undefined;
   }
 
-  async authenticate(user: string, password: string, client: LoginClient): Promise<UserMeta> {
+  isCurrent({ name, passwordId }: UserMeta): boolean {
+    return this.#options.mnode.peekUser?.(name)?.passwordId === passwordId;
+  }
+
+  authenticate(user: string, password: string, client: LoginClient): Promise<UserMeta> {
+    const { mnode } = this.#options;
+    return this.#logIn(user, password, client, () => mnode.authenticate(user, password, client));
+  }
+
+  async scramChallenge(user: string, client: LoginClient): Promise<ScramChallenge | undefined> {
+    const { mnode, featureLevel } = this.#options;
+    if (featureLevel() < Level.declaredCalls) return undefined;
+    return this.#logIn(user, '', client, () => mnode.scramChallenge(user));
+  }
+
+  authenticateScram(proof: ScramProof, client: LoginClient): Promise<ScramLogin> {
+    const { mnode } = this.#options;
+    return this.#logIn(proof.user, '', client, () => mnode.authenticateScram(proof, client));
+  }
+
+  /** Runs a step of a login, and records a refusal. */
+  async #logIn<T>(
+    user: string,
+    password: string,
+    client: LoginClient,
+    step: () => Promise<T>,
+  ): Promise<T> {
     try {
       requireLoginLength(user, password);
-      return await this.#options.mnode.authenticate(user, password, client);
+      return await step();
     } catch (error) {
       if (codeOf(error) === ErrorCode.RPC_AUTH_FAILURE)
         this.#options.audit?.recordRefusedLogin(user, client.address);

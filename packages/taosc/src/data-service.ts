@@ -1,6 +1,16 @@
 /** The coordinator as protocol adapters see it: their only route to data and metadata. */
 import type { Account, SqlDialect } from '@tdnode/common';
-import type { RowWrite, RowsWritten, SqlCaller, SqlWelcome } from '@tdnode/contracts';
+import type {
+  LoginClient,
+  RowWrite,
+  RowsWritten,
+  ScramChallenge,
+  ScramLogin,
+  ScramProof,
+  SqlCaller,
+  SqlWelcome,
+  UserMeta,
+} from '@tdnode/contracts';
 import type { QueryMemory } from '@tdnode/query';
 import type { SelectStatement, Statement } from '@tdnode/sql';
 import type { Catalog } from './catalog.ts';
@@ -31,6 +41,12 @@ export type WriteContext = Pick<RequestContext, 'user'> & Partial<Pick<RequestCo
 
 /** Each call checks the user's rights and throws TaosError. */
 export interface DataService extends SqlService {
+  /** Starts a SCRAM login. Undefined until the cluster has the feature level for it. */
+  scramChallenge(user: string, client: LoginClient): Promise<ScramChallenge | undefined>;
+  /** Like `authenticate`, for the proof that ends a SCRAM login. */
+  authenticateScram(proof: ScramProof, client: LoginClient): Promise<ScramLogin>;
+  /** Whether the user's credentials are known to be unchanged. If false, authenticate again. */
+  isCurrent(user: UserMeta): boolean;
   /** Writes schemaless points, creating and extending tables for them. Valid points are stored even if others are refused. */
   writePoints(
     db: string,

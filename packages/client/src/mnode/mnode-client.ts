@@ -12,6 +12,9 @@ import {
   type LoginClient,
   type LookedUp,
   type MnodeService,
+  type ScramChallenge,
+  type ScramLogin,
+  type ScramProof,
   type Session,
   type TableMeta,
   type TaggedSupertable,
@@ -78,6 +81,17 @@ export class MnodeClient implements MnodeService {
     const found = await this.#finder.call(catalogCalls.authenticate, request);
     this.#users.remember(generation, found, password);
     return found;
+  }
+
+  scramChallenge(user: string): Promise<ScramChallenge> {
+    return this.#finder.call(catalogCalls.scramChallenge, { user });
+  }
+
+  async authenticateScram(proof: ScramProof, { address }: LoginClient): Promise<ScramLogin> {
+    const { generation } = this.#users;
+    const login = await this.#finder.call(catalogCalls.authenticateScram, { proof, address });
+    this.#users.remember(generation, login.user);
+    return login;
   }
 
   peekUser(name: string, password?: string): UserMeta | undefined {

@@ -7,6 +7,7 @@ import {
   list,
   mapped,
   maybe,
+  since,
   string,
   struct,
   transient,
@@ -38,6 +39,8 @@ const user = struct({
   salt: copiedBytes,
   hash: copiedBytes,
   created: f64,
+  /** The same password for SCRAM. Omitted if it was set below this level, or by a bare hash. */
+  verifier: since(Level.declaredCalls, copiedBytes),
   /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
   grants: transient<readonly Grant[]>(),
   tokens: transient<readonly TokenState[]>(),

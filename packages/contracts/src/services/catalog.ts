@@ -7,7 +7,9 @@ import {
   advisory,
   bool,
   count,
+  copiedBytes,
   f64,
+  fixedBytes,
   list,
   maybe,
   oneOf,
@@ -163,6 +165,23 @@ export type CatalogUpdate = TypeOf<typeof catalogUpdate>;
 const taggedSupertable = struct({ name, uid: f64, tagIds: list(count, MAX_TAGS) });
 export type TaggedSupertable = TypeOf<typeof taggedSupertable>;
 
+/** What a client needs to compute its SCRAM proof. */
+const scramChallenge = struct({
+  salt: copiedBytes,
+  iterations: count,
+  /** The user has credentials that SCRAM cannot check: tokens, or a password without a verifier. */
+  needsClearText: bool,
+});
+export type ScramChallenge = TypeOf<typeof scramChallenge>;
+
+/** RFC 5802's AuthMessage and ClientProof. */
+const scramProof = struct({ user: name, authMessage: text(4096), proof: fixedBytes(32) });
+export type ScramProof = TypeOf<typeof scramProof>;
+
+/** An accepted proof's user, and RFC 5802's ServerSignature. */
+const scramLogin = struct({ user: userMeta, signature: fixedBytes(32) });
+export type ScramLogin = TypeOf<typeof scramLogin>;
+
 /** Served by the mnode leader. `MnodeService` documents their semantics. */
 export const catalogCalls = service('mnode', {
   execute: call({
@@ -176,6 +195,18 @@ export const catalogCalls = service('mnode', {
   authenticate: call({
     request: struct({ user: name, password: text(1024), address: text(64) }),
     response: userMeta,
+    isIdempotent: true,
+  }),
+  scramChallenge: call({
+    since: Level.declaredCalls,
+    request: struct({ user: name }),
+    response: scramChallenge,
+    isIdempotent: true,
+  }),
+  authenticateScram: call({
+    since: Level.declaredCalls,
+    request: struct({ proof: scramProof, address: text(64) }),
+    response: scramLogin,
     isIdempotent: true,
   }),
   user: call({ request: struct({ name }), response: userMeta, isIdempotent: true }),

@@ -5,6 +5,9 @@ import type {
   CatalogChange,
   DbMeta,
   LookedUp,
+  ScramChallenge,
+  ScramLogin,
+  ScramProof,
   Session,
   TableMeta,
   TaggedSupertable,
@@ -37,6 +40,10 @@ export interface MnodeService {
    * is omitted for the server's own checks.
    */
   authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta>;
+  /** Starts a SCRAM login, also for an unknown user. Needs feature level `declaredCalls`. */
+  scramChallenge(user: string): Promise<ScramChallenge>;
+  /** Like `authenticate`. The caller ensures that the proof has a new nonce. */
+  authenticateScram(proof: ScramProof, client: LoginClient): Promise<ScramLogin>;
   /** Throws if there is no such user. */
   user(name: string): Promise<UserMeta>;
   /**

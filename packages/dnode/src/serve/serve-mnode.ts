@@ -76,6 +76,9 @@ export function serveMnode(server: CallServer, source: MnodeSource): () => void 
       const client = address === '' ? undefined : { address, isGone: () => signal.aborted };
       return current().authenticate(user, password, client);
     },
+    scramChallenge: ({ user }) => current().scramChallenge(user),
+    authenticateScram: ({ proof, address }, { signal }) =>
+      current().authenticateScram(proof, { address, isGone: () => signal.aborted }),
     user: ({ name }) => current().user(name),
     database: ({ name }) => current().database(name),
     tables: ({ db, names }) => current().tables(db, names),

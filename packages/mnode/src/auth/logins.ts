@@ -1,4 +1,4 @@
-import type { Clock } from '@tdnode/common';
+import { BoundedCache, type Clock } from '@tdnode/common';
 import type { LoginClient } from '@tdnode/contracts';
 import type { VerifiedCredentials } from '@tdnode/rpc';
 import { compareCosts, type Costs, type HashTicket } from './hash-queue.ts';
@@ -8,6 +8,7 @@ import { RecentCosts } from './recent-costs.ts';
 /** How long a wrong password stays cached. */
 const WRONG_MS = 10_000;
 const WRONG_MAX = 1000;
+const PROVED_MAX = 10_000;
 
 /** The user whose password is checked. */
 export interface LoginUser extends PasswordHash {
@@ -39,6 +40,8 @@ export class Logins {
   readonly #pending = new Map<string, PendingCheck>();
   /** Expiry time of each cached wrong attempt. */
   readonly #wrong = new Map<string, number>();
+  /** By user, the `passwordId` for which a correct SCRAM proof has waited for a hash. */
+  readonly #proved = new BoundedCache<string, string>(PROVED_MAX);
 
   constructor(clock: Clock, verified: VerifiedCredentials, verify: Verify = verifyPassword) {
     this.#clock = clock;
@@ -64,6 +67,24 @@ export class Logins {
     const result = this.#verifyAndCache(user, password, this.#ticketFor(user.name, clients));
     this.#pending.set(name, { clients, result });
     return result;
+  }
+
+  /**
+   * Makes a SCRAM proof, which is cheap to check, wait for a hash like a password, so that it is no
+   * faster way to guess. `provedId` is the user's `passwordId` if the proof is correct, and `sample`
+   * is any user's hash. Throws like `isCorrect`.
+   */
+  async throttleProof(
+    user: string,
+    provedId: string | undefined,
+    sample: PasswordHash,
+    client: LoginClient,
+  ): Promise<void> {
+    if (provedId !== undefined) {
+      if (this.#proved.get(user) === provedId) return;
+      this.#proved.set(user, provedId); // at once, so that a pool's connections share one hash
+    }
+    await this.#verify('', sample, this.#ticketFor(user, [client]));
   }
 
   /**

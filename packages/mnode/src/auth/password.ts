@@ -6,6 +6,7 @@
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import { PASSWORD_BYTES_MAX, tokenOwner } from '@tdnode/common';
 import { HashQueue, type HashTicket } from './hash-queue.ts';
+import { isVerifier, verifierOf } from './scram.ts';
 
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
@@ -21,22 +22,26 @@ const WAITING_MAX = 128;
 export interface PasswordHash {
   readonly salt: Uint8Array;
   readonly hash: Uint8Array;
+  /** The same password for SCRAM. */
+  readonly verifier?: Uint8Array | undefined;
 }
 
 /**
  * Formats a hash as `create user` accepts it in place of a password. No password may have
- * this format.
+ * this format. The verifier follows the hash's padding, where earlier releases stop reading.
  */
-export function writeHash({ salt, hash }: PasswordHash): string {
-  return `$scrypt$${Buffer.from(salt).toString('base64')}$${Buffer.from(hash).toString('base64')}`;
+export function writeHash({ salt, hash, verifier }: PasswordHash): string {
+  const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
+  return `$scrypt$${base64(salt)}$${base64(hash)}${verifier ? `:${base64(verifier)}` : ''}`;
 }
 
-/** Parses the output of `writeHash`. Returns undefined for any other string. */
+/** Parses the output of `writeHash`, without its verifier if that is cut. Returns undefined for any other string. */
 export function readHash(text: string): PasswordHash | undefined {
-  const [, salt = '', hash = ''] = /^\$scrypt\$([^$]+)\$([^$]+)$/.exec(text) ?? [];
-  const read = { salt: Buffer.from(salt, 'base64'), hash: Buffer.from(hash, 'base64') };
-  const isValid = read.salt.length === SALT_BYTES && read.hash.length === HASH_BYTES;
-  return isValid ? { salt: new Uint8Array(read.salt), hash: new Uint8Array(read.hash) } : undefined;
+  const parts = /^\$scrypt\$([^$]+)\$([^$:]+)(?::([^$]*))?$/.exec(text);
+  const part = (i: number): Uint8Array => new Uint8Array(Buffer.from(parts?.[i] ?? '', 'base64'));
+  const [salt, hash, verifier] = [part(1), part(2), part(3)];
+  if (salt.length !== SALT_BYTES || hash.length !== HASH_BYTES) return undefined;
+  return isVerifier(verifier) ? { salt, hash, verifier } : { salt, hash };
 }
 
 /** Returns why a text cannot be a new password, or undefined if it can. */
@@ -56,7 +61,8 @@ const TOP_PRIORITY: HashTicket = { costs: () => [-1], isAbandoned: () => false, 
 /** Salts and hashes a new password. */
 export async function hashPassword(password: string): Promise<PasswordHash> {
   const salt = randomBytes(SALT_BYTES);
-  return { salt, hash: await derive(password, salt, TOP_PRIORITY) };
+  const hash = await derive(password, salt, TOP_PRIORITY);
+  return { salt, hash, verifier: await verifierOf(password) };
 }
 
 /**

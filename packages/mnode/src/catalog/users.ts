@@ -7,7 +7,13 @@ import {
   TaosError,
   invalidOperation,
 } from '@tdnode/common';
-import type { AdminResult, SdbRecord, Session, UserState } from '@tdnode/contracts';
+import {
+  Level,
+  type AdminResult,
+  type SdbRecord,
+  type Session,
+  type UserState,
+} from '@tdnode/contracts';
 import {
   isIdentifier,
   type AlterUser,
@@ -15,7 +21,7 @@ import {
   type DropUser,
   type Word,
 } from '@tdnode/sql';
-import { hashPassword, passwordProblem, readHash } from '../auth/password.ts';
+import { hashPassword, passwordProblem, readHash, type PasswordHash } from '../auth/password.ts';
 import {
   commit,
   noRights,
@@ -24,6 +30,7 @@ import {
   stateOf,
   type Context,
 } from '../context.ts';
+import { levelInForce } from '../sdb/state.ts';
 import { handOverStreams } from '../sdb/stream-owners.ts';
 import { done } from './databases.ts';
 import { revokeInDropped } from './revoke-dropped.ts';
@@ -39,8 +46,9 @@ const internalUsers: readonly string[] = ['_root', 'monitor'];
  */
 export async function firstUsers(created: number): Promise<UserState[]> {
   const none = { salt: new Uint8Array(0), hash: new Uint8Array(0) };
+  const { salt, hash } = await hashPassword(DEFAULT_PASSWORD);
   return [
-    { name: ROOT_USER, privilege: 'super', ...(await hashPassword(DEFAULT_PASSWORD)), created },
+    { name: ROOT_USER, privilege: 'super', salt, hash, created },
     ...internalUsers.map((name): UserState => ({ name, privilege: 'writable', ...none, created })),
   ];
 }
@@ -59,12 +67,23 @@ export async function createUser(
   requireNew(context, name);
   const hash = known ?? (await hashPassword(password));
   requireNew(context, name);
-  const user: UserState = { name, privilege: 'writable', ...hash, created: context.clock.now() };
+  const created = context.clock.now();
+  const user = withPassword(context, { name, privilege: 'writable', created }, hash);
   const records: SdbRecord[] = [{ kind: 'putUser', user }];
   const { dialect = 'default' } = statement;
   if (dialect !== 'default') records.push({ kind: 'setUserDialect', user: name, dialect });
   await commit(context, records);
   return done;
+}
+
+/** Replaces a user's hash and verifier together. The verifier is left out below its level. */
+function withPassword(
+  context: Context,
+  { verifier: _old, ...user }: Omit<UserState, 'salt' | 'hash'>,
+  { salt, hash, verifier }: PasswordHash,
+): UserState {
+  const isKept = verifier !== undefined && levelInForce(stateOf(context)) >= Level.declaredCalls;
+  return { ...user, salt, hash, ...(isKept && { verifier }) };
 }
 
 function requireNew(context: Context, name: string): void {
@@ -97,7 +116,7 @@ export async function alterUser(
     const text = known === undefined ? checkedPassword(password) : '';
     requireLoginRight(context, requireUser(context, name), session);
     const hash = known ?? (await hashPassword(text));
-    const user: UserState = { ...requireUser(context, name), ...hash };
+    const user = withPassword(context, requireUser(context, name), hash);
     await commit(context, [{ kind: 'putUser', user }]);
   } else if (privilege !== undefined) {
     const right = privilegeOf(privilege);

@@ -29,10 +29,11 @@ export function showCreateUser(
 
 type Printed = Exclude<Statement, { kind: 'insert' }>;
 
-function statementsOf({ name, privilege, salt, hash, grants, dialect }: UserState): Printed[] {
+function statementsOf(user: UserState): Printed[] {
+  const { name, privilege, grants, dialect } = user;
   const word = (content: string, quoted: boolean) =>
     ({ kind: 'word', text: content, quoted, ...noSpan }) as const;
-  const password = word(writeHash({ salt, hash }), true);
+  const password = word(writeHash(user), true);
   const chosen = dialect === undefined ? {} : { dialect };
   const statements: Printed[] = [{ kind: 'createUser', name, password, ...chosen, ...noSpan }];
   if (grants === undefined) {

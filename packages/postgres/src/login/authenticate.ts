@@ -1,26 +1,79 @@
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { ScramChallenge } from '@tdnode/contracts';
 import { isLocalPeer, loginOf } from '@tdnode/rpc';
 import type { DataService } from '@tdnode/taosc';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import type { LoginChannel } from './login-channel.ts';
+import { askForProof, sendSignature } from './scram.ts';
 
 /** An accepted login. */
 export interface Login {
+  /** The password or token. Empty after SCRAM, which only a password can pass. */
   readonly password: string;
-  /** Rejects with RPC_AUTH_FAILURE once the login is no longer valid. */
-  readonly recheck: () => Promise<unknown>;
+  /**
+   * Returns undefined if the login is known to be still valid. Otherwise checks it again, and
+   * rejects with RPC_AUTH_FAILURE if the password has changed, or the user or token is gone.
+   */
+  readonly recheck: () => Promise<unknown> | undefined;
 }
 
-/** Asks for the user's password and checks it. Throws TaosError. */
+/** Every refusal on an exposed connection has it, so it tells nothing about the user. */
+const ADVICE =
+  '; a token, or a password set before release 0.3, needs TLS or the local host: connect with sslmode=verify-full, or set the password again with alter user';
+
+/**
+ * Checks the client's credentials; throws TaosError. The server must choose the method before it
+ * sees them. It chooses SCRAM, unless the user has credentials that need clear text and the network
+ * cannot read the connection.
+ */
 export async function authenticate(
   channel: LoginChannel,
   user: string,
   service: DataService,
 ): Promise<Login> {
-  if (!channel.isEncrypted && !isLocalPeer(channel.socket))
-    throw new PostgresError(SqlState.invalidAuthorizationSpecification, 'a password needs TLS');
+  const isPrivate = channel.isEncrypted || isLocalPeer(channel.socket);
+  try {
+    const challenge = await service.scramChallenge(user, loginOf(channel));
+    if (isPrivate && (challenge?.needsClearText ?? true))
+      return await withClearText(channel, user, service);
+    if (challenge !== undefined) return await withScram(channel, user, service, challenge);
+  } catch (error) {
+    if (!(error instanceof TaosError && error.code === ErrorCode.RPC_AUTH_FAILURE)) throw error;
+    const message = `password authentication failed for user "${user}"${isPrivate ? '' : ADVICE}`;
+    throw new PostgresError(SqlState.invalidPassword, message, { cause: error });
+  }
+  throw new PostgresError(
+    SqlState.invalidAuthorizationSpecification,
+    'the cluster is not upgraded yet, so a login needs TLS or the local host: connect with sslmode=verify-full, or upgrade all dnodes and check maxFeatureLevel',
+  );
+}
+
+async function withClearText(
+  channel: LoginChannel,
+  user: string,
+  service: DataService,
+): Promise<Login> {
   const client = loginOf(channel);
-  const password = (await channel.ask('password')).string();
-  const recheck = (): Promise<unknown> => service.authenticate(user, password, client);
-  await recheck();
-  return { password, recheck };
+  const body = await channel.ask('password');
+  const password = body.string();
+  body.end();
+  const check = (): Promise<unknown> => service.authenticate(user, password, client);
+  await check();
+  return { password, recheck: () => (service.isKnown?.(user, password) ? undefined : check()) };
+}
+
+async function withScram(
+  channel: LoginChannel,
+  user: string,
+  service: DataService,
+  challenge: ScramChallenge,
+): Promise<Login> {
+  const client = loginOf(channel);
+  const proof = await askForProof(channel, user, challenge);
+  let accepted = await service.authenticateScram(proof, client);
+  sendSignature(channel, accepted.signature);
+  const check = async (): Promise<void> => {
+    accepted = await service.authenticateScram(proof, client);
+  };
+  return { password: '', recheck: () => (service.isCurrent(accepted.user) ? undefined : check()) };
 }
