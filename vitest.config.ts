@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
 /** Tests run from source: each package's `exports` names its `source` first. Real threads and processes run on `dist`. */
-const resolveFromSource = { conditions: ['source', 'node', 'import', 'default'] };
+const resolveFromSource = { conditions: ['source', 'node'] };
 
 /** The words that the build gives to the console's page (scripts/console.mjs), from the same table. */
 const consoleModules = {

@@ -10,6 +10,7 @@ x-tls: &tls
     TAOS_TLS_CERT: /etc/taos/tls/node.pem
     TAOS_TLS_KEY: /etc/taos/tls/node.key
     TAOS_RESTFUL_TLS: require
+    TAOS_POSTGRES_TLS: require
   volumes:
     - ./tls:/etc/taos/tls:ro
 

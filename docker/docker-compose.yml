@@ -22,6 +22,7 @@ x-cluster: &cluster
   # Defaults for new databases: any one container may fail without losing an acknowledged row.
   TAOS_REPLICA: '3'
   TAOS_QUORUM: '2'
+  TAOS_POSTGRES_PORT: '6032'
   TZ: ${TZ:-UTC}
 
 services:
@@ -33,6 +34,7 @@ services:
       TAOS_FQDN: hadoop1
     ports:
       - "127.0.0.1:6030:6030"
+      - "127.0.0.1:6032:6032"
       - "127.0.0.1:6041:6041"
     volumes:
       - data1:/var/lib/taos

@@ -5,7 +5,7 @@
 //   dist/<program>.cjs             one bundle per program
 //   dist/taosd-offline.cjs         taosd's commands for a stopped dnode, so that a server does not hold their code
 //   dist/threads/<thread>.cjs.gz   one per kind of worker thread
-//   dist/lib/<library>.cjs.gz      one per library, and the console; each is loaded when it is first needed
+//   dist/lib/<library>.cjs.gz      one per library, the console, and PostgreSQL's protocol; each is loaded when it is first needed
 //   dist/**/<name>.code            V8's code cache of a program or thread
 //   dist/THIRD-PARTY-NOTICES.txt
 //
@@ -24,6 +24,7 @@ import { setRuntimeFlags } from '../packages/common/dist/launch/launcher.js';
 import { commitOf } from './commit.mjs';
 import { buildConsole } from './console.mjs';
 import { noticesFor } from './notices.mjs';
+import { optionalPackage } from './optional-package.mjs';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..');
 const compiled = (file) => path.join(root, 'packages', file);
@@ -109,6 +110,10 @@ const ownModules = {
 };
 
 const consoleInputs = await buildConsole(root);
+const postgres = await optionalPackage(
+  { name: 'postgres', entry: compiled('postgres/dist/index.js'), exported: 'createPostgresServer' },
+  script,
+);
 const own = await build({
   ...script,
   entryPoints: entries,
@@ -123,7 +128,7 @@ const own = await build({
   banner: {
     js: "'use strict';const importMetaUrl = require('node:url').pathToFileURL(__filename).href;",
   },
-  plugins: [separateLibraries, ownModules],
+  plugins: [postgres.plugin, separateLibraries, ownModules],
 });
 const foreign = await build({
   ...script,
@@ -139,7 +144,8 @@ const launcher = await build({
 
 rmSync(folder, { recursive: true, force: true });
 const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-for (const { path: file, text } of [own, foreign, launcher].flatMap((one) => one.outputFiles)) {
+const results = [own, postgres.library, foreign, launcher];
+for (const { path: file, text } of results.flatMap((one) => one.outputFiles)) {
   mkdirSync(path.dirname(file), { recursive: true });
   const ascii = text.replaceAll(/[\u0080-\uffff]/g, escaped);
   if (isCompressed(path.relative(folder, file))) writeFileSync(`${file}.gz`, gzipSync(ascii));

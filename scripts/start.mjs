@@ -9,8 +9,9 @@ const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..');
 process.chdir(root);
 for (const folder of ['var/data', 'var/log']) mkdirSync(folder, { recursive: true });
 
-const port =
-  /^\s*serverPort\W+(\d+)/im.exec(readFileSync('configs/taos.cfg', 'utf8'))?.[1] ?? '6030';
+const config = readFileSync('configs/taos.cfg', 'utf8');
+const port = /^\s*serverPort\W+(\d+)/im.exec(config)?.[1] ?? '6030';
+const postgresPort = /^postgresPort +([1-9]\d*)/im.exec(config)?.[1];
 const rest = `http://localhost:${Number(port) + 11}`;
 const responds = (path) =>
   fetch(rest + path, { signal: AbortSignal.timeout(2000) }).then(
@@ -19,7 +20,7 @@ const responds = (path) =>
   );
 if (await responds('/')) {
   console.error(
-    `another server answers at ${rest}: stop it, or set serverPort in configs/taos.cfg`,
+    `another server answers at ${rest}: stop it, or set serverPort and postgresPort in configs/taos.cfg`,
   );
   process.exit(1);
 }
@@ -38,4 +39,5 @@ if (taosd.exitCode === null) {
   const credentials = isNew ? 'user root, password taosdata' : 'user root, with your password';
   console.log(`TDnode answers SQL at ${rest}/rest/sql (${credentials}). Try:\n`);
   console.log(`  curl -u root${isNew ? ':taosdata' : ''} -d 'show databases' ${rest}/rest/sql\n`);
+  if (postgresPort !== undefined) console.log(`  psql -h localhost -p ${postgresPort} -U root\n`);
 }

@@ -1,2 +1,2 @@
 export type { PreparedStatement } from './statements/statement.ts';
-export { PostgresServer } from './server.ts';
+export { createPostgresServer, type PostgresOptions, type PostgresServer } from './server.ts';

@@ -8,16 +8,16 @@ import {
   RateLimitedLog,
   addressOf,
   secureContextOptions,
+  watchLogin,
   type TlsOptions,
 } from '@tdnode/rpc';
-import type { DataService } from '@tdnode/taosc';
+import type { DataService, RunningWork } from '@tdnode/taosc';
 import { Connection } from './connection/connection.ts';
 import { authenticate } from './login/authenticate.ts';
 import { firstDatabase } from './login/database.ts';
 import { LoginChannel } from './login/login-channel.ts';
 import { negotiate, type Startup } from './login/startup.ts';
-import { PostgresError, SqlState, errorFields } from './wire/errors.ts';
-import { MessageWriter } from './wire/message-writer.ts';
+import { PostgresError, SqlState } from './wire/errors.ts';
 
 /** The address, limits and dependencies of a `PostgresServer`. */
 export interface PostgresOptions {
@@ -32,6 +32,8 @@ export interface PostgresOptions {
   /** Time limit from the connection to the end of its login. */
   readonly loginTimeoutMs?: number;
   readonly service: DataService;
+  /** The coordinator's list of connections. */
+  readonly work: RunningWork;
   readonly logger: Logger;
 }
 
@@ -41,6 +43,11 @@ const KEEP_ALIVE_MS = 75_000;
 /** How long running statements may continue after `close`. */
 const CLOSE_GRACE_MS = 10_000;
 const INT32_END = 2 ** 31;
+
+/** The package's entry. A bundled server loads the package at this call (scripts/bundle.mjs). */
+export function createPostgresServer(options: PostgresOptions): PostgresServer {
+  return new PostgresServer(options);
+}
 
 /** The listener on `postgresPort`. It logs clients in, and hands each to a `Connection`. */
 export class PostgresServer {
@@ -121,23 +128,23 @@ export class PostgresServer {
       // Accepted without TLS even if that is required, because most clients cancel in plain text.
       const target = this.#byPid.get(request.pid);
       if (target?.secret === request.secret) target.session.cancel();
+      channel.socket.destroySoon();
     } catch (error) {
       if (!(error instanceof TaosError))
         logger.error('HTP', `a PostgreSQL login failed: ${(error as Error).stack}`);
-      channel.socket.write(new MessageWriter().error('FATAL', errorFields(error)).take());
+      channel.refuse(error);
     }
-    channel.socket.destroySoon();
   }
 
   async #logIn(socket: Socket, channel: LoginChannel, startup: Startup): Promise<void> {
-    const { service, logger, isTlsRequired } = this.#options;
+    const { service, work, logger, isTlsRequired } = this.#options;
     if (isTlsRequired && !channel.isEncrypted)
       throw new PostgresError(
         SqlState.invalidAuthorizationSpecification,
         'this port requires TLS (postgresTls require): connect with sslmode=verify-full',
       );
     const { user } = startup;
-    const { password } = await authenticate(channel, user, service);
+    const { password, recheck } = await authenticate(channel, user, service);
     channel.send('ok');
     const database = await firstDatabase(service, user, startup.database);
     if (socket.destroyed || channel.socket.destroyed) return;
@@ -151,11 +158,20 @@ export class PostgresServer {
       clientAddress: addressOf(channel),
       key,
       unread: channel.release(),
+      recheckLogin: recheck,
+      work,
       logger,
     });
     this.#sockets.set(socket, session);
     this.#byPid.set(key.pid, { secret: key.secret, session });
-    socket.once('close', () => this.#byPid.delete(key.pid));
+    const stopWatching = watchLogin(
+      async () => recheck(),
+      (refusal) => channel.refuse(refusal),
+    );
+    socket.once('close', () => {
+      stopWatching();
+      this.#byPid.delete(key.pid);
+    });
   }
 
   /** Random too, because the protocol's secret has only 32 bits. */

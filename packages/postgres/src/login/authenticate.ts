@@ -14,7 +14,7 @@ export interface Login {
    * Returns undefined if the login is known to be still valid. Otherwise checks it again, and
    * rejects with RPC_AUTH_FAILURE if the password has changed, or the user or token is gone.
    */
-  readonly recheck: () => Promise<unknown> | undefined;
+  readonly recheck: () => Promise<void> | undefined;
 }
 
 /** Every refusal on an exposed connection has it, so it tells nothing about the user. */
@@ -57,7 +57,9 @@ async function withClearText(
   const body = await channel.ask('password');
   const password = body.string();
   body.end();
-  const check = (): Promise<unknown> => service.authenticate(user, password, client);
+  const check = async (): Promise<void> => {
+    await service.authenticate(user, password, client);
+  };
   await check();
   return { password, recheck: () => (service.isKnown?.(user, password) ? undefined : check()) };
 }

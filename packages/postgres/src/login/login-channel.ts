@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { TLSSocket, type SecureContext } from 'node:tls';
-import { PostgresError, SqlState, protocolViolation } from '../wire/errors.ts';
+import { PostgresError, SqlState, errorFields, protocolViolation } from '../wire/errors.ts';
 import type { MessageBody } from '../wire/message-body.ts';
 import { MessageReader } from '../wire/message-reader.ts';
 import { MessageWriter } from '../wire/message-writer.ts';
@@ -62,6 +62,12 @@ export class LoginChannel {
   release(): Buffer {
     this.#socket.off('data', this.#onData).resume();
     return this.#reader.takeUnread();
+  }
+
+  /** Sends a fatal error and closes the connection. */
+  refuse(error: unknown): void {
+    this.#socket.write(new MessageWriter().error('FATAL', errorFields(error)).take());
+    this.#socket.destroySoon();
   }
 
   #listen(): void {

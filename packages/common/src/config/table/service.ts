@@ -97,7 +97,7 @@ export const serviceParameters = {
     1,
     100000,
     'server show',
-    'Maximum number of REST connections per dnode, capped at a quarter of the open-file limit. At the limit, a new connection replaces an idle one of the address that has the most, or is rejected.',
+    'Maximum number of REST connections per dnode, capped at a quarter of the open-file limit, and likewise of those on postgresPort, capped at a sixteenth. At the limit, a new connection replaces an idle one of the address that has the most, or is rejected.',
   ),
   minimalLogDirGB: float(
     1,
