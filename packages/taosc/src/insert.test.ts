@@ -96,6 +96,7 @@ class World {
   readonly clock = { now: () => this.#now++, monotonic: () => 0 };
 
   readonly mnode = {
+    execute: () => Promise.reject(new TaosError(866)),
     database: async (name: string) => this.dbs.get(name),
     tables: async (db: string, names: readonly string[]) => {
       this.lookups++;

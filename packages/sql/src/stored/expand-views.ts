@@ -78,7 +78,7 @@ export function expandViews(
     if (isSelect) own = use && { view: use.settings };
     const copy: object = Array.isArray(node)
       ? node.slice()
-      : { ...node, ...own, ...('start' in node && use?.span) };
+      : { ...node, ...own, ...(use && 'start' in node && movedSpan(node as Span, use)) };
     pending.push({ copy: copy as Pending['copy'], use, depth: depth + Number(isSelect) });
     return copy;
   };
@@ -94,6 +94,11 @@ export function parseView(view: StoredText): CreateView {
   const statement = parseStored(view);
   assert(statement.kind === 'createView', 'a view keeps the statement that created it');
   return statement;
+}
+
+/** The length stays, because it tells `order by 1` from a quoted name. */
+function movedSpan({ start, end }: Span, { span }: ViewUse): Span {
+  return { start: span.start, end: span.start + end - start };
 }
 
 function isTable(node: object): node is FromTable {

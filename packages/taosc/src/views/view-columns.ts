@@ -1,11 +1,12 @@
-import { timeZone, type Account } from '@tdnode/common';
+import { ErrorCode, timeZone, type Account } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
 import { printTableName } from '@tdnode/sql';
 import { planInSlices } from '../merge/planning.ts';
+import { codeOf } from '../observe.ts';
 import { parseSelect } from '../parse-select.ts';
 import type { PlacedView } from '../select-metadata.ts';
-import { resolveSelect, type SelectEnvironment } from '../select.ts';
+import { planOnly, resolveSelect, type SelectEnvironment } from '../select.ts';
 
 /**
  * Plans a view, which need not be stored yet, and returns its columns. Throws TaosError if it is
@@ -19,11 +20,17 @@ export async function viewColumns(
 ): Promise<readonly PlanColumn[]> {
   const { db, dialect, timezone } = view;
   const session = { user, db, dialect, timezone, zone: timeZone(timezone) };
+  const describing = { ...environment, described: view };
   const { statement, planEnvironment } = await resolveSelect(
     parseSelect(`select * from ${printTableName(view)}`),
     session,
-    { ...environment, described: view },
+    describing,
     account,
   );
-  return (await planInSlices(statement, planEnvironment, account)).columns;
+  // Few selects need data to be planned, such as one whose `fill` has a subquery as its time bound.
+  const plan = await planInSlices(statement, planEnvironment, account).catch((error: unknown) => {
+    if (codeOf(error) !== ErrorCode.TSC_INVALID_OPERATION) throw error;
+    return planOnly(statement, session, describing, account);
+  });
+  return plan.columns;
 }
