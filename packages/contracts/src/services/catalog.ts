@@ -178,8 +178,8 @@ export type ScramChallenge = TypeOf<typeof scramChallenge>;
 const scramProof = struct({ user: name, authMessage: text(4096), proof: fixedBytes(32) });
 export type ScramProof = TypeOf<typeof scramProof>;
 
-/** An accepted proof's user, and RFC 5802's ServerSignature. */
-const scramLogin = struct({ user: userMeta, signature: fixedBytes(32) });
+/** RFC 5802's ServerSignature, and the user, which has trailing fields and so must be last. */
+const scramLogin = struct({ signature: fixedBytes(32), user: userMeta });
 export type ScramLogin = TypeOf<typeof scramLogin>;
 
 /** Served by the mnode leader. `MnodeService` documents their semantics. */

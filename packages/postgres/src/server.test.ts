@@ -1,0 +1,46 @@
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+import { silentLogger, systemClock } from '@tdnode/common';
+import { RunningWork, type DataService } from '@tdnode/taosc';
+import { expect, onTestFinished, test } from 'vitest';
+import { PostgresServer } from './server.ts';
+
+const host = '127.0.0.1';
+const SSL_REQUEST = Buffer.from('0000000804d2162f', 'hex');
+const NEVER_MS = 2 ** 30;
+
+/** A server for one connection, whose clients never get as far as a login. */
+async function serve(loginTimeoutMs: number) {
+  const server = new PostgresServer({
+    port: 0,
+    host,
+    maxConnections: 1,
+    certificate: undefined,
+    isTlsRequired: false,
+    loginTimeoutMs,
+    service: {} as DataService,
+    work: new RunningWork(systemClock),
+    logger: silentLogger,
+  });
+  const port = await server.listen();
+  onTestFinished(() => server.close());
+  return { server, open: (): Socket => connect(port, host) };
+}
+
+test('a client that does not log in is disconnected', async () => {
+  const { open } = await serve(1);
+  expect(await open().toArray()).toEqual([]);
+});
+
+test('a full port evicts a silent client, refuses others, and closes without waiting', async () => {
+  const { server, open } = await serve(NEVER_MS);
+  const silent = open();
+  await once(silent, 'connect');
+  const evicted = silent.toArray();
+  const talking = open();
+  talking.write(SSL_REQUEST);
+  expect(String(await once(talking, 'data'))).toBe('N');
+  expect(await evicted).toEqual([]);
+  expect(await open().toArray()).toEqual([]);
+  await Promise.all([server.close(), once(talking, 'close')]);
+});
