@@ -12,8 +12,8 @@ export interface Snippet {
   readonly prints: string;
 }
 
-/** The port that the pages use in their examples. */
-const PORT = '6041';
+/** The ports that the pages use in their examples, for REST and for PostgreSQL's protocol. */
+const PORT = /6041|6032/gu;
 const BLOCK = /^```(\w+)\n([^]*?)^```\n(?:\nprints `([^`]+)`)?/gmu;
 
 /** Returns the page's code blocks in the given languages, rewritten to use `port`. */

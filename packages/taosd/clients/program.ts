@@ -8,6 +8,7 @@ import { expect, inject, onTestFinished } from 'vitest';
 import { isResponding, type Server } from '../test/harness.ts';
 import { reservePorts } from '../test/ports.ts';
 import { debianIn } from './downloads.ts';
+import type { Snippet } from './pages.ts';
 
 const execute = promisify(execFile);
 
@@ -16,8 +17,12 @@ export const clients = inject('clients');
 /** The root of the unpacked Debian packages. */
 export const debian = debianIn(clients);
 
+/** Debian's, which finds the installed packages whatever is first on the `PATH`. */
+export const PYTHON = '/usr/bin/python3';
+
 const variables = {
   ...process.env,
+  CLASSPATH: '/usr/share/java/postgresql.jar',
   LD_LIBRARY_PATH: path.join(debian, 'usr/lib/x86_64-linux-gnu'),
   PYTHONPATH: path.join(debian, 'usr/lib/python3/dist-packages'),
 };
@@ -42,6 +47,22 @@ export async function outputOfModule(code: string): Promise<string> {
   const file = path.join(folder('module'), 'program.mjs');
   writeFileSync(file, code);
   return outputOf(process.execPath, [file]);
+}
+
+/** File name and command, by language. */
+export const runners: Readonly<Record<string, readonly [file: string, program: string]>> = {
+  sh: ['snippet.sh', 'sh'],
+  js: ['snippet.mjs', process.execPath],
+  python: ['snippet.py', PYTHON],
+  java: ['Ask.java', 'java'],
+};
+
+/** Runs an example of a page and resolves with its stdout. */
+export function outputOfSnippet({ language, code }: Snippet): Promise<string> {
+  const [name, command] = runners[language]!;
+  const file = path.join(folder('snippet'), name);
+  writeFileSync(file, code);
+  return outputOf(command, [file]);
 }
 
 /** A running program. */
