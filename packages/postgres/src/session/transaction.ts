@@ -47,9 +47,11 @@ export class Transaction {
     this.status = 'T';
   }
 
-  /** Records an error. */
+  /** Records an error, which undoes the settings since the last savepoint. */
   fail(): void {
-    if (this.status === 'T') this.status = 'E';
+    if (this.status !== 'T') return;
+    this.status = 'E';
+    this.#host.current = this.#marks.at(-1)!.settings;
   }
 
   /** Ends the block, also if it throws. Returns the command tag: a failed block cannot commit. */

@@ -2,7 +2,7 @@
  * `declare`, `fetch`, `move` and `close`. A cursor is a portal, and moves only forwards. Each
  * function starts after the first word.
  */
-import type { Batch, StopSignal } from '@tdnode/common';
+import { TaosError, type Batch, type StopSignal } from '@tdnode/common';
 import { TokenKind } from '@tdnode/sql';
 import { Portal, SYNTAX_BYTES, parameterBytes } from '../session/portal.ts';
 import type { Session } from '../session/session.ts';
@@ -25,8 +25,7 @@ export function prepareDeclare(words: Words, session: Session): PreparedStatemen
   const { start } = words;
   words.requireAny('select', 'with', 'values', '(');
   while (words.kind !== TokenKind.END) words.next();
-  // The spaces keep the positions of errors.
-  const source = detached(' '.repeat(start) + words.slice(start, words.previousEnd));
+  const source = detached(words.slice(start, words.previousEnd));
   const prepared = prepareOrdinary(source, session);
   return command(async (parameters, signal) => {
     if (!isHeld) session.transaction.requireBlock('DECLARE CURSOR');
@@ -34,7 +33,12 @@ export function prepareDeclare(words: Words, session: Session): PreparedStatemen
     const bytes =
       source.length * SYNTAX_BYTES + parameterBytes({ type: 'array', items: parameters });
     const portal = session.portals.add(name, bytes, () => new Portal(statement, parameters, []));
-    await step(portal, signal, () => portal.start(session.account));
+    await step(portal, signal, () => portal.start(session.account)).catch((error: unknown) => {
+      // The query's text starts within the statement's.
+      if (error instanceof TaosError && error.position !== undefined)
+        Object.assign(error, { position: start + error.position });
+      throw error;
+    });
     portal.isHeld = isHeld;
     return 'DECLARE CURSOR';
   });

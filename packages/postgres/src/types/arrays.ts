@@ -6,7 +6,6 @@ import { putInt32 } from './integers.ts';
 
 /** An item can take two bytes in a message, and fifty times that in memory. */
 const MAX_ITEMS = 100_000;
-const SPACES = ' \t\n\r\v\f';
 
 /** Returns the items of an array such as `{a,"b c",NULL}`. */
 export function textArrayItems(text: string): (string | null)[] {
@@ -14,7 +13,7 @@ export function textArrayItems(text: string): (string | null)[] {
     new PostgresError(SqlState.invalidTextRepresentation, `malformed array literal: "${text}"`);
   let at = 0;
   const skipSpaces = (): string | undefined => {
-    while (at < text.length && SPACES.includes(text[at]!)) at++;
+    while (isSpace(text.charCodeAt(at))) at++;
     return text[at];
   };
   const readItem = (): string | null => {
@@ -22,9 +21,10 @@ export function textArrayItems(text: string): (string | null)[] {
     const start = at;
     const isQuoted = text[at] === '"';
     let end = isQuoted ? ++at : at;
-    while (at < text.length && !(isQuoted ? '"' : '",{}').includes(text[at]!)) {
-      const isKept = isQuoted || !SPACES.includes(text[at]!);
-      at += text[at] === '\\' ? 2 : 1;
+    for (let c = text[at]; c !== undefined && c !== '"'; c = text[at]) {
+      if (!isQuoted && (c === ',' || c === '{' || c === '}')) break;
+      const isKept = isQuoted || !isSpace(text.charCodeAt(at));
+      at += c === '\\' ? 2 : 1;
       if (isKept) end = at;
     }
     if (end === start) throw malformed();
@@ -82,6 +82,10 @@ export function putBinaryArray(out: Buffer, at: number, text: string, type: Post
     }
   }
   return at;
+}
+
+function isSpace(code: number): boolean {
+  return code === 32 || (code >= 9 && code <= 13);
 }
 
 function checkCount(count: number): void {

@@ -182,10 +182,24 @@ function floatOfText(value: string, name: 'float4' | 'float8'): string | undefin
   if (/^nan$/i.test(word)) return 'NaN';
   if (/^[+-]?inf(?:inity)?$/i.test(word)) return word[0] === '-' ? '-Infinity' : 'Infinity';
   if (!DECIMAL.test(word)) return undefined;
-  const number = name === 'float4' ? Math.fround(Number(word)) : Number(word);
+  const number = name === 'float4' ? nearestSingle(word) : Number(word);
   if (!Number.isFinite(number) || (number === 0 && /^[+-]?[0.]*[1-9]/.test(word)))
     throw outOfRange(value, name);
   return floatText(number);
+}
+
+/** The nearest double can be halfway between two singles although the decimal is not. */
+function nearestSingle(decimal: string): number {
+  const double = Number(decimal);
+  const single = Math.fround(double);
+  const other = 2 * double - single;
+  if (single === double || !Number.isFinite(single) || Math.fround(other) !== other) return single;
+  const digitsOf = (value: string): string =>
+    value.replaceAll(/^[-+0.]+|\.|e.*/gi, '').replace(/(?<!0)0+$/, '');
+  const [given, halfway] = [digitsOf(decimal), digitsOf(double.toExponential(100))];
+  return given !== halfway && given > halfway === Math.abs(other) > Math.abs(single)
+    ? other
+    : single;
 }
 
 /** A 64-bit integer stays exact. Any other number becomes the nearest double, and looks like one. */

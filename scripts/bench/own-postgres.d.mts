@@ -1,0 +1,2 @@
+/** See own-postgres.mjs. */
+export function startPostgres(port: number): Promise<() => Promise<void>>;
