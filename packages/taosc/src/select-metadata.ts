@@ -131,7 +131,7 @@ export async function readMetadata(
       names.forEach((name, i) => tables.set(tableKey(db, name), found.tables[i]));
     }
   }
-  const precision = precisionOf(databases);
+  const precision = databases.length === 0 ? (statement.precision ?? 'ms') : precisionOf(databases);
   const [first] = databases;
   const children = first && first.vgroups.length > 1 ? namedTables(statement) : undefined;
   const named = children && vgroupsOf(await source.mnode.tables(first!.name, children), first!);
@@ -192,12 +192,12 @@ function vgroupsOf(
  * units would be compared and printed wrongly.
  */
 function precisionOf(databases: readonly DbMeta[]): Precision {
-  const first = databases[0];
-  const precision = first?.options.precision ?? 'ms';
+  const first = databases[0]!;
+  const { precision } = first.options;
   const other = databases.find(({ options }) => options.precision !== precision);
   if (other === undefined) return precision;
   throw invalidOperation(
     'tables of different precision',
-    `${first!.name} has precision ${precision}, ${other.name} has ${other.options.precision}: query them separately`,
+    `${first.name} has precision ${precision}, ${other.name} has ${other.options.precision}: query them separately`,
   );
 }

@@ -25,6 +25,10 @@ export function withShape(select: SelectStatement): SelectStatement {
   const has = (test: (part: Expression) => boolean): boolean =>
     expressionsOf(branch).some((one) => someExpression(one, test));
   if (has((part) => 'select' in part)) return select;
+  // Its text would be that of a string literal, which is bound differently.
+  const isUntyped = (part: Expression): boolean => 'isUntyped' in part;
+  if (expressionsOf(branch).some((one) => one !== branch.where && someExpression(one, isUntyped)))
+    return select;
   const literals: Expression[] = [];
   const blanked =
     branch.where &&

@@ -1,10 +1,11 @@
 /** Translates casts. A string literal that is no value of the type is refused, as in PostgreSQL. */
-import { parseTimestamp, timeZone } from '@tdnode/common';
 import { nativeType, type Cast, type Expression, type StringLiteral } from '@tdnode/sql';
+import { timeOfText } from '../types/times.ts';
 import { lookUp } from './functions.ts';
-import { intervalValue } from './intervals.ts';
-import { castTo, literal, refusal, requireText } from './nodes.ts';
+import { intervalText, intervalValue } from './intervals.ts';
+import { castTo, invalidInput, literal } from './nodes.ts';
 import type { Scope } from './scope.ts';
+import { asCondition, asNumber } from './untyped.ts';
 
 /** The types of oids that are written as names. */
 const OBJECT_TYPES: ReadonlySet<string> = new Set([
@@ -13,10 +14,7 @@ const OBJECT_TYPES: ReadonlySet<string> = new Set([
   'regrole',
   'regtype',
 ]);
-const INTEGER = /^\s*[+-]?\d+\s*$/;
-const NUMBER = /^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?\s*$/i;
-const TRUE = /^\s*(?:t|true|y|yes|on|1)\s*$/i;
-const FALSE = /^\s*(?:f|false|n|no|off|0)\s*$/i;
+const INTEGER_BITS = new Map(Object.entries({ tinyint: 8n, smallint: 16n, int: 32n, bigint: 64n }));
 
 /** Translates a cast to anything but an array. */
 export function translateCast(cast: Cast, scope: Scope): Expression {
@@ -28,32 +26,25 @@ export function translateCast(cast: Cast, scope: Scope): Expression {
   return castOf(cast, named ?? scope.translate(cast.operand), scope);
 }
 
-/** The text of a cast to `interval`. */
-export function intervalText({ operand }: Cast, scope: Scope): string | null {
-  if (operand.kind === 'duration') return `${operand.amount}${operand.unit}`;
-  if (operand.kind === 'cast' && operand.type === 'interval') return intervalText(operand, scope);
-  return requireText(scope.translate(operand), 'a cast to interval');
-}
-
 /** Applies a cast to a translated value. */
-export function castOf(cast: Cast, operand: Expression, scope: Scope): Expression {
+export function castOf(cast: Cast, written: Expression, scope: Scope): Expression {
   const type = nativeType(cast.type);
   const { length } = cast;
-  if (OBJECT_TYPES.has(type)) return objectColumn('oid', type, operand, scope);
-  if (type === 'regproc') return scope.expand("replace(_1, 'pg_catalog.', '')", [operand]);
-  if (operand.kind === 'string' && !cast.isTry && !scope.session.hasPlaceholder?.(operand)) {
-    if (!isValueOf(type, operand))
-      throw refusal(`'${operand.value}' is not a valid ${cast.type} value`, operand);
-    if (type === 'bool') return literal(TRUE.test(operand.value), cast);
-    if (type === 'numeric' && INTEGER.test(operand.value)) return wholeNumber(operand);
-  }
+  if (OBJECT_TYPES.has(type)) return objectColumn('oid', type, written, scope);
+  if (type === 'regproc') return scope.expand("replace(_1, 'pg_catalog.', '')", [written]);
+  const isRead =
+    written.kind === 'string' &&
+    !cast.isTry &&
+    !(isTime(type) && scope.session.hasPlaceholder?.(written));
+  const operand = isRead ? valueOf(written, cast.type) : written;
+  if (operand.kind === 'bool' && type === 'bool') return operand;
   if (type === 'numeric')
     return scope.expand(length === undefined ? '_1 + 0' : 'round(_1 + 0, _2)', [
       operand,
       literal(length ?? 0, cast),
     ]);
   if (operand.kind === 'string' && length === undefined) {
-    if (type === 'nchar' || type === 'uuid') return operand;
+    if (type === 'nchar' || type === 'uuid') return literal(operand.value, cast);
     if (type === 'json') return scope.expand('to_json(_1)', [operand]);
   }
   return {
@@ -64,24 +55,26 @@ export function castOf(cast: Cast, operand: Expression, scope: Scope): Expressio
   };
 }
 
-function wholeNumber({ value, start, end }: StringLiteral): Expression {
-  const operand: Expression = {
-    kind: 'number',
-    form: 'integer',
-    text: value.replaceAll(/\D/g, ''),
-    start,
-    end,
-  };
-  return value.includes('-') ? { kind: 'unary', op: '-', operand, start, end } : operand;
+function isTime(type: string): boolean {
+  return type === 'timestamp' || type === 'date';
 }
 
-function isValueOf(type: string, { value }: StringLiteral): boolean {
-  if (type === 'bool') return TRUE.test(value) || FALSE.test(value);
-  if (/^(?:tiny|small|big)?int\b/.test(type)) return INTEGER.test(value);
-  if (type === 'float' || type === 'double' || type === 'numeric') return NUMBER.test(value);
-  if (type === 'timestamp' || type === 'date')
-    return !Number.isNaN(parseTimestamp(value.trim(), 'ms', timeZone('UTC')));
-  return true;
+/** Reads a string as PostgreSQL's type of this name does. */
+function valueOf(string: StringLiteral, name: string): Expression {
+  const type = nativeType(name);
+  if (type === 'bool') return asCondition(string);
+  if (type === 'float' || type === 'double' || type === 'numeric') return asNumber(string);
+  if (isTime(type)) {
+    const text = timeOfText(string.value, name as 'date' | 'timestamp' | 'timestamptz');
+    if (text === undefined) throw invalidInput(string, name);
+    return literal(text, string);
+  }
+  const bits = INTEGER_BITS.get(type);
+  if (bits === undefined) return string;
+  const digits = /^[+-]?(\d{1,19})$/.exec(string.value.trim())?.[1];
+  // The smallest value of each type stands for NULL.
+  if (digits === undefined || BigInt(digits) >= 2n ** (bits - 1n)) throw invalidInput(string, type);
+  return asNumber(string);
 }
 
 /**

@@ -11,11 +11,28 @@ export function defaultAlias(expression: Expression): string | undefined {
   return (
     nameOf(expression) ??
     (expression.kind === 'cast'
-      ? expression.type.replace('[]', '')
+      ? typeName(expression.type.replace('[]', ''))
       : expression.kind === 'case'
         ? 'case'
         : '?column?')
   );
+}
+
+const SHORT_NAMES: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    bigint: 'int8',
+    boolean: 'bool',
+    double: 'float8',
+    float: 'float8',
+    int: 'int4',
+    integer: 'int4',
+    real: 'float4',
+    smallint: 'int2',
+  }),
+);
+
+function typeName(written: string): string {
+  return SHORT_NAMES.get(written) ?? written;
 }
 
 function nameOf(expression: Expression): string | undefined {
@@ -23,6 +40,7 @@ function nameOf(expression: Expression): string | undefined {
     case 'column':
       return expression.name;
     case 'call':
+      if (expression.name === '[]') return nameOf(expression.args[0]!);
       return /^\w+(?=$|\[)/.exec(expression.name)?.[0];
     case 'cast':
       return nameOf(expression.operand);

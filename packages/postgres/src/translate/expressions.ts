@@ -8,13 +8,14 @@ import {
   type Star,
 } from '@tdnode/sql';
 import { translateArrayUse } from './arrays.ts';
-import { intervalText, translateCast } from './casts.ts';
+import { translateCast } from './casts.ts';
 import { translateCall } from './functions.ts';
-import { shiftedBy } from './intervals.ts';
+import { intervalText, isInterval, shiftedBy } from './intervals.ts';
 import { arrayText, arrayToString, isArray } from './joined-arrays.ts';
 import { castTo, literal, refusal } from './nodes.ts';
 import type { Scope } from './scope.ts';
 import { returnsRows, rowsOf } from './set-functions.ts';
+import { asCondition, asNumber, withNumbers } from './untyped.ts';
 
 /** The catalog's columns of schema names. */
 const SCHEMA_COLUMNS: ReadonlySet<string> = new Set([
@@ -22,6 +23,19 @@ const SCHEMA_COLUMNS: ReadonlySet<string> = new Set([
   'schema_name',
   'schemaname',
   'table_schema',
+]);
+
+const ARITHMETIC: ReadonlySet<string> = new Set([
+  '+',
+  '-',
+  '*',
+  '/',
+  '%',
+  '^',
+  '&',
+  '|',
+  '<<',
+  '>>',
 ]);
 
 /** Translates an expression and, through the scope, its parts. */
@@ -33,7 +47,14 @@ export function translateNode(expression: Expression, scope: Scope): Expression 
     );
   switch (expression.kind) {
     case 'string':
-      return literal(expression.value, expression);
+      return { ...expression, isValue: true };
+    case 'unary': {
+      const operand = scope.translate(expression.operand);
+      return {
+        ...expression,
+        operand: expression.op === 'not' ? asCondition(operand) : asNumber(operand),
+      };
+    }
     case 'column':
     case 'star':
       return withSchema(expression, scope);
@@ -81,22 +102,18 @@ function translateAnyCall(call: Call, scope: Scope): Expression {
   }
   return (
     translateArrayUse(call, scope) ??
-    translateCall(mapParts(call, (part) => scope.translate(part)) as Call, scope)
+    translateCall(withNumbers(mapParts(call, (part) => scope.translate(part)) as Call), scope)
   );
 }
 
 function translateBinary(expression: Binary, scope: Scope): Expression {
   const { op, right: written, start, end } = expression;
-  const left = scope.translate(expression.left);
-  if ((op === '+' || op === '-') && written.kind === 'cast' && written.type === 'interval') {
-    const text = intervalText(written, scope);
-    const isUnknown =
-      text === null || (left.kind === 'string' && scope.session.hasPlaceholder?.(left));
-    return isUnknown
-      ? castTo('timestamp', literal(null, left))
-      : shiftedBy(left, op, text, written);
-  }
-  const right = comparedWith(left, written, scope);
+  if ((op === '+' || op === '-') && isInterval(written))
+    return translateShift(expression.left, op, written, scope);
+  const convert =
+    op === 'and' || op === 'or' ? asCondition : ARITHMETIC.has(op) ? asNumber : unchanged;
+  const left = convert(scope.translate(expression.left));
+  const right = convert(comparedWith(left, written, scope));
   if (op === '^') return { kind: 'call', name: 'power', args: [left, right], start, end };
   if (op !== 'like' && op !== 'ilike') return { kind: 'binary', op, left, right, start, end };
   if (right.kind === 'null') return castTo('bool', right);
@@ -113,4 +130,22 @@ function comparedWith(operand: Expression, other: Expression, scope: Scope): Exp
   if (publicSchema === undefined || member?.isCatalog !== true) return value;
   if (value.value === '^(public)$') return literal(`^\\Q${publicSchema}\\E$`, value);
   return value.value === 'public' ? literal(publicSchema, value) : value;
+}
+
+function unchanged(expression: Expression): Expression {
+  return expression;
+}
+
+function translateShift(
+  time: Expression,
+  op: '+' | '-',
+  interval: Expression,
+  scope: Scope,
+): Expression {
+  const text = intervalText(interval, scope);
+  const isUnknown =
+    text === null || (time.kind === 'string' && scope.session.hasPlaceholder?.(time));
+  return isUnknown
+    ? castTo('timestamp', literal(null, time))
+    : shiftedBy(scope.translate(time), op, text, interval);
 }

@@ -1,6 +1,6 @@
 /** PostgreSQL's functions and operators, as expressions over TDnode's functions and the catalog. */
 import { POSTGRES_RESERVED, type Call, type Expression } from '@tdnode/sql';
-import { binary, castTo, literal, refusal, requireText } from './nodes.ts';
+import { binary, castTo, literal, literalText, refusal, requireText } from './nodes.ts';
 import type { Scope } from './scope.ts';
 
 /**
@@ -32,6 +32,7 @@ const TEMPLATES: ReadonlyMap<string, readonly [least: number, most: number, temp
       current_role: [0, 0, 'current_user()'],
       current_schema: [0, 0, 'database()'],
       date_bin: [3, 3, 'time_bucket(_1, _2, _3)'],
+      extract: [2, 2, 'date_part(_1, _2)'],
       format_type: [2, 2, `${lookUp('_sql_name', 'pg_type')} || ${MODIFIER}`],
       localtimestamp: [0, 0, 'now()'],
       obj_description: [1, 2, lookUp('description', 'pg_description', 'objoid')],
@@ -106,6 +107,11 @@ export function translateCall(call: Call, scope: Scope): Expression {
     return literal(null, call);
   if (name === 'current_setting') return currentSetting(call, scope);
   if (name === '~' || name === '~*') return regexTest(call);
+  if (
+    name === 'has_database_privilege' &&
+    literalText(args[1] ?? call)?.toLowerCase() === 'connect'
+  )
+    return scope.expand('_1 in (select datname from pg_catalog.pg_database)', args);
   if (name === 'btrim') return { ...call, name: 'trim' };
   const isUnitUnknown =
     /^date_(?:part|trunc)$|^time_bucket$/.test(name) &&

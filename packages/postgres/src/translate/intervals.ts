@@ -1,6 +1,7 @@
 /** Translates PostgreSQL's intervals to durations. */
 import { durationOfText, type DurationLiteral, type Expression, type Span } from '@tdnode/sql';
-import { binary, refusal } from './nodes.ts';
+import { binary, invalidInput, requireText } from './nodes.ts';
+import type { Scope } from './scope.ts';
 
 /** One term of an interval. */
 interface Term {
@@ -11,10 +12,25 @@ interface Term {
 const MAX_LENGTH = 128;
 const TERM = /\s*([+-]?)(?:(\d+):(\d\d?)(?::([\d.]+))?|([\d.]+)\s*([a-z]*))\s*/giy;
 
+/** Whether an untranslated expression is a duration or a cast to `interval`. */
+export function isInterval(expression: Expression): boolean {
+  return (
+    expression.kind === 'duration' || (expression.kind === 'cast' && expression.type === 'interval')
+  );
+}
+
+/** The text of such an expression. */
+export function intervalText(interval: Expression, scope: Scope): string | null {
+  if (interval.kind === 'duration') return `${interval.amount}${interval.unit}`;
+  if (interval.kind === 'cast' && isInterval(interval))
+    return intervalText(interval.operand, scope);
+  return requireText(scope.translate(interval), 'a cast to interval');
+}
+
 /** Reads such as `1 mon -2 days 03:04:05.6`. Adjacent terms are added if one unit can hold their sum. */
 function termsOf(text: string, { start, end }: Span): Term[] {
   const invalid = (): Error =>
-    refusal(`'${text}' is not an interval such as '1 day 02:30'`, { start, end });
+    invalidInput({ value: text, start }, "interval, such as '1 day 02:30'");
   const parts = text.length > MAX_LENGTH ? [] : [...text.matchAll(TERM)];
   if (parts.length === 0 || parts.map(([all]) => all).join('') !== text) throw invalid();
   const terms: Term[] = [];

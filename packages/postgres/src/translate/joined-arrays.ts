@@ -89,7 +89,7 @@ function aggregated(query: Subquery, aggregate: Aggregate): Expression {
   const isItem = (key: Expression): boolean =>
     key.kind === 'column' &&
     key.table === undefined &&
-    (key.name === '1' || key.name === item!.alias);
+    ((key.isPosition === true && key.name === '1') || key.name === item!.alias);
   const within = branch.orderBy.map((key) =>
     isItem(key.expression) ? { ...key, expression: item!.expression } : key,
   );

@@ -1,6 +1,6 @@
 /** Builds and reads the nodes of translated trees. A new node has the span of the one that it replaces. */
-import { TaosError, invalidOperation } from '@tdnode/common';
-import type { BinaryOperator, Expression, Span } from '@tdnode/sql';
+import type { BinaryOperator, Expression, Span, StringLiteral } from '@tdnode/sql';
+import { PostgresError, SqlState } from '../wire/errors.ts';
 
 /** The literal of a string, an integer, a boolean or NULL. */
 export function literal(value: string | number | boolean | null, { start, end }: Span): Expression {
@@ -79,7 +79,18 @@ export function requireInteger(argument: Expression, what: string): number | nul
 }
 
 /** The error for an expression that cannot be translated. */
-export function refusal(detail: string, { start }: Span): TaosError {
-  const { code, message } = invalidOperation('invalid expression');
-  return new TaosError(code, message, { detail, position: start });
+export function refusal(message: string, { start }: Span): PostgresError {
+  return new PostgresError(SqlState.featureNotSupported, message, { position: start });
+}
+
+/** The error for a string that is no value of its type. */
+export function invalidInput(
+  { value, start }: Pick<StringLiteral, 'value' | 'start'>,
+  type: string,
+): PostgresError {
+  return new PostgresError(
+    SqlState.invalidTextRepresentation,
+    `'${value}' is not a valid ${type}`,
+    { position: start },
+  );
 }

@@ -23,27 +23,34 @@ const NODE_SIZE = 16;
 /** Their texts are constants of this package. */
 const templates = new Map<string, Expression>();
 
+/** What has been found in the whole statement so far. */
+interface Totals {
+  size: number;
+  /** Whether a time would lose digits in milliseconds. */
+  hasMicroseconds: boolean;
+}
+
 class Translator implements Scope {
   readonly session: TranslationSession;
   readonly members: readonly Member[];
   /** Inside a template, its arguments. */
   readonly #args: readonly Expression[] | undefined;
-  readonly #budget: { left: number };
+  readonly #totals: Totals;
 
   constructor(
     session: TranslationSession,
-    budget: { left: number },
+    totals: Totals,
     members: readonly Member[] = [],
     args?: readonly Expression[],
   ) {
     this.session = session;
     this.members = members;
-    this.#budget = budget;
+    this.#totals = totals;
     this.#args = args;
   }
 
   within(member: Member): Scope {
-    return new Translator(this.session, this.#budget, [...this.members, member], this.#args);
+    return new Translator(this.session, this.#totals, [...this.members, member], this.#args);
   }
 
   translate(expression: Expression): Expression {
@@ -56,6 +63,8 @@ class Translator implements Scope {
       return argument;
     }
     const node = translateNode(expression, this);
+    if (node.kind === 'cast' && node.type === 'timestamp' && node.operand.kind === 'string')
+      this.#totals.hasMicroseconds ||= /\.\d{3,5}[1-9]/.test(node.operand.value);
     if (!('select' in expression)) return node;
     const select = translateSelect(expression.select, this).node;
     return { ...(node as typeof expression), select, text: `(${printStatement(select)})` };
@@ -64,7 +73,7 @@ class Translator implements Scope {
   expand(template: string, args: readonly Expression[]): Expression {
     if (!templates.has(template)) templates.set(template, parseTemplate(template));
     const session = { ...this.session, hasPlaceholder: undefined };
-    return new Translator(session, this.#budget, [], args).translate(templates.get(template)!);
+    return new Translator(session, this.#totals, [], args).translate(templates.get(template)!);
   }
 
   charge(expressions: readonly Expression[]): void {
@@ -72,8 +81,8 @@ class Translator implements Scope {
   }
 
   #spend(characters: number): void {
-    this.#budget.left -= NODE_SIZE + characters;
-    if (this.#budget.left < 0)
+    this.#totals.size += NODE_SIZE + characters;
+    if (this.#totals.size > MAX_SIZE)
       throw invalidOperation(
         'statement too large',
         `with its parameters, arrays and functions written out, it exceeds ${MAX_SIZE} characters`,
@@ -83,7 +92,11 @@ class Translator implements Scope {
 
 /** Throws TaosError for what has no equivalent. */
 export function translateStatement(statement: Statement, session: TranslationSession): Statement {
-  return translatePart(statement, '', new Translator(session, { left: MAX_SIZE })) as Statement;
+  const totals = { size: 0, hasMicroseconds: false };
+  const translated = translatePart(statement, '', new Translator(session, totals)) as Statement;
+  return translated.kind === 'select' && totals.hasMicroseconds
+    ? { ...translated, precision: 'us' }
+    : translated;
 }
 
 /** Finds the selects, conditions and table names of any statement, so that no kind can be forgotten. */

@@ -7,7 +7,7 @@ import type { Expression } from '@tdnode/sql';
 import type { Constant, Expr } from '../logical/expr.ts';
 import { varbinaryLiteral } from '../scalar/cast.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
-import { BIGINT, BOOL, DOUBLE, TIMESTAMP } from '../scalar/value-types.ts';
+import { BIGINT, BOOL, DOUBLE, TIMESTAMP, isNullLiteral } from '../scalar/value-types.ts';
 import { foldNumber, hasFraction } from './constant.ts';
 import type { BindContext } from './context.ts';
 import { refuseBareDate, timeTicks } from './time-value.ts';
@@ -112,6 +112,22 @@ export function constantBeside(
   if (type === SqlType.FLOAT) return exprs.constant(Math.fround(Number(number)), DOUBLE);
   if (family === 'float') return exprs.constant(Number(number), DOUBLE);
   return text === undefined ? constant : exprs.constant(number, typeOfNumber(number));
+}
+
+/** Gives the parameters without a type that of the first other value. */
+export function asAlternatives(
+  values: readonly Expr[],
+  written: readonly (Expression | undefined)[],
+  context: BindContext,
+): readonly Expr[] {
+  const isUntyped = (i: number): boolean =>
+    written[i]?.kind === 'string' && written[i].isUntyped === true;
+  const typed = values.find((value, i) => !isUntyped(i) && !isNullLiteral(value));
+  return values.map((value, i) =>
+    typed && isUntyped(i) && value.kind === 'constant'
+      ? constantBeside(value, typed, context)
+      : value,
+  );
 }
 
 /** A string constant as the VARBINARY value that it spells. Throws TaosError for any other constant. */

@@ -33,6 +33,7 @@ import { literalText } from '../scalar/literals.ts';
 import { findScalar } from '../scalar/table.ts';
 import { BIGINT, DOUBLE, isNumber, NULL, TIMESTAMP } from '../scalar/value-types.ts';
 import {
+  asAlternatives,
   constantBeside,
   literalBeside,
   textConstant,
@@ -56,6 +57,7 @@ import { mentionsColumns } from './syntax.ts';
 
 const ARITHMETIC: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%']);
 const BITWISE: ReadonlySet<string> = new Set(['&', '|', '^', '<<', '>>']);
+const CHOICES: ReadonlySet<string> = new Set(['coalesce', 'greatest', 'ifnull', 'least', 'nullif']);
 const ORDERED: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
 
 /** Binds an expression. Throws TaosError if it is invalid. */
@@ -411,7 +413,8 @@ function bindCase({ subject, branches, otherwise }: Case, site: Site): Expr {
   results.push(
     otherwise === undefined ? exprs.constant(null, NULL) : bindExpression(otherwise, site),
   );
-  const args = asResults(results, context).flatMap((result, i) =>
+  const written = [...branches.map(({ result }) => result), otherwise];
+  const args = asResults(asAlternatives(results, written, context), context).flatMap((result, i) =>
     i < conditions.length ? [conditions[i]!, result] : [result],
   );
   return exprs.call('case', args);
@@ -451,5 +454,6 @@ function bindCall(call: Call, site: Site): Expr {
       : bindExpression(argument, site),
   );
   const own = findScalar(name)!.name;
-  return context.exprs.call(own, asArguments(own, bound, context));
+  const typed = CHOICES.has(own) ? asAlternatives(bound, args, context) : bound;
+  return context.exprs.call(own, asArguments(own, typed, context));
 }

@@ -59,9 +59,7 @@ export function bareName(expression: Expression): string | undefined {
 
 /** The position, from 0, that a key such as `order by 2` names; in backquotes a number is a column's name. */
 export function ordinalOf(key: Expression): number | undefined {
-  const name = bareName(key);
-  const isNumber = name !== undefined && /^\d+$/.test(name) && key.end - key.start === name.length;
-  return isNumber ? Number(name) - 1 : undefined;
+  return key.kind === 'column' && key.isPosition ? Number(key.name) - 1 : undefined;
 }
 
 const WINDOW_PARTS: ReadonlyMap<string | undefined, 'start' | 'end' | 'duration'> = new Map([

@@ -3,7 +3,7 @@
  * readonly unions with `kind`. Names are in catalog form, and other strings as written. An optional
  * property is absent unless its syntax is used.
  */
-import type { SqlDialect } from '@tdnode/common';
+import type { Precision, SqlDialect } from '@tdnode/common';
 import type { Span } from './span.ts';
 
 /** One or more selects joined by set operators. Common table expressions are already inlined as subqueries. */
@@ -20,6 +20,8 @@ export interface SelectStatement extends Span {
    * and has no subquery.
    */
   readonly shape?: object;
+  /** The precision of its times if it reads no stored table. Default: milliseconds. */
+  readonly precision?: Precision;
   /** Set by `expandViews` on every select that is part of a view. */
   readonly view?: ViewSettings;
 }
@@ -222,6 +224,8 @@ export interface StringLiteral extends Span {
   readonly value: string;
   /** It cannot be a column's name in the wrong quotes. */
   readonly isValue?: true;
+  /** A parameter without a type. Among the alternatives of `case` or `coalesce`, it gets theirs. */
+  readonly isUntyped?: true;
 }
 
 /** `true` or `false`. */
@@ -255,6 +259,8 @@ export interface ColumnReference extends Span {
   readonly db?: string;
   readonly table: string | undefined;
   readonly name: string;
+  /** A key such as `order by 2`. In quotes, a number is a column's name. */
+  readonly isPosition?: true;
 }
 
 /** `*`, `t.*` or `db.t.*`. */

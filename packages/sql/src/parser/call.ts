@@ -63,7 +63,7 @@ function parseExtract(cursor: Cursor, next: NextArgument): Parts {
   const { start, end } = field;
   const unit: Expression =
     field.kind === 'column' ? { kind: 'string', value: field.name, start, end } : field;
-  return { name: 'date_part', args: [unit, next()] };
+  return { name: cursor.postgres ? 'extract' : 'date_part', args: [unit, next()] };
 }
 
 const TRIMS = { both: 'trim', leading: 'ltrim', trailing: 'rtrim' } as const;

@@ -254,9 +254,12 @@ function parseKey(cursor: Cursor): ast.Expression {
   const { kind, start, end } = expression;
   const isName = kind === 'string' || kind === 'number' || kind === 'bool' || kind === 'now';
   if (!isName || cursor.slice(end - 1, end) === ')') return expression;
-  if (cursor.postgres && !/^\d+$/.test(cursor.slice(start, end)))
+  const text = cursor.slice(start, end);
+  if (/^\d+$/.test(text))
+    return { kind: 'column', table: undefined, name: text, isPosition: true, start, end };
+  if (cursor.postgres)
     cursor.failAt(start, 'a column, a position or an expression, not a constant');
-  const name = kind === 'string' ? expression.value : cursor.slice(start, end);
+  const name = kind === 'string' ? expression.value : text;
   return { kind: 'column', table: undefined, name: name.toLowerCase(), start, end };
 }
 

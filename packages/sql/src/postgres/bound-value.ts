@@ -44,7 +44,8 @@ function literalOf(parameter: Parameter, span: Span): Expression {
   const { type, text } = parameter;
   if (type === 'bool') return { kind: 'bool', value: text === 't', start, end };
   const operand: Expression = { kind: 'string', value: text, start, end };
-  if (type === 'unknown' || type === 'text') return operand;
+  if (type === 'text') return operand;
+  if (type === 'unknown') return { kind: 'string', value: text, isUntyped: true, start, end };
   const parts = type === 'integer' || type === 'float' ? NUMBER.exec(text) : null;
   if (parts === null)
     return { kind: 'cast', operand, type: CASTS[type], length: undefined, start, end };

@@ -121,7 +121,8 @@ function printReference({ table, name }: ColumnReference): string {
 }
 
 function printKey(expression: Expression): string {
-  return expression.kind === 'column' ? printReference(expression) : printExpression(expression);
+  if (expression.kind !== 'column') return printExpression(expression);
+  return expression.isPosition ? expression.name : printReference(expression);
 }
 
 function printOrder(items: readonly ast.OrderItem[]): string | false {
