@@ -35,3 +35,4 @@ export {
 } from './operators/vectors.ts';
 export { MAX_TIME, MIN_TIME } from './types/all-time.ts';
 export { withTicks } from './exec/result-ticks.ts';
+export { hasAggregate } from './bind/syntax.ts';

@@ -65,11 +65,10 @@ export function syntaxError(detail: string, position?: number): TaosError {
  * Creates a `TSC_INVALID_OPERATION` with the text `invalid SQL: invalid operation: <reason>`, for a
  * statement that parses but is semantically invalid.
  */
-export function invalidOperation(reason: string, detail?: string): TaosError {
+export function invalidOperation(reason: string, detail?: string, position?: number): TaosError {
   const text = `invalid SQL: invalid operation: ${reason}`;
-  return new TaosError(
-    ErrorCode.TSC_INVALID_OPERATION,
-    text,
-    detail === undefined ? {} : { detail },
-  );
+  return new TaosError(ErrorCode.TSC_INVALID_OPERATION, text, {
+    ...(detail !== undefined && { detail }),
+    ...(position !== undefined && { position }),
+  });
 }

@@ -5,6 +5,7 @@ import type { SqlResult } from '@tdnode/taosc';
 import { isArray } from '../translate/joined-arrays.ts';
 import type { TranslationSession } from '../translate/scope.ts';
 import { translateStatement } from '../translate/translate.ts';
+import { PostgresError, SqlState } from '../wire/errors.ts';
 import { publicSchemaOf } from './public-schema.ts';
 import { withShape } from './select-shapes.ts';
 import type { Outcome, PreparedStatement, ResultShape, StatementHost } from './statement.ts';
@@ -16,7 +17,22 @@ const RUN_AS_TREES: ReadonlySet<Statement['kind']> = new Set([
   'delete',
   'insertSelect',
 ]);
-const READS = /^(?:\(|(?:select|with|values|show|desc|describe|explain|use|check|subscribe)\b)/i;
+/** The statements that have effects and return rows, whose columns only running them can tell. */
+const UNDESCRIBED: ReadonlySet<Statement['kind']> = new Set([
+  'backup',
+  'balanceDatabase',
+  'checkDatabase',
+  'checkPipe',
+  'createToken',
+  'restore',
+  'splitVgroup',
+  'verifyBackup',
+]);
+/** The kinds of statements that only return rows. */
+const READS_ROWS = /^(?:select|show|describe|explain|subscribe)/;
+/** The beginnings of the statements that leave nothing to roll back. */
+const READS =
+  /^(?:\(|(?:select|with|values|show|desc|describe|explain|use|check|kill|reset|verify|subscribe)\b)/i;
 
 /** A value of each type, for a statement that is only described. */
 const PLACEHOLDERS: { readonly [Type in Parameter['type']]: Parameter } = {
@@ -59,7 +75,12 @@ class OrdinaryStatement implements PreparedStatement {
     const written = parseStatement(text, {
       postgres: { parameters: types.map((type) => PLACEHOLDERS[type]) },
     });
-    if (this.isWrite || written.kind === 'use') return undefined;
+    if (UNDESCRIBED.has(written.kind))
+      throw new PostgresError(
+        SqlState.featureNotSupported,
+        'this statement cannot be described before it runs: send it as a simple query',
+      );
+    if (!READS_ROWS.test(written.kind)) return undefined;
     const statement = await this.#translate(written, ({ start, end }) =>
       /\$\d/.test(text.slice(start, end)),
     );
@@ -93,6 +114,12 @@ class OrdinaryStatement implements PreparedStatement {
       statement.kind === 'select' ? withShape(statement) : statement,
       signal,
     );
+    if (
+      result.kind === 'rows' &&
+      !READS_ROWS.test(statement.kind) &&
+      result.columns[0]?.name === 'affected_rows'
+    )
+      return { kind: 'done', tag: tagOf(statement, 0) };
     if (result.kind === 'rows') return { kind: 'rows', result: withArrays(result, written) };
     if (result.db !== undefined) this.#host.database = result.db;
     return { kind: 'done', tag: tagOf(statement, result.rows) };

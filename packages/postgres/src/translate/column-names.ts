@@ -1,5 +1,5 @@
 /** The names that PostgreSQL gives to select items without an alias. */
-import type { Expression } from '@tdnode/sql';
+import type { Cast, Expression } from '@tdnode/sql';
 
 /** Undefined for an item that needs no alias, or stands for several columns, as `last(*)` does. */
 export function defaultAlias(expression: Expression): string | undefined {
@@ -10,7 +10,7 @@ export function defaultAlias(expression: Expression): string | undefined {
   }
   return (
     nameOf(expression) ??
-    (expression.kind === 'cast'
+    (expression.kind === 'cast' && !isParameter(expression)
       ? typeName(expression.type.replace('[]', ''))
       : expression.kind === 'case'
         ? 'case'
@@ -30,6 +30,11 @@ const SHORT_NAMES: ReadonlyMap<string, string> = new Map(
     smallint: 'int2',
   }),
 );
+
+/** The cast that gives a parameter its type has no text of its own. */
+function isParameter({ operand, start, end }: Cast): boolean {
+  return operand.start === start && operand.end === end;
+}
 
 function typeName(written: string): string {
   return SHORT_NAMES.get(written) ?? written;

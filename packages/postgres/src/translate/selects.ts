@@ -1,7 +1,9 @@
 /** Translates selects: their sources, items and clauses. */
+import { hasAggregate } from '@tdnode/query';
 import {
   allFrom,
   conjunctsOf,
+  expressionsOf,
   mapClauses,
   printExpression,
   selectOfRows,
@@ -51,6 +53,22 @@ export function translateSelect(
     },
     arrays: branches.length === 1 ? branches[0]!.arrays : NO_ARRAYS,
   };
+}
+
+/** Whether an untranslated select reads objects that TDnode does not have, and so returns no row. */
+export function isAlwaysEmpty({ branches }: SelectStatement): boolean {
+  const aggregates = (part: Expression): boolean =>
+    hasAggregate(part) || someExpression(part, isArray);
+  return branches.every((branch) => {
+    const [first, ...others] = branch.from;
+    return (
+      first?.kind === 'table' &&
+      findCatalogTable(first.db, first.name)?.isAlwaysEmpty === true &&
+      others.every(({ join }) => join?.side !== 'right' && join?.side !== 'full') &&
+      branch.having === undefined &&
+      !expressionsOf(branch).some(aggregates)
+    );
+  });
 }
 
 function translateBranch(written: SelectBranch, outer: Scope): Translated<SelectBranch> {

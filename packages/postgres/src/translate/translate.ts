@@ -12,8 +12,9 @@ import {
   type Statement,
 } from '@tdnode/sql';
 import { translateNode } from './expressions.ts';
+import { literal } from './nodes.ts';
 import type { Member, Scope, TranslationSession } from './scope.ts';
-import { translateSelect } from './selects.ts';
+import { isAlwaysEmpty, translateSelect } from './selects.ts';
 
 /** Templates, parameters and arrays repeat parts of a statement. This bounds the characters of the result. */
 const MAX_SIZE = 4 * 1024 * 1024;
@@ -62,6 +63,8 @@ class Translator implements Scope {
       this.charge([argument]);
       return argument;
     }
+    if (expression.kind === 'subquery' && isAlwaysEmpty(expression.select))
+      return literal(null, expression);
     const node = translateNode(expression, this);
     if (node.kind === 'cast' && node.type === 'timestamp' && node.operand.kind === 'string')
       this.#totals.hasMicroseconds ||= /\.\d{3,5}[1-9]/.test(node.operand.value);

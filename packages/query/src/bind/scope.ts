@@ -117,11 +117,15 @@ export class Scope {
     if (found.length === 1) return found[0]!;
     const { table, name } = reference;
     if (found.length > 1)
-      throw invalidOperation(reason, `several tables have a column ${name}: write table.${name}`);
+      throw invalidOperation(
+        reason,
+        `several tables have a column ${name}: write table.${name}`,
+        reference.start,
+      );
     if (!this.hasDatabaseOf(reference))
       throw invalidOperation(reason, `${reference.db}.${table} is not in the from clause`);
     if (table !== undefined && this.star(table) === undefined)
-      throw invalidOperation(reason, `${table} is not in the from clause`);
+      throw invalidOperation(reason, `${table} is not in the from clause`, reference.start);
     if (this.members.length === 0)
       throw invalidOperation(
         'invalid expression in select clause',
@@ -129,7 +133,7 @@ export class Scope {
       );
     const owner =
       table ?? this.table?.name ?? (this.members.length > 1 ? 'the join' : 'the subquery');
-    throw invalidOperation(reason, `${owner} has no column ${name}`);
+    throw invalidOperation(reason, `${owner} has no column ${name}`, reference.start);
   }
 
   /** `_ts` stands for a time column `ts`, unless the select list defines an alias `_ts` in other terms. */

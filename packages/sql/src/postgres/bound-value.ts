@@ -8,13 +8,14 @@ import type { Parameter } from './parameter.ts';
 /** Each use of an array makes nodes for all its items. */
 const MAX_ARRAY_ITEMS = 262_144;
 const NUMBER = /^([+-]?)(\d+(\.\d+)?(e[+-]?\d+)?)$/i;
-const CASTS = {
+const CASTS: { readonly [Type in Parameter['type']]?: string } = {
+  bool: 'bool',
   integer: 'int8',
   float: 'float8',
   timestamp: 'timestamptz',
   interval: 'interval',
   bytes: 'bytea',
-} as const;
+};
 
 /** Consumes a PARAMETER. */
 export function takeParameter(cursor: Cursor): Parameter {
@@ -36,7 +37,13 @@ export function parseParameter(cursor: Cursor): Expression {
 
 function literalOf(parameter: Parameter, span: Span): Expression {
   const { start, end } = span;
-  if (parameter.type === 'null') return { kind: 'null', start, end };
+  if (parameter.type === 'null') {
+    const type = parameter.of && CASTS[parameter.of];
+    const operand: Expression = { kind: 'null', start, end };
+    return type === undefined
+      ? operand
+      : { kind: 'cast', operand, type, length: undefined, start, end };
+  }
   if (parameter.type === 'array') {
     const args = parameter.items.map((item) => literalOf(item, span));
     return { kind: 'call', name: 'array[]', args, start, end };
@@ -48,7 +55,7 @@ function literalOf(parameter: Parameter, span: Span): Expression {
   if (type === 'unknown') return { kind: 'string', value: text, isUntyped: true, start, end };
   const parts = type === 'integer' || type === 'float' ? NUMBER.exec(text) : null;
   if (parts === null)
-    return { kind: 'cast', operand, type: CASTS[type], length: undefined, start, end };
+    return { kind: 'cast', operand, type: CASTS[type]!, length: undefined, start, end };
   const isWhole = (parts[3] ?? parts[4]) === undefined;
   const form = type === 'integer' && isWhole ? 'integer' : 'float';
   const number: Expression = {

@@ -6,7 +6,7 @@
  * `unknown` if the client gave no type; like a string literal, it takes the type of its context.
  */
 export type Parameter =
-  | { readonly type: 'null' }
+  | { readonly type: 'null'; readonly of?: Parameter['type'] }
   | {
       readonly type:
         | 'unknown'

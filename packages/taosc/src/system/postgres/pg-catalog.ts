@@ -25,16 +25,23 @@ export const pgCatalog: ReadonlyMap<string, CatalogTable> = new Map([
   }),
 ]);
 
+/** What is known of a table before it is read. */
+export interface CatalogEntry {
+  readonly name: string;
+  readonly arrayColumns: readonly string[];
+  readonly isAlwaysEmpty: boolean;
+}
+
 /** The table of `pg_catalog` that a name in PostgreSQL's syntax stands for, if any. */
 export function findCatalogTable(
   db: string | undefined,
   written: string,
-): { readonly name: string; readonly arrayColumns: readonly string[] } | undefined {
+): CatalogEntry | undefined {
   const isOwn = db === 'pg_catalog' || (db === undefined && written.startsWith('pg_'));
   if (!isOwn && db !== 'information_schema') return undefined;
   const name = isOwn ? written : `_standard_${written}`;
   const table = pgCatalog.get(name);
-  return table && { name, arrayColumns: table.arrayColumns };
+  return table && { name, arrayColumns: table.arrayColumns, isAlwaysEmpty: name in absentObjects };
 }
 
 function spelled({ oid, name, definition }: Row, spellings: readonly Row[string][]): Row[] {
