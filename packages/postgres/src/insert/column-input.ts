@@ -11,6 +11,7 @@ import {
   timeZone,
   typeName,
   type Column,
+  type Precision,
   type TagValue,
 } from '@tdnode/common';
 import { convertInserted, isValidQuotedName, type ValueContext } from '@tdnode/sql';
@@ -67,14 +68,20 @@ export class ColumnInput {
     const constant =
       form === 'string' ? constantOfText(text, column.type, context.precision) : written;
     if (constant === undefined)
-      throw this.misfit(text, `invalid ${typeName(column.type).toLowerCase()} data`);
+      throw this.#misfit(text, `invalid ${typeName(column.type).toLowerCase()} data`);
     const converted = convertInserted(constant, column, context);
-    if (converted.reason !== undefined) throw this.misfit(text, converted.reason);
+    if (converted.reason !== undefined) throw this.#misfit(text, converted.reason);
     const { value } = converted;
     if (column === TBNAME && !isValidQuotedName(value as Uint8Array))
-      throw this.misfit(text, 'a name cannot be empty or have control characters');
+      throw this.#misfit(text, 'a name cannot be empty or have control characters');
+    if (this.#family === 'timestamp' && !isExactTime(value, context.precision))
+      throw this.#misfit(
+        text,
+        `outside the range of precision '${context.precision}'`,
+        SqlState.datetimeFieldOverflow,
+      );
     if (this.#limits?.allows(this.#seconds(value)) === false)
-      throw this.misfit(
+      throw this.#misfit(
         text,
         this.#limits.reason(this.#seconds(value)),
         SqlState.datetimeFieldOverflow,
@@ -88,6 +95,7 @@ export class ColumnInput {
     if (type !== SqlType.TIMESTAMP)
       return this.ofConstant(literalOfValue(value, type, this.column.type));
     const text = `${formatTimestamp(value as number | bigint, precision, timeZone('UTC'))}+00`;
+    if (this.#family !== 'timestamp') throw this.#misfit(text, 'a time needs a cast or to_char');
     return this.ofConstant({ form: 'string', text });
   }
 
@@ -103,12 +111,11 @@ export class ColumnInput {
     }
     const text = bytes.toString('utf8', from, to);
     if (text.includes('\uFFFD') && !isUtf8(bytes.subarray(from, to)))
-      throw this.misfit(text, 'invalid UTF-8', SqlState.characterNotInRepertoire);
+      throw this.#misfit(text, 'invalid UTF-8', SqlState.characterNotInRepertoire);
     return this.ofConstant({ form: 'string', text });
   }
 
-  /** The error for a value of this column. */
-  misfit(text: string, reason: string, state = stateOf(reason)): PostgresError {
+  #misfit(text: string, reason: string, state = stateOf(reason)): PostgresError {
     const { name, type, bytes } = this.column;
     const declared = isStringType(type) ? `${typeName(type)}(${bytes})` : typeName(type);
     const shown = JSON.stringify(cutText(text, 64, 0)).replaceAll('\uFEFF', '\\ufeff');
@@ -134,6 +141,7 @@ export class ColumnInput {
         if (to - from !== 1) return NaN;
         return bytes[from] === LETTER_T ? 1 : bytes[from] === LETTER_F ? 0 : NaN;
       case 'timestamp': {
+        if (bytes[from + 4] !== MINUS) return NaN;
         this.#range.from = from;
         this.#range.to = to;
         const ticks = parseTimestampBytes(
@@ -157,10 +165,16 @@ export class ColumnInput {
   }
 }
 
+/** Whether the ticks were read without rounding, and fit in 64 bits. */
+function isExactTime(ticks: TagValue, precision: Precision): boolean {
+  if (typeof ticks !== 'bigint') return Number.isSafeInteger(ticks);
+  return precision === 'ns' && ticks > -(2n ** 63n) && ticks < 2n ** 63n;
+}
+
 /** The reasons are TDengine's texts. */
 function stateOf(reason: string): SqlState {
   if (reason === 'string data overflow') return SqlState.stringDataRightTruncation;
-  if (reason === 'invalid timestamp') return SqlState.invalidDatetimeFormat;
+  if (reason.startsWith('invalid timestamp')) return SqlState.invalidDatetimeFormat;
   return reason.endsWith('overflow')
     ? SqlState.numericValueOutOfRange
     : SqlState.invalidTextRepresentation;

@@ -56,10 +56,8 @@ function uncast({ operand, type: name, length, isTry }: Cast, type: SqlType): Co
   if (literal === undefined || length !== undefined || isTry) return undefined;
   const { form } = literal;
   const cast = nativeType(name);
-  if (cast === 'nchar')
-    return form === 'string' && isTextType(type) && /^(?:text|varchar)$/.test(name)
-      ? literal
-      : undefined;
+  if (isTextType(type))
+    return form === 'string' && /^(?:text|varchar|jsonb?)$/.test(name) ? literal : undefined;
   const isSame = cast === typeName(type).toLowerCase() || (cast === 'double' && isFloatType(type));
   if (!isSame) return undefined;
   return form !== 'bool' && (form !== 'float' || isFloatType(type)) ? literal : undefined;

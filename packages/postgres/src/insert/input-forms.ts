@@ -36,13 +36,18 @@ export function constantOfText(
     case 'timestamp':
       return word.length === TICK_DIGITS[precision] && /^\d+$/.test(word)
         ? { form: 'integer', text: word }
-        : stringOf(USUAL_TIME.test(word) ? word : (timeOfText(word, 'timestamptz') ?? word));
+        : stringOf(USUAL_TIME.test(word) ? word : otherTime(word));
     case 'bytes':
       return stringOf(byteaOfText(text));
     case 'string':
     case 'json':
       return { form: 'string', text };
   }
+}
+
+/** TDnode's own forms need a year of four digits here, because PostgreSQL reads `01-02-03` as 2003. */
+function otherTime(text: string): string | undefined {
+  return /^\d{4}-/.test(text) ? (timeOfText(text, 'timestamptz') ?? text) : undefined;
 }
 
 function stringOf(text: string | undefined): Constant | undefined {

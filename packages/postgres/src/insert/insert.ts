@@ -53,7 +53,7 @@ async function insert(execution: Execution): Promise<number> {
   const run = <T>(steps: Generator<void, T>): Promise<T> => inSlices(steps, host.account, signal);
   memory.set(text.length * SYNTAX_BYTES);
   const clauses = await run(parseInsert(text, parameters));
-  const names = clauses.map(({ table, using }) => using?.supertable ?? table);
+  const names = clauses.flatMap(({ table, using }) => (using ? [table, using.supertable] : table));
   const targets = await Targets.find(names, host, user);
   const { bound, toCompute } = await run(
     bind(clauses, targets, { zone: timeZone(timezone!), nowMs }, memory),

@@ -10,6 +10,7 @@ import {
 } from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
 import type { TableName } from '@tdnode/sql';
+import { publicSchemaOf } from '../statements/public-schema.ts';
 import type { StatementHost } from '../statements/statement.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 
@@ -30,9 +31,11 @@ export const TBNAME: Column = {
 /** The tables of one statement. */
 export class Targets {
   readonly #host: StatementHost;
+  readonly #publicSchema: string | undefined;
   readonly #found = new Map<string, Target>();
 
-  private constructor(host: StatementHost) {
+  private constructor(host: StatementHost, publicSchema: string | undefined) {
+    this.#publicSchema = publicSchema;
     this.#host = host;
   }
 
@@ -42,7 +45,8 @@ export class Targets {
     host: StatementHost,
     user: string,
   ): Promise<Targets> {
-    const targets = new Targets(host);
+    const namesPublic = names.some(({ db }) => db === 'public');
+    const targets = new Targets(host, namesPublic ? await publicSchemaOf(host) : undefined);
     const catalog = host.service.catalog(user);
     const byDatabase = new Map<string, Set<string>>();
     for (const table of names) {
@@ -83,7 +87,7 @@ export class Targets {
   }
 
   #databaseOf({ db, name }: TableName): string {
-    const database = db === undefined || db === 'public' ? this.#host.database : db;
+    const database = db === 'public' ? (this.#publicSchema ?? db) : (db ?? this.#host.database);
     if (database !== undefined) return database;
     throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
       detail: `no database is selected for ${name}: run use <database>, or write db.${name}`,
