@@ -1,6 +1,6 @@
 import type { Config } from '@tdnode/common';
 import { createPostgresServer, type PostgresOptions, type PostgresServer } from '@tdnode/postgres';
-import { socketsWithin } from '@tdnode/rpc';
+import { socketsWithin, type TlsOptions } from '@tdnode/rpc';
 import { StartupError, portError } from './startup-error.ts';
 
 /** The port's share of the open file limit. */
@@ -9,17 +9,19 @@ const SHARE_OF_FILES = 1 / 16;
 /** Opens the port for PostgreSQL's clients, if `postgresPort` is set. Throws StartupError. */
 export async function startPostgres(
   config: Config,
-  parts: Pick<PostgresOptions, 'service' | 'work' | 'certificate' | 'logger'>,
+  certificate: TlsOptions | undefined,
+  parts: Pick<PostgresOptions, 'service' | 'work' | 'logger'>,
 ): Promise<PostgresServer | undefined> {
   const { postgresPort: port, postgresHost } = config;
   if (port === 0) return undefined;
   const isTlsRequired = config.postgresTls === 'require';
-  if (isTlsRequired && parts.certificate === undefined)
+  if (isTlsRequired && certificate === undefined)
     throw new StartupError('postgresTls require needs tlsCert and tlsKey');
   const server = createPostgresServer({
     port,
     host: postgresHost === '' ? undefined : postgresHost,
     maxConnections: socketsWithin(config.maxConnections, SHARE_OF_FILES),
+    certificate,
     isTlsRequired,
     ...parts,
   });

@@ -107,12 +107,7 @@ export async function startServices(
     const parts = { config, httpThreads, dnode, monitor, memory, protocols };
     const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
     const served = { console, service, certificates, work, isReady, progress, transferRuns };
-    const postgres = await startPostgres(config, {
-      ...own,
-      service,
-      certificate: host.tls,
-      logger,
-    });
+    const postgres = await startPostgres(config, host.tls, { service, work: work.own, logger });
     const rest = await startRest({ ...own, ...parts, ...served });
     await openPorts(protocols, config);
     const points = (): number => protocols.counts.points + (rest?.workerPoints() ?? 0);
