@@ -107,6 +107,10 @@ test('nesting and growth are limited', async () => {
   for (let i = 2; i <= 16; i++) await run(`create view n${i} as select v from n${i - 1}`);
   expect(await server.sql('select * from n16')).toEqual([[1]]);
   expect(await refusal('create view n17 as select v from n16')).toContain('16 levels of views');
+  await run(`create view tall as select v${' + 1'.repeat(400)} as v from a`);
+  expect(await refusal(`select (select v from tall)${' + 1'.repeat(400)}`)).toContain(
+    'levels of operators',
+  );
   // From the top down, so that each is small when it is created.
   for (let i = 9; i >= 2; i--)
     await run(

@@ -14,8 +14,9 @@ export interface ViewText extends StoredText {
 export type FindView = (db: string, name: string) => ViewText | undefined;
 
 const MAX_VIEW_DEPTH = 16;
-/** Selects are planned and run recursively. */
-const MAX_SELECT_DEPTH = 64;
+/** Planning is recursive. An operator is one level, and a select with its lists about ten. */
+const MAX_DEPTH = 640;
+const SELECT_DEPTH = 6;
 /** Views are written out at each use, so a chain of them could grow exponentially. */
 const MAX_NODES = 100_000;
 /** Text counts too, because it is parsed even if it yields few nodes. */
@@ -79,7 +80,11 @@ export function expandViews(
     const copy: object = Array.isArray(node)
       ? node.slice()
       : { ...node, ...own, ...(use && 'start' in node && movedSpan(node as Span, use)) };
-    pending.push({ copy: copy as Pending['copy'], use, depth: depth + Number(isSelect) });
+    pending.push({
+      copy: copy as Pending['copy'],
+      use,
+      depth: depth + (isSelect ? SELECT_DEPTH : 1),
+    });
     return copy;
   };
   // A loop, because a chain of operators can be thousands of nodes deep.
@@ -127,10 +132,10 @@ function useOf(
 }
 
 function checkSize({ path }: ViewUse, nodes: number, depth: number): void {
-  if (path.length > MAX_VIEW_DEPTH || depth > MAX_SELECT_DEPTH)
+  if (path.length > MAX_VIEW_DEPTH || depth > MAX_DEPTH)
     throw invalidOperation(
       'too many nested views',
-      `${path[0]} exceeds ${MAX_VIEW_DEPTH} levels of views or ${MAX_SELECT_DEPTH} levels of selects`,
+      `${path[0]} exceeds ${MAX_VIEW_DEPTH} levels of views, or ${MAX_DEPTH} levels of operators, with ten for each select`,
     );
   if (nodes > MAX_NODES)
     throw invalidOperation(
