@@ -159,10 +159,13 @@ async function typeOf(client: WireClient, table: string, column: string): Promis
     .toString('hex');
 }
 
-test('PostgreSQL gives the replies that are expected of TDnode', async () => {
-  const { file, text: script } = dialogue('common');
-  await expect(await runDialogue(script, await open(referencePort))).toMatchFileSnapshot(file);
-});
+test.each(['common', 'syntax'])(
+  'PostgreSQL gives the replies that are expected of TDnode: %s',
+  async (name) => {
+    const { file, text: script } = dialogue(name);
+    await expect(await runDialogue(script, await open(referencePort))).toMatchFileSnapshot(file);
+  },
+);
 
 test.each(['ms', 'us', 'ns'])(
   `values are equal in text and binary, in %s (seed ${SEED})`,

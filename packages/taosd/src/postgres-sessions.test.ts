@@ -78,13 +78,13 @@ async function open(parameters: Record<string, string> = {}): Promise<WireClient
 
 const query = (sql: string): Buffer => message('Q', sql);
 
-test('the replies are those of PostgreSQL', async () => {
-  const { text } = dialogue('common');
+test.each(['common', 'syntax'])('the replies are those of PostgreSQL: %s', async (name) => {
+  const { text } = dialogue(name);
   expect(await runDialogue(text, await open())).toBe(text);
 });
 
-test("TDnode's own replies", async () => {
-  const { file, text } = dialogue('own');
+test.each(['own', 'catalog'])("TDnode's own replies: %s", async (name) => {
+  const { file, text } = dialogue(name);
   await expect(await runDialogue(text, await open())).toMatchFileSnapshot(file);
 });
 

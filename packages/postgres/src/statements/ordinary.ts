@@ -37,13 +37,13 @@ const READS =
 /** A value of each type, for a statement that is only described. */
 const PLACEHOLDERS: { readonly [Type in Parameter['type']]: Parameter } = {
   null: { type: 'null' },
-  unknown: { type: 'unknown', text: '1' },
-  text: { type: 'text', text: '1' },
+  unknown: { type: 'unknown', text: '1', isPlaceholder: true },
+  text: { type: 'text', text: '1', isPlaceholder: true },
   integer: { type: 'integer', text: '1' },
   float: { type: 'float', text: '1' },
   bool: { type: 'bool', text: 't' },
   timestamp: { type: 'timestamp', text: '2000-01-01' },
-  interval: { type: 'interval', text: '1s' },
+  interval: { type: 'interval', text: '1s', isPlaceholder: true },
   bytes: { type: 'bytes', text: '\\x' },
   array: { type: 'array', items: [] },
 };

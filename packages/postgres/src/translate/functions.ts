@@ -1,5 +1,6 @@
 /** PostgreSQL's functions and operators, as expressions over TDnode's functions and the catalog. */
 import { POSTGRES_RESERVED, type Call, type Expression } from '@tdnode/sql';
+import { pathItem } from '../session/search-path.ts';
 import { binary, castTo, literal, literalText, refusal, requireText } from './nodes.ts';
 import type { Scope } from './scope.ts';
 
@@ -125,6 +126,9 @@ export function translateCall(call: Call, scope: Scope): Expression {
 function currentSetting(call: Call, { session }: Scope): Expression {
   checkCall(call, 1, 2);
   const [name, mayBeMissing] = call.args.map((arg) => requireText(arg, call.name));
+  // Clients compare the path with the catalog, which has no schema public.
+  if (name === 'search_path' && session.database !== undefined)
+    return literal(pathItem(session.database), call);
   const value = session.settings().get(name?.toLowerCase() ?? '');
   if (value !== undefined || mayBeMissing === 't' || session.hasPlaceholder?.(call))
     return literal(value ?? null, call);

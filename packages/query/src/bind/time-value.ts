@@ -52,6 +52,13 @@ function chainText(expression: Expression): string {
   return chainText(expression.left) + expression.op + expression.right.text;
 }
 
+/** Completes `2026-03-29 08:00`, and the `2026-03-29 +02` that JDBC sends for a date. */
+function withSeconds(text: string): string {
+  const [, date, time = '00:00', zone = ''] =
+    /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d)?(Z|[+-][\d:]+)?$/.exec(text) ?? [];
+  return date === undefined ? text : `${date} ${time}:00${zone}`;
+}
+
 function literalTicks(
   expression: Expression,
   environment: PlanEnvironment,
@@ -60,7 +67,11 @@ function literalTicks(
   if (expression.kind === 'string') {
     if (SHORT_YEAR.test(expression.value))
       throw invalidOperation('invalid timestamp', 'a year has four digits');
-    const ticks = ticksOfText(expression.value, precision, timeZone);
+    const ticks =
+      ticksOfText(expression.value, precision, timeZone) ??
+      (environment.dialect === 3
+        ? ticksOfText(withSeconds(expression.value), precision, timeZone)
+        : undefined);
     if (ticks === undefined)
       throw invalidOperation(
         'invalid timestamp',

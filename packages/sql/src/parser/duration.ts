@@ -16,6 +16,7 @@ export function parseDuration(cursor: Cursor): DurationLiteral {
   const text = cursor.text();
   if (cursor.kind === TokenKind.PARAMETER) {
     const parameter = takeParameter(cursor);
+    if ('isPlaceholder' in parameter) return spelled(cursor, '1d', start);
     return spelled(cursor, 'text' in parameter ? parameter.text : '', start);
   }
   if (cursor.optional(TokenKind.STRING)) return spelled(cursor, dequote(text), start);

@@ -18,5 +18,7 @@ export type Parameter =
         | 'interval'
         | 'bytes';
       readonly text: string;
+      /** It only stands in for a value while a statement is described. */
+      readonly isPlaceholder?: true;
     }
   | { readonly type: 'array'; readonly items: readonly Parameter[] };

@@ -121,8 +121,9 @@ function printReference({ table, name }: ColumnReference): string {
 }
 
 function printKey(expression: Expression): string {
-  if (expression.kind !== 'column') return printExpression(expression);
-  return expression.isPosition ? expression.name : printReference(expression);
+  return expression.kind === 'column' && expression.isPosition
+    ? expression.name
+    : printExpression(expression);
 }
 
 function printOrder(items: readonly ast.OrderItem[]): string | false {

@@ -138,5 +138,5 @@ function hasOrdinal({ orderBy, groupBy, partitionBy, distinctOn = [] }: SelectBr
 
 /** The parser reads a number in `order by` or `group by` as a name. */
 function isOrdinal(key: Expression): boolean {
-  return key.kind === 'number' || (key.kind === 'column' && /^\d+$/.test(key.name));
+  return key.kind === 'number' || (key.kind === 'column' && key.isPosition === true);
 }
