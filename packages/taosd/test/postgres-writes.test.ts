@@ -19,7 +19,7 @@ interface CopyConnection {
 }
 
 /** Runs a COPY in either direction, and returns what the server has sent. */
-function copy(text: string, data: string | Buffer = '', session = client): Promise<Buffer> {
+function copy(text: string, data: string | Uint8Array = '', session = client): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     const query = Object.assign(new pg.Query(text), {
@@ -101,17 +101,19 @@ describe('insert', () => {
     ]);
   });
 
-  test.each(['2.7::int', '0.1::real', '1.256::numeric(5, 2)', "'12'::int8"])(
-    'stores %s as a select computes it',
-    async (value) => {
-      await client.query(
-        `create table "${value.slice(-4)}" (ts timestamp, d double); insert into "${value.slice(-4)}" values (now, ${value})`,
-      );
-      expect(await rows(`select d from "${value.slice(-4)}"`)).toEqual(
-        await rows(`select (${value})::float8`),
-      );
-    },
-  );
+  test.each([
+    ['2.7::int', 'float8'],
+    ['0.1::real', 'float8'],
+    ['1.256::numeric(5, 2)', 'float8'],
+    ["'12'::int8", 'int8'],
+    ["'2024-01-02 03:04:05.123456+05'::timestamp", 'timestamptz'],
+    ["'2024-01-02 03:04+05'::timestamptz", 'timestamptz'],
+    ["'2024-01-02 03:04:05'::date", 'timestamptz'],
+  ])('stores %s as a select computes it', async (value, type) => {
+    await client.query(`drop table if exists one; create table one (ts timestamp, v ${type});
+      insert into one values (now, ${value})`);
+    expect(await rows('select v from one')).toEqual(await rows(`select (${value})::${type}`));
+  });
 
   test.each([
     [

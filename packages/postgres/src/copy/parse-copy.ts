@@ -49,7 +49,7 @@ export function parseCopy(text: string): CopyFrom | CopyTo {
 /** Consumes a query and its closing parenthesis. */
 function takeQuery(cursor: Words): string {
   const { start } = cursor;
-  if (!/^(?:select|with|values|table|\()$/i.test(cursor.text())) cursor.fail('a select');
+  if (!/^(?:select|with|values|\()$/i.test(cursor.text())) cursor.fail('a select');
   for (let depth = 1; depth > 0; cursor.next()) {
     if (cursor.kind === TokenKind.END || cursor.kind === TokenKind.SEMICOLON) cursor.fail(')');
     if (cursor.kind === TokenKind.LEFT_PAREN) depth++;

@@ -93,7 +93,7 @@ export class TextReader extends RecordReader {
 
   #afterByteOrderMark(end: number): number {
     const { bytes, at } = this;
-    if (end - at >= 2 && bytes[at]! + bytes[at + 1]! === 0xfe + 0xff)
+    if (end - at >= 2 && [0xfeff, 0xfffe].includes(bytes.readUInt16BE(at)))
       throw badFormat('the data is UTF-16: convert it to UTF-8');
     const after = Math.min(end, at + BYTE_ORDER_MARK.length);
     return this.#isCsv && isText(bytes, at, after, BYTE_ORDER_MARK) ? after : at;

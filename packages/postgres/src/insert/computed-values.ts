@@ -34,7 +34,7 @@ export async function computeValues(
   const withNow = { ...execution, parameters: [...execution.parameters, now] };
   for (const group of groupsOf(expressions)) {
     const row = await select(group, withNow).catch((error: unknown) =>
-      locate(error, group, withNow),
+      locate(group, error, withNow),
     );
     group.forEach((expression, i) => values.set(expression, row[i]!));
     if (host.account.isDue()) await host.account.pause();
@@ -59,8 +59,8 @@ function* groupsOf(expressions: readonly Expression[]): Generator<Expression[]> 
 
 /** Throws the error of a group at the position of the first expression that fails alone. */
 async function locate(
-  error: unknown,
   group: readonly Expression[],
+  error: unknown,
   execution: Execution,
 ): Promise<never> {
   if (!(error instanceof TaosError) || execution.signal.aborted) throw error;

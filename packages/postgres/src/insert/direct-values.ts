@@ -7,6 +7,7 @@ import {
   type Expression,
   type ValueContext,
 } from '@tdnode/sql';
+import { timeOfText } from '../types/times.ts';
 import type { ColumnInput } from './column-input.ts';
 import { NULL, type Constant } from './input-forms.ts';
 
@@ -58,6 +59,15 @@ function uncast({ operand, type: name, length, isTry }: Cast, type: SqlType): Co
   const cast = nativeType(name);
   if (isTextType(type))
     return form === 'string' && /^(?:text|varchar|jsonb?)$/.test(name) ? literal : undefined;
+  if (
+    type === SqlType.TIMESTAMP &&
+    form === 'string' &&
+    (name === 'timestamp' || name === 'date')
+  ) {
+    // These types drop the offset or the time of day.
+    const text = timeOfText(literal.text, name);
+    return text === undefined ? undefined : { form, text };
+  }
   const isSame = cast === typeName(type).toLowerCase() || (cast === 'double' && isFloatType(type));
   if (!isSame) return undefined;
   return form !== 'bool' && (form !== 'float' || isFloatType(type)) ? literal : undefined;
