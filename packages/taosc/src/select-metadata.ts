@@ -93,12 +93,6 @@ export async function lookUpSelect(
     const known = views.length;
     if (known > 0) {
       if (statement !== written) await yieldToEventLoop();
-      for (const { db, name, dialect, timezone } of views)
-        if (dialect !== session.dialect || timezone !== session.timezone)
-          throw invalidOperation(
-            'view has other settings',
-            `read ${db}.${name} in dialect ${dialect} and the time zone ${timezone}`,
-          );
       const byName = new Map(views.map((view) => [tableKey(view.db, view.name), view]));
       statement = expandViews(written, session.db, (db, name) => byName.get(tableKey(db, name)));
       await requireRights(statement, session, source.mnode);

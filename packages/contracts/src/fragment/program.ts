@@ -1,5 +1,16 @@
 /** Expressions in fragments. */
-import { count, f64, list, string, struct, union, variant, type TypeOf } from '@tdnode/codec';
+import {
+  count,
+  f64,
+  list,
+  since,
+  string,
+  struct,
+  union,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
+import { Level } from '../levels.ts';
 import { precision, sqlType, tagValue } from '../values.ts';
 import { scalarName } from './function-names.ts';
 
@@ -10,8 +21,14 @@ const step = union({
   tag: variant(2, { colId: f64, type: sqlType }),
   tbname: variant(3, {}),
   constant: variant(4, { type: sqlType, value: tagValue }),
-  /** `args` are indexes of earlier steps. */
-  call: variant(5, { name: scalarName, args: list(count), type: sqlType, bytes: f64 }),
+  /** `args` are indexes of earlier steps. `zone` replaces the program's, for a part of a view. */
+  call: variant(5, {
+    name: scalarName,
+    args: list(count),
+    type: sqlType,
+    bytes: f64,
+    zone: since(Level.declaredCalls, string),
+  }),
 });
 export type Step = TypeOf<typeof step>;
 

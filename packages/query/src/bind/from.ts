@@ -114,7 +114,7 @@ function bindListing(
 }
 
 function bindSubquery(
-  { select, alias, columns: names = [] }: FromSelect,
+  { select, alias, db, columns: names = [] }: FromSelect,
   context: BindContext,
   isJoined: boolean,
 ): Relation {
@@ -127,7 +127,7 @@ function bindSubquery(
   const named = columns.map((column, i) =>
     i < names.length ? { ...column, name: names[i]!, visibility: 'listed' as const } : column,
   );
-  return { node, scope: new Scope([resultMember(node, named, alias, isJoined)]) };
+  return { node, scope: new Scope([{ ...resultMember(node, named, alias, isJoined), db }]) };
 }
 
 /**

@@ -1,5 +1,5 @@
 /** A whole query: its selects, and the set operations between them. */
-import { SqlType, countWork, invalidOperation } from '@tdnode/common';
+import { SqlType, countWork, invalidOperation, timeZone } from '@tdnode/common';
 import type { SelectBranch, SelectStatement, SetOperator } from '@tdnode/sql';
 import { Exprs, newField } from '../logical/expr.ts';
 import type { Expr } from '../logical/expr.ts';
@@ -28,6 +28,8 @@ import { sortKeysOf } from './sort-keys.ts';
 
 type Arrangement = Pick<SelectBranch, 'orderBy' | 'limit'>;
 
+type Dialects = Readonly<Record<PlanEnvironment['dialect'], Dialect>>;
+
 const UNION_ALL: SetOperator = { name: 'union', all: true };
 
 /** The work of binding, rewriting and lowering a select, and each of its columns. */
@@ -42,25 +44,41 @@ function counted(query: BoundQuery): BoundQuery {
 /** The context for binding one statement. */
 export function bindContext(
   environment: PlanEnvironment,
-  dialect: Dialect,
+  dialects: Dialects,
   reuse = new PlanReuse(),
   subqueryValues?: SubqueryValues,
 ): BindContext {
   const context: BindContext = {
     environment,
     exprs: new Exprs(environment.precision, environment.timeZone.name, environment.featureLevel),
-    dialect,
+    dialect: dialects[environment.dialect],
     reuse,
     subqueryValues,
-    bindQuery: (select, outer) => {
-      const steps = bindInSteps(select, context, outer);
-      for (;;) {
-        const { done, value } = steps.next();
-        if (done === true) return value;
-      }
-    },
+    bindQuery: (select, outer) => bindNested(select, context, dialects, outer),
   };
   return context;
+}
+
+/** A select that is part of a view has the view's dialect and time zone. */
+function bindNested(
+  select: SelectStatement,
+  context: BindContext,
+  dialects: Dialects,
+  outer: Scope | undefined,
+): BoundQuery {
+  if (select.view === undefined) return bindWhole(select, context, outer);
+  const { dialect, timezone } = select.view;
+  const environment = { ...context.environment, dialect, timeZone: timeZone(timezone) };
+  const own = { ...context, environment, dialect: dialects[dialect] };
+  return context.exprs.inZone(environment.timeZone.name, () => bindWhole(select, own, outer));
+}
+
+function bindWhole(select: SelectStatement, context: BindContext, outer?: Scope): BoundQuery {
+  const steps = bindInSteps(select, context, outer);
+  for (;;) {
+    const { done, value } = steps.next();
+    if (done === true) return value;
+  }
 }
 
 /** Binds a query, one select per step. */

@@ -46,6 +46,8 @@ export interface Call extends ValueType {
   readonly id: number;
   readonly name: string;
   readonly args: readonly Expr[];
+  /** The time zone that it is evaluated in: the statement's, or that of the view that it is part of. */
+  readonly zone: string;
   readonly height: number;
   /** Two evaluations may differ, so the expression must not be duplicated. */
   readonly isVolatile: boolean;
@@ -107,11 +109,24 @@ export class Exprs {
   #weakened: Set<Expr> | undefined;
 
   readonly #featureLevel: number;
+  #callZone: string;
 
   constructor(precision: Precision, zone: string, featureLevel = BUILD_LEVEL) {
     this.#featureLevel = featureLevel;
     this.precision = precision;
     this.zone = zone;
+    this.#callZone = zone;
+  }
+
+  /** Runs `bind`, whose calls get this time zone. */
+  inZone<T>(zone: string, bind: () => T): T {
+    const outer = this.#callZone;
+    this.#callZone = zone;
+    try {
+      return bind();
+    } finally {
+      this.#callZone = outer;
+    }
   }
 
   constant(value: TagValue, { type, bytes }: ValueType): Expr {
@@ -129,7 +144,7 @@ export class Exprs {
   }
 
   /** With `wanted` the result has that type and the arguments are not checked. Throws TaosError. */
-  call(written: string, args: readonly Expr[], wanted?: ValueType): Expr {
+  call(written: string, args: readonly Expr[], wanted?: ValueType, zone = this.#callZone): Expr {
     countWork(EXPR_UNITS + args.length);
     const name = plannedName(written, args);
     const { type, bytes } = wanted ?? resultOf(written, args);
@@ -149,7 +164,7 @@ export class Exprs {
     for (let i = 0; i < known.length; i++) {
       const { call: other, result } = known[i]!;
       const isAlike = other.name === name && other.type === type && other.bytes === bytes;
-      if (isAlike && areSame(other.args, args)) return result;
+      if (isAlike && other.zone === zone && areSame(other.args, args)) return result;
     }
     const definition = findScalar(name);
     const isOwnVolatile = definition?.isVolatile === true;
@@ -160,6 +175,7 @@ export class Exprs {
       args,
       type,
       bytes,
+      zone,
       height,
       isVolatile: isOwnVolatile || hasVolatile,
       canFail: name !== MAY_HOLD && (args.some(canFail) || !neverFails(definition, args)),
@@ -233,7 +249,8 @@ export class Exprs {
       let mapped = done.get(expr) ?? replace(expr);
       if (mapped === undefined && expr.kind === 'call') {
         const args = expr.args.map(map);
-        if (args.some((arg, i) => arg !== expr.args[i])) mapped = this.call(expr.name, args, expr);
+        if (args.some((arg, i) => arg !== expr.args[i]))
+          mapped = this.call(expr.name, args, expr, expr.zone);
       }
       done.set(expr, mapped ?? expr);
       return mapped ?? expr;
@@ -265,7 +282,14 @@ export class Exprs {
       const { type, bytes } = part;
       if (part.kind === 'constant') return { kind: 'constant', type, value: part.value };
       if (part.kind === 'field') throw new Error(`assertion failed: no input has ${part.name}`);
-      return { kind: 'call', name: part.name, args: part.args.map(add), type, bytes };
+      const step = {
+        kind: 'call',
+        name: part.name,
+        args: part.args.map(add),
+        type,
+        bytes,
+      } as const;
+      return part.zone === this.zone ? step : { ...step, zone: part.zone };
     };
     add(expr);
     return { steps, precision: this.precision, zone: this.zone };

@@ -73,6 +73,8 @@ export interface TimeBounds extends TimeRange {
 interface Chain {
   readonly time: Expr;
   readonly period: string;
+  /** The time zone of the call that reads the time. */
+  readonly zone?: string;
 }
 
 /** Whether the values of a call repeat, as those of `hour(ts)` do, so that they set no bound. */
@@ -103,12 +105,15 @@ function chainOf(expr: Expr, times: readonly Expr[]): Chain | undefined {
     return undefined;
   // These can step back when the zone's offset changes, which is checked for the time itself.
   const period = periodOf(expr);
-  if (period !== undefined) return times.includes(inner) ? { time: inner, period } : undefined;
+  if (period !== undefined)
+    return times.includes(inner) ? { time: inner, period, zone: expr.zone } : undefined;
   const isMonotonic =
     MONOTONIC.has(expr.name) ||
     MONOTONIC_AT.get(expr.name) === at ||
     (expr.name === 'cast' && WIDE_TYPES.has(expr.type));
-  return isMonotonic && (isNumber(inner) || isTime(inner)) ? chainOf(inner, times) : undefined;
+  const chain =
+    isMonotonic && (isNumber(inner) || isTime(inner)) ? chainOf(inner, times) : undefined;
+  return chain && { zone: expr.zone, ...chain };
 }
 
 /**
@@ -123,7 +128,7 @@ export function solveInequality(
 ): TimeBounds | undefined {
   const chain = chainOf(comparison.args[0]!, times);
   if (chain === undefined) return undefined;
-  const search = new Search(comparison, chain.time, exprs);
+  const search = new Search(comparison, chain, exprs);
   try {
     return chain.period === 'always'
       ? search.overAllTime()
@@ -139,12 +144,14 @@ export function solveInequality(
 class Search {
   readonly #comparison: Call;
   readonly #time: Expr;
+  readonly #zone: string;
   readonly #exprs: Exprs;
   readonly #perMs: bigint;
 
-  constructor(comparison: Call, time: Expr, exprs: Exprs) {
+  constructor(comparison: Call, { time, zone }: Chain, exprs: Exprs) {
     this.#comparison = comparison;
     this.#time = time;
+    this.#zone = zone ?? exprs.zone;
     this.#exprs = exprs;
     this.#perMs = BigInt(ticksPerSecond(exprs.precision) / 1000);
   }
@@ -162,7 +169,7 @@ class Search {
       exprs.precision === 'ns' ? ticksOfStored(time) : BigInt(time),
     ) as [bigint, bigint];
     const unit = exprs.constant(Buffer.from(period), { type: SqlType.BINARY, bytes: 8 });
-    const start = exprs.call('date_trunc', [unit, this.#time]);
+    const start = exprs.call('date_trunc', [unit, this.#time], undefined, this.#zone);
     if (this.#valueAt(start, first) !== this.#valueAt(start, last)) return undefined;
     const holds = this.#holds(first);
     if (holds !== this.#holds(last)) return this.#bound(first, last);
@@ -185,7 +192,7 @@ class Search {
 
   /** The time within two days at which the zone's offset changes. */
   #offsetChangeNear(ticks: bigint): bigint | undefined {
-    const zone = timeZone(this.#exprs.zone);
+    const zone = timeZone(this.#zone);
     const ms = ticks / this.#perMs;
     const margin = BigInt(2 * MS_PER_DAY);
     const later = zone.offsetMs(Number(ms + margin));

@@ -124,6 +124,8 @@ export interface TimeWindow {
   readonly shape: WindowShape;
   readonly start: Field;
   readonly end: Field;
+  /** Only the windows that start in this range have all their rows; see `boundWindows`. */
+  readonly starts?: TimeRange;
 }
 
 export type WindowShape =

@@ -118,7 +118,7 @@ function boundFilter(
   written: Expression | undefined,
   environment: PlanEnvironment,
 ): ScanFilter | undefined {
-  const context = bindContext(environment, DIALECTS[environment.dialect]);
+  const context = bindContext(environment, DIALECTS);
   const where = context.dialect.where({ where: written, groupBy }, scope);
   const site = plainSite(context, scope, 'illegal column name');
   const conditions = bindConjuncts(where, site, 'where');

@@ -55,7 +55,7 @@ export function timeRangeOf(
   { scope }: Relation,
   environment: PlanEnvironment,
 ): TimeSplit {
-  const context = bindContext(environment, DIALECTS[environment.dialect]);
+  const context = bindContext(environment, DIALECTS);
   const site = plainSite(context, scope, 'illegal column name');
   const conditions = bindConjuncts(where && context.dialect.condition(where, scope), site, 'where');
   return splitByTime(

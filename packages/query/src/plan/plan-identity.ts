@@ -33,7 +33,7 @@ export function planIdentity(
   select: SelectStatement,
   environment: PlanEnvironment,
 ): ColumnIdentity[] {
-  const query = bindContext(environment, DIALECTS[environment.dialect]).bindQuery(select);
+  const query = bindContext(environment, DIALECTS).bindQuery(select);
   const lineage: Lineage = { identifying: new Set(), origins: new Map() };
   visit(query.node, lineage);
   return query.columns.map(({ name, field }) => ({

@@ -47,12 +47,12 @@ function* stepsOf(
   environment: PlanEnvironment,
   values: SubqueryValues | undefined,
 ): PlanSteps<QueryPlan> {
-  const { precision, memoryBudgetBytes, dialect } = environment;
+  const { precision, memoryBudgetBytes } = environment;
   const reuse = new PlanReuse();
   // A select with a shape reads one table, and has no subqueries.
   const isPlain = select.shape !== undefined;
   const watched = isPlain ? reuse.watch(environment) : environment;
-  const context = bindContext(watched, DIALECTS[dialect], reuse, values);
+  const context = bindContext(watched, DIALECTS, reuse, values);
   const { exprs } = context;
   const rewrite = rewriter(exprs);
   const lowering = loweringOf(environment, exprs);

@@ -3,6 +3,7 @@ import type { Exprs } from '../logical/expr.ts';
 import { mapInputs } from '../logical/nodes.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
 import { boundTimeJoin } from './bound-time-join.ts';
+import { boundWindows } from './bound-windows.ts';
 import { chooseMergeJoin } from './choose-merge-join.ts';
 import { filterIntoJoin, pushJoinCondition } from './filter-into-join.ts';
 import { filterIntoScan } from './filter-into-scan.ts';
@@ -27,6 +28,7 @@ const RULES: Rules = {
     boundTimeJoin,
     filterIntoJoin,
     pushFilter,
+    boundWindows,
   ],
   project: [liftProjection],
   aggregate: [liftProjection],

@@ -83,7 +83,7 @@ export function attempt(
       type,
       bytes,
       precision,
-      zone,
+      zone: step.zone === undefined ? zone : timeZone(step.zone),
       compiled,
       fail,
     });
