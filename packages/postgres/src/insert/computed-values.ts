@@ -1,5 +1,12 @@
 /** Computes the expressions of an INSERT as the items of selects, so that they mean the same in both. */
-import { TaosError, assert, vectorValue, type Claim, type StopSignal } from '@tdnode/common';
+import {
+  TaosError,
+  assert,
+  vectorValue,
+  type Claim,
+  type Precision,
+  type StopSignal,
+} from '@tdnode/common';
 import { partsOf, type Expression, type Parameter } from '@tdnode/sql';
 import { prepareOrdinary } from '../statements/ordinary.ts';
 import type { StatementHost } from '../statements/statement.ts';
@@ -18,27 +25,32 @@ export interface Execution {
   readonly memory: Claim;
 }
 
+/** Expressions, by the precision of the database that gets their values. */
+export type ByPrecision = Readonly<Record<Precision, Expression[]>>;
+
+type Computation = Execution & { readonly precision: Precision };
+
 /** With two characters or more per item and operator, such a select is within a statement's limits. */
 const SELECT_LENGTH = 2000;
 
 /** Returns the value of each expression. Throws TaosError. */
 export async function computeValues(
-  expressions: readonly Expression[],
+  expressions: ByPrecision,
   execution: Execution,
 ): Promise<Map<Expression, Computed>> {
   const values = new Map<Expression, Computed>();
-  if (expressions.length === 0) return values;
   const { host, nowMs } = execution;
   // The time is one more parameter, so that it is the same in all the selects.
   const now: Parameter = { type: 'timestamp', text: new Date(nowMs).toISOString() };
-  const withNow = { ...execution, parameters: [...execution.parameters, now] };
-  for (const group of groupsOf(expressions)) {
-    const row = await select(group, withNow).catch((error: unknown) =>
-      locate(group, error, withNow),
-    );
-    group.forEach((expression, i) => values.set(expression, row[i]!));
-    if (host.account.isDue()) await host.account.pause();
-  }
+  for (const precision of ['ms', 'us', 'ns'] as const)
+    for (const group of groupsOf(expressions[precision])) {
+      const withNow = { ...execution, precision, parameters: [...execution.parameters, now] };
+      const row = await select(group, withNow).catch((error: unknown) =>
+        locate(group, error, withNow),
+      );
+      group.forEach((expression, i) => values.set(expression, row[i]!));
+      if (host.account.isDue()) await host.account.pause();
+    }
   return values;
 }
 
@@ -54,14 +66,14 @@ function* groupsOf(expressions: readonly Expression[]): Generator<Expression[]> 
     group.push(expression);
     length += own;
   }
-  yield group;
+  if (group.length > 0) yield group;
 }
 
 /** Throws the error of a group at the position of the first expression that fails alone. */
 async function locate(
   group: readonly Expression[],
   error: unknown,
-  execution: Execution,
+  execution: Computation,
 ): Promise<never> {
   if (!(error instanceof TaosError) || execution.signal.aborted) throw error;
   for (const expression of group)
@@ -71,11 +83,14 @@ async function locate(
   throw reworded(error, (message) => message);
 }
 
-async function select(items: readonly Expression[], execution: Execution): Promise<Computed[]> {
+async function select(items: readonly Expression[], execution: Computation): Promise<Computed[]> {
   const { text, parameters, host, signal, memory } = execution;
   signal.throwIfAborted();
   const list = items.map((item) => itemText(item, text, parameters.length)).join(', ');
-  const outcome = await prepareOrdinary(`select ${list}`, host).execute(parameters, signal);
+  const outcome = await prepareOrdinary(`select ${list}`, host, execution.precision).execute(
+    parameters,
+    signal,
+  );
   assert(outcome.kind === 'rows', 'a select returns rows');
   const { columns, precision, batches } = outcome.result;
   let row: Computed[] = [];

@@ -5,7 +5,7 @@ import type { Expression } from '@tdnode/sql';
 import { prepareOrdinary } from '../statements/ordinary.ts';
 import type { PreparedStatement, StatementHost } from '../statements/statement.ts';
 import { ColumnInput, type Computed } from './column-input.ts';
-import { computeValues, type Execution } from './computed-values.ts';
+import { computeValues, type ByPrecision, type Execution } from './computed-values.ts';
 import { directValue } from './direct-values.ts';
 import { insertsQuery, parseInsert, type InsertClause } from './parse-insert.ts';
 import { RowBuilder, type Moment } from './row-builder.ts';
@@ -70,9 +70,9 @@ function* bind(
   targets: Targets,
   moment: Moment,
   memory: Claim,
-): Generator<void, { bound: BoundClause[]; toCompute: Expression[] }> {
+): Generator<void, { bound: BoundClause[]; toCompute: ByPrecision }> {
   const bound: BoundClause[] = [];
-  const toCompute: Expression[] = [];
+  const toCompute: ByPrecision = { ms: [], us: [], ns: [] };
   const match = (row: readonly Expression[], inputs: readonly ColumnInput[]): void => {
     if (row.length !== inputs.length) {
       const names = inputs.map(({ column }) => column.name).join(', ');
@@ -82,7 +82,8 @@ function* bind(
       );
     }
     for (let i = 0; i < row.length; i++)
-      if (directValue(row[i]!, inputs[i]!) === undefined) toCompute.push(row[i]!);
+      if (directValue(row[i]!, inputs[i]!) === undefined)
+        toCompute[inputs[i]!.context.precision].push(row[i]!);
   };
   for (const clause of clauses) {
     const { table, using, columns, rows } = clause;

@@ -1,5 +1,11 @@
 /** Selects, DDL and TDnode's other statements: each is parsed, translated and passed to the coordinator. */
-import { TaosError, assert, invalidOperation, type StopSignal } from '@tdnode/common';
+import {
+  TaosError,
+  assert,
+  invalidOperation,
+  type Precision,
+  type StopSignal,
+} from '@tdnode/common';
 import { parseStatement, printStatement, type Parameter, type Statement } from '@tdnode/sql';
 import type { SqlResult } from '@tdnode/taosc';
 import { isArray } from '../translate/joined-arrays.ts';
@@ -48,19 +54,28 @@ const PLACEHOLDERS: { readonly [Type in Parameter['type']]: Parameter } = {
   array: { type: 'array', items: [] },
 };
 
-/** Prepares any statement that the coordinator runs. `text` begins with its first token. */
-export function prepareOrdinary(text: string, host: StatementHost): PreparedStatement {
-  return new OrdinaryStatement(text, host);
+/**
+ * Prepares any statement that the coordinator runs. `text` begins with its first token. `precision`
+ * is that of a select without a table.
+ */
+export function prepareOrdinary(
+  text: string,
+  host: StatementHost,
+  precision?: Precision,
+): PreparedStatement {
+  return new OrdinaryStatement(text, host, precision);
 }
 
 class OrdinaryStatement implements PreparedStatement {
   readonly isWrite: boolean;
   readonly #text: string;
   readonly #host: StatementHost;
+  readonly #precision: Precision | undefined;
   /** Whether the schema `public` may be named, also by a parameter in a query of the catalog. */
   readonly #mayNamePublic: boolean;
 
-  constructor(text: string, host: StatementHost) {
+  constructor(text: string, host: StatementHost, precision: Precision | undefined) {
+    this.#precision = precision;
     this.isWrite = !READS.test(text);
     this.#text = text;
     this.#host = host;
@@ -137,6 +152,7 @@ class OrdinaryStatement implements PreparedStatement {
       publicSchema,
       settings,
       hasPlaceholder,
+      precision: this.#precision,
     });
   }
 

@@ -39,7 +39,8 @@ export function withShape(select: SelectStatement): SelectStatement {
         : { ...literal, text: literal.form === 'float' ? '0.0' : '0' };
     });
   const isNamed = has((part) => 'table' in part && part.table !== undefined);
-  const name = isNamed ? from.name : from.name.replace(/(?<=\D)\d+$/, '0');
+  // Child tables share a plan; the cache checks that they have one supertable.
+  const name = isNamed ? from.name : from.name.replaceAll(/\d+/g, '0');
   const key = printStatement({
     ...select,
     branches: [{ ...branch, from: [{ ...from, name }], where: blanked }],

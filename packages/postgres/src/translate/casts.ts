@@ -1,9 +1,10 @@
 /** Translates casts. A string literal that is no value of the type is refused, as in PostgreSQL. */
 import { nativeType, type Cast, type Expression, type StringLiteral } from '@tdnode/sql';
 import { timeOfText } from '../types/times.ts';
+import { PostgresError, SqlState } from '../wire/errors.ts';
 import { lookUp } from './functions.ts';
 import { intervalText, intervalValue } from './intervals.ts';
-import { castTo, invalidInput, literal } from './nodes.ts';
+import { castTo, invalidInput, literal, literalText } from './nodes.ts';
 import type { Scope } from './scope.ts';
 import { asCondition, asNumber } from './untyped.ts';
 
@@ -37,6 +38,7 @@ export function castOf(cast: Cast, written: Expression, scope: Scope): Expressio
     !cast.isTry &&
     !(isTime(type) && scope.session.hasPlaceholder?.(written));
   const operand = isRead ? valueOf(written, cast.type) : written;
+  if (!cast.isTry) checkRange(operand, type);
   if (operand.kind === 'bool' && type === 'bool') return operand;
   if (type === 'numeric')
     return scope.expand(length === undefined ? '_1 + 0' : 'round(_1 + 0, _2)', [
@@ -69,12 +71,21 @@ function valueOf(string: StringLiteral, name: string): Expression {
     if (text === undefined) throw invalidInput(string, name);
     return literal(text, string);
   }
-  const bits = INTEGER_BITS.get(type);
-  if (bits === undefined) return string;
-  const digits = /^[+-]?(\d{1,19})$/.exec(string.value.trim())?.[1];
-  // The smallest value of each type stands for NULL.
-  if (digits === undefined || BigInt(digits) >= 2n ** (bits - 1n)) throw invalidInput(string, type);
+  if (!INTEGER_BITS.has(type)) return string;
+  if (!/^[+-]?\d+$/.test(string.value.trim())) throw invalidInput(string, type);
   return asNumber(string);
+}
+
+/** The cast of an integer literal that does not fit would be NULL. So would the smallest value of each type. */
+function checkRange(value: Expression, type: string): void {
+  const bits = INTEGER_BITS.get(type);
+  const [text, digits] = (bits !== undefined && /^-?(\d+)$/.exec(literalText(value) ?? '')) || [];
+  if (digits !== undefined && (digits.length > 40 || BigInt(digits) >= 2n ** (bits! - 1n)))
+    throw new PostgresError(
+      SqlState.numericValueOutOfRange,
+      `${text} is out of range for ${type}`,
+      { position: value.start },
+    );
 }
 
 /**
@@ -106,7 +117,10 @@ function objectKey(written: string, publicSchema = 'public'): string {
 
 /** The parts of a name such as `Power."My table"`, as the catalog has them. */
 export function identifiersOf(written: string): string[] {
-  return Array.from(written.matchAll(/\s*"((?:[^"]|"")*)"\s*|[^."]+/g), ([bare, quoted]) =>
+  const parts = [...written.matchAll(/"((?:[^"]|"")*)"?|[^."]+/g)].filter(
+    ([all]) => all.trim() !== '',
+  );
+  return parts.map(([bare, quoted]) =>
     quoted === undefined
       ? bare.trim().replaceAll(/[A-Z]+/g, (letters) => letters.toLowerCase())
       : quoted.replaceAll('""', '"'),

@@ -9,6 +9,7 @@ import {
 } from '@tdnode/sql';
 import { translateArrayUse } from './arrays.ts';
 import { translateCast } from './casts.ts';
+import { checkExtract, translateDateArithmetic } from './dates.ts';
 import { translateCall } from './functions.ts';
 import { intervalText, isInterval, shiftedBy } from './intervals.ts';
 import { arrayText, arrayToString, isArray } from './joined-arrays.ts';
@@ -63,7 +64,7 @@ export function translateNode(expression: Expression, scope: Scope): Expression 
         ? arrayText(expression.operand, scope)
         : translateCast(expression, scope);
     case 'binary':
-      return translateBinary(expression, scope);
+      return translateDateArithmetic(expression, scope) ?? translateBinary(expression, scope);
     case 'call':
       return translateAnyCall(expression, scope);
     case 'in': {
@@ -88,6 +89,7 @@ function withSchema(reference: ColumnReference | Star, { session }: Scope): Expr
 }
 
 function translateAnyCall(call: Call, scope: Scope): Expression {
+  if (call.name === 'extract' || call.name === 'date_part') checkExtract(call.args);
   if (call.name === 'array_to_string') return arrayToString(call, scope);
   if (call.name === '~') {
     const text = scope.translate(call.args[0]!);

@@ -1,4 +1,5 @@
 /** What the parts of the translation share. */
+import type { Precision } from '@tdnode/common';
 import type { ColumnReference, Expression } from '@tdnode/sql';
 
 /** The session that a statement is translated for. */
@@ -7,6 +8,8 @@ export interface TranslationSession {
   /** The database that the schema `public` stands for. */
   readonly publicSchema: string | undefined;
   readonly settings: () => ReadonlyMap<string, string>;
+  /** Of a select without a table. Default: milliseconds, unless a time in it needs microseconds. */
+  readonly precision?: Precision | undefined;
   /** Set if only the result's columns are wanted: whether a parameter is written in an expression. */
   readonly hasPlaceholder?: ((expression: Expression) => boolean) | undefined;
 }

@@ -97,8 +97,9 @@ class Translator implements Scope {
 export function translateStatement(statement: Statement, session: TranslationSession): Statement {
   const totals = { size: 0, hasMicroseconds: false };
   const translated = translatePart(statement, '', new Translator(session, totals)) as Statement;
-  return translated.kind === 'select' && totals.hasMicroseconds
-    ? { ...translated, precision: 'us' }
+  const { precision = totals.hasMicroseconds ? 'us' : undefined } = session;
+  return translated.kind === 'select' && precision !== undefined
+    ? { ...translated, precision }
     : translated;
 }
 

@@ -241,14 +241,25 @@ function parseBoundInteger(cursor: Cursor): number {
 
 /** columns ::= '(' column (',' column)* ')' */
 export function parseColumnList(cursor: Cursor): ColumnDefinition[] {
+  let isKey =
+    cursor.postgres !== undefined &&
+    !/\btags$/i.test(cursor.slice(cursor.previousEnd - 5, cursor.previousEnd));
   return cursor.listInParens((one) => {
     const column = parseColumn(one);
+    if (isKey) skipKeyConstraints(one);
+    isKey = false;
     if (one.kind !== TokenKind.COMMA && one.kind !== TokenKind.RIGHT_PAREN)
       one.fail(
         'a comma or ) (a column has a name, a type, and only the options encode, compress and level)',
       );
     return column;
   });
+}
+
+/** ('not' 'null')? ('primary' 'key')? — both hold for a table's first column anyway */
+function skipKeyConstraints(cursor: Cursor): void {
+  if (cursor.optionalKeyword('not')) cursor.expectKeyword('null');
+  if (cursor.optionalWord('primary')) cursor.expectKeyword('key');
 }
 
 /** Other names of types. */
@@ -300,6 +311,8 @@ function parseColumnType(cursor: Cursor, name: string, start: number): ColumnTyp
 function parsePostgresColumnType(cursor: Cursor): ColumnType {
   const { start } = cursor;
   const { type, length } = parsePostgresType(cursor);
+  if (type === 'float' && length !== undefined && length <= 53)
+    return { type: length > 24 ? 'double' : type, length: undefined };
   if (nativeType(type) === 'nchar' && length === undefined)
     cursor.failAt(start, 'a string type with a length, such as varchar(64)');
   return { type: TYPE_ALIASES.get(type) ?? (type === 'float' ? type : nativeType(type)), length };

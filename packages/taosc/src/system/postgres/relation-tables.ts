@@ -2,7 +2,7 @@
 import { isTextType, postgresTypeOf, postgresTypmod, SqlType } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
-import { printName } from '@tdnode/sql';
+import { conjunctsOf, printName, printStatement, type SelectStatement } from '@tdnode/sql';
 import { databasesOf, extended, shown, type Row, type Scan } from '../system-table.ts';
 import { catalogTable, oidOf, type CatalogTable } from './catalog-table.ts';
 import { perRelation, type Relation } from './relations.ts';
@@ -44,20 +44,7 @@ export const relationTables: Readonly<Record<string, CatalogTable>> = {
       bool: 'attnotnull atthasdef attisdropped attislocal',
       array: 'attacl attoptions attfdwoptions',
     },
-    perRelation(async (relation) =>
-      (await relation.columns()).map(({ name, type, bytes }, i) => ({
-        attrelid: relation.oid,
-        attname: name,
-        attnum: i + 1,
-        atttypid: postgresTypeOf(type).oid,
-        attlen: postgresTypeOf(type).length,
-        atttypmod: postgresTypmod(type, bytes),
-        attnotnull: Number(isKey(relation, i)),
-        attstorage: 'p',
-        attstattarget: -1,
-        attislocal: 1,
-      })),
-    ),
+    attributePages,
   ),
   pg_description: catalogTable(
     { oid: 'objoid classoid', int: 'objsubid', long: 'description' },
@@ -118,6 +105,49 @@ export const relationTables: Readonly<Record<string, CatalogTable>> = {
     ),
   ),
 };
+
+function attributePages(scan: Scan): AsyncGenerator<readonly Row[]> {
+  const only = onlyRelationOf(scan.statement);
+  return perRelation(async (relation) =>
+    (only ?? relation.oid) === relation.oid ? attributesOf(relation) : [],
+  )(scan);
+}
+
+/** The oid in `where attrelid = …`, if that restricts the query's only use of `pg_attribute`. */
+function onlyRelationOf(select: SelectStatement): number | undefined {
+  const { from, where } = select.branches[0]!;
+  const table = from.find((item) => item.kind === 'table' && item.name === 'pg_attribute');
+  if (table === undefined || printStatement(select).split('pg_attribute').length > 2)
+    return undefined;
+  for (const part of conjunctsOf(where)) {
+    if (part.kind !== 'binary' || part.op !== '=') continue;
+    const { left, right } = part;
+    if (
+      left.kind !== 'column' ||
+      left.name !== 'attrelid' ||
+      (left.table ?? table.alias) !== table.alias
+    )
+      continue;
+    if (right.kind === 'string') return Number(right.value);
+    if (right.kind === 'number') return Number(right.text);
+  }
+  return undefined;
+}
+
+async function attributesOf(relation: Relation): Promise<Row[]> {
+  return (await relation.columns()).map(({ name, type, bytes }, i) => ({
+    attrelid: relation.oid,
+    attname: name,
+    attnum: i + 1,
+    atttypid: postgresTypeOf(type).oid,
+    attlen: postgresTypeOf(type).length,
+    atttypmod: postgresTypmod(type, bytes),
+    attnotnull: Number(isKey(relation, i)),
+    attstorage: 'p',
+    attstattarget: -1,
+    attislocal: 1,
+  }));
+}
 
 function isKey({ definition }: Relation, column: number): boolean {
   return definition === undefined && column === 0;
