@@ -101,6 +101,10 @@ export class Session implements StatementHost, TransactionHost {
     return { token: this.#token, program, pid: 0 };
   }
 
+  get pid(): number {
+    return this.#login.key.pid;
+  }
+
   get database(): string | undefined {
     return this.#derive().database;
   }

@@ -148,6 +148,7 @@ class OrdinaryStatement implements PreparedStatement {
     const publicSchema = this.#mayNamePublic ? await publicSchemaOf(host) : undefined;
     const settings = (): ReadonlyMap<string, string> => host.settings();
     return translateStatement(written, {
+      pid: host.pid,
       database: host.database,
       publicSchema,
       settings,

@@ -8,6 +8,8 @@ export interface StatementHost {
   readonly service: DataService;
   /** Pays for what the session holds outside its queries. */
   readonly account: Account;
+  /** The number by which a cancel request names it. */
+  readonly pid: number;
   /** The current database. `use` changes it. */
   database: string | undefined;
   /** The coordinator's context for one execution, with the current database and zone. */

@@ -106,6 +106,7 @@ export function translateCall(call: Call, scope: Scope): Expression {
   }
   if (ALWAYS_NULL.has(name) || (name === 'pg_size_pretty' && args[0]?.kind === 'null'))
     return literal(null, call);
+  if (name === 'pg_backend_pid') return literal(scope.session.pid, call);
   if (name === 'current_setting') return currentSetting(call, scope);
   if (name === '~' || name === '~*') return regexTest(call);
   if (

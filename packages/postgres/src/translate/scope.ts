@@ -4,6 +4,7 @@ import type { ColumnReference, Expression } from '@tdnode/sql';
 
 /** The session that a statement is translated for. */
 export interface TranslationSession {
+  readonly pid: number;
   readonly database: string | undefined;
   /** The database that the schema `public` stands for. */
   readonly publicSchema: string | undefined;
