@@ -84,6 +84,7 @@ export const MODELLED: readonly (readonly [string, string, string | RegExp])[] =
     'SELECT $__timeGroupAlias(ts, $__interval), count(*) FROM meters GROUP BY "time" ORDER BY "time"',
     `${START}|2\n${START + 3600}|1\n`,
   ],
+  ['Superset: SQL Lab', 'SELECT pg_backend_pid()', /^\d+\n$/u],
   [
     'Superset: line chart',
     `SELECT DATE_TRUNC('hour', ts) AS ts, location AS location, AVG(current) AS "AVG(current)" FROM plant.meters
