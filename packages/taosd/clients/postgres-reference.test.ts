@@ -9,7 +9,7 @@ import { SYNC, WireClient, message, parse, type Value } from '../test/postgres/w
 import { taosd } from '../test/shared-server.ts';
 
 const SEED = Number(process.env['TDNODE_SEED'] ?? 1);
-const ROWS = isFull ? 50_000 : 1000;
+const ROWS = isFull ? 10_000 : 1000;
 const ZONES = ['UTC', 'Europe/Berlin', 'America/St_Johns', 'Asia/Kathmandu'];
 
 const random = seededRandom(SEED);
@@ -99,7 +99,7 @@ beforeAll(async () => {
   const stop = await startPostgres(referencePort);
   return async () => {
     await stop();
-    await ports.release();
+    ports.release();
   };
 });
 

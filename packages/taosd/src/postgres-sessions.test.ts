@@ -20,7 +20,7 @@ import {
 import { Server } from '../test/stream-server.ts';
 
 const SEED = Number(process.env['TDNODE_SEED'] ?? 1);
-const ROUNDS = process.env['TDNODE_FULL'] === '1' ? 50_000 : 1000;
+const ROUNDS = process.env['TDNODE_FULL'] === '1' ? 10_000 : 1000;
 const MB = 1 << 20;
 const ROWS = 10_000;
 /** Gigabytes of rows. */

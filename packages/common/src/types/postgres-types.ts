@@ -40,6 +40,7 @@ const table = {
   jsonb: [3802, 3807, -1, 'jsonb', 'U'],
 } as const;
 
+/** The `typname` of a supported type. */
 export type PostgresTypeName = keyof typeof table;
 
 /** The types of results and parameters, by name. */

@@ -25,6 +25,7 @@ export interface ConnectionOptions extends Login {
 const MESSAGE_TYPES = 'QPBDECHSFXdcf';
 /** The time slice is checked after this many messages without a wait, which spares short queries. */
 const UNCHECKED_MESSAGES = 8;
+const SHUTDOWN = 'the server is shutting down';
 
 /** Serves one client from AuthenticationOk on. It handles its messages strictly in order. */
 export class Connection {
@@ -65,13 +66,13 @@ export class Connection {
 
   /** Stops the running statement, if there is one. */
   cancel(): void {
-    this.#executor.stop(canceled('user request'));
+    if (this.#isWorking) this.#executor.stop(canceled('user request'));
   }
 
   /** Closes the connection once its running query has finished. */
   end(): void {
     this.#isEnding = true;
-    if (!this.#isWorking) this.#terminate('the server is shutting down');
+    if (!this.#isWorking) this.#terminate(SHUTDOWN);
   }
 
   async #run(): Promise<void> {
@@ -109,7 +110,6 @@ export class Connection {
       if (!MESSAGE_TYPES.includes(type))
         throw protocolViolation(`invalid message type ${type.charCodeAt(0)}`);
       if (type === 'S' || type === 'X') this.#isSkipping = false;
-      this.#executor.beginMessage();
       if (streak >= UNCHECKED_MESSAGES && account.isDue()) await account.pause();
       if (this.#isSkipping) continue;
       const endsQuery = type === 'S' || type === 'Q' || type === 'F';
@@ -174,14 +174,14 @@ export class Connection {
     }
   }
 
-  #ready(): Promise<void> | undefined {
+  async #ready(): Promise<void> {
     const { status } = this.#session.transaction;
     if (status === 'I') this.#session.closePortals();
     this.#reportSettings();
     this.#channel.out.begin('Z').byte(status.charCodeAt(0)).end();
-    const flushed = this.#channel.flush();
-    if (!this.#isEnding) return flushed;
-    return Promise.resolve(flushed).then(() => this.#terminate('the server is shutting down'));
+    await this.#channel.flush();
+    this.#executor.endQuery();
+    if (this.#isEnding) this.#terminate(SHUTDOWN);
   }
 
   #reportSettings(): void {

@@ -18,7 +18,7 @@ export class Executor {
   readonly #channel: Channel;
   readonly #recheckLogin: () => Promise<void> | undefined;
   #running: StopController | undefined;
-  /** Why the current message must stop. It also applies to its statements that have not started. */
+  /** Why the current query must stop. It also applies to its statements that have not started. */
   #stopReason: Error | undefined;
 
   constructor(session: Session, channel: Channel, recheckLogin: () => Promise<void> | undefined) {
@@ -27,14 +27,14 @@ export class Executor {
     this.#recheckLogin = recheckLogin;
   }
 
-  /** Stops the work for the current message. */
+  /** Stops all work until `endQuery`. */
   stop(reason: Error): void {
     this.#stopReason = reason;
     this.#running?.abort(reason);
   }
 
-  /** Forgets a `stop` that came too late for its message. */
-  beginMessage(): void {
+  /** Forgets a `stop`, at ReadyForQuery. */
+  endQuery(): void {
     this.#stopReason = undefined;
   }
 

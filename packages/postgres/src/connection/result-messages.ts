@@ -2,7 +2,6 @@
 import { hash } from 'node:crypto';
 import type { Batch } from '@tdnode/common';
 import type { ResultShape } from '../statements/statement.ts';
-import { putInt16, putInt32 } from '../types/integers.ts';
 import {
   NULL_VALUE,
   announcedType,
@@ -70,17 +69,19 @@ export function writeRows(
   let maxBytes = rows * (ROW_HEADER_BYTES + width * 4);
   for (let c = 0; c < width; c++) maxBytes += encoders[c]!.bind(columns[c]!, rows);
   const out = writer.reserve(maxBytes);
+  const view = new DataView(out.buffer, out.byteOffset, out.length);
   let at = writer.length;
   for (let row = 0; row < rows; row++) {
     out[at++] = DATA_ROW;
     const lengthAt = at;
-    at = putInt16(out, at + 4, width);
+    view.setUint16(at + 4, width);
+    at += 6;
     for (let c = 0; c < width; c++) {
       const end = encoders[c]!.put(out, at + 4, row);
-      putInt32(out, at, end === NULL_VALUE ? NULL_VALUE : end - at - 4);
+      view.setInt32(at, end === NULL_VALUE ? NULL_VALUE : end - at - 4);
       at = end === NULL_VALUE ? at + 4 : end;
     }
-    putInt32(out, lengthAt, at - lengthAt);
+    view.setInt32(lengthAt, at - lengthAt);
   }
   writer.length = at;
 }

@@ -52,7 +52,7 @@ export class Portal extends StopController {
     const { outcome, statement, parameters } = this;
     if (outcome !== undefined) return outcome.kind === 'rows' ? outcome.result : undefined;
     return statement.prepared?.describe(
-      parameters.map(({ type }) => type),
+      parameters.map((value) => (value.type === 'null' ? (value.of ?? 'null') : value.type)),
       this,
     );
   }
@@ -77,5 +77,5 @@ export class Portal extends StopController {
 export function parameterBytes(parameter: Parameter): number {
   if (parameter.type === 'array')
     return parameter.items.reduce((sum, item) => sum + parameterBytes(item), PARAMETER_BYTES);
-  return parameter.type === 'null' ? 8 : PARAMETER_BYTES + parameter.text.length * 2;
+  return PARAMETER_BYTES + (parameter.type === 'null' ? 0 : parameter.text.length * 2);
 }

@@ -6,6 +6,11 @@ export const TWO_32 = 2 ** 32;
 
 const ZERO = 48;
 const MINUS = 45;
+/** The two digits of 0 to 99. */
+const PAIRS = Uint16Array.from(
+  { length: 100 },
+  (_, n) => ((ZERO + n / 10) << 8) | (ZERO + (n % 10)),
+);
 /** The base of the digits of a binary `numeric`. */
 const BASE = 10_000;
 /** A 64-bit integer in that base, least significant first. */
@@ -30,11 +35,15 @@ export function putInt32(out: Uint8Array, at: number, value: number): number {
 /** Writes 0 ≤ `value` < 2³¹ with exactly `count` digits. */
 export function putDigits(out: Uint8Array, at: number, value: number, count: number): number {
   let rest = value | 0;
-  for (let i = at + count - 1; i >= at; i--) {
-    const tenth = (rest / 10) | 0;
-    out[i] = ZERO + rest - tenth * 10;
-    rest = tenth;
+  let i = at + count - 1;
+  for (; i > at; i -= 2) {
+    const hundredth = (rest / 100) | 0;
+    const pair = PAIRS[(rest - hundredth * 100) | 0]!;
+    out[i - 1] = pair >> 8;
+    out[i] = pair;
+    rest = hundredth;
   }
+  if (i === at) out[at] = ZERO + rest;
   return at + count;
 }
 

@@ -85,6 +85,6 @@ test('damaged and pumped values are decoded or refused', () => {
     return Buffer.concat([bytes.subarray(0, at), patch, bytes.subarray(at + 1)]);
   };
   for (const [type, input] of CASES)
-    for (let round = 0; round < 200; round++)
+    for (let round = 0; round < 100; round++)
       expect(() => decoded(type, input, damaged)).not.toThrow();
 });

@@ -93,7 +93,7 @@ export function parameterType(oid: number): Parameter['type'] {
 
 /** Decodes one value. Throws PostgresError. */
 export function decodeParameter(oid: number, format: Format, bytes: Buffer | null): Parameter {
-  if (bytes === null) return NULL;
+  if (bytes === null) return byOid.has(oid) ? { type: 'null', of: parameterType(oid) } : NULL;
   if (isUntyped(oid)) return { type: 'unknown', text: textOf(bytes) };
   const type = typeOf(oid);
   if (oid === type.oid) return decodeValue(type, format === 'text' ? textOf(bytes) : bytes);
@@ -196,6 +196,7 @@ function nearestSingle(decimal: string): number {
   if (single === double || !Number.isFinite(single) || Math.fround(other) !== other) return single;
   const digitsOf = (value: string): string =>
     value.replaceAll(/^[-+0.]+|\.|e.*/gi, '').replace(/(?<!0)0+$/, '');
+  // oxlint-disable-next-line number-arg-out-of-range -- the limit has been 100 since ES2018
   const [given, halfway] = [digitsOf(decimal), digitsOf(double.toExponential(100))];
   return given !== halfway && given > halfway === Math.abs(other) > Math.abs(single)
     ? other

@@ -1,5 +1,5 @@
 /** Errors as a PostgreSQL client sees them: each has a five-character SQLSTATE. */
-import { ErrorCode, TaosError, invalidOperation, type TaosErrorOptions } from '@tdnode/common';
+import { ErrorCode, TaosError, type TaosErrorOptions } from '@tdnode/common';
 
 /** The codes in use, by PostgreSQL's condition names. */
 export const SqlState = {
@@ -52,7 +52,6 @@ export const SqlState = {
   cantChangeRuntimeParam: '55P02',
   queryCanceled: '57014',
   adminShutdown: '57P01',
-  cannotConnectNow: '57P03',
   idleSessionTimeout: '57P05',
   systemError: '58000',
   internalError: 'XX000',
@@ -156,12 +155,12 @@ const byCode = new Map<number, SqlState>(
   ),
 );
 
-/** These share the code TSC_INVALID_OPERATION. Their texts are TDengine's, and do not change. */
-const byText = new Map<string, SqlState>([
-  [invalidOperation('invalid column name').message, SqlState.undefinedColumn],
-  [invalidOperation('illegal column name').message, SqlState.undefinedColumn],
-  [invalidOperation('invalid function').message, SqlState.undefinedFunction],
-]);
+function sqlStateOf({ code, message, detail = '' }: TaosError): SqlState {
+  // These two share their code with all other invalid statements.
+  if (/: (?:invalid|illegal) column name$/.test(message)) return SqlState.undefinedColumn;
+  if (detail.startsWith('there is no function ')) return SqlState.undefinedFunction;
+  return byCode.get(code) ?? SqlState.objectNotInPrerequisiteState;
+}
 
 /** The fields of an ErrorResponse or a NoticeResponse. */
 export interface ErrorFields {
@@ -190,8 +189,7 @@ export function errorFields(error: unknown): ErrorFields {
   if (!(error instanceof TaosError))
     return { sqlState: SqlState.internalError, message: "internal error: see the server's log" };
   return {
-    sqlState:
-      byText.get(error.message) ?? byCode.get(error.code) ?? SqlState.objectNotInPrerequisiteState,
+    sqlState: sqlStateOf(error),
     message: error.detail ?? error.message,
     detail: `TDnode error 0x${error.code.toString(16).padStart(4, '0')}: ${error.message}`,
   };
