@@ -15,6 +15,9 @@ import {
 } from './nodes.ts';
 import { arrayInColumn, type ArrayValue, type Scope } from './scope.ts';
 
+/** Each character may become an item. */
+const MAX_SPLIT_LENGTH = 100_000;
+
 /** The value of an expression that is an array by its own form; undefined for any other. */
 export function arrayOf(expression: Expression, scope: Scope): ArrayValue | undefined {
   if (expression.kind === 'cast' && expression.type.endsWith('[]')) {
@@ -36,6 +39,8 @@ function textsOf(call: Call, scope: Scope): readonly string[] | null | undefined
   checkCall(call, count, count);
   const [first = null, separator] = args.map((arg) => requireText(scope.translate(arg), name));
   if (first === null) return null;
+  if (first.length > MAX_SPLIT_LENGTH)
+    throw refusal(`${name} takes at most ${MAX_SPLIT_LENGTH} characters`, call);
   if (name === 'parse_ident') return identifiersOf(first);
   if (name === 'current_schemas')
     return [first === 't' ? 'pg_catalog' : undefined, scope.session.database].filter(
@@ -69,6 +74,7 @@ function operandArray(expression: Expression, scope: Scope): ArrayValue | undefi
       return arrayInColumn(expression, scope);
     case 'string':
       if (scope.session.hasPlaceholder?.(expression)) return [expression];
+      scope.charge([expression]);
       return textArrayItems(expression.value).map((item) => literal(item, expression));
     default:
       return arrayOf(expression, scope);

@@ -2,10 +2,8 @@
  * Translates a tree in PostgreSQL's syntax to one of dialect 3, which can be planned, and printed as
  * text that every dnode reads. Pure.
  */
-import { invalidOperation } from '@tdnode/common';
 import {
   parseStatement,
-  printExpression,
   printStatement,
   type Expression,
   type SelectStatement,
@@ -15,18 +13,14 @@ import { translateNode } from './expressions.ts';
 import { literal } from './nodes.ts';
 import type { Member, Scope, TranslationSession } from './scope.ts';
 import { isAlwaysEmpty, translateSelect } from './selects.ts';
-
-/** Templates, parameters and arrays repeat parts of a statement. This bounds the characters of the result. */
-const MAX_SIZE = 4 * 1024 * 1024;
-/** What a node counts besides its text. */
-const NODE_SIZE = 16;
+import { TreeSize } from './tree-size.ts';
 
 /** Their texts are constants of this package. */
 const templates = new Map<string, Expression>();
 
 /** What has been found in the whole statement so far. */
 interface Totals {
-  size: number;
+  readonly size: TreeSize;
   /** Whether a time would lose digits in milliseconds. */
   hasMicroseconds: boolean;
 }
@@ -55,7 +49,7 @@ class Translator implements Scope {
   }
 
   translate(expression: Expression): Expression {
-    this.#spend(expression.kind === 'string' ? expression.value.length : 0);
+    this.#totals.size.addNode(expression);
     const isArgument =
       this.#args !== undefined && expression.kind === 'column' && /^_\d$/.test(expression.name);
     if (isArgument) {
@@ -68,7 +62,7 @@ class Translator implements Scope {
     const node = translateNode(expression, this);
     if (node.kind === 'cast' && node.type === 'timestamp' && node.operand.kind === 'string')
       this.#totals.hasMicroseconds ||= /\.\d{3,5}[1-9]/.test(node.operand.value);
-    if (!('select' in expression)) return node;
+    if (!('select' in expression)) return this.#totals.size.checkHeight(node);
     const select = translateSelect(expression.select, this).node;
     return { ...(node as typeof expression), select, text: `(${printStatement(select)})` };
   }
@@ -80,22 +74,13 @@ class Translator implements Scope {
   }
 
   charge(expressions: readonly Expression[]): void {
-    for (const expression of expressions) this.#spend(printExpression(expression).length);
-  }
-
-  #spend(characters: number): void {
-    this.#totals.size += NODE_SIZE + characters;
-    if (this.#totals.size > MAX_SIZE)
-      throw invalidOperation(
-        'statement too large',
-        `with its parameters, arrays and functions written out, it exceeds ${MAX_SIZE} characters`,
-      );
+    for (const expression of expressions) this.#totals.size.addTree(expression);
   }
 }
 
 /** Throws TaosError for what has no equivalent. */
 export function translateStatement(statement: Statement, session: TranslationSession): Statement {
-  const totals = { size: 0, hasMicroseconds: false };
+  const totals = { size: new TreeSize(), hasMicroseconds: false };
   const translated = translatePart(statement, '', new Translator(session, totals)) as Statement;
   const { precision = totals.hasMicroseconds ? 'us' : undefined } = session;
   return translated.kind === 'select' && precision !== undefined

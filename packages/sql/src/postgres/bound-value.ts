@@ -7,6 +7,8 @@ import type { Parameter } from './parameter.ts';
 
 /** Each use of an array makes nodes for all its items. */
 const MAX_ARRAY_ITEMS = 262_144;
+/** Each use of a number reads its text. */
+const MAX_NUMBER_LENGTH = 64;
 const NUMBER = /^([+-]?)(\d+(\.\d+)?(e[+-]?\d+)?)$/i;
 const CASTS: { readonly [Type in Parameter['type']]?: string } = {
   bool: 'bool',
@@ -53,7 +55,8 @@ function literalOf(parameter: Parameter, span: Span): Expression {
   const operand: Expression = { kind: 'string', value: text, start, end };
   if (type === 'text') return operand;
   if (type === 'unknown') return { kind: 'string', value: text, isUntyped: true, start, end };
-  const parts = type === 'integer' || type === 'float' ? NUMBER.exec(text) : null;
+  const isNumber = (type === 'integer' || type === 'float') && text.length <= MAX_NUMBER_LENGTH;
+  const parts = isNumber ? NUMBER.exec(text) : null;
   if (parts === null)
     return { kind: 'cast', operand, type: CASTS[type]!, length: undefined, start, end };
   const isWhole = (parts[3] ?? parts[4]) === undefined;
