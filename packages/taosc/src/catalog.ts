@@ -41,9 +41,14 @@ export class Catalog {
     return tables.filter((table) => table !== undefined);
   }
 
-  async #requireAccess(db: string): Promise<void> {
+  /** Throws MND_NO_RIGHTS unless the user may write to the database. */
+  requireWrite(db: string): Promise<void> {
+    return this.#requireAccess(db, 'write');
+  }
+
+  async #requireAccess(db: string, right: 'any' | 'write' = 'any'): Promise<void> {
     const user = this.#mnode.peekUser?.(this.#user) ?? (await this.#mnode.user(this.#user));
-    requireAccess(user, [{ db, right: 'any' }]);
+    requireAccess(user, [{ db, right }]);
   }
 }
 

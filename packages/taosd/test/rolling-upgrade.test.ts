@@ -7,12 +7,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { until } from '@tdnode/testkit';
+import { Client } from 'pg';
 import { expect, onTestFinished, test } from 'vitest';
 import { CHECKOUT, buildRelease } from './build-release.ts';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import { WORK_SETTINGS, doEachKindOfWork } from './each-kind-of-work.ts';
-import type { Taosd } from './harness.ts';
+import { WITH_POSTGRES, type Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
 import { MeterLoad, createMeters } from './meter-load.ts';
 import { rollingRestart } from './rolling-restart.ts';
@@ -52,6 +53,20 @@ function createTables(dnodes: readonly Taosd[], load: MeterLoad): () => Promise<
     await running;
     return created;
   };
+}
+
+/** The tables that a PostgreSQL client sees, apart from those of `createTables`. */
+async function catalogTables(dnode: Taosd): Promise<string[]> {
+  const client = new Client(dnode.postgresUrl('power'));
+  await client.connect();
+  try {
+    const { rows } = await client.query(
+      "select tablename from pg_tables where schemaname = 'power' and tablename !~ '^n' order by 1",
+    );
+    return rows.map(({ tablename }) => tablename);
+  } finally {
+    await client.end();
+  }
 }
 
 test(
@@ -107,6 +122,7 @@ test(
       Promise.all(dnodes.map(async (dnode) => (await dnode.metrics())['tdnode_feature_level']));
 
     // One new dnode, under an old mnode leader.
+    second.change(WITH_POSTGRES);
     third.change({ maxFeatureLevel: LAST_RELEASE.level });
     await rollingRestart([second, third, first], {
       build: CHECKOUT,
@@ -114,6 +130,7 @@ test(
         if (restarted > 1) return;
         await relieve(second);
         await workThrough(first, second);
+        expect(await catalogTables(second)).toEqual(['counts', 'meters']);
       },
     });
     await waitForLog(

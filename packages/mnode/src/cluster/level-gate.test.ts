@@ -54,6 +54,7 @@ test('leaving the level of 0.2.0 gives root the continuous queries of dropped us
     feed: emptyFeed(),
     alerts: new Map(),
     transfers: new Map(),
+    views: new Map(),
   };
   state.dbs.set('d', db as unknown as DbState);
   const liveness = new Liveness({ parameters: defaultParameters, version: '2.1.2.0' });

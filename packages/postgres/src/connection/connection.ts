@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { TaosError, type Logger } from '@tdnode/common';
+import { ErrorCode, TaosError, type Logger } from '@tdnode/common';
 import type { RunningWork } from '@tdnode/taosc';
 import { Session, type Login } from '../session/session.ts';
 import { SETTINGS, durationMs } from '../session/setting-table.ts';
@@ -16,7 +16,7 @@ export interface ConnectionOptions extends Login {
   readonly unread: Buffer;
   /** The coordinator's list of connections. */
   readonly work: RunningWork;
-  /** Called before each statement. If it rejects, the session ends. */
+  /** Called before each statement. A refusal ends the session, and any other error the statement. */
   readonly recheckLogin?: () => Promise<void> | undefined;
   readonly logger: Logger;
 }
@@ -50,7 +50,10 @@ export class Connection {
     const channel = new Channel(socket, options.unread, this.#session.account);
     this.#channel = channel;
     this.#executor = new Executor(this.#session, channel, () =>
-      options.recheckLogin?.()?.catch((error: Error) => channel.close(error)),
+      options.recheckLogin?.()?.catch((error: Error) => {
+        if (!(error instanceof TaosError && error.code === ErrorCode.RPC_AUTH_FAILURE)) throw error;
+        channel.close(error);
+      }),
     );
     this.#queries = new QueryMessages(this.#session, channel, this.#executor);
     channel.closed.addEventListener('abort', () =>

@@ -54,6 +54,7 @@ export class Targets {
       byDatabase.set(db, (byDatabase.get(db) ?? new Set<string>()).add(table.name));
     }
     for (const [db, own] of byDatabase) {
+      await catalog.requireWrite(db);
       const { options } = await catalog.requireDatabase(db);
       for (const table of await catalog.tables(db, [...own]))
         targets.#found.set(tableKey(db, table.name), { table, options });

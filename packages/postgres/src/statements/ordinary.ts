@@ -160,8 +160,9 @@ class OrdinaryStatement implements PreparedStatement {
   #run(statement: Statement, signal: StopSignal): Promise<SqlResult> {
     const { service } = this.#host;
     const context = this.#host.context(signal);
-    if (RUN_AS_TREES.has(statement.kind))
-      return service.executeParsed(statement, this.#text, context);
+    // The audit log must show the values of a delete.
+    const text = statement.kind === 'delete' ? printed(statement) : this.#text;
+    if (RUN_AS_TREES.has(statement.kind)) return service.executeParsed(statement, text, context);
     return service.execute(Buffer.from(printed(statement)), context).catch(withoutPosition);
   }
 }

@@ -47,6 +47,10 @@ export function translateNode(expression: Expression, scope: Scope): Expression 
       expression,
     );
   switch (expression.kind) {
+    case 'number':
+      return expression.text.endsWith('.')
+        ? { ...expression, text: `${expression.text}0` }
+        : expression;
     case 'string':
       return { ...expression, isValue: true };
     case 'unary': {
@@ -119,6 +123,8 @@ function translateBinary(expression: Binary, scope: Scope): Expression {
   if (op === '^') return { kind: 'call', name: 'power', args: [left, right], start, end };
   if (op !== 'like' && op !== 'ilike') return { kind: 'binary', op, left, right, start, end };
   if (right.kind === 'null') return castTo('bool', right);
+  // Without a clause, an mnode of the previous release can store the statement too.
+  if (right.kind === 'string' && !right.value.includes('\\')) return { ...expression, left, right };
   return { ...expression, left, right, escape: expression.escape ?? '\\' };
 }
 

@@ -55,9 +55,7 @@ test.each([
     { type: 'float', text: '1'.repeat(100_000) },
     { type: 'unknown', text: `{${' '.repeat(100_000)}}` },
   ];
-  expect(String((translated(sql, parameters) as TaosError).message)).toContain(
-    'statement too large',
-  );
+  expect((translated(sql, parameters) as TaosError).message).toContain('statement too large');
 });
 
 test('selects with exchanged tokens are translated or refused', () => {
