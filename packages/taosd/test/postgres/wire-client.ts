@@ -9,6 +9,9 @@ export interface Reply {
   readonly body: Buffer;
 }
 
+/** A value in a result. */
+export type Cell = Buffer | null;
+
 /** A string is sent as text, and a buffer as binary. */
 export type Value = string | Buffer | null;
 
@@ -57,7 +60,7 @@ export function execute(portal = '', limit = 0): Buffer {
 }
 
 /** The values of a DataRow. */
-export function valuesOf({ body }: Reply): (Buffer | null)[] {
+export function valuesOf({ body }: Reply): Cell[] {
   let at = 2;
   return Array.from({ length: body.readUInt16BE() }, () => {
     const length = body.readInt32BE(at);
@@ -144,7 +147,7 @@ export class WireClient {
     format = 0,
     oids: readonly number[] = [],
     values: readonly Value[] = [],
-  ): Promise<(Buffer | null)[][]> {
+  ): Promise<Cell[][]> {
     const replies = await this.ask(
       parse('', sql, oids),
       bind('', '', values, [format]),
