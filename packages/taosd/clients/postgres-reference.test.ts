@@ -5,14 +5,7 @@ import { startPostgres } from '../../../scripts/bench/own-postgres.mjs';
 import { isFull } from '../test/harness.ts';
 import { reservePorts } from '../test/ports.ts';
 import { dialogue, runDialogue } from '../test/postgres/dialogue.ts';
-import {
-  SYNC,
-  WireClient,
-  message,
-  parse,
-  type Cell,
-  type Value,
-} from '../test/postgres/wire-client.ts';
+import { SYNC, WireClient, message, parse, type Value } from '../test/postgres/wire-client.ts';
 import { taosd } from '../test/shared-server.ts';
 
 const SEED = Number(process.env['TDNODE_SEED'] ?? 1);
@@ -143,7 +136,7 @@ async function read(
   oids: number[],
   format: number,
 ): Promise<string[]> {
-  const printed = (value: Cell, c: number): string | number | undefined => {
+  const printed = (value: Buffer | null, c: number): string | number | undefined => {
     if (format === 1 || value === null) return value?.toString('hex');
     if (![700, 701].includes(oids[c]!) || !value.includes('e')) return String(value);
     return oids[c] === 700 ? Math.fround(Number(value)) : Number(value);

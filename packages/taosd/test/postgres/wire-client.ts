@@ -9,9 +9,6 @@ export interface Reply {
   readonly body: Buffer;
 }
 
-/** A value in a result. */
-export type Cell = Buffer | null;
-
 /** A string is sent as text, and a buffer as binary. */
 export type Value = string | Buffer | null;
 
@@ -60,7 +57,7 @@ export function execute(portal = '', limit = 0): Buffer {
 }
 
 /** The values of a DataRow. */
-export function valuesOf({ body }: Reply): Cell[] {
+export function valuesOf({ body }: Reply): (Buffer | null)[] {
   let at = 2;
   return Array.from({ length: body.readUInt16BE() }, () => {
     const length = body.readInt32BE(at);
@@ -147,7 +144,7 @@ export class WireClient {
     format = 0,
     oids: readonly number[] = [],
     values: readonly Value[] = [],
-  ): Promise<Cell[][]> {
+  ): Promise<(Buffer | null)[][]> {
     const replies = await this.ask(
       parse('', sql, oids),
       bind('', '', values, [format]),
