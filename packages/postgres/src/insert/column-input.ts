@@ -92,6 +92,12 @@ export class ColumnInput {
   /** Converts a result. A time is cut to the database's precision, like a literal. */
   ofComputed({ value, type, precision }: Computed): TagValue {
     if (value === null) return this.ofConstant(NULL);
+    if (type === SqlType.BINARY && !isUtf8(value as Uint8Array))
+      throw this.#misfit(
+        Buffer.from(value as Uint8Array).toString(),
+        'invalid UTF-8',
+        SqlState.characterNotInRepertoire,
+      );
     if (type !== SqlType.TIMESTAMP)
       return this.ofConstant(literalOfValue(value, type, this.column.type));
     const text = `${formatTimestamp(value as number | bigint, precision, timeZone('UTC'))}+00`;

@@ -13,6 +13,7 @@ import type { TranslationSession } from '../translate/scope.ts';
 import { translateStatement } from '../translate/translate.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { publicSchemaOf } from './public-schema.ts';
+import { fillerOf, type SelectFiller } from './select-filler.ts';
 import { withShape } from './select-shapes.ts';
 import type { Outcome, PreparedStatement, ResultShape, StatementHost } from './statement.ts';
 
@@ -73,6 +74,11 @@ class OrdinaryStatement implements PreparedStatement {
   readonly #precision: Precision | undefined;
   /** Whether the schema `public` may be named, also by a parameter in a query of the catalog. */
   readonly #mayNamePublic: boolean;
+  /** From the second execution on, while the session's settings stay the same. */
+  #last:
+    | { readonly settings: object; readonly written: Statement; readonly fill: SelectFiller }
+    | undefined;
+  #hasRun = false;
 
   constructor(text: string, host: StatementHost, precision: Precision | undefined) {
     this.#precision = precision;
@@ -118,17 +124,12 @@ class OrdinaryStatement implements PreparedStatement {
   }
 
   async execute(parameters: readonly Parameter[], signal: StopSignal): Promise<Outcome> {
-    const written = parseStatement(this.#text, { postgres: { parameters } });
-    if (parameters.length > 0 && !RUN_AS_TREES.has(written.kind))
-      throw invalidOperation(
-        'invalid parameters',
-        'only queries, insert and delete take parameters',
-      );
-    const statement = await this.#translate(written);
-    const result = await this.#run(
-      statement.kind === 'select' ? withShape(statement) : statement,
-      signal,
-    );
+    const last = this.#last;
+    const filled = last?.settings === this.#host.settings() ? last.fill(parameters) : undefined;
+    const { written, statement } = filled
+      ? { written: last!.written, statement: filled }
+      : await this.#bind(parameters);
+    const result = await this.#run(statement, signal);
     if (
       result.kind === 'rows' &&
       !READS_ROWS.test(statement.kind) &&
@@ -138,6 +139,25 @@ class OrdinaryStatement implements PreparedStatement {
     if (result.kind === 'rows') return { kind: 'rows', result: withArrays(result, written) };
     if (result.db !== undefined) this.#host.database = result.db;
     return { kind: 'done', tag: tagOf(statement, result.rows) };
+  }
+
+  async #bind(
+    parameters: readonly Parameter[],
+  ): Promise<{ readonly written: Statement; readonly statement: Statement }> {
+    const written = parseStatement(this.#text, { postgres: { parameters } });
+    if (parameters.length > 0 && !RUN_AS_TREES.has(written.kind))
+      throw invalidOperation(
+        'invalid parameters',
+        'only queries, insert and delete take parameters',
+      );
+    const translated = await this.#translate(written);
+    if (translated.kind !== 'select') return { written, statement: translated };
+    const statement = withShape(translated);
+    const fill =
+      this.#hasRun && !this.#mayNamePublic && fillerOf(statement, this.#text, parameters);
+    if (fill) this.#last = { settings: this.#host.settings(), written, fill };
+    this.#hasRun = true;
+    return { written, statement };
   }
 
   async #translate(
@@ -188,7 +208,7 @@ function withArrays<T extends ResultShape>(shape: T, written: Statement): T {
   if (items.length !== shape.columns.length || !items.some(({ expression }) => isArray(expression)))
     return shape;
   const columns = shape.columns.map((column, i) =>
-    isArray(items[i]!.expression) ? { ...column, arrayOf: 'text' } : column,
+    isArray(items[i]!.expression) ? { ...column, isArray: true } : column,
   );
   return { ...shape, columns };
 }

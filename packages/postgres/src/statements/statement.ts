@@ -14,14 +14,14 @@ export interface StatementHost {
   database: string | undefined;
   /** The coordinator's context for one execution, with the current database and zone. */
   context(signal: StopSignal): RequestContext;
-  /** What `show all` lists, by lower-case name. */
+  /** What `show all` lists, by lower-case name. It is the same object until a setting changes. */
   settings(): ReadonlyMap<string, string>;
 }
 
 /** A column of a result. */
 export type ShapeColumn = QueryResult['columns'][number] & {
-  /** The strings are PostgreSQL's array text (`{a,b}`), announced as `text[]` or `int4[]`. */
-  readonly arrayOf?: 'text' | 'int';
+  /** The strings are PostgreSQL's array text (`{a,b}`), announced as `text[]`. */
+  readonly isArray?: true;
 };
 
 /** The columns of a result. */

@@ -55,6 +55,18 @@ export function translateSelect(
   };
 }
 
+/** Gives a bare NULL in a result the type of a string, which a parameter without a value has been described as. */
+export function withTypedNulls(select: SelectStatement): SelectStatement {
+  const [branch, other] = select.branches;
+  if (other !== undefined) return select;
+  const items = branch!.items.map((item) =>
+    item.expression.kind === 'null'
+      ? itemOf(castTo('nchar', item.expression), item.alias, item)
+      : item,
+  );
+  return { ...select, branches: [{ ...branch!, items }] };
+}
+
 /** Whether an untranslated select reads objects that TDnode does not have, and so returns no row. */
 export function isAlwaysEmpty({ branches }: SelectStatement): boolean {
   const aggregates = (part: Expression): boolean =>

@@ -12,7 +12,7 @@ import {
 import { translateNode } from './expressions.ts';
 import { literal } from './nodes.ts';
 import type { Member, Scope, TranslationSession } from './scope.ts';
-import { isAlwaysEmpty, translateSelect } from './selects.ts';
+import { isAlwaysEmpty, translateSelect, withTypedNulls } from './selects.ts';
 import { TreeSize } from './tree-size.ts';
 
 /** Their texts are constants of this package. */
@@ -83,9 +83,8 @@ export function translateStatement(statement: Statement, session: TranslationSes
   const totals = { size: new TreeSize(), hasMicroseconds: false };
   const translated = translatePart(statement, '', new Translator(session, totals)) as Statement;
   const { precision = totals.hasMicroseconds ? 'us' : undefined } = session;
-  return translated.kind === 'select' && precision !== undefined
-    ? { ...translated, precision }
-    : translated;
+  if (translated.kind !== 'select') return translated;
+  return withTypedNulls(precision === undefined ? translated : { ...translated, precision });
 }
 
 /** Finds the selects, conditions and table names of any statement, so that no kind can be forgotten. */

@@ -66,16 +66,15 @@ export function binaryArrayItems(bytes: Buffer, type: PostgresType): (Buffer | n
   return items;
 }
 
-/** Converts a `text[]` or `int4[]` from text to binary at `at`, and returns the end. */
-export function putBinaryArray(out: Buffer, at: number, text: string, type: PostgresType): number {
+/** Converts a `text[]` from text to binary at `at`, and returns the end. */
+export function putBinaryArray(out: Buffer, at: number, text: string): number {
   const items = textArrayItems(text);
   at = putInt32(out, at, Math.min(items.length, 1));
   at = putInt32(out, at, items.includes(null) ? 1 : 0);
-  at = putInt32(out, at, type.oid);
+  at = putInt32(out, at, postgresTypes.text.oid);
   if (items.length > 0) at = putInt32(out, putInt32(out, at, items.length), 1);
   for (const item of items) {
     if (item === null) at = putInt32(out, at, -1);
-    else if (type === postgresTypes.int4) at = putInt32(out, putInt32(out, at, 4), Number(item));
     else {
       const length = out.write(item, at + 4);
       at = putInt32(out, at, length) + length;

@@ -116,14 +116,14 @@ test('text is always UTF-8 without NUL', () => {
 });
 
 test('array text is announced and sent as an array', () => {
-  expect(announcedType({ name: 'c', type: SqlType.BINARY, bytes: 9, arrayOf: 'int' }).oid).toBe(
-    1007,
+  expect(announcedType({ name: 'c', type: SqlType.BINARY, bytes: 9, isArray: true }).oid).toBe(
+    1009,
   );
-  expect(encoded(SqlType.BINARY, strings('{}', '{7,NULL}'), 'binary', { arrayOf: 'int' })).toEqual([
-    '000000000000000000000017',
-    '00000001000000010000001700000002000000010000000400000007ffffffff',
+  expect(encoded(SqlType.BINARY, strings('{}', '{7,NULL}'), 'binary', { isArray: true })).toEqual([
+    '000000000000000000000019',
+    '00000001000000010000001900000002000000010000000137ffffffff',
   ]);
-  expect(encoded(SqlType.BINARY, strings('{"a,"}'), 'binary', { arrayOf: 'text' })).toEqual([
+  expect(encoded(SqlType.BINARY, strings('{"a,"}'), 'binary', { isArray: true })).toEqual([
     '000000010000000000000019000000010000000100000002612c',
   ]);
 });

@@ -51,15 +51,14 @@ export function announcedType(column: ShapeColumn): {
   typmod: number;
 } {
   const { oid, arrayOid, length } = typeOf(column);
-  return column.arrayOf === undefined
+  return column.isArray === undefined
     ? { oid, length, typmod: postgresTypmod(column.type, column.bytes) }
     : { oid: arrayOid, length: -1, typmod: -1 };
 }
 
 /** The type of a column, or of its arrays' items. */
-function typeOf({ type, arrayOf }: ShapeColumn): PostgresType {
-  if (arrayOf === undefined) return postgresTypeOf(type);
-  return arrayOf === 'int' ? postgresTypes.int4 : postgresTypes.text;
+function typeOf({ type, isArray }: ShapeColumn): PostgresType {
+  return isArray ? postgresTypes.text : postgresTypeOf(type);
 }
 
 /** Writes the values of one column. Call `bind` for each batch, and then `put` for its rows. */
@@ -82,7 +81,7 @@ export class ValueEncoder {
     this.#columnName = column.name;
     this.#type = typeOf(column);
     this.#isBinary = format === 'binary';
-    this.#isArray = column.arrayOf !== undefined;
+    this.#isArray = column.isArray === true;
     this.#precision = column.precision ?? precision;
     if (column.type === SqlType.TIMESTAMP && format === 'text')
       this.#formatter = new TimestampFormatter(
@@ -180,7 +179,7 @@ export class ValueEncoder {
     if (this.#type.name === 'bytea') return putHex(out, at, bytes, from, to);
     const text = exactText(bytes.subarray(from, to)).replaceAll('\0', '\ufffd');
     return this.#isArray && this.#isBinary
-      ? putBinaryArray(out, at, text, this.#type)
+      ? putBinaryArray(out, at, text)
       : at + out.write(text, at);
   }
 
