@@ -33,9 +33,9 @@ services:
       <<: *cluster
       TAOS_FQDN: hadoop1
     ports:
-      - '127.0.0.1:6030:6030'
-      - '127.0.0.1:6032:6032'
-      - '127.0.0.1:6041:6041'
+      - "127.0.0.1:6030:6030"
+      - "127.0.0.1:6032:6032"
+      - "127.0.0.1:6041:6041"
     volumes:
       - data1:/var/lib/taos
       - log1:/var/log/taos
@@ -68,7 +68,7 @@ services:
       <<: *cluster
       TAOS_FQDN: arbitrator
     healthcheck:
-      test: ['CMD', 'bash', '-c', 'exec 3<>/dev/tcp/arbitrator/6042']
+      test: ["CMD", "bash", "-c", "exec 3<>/dev/tcp/arbitrator/6042"]
       interval: 10s
       timeout: 3s
     volumes:
