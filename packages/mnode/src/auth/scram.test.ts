@@ -42,7 +42,7 @@ test.each([
   expect(signatureFor(await verifierOf(password, salt), PROOF)).toEqual(signature);
 });
 
-test('every wrong proof costs a hash, whoever its user is, and a correct one only once', async () => {
+test('every wrong proof costs a hash, for any user, and a correct one only once', async () => {
   const context = await harness(['old']);
   for (let i = 0; i < 3; i++) expect(await checkProof(context, PROOF, client)).toEqual(SIGNATURE);
   expect(context.hashes).toHaveLength(1);
