@@ -19,8 +19,7 @@ const consoleModules = {
 
 const UNIT = 'packages/*/src/**/*.test.ts';
 const END_TO_END = 'packages/*/test/**/*.test.ts';
-const ofTaosd = (names: string): string[] =>
-  names.split(/\s+/u).map((name) => `packages/taosd/test/${name}.test.ts`);
+const ofTaosd = (folder: string): string[] => [`packages/taosd/test/${folder}/*.test.ts`];
 
 /** In-process tests that search or sweep for more than a few seconds. */
 const LONG = [
@@ -63,7 +62,7 @@ const ISOLATED = readdirSync(`${root}/packages`)
   .filter((file) => NEEDS_ISOLATION.test(readFileSync(`${root}/${file}`, 'utf8')));
 
 /** The end-to-end tests of `npm test`. They need no privileges and no other program. */
-const SMOKE = ofTaosd('smoke statements protocols points websocket sql-client');
+const SMOKE = ofTaosd('smoke');
 
 /** Tests of development tools, which only `npm run test:full` runs. */
 const TOOLS = ofTaosd('bench');

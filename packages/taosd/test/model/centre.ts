@@ -3,7 +3,7 @@ import { pause, until } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
 import { sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
-import { Cable, linesOf, objectsOf, pipeToken } from '../pipe-harness.ts';
+import { Cable, linesOf, objectsOf, pipeToken } from '../transfers/pipe-harness.ts';
 import type { World } from './client.ts';
 import type { Dice } from './dice.ts';
 import type { Database } from './model.ts';

@@ -26,8 +26,9 @@ const files = ['test', 'clients'].flatMap((folder) =>
  * a load, or a recorded delay.
  */
 const PAUSING =
-  `balance.test clocks.test console.test corpus election-timeout.test meter-load model/centre model/client model/faults model/operations
-  pauses.test sigkill.test split.test steady-consumer streams.test`.split(/\s+/u);
+  `cluster/balance.test cluster/clocks.test cluster/election-timeout.test cluster/pauses.test cluster/split.test
+  console/console.test corpus feed/streams.test meter-load model/centre model/client model/faults model/operations
+  steady-consumer storage/sigkill.test`.split(/\s+/u);
 
 test.each([
   {
@@ -40,7 +41,7 @@ test.each([
   {
     rule: 'read logs with `waitForLog` or `finalLog`',
     banned: /\breadLog\b|taosdlog/u,
-    allowed: ['logs', 'harness', 'lifecycle.test', 'service.test'],
+    allowed: ['logs', 'harness', 'server/lifecycle.test', 'packaging/service.test'],
   },
   {
     rule: 'leave memory and latency to scripts/bench/limits.mjs',

@@ -1,0 +1,97 @@
+/** Timeouts, the memory cap per user and the usage of queries, as clients see them. */
+import { ErrorCode } from '@tdnode/common';
+import { until } from '@tdnode/testkit';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { sql } from '../cluster-harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
+import { HttpStream } from '../http-stream.ts';
+import { SocketClient } from '../websocket-client.ts';
+
+const ENDLESS = 'select count(*) from d.t a, d.t b, d.t c where a.v + b.v + c.v < 0';
+
+let server: Taosd;
+beforeAll(async () => {
+  server = await startTaosd({ userMemoryLimit: 40 });
+  await sql(server, 'create database d keep 36500');
+  await sql(server, 'create table d.t (ts timestamp, v int, s binary(1000))');
+  await sql(server, "create user eve pass 'eve'");
+  for (let from = 0; from < 4500; from += 900) {
+    const rows = Array.from(
+      { length: 900 },
+      (_, i) => `(${1e12 + from + i}, ${i}, '${'x'.repeat(1000)}')`,
+    );
+    await sql(server, `insert into d.t values ${rows.join('')}`);
+  }
+});
+afterAll(() => server.dispose());
+
+async function ask(statement: string, parameters = '', signal?: AbortSignal) {
+  const headers = { Authorization: `Basic ${btoa('root:taosdata')}` };
+  const response = await fetch(`${server.rest}/rest/sql${parameters}`, {
+    method: 'POST',
+    body: statement,
+    headers,
+    signal,
+  });
+  const { code } = await response.json();
+  return { code, detail: response.headers.get('X-Taos-Detail') };
+}
+
+async function expectNothingHeld(): Promise<void> {
+  await until(async () => {
+    expect(await sql(server, 'show queries')).toEqual([]);
+    const metrics = await (await fetch(`${server.rest}/metrics`)).text();
+    expect(metrics).toContain('tdnode_memory_used_bytes{part="buffers"} 0\n');
+  });
+}
+
+test('a query ends at the timeout of its request', async () => {
+  expect(await ask(ENDLESS, '?query_timeout=0.2')).toEqual({
+    code: ErrorCode.TSC_QUERY_CANCELLED,
+    detail: 'the query took more than 0.2 s (query_timeout)',
+  });
+  expect((await ask('select 1', '?query_timeout=soon')).detail).toContain(
+    "'soon' must be a number",
+  );
+  await expectNothingHeld();
+});
+
+test('show queries has the memory and CPU time of a query', async () => {
+  const client = new AbortController();
+  const running = ask(ENDLESS, '', client.signal).catch((error: Error) => error.name);
+  await until(async () => {
+    const [query] = await sql(server, 'show queries');
+    expect(query?.[7]).toBeGreaterThan(0);
+    expect(query?.[8]).toBeGreaterThan(200_000);
+  });
+  client.abort();
+  expect(await running).toBe('AbortError');
+  await expectNothingHeld();
+});
+
+test("open results reach one user's cap, and freeing them unread gives all back", async () => {
+  const eve = await SocketClient.open(server.rest);
+  await eve.request('conn', { user: 'eve', password: 'eve' });
+  const ids: unknown[] = [];
+  let response;
+  do {
+    ids.push((await eve.request('query', { sql: 'select * from d.t' }))['id']);
+    const probe = await eve.request('query', { sql: 'select * from d.t' });
+    ids.push(probe['id']);
+    response = probe['code'] === 0 ? await eve.request('fetch', { id: probe['id'] }) : probe;
+  } while (response['code'] === 0 && ids.length < 40);
+  expect(response['message']).toContain('userMemoryLimit');
+  expect(await sql(server, 'select * from d.t')).toHaveLength(4500);
+  for (const id of ids) eve.post('free_result', { id });
+  await expectNothingHeld();
+  eve.close();
+});
+
+test('an HTTP stream is listed and can be killed', async () => {
+  const stream = await HttpStream.open(server.rest, { sql: 'select v from d.t' });
+  const [query] = await sql(server, 'show queries');
+  expect(query?.[6]).toBe('subscribe select v from d.t');
+  await sql(server, `kill query ${String(query![0])}`);
+  expect(await stream.last()).toMatchObject({ code: ErrorCode.TSC_QUERY_CANCELLED });
+  await expectNothingHeld();
+});

@@ -1,0 +1,69 @@
+/** Encrypted backups on real processes, in a folder that already has an unencrypted one. */
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { expect, onTestFinished, test } from 'vitest';
+import { refusal, sql } from '../cluster-harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
+
+test('backups and WAL are encrypted, and restore only with their key', async () => {
+  const folder = mkdtempSync(`${tmpdir()}/tdnode-encryption-`);
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const target = `${folder}/target`;
+  mkdirSync(target);
+  const [key, otherKey] = [randomBytes(32).toString('hex'), randomBytes(32).toString('hex')];
+  writeFileSync(`${folder}/key`, key);
+  writeFileSync(`${folder}/other`, otherKey);
+  const files = (): string[] =>
+    readdirSync(target, { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map(({ parentPath, name }) => `${parentPath}/${name}`);
+  const start = async (settings: object): Promise<Taosd> => {
+    const started = await startTaosd({ backupTarget: `file://${target}`, ...settings });
+    onTestFinished(() => started.dispose());
+    return started;
+  };
+
+  const dnode = await start({ backupWal: 1 });
+  await sql(dnode, 'create database d');
+  await sql(dnode, 'create table d.visible (ts timestamp, v int)');
+  await sql(dnode, 'insert into d.visible values (now - 1m, 1)');
+  await sql(dnode, 'backup database d');
+  const plainId = String((await sql(dnode, 'show backups'))[0]![0]);
+  await dnode.stop();
+  const plain = files();
+  dnode.change({ backupKeyFile: `${folder}/key` });
+  await dnode.start();
+  await sql(dnode, 'backup cluster');
+  await sql(dnode, 'insert into d.visible values (now, 2)');
+  await sql(dnode, 'drop database d');
+  await sql(dnode, `restore database d as old from '${plainId}'`);
+  expect(await sql(dnode, 'select v from old.visible')).toEqual([[1]]);
+  const variables = JSON.stringify(await sql(dnode, 'show variables'));
+  expect(variables + (await dnode.finalLog())).not.toContain(key);
+
+  const all = files();
+  for (const file of all.filter((one) => !plain.includes(one)))
+    expect(readFileSync(file, 'latin1')).not.toMatch(/visible|crc32|root/);
+  for (const [fault, settings] of [
+    ['missing', {}],
+    ['wrong', { backupKeyFile: `${folder}/other` }],
+  ] as const) {
+    const other = await start({ ...settings, backupKeep: 1 });
+    for (const statement of [
+      'restore database d',
+      'restore cluster',
+      'verify backup',
+      'backup cluster',
+    ])
+      expect(await refusal(other, statement)).toContain(`the backup key is ${fault}`);
+    expect(await other.finalLog()).not.toContain(otherKey);
+  }
+  expect(files()).toEqual(all);
+
+  for (const file of plain) rmSync(file, { force: true });
+  const last = await start({ backupKeyFile: `${folder}/key` });
+  await sql(last, 'verify backup');
+  await sql(last, "restore database d until 'latest'");
+  expect(await sql(last, 'select v from d.visible')).toEqual([[1], [2]]);
+});

@@ -1,0 +1,35 @@
+/**
+ * `npm run bench` fills a server, and its SQL and InfluxQL queries return the expected row counts.
+ * `iot`, `analytics`, the fleets and `costs` check every value.
+ */
+import { execFile } from 'node:child_process';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { startTaosd } from '../harness.ts';
+import { reservePorts } from '../ports.ts';
+
+const PROGRAM = path.resolve(import.meta.dirname, '../../../../scripts/bench/main.mjs');
+
+test('every schema is written, and queried with SQL and InfluxQL', async () => {
+  const taosd = await startTaosd();
+  const ports = await reservePorts();
+  try {
+    const words = ['taos', 'influx'].map((kind) => `${kind}=${taosd.rest}`);
+    const options = ['--turns', '1', '--scale', '0.01', '--port', String(ports.port)];
+    // Rejects with the program's output if it fails.
+    const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...words, ...options]);
+    expect(stdout.match(/newest five minutes +[\d.]+ ms .* ms /gu)).toHaveLength(4);
+    const [iot, analytics, ...fleets] = stdout.split(/^(?:iot|analytics|fleet-\w+): /mu).slice(1);
+    expect(iot!.match(/[\d.]+ ms /gu)).toHaveLength(12);
+    expect(analytics!.match(/relative to DuckDB +[\d.]+ x/gu)).toHaveLength(4);
+    expect(fleets.map((fleet) => fleet.match(/relative to DuckDB +[\d.]+ x/gu)?.length)).toEqual([
+      3, 3, 3,
+    ]);
+    expect(stdout.match(/\d {2}(?:holds|MISSED)/gu)).toHaveLength(12);
+    expect(stdout.match(/last 500 +[\d.]+ +[\d.]+$/gmu)).toHaveLength(4);
+  } finally {
+    ports.release();
+    await taosd.dispose();
+  }
+});

@@ -1,0 +1,56 @@
+/** Data folders that start under other endpoints: copies, and the procedures of cluster.md. */
+import { cpSync } from 'node:fs';
+import { until } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+import { expectEqualReplicas } from '../check-replicas.ts';
+import { clusterOf, endPoint, sql, type TestCluster } from '../cluster-harness.ts';
+import type { Taosd } from '../harness.ts';
+
+/** Adds a dnode with a copy of the stopped dnode's folder to `cluster`, without starting it. */
+async function copyOf(dnode: Taosd, cluster: TestCluster): Promise<Taosd> {
+  const copy = await cluster.add();
+  cpSync(dnode.dataDir, copy.dataDir, { recursive: true });
+  return copy;
+}
+
+test('a copy of a folder does not start while the original runs, and takes its place afterwards', async () => {
+  const { first } = await clusterOf(1);
+  await sql(first, 'create database d');
+  await first.stop();
+  const copy = await copyOf(first, await clusterOf(0));
+  await first.start();
+  const refusal = (where: string): RegExp =>
+    new RegExp(`is a copy of dnode 1 of cluster \\S+, which is running at ${where}`);
+  await expect(copy.start()).rejects.toThrow(refusal(endPoint(first)));
+  await first.stop();
+  await copy.start();
+  await until(async () => (await sql(copy, 'show dnodes'))[0]?.[1] === endPoint(copy));
+  expect((await sql(copy, 'show databases')).map(([name]) => name)).toEqual(['d']);
+  first.change({ firstEp: endPoint(copy) });
+  await expect(first.start()).rejects.toThrow(refusal(endPoint(copy)));
+});
+
+test('all dnodes get new names at once', async () => {
+  const old = await clusterOf(3);
+  await sql(old.first, 'create database d replica 3 quorum 2');
+  await sql(old.first, 'create table d.t (ts timestamp, v int)');
+  await sql(old.first, 'insert into d.t values (now, 1)');
+  await until(async () => {
+    const mnodes = await sql(old.first, 'show mnodes');
+    return mnodes.filter(([, , role]) => role === 'master' || role === 'slave').length === 3;
+  });
+  await Promise.all(old.dnodes.map((dnode) => dnode.stop('SIGKILL')));
+
+  const renamed = await clusterOf(0);
+  for (const dnode of old.dnodes) await copyOf(dnode, renamed);
+  await Promise.all(renamed.dnodes.map((dnode) => dnode.start()));
+  for (const dnode of renamed.dnodes) await renamed.untilReady(dnode);
+  for (const dnode of renamed.dnodes)
+    await until(async () => (await dnode.sql('select v from d.t')).data?.join() === '1');
+  await sql(renamed.first, 'insert into d.t values (now + 1s, 2)');
+  expect(await sql(renamed.first, 'select sum(v) from d.t')).toEqual([[3]]);
+  await expectEqualReplicas(renamed.first, 'd');
+  const log = await renamed.first.finalLog();
+  expect(log).toContain(`dnode 1 was ${endPoint(old.first)} and is renamed`);
+  expect(log).not.toContain('empty dataDir');
+});

@@ -1,0 +1,136 @@
+/** The console's Import page, in Chromium. */
+import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '../awkward-values.ts';
+import { TestCluster, sql } from '../cluster-harness.ts';
+import { CHROMIUM, HOSTILE, ask, logIn, useBrowser } from './console-harness.ts';
+
+let cluster: TestCluster;
+const open = useBrowser(() => cluster.first);
+
+beforeAll(async () => {
+  if (CHROMIUM === undefined) return;
+  cluster = new TestCluster({});
+  await sql(await cluster.join(), 'create database d');
+});
+afterAll(() => cluster?.dispose());
+
+test('a pasted table is previewed and imported', async () => {
+  const page = await open({
+    locale: 'zh-CN',
+    viewport: { width: 390, height: 844 },
+    colorScheme: 'dark',
+  });
+  await logIn(page);
+  await page.getByRole('link', { name: '导入' }).click();
+  await page
+    .getByLabel('数据', { exact: true })
+    .fill(`time,place,t\n2026-12-18 17:00:00,"${HOSTILE.replaceAll('"', '""')}",3.5\nnever,x,1`);
+  await page.getByText('第 3 行：').waitFor();
+  await page.getByRole('combobox', { name: '数据库' }).fill('d');
+  await page.getByRole('button', { name: '写入' }).click();
+  await page.getByText('已写入 1 行').waitFor();
+  expect(await sql(cluster.first, 'select place, t from d.imported')).toEqual([[HOSTILE, 3.5]]);
+});
+
+test('a file with devices gets tags and types from the preview', async () => {
+  const page = await open();
+  await logIn(page);
+  await page.getByRole('link', { name: 'Import' }).click();
+  await page.getByRole('combobox', { name: 'Database' }).fill('files');
+  const buffer = Buffer.from(
+    'Zeit;Gerät;v\n02.01.2012 08:00;Süd;1,5\n02.01.2012 08:00;Nord;2\n',
+    'latin1',
+  );
+  await page
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'm.csv', mimeType: 'text/csv', buffer });
+  await page.getByText('line 2 is not valid UTF-8').waitFor();
+  await page.locator('input[name=encoding]').fill('windows-1252');
+  await page.getByText('1 rows have the same time').waitFor();
+  await page.getByLabel('Type of v').fill('float');
+  await page.getByLabel('Type of v').blur();
+  await page.getByLabel('gerät is a tag').check();
+  await page.getByText('2 rows can be written').waitFor();
+  await page.getByRole('button', { name: 'Write' }).click();
+  await page.getByText('2 rows written').waitFor();
+  const stored = await sql(cluster.first, 'select `gerät`, v from files.m order by v');
+  expect(stored).toEqual([
+    ['Süd', 1.5],
+    ['Nord', 2],
+  ]);
+  expect(await sql(cluster.first, 'describe files.m')).toContainEqual(['v', 'FLOAT', 4, '']);
+  await sql(cluster.first, 'drop database files');
+});
+
+test("times are read in the session's zone, and other data starts afresh", async () => {
+  const page = await open({ timezoneId: 'Asia/Shanghai' }, '/#import');
+  await logIn(page);
+  const data = page.getByLabel('Data', { exact: true });
+  const write = page.getByRole('button', { name: 'Write' });
+  await page.getByRole('combobox', { name: 'Database' }).fill('zoned');
+  await data.fill('ts,device,v\n2021-01-01 08:00,a,1\n2021-01-01 08:00,b,2\n');
+  await page.getByText('Time zone: Asia/Shanghai, from this session').waitFor();
+  await page.getByLabel('device is a tag').check();
+  await page.getByText('2 rows can be written').waitFor();
+  await write.click();
+  await page.getByText('2 rows written').waitFor();
+  const countAtNewYear = (table: string) =>
+    sql(cluster.first, `select count(*) from zoned.${table} where _c0 = '2021-01-01T00:00:00Z'`);
+  expect(await countAtNewYear('imported')).toEqual([[2]]);
+
+  await data.fill('cpu,host=a v=1 447072\n');
+  await page.getByText('Choose their precision').waitFor();
+  expect(await write.isDisabled()).toBe(true);
+  expect(await page.getByText('rows written').count()).toBe(0);
+  expect(await page.locator('input[name=tags]').inputValue()).toBe('');
+  await page.getByRole('combobox', { name: 'Precision' }).selectOption('ms');
+  await page.getByText('First time: 1970-01-01 08:07:27.072+08:00').waitFor();
+
+  await data.fill('cpu,host=a v=1 1609459200\n');
+  await page.getByText('First time: 2021-01-01 08:00:00.000+08:00').waitFor();
+  await write.click();
+  await page.getByText('1 rows written').waitFor();
+  expect(await countAtNewYear('cpu')).toEqual([[1]]);
+});
+
+test.for([10_000, 3])(
+  'the CSV button exports all rows with restfulRowLimit %i, and they import back',
+  async (restfulRowLimit, context) => {
+    const own = new TestCluster({ restfulRowLimit });
+    context.onTestFinished(() => own.dispose());
+    const dnode = await own.join();
+    await sql(dnode, "create database d keep 36500 precision 'ns'");
+    for (const table of ['a', 'b'])
+      await sql(dnode, `create table d.${table} (${AWKWARD_COLUMNS})`);
+    await sql(dnode, `insert into d.a values ${AWKWARD_ROWS}`);
+    const page = await open({ timezoneId: 'Europe/Berlin' }, '/#query', dnode);
+    await logIn(page);
+    await ask(page, 'select * from d.a');
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'CSV' }).click(),
+    ]);
+    const buffer = readFileSync(await download.path());
+    expect(buffer.toString()).toContain(`,"'=1+1",`);
+    await page.getByRole('link', { name: 'Import' }).click();
+    await page.getByRole('combobox', { name: 'Database' }).fill('d');
+    await page
+      .locator('input[type=file]')
+      .setInputFiles({ name: 'b.csv', mimeType: 'text/csv', buffer });
+    await page.getByRole('button', { name: 'Write' }).click();
+    await page.getByText('rows written').waitFor();
+    const exported = async (table: string): Promise<string> => {
+      const headers = { authorization: `Basic ${btoa('root:taosdata')}`, accept: 'text/csv' };
+      return (
+        await fetch(`${dnode.rest}/rest/sqlt`, {
+          method: 'POST',
+          headers,
+          body: `select * from d.${table}`,
+        })
+      ).text();
+    };
+    expect(await exported('b')).toBe(await exported('a'));
+    await page.close();
+  },
+);

@@ -1,0 +1,174 @@
+/**
+ * Random queries that combine clauses give DuckDB's results, as generated, rewritten and prepared. Even
+ * cases run on one dnode and odd ones on three. Case n is made from the seed n alone;
+ * `TDNODE_SEED` is the first case and `TDNODE_CASES` their number.
+ */
+import { fileURLToPath } from 'node:url';
+import { DuckDBInstance, DuckDBTimestampValue, type DuckDBConnection } from '@duckdb/node-api';
+import { Agent, request } from 'undici';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { TestCluster, sql } from '../cluster-harness.ts';
+import { difference, type Row } from './compare.ts';
+import { makeDataSet, type DataSet } from './data.ts';
+import { makeCase, type Case } from './query.ts';
+import { isFull, type SqlResponse, type Taosd } from '../harness.ts';
+
+const FIRST = Number(process.env['TDNODE_SEED'] ?? 0);
+const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500));
+/** The number of consecutive cases that share a data set. */
+const PER_DATA_SET = 500;
+const AT_ONCE = 4;
+/** What does not spill, and may thus be refused for lack of memory. */
+const MUST_FIT = / over \(|median\(|string_agg|session\(|_window|\(distinct /;
+const SHOWN_FAILURES = Number(process.env['TDNODE_SHOWN'] ?? 20);
+
+// One engine thread each: every thread compiles the same code anew.
+const settings = {
+  numOfThreadsPerCore: 0,
+  maxVgroupsPerDb: 3,
+  minTablesPerVnode: 4,
+  tableIncStepPerVnode: 4,
+  restfulRowLimit: 1_000_000,
+  queryTimeout: 20,
+};
+const program = fileURLToPath(new URL('taosd-no-opt', import.meta.url));
+const [single, triple] = [new TestCluster(settings, program), new TestCluster(settings, program)];
+/** Large cases and joins also run here, one at a time. They spill, and even small joins are arranged by size. */
+const cramped = new TestCluster({ ...settings, queryBufferSize: 2 }, program);
+const clusters = [single, triple, cramped];
+const dispatcher = new Agent();
+let instance: DuckDBInstance;
+let connections: DuckDBConnection[];
+
+beforeAll(async () => {
+  instance = await DuckDBInstance.create(':memory:', {
+    threads: '1',
+    autoinstall_known_extensions: 'false',
+    autoload_known_extensions: 'false',
+    enable_external_access: 'false',
+  });
+  connections = await Promise.all(Array.from({ length: AT_ONCE }, () => instance.connect()));
+  // On so few rows, optimizing takes longer than it saves.
+  for (const duck of connections) await duck.run('pragma disable_optimizer');
+  for (const duck of connections) await duck.run('set order_by_non_integer_literal = true');
+  for (const cluster of [...clusters, triple, triple]) await cluster.join();
+});
+afterAll(async () => {
+  await Promise.all([dispatcher.close(), ...clusters.map((cluster) => cluster.dispose())]);
+  for (const duck of connections) duck.closeSync();
+  instance.closeSync();
+});
+
+async function duckRows(duck: DuckDBConnection, text: string): Promise<Row[]> {
+  const rows = (await duck.runAndReadAll(text)).getRows();
+  return rows.map((row) =>
+    row.map((value) => {
+      if (value instanceof DuckDBTimestampValue) return Number(value.micros / 1000n);
+      return value === null || typeof value === 'string' ? value : Number(value);
+    }),
+  );
+}
+
+/** Returns the rows, or the error message. */
+async function tdnodeRows(
+  dnode: Taosd,
+  db: string,
+  td: string,
+  { dialect, columns }: Case,
+  { ticksPerMs }: DataSet,
+): Promise<Row[] | string> {
+  const { body, headers } = await request(`${dnode.rest}/rest/sqlt/${db}?dialect=${dialect}`, {
+    method: 'POST',
+    body: td,
+    headers: { authorization: `Basic ${btoa('root:taosdata')}` },
+    dispatcher,
+  });
+  const { data, desc } = (await body.json()) as SqlResponse;
+  if (data === undefined) return `refused: ${desc}: ${String(headers['x-taos-detail'])}`;
+  return data.map((row) =>
+    row.map((value, at) => {
+      if (value === null || typeof value === 'string') return value;
+      return columns[at]?.type === 'time' ? Math.round(Number(value) / ticksPerMs) : Number(value);
+    }),
+  );
+}
+
+function isOutOfMemory(result: Row[] | string): boolean {
+  return typeof result === 'string' && result.startsWith('refused: Query buffer limit');
+}
+
+function isAmbiguous(result: Row[] | string): boolean {
+  return typeof result === 'string' && result.includes('ambiguous time: the window could use');
+}
+
+const slices: [from: number, to: number][] = [];
+for (let from = FIRST; from < END; from = slices.at(-1)![1] + 1)
+  slices.push([from, Math.min(END, from - (from % PER_DATA_SET) + PER_DATA_SET) - 1]);
+
+test.each(slices)('cases %i to %i', async (from, to) => {
+  const number = Math.floor(from / PER_DATA_SET);
+  const db = `d${number}`;
+  const data = makeDataSet(number, db);
+  for (const statement of data.duck) await connections[0]!.run(statement);
+  for (const { first } of clusters) for (const statement of data.td) await sql(first, statement);
+  expect(await sql(single.first, `show ${db}.vgroups`)).toHaveLength(3);
+  for (const dnode of triple.dnodes)
+    expect((await triple.stateOf(dnode))?.vnodes).toBeGreaterThan(0);
+
+  const failed: number[] = [];
+  let [nonEmpty, ambiguous] = [0, 0];
+  let lastCramped: Promise<unknown> = Promise.resolve();
+  const check = async (duck: DuckDBConnection, seed: number): Promise<void> => {
+    const one = makeCase(seed);
+    // The last of three dnodes has no mnode, and one of the vgroups.
+    const { dnodes } = seed % 2 === 0 ? single : triple;
+    const run = (text: string, dnode = dnodes.at(-1)!): Promise<Row[] | string> =>
+      tdnodeRows(dnode, db, text, one, data);
+    const results = new Map([['as generated', run(one.td)]]);
+    if (one.rewritten !== one.td) results.set('rewritten', run(one.rewritten));
+    // The second run of a select from one table prepares it.
+    if (!one.isLarge && !/ join |.select /.test(one.td)) {
+      const again = (): Promise<Row[] | string> => run(one.td);
+      results.set('prepared', results.get('as generated')!.then(again).then(again));
+    }
+    const answer =
+      one.duck === undefined
+        ? results.get('as generated')!
+        : duckRows(duck, one.duck).catch((error: unknown) => `DuckDB refused: ${String(error)}`);
+    const crampedResult =
+      one.isLarge || / join |exists| in \(select/.test(one.td)
+        ? lastCramped.then(() => run(seed % 4 < 2 ? one.td : one.rewritten, cramped.first))
+        : undefined;
+    if (crampedResult !== undefined) {
+      lastCramped = crampedResult;
+      results.set('with little memory', crampedResult);
+    }
+    const [expected, ...actuals] = await Promise.all([answer, ...results.values()]);
+    // The generator does not know which tables are joined to tags, and so leave a window's time open.
+    if (actuals.every(isAmbiguous)) return void ambiguous++;
+    if (expected.length > 0) nonEmpty++;
+    const faults = typeof expected === 'string' ? [expected] : [];
+    if (typeof expected !== 'string')
+      for (const [form, result] of results) {
+        const actual = await result;
+        if (result === crampedResult && isOutOfMemory(actual) && MUST_FIT.test(one.td)) continue;
+        const fault = typeof actual === 'string' ? actual : difference(one, actual, expected);
+        if (fault !== undefined) faults.push(`${form}: ${fault}`);
+      }
+    if (faults.length > 0 && failed.push(seed) <= SHOWN_FAILURES)
+      process.stderr.write(
+        `TDNODE_SEED=${seed}, dialect ${one.dialect}, ${dnodes.length} dnodes\n${faults.join('\n')}\nTDnode:${one.td}\nRewritten:${one.rewritten}\nDuckDB:${one.duck ?? ' none'}\n\n`,
+      );
+  };
+  let next = from;
+  await Promise.all(
+    connections.map(async (duck) => {
+      while (next <= to) await check(duck, next++);
+    }),
+  );
+  for (const { first } of clusters) await sql(first, `drop database ${db}`);
+
+  expect(failed, 'the seeds of failed cases').toEqual([]);
+  expect(ambiguous).toBeLessThan(PER_DATA_SET / 50);
+  if (to - from >= 100) expect(nonEmpty / (to - from + 1)).toBeGreaterThan(0.5);
+});

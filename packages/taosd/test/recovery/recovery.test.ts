@@ -1,0 +1,67 @@
+/**
+ * The restore oracle. One client writes, drops, undrops and splits at random, while the backup target
+ * comes and goes, a second cluster shares it, and the dnode is repaired or put back from a copy
+ * (`events.ts`). A restore of a past moment, into either cluster, must give exactly that
+ * moment's rows, and may be refused only where the archive can have a gap. A subscriber must get all
+ * rows or an error, and a continuous query must agree with the model.
+ *
+ * TDNODE_MODEL_SEED chooses one seed, which fixes the events, and TDNODE_MODEL_SECONDS a duration.
+ */
+import { expect, test } from 'vitest';
+import { sql } from '../cluster-harness.ts';
+import { isFull } from '../harness.ts';
+import { Dice } from '../model/dice.ts';
+import { EVENTS, OPENING, type World } from './events.ts';
+import { History } from './history.ts';
+import { MinuteCounts, Subscriber } from './readers.ts';
+import { Site } from './site.ts';
+
+const SEED = process.env['TDNODE_MODEL_SEED'];
+const SECONDS = Number(process.env['TDNODE_MODEL_SECONDS'] ?? 0);
+const MIN_EVENTS = isFull ? 500 : 70;
+
+async function setUp(seed: number): Promise<World> {
+  const site = new Site();
+  await site.start();
+  for (const statement of [
+    'create database power',
+    'create database results update 1',
+    'create table power.m (ts timestamp, v int) tags (g int)',
+    'create topic power_rows as select ts, v from power.m',
+    'create stream counts fill_history 1 into results.minutes as select count(*) as n from power.m interval(1m)',
+  ])
+    await sql(site.main, statement);
+  const [history, subscriber, counts] = [new History(), new Subscriber(), new MinuteCounts()];
+  await subscriber.begin(site.main, []);
+  await site.backUp();
+  history.backedUp();
+  await history.mark();
+  return { dice: new Dice(seed), site, history, subscriber, counts, lastNumber: 0 };
+}
+
+test.each(SEED === undefined ? [1, 2, 3] : [Number(SEED)])(
+  'past moments are restored exactly, seed %i',
+  { timeout: (SECONDS + 900) * 1000 },
+  async (seed) => {
+    const world = await setUp(seed);
+    const endsAt = Date.now() + SECONDS * 1000;
+    const done: string[] = [];
+    const opening = seed === 1 ? [...OPENING] : [];
+    try {
+      while (done.length < MIN_EVENTS || Date.now() < endsAt) {
+        const planned = opening.shift();
+        const { name, run } =
+          EVENTS.find((one) => one.name === planned) ?? world.dice.weighted(EVENTS);
+        done.push(name);
+        if (await run(world)) await world.history.mark();
+        else done.pop();
+      }
+    } catch (error) {
+      process.stdout.write(`last events: ${done.slice(-40).join(', ')}\n`);
+      throw error;
+    }
+    const counts = EVENTS.map(({ name }) => `${name} ${done.filter((one) => one === name).length}`);
+    process.stdout.write(`recovery: seed ${seed}: ${counts.join(', ')}\n`);
+    expect(done).toContain('restore');
+  },
+);

@@ -1,0 +1,283 @@
+/**
+ * The current build opens what earlier releases wrote: data folders, stopped cleanly or killed with rows still in the WAL, dumps and
+ * backups. It must return the rows that the release returned. `generate.mjs` writes the fixtures.
+ */
+import { execFileSync } from 'node:child_process';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { brotliDecompressSync } from 'node:zlib';
+import { until } from '@tdnode/testkit';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
+import { isFull, type Taosd } from '../harness.ts';
+import { HttpStream } from '../http-stream.ts';
+import { runTool } from '../run-tool.ts';
+import { TmqClient } from '../tmq-client.ts';
+
+const RELEASES = import.meta.dirname;
+/**
+ * A killed dnode has both files and a WAL to replay. Without `isFull`, a single dnode is opened only
+ * from the first release, and from the last one by the fixture `features`.
+ */
+const scenariosOf = (release: string): string[] => [
+  'three-killed',
+  ...(isFull || release === 'f8880bc' ? ['single-killed'] : []),
+  ...(isFull ? ['single-stopped', 'two-stopped'] : []),
+];
+const DATABASES = ['millis', 'micros', 'nanos', 'events'];
+/** As in releases/workload.mjs. */
+const SETTINGS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
+
+const releases = readdirSync(RELEASES, { withFileTypes: true })
+  .filter((entry) => entry.isDirectory())
+  .map(({ name }) => name);
+
+interface Fixture {
+  readonly folder: string;
+  /** The serverPort that each dnode had. */
+  readonly ports: readonly number[];
+  /** The rows of each query, as JSON text. */
+  readonly answers: Readonly<Record<string, string>>;
+  /** For the scenario `features`: when it was written, and the tokens of each round. */
+  readonly time: number;
+  readonly resumeTokens: readonly string[];
+  readonly accessTokens: readonly string[];
+}
+
+/** Unpacks a fixture for the running test. */
+function unpack(release: string, name: string): Fixture {
+  const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-upgrade-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const input = brotliDecompressSync(readFileSync(path.join(RELEASES, release, `${name}.tar.br`)));
+  execFileSync('tar', ['-x', '-m', '-f', '-', '-C', folder], { input });
+  const expected = readFileSync(path.join(folder, 'expected.json'), 'utf8');
+  return { folder, ...(JSON.parse(expected) as Omit<Fixture, 'folder'>) };
+}
+
+function newCluster(settings = {}): TestCluster {
+  const cluster = new TestCluster({ ...SETTINGS, ...settings });
+  onTestFinished(() => cluster.dispose());
+  return cluster;
+}
+
+/** Gives the data folders to dnodes on free ports, and enters those ports in the dnodes' address lists. */
+async function install({ folder, ports }: Fixture, cluster: TestCluster): Promise<void> {
+  for (const i of ports.keys()) {
+    const dnode = await cluster.add();
+    cpSync(path.join(folder, `dnode${i + 1}`), dnode.dataDir, { recursive: true });
+  }
+  const moved = (_: string, port: string): string =>
+    endPoint(cluster.dnodes[ports.indexOf(Number(port))]!);
+  for (const { dataDir } of cluster.dnodes) {
+    for (const name of ['dnodeEps.json', 'mnodeEpSet.json']) {
+      const file = path.join(dataDir, 'dnode', name);
+      writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/localhost:(\d+)/g, moved));
+    }
+  }
+}
+
+async function send(dnode: Taosd, statement: string, login = 'root:taosdata'): Promise<string> {
+  const headers = { authorization: `Basic ${btoa(login)}` };
+  const response = await fetch(`${dnode.rest}/rest/sql`, {
+    method: 'POST',
+    body: statement,
+    headers,
+  });
+  return response.text();
+}
+
+/** Starts all dnodes and waits until every replica is in sync. */
+async function start({ dnodes, first }: TestCluster): Promise<void> {
+  await Promise.all(dnodes.map((dnode) => dnode.start()));
+  for (const list of ['dnodes', 'mnodes', ...DATABASES.map((db) => `${db}.vgroups`)]) {
+    await until(async () => {
+      return !/"error"|"offline"|syncing|unsynced|updating/.test(await send(first, `show ${list}`));
+    });
+  }
+}
+
+/** The rows as text, so that 64-bit integers keep their digits. An election may fail a query, so errors are retried. */
+async function rowsOf(dnode: Taosd, query: string): Promise<string> {
+  let rows: string | undefined;
+  await until(async () => {
+    const text = await send(dnode, query);
+    rows = /"data":(.*),"rows":/s.exec(text)?.[1];
+    expect(rows, `${query}: ${text}`).toBeDefined();
+  });
+  return rows!;
+}
+
+/** Spreads the queries over the dnodes and checks their results. */
+async function expectAnswers(dnodes: readonly Taosd[], answers: Fixture['answers']): Promise<void> {
+  const queries = Object.keys(answers);
+  expect(queries.length).toBeGreaterThan(90);
+  await Promise.all(
+    dnodes.map(async (dnode, share) => {
+      for (const query of queries.filter((_, i) => i % dnodes.length === share))
+        expect(await rowsOf(dnode, query), query).toBe(answers[query]);
+    }),
+  );
+}
+
+async function expectUsers(dnode: Taosd): Promise<void> {
+  const read = 'select * from millis.p0';
+  const write = "insert into events.raw values ('2024-01-01T00:00:00Z', 1)";
+  const may = async (login: string, statement: string): Promise<boolean> =>
+    (await send(dnode, statement, login)).includes('"succ"');
+  for (const round of [0, 1]) {
+    expect(await may(`writer${round}:write-${round}`, write)).toBe(true);
+    expect(await may(`reader${round}:read-${round}`, read)).toBe(true);
+    expect(await may(`reader${round}:read-${round}`, write)).toBe(false);
+    expect(await may(`reader${round}:replaced`, read)).toBe(false);
+    expect(await may(`dropped${round}:dropped`, read)).toBe(false);
+  }
+}
+
+/** The format numbers of the files of that name in a fixture. */
+function formatsOf({ folder }: Fixture, name: string): number[] {
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((file) => path.basename(file) === name && !file.includes('_bak'))
+    .map((file) => readFileSync(path.join(folder, file)).readUInt32LE(4));
+}
+
+test('the fixtures hold every released format of replica state and manifest', () => {
+  const fixtures = releases.map((release) => unpack(release, 'three-killed'));
+  const formats = (name: string): number[] => fixtures.flatMap((one) => formatsOf(one, name));
+  expect(formats('replica')).toEqual(expect.arrayContaining([1, 2, 3]));
+  expect(formats('manifest')).toEqual(expect.arrayContaining([2, 3, 4]));
+});
+
+describe.each(releases)('release %s', (release) => {
+  test.each(scenariosOf(release))(
+    '%s: the data is unchanged, and takes new writes',
+    async (scenario) => {
+      const fixture = unpack(release, scenario);
+      const cluster = newCluster();
+      await install(fixture, cluster);
+      const { dnodes, first } = cluster;
+      await Promise.all(
+        dnodes.map(({ dir }) => runTool('taosd', ['-c', path.join(dir, 'cfg'), '--check'], dir)),
+      );
+      await start(cluster);
+      await expectAnswers(dnodes, fixture.answers);
+      await expectUsers(first);
+
+      // The continuous query still runs.
+      await sql(first, 'insert into events.raw values (now, 22)');
+      await until(async () =>
+        (await sql(first, 'select * from events.sums')).some((row) => row[1] === 22),
+      );
+
+      // A flush in the current format, into a partition that the release wrote, keeps old and new rows.
+      await sql(first, "insert into millis.p0 values ('2024-01-01T03:00:00Z', 'more')");
+      await Promise.all(dnodes.map((dnode) => dnode.stop()));
+      await start(cluster);
+      const {
+        'select * from millis.p0': _appended,
+        'select * from events.raw': _streamed,
+        ...unchanged
+      } = fixture.answers;
+      await expectAnswers(dnodes.toReversed(), unchanged);
+      expect(await sql(first, 'select v from millis.p0')).toEqual([['new'], ['more']]);
+    },
+  );
+
+  test('its dump is restored', async () => {
+    const { folder, answers } = unpack(release, 'dump');
+    const dnode = await newCluster().join();
+    const restore = ['-h', 'localhost', '-P', String(dnode.port), '-i', 'dump'];
+    for (const mode of [['--check'], [], ['--verify']])
+      await runTool('taosdump', [...restore, ...mode], folder);
+    await expectAnswers([dnode], answers);
+  });
+});
+
+/**
+ * Starts a dnode whose clock is set to `time`, before dropped tables and retained WAL have expired.
+ */
+function startAt(dnode: Taosd, time: number): Promise<void> {
+  const preload = new URL('../wrong-clock.mjs', import.meta.url).href;
+  const variables = [`CLOCK_OFF_MS=${time - Date.now()}`, `CLOCK_OFF_WHILE=${dnode.dir}`];
+  return dnode.start(['env', `NODE_OPTIONS=--import=${preload}`, ...variables]);
+}
+
+const withFeatures = releases.filter((release) =>
+  existsSync(path.join(RELEASES, release, 'features.tar.br')),
+);
+
+describe.each(withFeatures)('release %s', (release) => {
+  const firstRows = [0, 1, 2, 3, 4, 5, 6, 7];
+  const lastRows = [...firstRows, ...firstRows.map((v) => v + 100), 200].filter(
+    (v) => v % 100 !== 3,
+  );
+  const valuesOf = async (dnode: Taosd, table: string): Promise<unknown[]> =>
+    (await sql(dnode, `select v from ${table} order by v`)).flat();
+
+  test('its topics, offsets, tokens, alerts and dropped tables work', async () => {
+    const fixture = unpack(release, 'features');
+    const cluster = newCluster();
+    await install(fixture, cluster);
+    const dnode = cluster.first;
+    await startAt(dnode, fixture.time);
+    for (const [query, rows] of Object.entries(fixture.answers))
+      await until(async () => expect(await rowsOf(dnode, query), query).toBe(rows));
+
+    for (const round of [0, 1]) {
+      const [db, topic] = [`f${round}`, `rows${round}`];
+      // Each reader continues with the one row that it had not read.
+      const consumer = await TmqClient.subscribe(dnode, { group: 'readers', topics: [topic] });
+      const polled: unknown[] = [];
+      await until(
+        async () => polled.push(...(await consumer.poll()).map(({ values }) => values)) > 0,
+      );
+      consumer.close();
+      expect(polled).toEqual([[200]]);
+      const stream = await HttpStream.open(dnode.rest, {
+        topic,
+        resume: fixture.resumeTokens[round]!,
+      });
+      expect(await stream.rows(1)).toEqual([[200]]);
+      stream.close();
+
+      const login = `viewer${round}:${fixture.accessTokens[round]}`;
+      expect(await send(dnode, `select v from ${db}.j`, login)).toContain('"succ"');
+      expect(await send(dnode, `select * from f${1 - round}.j`, login)).toContain('"code":771');
+
+      for (const object of [`table ${db}.dropped`, `table ${db}.t3`, `database gone${round}`])
+        await sql(dnode, `undrop ${object}`);
+      expect(await valuesOf(dnode, `${db}.dropped`)).toEqual([42]);
+      expect(await valuesOf(dnode, `${db}.t3`)).toEqual([3, 103]);
+      expect(await valuesOf(dnode, `gone${round}.t`)).toEqual([43]);
+
+      await sql(dnode, `insert into ${db}.t7 values ('2024-01-02', 999, null)`);
+      await until(
+        async () =>
+          JSON.stringify(await sql(dnode, 'show alert states')).split('999}').length === round + 2,
+      );
+      await sql(dnode, `drop stream sums${round}`);
+    }
+  });
+
+  test('its backups and WAL archive are restored into a new cluster', async () => {
+    const { folder } = unpack(release, 'features');
+    const dnode = await newCluster({ backupTarget: `file://${folder}/backups` }).join();
+    await sql(dnode, 'verify backup');
+    await sql(dnode, 'restore database f0 as taken');
+    expect(await valuesOf(dnode, 'taken.m')).toEqual(firstRows);
+    for (const db of ['f0', 'f1']) {
+      await sql(dnode, `restore database ${db} until 'latest'`);
+      expect(await valuesOf(dnode, `${db}.m`)).toEqual(lastRows);
+    }
+    expect(await sql(dnode, 'show topics')).toHaveLength(4);
+    expect(await sql(dnode, 'show alerts')).toHaveLength(4);
+  });
+});

@@ -1,0 +1,85 @@
+/**
+ * The conformance corpus against a real taosd: every statement except those whose recorded result
+ * is wrong (`conformance/disputed.json`). It is repeated with data in files and over many vnodes.
+ */
+import { expect, onTestFinished, test } from 'vitest';
+import { sql } from '../cluster-harness.ts';
+import { readAreas, readDisputed, replay } from '../corpus.ts';
+import { isFull, startTaosd, type Taosd } from '../harness.ts';
+
+/** Their results name or count vgroups, so they depend on the placement settings. */
+const PLACEMENT_DEPENDENT = new Set([
+  'show-0009',
+  'show-0010',
+  'show-0013',
+  'show-0014',
+  'show-0015',
+]);
+
+const areas = readAreas();
+const defaultAreas = [...areas.values()].filter((area) => area.group === 'default');
+const disputed = readDisputed();
+async function server(settings: Record<string, number> = {}): Promise<Taosd> {
+  const taosd = await startTaosd(settings);
+  onTestFinished(() => taosd.dispose());
+  return taosd;
+}
+
+/** Returns the unexpected failures. */
+function wrong(failed: Map<string, string>, excepted: ReadonlySet<string> = new Set()): string[] {
+  return [...failed]
+    .filter(([id]) => !disputed.has(id) && !excepted.has(id))
+    .map(([id, why]) => `${id}: ${why}`);
+}
+
+test('every statement returns the recorded result', async () => {
+  const taosd = await server();
+  const failures: string[] = [];
+  const needless: string[] = [];
+  for (const area of defaultAreas) {
+    const { passed, failed } = await replay(taosd, area);
+    failures.push(...wrong(failed));
+    needless.push(...[...passed].filter((id) => disputed.has(id)));
+  }
+  expect(failures.join('\n')).toBe('');
+  expect(needless, 'passes: strike it from conformance/disputed.json').toEqual([]);
+});
+
+for (const area of areas.values()) {
+  if (area.group === 'default') continue;
+  test(`${area.name} with its own settings`, async () => {
+    const taosd = await server(area.config);
+    const { failed } = await replay(taosd, area);
+    expect(wrong(failed).join('\n')).toBe('');
+  });
+}
+
+async function flush(taosd: Taosd): Promise<void> {
+  for (const [name] of await sql(taosd, 'show databases'))
+    await sql(taosd, `flush database \`${String(name)}\``);
+}
+
+async function restart(taosd: Taosd): Promise<void> {
+  await taosd.stop();
+  await taosd.start();
+}
+
+const MANY_VNODES = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 8 };
+
+test.each([
+  { name: 'over many vnodes, with flushes', settings: MANY_VNODES, options: { persist: flush } },
+  ...(isFull
+    ? [
+        { name: 'over many vnodes', settings: MANY_VNODES, options: {} },
+        { name: 'with restarts', settings: {}, options: { persist: restart } },
+      ]
+    : []),
+])('results are the same $name', async ({ settings, options }) => {
+  const taosd = await server(settings);
+  const failures: string[] = [];
+  for (const area of defaultAreas) {
+    const { failed } = await replay(taosd, area, options);
+    failures.push(...wrong(failed, settings === MANY_VNODES ? PLACEMENT_DEPENDENT : undefined));
+  }
+  expect(failures.join('\n')).toBe('');
+});

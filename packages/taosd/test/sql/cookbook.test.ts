@@ -1,0 +1,26 @@
+/** docs/sql/cookbook.md from top to bottom, on an empty server of each dialect. Rows must come in the order of the page. */
+import { until } from '@tdnode/testkit';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { startTaosd, type Taosd } from '../harness.ts';
+import { readExamples } from '../sql-examples.ts';
+
+/** The page prints local times as dialect 2 does. */
+const RFC_3339 = /(\d{4}-\d\d-\d\d)T([\d:.]+)(?:Z|[+-]\d\d:\d\d)/g;
+
+describe.each([2, 3])('dialect %i', (sqlDialect) => {
+  let taosd: Taosd;
+  beforeAll(async () => {
+    taosd = await startTaosd({ sqlDialect, maxFirstStreamCompDelay: 1000 });
+  });
+  afterAll(() => taosd.dispose());
+
+  test.each(readExamples('cookbook.md'))('$sql', async ({ sql, url, answer, isDelayed }) => {
+    const check = async (): Promise<void> => {
+      const got = await taosd.sql(sql, url);
+      expect(got.status, JSON.stringify(got)).toBe('succ');
+      const rows = got.data!.map((row) => JSON.stringify(row).replaceAll(RFC_3339, '$1 $2'));
+      if (answer.length > 0 || /^(select|with) /.test(sql)) expect(rows).toEqual(answer);
+    };
+    await (isDelayed ? until(check) : check());
+  });
+});

@@ -1,0 +1,146 @@
+/** `taosdump --rest`, against TDnode's REST API and against a proxy that gives it the faults of TDengine 2.1's. */
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { text } from 'node:stream/consumers';
+import { SqlType, isFloatType } from '@tdnode/common';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { sql } from '../cluster-harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
+import { runTool, startTool } from '../run-tool.ts';
+
+const T = 1_700_000_000_000_000;
+const ROW_LIMIT = 20;
+
+const folder = mkdtempSync(path.join(tmpdir(), 'dump-rest-'));
+let taosd: Taosd;
+const dump = (line: string) =>
+  runTool('taosdump', ['-h', 'localhost', '-P', String(taosd.port), ...line.split(' ')], folder);
+
+beforeAll(async () => {
+  taosd = await startTaosd({ restfulRowLimit: ROW_LIMIT });
+  const children = Array.from(
+    { length: 45 },
+    (_, i) => `old.dev_${i} using old.s tags (${i}, '北京\\t${i}')`,
+  );
+  const rows = Array.from(
+    { length: 65 },
+    (_, i) => `(${T + i}, ${i % 2}, ${i / 7}, ${i}, ${i}, 'x', ${i})`,
+  );
+  for (const statement of [
+    "create database old precision 'us' keep 36500",
+    'create table old.first (ts timestamp, v double)',
+    'create table old.s (ts timestamp, b bool, f float, i bigint, u bigint unsigned, s binary(20), t timestamp) tags (g int, site nchar(9))',
+    `create table ${children.join(' ')}`,
+    'create table old.z_last (ts timestamp, v int)',
+    `insert into old.dev_7 values ${rows.join(' ')}`,
+    String.raw`insert into old.dev_44 values (-5, null, null, -9223372036854775807, 18446744073709551614, 'a\t"b"\n\\n', -1)`,
+    `insert into old.first values (-1, 5e-324) (1, 0) (2, ${Math.PI}) (3, -1.23e-17) (${T}, ${Number.MAX_VALUE}) old.z_last values (${T}, 2)`,
+  ])
+    await sql(taosd, statement);
+  await dump('-o exact old');
+});
+afterAll(async () => {
+  await taosd.dispose();
+  rmSync(folder, { recursive: true });
+});
+
+/** Prints FLOAT with 5 decimals and DOUBLE with 9. */
+function withRoundedFloats(json: string): string {
+  const { column_meta: columns = [] } = JSON.parse(json) as { column_meta?: [string, SqlType][] };
+  let index = 0;
+  const round = (value: string): string => {
+    const [, type] = columns[index++ % columns.length]!;
+    if (value === 'null' || !isFloatType(type)) return value;
+    const [number, decimals] = [Number(value), type === SqlType.FLOAT ? 5 : 9];
+    return Math.abs(number) > 1e10 ? number.toExponential(decimals) : number.toFixed(decimals);
+  };
+  return json.replace(/(?<="data":)\[.*\]/s, (data) =>
+    data.replaceAll(/"(?:[^"\\]|\\.)*"?|[\w.+-]+/g, round),
+  );
+}
+
+/** Rounds floats, leaves out `code` and `truncated`, and leaves control characters unescaped. `rewrite` changes the statements. */
+async function startProxy(rewrite: (statement: string) => string): Promise<string> {
+  const raw: Record<string, string> = {
+    '\\t': '\t',
+    '\\n': '\n',
+    '\\u0009': '\t',
+    '\\u000a': '\n',
+  };
+  const server = createServer((request, response) => {
+    void text(request).then(async (statement) => {
+      const headers = { authorization: request.headers.authorization! };
+      const body = rewrite(statement);
+      const answer = await fetch(taosd.rest + request.url, { method: 'POST', headers, body });
+      const json = withRoundedFloats(await answer.text())
+        .replace('"code":0,', '')
+        .replace(',"truncated":true', '');
+      return response.end(json.replaceAll(/\\u....|\\./g, (escape) => raw[escape] ?? escape));
+    });
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => void server.close());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+test.each([
+  ['TDnode', () => taosd.rest],
+  ['TDengine', () => startProxy((statement) => statement)],
+  ['no_offset', () => startProxy((statement) => statement.replace(/ offset \d+$/, ''))],
+])('every table and row is read beyond restfulRowLimit: %s', async (name, start) => {
+  const { out } = await dump(`--rest ${await start()} -o ${name} old`);
+  expect(out).not.toContain('possibly rounded');
+  expect(out).toMatch(/table count: +47\n# total row count: +72\n/);
+  await dump(`-i ${name} -W old=${name}_copy`);
+  await dump(`-i exact -W old=${name}_copy --verify`);
+});
+
+test('the selected tags that may be rounded are counted, also by a resumed dump', async () => {
+  for (const statement of [
+    'create database geo',
+    'create table geo.s (ts timestamp, v int) tags (f float, d double)',
+    'create table geo.a using geo.s tags (1.5, 1.5) geo.b using geo.s tags (220.1, 0) geo.c using geo.s tags (1, 1)',
+  ])
+    await sql(taosd, statement);
+  let isBroken = true;
+  const proxy = await startProxy((statement) =>
+    isBroken ? statement.replace('select *', 'wrong') : statement,
+  );
+  const line = `--rest ${proxy} -o geo geo a b`;
+  expect((await startTool('taosdump', line.split(' '), folder).result).status).toBe(1);
+  isBroken = false;
+  const { out } = await dump(line);
+  expect(out).toContain('tag f of geo.s: 1 value(s) may be rounded\ntag d of geo.s: 2 value(s)');
+  expect(out).toMatch(/^resuming .*possibly rounded values: +3\n/s);
+});
+
+test('tables and times may be chosen', async () => {
+  const { out } = await dump(
+    `--rest ${taosd.rest}/rest/sql -o some -S ${T + 3} -E ${T + 50} old dev_7 dev_44`,
+  );
+  expect(out).toMatch(/table count: +2\n# total row count: +48\n/);
+});
+
+test('a result that ends early, a wrong password and another service fail the dump', async () => {
+  const failure = async (...words: string[]) => {
+    const { status, err } = await startTool('taosdump', [...words, 'old', 'dev_7'], folder).result;
+    expect(status).toBe(1);
+    return err;
+  };
+  const broken = await startProxy((statement) =>
+    statement.replace(/^(select \* .* where .*) limit \d+$/, '$1 limit 0'),
+  );
+  expect(await failure('--rest', broken, '-o', 'short')).toContain(
+    `the server returned ${ROW_LIMIT} of the 65 rows of old.dev_7`,
+  );
+  expect(await failure('--rest', taosd.rest, '-o', 'denied', '-p', 'wrong')).toMatch(
+    /authentication failure/i,
+  );
+  expect(await failure('--rest', `http://127.0.0.1:${taosd.port}`, '-o', 'other')).toContain(
+    'did not answer "show databases" as TDengine 2 does',
+  );
+});

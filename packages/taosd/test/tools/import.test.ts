@@ -1,0 +1,234 @@
+/** Files on a real server: every export imports back, many devices, scripts in other encodings, and TDengine's dumps. */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '../awkward-values.ts';
+import { taosd } from '../shared-server.ts';
+import { ShellUser } from '../shell-harness.ts';
+
+const user = new ShellUser(taosd);
+
+async function post(sql: string, accept = 'application/json', route = 'sqlt'): Promise<string> {
+  const response = await fetch(`http://localhost:${taosd.port + 11}/rest/${route}`, {
+    method: 'POST',
+    body: sql,
+    headers: { authorization: `Basic ${btoa('root:taosdata')}`, accept },
+  });
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${text} ${response.headers.get('x-taos-detail')}`);
+  return text;
+}
+const rows = async (sql: string) => JSON.parse(await post(sql)).data;
+const shell = (sql: string, ...flags: string[]) => user.run(['--strict', ...flags, '-s', sql]);
+function save(name: string, ...parts: (string | number[] | Uint8Array)[]): string {
+  const file = path.join(user.home, name);
+  writeFileSync(file, Buffer.concat(parts.map((part) => Buffer.from(part))));
+  return file;
+}
+const GBK = [0xb9, 0xf8, 0xc2, 0xaf];
+
+beforeAll(async () => {
+  await post('create database csv keep 36500');
+});
+afterAll(() => user.dispose());
+
+test.each(['ms', 'ns'])(
+  'what the shell and REST export imports back exactly, in %s',
+  async (precision) => {
+    const db = `trip_${precision}`;
+    await post(`create database ${db} keep 36500 precision '${precision}'`);
+    await post(`create table ${db}.a (${AWKWARD_COLUMNS})`);
+    await post(`insert into ${db}.a values ${AWKWARD_ROWS}`);
+    const select = `select * from ${db}.a`;
+    const [local, raw] = [save('local.csv'), save('raw.csv')];
+    const zone = ['-t', 'Europe/Berlin'];
+    await shell(`${select} >> ${local}`, ...zone);
+    await shell(`${select} >> ${raw}`, '-r');
+    const files = [
+      local,
+      raw,
+      save('offset.csv', await post(select, 'text/csv', 'sqlutc')),
+      save('epoch.csv', await post(select, 'text/csv', 'sqlt')),
+    ];
+    const script = files.map(
+      (file, i) =>
+        `create table ${db}.b${i} (${AWKWARD_COLUMNS}); insert into ${db}.b${i} file '${file}'`,
+    );
+    const { err, out, status } = await shell(script.join(';'), ...zone);
+    expect({ err, status }).toEqual({ err: '', status: 0 });
+    expect(out).not.toContain('Note');
+    for (const i of files.keys())
+      expect(await post(`select * from ${db}.b${i}`)).toBe(await post(select));
+  },
+);
+
+test('a file with many devices: repeats are reported, and tags keep every row', async () => {
+  const file = save(
+    'many.csv',
+    'Time;Site;Device;V\n',
+    ...['n;1;1,5', 'n;2;2,5', 's;1;'].map((row) => `13.01.2024 08:00;${row}\n`),
+  );
+  const flat = await shell(`insert into csv.flat file '${file}' with (create='yes')`);
+  expect(flat.out).toContain('Query OK, 1 of 3 row(s)');
+  expect(flat.err).toContain('3 row(s) read, 1 written, 2 repeated, 0 refused');
+  const sql = `insert into csv.many file '${file}' with (tags='site,device', types='device int, v float')`;
+  expect((await shell(`${sql}; insert into csv.many file '${file}'`)).out).toMatch(
+    /(3 of 3 row[^]*){2}/,
+  );
+  expect(await rows('select site, device, v from csv.many order by site, device')).toEqual([
+    ['n', 1, 1.5],
+    ['n', 2, 2.5],
+    ['s', 1, null],
+  ]);
+  const exported = save('children.csv');
+  await post('create table csv.copy (time timestamp, v float) tags (device int, site binary(8))');
+  await post('create database csv2 keep 36500');
+  await post('create table csv2.copy (time timestamp, v float) tags (device int, site binary(8))');
+  await shell(
+    `select tbname, * from csv.many >> ${exported}; insert into csv2.copy file ${exported}`,
+  );
+  const all = (table: string) =>
+    rows(`select tbname, time, v, site, device from ${table} order by site, device`);
+  expect(await all('csv2.copy')).toEqual(await all('csv.many'));
+  const foreign = await shell(`insert into csv.copy file ${exported}`);
+  expect(foreign.err).toContain('is not a child table of copy');
+});
+
+test('a dry run states how times are read and writes nothing; the import states the same', async () => {
+  const clocks = ['01:30', '02:00', '02:30', '02:00', '02:30', '03:00'];
+  const file = save(
+    'autumn.csv',
+    'Date;Time;v\n',
+    ...clocks.map((clock, i) => `27.10.2024;${clock};${i}\n`),
+  );
+  const insert = `insert into autumn file '${file}' with (create='yes', timezone='Europe/Berlin')`;
+  const report = `autumn.csv: timestamp from date + time
+  format: day-month-year, as in "27.10.2024 01:30"
+  zone:   Europe/Berlin, from the option timezone
+  first:  2024-10-26 17:30:00.000-06:00
+  last:   2024-10-26 20:00:00.000-06:00
+`;
+  const create = 'create table autumn_copy (ts timestamp, v int)';
+  const script = `use csv; ${create}; ${insert}`;
+  const dry = await shell(script, '--dry-run', '-t', '-06:00');
+  expect(dry.out).toContain(report);
+  expect(dry.out).toMatch(/statement skipped[^]*would run: create table.*\nDry run, 6 of 6 row/);
+  expect(await rows("show csv.tables like 'autumn%'")).toEqual([]);
+  expect((await shell(script, '-t', '-06:00')).out).toContain(report);
+  const expected = clocks.map((_, i) => [Date.UTC(2024, 9, 26, 23, 30 + 30 * i), i]);
+  expect(await rows('select * from csv.autumn')).toEqual(expected);
+  // Without offsets, the order 01:30, 02:30, 02:00 would suggest a second pass.
+  await shell(
+    `select * from csv.autumn where v < 3 order by v * 2 % 3 >> ${file}; insert into csv.autumn_copy file ${file}`,
+    '-t',
+    'Europe/Berlin',
+  );
+  expect(await rows('select * from csv.autumn_copy')).toEqual(expected.slice(0, 3));
+});
+
+test('the server refuses single rows; a user who may only write can import', async () => {
+  await post('create database short keep 10');
+  await post('create table short.s (ts timestamp, v tinyint) tags (g int)');
+  await post("create user writer pass 'secret'");
+  await post('grant write on short.* to writer');
+  const file = save('mixed.csv', '"ts","v"\nnow-3s,1\n2001-01-01,2\nnow-2s,300\nnow-1s,4\n');
+  const { err, status } = await shell(
+    `insert into T using s tags (1) file '${file}'`,
+    '-d',
+    'Short',
+    '-u',
+    'writer',
+    '-psecret',
+  );
+  expect(err).toMatch(
+    /4 row\(s\) read, 2 written, 0 repeated, 2 refused\n  line 3: Timestamp data out of range.*\n  line 4: tinyint data overflow/,
+  );
+  expect(status).toBe(1);
+  expect(await rows('select v from short.t')).toEqual([[1], [4]]);
+});
+
+test('insert into a supertable names the child table in each row', async () => {
+  await post('create table csv.m (ts timestamp, v int, s nchar(9)) tags (city binary(9), g int)');
+  await post('create table csv.plain (ts timestamp, v int)');
+  const inserted = await rows(
+    `insert into csv.m (ts, g, tbname, s, city, v) values (2, 1, 'a', 'x,)', 'it''s', 1) (1, 2, "B-1", null, null, 2),
+      (1, 1, 'a', '', 'it''s', 3) csv.plain values (1, 1) csv.m (tbname, ts) values ('a', 3) ('c', 3)`,
+  );
+  expect(inserted).toEqual([[6]]);
+  expect(await rows('select tbname, ts, v, s, city, g from csv.m order by g, ts')).toEqual([
+    ['c', 3, null, null, null, null],
+    ['a', 1, 3, '', "it's", 1],
+    ['a', 2, 1, 'x,)', "it's", 1],
+    ['a', 3, null, null, "it's", 1],
+    ['B-1', 1, 2, null, null, 2],
+  ]);
+  for (const [sql, message] of [
+    ['(ts, v) values (1, 1)', 'insert data into super table is not supported'],
+    ["(tbname, ts) values ('plain', 9)", 'not a child table of m'],
+    ['(tbname, ts) values (null, 9)', 'must be a quoted string'],
+    ["(tbname, ts) values ('', 9)", 'table name invalid'],
+    ["(tbname, ts, v) values ('a', 9)", '2 values for 3 listed columns'],
+    ["(tbname, ts, g) values ('n', 9, 'x')", 'invalid int data'],
+    ["(tbname, ts, v) values ('a', 8, 1) ('a', 9, 'x')", "column 'v', row 2 (at 62)"],
+    ["(tbname, ts, w) values ('a', 9, 1)", 'invalid column/tag name'],
+  ])
+    await expect(post(`insert into csv.m ${sql}`)).rejects.toThrow(message);
+  expect(await rows('select count(*) from csv.m')).toEqual([[5]]);
+});
+
+test('scripts: UTF-16, CR, named encodings, and invalid bytes only in comments', async () => {
+  await post('create table csv.texts (ts timestamp, s nchar(9))');
+  const insert = (ts: number) => `insert into csv.texts values (${ts}, '`;
+  const gbk = save('gbk.sql', '-- ', GBK, `\n${insert(1)}a');\n${insert(2)}`, GBK, "');\n");
+  const refused = await user.run(['-f', gbk]);
+  expect(refused.err).toContain('gbk.sql: line 3 is not valid UTF-8');
+  expect(await rows('select s from csv.texts')).toEqual([['a']]);
+  const wide = save(
+    'wide.sql',
+    Buffer.from(
+      `\ufeff-- note\r${insert(3)}锅');\rsource ${gbk} with (encoding='gbk');\r`,
+      'utf16le',
+    ),
+  );
+  expect((await user.run(['-f', wide])).err).toBe('');
+  const latin = save('latin.sql', insert(4), [0x80], "')");
+  expect((await user.run(['--encoding', 'windows-1252', '-f', latin])).err).toBe('');
+  expect(await rows('select s from csv.texts')).toEqual([['a'], ['锅炉'], ['锅'], ['€']]);
+});
+
+test("a dump of TDengine's taosdump: all its file names and escapes; a lost row is a failure", async () => {
+  const dump = path.join(user.home, 'dump');
+  mkdirSync(dump);
+  save(
+    'dump/dbs.sql',
+    '#!UTF-8\nCREATE DATABASE IF NOT EXISTS m KEEP 36500;\n\nCREATE TABLE IF NOT EXISTS m.s (ts TIMESTAMP, b BINARY(20), n NCHAR(9)) TAGS (g BINARY(9));\n',
+  );
+  for (const [i, name] of ['m.tables.0.sql', 'm.tables.0-1.sql', 'm.1700000000.2.sql'].entries()) {
+    save(
+      `dump/${name}`,
+      String.raw`CREATE TABLE IF NOT EXISTS m.t${i} USING m.s TAGS ('a\tb');
+INSERT INTO m.t${i} VALUES (1, '\r\n\\n\'\"', 'c:\\t') ;
+INSERT INTO m.t${i} VALUES (2, '\xe5\x8c\x97\x01', '北\xc3\xa9') ${'\n'}`,
+    );
+  }
+  const loaded = await user.run(['-D', dump]);
+  expect(loaded).toMatchObject({ err: '', status: 0 });
+  expect(loaded.out).toMatch(/imported \(4 of 4 files\)\n$/);
+  const table = [
+    ['\r\n\\n\'"', 'c:\\t', 'a\tb'],
+    ['北\x01', '北Ã©', 'a\tb'],
+  ];
+  expect(await rows('select b, n, g from m.s order by tbname, ts')).toEqual([
+    ...table,
+    ...table,
+    ...table,
+  ]);
+  save(
+    'dump/m.tables.1.sql',
+    readFileSync(path.join(dump, 'm.tables.0.sql')),
+    "INSERT INTO m.t0 VALUES (3, , 'x') ;\n",
+  );
+  const failed = await user.run(['-D', dump]);
+  expect(failed.status).toBe(1);
+  expect(failed.err).toMatch(/at line 4 of .*m\.tables\.1\.sql/);
+});
