@@ -78,7 +78,7 @@ export const change = withOwnLevel(
       from: f64,
       to: f64,
       /** A continuous query takes back a result, so those that read it must follow. */
-      isRetraction: since(Level.declaredCalls, bool),
+      isRetraction: since(Level.retractions, bool),
     }),
     /**
      * First in a payload of the mnode's change stream. The vnode accepts the payload only if `after` is the number of its last change,
@@ -103,7 +103,7 @@ export const change = withOwnLevel(
     /** The deletes of this payload were planned after the vgroup's split to `lastSplit`. */
     placement: variant(13, { lastSplit: u32 }),
     /** First in a payload that a pipe has copied from the database with this id. */
-    copy: variant(14, { copiedFrom: f64 }, { since: Level.declaredCalls }),
+    copy: variant(14, { copiedFrom: f64 }, { since: Level.pipes }),
   }),
 );
 export type Change = TypeOf<typeof change>;

@@ -6,14 +6,21 @@ import { allCalls, describeLevel } from './fingerprint.ts';
 import { Level } from './levels.ts';
 
 /** If the entry of a released level fails, give the addition a later level instead of editing the entry. */
-const FINGERPRINTS: Record<keyof typeof Level, string> = {
-  base: 'a72fca4a3b555904',
-  declaredCalls: '4bb417e69e8e6eda',
+const FINGERPRINTS: Record<(typeof Level)[keyof typeof Level], string> = {
+  35: 'a72fca4a3b555904', // released in 0.2.0
+  36: '4bb417e69e8e6eda', // released in 0.3.0
+  37: '4bb417e69e8e6eda',
 };
 
-test.each(Object.entries(Level))('level %s is unchanged', (name, level) => {
+test.each([...new Set(Object.values(Level))])('level %i is unchanged', (level) => {
   const fingerprint = createHash('sha256').update(describeLevel(level).join('\n')).digest('hex');
-  expect(fingerprint.slice(0, 16)).toBe(FINGERPRINTS[name]);
+  expect(fingerprint.slice(0, 16)).toBe(FINGERPRINTS[level]);
+});
+
+test('the manual lists every feature with its level', () => {
+  const page = readFileSync(new URL('../../../docs/protocol/levels.md', import.meta.url), 'utf8');
+  const rows = [...page.matchAll(/^\| (\d+) \| `(\w+)` \|/gm)];
+  expect(Object.fromEntries(rows.map(([, level, name]) => [name, Number(level)]))).toEqual(Level);
 });
 
 test('every call has a unique path that the manual documents', () => {

@@ -5,14 +5,84 @@
  */
 
 /**
- * The named levels. The numbers ascend, and are unrelated to record kinds. A level does not change
- * after its release.
+ * The level of each feature. The features of one release share a number, which is unrelated to
+ * record kinds. A level does not change after its release.
  */
 export const Level = {
   /** Release 0.2.0, the first that can run in a cluster with a later one. */
   base: 35,
-  /** Release 0.3.0: a call for each operation, and fragments in binary. */
+
+  // Release 0.3.0
+  /** The record that holds a level above the base. */
+  levelRecord: 36,
+  /** A call for each operation, and fragments in binary. */
   declaredCalls: 36,
+  /** A database and its tables in one call to the mnode. */
+  lookUp: 36,
+  /** Short fragments on the replication connection. */
+  forwardedQueries: 36,
+  /** The account that pays for a read. */
+  accounts: 36,
+  /** The rows of many supertables in one fragment. */
+  supertablesFragment: 36,
+  /** Aggregate states that a vnode sends before its scan ends. */
+  aggregatePieces: 36,
+  /** A sort with a limit, in vnodes. */
+  topRows: 36,
+  /** A series fragment can also return the rows without a result. */
+  seriesKeepsFrom: 36,
+  /** Interpolation in steps of months or local days. */
+  calendarInterpolation: 36,
+  /** Interpolation that takes the nearer row. */
+  nearestInterpolation: 36,
+  /** Internal scalar functions, such as `lenient cast`, in vnodes. */
+  conversionFunctions: 36,
+  /** Aggregates such as `sum distinct` and `corr`, in vnodes. */
+  distinctAndPairAggregates: 36,
+  /** Views, and function calls in the time zone of their view. */
+  views: 36,
+  /** Comments on tables and supertables. */
+  tableComments: 36,
+  /** Tags of type TIMESTAMP. */
+  timestampTags: 36,
+  /** A list of tables without the child tables. */
+  showNormalTables: 36,
+  /** Logins with SCRAM. */
+  scram: 36,
+  /** A revoke also applies to dropped databases. */
+  revokeDropped: 36,
+  /** A vgroup stays open when its last table is dropped. */
+  hiddenVgroups: 36,
+  /** `drop dnode` moves dropped databases. */
+  movingDropped: 36,
+  /** Backups and restores that outlast a change of the mnode leader. */
+  storedJobs: 36,
+  /** A restore passes on the database's id, and gives tables consecutive uids. */
+  restoredIds: 36,
+  /** A restore reads and counts the rows that it has copied. */
+  restoreDigests: 36,
+  /** The check that a replica's WAL continues the archive. */
+  archiveProofs: 36,
+  /** The mnode leader's backup parameters apply to all dnodes. */
+  backupParameters: 36,
+  /** The compaction backlog in a vnode's statistics. */
+  compactionBacklog: 36,
+  /** The retained WAL in statistics and status reports. */
+  retainedLog: 36,
+  /** Feed positions that name the history of their offset. */
+  feedHistories: 36,
+  /** Events between the rows of the feed. */
+  feedEvents: 36,
+  /** Deletes that withdraw results of a continuous query. */
+  retractions: 36,
+  /** The definitions and assignments of sources and pipes. */
+  transfers: 36,
+  /** What pipes read, send and store. */
+  pipes: 36,
+
+  // Release 0.4.0
+  /** The state of each data disk in a dnode's reports. */
+  diskHealth: 37,
 } as const;
 
 /** The highest level that this build supports. */

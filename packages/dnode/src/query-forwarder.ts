@@ -52,7 +52,7 @@ export class QueryForwarder {
   query(dnodeId: number, request: QueryRequest): ResponseStream {
     const { featureLevel, send, byRpc, clock } = this.#options;
     const level = featureLevel();
-    if (level < Level.declaredCalls) return byRpc(dnodeId, request);
+    if (level < Level.forwardedQueries) return byRpc(dnodeId, request);
     const id = ++this.#lastId;
     const bytes = encode(vnodeCalls.query.request, request, level);
     const frame = { kind: QueryFrameKind.query, id, level, items: [bytes] };

@@ -17,7 +17,7 @@ export type JobOrigin = Pick<StoredJob, 'statement' | 'user' | 'db' | 'timezone'
 
 /** Records that a job is starting. If that fails, the job runs all the same. */
 export function recordStart(context: Context, id: number, origin: JobOrigin): void {
-  if (levelInForce(stateOf(context)) < Level.declaredCalls) return;
+  if (levelInForce(stateOf(context)) < Level.storedJobs) return;
   const job = {
     ...origin,
     id,

@@ -157,7 +157,7 @@ export class ResultTable {
     });
     if (stale.length === 0) return;
     const [table] = await mnode.tables(meta.db, [child ?? meta.name]);
-    await this.#delete(table, stale, featureLevel() >= Level.declaredCalls);
+    await this.#delete(table, stale, featureLevel() >= Level.retractions);
     if (leavesNulls) await this.write(undefined, stale);
   }
 

@@ -10,7 +10,7 @@ export async function announceDelete<T>(
   rows: Omit<Deletion, 'copiedFrom'> & Partial<Deletion>,
   work: () => Promise<T>,
 ): Promise<T> {
-  if (featureLevel() < Level.declaredCalls || rows.tables?.length === 0) return work();
+  if (featureLevel() < Level.pipes || rows.tables?.length === 0) return work();
   const deletion = { copiedFrom: 0, ...rows };
   const ended = await mnode.feed.recordDelete({ deletion, ended: [] });
   try {

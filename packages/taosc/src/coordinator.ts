@@ -227,7 +227,7 @@ export class Coordinator implements DataService {
 
   async scramChallenge(user: string, client: LoginClient): Promise<ScramChallenge | undefined> {
     const { mnode, featureLevel } = this.#options;
-    if (featureLevel() < Level.declaredCalls) return undefined;
+    if (featureLevel() < Level.scram) return undefined;
     return this.#logIn(user, '', client, () => mnode.scramChallenge(user));
   }
 

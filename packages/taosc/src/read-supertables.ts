@@ -47,7 +47,7 @@ export async function readSupertables(
         visit(rows);
       }
   };
-  if (featureLevel() >= Level.declaredCalls)
+  if (featureLevel() >= Level.supertablesFragment)
     await run({ kind: 'supertables', from, to, groups, memoryBudgetBytes }, decodeTables);
   else
     for (const group of groups)

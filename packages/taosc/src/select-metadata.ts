@@ -159,7 +159,7 @@ export function lookUp(
   names: readonly string[],
   { mnode, featureLevel }: MetadataSource,
 ): Promise<LookedUp | undefined> {
-  return featureLevel() >= Level.declaredCalls
+  return featureLevel() >= Level.lookUp
     ? mnode.lookUp(db, names)
     : lookUpInTwoCalls(mnode, db, names);
 }

@@ -113,9 +113,9 @@ const interpolation = struct({
   /** For the mode `value`: the value of each function. */
   values: list(tagValue),
   /** The points are this many months and days apart on the zone's clock, instead of `step`. */
-  clock: since(Level.declaredCalls, struct({ months: f64, days: f64, zone: string })),
+  clock: since(Level.calendarInterpolation, struct({ months: f64, days: f64, zone: string })),
   /** For the mode `prev`: the next row is taken if it is nearer, or the only one. */
-  takesNearer: since(Level.declaredCalls, bool),
+  takesNearer: since(Level.nearestInterpolation, bool),
 });
 export type Interpolation = TypeOf<typeof interpolation>;
 
@@ -186,7 +186,7 @@ const operators = {
     /** Maximum number of rows needed per table. */
     tableLimit: maybe(f64),
     /** Only these rows are needed. More may be returned, and only ties keep their order. */
-    top: since(Level.declaredCalls, topRows),
+    top: since(Level.topRows, topRows),
   }),
   /** Functions of consecutive rows, computed per table, with other outputs of the same rows. */
   series: variant(1, {
@@ -199,7 +199,7 @@ const operators = {
     /** Maximum number of rows needed per table. */
     limit: maybe(f64),
     /** From this position in each table on, rows without a result are returned too. 0 or 1. */
-    keepsFrom: since(Level.declaredCalls, count),
+    keepsFrom: since(Level.seriesKeepsFrom, count),
   }),
   /** One row per table, of tags and names only. */
   tags: variant(2, {
@@ -235,7 +235,7 @@ const operators = {
     lookBack: maybe(lookBack),
     /** Only these windows of each group are needed, though more may be returned. */
     windowLimit: maybe(windowLimit),
-    pieces: advisory(Level.declaredCalls, pieces),
+    pieces: advisory(Level.aggregatePieces, pieces),
   }),
 };
 
@@ -274,7 +274,7 @@ export const runnableFragment = union({
   supertables: variant(
     254,
     { ...bounds, groups: list(supertableGroup), memoryBudgetBytes: f64 },
-    { since: Level.declaredCalls },
+    { since: Level.supertablesFragment },
   ),
   /** For `explain analyze`: its last batch is a row of scan counters. */
   counted: variant(255, { fragment }),

@@ -19,7 +19,7 @@ export const scalarName = nameFrom({
     starts_with, strpos, substr, substring, substring_index, tan, time_bucket, timediff,
     timetruncate, to_char, to_iso8601, to_json, to_timestamp, to_unixtimestamp, trim, trunc,
     truncate, upper, week, weekday, weekofyear, year, |, ||, ~`),
-  [Level.declaredCalls]: names(`epoch time, keyed text, lenient cast, may hold, number pair`),
+  [Level.conversionFunctions]: names(`epoch time, keyed text, lenient cast, may hold, number pair`),
 });
 
 /** From this level on, vnodes can compute any expression. */
@@ -33,7 +33,7 @@ export const aggregateName = nameFrom({
     last, last_max, last_row, leastsquares, mavg, max, median, min, mode, percentile,
     percentile_nearest, rate, sample, spread, statecount, stateduration, std, stddev, stddev_pop,
     stddev_samp, sum, tail, time_in_state, top, twa, twa_step, unique, var_pop, var_samp, variance`),
-  [Level.declaredCalls]: names(`
+  [Level.distinctAndPairAggregates]: names(`
     avg distinct, corr, covar_pop, covar_samp, string_agg, string_agg distinct, sum distinct,
     unique with null`),
 });

@@ -27,7 +27,7 @@ const step = union({
     args: list(count),
     type: sqlType,
     bytes: f64,
-    zone: since(Level.declaredCalls, string),
+    zone: since(Level.views, string),
   }),
 });
 export type Step = TypeOf<typeof step>;

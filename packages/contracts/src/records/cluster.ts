@@ -110,7 +110,7 @@ export const clusterRecords = {
     56,
     { level: u8 },
     {
-      since: Level.declaredCalls,
+      since: Level.levelRecord,
       alternatives: [
         { tag: 35, fields: { level: baseLevel }, isFor: ({ level }) => level === Level.base },
       ],

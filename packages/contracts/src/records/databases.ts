@@ -115,7 +115,7 @@ export const databaseRecords = {
   setComment: variant(
     61,
     { db: string, uid: f64, comment: string },
-    { since: Level.declaredCalls },
+    { since: Level.tableComments },
   ),
   /** Registers tables that their vnodes already have. */
   putTables: variant(40, { db: string, rows: bytes }),

@@ -35,5 +35,5 @@ export const dropRecords = {
   /** In checkpoints, and when a dropped database has been moved. */
   putDropped: variant(39, { db: string, dropped }),
   /** From now on the vgroup is hidden while it has no table, and a drop does not close it. */
-  hideVgroup: variant(58, { db: string, vgId: u32 }, { since: Level.declaredCalls }),
+  hideVgroup: variant(58, { db: string, vgId: u32 }, { since: Level.hiddenVgroups }),
 };

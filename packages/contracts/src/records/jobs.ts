@@ -18,11 +18,9 @@ const job = struct({
 });
 export type StoredJob = TypeOf<typeof job>;
 
-const since = { since: Level.declaredCalls };
-
 /** The variants of `sdbRecord` for backups and restores. */
 export const jobRecords = {
   /** Gives a restored database the id of the one that was backed up. */
-  setDbId: variant(59, { db: string, id: string }, since),
-  putJob: variant(60, { job }, since),
+  setDbId: variant(59, { db: string, id: string }, { since: Level.restoredIds }),
+  putJob: variant(60, { job }, { since: Level.storedJobs }),
 };

@@ -79,7 +79,7 @@ export const removal = struct({
 });
 export type Removal = TypeOf<typeof removal>;
 
-const level = { since: Level.declaredCalls };
+const level = { since: Level.pipes };
 
 /** The pipe variants of `sdbRecord`. */
 export const pipeRecords = {

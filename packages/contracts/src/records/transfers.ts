@@ -22,7 +22,7 @@ export const transferFields = {
 };
 export type TransferState = ObjectOf<typeof transferFields>;
 
-const since = { since: Level.declaredCalls };
+const since = { since: Level.transfers };
 
 /** The transfer variants of `sdbRecord`. */
 export const transferRecords = {

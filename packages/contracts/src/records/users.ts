@@ -40,7 +40,7 @@ const user = struct({
   hash: copiedBytes,
   created: f64,
   /** The same password for SCRAM. Omitted if it was set below this level, or by a bare hash. */
-  verifier: since(Level.declaredCalls, copiedBytes),
+  verifier: since(Level.scram, copiedBytes),
   /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
   grants: transient<readonly Grant[]>(),
   tokens: transient<readonly TokenState[]>(),
@@ -79,7 +79,7 @@ export const userRecords = {
   /** Replaces all grants of a user. If undefined, the privilege applies. */
   setGrants: variant(28, { user: string, grants: maybe(list(grant)) }),
   /** Removes `revoked` from the grants that dropped databases keep for `undrop`. Its `db` may be all. */
-  revokeDropped: variant(57, { user: string, revoked: grant }, { since: Level.declaredCalls }),
+  revokeDropped: variant(57, { user: string, revoked: grant }, { since: Level.revokeDropped }),
   /** Replaces all tokens of a user. */
   setTokens: variant(29, { user: string, tokens: list(token) }),
   /** Undefined resets it to the server's dialect. */

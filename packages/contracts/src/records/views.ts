@@ -21,7 +21,7 @@ export const viewDefinition = struct({
 });
 export type ViewDefinition = TypeOf<typeof viewDefinition>;
 
-const since = { since: Level.declaredCalls };
+const since = { since: Level.views };
 
 /** The view variants of `sdbRecord`. */
 export const viewRecords = {

@@ -93,9 +93,9 @@ const dbMeta = struct({
   options: dbOptions,
   vgroups: list(vgroupMeta, MAX_VGROUPS),
   /** The vgroups whose tables are all dropped. Only the change feed reads them. */
-  hidden: advisory(Level.declaredCalls, list(vgroupMeta, MAX_VGROUPS)),
+  hidden: advisory(Level.hiddenVgroups, list(vgroupMeta, MAX_VGROUPS)),
   /** Ms since 1970. Tells it from an earlier database of its name. */
-  created: advisory(Level.declaredCalls, f64),
+  created: advisory(Level.pipes, f64),
 });
 export type DbMeta = TypeOf<typeof dbMeta>;
 
@@ -198,13 +198,13 @@ export const catalogCalls = service('mnode', {
     isIdempotent: true,
   }),
   scramChallenge: call({
-    since: Level.declaredCalls,
+    since: Level.scram,
     request: struct({ user: name }),
     response: scramChallenge,
     isIdempotent: true,
   }),
   authenticateScram: call({
-    since: Level.declaredCalls,
+    since: Level.scram,
     request: struct({ proof: scramProof, address: text(64) }),
     response: scramLogin,
     isIdempotent: true,
@@ -219,7 +219,7 @@ export const catalogCalls = service('mnode', {
   }),
   /** `database` and then `tables` with views, in one round trip. */
   lookUp: call({
-    since: Level.declaredCalls,
+    since: Level.lookUp,
     request: struct({ db: name, names: list(name, MAX_NAMES) }),
     response: maybe(lookedUp),
     isIdempotent: true,

@@ -53,7 +53,7 @@ const query = struct({
   /** Its first 512 characters. */
   sql: text(2_048),
   /** The id of its accounts. */
-  account: advisory(Level.declaredCalls, count),
+  account: advisory(Level.accounts, count),
 });
 export type ListedQuery = TypeOf<typeof query>;
 
@@ -63,7 +63,7 @@ const usage = struct({ id: count, memoryBytes: f64, cpuMs: f64 });
 const work = struct({
   connections: list(connection, MAX_LISTED),
   queries: list(query, MAX_LISTED),
-  accounts: advisory(Level.declaredCalls, list(usage, MAX_LISTED)),
+  accounts: advisory(Level.accounts, list(usage, MAX_LISTED)),
 });
 export type DnodeWork = TypeOf<typeof work>;
 

@@ -32,13 +32,13 @@ type VgroupOffset = [vgId: number, offset: number, history?: FeedHistory | undef
 
 /** A reader's positions by vgroup, in a message. */
 export const feedOffsets = list(
-  tuple<VgroupOffset>(u32, f64, advisory(Level.declaredCalls, feedHistory)),
+  tuple<VgroupOffset>(u32, f64, advisory(Level.feedHistories, feedHistory)),
 );
 export type FeedOffsets = TypeOf<typeof feedOffsets>;
 
 /** Like `feedOffsets`, in an mnode record. */
 export const storedFeedOffsets = list(
-  tuple<VgroupOffset>(u32, f64, since(Level.declaredCalls, feedHistory)),
+  tuple<VgroupOffset>(u32, f64, since(Level.feedHistories, feedHistory)),
 );
 
 /** Returns the positions by vgId. */
@@ -55,5 +55,5 @@ export function offsetsOf(positions: Iterable<readonly [number, FeedPosition]>):
 
 /** Returns the offsets in the form that all dnodes of a cluster at this feature level can read. */
 export function offsetsAtLevel(offsets: FeedOffsets, level: number): FeedOffsets {
-  return level >= Level.declaredCalls ? offsets : offsets.map(([vgId, offset]) => [vgId, offset]);
+  return level >= Level.feedHistories ? offsets : offsets.map(([vgId, offset]) => [vgId, offset]);
 }

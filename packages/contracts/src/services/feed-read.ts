@@ -54,15 +54,15 @@ export const feedRead = {
   waitMs: f64,
   splits: list(split),
   /** What the response that led to `from` has issued. */
-  history: advisory(Level.declaredCalls, feedHistory),
+  history: advisory(Level.feedHistories, feedHistory),
   /** The offset of the vgroup's first record, if a restore made the vgroup. */
-  restoredAt: advisory(Level.declaredCalls, f64),
+  restoredAt: advisory(Level.feedHistories, f64),
   /** For `rows` and `database`: whether the header lists the events. */
-  withEvents: advisory(Level.declaredCalls, bool),
+  withEvents: advisory(Level.feedEvents, bool),
   /** For `database`: leaves out the records that a pipe has copied from the database with this id. */
-  exceptFrom: advisory(Level.declaredCalls, f64),
+  exceptFrom: advisory(Level.pipes, f64),
   /** For `database`: only the rows of the supertable with this name. */
-  supertable: advisory(Level.declaredCalls, string),
+  supertable: advisory(Level.pipes, string),
 };
 
 export type TimeSpan = TypeOf<typeof timeRange>;
@@ -95,13 +95,13 @@ const frameContent = union({
     /** For `times`: older rows may have been removed by `keep`. */
     keptFrom: optional(f64),
     /** To be sent with a read from `next`. */
-    history: advisory(Level.declaredCalls, feedHistory),
-    cause: advisory(Level.declaredCalls, missingCause),
+    history: advisory(Level.feedHistories, feedHistory),
+    cause: advisory(Level.feedHistories, missingCause),
     /**
      * For `withEvents`, those of the response's records, in order; they all precede the rows of
      * those records. For `times`, the retractions.
      */
-    events: advisory(Level.declaredCalls, list(feedEvent)),
+    events: advisory(Level.feedEvents, list(feedEvent)),
   }),
   /** The supertable or normal table of the batches that follow. */
   schema: variant(1, { name: string, columns: resultColumns }),

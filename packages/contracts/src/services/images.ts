@@ -50,7 +50,7 @@ export type ImageFile = TypeOf<typeof file>;
  */
 const recordProof = struct({ time: f64, checksum: u32 });
 export type RecordProof = TypeOf<typeof recordProof>;
-const proof = advisory(Level.declaredCalls, recordProof);
+const proof = advisory(Level.archiveProofs, recordProof);
 
 /** A snapshot that a replica keeps readable, with the WAL after it, until it is unpinned or has not been used for a minute. */
 const pinned = struct({
@@ -74,7 +74,7 @@ const logCopy = struct({
   /** Of the record `last`. */
   proof,
   /** The replica's log does not continue the request's `after`; no records are returned. */
-  isRewound: advisory(Level.declaredCalls, bool),
+  isRewound: advisory(Level.archiveProofs, bool),
 });
 export type LogCopy = TypeOf<typeof logCopy>;
 
@@ -97,7 +97,7 @@ const seedSelection = {
   /** A table's uid in `catalog` is its uid in the image plus this. */
   uidShift: f64,
   /** Replaces `uidShift`: f64 pairs of a table's uid in `catalog` and in the image. */
-  uidPairs: since(Level.declaredCalls, bytes),
+  uidPairs: since(Level.restoredIds, bytes),
 };
 
 const seedDigestRequest = {

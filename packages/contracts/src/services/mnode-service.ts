@@ -40,7 +40,7 @@ export interface MnodeService {
    * is omitted for the server's own checks.
    */
   authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta>;
-  /** Starts a SCRAM login, also for an unknown user. Needs feature level `declaredCalls`. */
+  /** Starts a SCRAM login, also for an unknown user. Needs feature level `scram`. */
   scramChallenge(user: string): Promise<ScramChallenge>;
   /** Like `authenticate`. The caller ensures that the proof has a new nonce. */
   authenticateScram(proof: ScramProof, client: LoginClient): Promise<ScramLogin>;
@@ -55,7 +55,7 @@ export interface MnodeService {
   database(name: string): Promise<DbMeta | undefined>;
   /** One entry per name, undefined if there is no such table. Throws if there is no such database. */
   tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]>;
-  /** `database` and then `tables` with views, in one round trip. Needs feature level `declaredCalls`. */
+  /** `database` and then `tables` with views, in one round trip. Needs feature level `lookUp`. */
   lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined>;
   /** Like `peekTable`, for a database. */
   readonly peekDatabase?: (name: string) => DbMeta | undefined;

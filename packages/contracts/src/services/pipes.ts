@@ -75,7 +75,7 @@ const deletion = struct({
 export type Deletion = TypeOf<typeof deletion>;
 
 function pipeCall<Q, R>(request: Shape<Q>, response: Shape<R>): Call<Q, R> {
-  const options = { since: Level.declaredCalls, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
+  const options = { since: Level.pipes, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
   return call({ ...options, request, response });
 }
 

@@ -81,7 +81,7 @@ const report = struct({
   vnodes: list(vnodeReport, MAX_VNODES),
   /** Omitted if it neither runs nor accepts continuous queries. */
   streams: optional(streamsReport),
-  transfers: advisory(Level.declaredCalls, transfersReport),
+  transfers: advisory(Level.transfers, transfersReport),
 });
 export type StatusReport = TypeOf<typeof report>;
 
@@ -112,9 +112,9 @@ const response = union({
      * reported.
      */
     streams: optional(streamDefinitions),
-    backup: advisory(Level.declaredCalls, backupParameters),
+    backup: advisory(Level.backupParameters, backupParameters),
     /** Like `streams`, for sources and pipes. */
-    transfers: advisory(Level.declaredCalls, assignedTransfers),
+    transfers: advisory(Level.transfers, assignedTransfers),
     /** The cluster's committed feature level. */
     featureLevel: trailing(count),
   }),

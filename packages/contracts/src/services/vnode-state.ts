@@ -84,8 +84,8 @@ export const vnodeStats = struct({
    */
   repairs: optional(count),
   /** Bytes of segment files that wait to be compacted. */
-  compactionBacklog: advisory(Level.declaredCalls, count),
-  retainedLog: advisory(Level.declaredCalls, retainedLog),
+  compactionBacklog: advisory(Level.compactionBacklog, count),
+  retainedLog: advisory(Level.retainedLog, retainedLog),
 });
 export type VnodeStats = TypeOf<typeof vnodeStats>;
 
@@ -112,6 +112,6 @@ export const vnodeReport = struct({
   damage: optional(text(2048)),
   /** Damage that the replica repairs by itself, if it can. */
   damaged: optional(damageReport),
-  retainedLog: advisory(Level.declaredCalls, retainedLog),
+  retainedLog: advisory(Level.retainedLog, retainedLog),
 });
 export type VnodeReport = TypeOf<typeof vnodeReport>;

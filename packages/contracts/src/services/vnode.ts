@@ -90,7 +90,7 @@ export type ReplicaDigest = TypeOf<typeof replicaDigest>;
 const atLeast = optional(f64);
 
 /** Whose account pays for the read; see `Owner` in package common. */
-const owner = advisory(Level.declaredCalls, struct({ user: count, id: count }));
+const owner = advisory(Level.accounts, struct({ user: count, id: count }));
 
 /**
  * Addresses one replica, which responds once it has applied `version` and redirects if that takes
@@ -111,7 +111,7 @@ export const vnodeCalls = service('vnode', {
       lastSplit: optional(count),
       owner,
       /** The sender and number of the `query` frame that may have started this fragment already. */
-      started: advisory(Level.declaredCalls, struct({ dnodeId: count, id: f64 })),
+      started: advisory(Level.forwardedQueries, struct({ dnodeId: count, id: f64 })),
     }),
     isIdempotent: true,
     maxBytes: MAX_LARGE_BYTES,

@@ -93,8 +93,8 @@ export class DatabaseRestore {
   readonly #counts = { rows: 0, expired: 0 };
   /** The new uids, by old uid. */
   readonly #uids = new Map<number, number>();
-  /** Whether the cluster has the feature level for digests, ids and dense uids. */
-  readonly #isUpgraded: boolean;
+  /** The feature level at the start. It applies to the whole restore, even if the cluster's rises. */
+  readonly #level: number;
 
   /** Throws if a name is in use. */
   constructor(context: Context, job: Job, order: RestoreRequest) {
@@ -102,7 +102,7 @@ export class DatabaseRestore {
     this.#job = job;
     this.#order = order;
     this.#check();
-    this.#isUpgraded = levelInForce(stateOf(context)) >= Level.declaredCalls;
+    this.#level = levelInForce(stateOf(context));
     const { options } = order.target ?? order.point.db;
     const dnodes = Math.max(1, placeableDnodes(context).filter(hasDiskSpace).length);
     const members = [...stateOf(context).dnodes.values()].filter(
@@ -134,7 +134,7 @@ export class DatabaseRestore {
     const { selection, name, point } = this.#order;
     const tables = selection.tables.length - this.#missing.size;
     const source = `${tables} tables of ${name} as of ${timeText(point.time)}, from backup ${point.backup.id}`;
-    if (!this.#isUpgraded) return source;
+    if (this.#level < Level.restoreDigests) return source;
     const { rows, expired } = this.#counts;
     const expiry = `, of which ${expired} are older than keep and expire; to keep them, restore with: keep <days>`;
     return `${source}, with ${rows} rows${expired > 0 ? expiry : ''}`;
@@ -160,7 +160,7 @@ export class DatabaseRestore {
     const used = [...byVgroup].filter(([, tables]) => tables.length > 0);
     for (const [vgId] of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
     const places = placeVgroups(this.#context, used.length, this.#copies);
-    const positions = uidPositions(selection, this.#isUpgraded);
+    const positions = uidPositions(selection, this.#level >= Level.restoredIds);
     let uids = ([...positions.values()].at(-1) ?? -1) + 1;
     for (const uid of point.db.transfers.keys()) positions.set(uid, uids++);
     const { vgroups, firstUid } = await building.reserve(places, uids);
@@ -195,10 +195,10 @@ export class DatabaseRestore {
     const kept = {
       catalog: seedCatalog(this.#supertables(), renumbered),
       uidShift: pairs[0]! - pairs[1]!,
-      ...(this.#isUpgraded && { uidPairs: new Uint8Array(pairs.buffer) }),
+      ...(this.#level >= Level.restoredIds && { uidPairs: new Uint8Array(pairs.buffer) }),
     };
     const counts = this.#counts;
-    if (this.#isUpgraded) {
+    if (this.#level >= Level.restoreDigests) {
       this.#job.message = `checking ${name}`;
       const { digest, expiredRows } = await vgroup.digest(
         { ...kept, keptFrom: this.#keptFrom(renumbered) },
@@ -234,7 +234,7 @@ export class DatabaseRestore {
   /** A whole database that is restored under its name continues the one that was backed up. */
   #idRecords(): SdbRecord[] {
     const { point, name: db } = this.#order;
-    if (!this.#replacesOriginal || !this.#isUpgraded) return [];
+    if (!this.#replacesOriginal || this.#level < Level.restoredIds) return [];
     return [{ kind: 'setDbId', db, id: databaseId(point.backup.clusterId, point.db) }];
   }
 
@@ -247,7 +247,7 @@ export class DatabaseRestore {
     if (target !== undefined) return target.feed;
     const feed = { ...emptyFeed(), keep: point.db.feed.keep };
     // Without their progress, the pipes into it compare all rows again.
-    for (const [key, inflow] of this.#isUpgraded ? point.db.feed.inflows : [])
+    for (const [key, inflow] of this.#level >= Level.pipes ? point.db.feed.inflows : [])
       feed.inflows.set(key, { ...inflow, run: 0, progress: new Uint8Array(0) });
     for (const { kind, name: topic, obstacle } of this.#statements()) {
       if (kind !== 'topic' || obstacle !== undefined) continue;
@@ -266,9 +266,9 @@ export class DatabaseRestore {
     const records = commentRecords(name, point.db, uids)
       .map((record) => ({ ...record, uid: this.#uids.get(record.uid)! }))
       .filter(({ uid }) => !this.#missing.has(uid));
-    if (this.#isUpgraded || records.length === 0) return records;
+    if (this.#level >= Level.tableComments || records.length === 0) return records;
     this.remarks.push(
-      `table comments are left out, because they need feature level ${Level.declaredCalls}`,
+      `table comments are left out, because they need feature level ${Level.tableComments}`,
     );
     return [];
   }
@@ -301,14 +301,13 @@ export class DatabaseRestore {
   #statements(): (StoredEntry & { readonly obstacle: string | undefined })[] {
     const { point, isWhole } = this.#order;
     const taken = new Set(storedStatements(stateOf(this.#context)).map(describeStored));
+    const needsLevel = (level: number): string | undefined =>
+      this.#level < level ? `it needs feature level ${level}` : undefined;
     const obstacleTo = (entry: StoredEntry): string | undefined => {
-      const needsLevel = this.#isUpgraded
-        ? undefined
-        : `it needs feature level ${Level.declaredCalls}`;
-      if (entry.kind === 'view') return needsLevel;
+      if (entry.kind === 'view') return needsLevel(Level.views);
       if (!this.#replacesOriginal) return 'it may name the old database';
       if (taken.has(describeStored(entry))) return 'its name is taken';
-      if (isTransferKind(entry.kind)) return needsLevel;
+      if (isTransferKind(entry.kind)) return needsLevel(Level.transfers);
       return entry.sourceUid && !this.#uids.has(entry.sourceUid)
         ? 'its table was dropped'
         : undefined;

@@ -71,7 +71,7 @@ function refuseFirstLeader(context: Context, { id, endPoint }: DnodeState): void
 function refuseLossOfDropped(context: Context, { id, endPoint }: DnodeState): void {
   const state = stateOf(context);
   const canMove =
-    levelInForce(state) >= Level.declaredCalls &&
+    levelInForce(state) >= Level.movingDropped &&
     (context.cluster.liveness.isOnline(id) || context.cluster.isAwaitingReports);
   const objects = (canMove ? [] : strandedOn(state, id)).map(({ name }) => `database ${name}`);
   for (const db of state.dbs.values())

@@ -63,7 +63,7 @@ export async function dropAll(
   copiedFrom = 0,
 ): Promise<void> {
   const emptied = emptiedVgroups(context, tables);
-  const hides = levelInForce(stateOf(context)) >= Level.declaredCalls;
+  const hides = levelInForce(stateOf(context)) >= Level.hiddenVgroups;
   const records = tables.map(
     (table) => softDropRecord(context, table.db, table) ?? finalDrop(table),
   );

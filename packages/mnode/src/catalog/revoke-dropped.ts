@@ -14,10 +14,10 @@ export function revokeInDropped(context: Context, user: string, revoked = EVERYT
   const record = { kind: 'revokeDropped', user, revoked } as const;
   const names = databasesAffectedBy(stateOf(context), record).map(({ name }) => name);
   if (names.length === 0) return [];
-  if (levelInForce(stateOf(context)) >= Level.declaredCalls) return [record];
+  if (levelInForce(stateOf(context)) >= Level.revokeDropped) return [record];
   context.logger.warn(
     'MND',
-    `below feature level ${Level.declaredCalls}, user ${user} keeps the grants on the dropped databases ${names.join(', ')}; revoke them after an undrop`,
+    `below feature level ${Level.revokeDropped}, user ${user} keeps the grants on the dropped databases ${names.join(', ')}; revoke them after an undrop`,
   );
   return [];
 }

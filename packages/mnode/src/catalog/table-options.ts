@@ -31,7 +31,7 @@ export function checkTableOptions(
       'comment too long',
       `the comment of ${name} has ${bytes} bytes, the limit is ${TABLE_COMMENT_MAX}`,
     );
-  requireLevel(context, Level.declaredCalls, 'a table comment');
+  requireLevel(context, Level.tableComments, 'a table comment');
 }
 
 /** Throws TSC_INVALID_OPERATION for a new TIMESTAMP tag in dialect 2, or while a dnode may be unable to write it. */
@@ -47,7 +47,7 @@ export function checkTimestampTags(
       'timestamp not allowed in tags',
       `${tag.name}: a TIMESTAMP tag can be defined only in dialect 3`,
     );
-  requireLevel(context, Level.declaredCalls, 'a TIMESTAMP tag');
+  requireLevel(context, Level.timestampTags, 'a TIMESTAMP tag');
 }
 
 /** Returns the record that sets a comment, or none if it is not given or stays the same. */

@@ -82,7 +82,7 @@ function withPassword(
   { verifier: _old, ...user }: Omit<UserState, 'salt' | 'hash'>,
   { salt, hash, verifier }: PasswordHash,
 ): UserState {
-  const isKept = verifier !== undefined && levelInForce(stateOf(context)) >= Level.declaredCalls;
+  const isKept = verifier !== undefined && levelInForce(stateOf(context)) >= Level.scram;
   return { ...user, salt, hash, ...(isKept && { verifier }) };
 }
 

@@ -69,7 +69,7 @@ export async function drainDropped(context: Context): Promise<void> {
   const state = stateOf(context);
   for (const entry of state.dropped.values())
     if (hasArrived(context, entry)) await closeCarrier(context, entry);
-  if (levelInForce(state) < Level.declaredCalls) return;
+  if (levelInForce(state) < Level.movingDropped) return;
   const problems: string[] = [];
   for (const { id, isDropping } of state.dnodes.values())
     for (const entry of isDropping ? strandedOn(state, id) : [])

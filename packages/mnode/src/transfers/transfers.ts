@@ -42,7 +42,7 @@ export async function createTransfer(
   const kind: TransferKind = statement.kind === 'createPipe' ? 'pipe' : 'source';
   const state = stateOf(context);
   requireSuperRight(context, session);
-  requireLevel(context, Level.declaredCalls, `a ${kind}`);
+  requireLevel(context, Level.transfers, `a ${kind}`);
   checkTableName(name);
   if (findTransfer(state, { kind, name }) !== undefined) {
     if (ifNotExists) return done;

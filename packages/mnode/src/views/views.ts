@@ -21,7 +21,7 @@ export async function createView(
   session: Session,
   text: string,
 ): Promise<AdminResult> {
-  requireLevel(context, Level.declaredCalls, 'a view');
+  requireLevel(context, Level.views, 'a view');
   const { name } = statement.table;
   const db = requireDb(context, statement.table.db, session);
   checkTableName(name);

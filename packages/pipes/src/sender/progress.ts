@@ -38,13 +38,13 @@ type Pipe = Pick<TransferDefinition, 'uid' | 'created'>;
 export function encodeProgress({ uid, created }: Pipe, value: Progress): Uint8Array {
   const bounded =
     value.pending.length > PENDING_MAX ? { ...value, cursor: FIRST_TABLE, pending: [] } : value;
-  return encode(stored, { version: VERSION, uid, created, progress: bounded }, Level.declaredCalls);
+  return encode(stored, { version: VERSION, uid, created, progress: bounded }, Level.pipes);
 }
 
 /** Returns undefined if the bytes are empty, or from an earlier pipe of the same name. */
 export function decodeProgress({ uid, created }: Pipe, bytes: Uint8Array): Progress | undefined {
   if (bytes[0] !== VERSION) return undefined;
-  const found = decode(stored, bytes, Level.declaredCalls);
+  const found = decode(stored, bytes, Level.pipes);
   return found.uid === uid && found.created === created ? found.progress : undefined;
 }
 

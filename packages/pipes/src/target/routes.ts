@@ -49,7 +49,7 @@ async function serve(
     { db, right: 'write' },
     { db, right: 'read' },
   ]);
-  if (environment.featureLevel() < Level.declaredCalls) throw levelNotReached(Level.declaredCalls);
+  if (environment.featureLevel() < Level.pipes) throw levelNotReached(Level.pipes);
   const body = await web.body();
   const account = new Account(environment.pool, newOwner(user), web.signal);
   try {

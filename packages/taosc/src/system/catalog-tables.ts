@@ -120,7 +120,7 @@ const KINDS = { stable: 'SUPER_TABLE', child: 'CHILD_TABLE', normal: 'NORMAL_TAB
 
 /** Adds `table_comment` to the pages of `shownPerDatabase`. An older mnode has no comments, and cannot list them. */
 async function* withComments(pages: AsyncIterable<Row[]>, scan: Scan): AsyncGenerator<Row[]> {
-  if (!scan.needs('table_comment') || scan.featureLevel() < Level.declaredCalls)
+  if (!scan.needs('table_comment') || scan.featureLevel() < Level.tableComments)
     return yield* pages;
   const comments = new Map<unknown, Row['comment']>();
   let loaded: Row['db_name'];

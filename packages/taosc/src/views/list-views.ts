@@ -16,8 +16,7 @@ export async function listViews(
   environment: SelectEnvironment,
   account: Account,
 ): Promise<ListedView[]> {
-  if (environment.described !== undefined || environment.featureLevel() < Level.declaredCalls)
-    return [];
+  if (environment.described !== undefined || environment.featureLevel() < Level.views) return [];
   const views: ListedView[] = [];
   for await (const rows of shown(
     { mnode: environment.mnode, session },

@@ -182,7 +182,7 @@ function typeOf({ type, bytes }: PlanColumn): Row {
 
 /** An older mnode has no comments, and cannot list them. */
 async function* commentPages(scan: Scan): AsyncGenerator<Row[]> {
-  if (scan.featureLevel() < Level.declaredCalls) return;
+  if (scan.featureLevel() < Level.tableComments) return;
   const classoid = oidOf('relation', 'pg_catalog', 'pg_class');
   for (const db of await databasesOf(scan))
     yield* extended(shown(scan, `show ${printName(db)}.comments`), (row) => ({

@@ -33,7 +33,7 @@ export function perRelation(
 
 async function* relationPages(scan: Scan): AsyncGenerator<Relation[]> {
   // An older mnode can list ordinary tables only together with child tables.
-  const normal = scan.featureLevel() < Level.declaredCalls ? '' : 'normal';
+  const normal = scan.featureLevel() < Level.showNormalTables ? '' : 'normal';
   const childrenIn = namedChildren(scan);
   for (const db of await databasesOf({ ...scan, narrowing: scan.narrowing.bySchema() })) {
     for (const list of [`${printName(db)}.stables`, `${normal} ${printName(db)}.tables`])
