@@ -155,7 +155,7 @@ export { debugFlags } from './log/debug-flags.ts';
 export type { DebugFlags } from './log/debug-flags.ts';
 export { relayLogEntry, threadLogger } from './log/thread-logger.ts';
 export type { LogEntry } from './log/thread-logger.ts';
-export { openFileLogger } from './log/file-logger.ts';
+export { appendErrorLine, openFileLogger } from './log/file-logger.ts';
 export type { FileLogger } from './log/file-logger.ts';
 export { configPage, errorsPage } from './reference/pages.ts';
 export { Account, newOwner } from './accounts/account.ts';
@@ -202,3 +202,9 @@ export { electionTicksOf, leaderSearchMs, scaledTimeoutMs } from './config/elect
 export { cutText } from './text/cut-text.ts';
 export { parseShallowJson, replaceJsonNumbers } from './text/json-text.ts';
 export { exactText } from './text/exact-text.ts';
+export { isOutOfDescriptors, isOutOfSpace } from './disks/disk-errors.ts';
+export { DiskHealth } from './disks/disk-health.ts';
+export type { DiskState, DiskStatus, SharedDisk } from './disks/disk-health.ts';
+export { largestDraw, openReserve, refillReserve } from './disks/disk-reserve.ts';
+export type { DiskReserve } from './disks/disk-reserve.ts';
+export { MAIN_DISK_THREAD, watchedFileSystem } from './disks/watched-file-system.ts';

@@ -5,6 +5,7 @@ import {
   systemRandom,
   type Clock,
   type Config,
+  type DiskHealth,
   type FileSystem,
   type Logger,
   type MemoryLedger,
@@ -64,6 +65,8 @@ export interface DnodeOptions {
   readonly config: Config;
   /** Directories for vnodes in addition to `config.dataDir`. */
   readonly secondaryDirs: readonly string[];
+  /** The state of each data directory's disk, the primary one first. */
+  readonly disks: readonly DiskHealth[];
   /** Called when this dnode gets its identity, before it creates any vnode. */
   readonly onJoined: (identity: DnodeIdentity) => void;
   readonly fs: FileSystem;
@@ -156,6 +159,7 @@ export class Dnode {
     const starting = startEngineThreads({
       dataDir: config.dataDir,
       secondaryDirs: options.secondaryDirs,
+      disks: options.disks,
       engines: ledger.engines,
       ledger,
       keepDropped: config.vnodeBak === 1,
@@ -297,7 +301,10 @@ export class Dnode {
    * Resolves when all components of this dnode, and `others`, have responded. Rejects with the
    * first failure, or with an error that names the components that did not respond in time.
    */
-  ready(others: readonly ReadinessCheck[] = []): Promise<void> {
+  async ready(others: readonly ReadinessCheck[] = []): Promise<void> {
+    // The response needs no login, so it names no folder.
+    for (const { state } of this.#options.disks)
+      if (state !== 'ok') throw new Error(`the state of a data disk is "${state}", see the log`);
     const engines = Array.from({ length: this.#engines.size }, (_, i) => ({
       name: `engine ${i}`,
       probe: () => this.#engines.ping(i),

@@ -3,9 +3,10 @@
  * (`/-/healthy`) and readiness to run statements (`/-/ready`). The responses reveal nothing about
  * the cluster. `/-/ping`, `/health` and `/ready` are aliases.
  */
+import { errorMessageOf } from '@tdnode/common';
 import type { WebResponse, WebRoute } from './web-route.ts';
 
-/** Resolves if this dnode can run statements; otherwise rejects with the reason. */
+/** Resolves if this dnode passes a check; otherwise rejects with the reason. */
 export type ReadyProbe = () => Promise<void>;
 
 /** A probe that takes longer reports "not ready". */
@@ -15,14 +16,23 @@ const HEALTHY = ['/-/healthy', '/-/ping', '/health'] as const;
 const READY = ['/-/ready', '/ready'] as const;
 
 /** Returns the routes of both probes. */
-export function healthRoutes(isReady: ReadyProbe): WebRoute[] {
+export function healthRoutes(isReady: ReadyProbe, isHealthy?: ReadyProbe): WebRoute[] {
+  // Without a timeout: a dnode that is only busy must not ask for its restart.
+  const healthy = async (): Promise<WebResponse> => {
+    try {
+      await isHealthy?.();
+      return textResponse(200, 'healthy');
+    } catch (error) {
+      return textResponse(503, `not healthy: ${errorMessageOf(error)}`);
+    }
+  };
   const ready = async (): Promise<WebResponse> => {
     const reason = await reasonNotReady(isReady);
     return reason === undefined ? textResponse(200, 'ready') : textResponse(503, reason);
   };
   const methods = ['GET', 'HEAD'];
   return [
-    { methods, paths: HEALTHY, auth: 'none', handle: async () => textResponse(200, 'healthy') },
+    { methods, paths: HEALTHY, auth: 'none', handle: healthy },
     { methods, paths: READY, auth: 'none', handle: ready },
   ];
 }

@@ -32,6 +32,8 @@ export interface RestOptions extends RestApiOptions, Omit<AuthOptions, 'service'
   readonly requestTimeoutMs?: number;
   /** Default: ready as soon as the port is open. */
   readonly isReady?: ReadyProbe;
+  /** Default: healthy while the port answers. */
+  readonly isHealthy?: ReadyProbe;
   /** Enables `/metrics`. */
   readonly metrics?: MetricsSource;
   /** Enables `/rest/subscribe`. */
@@ -174,7 +176,7 @@ export class RestServer {
 function routerOf(server: Server, authenticator: Authenticator, options: RestOptions): Router {
   const { isReady = async () => {}, metrics, logger, routes: others = [] } = options;
   const api = new RestApi(options, authenticator);
-  const routes = [...api.routes, ...others, ...healthRoutes(isReady)];
+  const routes = [...api.routes, ...others, ...healthRoutes(isReady, options.isHealthy)];
   if (metrics !== undefined) routes.push(metricsRoute(metrics));
   const { bodyBytes = Infinity } = options;
   return new Router({ server, routes, fallback: api.fallback, authenticator, logger, bodyBytes });

@@ -35,7 +35,7 @@ interface RestPort {
 
 /** Opens the REST port, unless `http` is 0. Throws StartupError. */
 export async function startRest(parts: RestParts): Promise<RestPort | undefined> {
-  const { config, monitor, service, protocols, console, isReady } = parts;
+  const { config, monitor, service, protocols, console, isReady, isHealthy } = parts;
   if (config.http !== 1) return undefined;
   const settings = restSettings(config, 1, parts.certificates.tls); // validates the settings before any worker starts
   const workers = await startHttpWorkers({
@@ -52,6 +52,7 @@ export async function startRest(parts: RestParts): Promise<RestPort | undefined>
     subscriptions: subscribeSettings(config, threads, service),
     logger,
     isReady,
+    isHealthy,
     metrics,
     routes: [
       ...protocols.routes,

@@ -1,7 +1,6 @@
 /** The composition root: builds and starts all services from a configuration. */
 import {
   collectWhenTight,
-  nodeFileSystem,
   showVariables,
   systemClock,
   systemResources,
@@ -40,6 +39,7 @@ import { Settings } from './settings.ts';
 import { portError } from './startup-error.ts';
 import { startStreams } from './streams.ts';
 import { newTransfers } from './transfers.ts';
+import { WatchedDisks } from './watchdog/watched-disks.ts';
 
 /** The running services. They stop in the reverse order of their start. */
 export interface Services {
@@ -67,24 +67,24 @@ export async function startServices(
   const monitor = newMonitor([config.dataDir, ...secondaryDirs], file);
   const { logger } = monitor;
   watchThreads((piece) => monitor.stalls.note(piece));
-  const { cores, pool, memory } = divideResources(config, logger);
+  const { dropped, lost, ...endCallbacks } = shutdownPromises();
+  const { cores, engines, pool, memory } = divideResources(config, logger);
+  const disks = new WatchedDisks({ config, secondaryDirs, engines, logger, ...endCallbacks });
   const httpThreads = httpThreadCount(config, cores, logger);
-  const work = new WorkRegistry(
-    new RunningWork(systemClock, { first: 1, step: httpThreads }, pool),
-    pool,
-  );
+  const ownWork = new RunningWork(systemClock, { first: 1, step: httpThreads }, pool);
+  const work = new WorkRegistry(ownWork, pool);
   const setVariable: SetVariable = (name, value) => settings.change(name, value);
   const progress = new Map<number, StreamProgress>();
   const transferRuns = new Map<number, TransferProgress>();
-  const { dropped, lost, ...endCallbacks } = shutdownPromises();
-  const passwordReset = new PasswordReset(nodeFileSystem, config.dataDir, logger);
+  const passwordReset = new PasswordReset(disks.fs, config.dataDir, logger);
   const certificates = new CertificateFiles(config, systemClock, logger);
-  const host = { config, fs: nodeFileSystem, clock: systemClock, logger, tls: certificates.tls };
+  const host = { config, fs: disks.fs, clock: systemClock, logger, tls: certificates.tls };
   await refuseCopiedFolder({ ...host, isFqdnLocal });
   const merges = createMerges(config, pool, logger);
   const dnode = await Dnode.open({
     ...host,
     ...diskOptions(secondaryDirs, endCallbacks.onLost),
+    disks: disks.all,
     cores,
     pool,
     ledger: memory.ledger,
@@ -108,7 +108,7 @@ export async function startServices(
     const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
     const served = { console, service, certificates, work, isReady, progress, transferRuns };
     const postgres = await startPostgres(config, host.tls, { service, work: work.own, logger });
-    const rest = await startRest({ ...own, ...parts, ...served });
+    const rest = await startRest({ ...own, ...parts, ...served, isHealthy: disks.isHealthy });
     await openPorts(protocols, config);
     const points = (): number => protocols.counts.points + (rest?.workerPoints() ?? 0);
     startMonitor(monitor, service, { dnode, settings }, points);
@@ -118,7 +118,7 @@ export async function startServices(
     streams = startStreams(config, dnode, { ...own, logger, isOn, progress, service, transfers });
     const alerts = startAlerts(config, dnode, service, logger);
     const front = [certificates, passwordReset, console, rest, postgres, protocols];
-    const back = [transfers, alerts, monitor, streams, merges, dnode];
+    const back = [transfers, alerts, monitor, streams, merges, dnode, disks];
     const stop = (): Promise<void> => closeInOrder([...front, ...back]);
     return { dropped, lost, reloadCertificates: () => certificates.reload(), stop };
   } catch (error) {
@@ -148,6 +148,7 @@ function divideResources(
   logger: Logger,
 ): {
   readonly cores: number;
+  readonly engines: number;
   readonly pool: ResourcePool;
   readonly memory: MemoryGovernor;
 } {
@@ -157,9 +158,10 @@ function divideResources(
   logger.info('DND', `usable resources: ${cores} cores, ${mebibytes} MiB of memory`);
   for (const line of reducedSettings(config, caps)) logger.warn('DND', line);
   const pool = createPool(config);
+  const engines = Math.max(1, Math.round(cores * config.numOfThreadsPerCore));
   const memory = new MemoryGovernor({
     caps,
-    engines: Math.max(1, Math.round(cores * config.numOfThreadsPerCore)),
+    engines,
     pool,
     clock: systemClock,
     logger,
@@ -167,7 +169,7 @@ function divideResources(
   });
   memory.start();
   collectWhenTight(memory.ledger);
-  return { cores, pool, memory };
+  return { cores, engines, pool, memory };
 }
 
 async function join({ serverPort }: Config, dnode: Dnode, sql: Coordinator): Promise<void> {

@@ -1,5 +1,5 @@
 /** Maps failed WAL writes to client errors. */
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, isOutOfSpace } from '@tdnode/common';
 
 /** Whether an error is an I/O error (ENOSPC, EIO, …) and not a bug. */
 export function isDiskError(cause: unknown): cause is Error & { readonly code: string } {
@@ -8,8 +8,8 @@ export function isDiskError(cause: unknown): cause is Error & { readonly code: s
 
 /** The client error for a batch that could not be written to the log in `folder`. */
 export function writeRefusal(folder: string, cause: Error & { readonly code: string }): TaosError {
-  const isFull = cause.code === 'ENOSPC' || cause.code === 'EDQUOT';
-  return new TaosError(isFull ? ErrorCode.VND_NO_DISKSPACE : ErrorCode.WAL_APP_ERROR, undefined, {
+  const code = isOutOfSpace(cause) ? ErrorCode.VND_NO_DISKSPACE : ErrorCode.WAL_APP_ERROR;
+  return new TaosError(code, undefined, {
     detail: `the WAL in ${folder} cannot be written: ${cause.message}`,
     cause,
   });

@@ -1,3 +1,5 @@
+import type { DiskHealth } from '../disks/disk-health.ts';
+
 /**
  * An open file of a `FileSystem`. A write either stores all bytes or throws, and after a throw the
  * contents of its range are unknown.
@@ -64,4 +66,6 @@ export interface FileSystem {
   syncFolder(path: string): void;
   /** Returns the bytes available on the folder's file system. If absent, space is not tracked. */
   freeBytes?(path: string): number;
+  /** The data disk that holds a path. If absent, no disk is watched. */
+  diskOf?(path: string): DiskHealth | undefined;
 }

@@ -1,9 +1,10 @@
 /** The server's log: one pino child logger per module, at the level of its debug flag, writing to the rotating files. */
 import type { Logger as Pino } from 'pino';
-import type { Clock } from '../clock/clock.ts';
+import { systemClock, type Clock } from '../clock/clock.ts';
 import type { Config } from '../config/parameters.ts';
 import { LOG_LENGTH_MAX, cutText } from '../text/cut-text.ts';
 import type { TimeZone } from '../time/time-zone.ts';
+import { timeZone } from '../time/zone.ts';
 import { TERMINAL_BIT, debugFlags, levelOf, type DebugFlags } from './debug-flags.ts';
 import { LogFiles } from './log-files.ts';
 import { jsonFormat, textFormat, type LogFormat, type LogRecord } from './log-formats.ts';
@@ -43,7 +44,7 @@ export async function openFileLogger(
   { clock, zone, pid, terminal }: FileLoggerOptions,
 ): Promise<FileLogger> {
   const { pino } = await import('pino');
-  const format = config.logFormat === 'json' ? jsonFormat() : textFormat(zone);
+  const format = chooseFormat(config, zone);
   const micros = microsecondClock(clock);
   const now = (): string => format.time(micros());
   const files = openFiles(config, clock, format, (message) => ({
@@ -102,6 +103,27 @@ export async function openFileLogger(
       return files.close();
     },
   };
+}
+
+/** Appends one error to the current log file, from a thread that cannot rely on the log's owner. */
+export function appendErrorLine(
+  config: Config,
+  entry: Pick<LogRecord, 'module' | 'thread' | 'message'>,
+): void {
+  const format = chooseFormat(config, timeZone(config.timezone));
+  const time = format.time(systemClock.now() * 1000);
+  const record: LogRecord = { level: 'error', time, pid: process.pid, ...entry };
+  const neverRotating = { ...config, numOfLogLines: Infinity };
+  const files = openFiles(neverRotating, systemClock, format, (message) => ({
+    ...record,
+    message,
+  }));
+  files.write(format.line(record, JSON.stringify(record)));
+  void files.close();
+}
+
+function chooseFormat({ logFormat }: Config, zone: TimeZone): LogFormat {
+  return logFormat === 'json' ? jsonFormat() : textFormat(zone);
 }
 
 /** Opens the log files. `noticeOf` builds the record for a message about the files themselves. */

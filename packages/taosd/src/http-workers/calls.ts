@@ -34,6 +34,8 @@ export const mainCalls = service('main', {
   use: local(cloned<DatabaseChoice>(), nothing),
   /** Rejects with the reason why this dnode is not ready. */
   ready: local(nothing, nothing),
+  /** Rejects with the reason why this process should be restarted. */
+  healthy: local(nothing, nothing),
   /** Renders `/metrics` for a user, or for a local client without one. */
   metrics: local(cloned<{ readonly user: string | undefined }>(), cloned<MetricsPage>()),
   /** Streams the console's event lines for a user. */

@@ -42,6 +42,7 @@ export interface HttpWorkersOptions {
   readonly memory: MemoryGovernor;
   readonly setVariable: (name: string, value: string | undefined) => void;
   readonly isReady: ReadyProbe;
+  readonly isHealthy: ReadyProbe;
   readonly metrics: () => MetricsSource;
   /** Streams a user's console events. */
   readonly follow: (user: string, signal: AbortSignal) => AsyncIterable<string>;
@@ -284,6 +285,7 @@ export class HttpWorkers {
         await this.#broadcastUse(choice, index);
       },
       ready: () => isReady(),
+      healthy: () => this.#options.isHealthy(),
       metrics: ({ user }) => metrics()(user),
       follow: ({ user }) => linesOf((signal) => follow(user, signal)),
     });

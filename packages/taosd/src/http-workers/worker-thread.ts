@@ -123,6 +123,7 @@ const rest = new RestServer({
   subscriptions: subscribeSettings(config, httpThreads, sql),
   logger,
   isReady: () => main.ready(),
+  isHealthy: () => main.healthy(),
   metrics: (user) => main.metrics({ user }),
   routes: [
     ...protocols.routes,

@@ -9,6 +9,8 @@ import {
   type MessagePort,
 } from 'node:worker_threads';
 import {
+  DiskHealth,
+  MAIN_DISK_THREAD,
   MemoryLedger,
   ResourcePool,
   assert,
@@ -19,6 +21,7 @@ import {
   threadLogger,
   threadWatch,
   offCpuTimer,
+  watchedFileSystem,
 } from '@tdnode/common';
 import { sharedLevel } from '@tdnode/contracts';
 import { runFragment } from '@tdnode/query';
@@ -73,7 +76,9 @@ const scheduler: Scheduler = {
   later: (ms, task) => nodeScheduler.later(ms, () => watched('(timers)', task)),
 };
 
-const place = { fs: nodeFileSystem, dataDir, keepDropped, reserveBytes };
+const disks = (workerData as ThreadData).disks.map((shared) => new DiskHealth(shared));
+const fs = watchedFileSystem(nodeFileSystem, disks, MAIN_DISK_THREAD + 1 + index);
+const place = { fs, dataDir, keepDropped, reserveBytes };
 const router = new ResponseRouter(post);
 const engine = new Engine({
   place,

@@ -1,6 +1,13 @@
 import { Worker } from 'node:worker_threads';
 import { nodeFileSystem, threadEntry } from '@tdnode/common';
-import type { Logger, MemoryLedger, ResourcePool, PoolHandle } from '@tdnode/common';
+import type {
+  DiskHealth,
+  SharedDisk,
+  Logger,
+  MemoryLedger,
+  ResourcePool,
+  PoolHandle,
+} from '@tdnode/common';
 import { EngineClient } from './engine-client.ts';
 import type { EngineStarter } from './engine-supervisor.ts';
 import { nodeScheduler, type EnginePort, type StartEngine } from './port.ts';
@@ -11,6 +18,8 @@ export interface EngineThreadsOptions {
   readonly dataDir: string;
   /** The data folders on other disks; see `DiskServices`. */
   readonly secondaryDirs?: readonly string[];
+  /** The state of the data folders' disks; omitted: they are not watched. */
+  readonly disks?: readonly DiskHealth[];
   /** Maximum number of threads; one per core. */
   readonly engines: number;
   /** Whether a dropped vnode is kept in vnode_bak/ (`vnodeBak`). */
@@ -54,6 +63,7 @@ export interface EngineThreadsOptions {
 export interface ThreadData {
   readonly dataDir: string;
   readonly secondaryDirs: readonly string[];
+  readonly disks: readonly SharedDisk[];
   readonly placementLock: SharedArrayBuffer;
   readonly keepDropped: boolean;
   readonly reserveBytes: number;
@@ -91,6 +101,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
       const data = {
         dataDir,
         secondaryDirs,
+        disks: (options.disks ?? []).map(({ shared }) => shared),
         placementLock,
         keepDropped,
         reserveBytes,

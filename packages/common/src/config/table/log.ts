@@ -189,6 +189,22 @@ export const logParameters = {
     'Raft election timeout of vnodes and mnodes. A follower starts an election after one to two timeouts without a message from its leader; a leader without a majority steps down after one. Raise it for slow networks or hosts that pause. Set the same value on all dnodes and the arbitrator; values may differ during a rolling restart.',
     'ms',
   ),
+  diskTimeout: int32(
+    5,
+    2,
+    3600,
+    'server',
+    'A data disk that completes no sync for this long counts as stalled: its replicas stop, and the dnode is not ready. Raise it for storage that pauses.',
+    's',
+  ),
+  diskExitTimeout: int32(
+    120,
+    0,
+    86400,
+    'server',
+    'taosd exits if a data disk keeps it waiting for this long, and fails its health check after half the time. 0: neither.',
+    's',
+  ),
   maxFeatureLevel: int32(
     255,
     34,

@@ -1,0 +1,102 @@
+import { closeSync, statSync, statfsSync } from 'node:fs';
+import { Worker } from 'node:worker_threads';
+import {
+  DiskHealth,
+  MAIN_DISK_THREAD,
+  errorMessageOf,
+  nodeFileSystem,
+  openReserve,
+  threadEntry,
+  watchedFileSystem,
+  type Config,
+  type DiskReserve,
+  type FileSystem,
+  type Logger,
+  type SharedDisk,
+} from '@tdnode/common';
+
+/** The `workerData` of the watchdog thread. */
+export interface WatchdogData {
+  readonly config: Config;
+  readonly shared: readonly SharedDisk[];
+}
+
+/** A log line from the watchdog thread. */
+export interface DiskNotice {
+  readonly level: 'info' | 'error';
+  readonly text: string;
+}
+
+/** The `workerData` of a thread that writes one log line. */
+export interface UrgentLine {
+  readonly config: Config;
+  readonly text: string;
+}
+
+/** The dependencies and settings of `WatchedDisks`. */
+export interface WatchedDisksOptions {
+  readonly config: Config;
+  readonly secondaryDirs: readonly string[];
+  readonly engines: number;
+  readonly logger: Logger;
+  /** Called if the watchdog thread dies, after which no disk's state is true any more. */
+  readonly onLost: (error: Error) => void;
+}
+
+/** The health check fails after this share of `diskExitTimeout`, so that a supervisor can act first. */
+const UNHEALTHY_SHARE = 1 / 2;
+
+/** The data disks of this process, and the thread that watches them (docs/operations/disks.md). */
+export class WatchedDisks {
+  /** The primary disk comes first. */
+  readonly all: readonly DiskHealth[];
+  /** The main thread's file system. */
+  readonly fs: FileSystem;
+  readonly #unhealthyMs: number;
+  readonly #thread: Worker;
+
+  constructor(options: WatchedDisksOptions) {
+    const { config, secondaryDirs, logger, onLost } = options;
+    this.all = [config.dataDir, ...secondaryDirs].map((folder) => openDisk(folder, options));
+    this.fs = watchedFileSystem(nodeFileSystem, this.all, MAIN_DISK_THREAD);
+    this.#unhealthyMs = (config.diskExitTimeout || Infinity) * 1000 * UNHEALTHY_SHARE;
+    const workerData: WatchdogData = { config, shared: this.all.map(({ shared }) => shared) };
+    this.#thread = new Worker(threadEntry(new URL('./watchdog-thread.js', import.meta.url)), {
+      workerData,
+      execArgv: [],
+      resourceLimits: { maxYoungGenerationSizeMb: 1 },
+    });
+    this.#thread.on('message', ({ level, text }: DiskNotice) => logger[level]('DND', text));
+    this.#thread.on('error', onLost);
+    this.#thread.unref();
+  }
+
+  /** The health check: rejects if the process has been waiting for a disk for too long. */
+  readonly isHealthy = async (): Promise<void> => {
+    const stuckMs = Math.max(...this.all.map((disk) => disk.status().stuckMs));
+    if (stuckMs >= this.#unhealthyMs)
+      throw new Error(`a data disk has not answered for ${Math.floor(stuckMs / 1000)} s`);
+  };
+
+  /** Must be called after all writers have stopped, since they share the reserves' descriptors. */
+  async close(): Promise<void> {
+    await this.#thread.terminate();
+    for (const { shared } of this.all)
+      if (shared.reserve !== undefined) closeSync(shared.reserve.descriptor);
+  }
+}
+
+function openDisk(folder: string, { engines, logger }: WatchedDisksOptions): DiskHealth {
+  const { blocks, bavail, bsize } = statfsSync(folder);
+  const totalBytes = blocks * bsize;
+  let reserve: DiskReserve | undefined;
+  try {
+    reserve = openReserve(`${folder}/dnode/reserve`, totalBytes);
+  } catch (error) {
+    // The disk may still serve reads, and the watchdog reports its state.
+    logger.warn('DND', `no space is reserved in dataDir ${folder}: ${errorMessageOf(error)}`);
+  }
+  const disk = DiskHealth.create(folder, 1 + engines, reserve);
+  disk.setFigures({ totalBytes, freeBytes: bavail * bsize, device: statSync(folder).dev });
+  return disk;
+}
