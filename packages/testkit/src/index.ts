@@ -8,6 +8,6 @@ export { assertNothingOpen } from './leaks.ts';
 export { ManualClock } from './manual-clock.ts';
 export { matchesOutput, parseTutorial } from './tutorial.ts';
 export type { Command, Step } from './tutorial.ts';
-export { writeCertificate } from './certificate.ts';
+export { newCertificate, writeCertificate } from './certificate.ts';
 export type { CertificateSettings } from './certificate.ts';
 export { LIMIT_MS, pause, until } from './wait.ts';

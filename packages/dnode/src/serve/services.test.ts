@@ -1,8 +1,4 @@
 /** Tests over real sockets that each service's remote client behaves like the local service. */
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { MnodeClient } from '@tdnode/client';
 import {
   SqlType,
@@ -40,6 +36,7 @@ import {
   type VnodeStats,
 } from '@tdnode/contracts';
 import type { RpcClient, RpcServer } from '@tdnode/rpc';
+import { newCertificate } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { listeningServer, newClient, type NodeSettings } from '../../../rpc/test/nodes.ts';
 import { serveMnode } from './serve-mnode.ts';
@@ -514,34 +511,7 @@ test('heartbeats, pings and commands arrive unchanged', async () => {
 });
 
 test('calls over TLS succeed only with the right certificate authority', async () => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-tls-'));
-  closing.push(() => rmSync(folder, { recursive: true }));
-  const [keyFile, certFile] = [path.join(folder, 'key.pem'), path.join(folder, 'cert.pem')];
-  execFileSync(
-    'openssl',
-    [
-      'req',
-      '-x509',
-      '-newkey',
-      'ec',
-      '-pkeyopt',
-      'ec_paramgen_curve:prime256v1',
-      '-nodes',
-      '-days',
-      '2',
-      '-subj',
-      '/CN=localhost',
-      '-addext',
-      'subjectAltName=DNS:localhost',
-      '-keyout',
-      keyFile,
-      '-out',
-      certFile,
-    ],
-    { stdio: 'ignore' },
-  );
-  const cert = readFileSync(certFile, 'utf8');
-  const tls = { cert, key: readFileSync(keyFile, 'utf8'), ca: cert };
+  const tls = newCertificate();
   const answer = { dnodeId: 1, endPoint: 'h1:6030', clusterId: 'c1', version: 'v', letterBox: '' };
   const endPoint = await listening((server) => server.handle(ping, () => answer), { tls });
   expect(await client({ tls }).call(endPoint, ping, undefined)).toEqual(answer);

@@ -2,16 +2,13 @@
  * Tests transports over loopback sockets, through a proxy that can drop traffic, with shortened
  * timings.
  */
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { once } from 'node:events';
 import { get } from 'node:http';
 import { connect, createServer, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { seededRandom, silentLogger, systemClock, type Logger } from '@tdnode/common';
 import { Authenticator, hashOf } from '@tdnode/rpc';
+import { newCertificate } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { BULK_CHUNK_BYTES, LIVE_QUEUE_BYTES, MAX_FRAME_BYTES } from './limits.ts';
 import {
@@ -343,13 +340,7 @@ test('unauthenticated connections neither lock out nor evict a dnode', async () 
 });
 
 test('carries live and bulk frames over TLS', async () => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-tls-'));
-  closing.push(async () => rmSync(folder, { recursive: true }));
-  const [keyFile, certFile] = [path.join(folder, 'key.pem'), path.join(folder, 'cert.pem')];
-  const words = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=localhost -addext subjectAltName=DNS:localhost -keyout ${keyFile} -out ${certFile}`;
-  execFileSync('openssl', words.split(' '), { stdio: 'ignore' });
-  const cert = readFileSync(certFile, 'utf8');
-  const tls = { cert, key: readFileSync(keyFile, 'utf8'), ca: cert };
+  const tls = newCertificate();
   const [a, b] = [await node(1, { tls }), await node(2, { tls })];
   b.transport.setPeers([at(1, 1)]);
   a.transport.setPeers([{ ...at(2, b.port), host: 'localhost' }]);

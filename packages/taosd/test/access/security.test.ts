@@ -9,11 +9,11 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { until } from '@tdnode/testkit';
+import { until, writeCertificate } from '@tdnode/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
-import { skipUnless, type Taosd } from '../harness.ts';
+import { type Taosd } from '../harness.ts';
 import { newLogDir, waitForLog } from '../logs.ts';
 import { reservePorts } from '../ports.ts';
 
@@ -198,25 +198,14 @@ async function clusterId(dnode: Taosd): Promise<string> {
 }
 
 describe('TLS', () => {
-  const hasOpenssl = spawnSync('openssl', ['version']).status === 0;
   const dir = mkdtempSync(path.join(tmpdir(), 'tdnode-tls-'));
   let cluster = new TestCluster();
   afterEach(() => cluster.dispose());
   afterAll(() => rmSync(dir, { recursive: true }));
 
-  /** Creates a self-signed certificate for localhost, which is also its own `tlsCa`. */
-  function certificate(name: string): Record<string, string> {
-    const [key, cert] = [path.join(dir, `${name}.key`), path.join(dir, `${name}.pem`)];
-    const kind = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1'];
-    const subject = ['-subj', '/CN=localhost', '-addext', 'subjectAltName=DNS:localhost'];
-    const files = ['-nodes', '-days', '2', '-keyout', key, '-out', cert];
-    const { status, stderr } = spawnSync('openssl', [...kind, ...subject, ...files]);
-    expect(status, String(stderr)).toBe(0);
-    return { tlsKey: key, tlsCert: cert, tlsCa: cert };
-  }
+  const certificate = (name: string) => writeCertificate(path.join(dir, name));
 
-  test('three dnodes write, read and replicate over TLS; plaintext peers are refused and logged', async (context) => {
-    skipUnless(context, hasOpenssl, 'certificates are made by openssl');
+  test('three dnodes write, read and replicate over TLS; plaintext peers are refused and logged', async () => {
     cluster = new TestCluster(certificate('a'));
     for (let i = 0; i < 3; i++) await cluster.join();
     const { first, dnodes } = cluster;
@@ -248,8 +237,7 @@ describe('TLS', () => {
     await expectEqualReplicas(first, 'd');
   });
 
-  test('incomplete settings and missing files fail the start with a one-line error', async (context) => {
-    skipUnless(context, hasOpenssl, 'certificates are made by openssl');
+  test('incomplete settings and missing files fail the start with a one-line error', async () => {
     const { tlsCert, tlsKey } = certificate('c');
     const { tlsKey: otherKey } = certificate('d');
     cluster = new TestCluster();

@@ -2,14 +2,14 @@
  * Relative links in Markdown files must lead to existing files and headings, and pages named in
  * source files must exist. Anchors are derived from headings as on GitHub.
  */
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../../..');
-const GENERATED = new Set(['node_modules', 'dist', 'var', 'coverage']);
+const GENERATED = new Set(['.git', 'node_modules', 'dist', 'var', 'coverage']);
 
 function* filesUnder(folder: string): Generator<string> {
   for (const entry of readdirSync(path.join(root, folder), { withFileTypes: true })) {
@@ -19,10 +19,12 @@ function* filesUnder(folder: string): Generator<string> {
   }
 }
 
-/** The files that git tracks; in a source archive, all that are not generated. */
+/** The files that git tracks; in a source archive or without git, all that are not generated. */
 function projectFiles(): string[] {
   if (!existsSync(path.join(root, '.git'))) return [...filesUnder('.')];
-  return execFileSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8' })
+  const listed = spawnSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8' });
+  if (listed.status !== 0) return [...filesUnder('.')];
+  return listed.stdout
     .split('\0')
     .filter((file) => file !== '' && existsSync(path.join(root, file)));
 }
