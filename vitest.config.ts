@@ -19,7 +19,7 @@ const consoleModules = {
 
 const UNIT = 'packages/*/src/**/*.test.ts';
 const END_TO_END = 'packages/*/test/**/*.test.ts';
-const ofTaosd = (folder: string): string[] => [`packages/taosd/test/${folder}/*.test.ts`];
+const testsIn = (folder: string): string => `packages/taosd/test/${folder}/**/*.test.ts`;
 
 /** In-process tests that search or sweep for more than a few seconds. */
 const LONG = [
@@ -61,11 +61,8 @@ const ISOLATED = readdirSync(`${root}/packages`)
   .filter((file) => file.endsWith('.test.ts') && !LONG.includes(file))
   .filter((file) => NEEDS_ISOLATION.test(readFileSync(`${root}/${file}`, 'utf8')));
 
-/** The end-to-end tests of `npm test`. They need no privileges and no other program. */
-const SMOKE = ofTaosd('smoke');
-
-/** Tests of development tools, which only `npm run test:full` runs. */
-const TOOLS = ofTaosd('bench');
+/** The folders of end-to-end tests that are projects of their own. All others make up `e2e`. */
+const OWN_PROJECTS = ['smoke', 'packaging', 'bench'];
 
 // The limits end what hangs; a busy machine may take minutes for half a minute's work.
 const inProcess = { testTimeout: 300_000 };
@@ -99,9 +96,8 @@ export default defineConfig({
       },
       { name: 'isolated', include: ISOLATED, ...inProcess },
       { name: 'long', include: LONG, ...inProcess },
-      { name: 'smoke', include: SMOKE, ...endToEnd },
-      { name: 'e2e', include: [END_TO_END], exclude: [...SMOKE, ...TOOLS], ...endToEnd },
-      { name: 'tools', include: TOOLS, ...endToEnd },
+      { name: 'e2e', include: [END_TO_END], exclude: OWN_PROJECTS.map(testsIn), ...endToEnd },
+      ...OWN_PROJECTS.map((name) => ({ name, include: [testsIn(name)], ...endToEnd })),
       {
         // Real client programs, which come from the registries.
         name: 'clients',

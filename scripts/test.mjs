@@ -1,10 +1,11 @@
 #!/usr/bin/env node
 // Builds, then runs the tiers of tests that its arguments name. Ends with the slowest files and a line of counts.
 //
-//   quick     `npm test`: lint, format, unit tests, smoke tests with real processes
-//   extended  `npm run test:extended`: long searches and the other end-to-end tests
-//   clients   `npm run test:clients`: real connectors and agents
-//   full      `npm run test:full`: quick and extended, with more seeds, rows and variants
+//   quick      `npm test`: lint, format, unit tests, smoke tests with real processes
+//   extended   `npm run test:extended`: long searches and the other end-to-end tests
+//   packaging  `npm run test:packaging`: the npm package, the image and the systemd service
+//   clients    `npm run test:clients`: real connectors and agents
+//   full       `npm run test:full`: quick, extended and packaging, with more seeds, rows and variants
 //
 // With TDNODE_SKIP_NOTHING=1, a test that this machine cannot run is a failure.
 import { spawnSync } from 'node:child_process';
@@ -18,7 +19,8 @@ const TIERS = {
   quick: QUICK,
   extended: EXTENDED,
   clients: ['clients'],
-  full: [...QUICK, ...EXTENDED, 'tools'],
+  packaging: ['packaging'],
+  full: [...QUICK, ...EXTENDED, 'packaging', 'bench'],
 };
 const SLOWEST_FILES = 10;
 

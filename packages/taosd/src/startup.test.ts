@@ -10,6 +10,7 @@ import { readConfigFile } from './config-file.ts';
 import { lockDataDir } from './data-lock.ts';
 import { checkFolder, checkFqdn, restConnections, warnOfLimits } from './startup-checks.ts';
 import { StartupError, reasonOf, startupMessage, portError } from './startup-error.ts';
+import { skipUnless } from '../test/harness.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -27,7 +28,9 @@ test('-c accepts a folder or a file, which must exist', () => {
   expect(readConfigFile(missing, false).config.serverPort).toBe(6030);
 });
 
-test('only one server can lock a data folder', async () => {
+test('only one server can lock a data folder', async (context) => {
+  const hasFlock = spawnSync('flock', ['--version']).error === undefined;
+  skipUnless(context, hasFlock, 'the flock program is missing');
   const lock = lockDataDir(folder);
   expect(() => lockDataDir(folder)).toThrow(`is using the data folder ${folder}`);
   lock.release();

@@ -18,6 +18,7 @@ import { until } from '@tdnode/testkit';
 import type { TestContext } from 'vitest';
 import { newLogDir, readLog } from './logs.ts';
 import { reservePorts, type PortBlock } from './ports.ts';
+import { threadSettings } from './thread-settings.ts';
 
 const built = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd');
 
@@ -238,7 +239,7 @@ export class Taosd extends Server {
       charset: 'UTF-8',
       restfulRowLimit: 100000,
       monitor: 0,
-      httpWorkers: process.env['TDNODE_HTTP_WORKERS'] ?? 0,
+      ...threadSettings(this.#settings),
       ...('postgresHost' in this.#settings && { postgresPort: this.postgresPort }),
       ...this.#settings,
     };

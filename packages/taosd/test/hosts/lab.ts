@@ -12,6 +12,7 @@ import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import type { SqlResponse } from '../harness.ts';
 import { newLogDir } from '../logs.ts';
+import { threadSettings } from '../thread-settings.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const netlab = path.resolve(here, '../../../../scripts/netlab');
@@ -110,7 +111,7 @@ export class LabHost {
       monitor: 0,
       timezone: 'UTC',
       charset: 'UTF-8',
-      httpWorkers: process.env['TDNODE_HTTP_WORKERS'] ?? 0,
+      ...threadSettings(settings),
       ...settings,
     };
     const lines = Object.entries(all).map(([key, value]) => `${key} ${value}`);

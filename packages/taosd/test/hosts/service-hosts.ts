@@ -7,6 +7,7 @@ import { expect } from 'vitest';
 import type { SqlResponse } from '../harness.ts';
 import { Machines } from './lab-machine.ts';
 import type { LoadResult } from './lab.ts';
+import { threadSettings } from '../thread-settings.ts';
 
 const CLIENT = 'node packages/taosd/test/hosts/lab-client.mjs';
 const SECRET = 'of-this-test';
@@ -24,13 +25,13 @@ export class ServiceHosts {
   async start(size: number, settings: Readonly<Record<string, string | number>>): Promise<void> {
     await this.#machines.start(size);
     this.#names = Array.from({ length: size }, (_, i) => `hadoop${i + 1}`);
-    const lines = Object.entries(settings).map(([name, value]) => `${name} ${value}`);
-    const workers = `httpWorkers ${process.env['TDNODE_HTTP_WORKERS'] ?? 0}`;
+    const parameters = { ...threadSettings(settings), ...settings };
+    const lines = Object.entries(parameters).map(([name, value]) => `${name} ${value}`);
     for (const host of this.#names) {
       const hosts = this.#names.map((name, i) => `192.168.169.${131 + i} ${name}\n`).join('');
       this.run(host, `printf '${hosts.replaceAll('\n', '\\n')}' >>/etc/hosts`);
       this.run(host, 'scripts/install.sh -y --first-ep hadoop1:6030');
-      const all = [`clusterSecret ${SECRET}`, 'monitor 0', workers, ...lines];
+      const all = [`clusterSecret ${SECRET}`, 'monitor 0', ...lines];
       this.configure(host, all);
       this.run(host, 'systemctl start taosd');
       if (host !== 'hadoop1') this.sql('hadoop1', `create dnode '${host}:6030'`);

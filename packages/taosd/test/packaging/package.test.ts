@@ -16,8 +16,8 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { isFull, newTaosd } from '../harness.ts';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { isFull, newTaosd, skipUnless } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../..');
@@ -27,6 +27,7 @@ const repository = path.join(dir, 'repository');
 const tarball = path.join(dir, `tdnode-${version}.tgz`);
 const fromGit = path.join(dir, 'from-git');
 const global = path.join(dir, 'global');
+const isRepository = existsSync(path.join(root, '.git'));
 let commit: string;
 
 /** Without the variables by which `npm test` would tell a nested npm about this checkout. */
@@ -45,6 +46,7 @@ async function installInto(project: string, source: string) {
 }
 
 beforeAll(async () => {
+  if (!isRepository) return;
   // A repository of the files as they are now, committed or not.
   const files = await run(root, 'git', 'ls-files', '-z', '-co', '--exclude-standard');
   for (const file of files.split('\0').filter((one) => one && existsSync(path.join(root, one))))
@@ -61,6 +63,9 @@ beforeAll(async () => {
   await run(repository, 'npm', 'pack', '--pack-destination', dir);
   await run(dir, 'npm', 'install', '--no-audit', '-g', '--prefix', global, tarball);
   if (isFull) await installInto(path.join(dir, 'from-tarball'), tarball);
+});
+beforeEach((context) => {
+  skipUnless(context, isRepository, 'git lists the files to pack, and there is no .git');
 });
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 

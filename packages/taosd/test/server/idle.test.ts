@@ -11,7 +11,6 @@ test('a server loads libraries and starts threads at their first use, and sleeps
   const file = path.join(folder, 'loads');
   const taosd = await newTaosd({
     httpWorkers: 1,
-    numOfThreadsPerCore: 2,
     monitor: 0,
     timezone: 'UTC',
   });
