@@ -20,7 +20,7 @@ export const DISK_STATES = [
   'sync hangs', // a call that hangs continues when the state changes
   'writes hang', // every change and sync
   'all hangs',
-  'slow', // 200 ms for a sync, and 5 ms for a change
+  'slow', // 100 ms for a sync, and 5 ms for a change
 ] as const;
 
 export type DiskState = (typeof DISK_STATES)[number];

@@ -23,7 +23,7 @@
 enum state { SOUND, FULL, READ_ONLY, SYNC_FAILS, ALL_FAILS, SYNC_HANGS, WRITES_HANG, ALL_HANGS, SLOW };
 // GROW is a change that needs space.
 enum action { READ, CHANGE, GROW, SYNC };
-enum { MAX_DISKS = 8, POLL_US = 10000, SLOW_WRITE_US = 5000, SLOW_SYNC_US = 200000, AT_POSITION = -1, SYSCALL_ARGS = 6 };
+enum { MAX_DISKS = 8, POLL_US = 10000, SLOW_WRITE_US = 5000, SLOW_SYNC_US = 100000, AT_POSITION = -1, SYSCALL_ARGS = 6 };
 
 struct disk {
   const char *folder;

@@ -4,7 +4,7 @@
  * model allows, every table must accept rows, and all replicas must be equal. Consumer groups
  * (`consumers.ts`) must have received the rows of the replicated databases, and a second
  * cluster (`centre.ts`) equal copies. The model must also hold after each database is dropped
- * and restored from its backups.
+ * and restored from its backups. Disk faults have their own run, in `sick-host`.
  *
  * TDNODE_MODEL_SEED and TDNODE_MODEL_SECONDS choose the run. The seed fixes each client's sequence
  * of choices, not their timing. Odd seeds run with one mnode, even seeds with three.

@@ -28,7 +28,9 @@ const files = ['test', 'clients'].flatMap((folder) =>
 const PAUSING =
   `cluster/balance.test cluster/clocks.test cluster/election-timeout.test cluster/pauses.test cluster/split.test
   console/console.test corpus feed/streams.test meter-load model/centre model/client model/faults model/operations
-  steady-consumer storage/sigkill.test`.split(/\s+/u);
+  model/sick-host/disk-fault model/sick-host/races model/sick-host/site steady-consumer storage/sigkill.test`.split(
+    /\s+/u,
+  );
 
 test.each([
   {
