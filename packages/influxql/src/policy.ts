@@ -4,12 +4,14 @@
  */
 import type { Schema } from '@tdnode/common';
 import { POINT_DATABASE_KEEP } from '@tdnode/taosc';
+import { InfluxQueryError } from './query-error.ts';
 import type { Expression } from './syntax.ts';
 
 /** The tag that holds a series' policy, unless that is the default one. */
 export const POLICY_TAG = '_rp';
 
-const NANOSECONDS_PER_DAY = 86_400_000_000_000n;
+const NANOSECONDS_PER_HOUR = 3_600_000_000_000n;
+const NANOSECONDS_PER_DAY = 24n * NANOSECONDS_PER_HOUR;
 const KEEP_MAX = 365_000;
 
 /** Whether a name stands for the default policy. InfluxDB called it `default` before version 1.0. */
@@ -38,6 +40,11 @@ export function withinPolicy(
 /** The `keep` for a policy's duration in nanoseconds, rounded up to whole days. 0 means for ever. */
 export function keepOf(duration: bigint): number {
   if (duration === 0n) return POINT_DATABASE_KEEP;
+  // This is InfluxDB's minimum too. Its clients may ask for hours, but `6m` is meant as months.
+  if (duration < NANOSECONDS_PER_HOUR)
+    throw new InfluxQueryError(
+      'retention policy duration must be at least 1h0m0s (m is minutes, not months)',
+    );
   return Math.min(KEEP_MAX, Number((duration + NANOSECONDS_PER_DAY - 1n) / NANOSECONDS_PER_DAY));
 }
 

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseStatement, printStatement } from '../index.ts';
 
 test.each([
@@ -15,6 +15,7 @@ test.each([
     "create database d vgroups 4 pages 256 strict 'off' stt_trigger 2 wal_roll_period -1 replica 1",
     'create database d replica 1',
   ],
+  ['create database d duration 6h', 'create database d days 1'],
 ])('%s', (text, expected) => {
   const statement = parseStatement(text);
   if (statement.kind !== 'createDatabase') throw new Error(statement.kind);
@@ -30,4 +31,30 @@ test.each([
   expect(() => parseStatement(text)).toThrow(
     expect.objectContaining({ detail: expect.stringContaining(detail) }),
   );
+});
+
+describe.each([
+  'create database d keep',
+  'alter database d keep',
+  'alter database d keep 30, 30,',
+  'create stable s (ts timestamp, v int) tags (t int) keep',
+  'alter stable s keep',
+  'alter table s keep',
+])('%s', (head) => {
+  test.each(['6m', '6M', '120m', '1439m', '23h'])('%s is refused', (keep) => {
+    expect(() => parseStatement(`${head} ${keep}`)).toThrow(
+      expect.objectContaining({ detail: expect.stringContaining(`${keep} is less than a day`) }),
+    );
+  });
+
+  test.each([
+    ['1440m', 1],
+    ['24h', 1],
+    ['36h', 2],
+    ['5256000m', 3650],
+  ])('%s is %i days', (keep, days) => {
+    const statement = parseStatement(`${head} ${keep}`);
+    if (statement.kind === 'insert') throw new Error(statement.kind);
+    expect(printStatement(statement).split(' ').at(-1)).toBe(String(days));
+  });
 });

@@ -3,6 +3,7 @@
  * 2.1 equivalent are converted to its name and unit; those that tune TDengine 3's own storage are
  * accepted and ignored.
  */
+import { syntaxError } from '@tdnode/common';
 import type { Literal } from '../ast/name.ts';
 import { durationOfText, millisecondsOf } from '../lexer/duration.ts';
 import { FIRST_KEYWORD, TokenKind } from '../lexer/token-kind.ts';
@@ -24,12 +25,12 @@ function parseInteger(text: string): number | undefined {
   return /^\d+$/u.test(text) ? Number(text) : undefined;
 }
 
-/** Converts minutes, hours or days to days, rounding up. A bare number is days. */
+/** Converts minutes, hours or days to days, which may have a fraction. A bare number is days. */
 function days(text: string): number | undefined {
   const [, amount, unit] = /^(\d+)([mhd]?)$/iu.exec(text) ?? [];
   if (amount === undefined) return undefined;
   const perDay = { m: 1440, h: 24 }[unit!.toLowerCase()] ?? 1;
-  return Math.ceil(Number(amount) / perDay);
+  return Number(amount) / perDay;
 }
 
 const convertedOptions: Readonly<Record<string, Tdengine3Option>> = {
@@ -94,21 +95,28 @@ export function parseTdengine3Option(
   }
   const value = option.valueOf(cursor.text().replaceAll(/^['"]|['"]$/gu, ''));
   if (value === undefined) return cursor.fail(`a value of ${word}`);
-  return { name: option.name, value: takeAsInteger(cursor, value) };
+  return { name: option.name, value: takeRoundedUp(cursor, value) };
 }
 
 /** `keep 3650d`, `keep 3650`: days. */
 export function parseDays(cursor: Cursor): Literal {
   if (cursor.kind !== TokenKind.DURATION) return parseLiteral(cursor);
   const value = days(cursor.text());
-  return value === undefined ? cursor.fail('a number of days') : takeAsInteger(cursor, value);
+  if (value === undefined) return cursor.fail('a number of days');
+  // `6m` is usually meant as months, and as one day it would delete nearly all rows.
+  if (value > 0 && value < 1)
+    throw syntaxError(
+      `keep ${cursor.text()} is less than a day (m is minutes, not months); write a number of days`,
+      cursor.start,
+    );
+  return takeRoundedUp(cursor, value);
 }
 
 /** Consumes the current token, and returns an integer literal with its span. */
-function takeAsInteger(cursor: Cursor, value: number): Literal {
+function takeRoundedUp(cursor: Cursor, value: number): Literal {
   const { start, end } = cursor;
   cursor.next();
-  return { kind: 'literal', form: 'integer', text: String(value), start, end };
+  return { kind: 'literal', form: 'integer', text: String(Math.ceil(value)), start, end };
 }
 
 /** Any value is accepted. 0 means that the database sets no limit of its own. */

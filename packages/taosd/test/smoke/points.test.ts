@@ -264,6 +264,14 @@ describe('times', () => {
     ]);
   });
 
+  test('a duration of less than an hour is refused', async () => {
+    const { error } = await client.influx('', 'create database brief with duration 6m');
+    expect(error).toContain('must be at least 1h0m0s');
+    expect(await client.influx('', 'create database brief with duration 1h')).toEqual({
+      statement_id: 0,
+    });
+  });
+
   test('the points of a retention policy stay apart', async () => {
     await write('raw,h=a v=1');
     await client.write('d', [`raw,h=a v=99 ${T}`], '&precision=s&rp=yearly');
