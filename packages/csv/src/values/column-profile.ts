@@ -11,6 +11,7 @@ import {
   parseTimeOfDay,
   type DateTime,
 } from './dates.ts';
+import { DistinctShare } from './distinct-share.ts';
 import { SQL_NUMBER, infinityLiteral, isMissing, numberLiteral } from './numbers.ts';
 
 /** The unit in which this many digits are a time between 2001 and 2286. */
@@ -65,6 +66,7 @@ export class ColumnProfile {
   readonly dateOrder = new DateOrderEvidence();
   readonly periods = new PeriodEvidence();
   readonly #unitCounts = new Map<TimeUnit, number>();
+  readonly #distinct = new DistinctShare();
   #previous = '';
   /** Some time is after 12:59, or has AM, PM or an offset. */
   #hasCompleteClock = false;
@@ -103,6 +105,11 @@ export class ColumnProfile {
     this.firstText ??= { text, line };
   }
 
+  /** An estimate of how many different numbers and times there are. */
+  get distinctValues(): number {
+    return this.#distinct.among(this.values);
+  }
+
   /** Whether most values are dates. */
   get isDate(): boolean {
     return this.dates > 0 && this.dates * 2 >= this.values;
@@ -138,6 +145,7 @@ export class ColumnProfile {
     const comma = isDigits ? text : mayHaveComma ? numberLiteral(text, ',') : undefined;
     const literal = point ?? comma;
     if (literal === undefined) return false;
+    this.#distinct.add(Number(literal));
     if (point !== undefined) this.pointNumbers++;
     if (comma !== undefined) this.commaNumbers++;
     const isAmbiguous = point !== undefined && comma !== undefined && point !== comma;
@@ -171,6 +179,7 @@ export class ColumnProfile {
 
   #addClock(time: DateTime, text: string, line: number): void {
     const { localMs, fraction, offsetMs } = time;
+    this.#distinct.add(localMs + Number(`0.${fraction}`) * 1000);
     this.hasClock ||= msOfDay(localMs) !== 0;
     this.hasLocalTime ||= offsetMs === undefined;
     this.#hasCompleteClock ||=
