@@ -292,8 +292,9 @@ test('reading pauses for a WebSocket client that sends faster than it is served'
   let received = 0;
   const slow: WebSocketRoute = {
     path: '/ws',
-    accept: () => ({
-      message: () => {
+    accept: (peer) => ({
+      message: (data) => {
+        if (data === 'login') return peer.login('root', 'taosdata');
         received++;
         return new Promise((resolve) => waiting.push(resolve));
       },
@@ -303,6 +304,7 @@ test('reading pauses for a WebSocket client that sends faster than it is served'
   const other = new RestServer({ ...options, sockets: [slow] });
   const client = new WebSocket(`ws://127.0.0.1:${await other.listen()}/ws`);
   await once(client, 'open');
+  client.send('login');
   for (let i = 0; i < MESSAGES; i++) client.send(Buffer.alloc(256 * 1024));
   await until(() => expect(received).toBeGreaterThan(3)); // the limit is 1 MiB
   for (let i = 0; i < 200; i++) await new Promise((resolve) => setImmediate(resolve));

@@ -47,7 +47,7 @@ export interface WebSocketPeer {
   close(code: number, reason: string): void;
   /** The `dialect` and `tz` of the URL; throws TaosError if one is invalid. */
   sqlParameters(): SqlParameters;
-  /** Checks a password; throws TaosError. */
+  /** Checks a password, and then admits large messages; throws TaosError. */
   login(user: string, password: string): Promise<void>;
 }
 

@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream';
 import { hostOf } from '@tdnode/rpc';
 import { WebSocketServer, type WebSocket } from 'ws';
 import type { Authenticator } from './authentication.ts';
+import { LoginBudget } from './login-budget.ts';
 import { sqlParametersOf } from './sql-parameters.ts';
 import type { WebSocketPeer, WebSocketRoute } from './web-route.ts';
 
@@ -23,6 +24,7 @@ const PING_MS = 30_000;
 export class WebSockets {
   readonly #routes: readonly WebSocketRoute[];
   readonly #authenticator: Authenticator;
+  readonly #beforeLogin = new LoginBudget();
   readonly #server = new WebSocketServer({ noServer: true, maxPayload: MAX_MESSAGE_BYTES });
 
   constructor(routes: readonly WebSocketRoute[], authenticator: Authenticator) {
@@ -39,9 +41,10 @@ export class WebSockets {
       socket.end('HTTP/1.1 404 Not Found\r\nConnection: close\r\nContent-Length: 0\r\n\r\n');
       return;
     }
-    this.#server.handleUpgrade(request, socket, head, (client) =>
-      this.#serve(client, route, request),
-    );
+    this.#server.handleUpgrade(request, socket, head, (client) => {
+      this.#beforeLogin.watch(client, socket);
+      this.#serve(client, route, request);
+    });
   }
 
   /** Starts the closing handshake with all clients. */
@@ -63,23 +66,30 @@ export class WebSockets {
         }),
       close: (code, reason) => client.close(code, reason),
       sqlParameters: () => sqlParametersOf(request.url),
-      login: (user, password) => this.#authenticator.admit(request, { user, password }),
+      login: async (user, password) => {
+        await this.#authenticator.admit(request, { user, password });
+        this.#beforeLogin.release(client);
+      },
     };
     const listener = route.accept(peer);
     let waiting = 0;
+    // Before the login, any waiting message may be the one that lifts the limit for the next.
+    const mustPause = (): boolean =>
+      waiting > (this.#beforeLogin.has(client) ? 0 : MAX_WAITING_BYTES);
     client.on('message', (data: Buffer, isBinary: boolean) => {
       const bytes = data.length + MESSAGE_OVERHEAD_BYTES;
       waiting += bytes;
-      if (waiting > MAX_WAITING_BYTES) client.pause();
+      if (mustPause()) client.pause();
       void listener.message(isBinary ? data : data.toString()).finally(() => {
         waiting -= bytes;
-        if (client.isPaused && waiting <= MAX_WAITING_BYTES) client.resume();
+        if (client.isPaused && !mustPause()) client.resume();
       });
     });
     client.on('error', () => client.terminate());
     const pings = setInterval(() => client.ping(), PING_MS).unref();
     client.on('close', () => {
       clearInterval(pings);
+      this.#beforeLogin.release(client);
       listener.closed();
     });
   }

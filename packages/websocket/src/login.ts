@@ -1,10 +1,7 @@
 /** The login of a WebSocket connection, which `conn` and `subscribe` carry. */
 import { loginAs } from '@tdnode/common';
-import type { WebSocketPeer } from '@tdnode/http';
+import { MAX_BYTES_BEFORE_LOGIN, closeAsTooLarge, type WebSocketPeer } from '@tdnode/http';
 import { textOf, type Members } from './messages.ts';
-
-/** Parsing JSON can take many times its size in memory, so only users may send large messages. */
-const MAX_BYTES_BEFORE_LOGIN = 64 * 1024;
 
 /** The credentials of an accepted login. */
 export interface Credentials {
@@ -16,7 +13,7 @@ export interface Credentials {
 /** Closes a connection that has not logged in if its message is too large. Returns whether it did. */
 export function closeIfTooLarge(peer: WebSocketPeer, message: string | Uint8Array): boolean {
   if (Buffer.byteLength(message) <= MAX_BYTES_BEFORE_LOGIN) return false;
-  peer.close(1009, `a message of more than ${MAX_BYTES_BEFORE_LOGIN} bytes needs a login first`);
+  closeAsTooLarge(peer);
   return true;
 }
 
