@@ -66,13 +66,11 @@ export class QueryMessages {
     const parts = splitStatements(source);
     this.#queryText.set(this.#queryText.bytes + parts.length * PART_BYTES);
     if (parts.length === 0) this.#channel.out.begin('I').end();
+    for (const { parameterCount } of parts)
+      if (parameterCount > 0) throw noParameter(parameterCount);
+    if (parts.length > 1) await this.#checkSyntax(source, parts);
     for (const part of parts) {
       if (part !== parts[0] && account.isDue()) await account.pause();
-      if (part.parameterCount > 0)
-        throw new PostgresError(
-          SqlState.undefinedParameter,
-          `there is no parameter $${part.parameterCount}`,
-        );
       const portal = portals.add('', 0, () => new Portal(this.#prepare(source, part, []), [], []));
       try {
         await this.#executor.execute(portal, Infinity, 'ifRows');
@@ -97,8 +95,7 @@ export class QueryMessages {
         'cannot insert multiple commands into a prepared statement',
       );
     const count = part?.parameterCount ?? 0;
-    if (count > MAX_PARAMETERS)
-      throw new PostgresError(SqlState.undefinedParameter, `there is no parameter $${count}`);
+    if (count > MAX_PARAMETERS) throw noParameter(count);
     while (oids.length < count) oids.push(0);
     statements.add(name, source.length * SYNTAX_BYTES + oids.length * 8, () =>
       this.#prepare(source, part, oids),
@@ -138,6 +135,23 @@ export class QueryMessages {
     const { isPortal, name } = readTarget(body);
     (isPortal ? this.#session.portals : this.#session.statements).close(name);
     this.#channel.out.begin('3').end();
+  }
+
+  /**
+   * Parses all statements before the first runs, since a stray `;` may have cut the condition of a
+   * delete. Their trees are not kept, so that only one is in memory at a time.
+   */
+  #checkSyntax(source: string, parts: readonly Part[]): Promise<void> {
+    const { account } = this.#session;
+    const signal = new StopController();
+    return this.#executor.supervise(signal, async () => {
+      for (const { text, firstWord, start } of parts) {
+        if (account.isDue()) await account.pause();
+        signal.throwIfAborted();
+        this.#subject = { source, start };
+        await prepare(text, firstWord, this.#session).checkSyntax?.(signal);
+      }
+    });
   }
 
   #prepare(
@@ -191,6 +205,10 @@ export class QueryMessages {
     this.#session.requireUsable(portal.statement.prepared);
     this.#executor.describe(portal, await this.#executor.supervise(portal, () => portal.shape()));
   }
+}
+
+function noParameter(number: number): PostgresError {
+  return new PostgresError(SqlState.undefinedParameter, `there is no parameter $${number}`);
 }
 
 function readText(body: MessageBody): string {

@@ -1,4 +1,5 @@
 /** `copy … from stdin` and `copy … to stdout`. */
+import { checkOrdinarySyntax } from '../statements/ordinary.ts';
 import type { PreparedStatement, StatementHost } from '../statements/statement.ts';
 import { copyFrom } from './copy-from.ts';
 import { copyTo } from './copy-to.ts';
@@ -9,6 +10,10 @@ export function prepareCopy(text: string, host: StatementHost): PreparedStatemen
   const copy = parseCopy(text);
   return {
     isWrite: copy.direction === 'from',
+    checkSyntax() {
+      if (copy.direction === 'to' && copy.start !== undefined)
+        checkOrdinarySyntax(copy.query, copy.start);
+    },
     describe: () => Promise.resolve(undefined),
     execute: (parameters, signal) =>
       copy.direction === 'from'

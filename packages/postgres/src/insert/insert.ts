@@ -27,6 +27,9 @@ export function prepareInsert(text: string, host: StatementHost): PreparedStatem
   if (insertsQuery(text)) return prepareOrdinary(text, host);
   return {
     isWrite: true,
+    async checkSyntax(signal) {
+      await inSlices(parseInsert(text, []), host.account, signal);
+    },
     describe: () => Promise.resolve(undefined),
     async execute(parameters, signal) {
       const memory = host.account.claim();

@@ -2,12 +2,12 @@
  * `declare`, `fetch`, `move` and `close`. A cursor is a portal, and moves only forwards. Each
  * function starts after the first word.
  */
-import { TaosError, type Batch, type StopSignal } from '@tdnode/common';
+import type { Batch, StopSignal } from '@tdnode/common';
 import { TokenKind } from '@tdnode/sql';
 import { Portal, SYNTAX_BYTES, parameterBytes } from '../session/portal.ts';
 import type { Session } from '../session/session.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
-import { prepareOrdinary } from './ordinary.ts';
+import { checkOrdinarySyntax, movedBy, prepareOrdinary } from './ordinary.ts';
 import type { PreparedStatement, ResultShape } from './statement.ts';
 import { command, detached, type Words } from './words.ts';
 
@@ -27,21 +27,19 @@ export function prepareDeclare(words: Words, session: Session): PreparedStatemen
   while (words.kind !== TokenKind.END) words.next();
   const source = detached(words.slice(start, words.previousEnd));
   const prepared = prepareOrdinary(source, session);
-  return command(async (parameters, signal) => {
+  const declare = command(async (parameters, signal) => {
     if (!isHeld) session.transaction.requireBlock('DECLARE CURSOR');
     const statement = { prepared, source, start: 0, parameterOids: [], described: undefined };
     const bytes =
       source.length * SYNTAX_BYTES + parameterBytes({ type: 'array', items: parameters });
     const portal = session.portals.add(name, bytes, () => new Portal(statement, parameters, []));
     await step(portal, signal, () => portal.start(session.account)).catch((error: unknown) => {
-      // The query's text starts within the statement's.
-      if (error instanceof TaosError && error.position !== undefined)
-        Object.assign(error, { position: start + error.position });
-      throw error;
+      throw movedBy(error, start);
     });
     portal.isHeld = isHeld;
     return 'DECLARE CURSOR';
   });
+  return { ...declare, checkSyntax: () => checkOrdinarySyntax(source, start) };
 }
 
 /** `fetch [next | [forward] [count | all]] [from | in] name`, and the same with `move`. */

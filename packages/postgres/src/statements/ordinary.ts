@@ -67,6 +67,21 @@ export function prepareOrdinary(
   return new OrdinaryStatement(text, host, precision);
 }
 
+/** Parses a text without parameters that begins at `start` in its statement. Throws TaosError. */
+export function checkOrdinarySyntax(text: string, start: number): void {
+  try {
+    parseStatement(text, { postgres: { parameters: [] } });
+  } catch (error) {
+    throw movedBy(error, start);
+  }
+}
+
+/** Makes the position of an error in a part of a statement relative to the whole. */
+export function movedBy(error: unknown, start: number): unknown {
+  if (!(error instanceof TaosError) || error.position === undefined) return error;
+  return Object.assign(error, { position: start + error.position });
+}
+
 class OrdinaryStatement implements PreparedStatement {
   readonly isWrite: boolean;
   readonly #text: string;
@@ -86,6 +101,10 @@ class OrdinaryStatement implements PreparedStatement {
     this.#text = text;
     this.#host = host;
     this.#mayNamePublic = /public|pg_|information_schema|reg[cn]/i.test(text);
+  }
+
+  checkSyntax(): void {
+    checkOrdinarySyntax(this.#text, 0);
   }
 
   async describe(

@@ -84,6 +84,11 @@ export interface PreparedStatement {
   /** Whether it may run in a transaction that has failed. */
   readonly endsFailure?: boolean;
   /**
+   * Parses the text that preparing has left for `execute`, if there is any, and runs nothing. The
+   * statement must have no parameters.
+   */
+  checkSyntax?(signal: StopSignal): Promise<void> | void;
+  /**
    * The columns for parameters of these types, found without side effects. Undefined if it returns
    * no rows.
    */
