@@ -134,6 +134,17 @@ describe('line protocol', () => {
     expect((await send('/metrics', undefined)).text).toContain('\ntdnode_series_refused_total 5\n');
   });
 
+  test.each([
+    ['unstable', 'drop stable unstable.m'],
+    ['gone', 'drop database gone'],
+  ])('the full database %s accepts new series after %s', async (db, drop) => {
+    const lines = Array.from({ length: MAX_SERIES }, (_, i) => `m,request=${i} v=1`);
+    expect((await send(`/write?db=${db}`, lines.join('\n'))).status).toBe(204);
+    expect((await send(`/write?db=${db}`, 'm,request=new v=1')).status).toBe(400);
+    await taosd.sql(drop);
+    expect((await send(`/write?db=${db}`, 'm,request=new v=1')).status).toBe(204);
+  });
+
   test('a point that exceeds the column limit is refused, and others of its measurement are stored', async () => {
     const wide = Array.from({ length: 1100 }, (_, i) => `f${i}=1`).join(',');
     const answer = await send(

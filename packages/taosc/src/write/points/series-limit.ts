@@ -27,10 +27,13 @@ export class SeriesLimit {
 
   /** Reserves up to `wanted` new tables, and returns how many fit within the limit. */
   async take(db: string, wanted: number, session: Session): Promise<number> {
+    const earlier = this.#counts.get(db);
     for (;;) {
       const counting = this.#counts.get(db) ?? this.#count(db, session);
       const count = await counting;
-      if (count.since === 0 || count.tables + count.since + wanted <= this.max) {
+      // Only a current count may refuse a series: tables may have been dropped after an earlier one.
+      const isCurrent = counting !== earlier && count.since === 0;
+      if (isCurrent || count.tables + count.since + wanted <= this.max) {
         const taken = Math.max(0, Math.min(wanted, this.max - count.tables - count.since));
         count.since += taken;
         return taken;
