@@ -155,6 +155,8 @@ test.each([
   ['serverPort 6k', 'expected an integer'],
   ['dataDir /srv/my data', '"data" is not understood'],
   ['dataDir /a 0 yes', '"0 yes" is not understood'],
+  ['timezone UTC+99', 'neither an IANA zone'],
+  ['timezone gmt-24:30', 'neither an IANA zone'],
   ['timezone UTC -8', '"-8" is not understood'],
 ])('%s is an error and sets nothing', (line, reason) => {
   const { problems, entries } = load(line);

@@ -1,6 +1,6 @@
 /** Reads the words after a parameter's name as its value. No word is dropped without a finding. */
 import { hasInvalidBytes } from '../text/decode.ts';
-import { isoZone } from '../time/zone.ts';
+import { findZone, isoZone } from '../time/zone.ts';
 import type { ConfigLine } from './line.ts';
 import type { NumberParameter, Parameter, ParameterName, TextParameter } from './parameters.ts';
 import { hasFlag, parameters } from './parameters.ts';
@@ -68,7 +68,9 @@ function readText(name: ParameterName, row: TextParameter, { words, isCut }: Con
     return warning(`at most ${row.maxLength} bytes are allowed, ${shown} stays`);
   }
   if (name === 'timezone' && !isZone(value))
-    return error('neither an IANA zone (Asia/Shanghai) nor of the form UTC-8');
+    return error(
+      'neither an IANA zone (Asia/Shanghai) nor of the form UTC-8, with at most 24 hours',
+    );
   const suffix = SUFFIXES[name];
   if (rest.length > 0 && suffix?.pattern.test(rest.join(' ')) !== true)
     return withSurplus(
@@ -131,10 +133,10 @@ function withSurplus(
 
 /**
  * Whether the name is an IANA zone that the runtime knows, an offset such as `+08:00`, or `UTC` or
- * `GMT` with an optional POSIX offset.
+ * `GMT` with an optional POSIX offset of up to 24 hours.
  */
 function isZone(name: string): boolean {
-  if (/^(UTC|GMT)([+-]\d{1,2}(:?[0-5]\d)?)?$/iu.test(name)) return true;
+  if (/^(UTC|GMT)([+-]\d{1,2}(:?[0-5]\d)?)?$/iu.test(name)) return findZone(name) !== undefined;
   if (isoZone(name) !== undefined) return true;
   try {
     Intl.DateTimeFormat('en', { timeZone: name });
