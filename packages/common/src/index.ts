@@ -2,6 +2,7 @@ export { assert } from './errors/assert.ts';
 export { BoundedCache } from './cache/bounded-cache.ts';
 export { backoffMs, withJitter, type Backoff } from './retry/backoff.ts';
 export { sleep } from './retry/sleep.ts';
+export { waitAtMost } from './retry/wait-at-most.ts';
 export { ErrorCode, errorHttpStatus } from './errors/codes.ts';
 export {
   BoundedError,
@@ -196,7 +197,7 @@ export type { MemoryCaps, MemoryParts } from './resources/memory-plan.ts';
 export type { CpuTimes } from './resources/resources.ts';
 export { release, releaseName } from './launch/release.ts';
 export { threadEntry } from './launch/thread-entry.ts';
-export { readDiskSpace } from './fs/disk-space.ts';
+export { combinedSpace } from './disks/combined-space.ts';
 export type { DataDirLine } from './config/load.ts';
 export { electionTicksOf, leaderSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';
 export { cutText } from './text/cut-text.ts';

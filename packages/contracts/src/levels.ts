@@ -81,7 +81,7 @@ export const Level = {
   pipes: 36,
 
   // Release 0.4.0
-  /** The state of each data disk in a dnode's reports. */
+  /** Data disks and silent engines in a dnode's reports, and leaders' versions in the responses. */
   diskHealth: 37,
 } as const;
 

@@ -1,5 +1,11 @@
-import { readDiskSpace, systemResources, type CpuTimes } from '@tdnode/common';
-import type { HostLoad } from '@tdnode/contracts';
+import {
+  combinedSpace,
+  systemResources,
+  type CpuTimes,
+  type DiskHealth,
+  type DiskStatus,
+} from '@tdnode/common';
+import type { HostLoad, StatusReport } from '@tdnode/contracts';
 
 const PERCENT = 100;
 /** CPU and memory are measured at one in this many calls: it takes up to a dozen kernel files. */
@@ -11,27 +17,32 @@ const CALLS_PER_READING = 5;
  * capacity.
  */
 export class LoadMeter {
-  readonly #dataDirs: readonly string[];
+  readonly #disks: readonly DiskHealth[];
   readonly #reserveBytes: number;
   #before: CpuTimes = systemResources().cpuTimes();
   #usage = { cpu: 0, memory: 0 };
   #calls = 0;
 
-  /**
-   * The disks of `dataDirs` are reported as one disk, which counts as full if none of them has
-   * `reserveBytes` free.
-   */
-  constructor(dataDirs: readonly string[], reserveBytes: number) {
-    this.#dataDirs = dataDirs;
+  /** In the load, `disks` count as one, which is full if none of them has `reserveBytes` free. */
+  constructor(disks: readonly DiskHealth[], reserveBytes: number) {
+    this.#disks = disks;
     this.#reserveBytes = reserveBytes;
   }
 
-  async read(): Promise<HostLoad> {
-    const disks = await readDiskSpace(this.#dataDirs);
+  read(): Pick<StatusReport, 'load' | 'disks'> {
     if (this.#calls++ % CALLS_PER_READING === 0) this.#usage = this.#readUsage();
-    const used = disks.totalBytes === 0 ? 0 : PERCENT * (1 - disks.freeBytes / disks.totalBytes);
-    const isShort = disks.totalBytes > 0 && disks.mostFreeBytes < this.#reserveBytes;
-    return { ...this.#usage, disk: isShort ? PERCENT : used, bandwidth: 0 };
+    const disks = this.#disks.map((disk) => disk.status());
+    return { load: { ...this.#usage, disk: this.#usedPercent(disks), bandwidth: 0 }, disks };
+  }
+
+  /** A failed or stalled disk must not count as full: at 100, the mnode purges dropped objects. */
+  #usedPercent(disks: readonly DiskStatus[]): number {
+    const { totalBytes, freeBytes } = combinedSpace(disks);
+    if (totalBytes === 0) return 0;
+    const isShort = disks.every(
+      (disk) => disk.totalBytes > 0 && disk.freeBytes < this.#reserveBytes,
+    );
+    return isShort ? PERCENT : PERCENT * (1 - freeBytes / totalBytes);
   }
 
   #readUsage(): Pick<HostLoad, 'cpu' | 'memory'> {

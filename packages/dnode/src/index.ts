@@ -6,4 +6,5 @@ export type { ReadinessCheck } from './readiness.ts';
 export { Dnode } from './service.ts';
 export type { DnodeOptions } from './service.ts';
 export { serveMnode } from './serve/serve-mnode.ts';
-export { VnodeExecutor } from './vnode-executor.ts';
+export type { DnodeHealth } from './dnode-health.ts';
+export { VnodeExecutor, type VnodeState } from './vnode-executor.ts';

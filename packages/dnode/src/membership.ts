@@ -7,7 +7,7 @@ import {
   transfersHash,
   type ClusterParameters,
   type DnodeRole,
-  type HostLoad,
+  type LeaderVersion,
   type StatusResponse,
   type StatusReport,
   type StreamDefinition,
@@ -46,12 +46,13 @@ export interface MembershipOptions {
     reports(): Promise<VnodeReport[]>;
     /** Executes one command of a status response. */
     applyCommand(command: VnodeCommand): Promise<void>;
+    noteLeaderVersions(versions: readonly LeaderVersion[]): void;
   };
   /** Progress of the continuous queries that run here, by uid. */
   readonly streamRuns: ReadonlyMap<number, StreamProgress>;
   /** Likewise for sources and pipes. */
   readonly transferRuns: ReadonlyMap<number, TransferProgress>;
-  readonly load: { read(): Promise<HostLoad> };
+  readonly load: { read(): Pick<StatusReport, 'load' | 'disks'> };
   /** Finds the mnode leader among `candidates()`. */
   readonly finder: LeaderFinder;
   /** Returns the local mnode while it is the leader. */
@@ -133,6 +134,11 @@ export class Membership {
   /** 0 before the first join. */
   get dnodeId(): number {
     return this.#identity?.dnodeId ?? 0;
+  }
+
+  /** Whether the mnode leader accepted the last report. */
+  get isOnline(): boolean {
+    return this.#isOnline;
   }
 
   /** Empty before the first join. */
@@ -289,8 +295,8 @@ export class Membership {
       ...self,
       dnodeId: this.dnodeId,
       clusterId: this.clusterId,
-      load: await load.read(),
       vnodes: await vnodes.reports(),
+      ...load.read(),
       streams: { hash: streamsHash(this.#streams), runs: listRuns(streamRuns) },
       transfers: { hash: transfersHash(this.#transfers), runs: listRuns(transferRuns) },
     };
@@ -325,6 +331,7 @@ export class Membership {
       logger.info('DND', `${self.endPoint} joined cluster ${clusterId} as dnode ${dnodeId}`);
       void this.heartbeat(); // confirms the id to the mnode
     }
+    this.#options.vnodes.noteLeaderVersions(answer.leaderVersions ?? []);
     if (answer.featureLevel !== undefined) this.#options.onFeatureLevel(answer.featureLevel);
     this.#options.backup.adopt(answer.backup, answer.mnodeId !== 0);
     map.update(answer.dnodes, answer.mnodes);

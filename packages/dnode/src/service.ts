@@ -31,7 +31,13 @@ import {
   type TransferProgress,
   type VnodeService,
 } from '@tdnode/contracts';
-import { EarlyCheckpoint, MNODE_VGID, type AlertStore, type BackupAge } from '@tdnode/mnode';
+import {
+  EarlyCheckpoint,
+  MNODE_VGID,
+  type AlertStore,
+  type BackupAge,
+  type ClusterHealth,
+} from '@tdnode/mnode';
 import { VerifiedCredentials, type TlsOptions } from '@tdnode/rpc';
 import {
   CLUSTER_STATE_BYTES,
@@ -43,6 +49,7 @@ import { ClusterBackupParameters } from './backup-parameters.ts';
 import { ClusterMap } from './cluster-map.ts';
 import { ClusterRpc } from './cluster-rpc.ts';
 import { DirectEngineAccess } from './direct-engine-access.ts';
+import type { DnodeHealth } from './dnode-health.ts';
 import { FeatureLevel } from './feature-level.ts';
 import { clusterExists } from './founding.ts';
 import { LoadMeter } from './host-load.ts';
@@ -218,7 +225,7 @@ export class Dnode {
     this.#clusterState = parts.clusterState;
     this.#engines = engines;
     this.#map = map;
-    this.#executor = new VnodeExecutor(engines, logger);
+    this.#executor = new VnodeExecutor(engines, options);
     this.#rpc = this.#newRpc(identity !== undefined);
     this.directEngineAccess = new DirectEngineAccess(engines, map);
     const { client } = this.#rpc;
@@ -321,6 +328,24 @@ export class Dnode {
   /** Returns the statistics of the local vnodes. */
   vnodeStats(): Promise<VnodeState[]> {
     return this.#executor.stats();
+  }
+
+  health(): DnodeHealth {
+    const peers = this.#map.dnodes.filter(({ dnodeId }) => dnodeId !== this.dnodeId);
+    return {
+      isOnline: this.#membership.isOnline,
+      mnodeRole: this.#host.reports()[0]?.role,
+      disks: this.#options.disks.map((disk) => disk.status()),
+      peers: peers.map((peer) => ({
+        ...peer,
+        isReachable: this.#replication.connectionTo(peer.dnodeId) !== undefined,
+      })),
+    };
+  }
+
+  /** Undefined unless the mnode leader is here. */
+  clusterHealth(): ClusterHealth | undefined {
+    return this.#mnodes.local?.health();
   }
 
   /** The number of corrupt files of the local mnode; 0 if there is none. */
@@ -463,7 +488,7 @@ export class Dnode {
     backup: ClusterBackupParameters,
   ): Membership {
     const { features } = this;
-    const { config, clock, logger, cores, secondaryDirs } = this.#options;
+    const { config, clock, logger, cores, disks } = this.#options;
     const endPoint = endPointOf(config);
     return new Membership(
       {
@@ -483,10 +508,11 @@ export class Dnode {
         vnodes: {
           reports: async () => [...this.#host.reports(), ...(await this.#executor.reports())],
           applyCommand: (command) => this.#executor.applyCommand(command),
+          noteLeaderVersions: (versions) => this.#executor.noteLeaderVersions(versions),
         },
         streamRuns: this.#options.streamRuns ?? new Map(),
         transferRuns: this.#options.transferRuns ?? new Map(),
-        load: new LoadMeter([config.dataDir, ...secondaryDirs], config.minimalDataDirGB * GIB),
+        load: new LoadMeter(disks, config.minimalDataDirGB * GIB),
         finder: new LeaderFinder({ ...this.#leaderFinderOptions(), searchMs: SEARCH_MS }),
         hasSecret: () => !this.#rpc.secret.isMissing,
         mayBeReachable: (dnodeId) => this.#replication.mayBeReachable(dnodeId),

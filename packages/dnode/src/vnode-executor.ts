@@ -1,8 +1,8 @@
 import {
-  ErrorCode,
-  TaosError,
   isLaterIncarnation,
   incarnationOf,
+  type Clock,
+  type DiskHealth,
   type Logger,
   type VgId,
 } from '@tdnode/common';
@@ -10,12 +10,16 @@ import {
   optionsHash,
   type DnodeCommands,
   type ImageService,
+  type LeaderVersion,
+  type ReplicaRole,
   type VnodeCommand,
   type VnodeConfig,
   type VnodeReport,
   type VnodeStats,
 } from '@tdnode/contracts';
 import type { EngineClient } from '@tdnode/vnode';
+import { StatsReader, type Reading } from './stats-reader.ts';
+import { vnodeReportOf } from './vnode-report.ts';
 
 /** The database name and options hash of a local vnode. */
 interface VnodeSummary {
@@ -38,10 +42,21 @@ export interface VnodeState {
   readonly vgId: number;
   /** Empty if the configuration cannot be read. */
   readonly db: string;
-  /**
-   * Undefined if the vnode is quarantined, that is, out of service because its files are damaged.
-   */
+  readonly role: ReplicaRole;
+  /** Whether it is out of service because its files are damaged. */
+  readonly isQuarantined: boolean;
+  /** False if its engine did not respond in time; `stats` are then the last known ones. */
+  readonly isResponding: boolean;
   readonly stats: VnodeStats | undefined;
+  /** The leader's versions that it has not applied; undefined without `stats`. */
+  readonly lagVersions: number | undefined;
+}
+
+/** Dependencies of `VnodeExecutor`. */
+interface ExecutorOptions {
+  readonly logger: Logger;
+  readonly clock: Clock;
+  readonly disks: readonly Pick<DiskHealth, 'isDown'>[];
 }
 
 /**
@@ -60,13 +75,18 @@ export class VnodeExecutor {
   readonly images: ImageService;
   readonly #engines: EngineClient;
   readonly #logger: Logger;
+  readonly #options: ExecutorOptions;
+  readonly #readers = new Map<number, StatsReader>();
   readonly #vnodes = new Map<number, VnodeSummary>();
   /** The last queued command of each vnode. */
   readonly #queues = new Map<number, Promise<unknown>>();
+  /** By vgId, from the last status response. */
+  #leaderVersions: ReadonlyMap<number, number> = new Map();
 
-  constructor(engines: EngineClient, logger: Logger) {
+  constructor(engines: EngineClient, options: ExecutorOptions) {
     this.#engines = engines;
-    this.#logger = logger;
+    this.#logger = options.logger;
+    this.#options = options;
     for (const one of engines.opened) this.#vnodes.set(one.vgId, one);
     const { images } = engines;
     // An image is a copy of a vgroup (a snapshot plus the WAL after it), used for backups, restores
@@ -101,8 +121,7 @@ export class VnodeExecutor {
     return this.#serialize(vgId, async () => {
       if (this.#vnodes.has(vgId)) {
         if (!(await this.#isObsolete(vgId, incarnation))) return;
-        await this.#engines.drop(vgId);
-        this.#vnodes.delete(vgId);
+        await this.#remove(vgId);
       }
       await this.#engines.create(config, incarnation);
       this.#vnodes.set(vgId, summaryOf(config));
@@ -137,10 +156,15 @@ export class VnodeExecutor {
   #drop(vgId: VgId): Promise<void> {
     return this.#serialize(vgId, async () => {
       if (!this.#vnodes.has(vgId)) return;
-      await this.#engines.drop(vgId);
-      this.#vnodes.delete(vgId);
+      await this.#remove(vgId);
       this.#logger.info('VND', `vgId:${vgId} is removed here`);
     });
+  }
+
+  async #remove(vgId: VgId): Promise<void> {
+    await this.#engines.drop(vgId);
+    this.#vnodes.delete(vgId);
+    this.#readers.delete(vgId);
   }
 
   #registerOpened(config: VnodeConfig, origin: string): void {
@@ -149,45 +173,68 @@ export class VnodeExecutor {
     this.#logger.info('VND', `vgId:${config.vgId} is created here from ${origin}`);
   }
 
-  async #report(vgId: VgId): Promise<VnodeReport | undefined> {
-    const summary = this.#vnodes.get(vgId);
-    if (summary === undefined) return undefined;
-    const hash = summary.optionsHash === undefined ? {} : { optionsHash: summary.optionsHash };
-    try {
-      return { ...describe(vgId, await this.#engines.vnodes.stats({ vgId })), ...hash };
-    } catch (error) {
-      if (!(error instanceof TaosError)) throw error;
-      if (!this.#vnodes.has(vgId)) return undefined; // dropped meanwhile
-      const zeroCounters = { term: 0, version: 0, tables: 0, rows: 0, points: 0, storage: 0 };
-      const isDamaged = error.code === ErrorCode.TDB_FILE_CORRUPTED;
-      const damage = isDamaged ? { damage: error.detail ?? error.message } : {};
-      return { vgId, replicaId: 0, role: 'unsynced', ...zeroCounters, ...hash, ...damage };
+  #readerOf(vgId: number): StatsReader {
+    let reader = this.#readers.get(vgId);
+    if (reader === undefined) {
+      const request = (): Promise<VnodeStats> => this.#engines.vnodes.stats({ vgId: vgId as VgId });
+      reader = new StatsReader(request, this.#options.clock);
+      this.#readers.set(vgId, reader);
     }
+    return reader;
   }
 
-  /** Returns a status report entry for each local vnode. */
-  async reports(): Promise<VnodeReport[]> {
-    const vgIds = [...this.#vnodes.keys()] as VgId[];
-    const reports = await Promise.all(vgIds.map((vgId) => this.#report(vgId)));
-    return reports.filter((report) => report !== undefined);
+  /** Waits for the engine, because moves and replacements must not act on an old state. */
+  async #report(vgId: VgId): Promise<VnodeReport | undefined> {
+    if (!this.has(vgId)) return undefined;
+    const reading = await this.#readerOf(vgId).current();
+    return this.has(vgId) ? this.#reportOf(vgId, reading) : undefined;
   }
 
-  /** Returns the state of the local vnodes that are open or quarantined. */
-  async stats(): Promise<VnodeState[]> {
-    const pendingStates = Array.from(
-      this.#vnodes,
-      async ([vgId, { db = '' }]): Promise<VnodeState[]> => {
-        try {
-          return [{ vgId, db, stats: await this.#engines.vnodes.stats({ vgId: vgId as VgId }) }];
-        } catch (error) {
-          if (!(error instanceof TaosError)) throw error;
-          return error.code === ErrorCode.TDB_FILE_CORRUPTED
-            ? [{ vgId, db, stats: undefined }]
-            : [];
-        }
-      },
-    );
-    return (await Promise.all(pendingStates)).flat();
+  /** Reads all vnodes without waiting long, and converts those that were not dropped meanwhile. */
+  async #readAll<T>(convert: (vgId: number, reading: Reading) => T): Promise<T[]> {
+    const vgIds = [...this.#vnodes.keys()];
+    const readings = await Promise.all(vgIds.map((vgId) => this.#readerOf(vgId).prompt()));
+    return vgIds.flatMap((vgId, i) => (this.has(vgId) ? [convert(vgId, readings[i]!)] : []));
+  }
+
+  #reportOf(vgId: number, reading: Reading): VnodeReport {
+    const hash = this.#vnodes.get(vgId)!.optionsHash;
+    const isDiskDown = this.#options.disks.some(({ isDown }) => isDown);
+    const report = vnodeReportOf(vgId, reading, isDiskDown);
+    return hash === undefined ? report : { ...report, optionsHash: hash };
+  }
+
+  /** Returns a status report entry for each local vnode, also if its engine hangs. */
+  reports(): Promise<VnodeReport[]> {
+    return this.#readAll((vgId, reading) => this.#reportOf(vgId, reading));
+  }
+
+  /** Like `reports`, for metrics. */
+  stats(): Promise<VnodeState[]> {
+    return this.#readAll((vgId, reading) => {
+      const { role, damage } = this.#reportOf(vgId, reading);
+      const isQuarantined = damage !== undefined;
+      const stats = reading.kind === 'failed' ? undefined : reading.stats;
+      return {
+        vgId,
+        db: this.#vnodes.get(vgId)!.db ?? '',
+        role: isQuarantined ? 'offline' : role,
+        isQuarantined,
+        isResponding: reading.kind === 'current' || reading.kind === 'failed',
+        stats,
+        lagVersions: stats && this.#lagOf(vgId, stats),
+      };
+    });
+  }
+
+  noteLeaderVersions(versions: readonly LeaderVersion[]): void {
+    this.#leaderVersions = new Map(versions.map(({ vgId, version }) => [vgId, version]));
+  }
+
+  /** A replica's own commit index stops at the end of its WAL, so alone it would hide most lag. */
+  #lagOf(vgId: number, { replication, version }: VnodeStats): number {
+    const newest = Math.max(replication.commit, this.#leaderVersions.get(vgId) ?? 0);
+    return Math.max(0, newest - version);
   }
 
   /** Executes one command of a status response. */
@@ -212,25 +259,4 @@ export class VnodeExecutor {
     result.then(forget, forget);
     return result;
   }
-}
-
-/**
- * Converts a vnode's statistics to its entry in the status report. Only a leader reports the
- * members and `lastChange`, the number of its last table metadata change.
- */
-function describe(vgId: number, stats: VnodeStats): VnodeReport {
-  const { tables, rows, fileBytes, lastChange, replication, damaged, retainedLog } = stats;
-  // A vnode that could not open its table metadata does not know its last change.
-  const lastChangeField = damaged !== undefined && lastChange === 0 ? {} : { lastChange };
-  const { role, replicaId, term, lastVersion, members } = replication;
-  const report = { vgId, replicaId, tables, rows, points: rows, storage: fileBytes };
-  return {
-    ...report,
-    role,
-    term,
-    version: lastVersion,
-    ...(role === 'master' ? { members, ...lastChangeField } : {}),
-    ...(damaged === undefined ? {} : { damaged }),
-    ...(retainedLog === undefined ? {} : { retainedLog }),
-  };
 }

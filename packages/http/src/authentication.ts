@@ -8,6 +8,7 @@ import {
   loginAs,
   tokenOwner,
 } from '@tdnode/common';
+import type { LoginClient } from '@tdnode/contracts';
 import { loginOf, readAuthorization, type Authorization, type Login } from '@tdnode/rpc';
 import type { SqlService } from '@tdnode/taosc';
 import { isCrossSiteForm } from './browser.ts';
@@ -19,13 +20,16 @@ import type { WebRequest } from './web-request.ts';
  * - `rest`: the `Authorization` header as TDengine 2.1 takes it, with that version's error codes.
  * - `restOrUrl`: as `rest`, but without that header the URL's `u` and `p`, because a browser's `EventSource` cannot set headers.
  * - `protocol`: that header in any form, or else the URL's `u` and `p`, as clients of other databases send them.
- * - `remote`: as `rest`, but a client on this host needs none.
+ * - `status`: as `rest`, but checked by `checkStatusLogin`.
+ * - `remote`: as `status`, but a client on this host needs none.
  */
-export type AuthScheme = 'none' | 'rest' | 'restOrUrl' | 'protocol' | 'remote';
+export type AuthScheme = 'none' | 'rest' | 'restOrUrl' | 'protocol' | 'status' | 'remote';
 
 /** Dependencies and settings of `Authenticator`. */
 export interface AuthOptions {
   readonly service: Pick<SqlService, 'authenticate' | 'isKnown'>;
+  /** Takes the place of `service` for the routes that must work without an mnode leader. */
+  readonly checkStatusLogin?: (login: Login, client: LoginClient) => Promise<void>;
   /**
    * restDefaultPassword. If false, root's default password is accepted only from this host.
    * Default: true.
@@ -74,7 +78,7 @@ export class Authenticator {
       scheme === 'restOrUrl' && raw.headers.authorization === undefined && request.query.has('p');
     const login =
       scheme === 'protocol' || isInUrl ? this.#protocolLogin(request) : this.restLogin(raw);
-    const checking = this.#check(raw, login);
+    const checking = this.#check(raw, login, scheme);
     request.login = login;
     // A short body is read meanwhile, or a client that sends and closes at once would lose it.
     if (
@@ -87,7 +91,7 @@ export class Authenticator {
 
   /** Checks a login that came some other way, in a path or a WebSocket message; rejects with TaosError. */
   async admit(request: IncomingMessage, login: Login): Promise<void> {
-    await this.#check(request, login);
+    await this.#check(request, login, 'rest');
   }
 
   /** The login in a request's header, not yet checked. Throws TaosError 4357 (none) or 4386 to 4389 (unusable). */
@@ -121,10 +125,12 @@ export class Authenticator {
     return header;
   }
 
-  #check(request: IncomingMessage, login: Login): Promise<void> | undefined {
-    const { service, takesDefaultPassword } = this.#options;
+  #check(request: IncomingMessage, login: Login, scheme: AuthScheme): Promise<void> | undefined {
+    const { service, checkStatusLogin, takesDefaultPassword } = this.#options;
     if (isCrossSiteForm(request.headers)) throw crossSiteRequest(request);
     if (takesDefaultPassword === false) refuseDefaultPassword(request, login);
+    if (checkStatusLogin !== undefined && (scheme === 'status' || scheme === 'remote'))
+      return checkStatusLogin(login, loginOf(request));
     if (service.isKnown?.(login.user, login.password) === true) return undefined;
     return service.authenticate(login.user, login.password, loginOf(request)).then(() => undefined);
   }

@@ -33,6 +33,7 @@ export {
 export { commit, requireSuperRight, requireUser, stateOf, type Context } from './context.ts';
 export { LogHolds } from './delivery/log-holds.ts';
 export { changeRecord, marksRecord } from './delivery/marks.ts';
+export type { ClusterHealth } from './cluster/health.ts';
 export { type BackupAge, type JobService } from './job-service.ts';
 export { feedRecords } from './sdb/apply-feed.ts';
 export { applyRecord } from './sdb/apply.ts';

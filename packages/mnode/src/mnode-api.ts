@@ -21,6 +21,7 @@ import type { VerifiedCredentials } from '@tdnode/rpc';
 import type { AlertStore } from './alerts/alert-store.ts';
 import type { DnodeInfo } from './cluster/cluster-context.ts';
 import type { SecretCourier } from './cluster/admission.ts';
+import type { ClusterHealth } from './cluster/health.ts';
 import type { Ping } from './cluster/prober.ts';
 import type { LocalRuns } from './cluster/assigned-work.ts';
 import type { MnodeConfig } from './config.ts';
@@ -117,6 +118,8 @@ export interface Mnode extends MnodeService {
   readonly alerts: AlertStore | undefined;
   /** How old the backups of this cluster are; empty unless this mnode is the leader. */
   backupAges(): readonly BackupAge[];
+  /** Undefined unless this mnode is the leader and has had time to receive all reports. */
+  health(): ClusterHealth | undefined;
   /** Throws RedirectError or MND_NOT_READY unless this mnode is the leader. */
   requireLeader(): void;
   /** Handles a frame from another mnode, and may keep a reference to it. Never throws. */

@@ -67,6 +67,7 @@ import {
 import { requireDb, requireUser, type Context } from './context.ts';
 import { ChangeSender } from './delivery/change-sender.ts';
 import { executeStatement } from './execute.ts';
+import { clusterHealth, type ClusterHealth } from './cluster/health.ts';
 import type { BackupAge, OpenJobs } from './job-service.ts';
 import { Leadership } from './leadership.ts';
 import type { Mnode, MnodeOptions } from './mnode-api.ts';
@@ -234,6 +235,11 @@ class LocalMnode implements Mnode {
 
   backupAges(): readonly BackupAge[] {
     return this.isLeader ? this.#leadership.jobs.backupAges() : [];
+  }
+
+  health(): ClusterHealth | undefined {
+    if (!this.isLeader || this.#context.cluster.isAwaitingReports) return undefined;
+    return clusterHealth(this.#context);
   }
 
   requireLeader(): void {

@@ -1,4 +1,5 @@
 /** Tests the /proc parsers on samples from real hosts, and on this host. */
+import { DiskHealth } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import {
   field,
@@ -34,11 +35,16 @@ test('a field is found by name, and is 0 if absent', () => {
   expect(field('', 'read_bytes')).toBe(0);
 });
 
-test('this host reports memory, disk and process counters', async () => {
-  const counters = await readHostCounters(['/']);
+test('this host reports memory and process counters, and each file system once', () => {
+  const disks = [1, 1, 2].map((device) => {
+    const disk = DiskHealth.create('/data', 1);
+    disk.setFigures({ device, totalBytes: 100, freeBytes: 30 });
+    return disk.status();
+  });
+  const counters = readHostCounters(disks);
   expect(counters.cores).toBeGreaterThan(0);
   expect(counters.processMemoryBytes).toBeGreaterThan(1e6);
   expect(counters.memoryTotalBytes).toBeGreaterThan(counters.memoryAvailableBytes);
-  expect(counters.diskTotalBytes).toBeGreaterThan(counters.diskFreeBytes);
+  expect(counters).toMatchObject({ diskTotalBytes: 200, diskFreeBytes: 60 });
   expect(counters.totalTicks).toBeGreaterThan(counters.busyTicks);
 });

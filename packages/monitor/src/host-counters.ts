@@ -2,8 +2,8 @@
  * Reads the counters and gauges that Linux keeps for this process and its host (proc(5)).
  * `sample.ts` turns two readings into rates.
  */
-import { readFile } from 'node:fs/promises';
-import { readDiskSpace, systemResources } from '@tdnode/common';
+import { readFileSync } from 'node:fs';
+import { combinedSpace, systemResources, type DiskStatus } from '@tdnode/common';
 
 /** One reading, in bytes and clock ticks. */
 export interface HostCounters {
@@ -27,17 +27,14 @@ export interface HostCounters {
 
 const KIB = 1024;
 
-/** Reads all counters. Disk space is that of the file systems of `dataDirs`. */
-export async function readHostCounters(dataDirs: readonly string[]): Promise<HostCounters> {
-  const [stat, processStat, processStatus, network, io, disk] = await Promise.all([
-    readFile('/proc/stat', 'utf8'),
-    readFile('/proc/self/stat', 'utf8'),
-    readFile('/proc/self/status', 'utf8'),
-    readFile('/proc/net/dev', 'utf8'),
-    // A container may forbid this file; the I/O counters are then 0.
-    readFile('/proc/self/io', 'utf8').catch(() => ''),
-    readDiskSpace(dataDirs),
-  ]);
+/** Reads all counters. The reads are synchronous, because a hung disk can exhaust the thread pool. */
+export function readHostCounters(disks: readonly DiskStatus[]): HostCounters {
+  const stat = readFileSync('/proc/stat', 'utf8');
+  const processStat = readFileSync('/proc/self/stat', 'utf8');
+  const processStatus = readFileSync('/proc/self/status', 'utf8');
+  const network = readFileSync('/proc/net/dev', 'utf8');
+  const io = readProcessIo();
+  const disk = combinedSpace(disks);
   const memory = systemResources().memory();
   return {
     ...parseCpuTicks(stat),
@@ -52,6 +49,15 @@ export async function readHostCounters(dataDirs: readonly string[]): Promise<Hos
     readBytes: field(io, 'read_bytes'),
     writtenBytes: field(io, 'write_bytes'),
   };
+}
+
+function readProcessIo(): string {
+  try {
+    return readFileSync('/proc/self/io', 'utf8');
+  } catch {
+    // A container may forbid this file; the I/O counters are then 0.
+    return '';
+  }
 }
 
 /** Returns the number after `name:` at the start of a line, or 0 if there is none. */

@@ -9,4 +9,5 @@ export { ClusterWatch } from './events/cluster-watch.ts';
 export { requireConsoleCapacity, eventRoute } from './events/event-route.ts';
 export type { EventSource } from './events/event-route.ts';
 export { SLOW_MS } from './slow-queries.ts';
+export { StatusLogins } from './status-logins.ts';
 export { StatementMeter } from './statement-meter.ts';

@@ -1,6 +1,8 @@
 /** Tests that the page shows the values of known sources in the text format. */
-import { silentLogger, type Logger } from '@tdnode/common';
+import { DiskHealth, silentLogger, type Logger } from '@tdnode/common';
 import { NO_TRANSFER_PROGRESS, type VnodeStats } from '@tdnode/contracts';
+import type { VnodeState } from '@tdnode/dnode';
+import type { ClusterHealth } from '@tdnode/mnode';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { StallMeter } from './stall-meter.ts';
@@ -30,10 +32,27 @@ const stats: VnodeStats = {
   },
 };
 
+const follower: VnodeState = {
+  vgId: 5,
+  db: 'd',
+  role: 'slave',
+  isQuarantined: false,
+  isResponding: true,
+  stats,
+  lagVersions: 1,
+};
+
+const disk = DiskHealth.create('/data', 1);
+disk.setFigures({ freeBytes: 30 });
+disk.setState('failed', 'EIO');
+disk.countError();
+disk.countSync(250);
+
 function page(
-  vnodes: readonly { vgId: number; stats: VnodeStats | undefined }[],
+  vnodes: readonly Partial<VnodeState>[],
   meter = new StatementMeter(),
   stalls = new StallMeter(silentLogger, new ManualClock()),
+  cluster?: ClusterHealth,
 ) {
   return metricsPage({
     version: '2.1.2.0',
@@ -59,14 +78,16 @@ function page(
     protocolCounts: () => ({ points: 11, refusedPoints: 12, refusedSeries: 13, unstoredItems: 14 }),
     featureLevel: () => 36,
     mnodeDamagedFiles: () => 1,
-    vnodes: async () => vnodes.map((vnode) => ({ ...vnode, db: 'd' })),
-    streams: async () => [{ db: 'd', table: 'r', lagMs: 1500, isFailing: true }],
-    transfers: async () => [
+    vnodes: async () => vnodes.map((vnode) => ({ ...follower, ...vnode })),
+    health: () => ({ isOnline: true, mnodeRole: 'slave', disks: [disk.status()], peers: [] }),
+    cluster: () => cluster,
+    streams: () => [{ db: 'd', table: 'r', lagMs: 1500, isFailing: true }],
+    transfers: () => [
       { ...NO_TRANSFER_PROGRESS, kind: 'source', db: 'd', name: 's', rejected: 2, errorAt: 5000 },
       { ...NO_TRANSFER_PROGRESS, kind: 'pipe', db: 'd', name: 'p', status: 'failing', lagMs: 2500 },
     ],
-    backups: async () => [{ db: 'd', backupSeconds: 3600, restoreSeconds: 7 }],
-    alerts: async () => ({
+    backups: () => [{ db: 'd', backupSeconds: 3600, restoreSeconds: 7 }],
+    alerts: () => ({
       rules: [{ db: 'd', alert: 'hot', firing: 2, pending: 1, failures: 3 }],
       targets: [{ target: 'ops', queuedBytes: 300, failures: 4, dropped: 5 }],
     }),
@@ -80,6 +101,11 @@ test('a vnode: role, versions, lag, sizes', async () => {
   for (const line of [
     'tdnode_info{version="2.1.2.0",dnode="4"} 1',
     'tdnode_connections 2',
+    'tdnode_disk_state{folder="/data",state="failed"} 1',
+    'tdnode_disk_free_bytes{folder="/data"} 30',
+    'tdnode_disk_errors_total{folder="/data"} 1',
+    'tdnode_disk_sync_seconds_total{folder="/data"} 0.25',
+    'tdnode_mnode_role{role="slave"} 1',
     'tdnode_vnode_compaction_backlog_bytes{vgroup="5",db="d"} 4096',
     'tdnode_memory_limit_bytes 1000',
     'tdnode_memory_used_bytes{part="other"} 300',
@@ -106,6 +132,16 @@ test('a vnode: role, versions, lag, sizes', async () => {
     'tdnode_vnode_last_commit_seconds{vgroup="5",db="d"} 0.25',
   ])
     expect(text.split('\n')).toContain(line);
+});
+
+test("only the mnode leader judges the cluster, and only for the user's databases", async () => {
+  expect((await page([])()).text).not.toMatch(/^tdnode_mnode_missing_replicas/m);
+  const vgroups = [{ vgId: 5, db: 'd', hasLeader: true, missingReplicas: 2 }];
+  const scrape = page([follower], undefined, undefined, { dnodes: [], vgroups, missingMnodes: 0 });
+  expect((await scrape()).text).toContain('tdnode_vgroup_missing_replicas{vgroup="5",db="d"} 2');
+  const { text } = await scrape({ name: 'u', privilege: 'readable', passwordId: 'p', grants: [] });
+  expect(text).toContain('tdnode_mnode_missing_replicas 0');
+  expect(text).not.toContain('db="d"');
 });
 
 test('a removed vnode is not on the next page', async () => {
@@ -176,11 +212,12 @@ test('a stall is counted, and logged without passwords', async () => {
 test('a quarantined vnode and a corrupt mnode checkpoint count as damage', async () => {
   const { text } = await page([
     { vgId: 5, stats },
-    { vgId: 6, stats: undefined },
+    { vgId: 6, role: 'offline', isQuarantined: true, stats: undefined, lagVersions: undefined },
   ])();
   expect(text.split('\n').filter((line) => line.includes('vgroup="6"'))).toEqual([
     'tdnode_vnode_damaged_files{vgroup="6",db="d"} 1',
     'tdnode_vnode_quarantined{vgroup="6",db="d"} 1',
+    'tdnode_vnode_responding{vgroup="6",db="d"} 1',
     'tdnode_vnode_role{vgroup="6",db="d",role="offline"} 1',
   ]);
   expect(text).toContain('tdnode_vnode_quarantined{vgroup="5",db="d"} 0');

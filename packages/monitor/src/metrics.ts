@@ -1,9 +1,11 @@
 /**
  * The `/metrics` page of this dnode, in the Prometheus text format (docs/operations/monitoring.md
- * lists the metrics). Values are read at each scrape, and this module is loaded at the first.
+ * lists the metrics). Values are read at each scrape.
  */
-import { release } from '@tdnode/common';
-import type { VnodeStats } from '@tdnode/contracts';
+import { mayAccess, release } from '@tdnode/common';
+import type { UserMeta } from '@tdnode/contracts';
+import type { DnodeHealth, VnodeState } from '@tdnode/dnode';
+import type { ClusterHealth } from '@tdnode/mnode';
 import type { CertificateValidity } from '@tdnode/rpc';
 import {
   Counter,
@@ -14,19 +16,13 @@ import {
   type MetricValueWithName,
 } from 'prom-client';
 import { registerAlerts, type AlertFigures } from './alert-metrics.ts';
+import { registerHealth } from './health-metrics.ts';
 import { stallBounds, type StallMeter } from './stall-meter.ts';
 import { registerTransfers, type TransferFigures } from './transfer-metrics.ts';
 import { registerMemory } from './memory-metrics.ts';
 import type { MemoryReport } from './memory-report.ts';
 import { latencyBounds, type StatementMeter } from './statement-meter.ts';
-
-/** One vnode of this dnode. */
-export interface VnodeGauges {
-  readonly vgId: number;
-  readonly db: string;
-  /** Undefined if the vnode is quarantined. */
-  readonly stats: VnodeStats | undefined;
-}
+import { registerVnodes } from './vnode-metrics.ts';
 
 /** One continuous query that this dnode runs. */
 export interface StreamGauges {
@@ -43,7 +39,7 @@ export interface BackupGauges {
   readonly restoreSeconds: number;
 }
 
-/** The sources of the metrics, which are read at each scrape. */
+/** The sources of the metrics, which are read at each scrape. None may wait for a disk or the mnode. */
 export interface MetricsSources {
   readonly version: string;
   readonly meter: StatementMeter;
@@ -51,18 +47,18 @@ export interface MetricsSources {
   dnodeId(): number;
   featureLevel(): number;
   memory(): MemoryReport;
-  /** The vnodes of the databases that `user` may see, or all if it is undefined. */
-  vnodes(user: string | undefined): Promise<readonly VnodeGauges[]>;
-  /** Filtered like `vnodes`. */
-  streams(user: string | undefined): Promise<readonly StreamGauges[]>;
-  /** Filtered like `vnodes`. */
-  transfers(user: string | undefined): Promise<readonly TransferFigures[]>;
+  health(): DnodeHealth;
+  /** Undefined unless the mnode leader is here. */
+  cluster(): ClusterHealth | undefined;
+  vnodes(): Promise<readonly VnodeState[]>;
+  streams(): readonly StreamGauges[];
+  transfers(): readonly TransferFigures[];
   /** 0 on a dnode without an mnode. */
   mnodeDamagedFiles(): number;
-  /** Filtered like `vnodes`; empty unless the mnode leader is here. */
-  backups(user: string | undefined): Promise<readonly BackupGauges[]>;
-  /** With the rules that the user may see; empty unless the mnode leader is here. */
-  alerts(user: string | undefined): Promise<AlertFigures>;
+  /** Empty unless the mnode leader is here. */
+  backups(): readonly BackupGauges[];
+  /** Empty unless the mnode leader is here. */
+  alerts(): AlertFigures;
   /** The TLS certificates in use; empty without TLS. */
   certificates(): readonly CertificateValidity[];
   /** Since startup. */
@@ -134,7 +130,7 @@ function valuesOf(name: string, series: Series): MetricValueWithName<string>[] {
 const MISNAMED = ['handles', 'requests', 'resources'].map((what) => `nodejs_active_${what}_total`);
 
 /** Renders the page for a user, or unfiltered if `user` is undefined. */
-export type MetricsScrape = (user?: string) => Promise<MetricsPage>;
+export type MetricsScrape = (user?: UserMeta) => Promise<MetricsPage>;
 
 /** Registers all metrics, and returns the function to call for each scrape. */
 export function metricsPage(sources: MetricsSources): MetricsScrape {
@@ -156,23 +152,34 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   const fillBackups = registerBackups(registry);
   const fillAlerts = registerAlerts(registry);
   const fillMemory = registerMemory(registry);
+  const fillHealth = registerHealth(registry);
   return async (user) => {
-    const [vnodes, streams, transfers, backups, alerts] = await Promise.all([
-      sources.vnodes(user),
-      sources.streams(user),
-      sources.transfers(user),
-      sources.backups(user),
-      sources.alerts(user),
-    ]);
-    fillVnodes(vnodes);
-    fillStreams(streams);
+    const vnodes = await sources.vnodes();
+    const transfers = visibleTo(user, sources.transfers());
+    const alerts = sources.alerts();
+    const cluster = sources.cluster();
+    fillVnodes(visibleTo(user, vnodes));
+    fillStreams(visibleTo(user, sources.streams()));
     fillSources(transfers);
     fillPipes(transfers);
-    fillBackups(backups);
-    fillAlerts(alerts);
+    fillBackups(visibleTo(user, sources.backups()));
+    fillAlerts({ ...alerts, rules: visibleTo(user, alerts.rules, 'read') });
+    fillHealth(
+      sources.health(),
+      cluster && { ...cluster, vgroups: visibleTo(user, cluster.vgroups) },
+    );
     fillMemory(sources.memory());
     return { contentType: registry.contentType, text: await registry.metrics() };
   };
+}
+
+/** Filters items to the databases on which the user has the right. Without a user, returns all. */
+function visibleTo<Item extends { readonly db: string }>(
+  user: UserMeta | undefined,
+  items: readonly Item[],
+  right: 'any' | 'read' = 'any',
+): readonly Item[] {
+  return user === undefined ? items : items.filter(({ db }) => mayAccess(user, { db, right }));
 }
 
 function registerStreams(registry: Registry): (streams: readonly StreamGauges[]) => void {
@@ -409,83 +416,4 @@ function registerStatements(registry: Registry, meter: StatementMeter): void {
       },
     }),
   );
-}
-
-/**
- * Each gauge's name after `tdnode_vnode_`, its help text, and its value, which is undefined if the
- * vnode has none.
- */
-const vnodeGauges: readonly (readonly [
-  name: string,
-  help: string,
-  value: (stats: VnodeStats) => number | undefined,
-  whenQuarantined?: number,
-])[] = [
-  ['tables', 'Tables', ({ tables }) => tables],
-  ['rows', 'Rows in memory and files; rows in both count twice', ({ rows }) => rows],
-  ['memory_bytes', 'Rows in the memtable, not yet flushed', ({ memoryBytes }) => memoryBytes],
-  ['file_bytes', 'Segment files', ({ fileBytes }) => fileBytes],
-  [
-    'compaction_backlog_bytes',
-    'Segment files that wait to be merged',
-    ({ compactionBacklog }) => compactionBacklog,
-  ],
-  ['log_records', 'Records retained in the WAL', ({ logRecords }) => logRecords],
-  ['flushes', 'Memtable flushes since startup', ({ commits }) => commits],
-  ['commits', 'Older name of tdnode_vnode_flushes', ({ commits }) => commits],
-  ['last_flush_seconds', 'Duration of the last flush', lastFlushSeconds],
-  ['last_commit_seconds', 'Older name of tdnode_vnode_last_flush_seconds', lastFlushSeconds],
-  ['version', 'Last applied version', ({ version }) => version],
-  ['log_version', 'Last version in the WAL', ({ replication }) => replication.lastVersion],
-  [
-    'commit_version',
-    'Last committed version known to this replica',
-    ({ replication }) => replication.commit,
-  ],
-  ['lag_versions', 'Committed versions not yet applied on this replica', lagOf],
-  ['term', 'Current Raft term', ({ replication }) => replication.term],
-  [
-    'damaged_files',
-    'Files that are corrupt or not yet restored',
-    ({ damaged }) => damaged?.count ?? 0,
-    1,
-  ],
-  ['quarantined', '1 if corrupt files keep the vnode from opening', () => 0, 1],
-  ['repairs', 'Repairs from another replica since startup', ({ repairs }) => repairs ?? 0],
-];
-
-function lagOf({ replication, version }: VnodeStats): number {
-  return Math.max(0, replication.commit - version);
-}
-
-function lastFlushSeconds({ lastCommitMs }: VnodeStats): number | undefined {
-  return lastCommitMs === undefined ? undefined : lastCommitMs / 1000;
-}
-
-function registerVnodes(registry: Registry): (vnodes: readonly VnodeGauges[]) => void {
-  const registers = [registry];
-  const labelNames = ['vgroup', 'db'] as const;
-  const gauges = vnodeGauges.map(([name, help, value, whenQuarantined]) => ({
-    gauge: new Gauge({ name: `tdnode_vnode_${name}`, help, labelNames, registers }),
-    value,
-    whenQuarantined,
-  }));
-  const role = new Gauge({
-    name: 'tdnode_vnode_role',
-    help: '1 for the role that the vnode has: master, slave, syncing, unsynced or offline',
-    labelNames: [...labelNames, 'role'],
-    registers,
-  });
-  return (vnodes) => {
-    role.reset();
-    for (const { gauge } of gauges) gauge.reset();
-    for (const { vgId, db, stats } of vnodes) {
-      const labels = { vgroup: String(vgId), db };
-      role.set({ ...labels, role: stats?.replication.role ?? 'offline' }, 1);
-      for (const { gauge, value, whenQuarantined } of gauges) {
-        const figure = stats === undefined ? whenQuarantined : value(stats);
-        if (figure !== undefined) gauge.set(labels, figure);
-      }
-    }
-  };
 }

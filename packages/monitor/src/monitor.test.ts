@@ -36,7 +36,7 @@ class Bench {
 
   constructor() {
     const logger: Logger = { ...silentLogger, warn: (_module, text) => this.warnings.push(text) };
-    this.monitor = new Monitor({ logger, clock: this.clock, counters: async () => counters });
+    this.monitor = new Monitor({ logger, clock: this.clock });
     const service: Pick<SqlService, 'execute'> = {
       execute: async (sql) => {
         await this.hanging;
@@ -49,6 +49,7 @@ class Bench {
       service: service as SqlService,
       writer: () => ({ dnodeId: 3, endPoint: 'h3:6030' }),
       intervalSeconds: () => 600,
+      counters: () => counters,
       points: () => this.points,
     });
   }

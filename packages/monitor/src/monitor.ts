@@ -38,11 +38,9 @@ const STUCK_MS = 120_000;
 export interface MonitorOptions {
   readonly logger: Logger;
   readonly clock: Clock;
-  /** Reads the host's counters. */
-  readonly counters: () => Promise<HostCounters>;
 }
 
-/** Where a monitor writes. */
+/** What a monitor writes, and where. */
 export interface MonitorTarget {
   readonly service: SqlService;
   /**
@@ -54,6 +52,8 @@ export interface MonitorTarget {
   readonly intervalSeconds: () => number;
   /** The schemaless points that all threads have stored since the start. */
   readonly points: () => number;
+  /** Reads the host's counters. */
+  readonly counters: () => HostCounters;
 }
 
 /** The counters at the monotonic time `at`. */
@@ -159,13 +159,13 @@ export class Monitor {
   }
 
   async #writeAll(writer: Writer): Promise<void> {
-    const { clock, counters } = this.#options;
+    const { clock } = this.#options;
     if (!this.#hasSchema) {
       for (const statement of schemaStatements(writer)) await this.#execute(statement);
       this.#hasSchema = true;
     }
     const now: Reading = {
-      counters: await counters(),
+      counters: this.#target!.counters(),
       activity: activityOf(this.meter, this.#target!.points()),
       at: clock.monotonic(),
     };

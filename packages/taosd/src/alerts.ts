@@ -1,6 +1,6 @@
 /** Wires up alert evaluation, which runs on the dnode of the mnode leader, and its metrics. */
 import { Alerting } from '@tdnode/alerts';
-import { mayAccess, systemClock, type Config, type Logger } from '@tdnode/common';
+import { systemClock, type Config, type Logger } from '@tdnode/common';
 import type { Dnode } from '@tdnode/dnode';
 import type { AlertFigures } from '@tdnode/monitor';
 import type { Coordinator } from '@tdnode/taosc';
@@ -19,20 +19,13 @@ export function startAlerts(
   return new Alerting({ config, store, coordinator, clock: systemClock, logger });
 }
 
-/**
- * Returns metrics for all targets and for the rules in databases that the user may read (all rules
- * without a user). Empty unless this dnode hosts the mnode leader.
- */
-export async function alertFigures(dnode: Dnode, user: string | undefined): Promise<AlertFigures> {
+/** Returns the metrics of all rules and targets. Empty unless this dnode hosts the mnode leader. */
+export function alertFigures(dnode: Dnode): AlertFigures {
   const store = dnode.alerts;
   if (store === undefined) return { rules: [], targets: [] };
-  const rights = user === undefined ? undefined : await dnode.mnode.user(user);
-  const rules = store
-    .summaries()
-    .filter(({ db }) => rights === undefined || mayAccess(rights, { db, right: 'read' }))
-    .map(({ db, rule, firing, pending, run }) => {
-      return { db, alert: rule.name, firing, pending, failures: run?.failures ?? 0 };
-    });
+  const rules = store.summaries().map(({ db, rule, firing, pending, run }) => {
+    return { db, alert: rule.name, firing, pending, failures: run?.failures ?? 0 };
+  });
   const targets = store.targets().map((target) => {
     const { failures, dropped } = store.healthOf(target);
     return { target, queuedBytes: store.queues.get(target)?.bytes ?? 0, failures, dropped };

@@ -8,6 +8,7 @@ import {
   eventRoute,
   type EventSource,
   type Monitor,
+  type StatusLogins,
 } from '@tdnode/monitor';
 import type { MemoryGovernor } from './memory-governor.ts';
 
@@ -28,17 +29,25 @@ export function consoleRoutes(watch: EventSource): WebRoute[] {
   return [eventRoute(watch), ...siteRoutes(files)];
 }
 
+interface ConsoleParts {
+  readonly dnode: Dnode;
+  readonly monitor: Monitor;
+  readonly memory: MemoryGovernor;
+  readonly logins: StatusLogins;
+}
+
 /** Creates the console for this dnode. */
 export function newConsole(
   { version, timezone }: Config,
-  dnode: Dnode,
-  { meter }: Monitor,
-  memory: MemoryGovernor,
+  { dnode, monitor, memory, logins }: ConsoleParts,
 ): Console {
   const watch = new ClusterWatch({
     mnode: dnode.mnode,
     clock: systemClock,
-    meter,
+    meter: monitor.meter,
+    logins,
+    featureLevel: dnode.features.current,
+    health: () => dnode.health(),
     version,
     timezone,
     dnodeId: () => dnode.dnodeId,

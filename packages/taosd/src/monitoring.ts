@@ -3,12 +3,11 @@ import { performance } from 'node:perf_hooks';
 import {
   IDLE_TICK_MS,
   Ticker,
-  mayAccess,
   offCpuTimer,
   systemClock,
   threadWatch,
+  waitAtMost,
   type Config,
-  type Logger,
   type ResourcePool,
   type ThreadStall,
 } from '@tdnode/common';
@@ -20,7 +19,13 @@ import {
 } from '@tdnode/contracts';
 import type { Dnode, ReadinessCheck } from '@tdnode/dnode';
 import type { MetricsSource } from '@tdnode/http';
-import { Monitor, readHostCounters, scraper, type TransferFigures } from '@tdnode/monitor';
+import {
+  readHostCounters,
+  scraper,
+  type Monitor,
+  type StatusLogins,
+  type TransferFigures,
+} from '@tdnode/monitor';
 import type { Protocols } from '@tdnode/protocols';
 import type { CertificateFiles } from '@tdnode/rpc';
 import type { StreamRunner } from '@tdnode/streams';
@@ -29,11 +34,6 @@ import { alertFigures } from './alerts.ts';
 import type { WorkRegistry } from './http-workers/work-registry.ts';
 import type { HttpWorkers } from './http-workers/http-workers.ts';
 import type { MemoryGovernor } from './memory-governor.ts';
-
-/** Creates a monitor that collects counters. It writes nothing until `startMonitor`. */
-export function newMonitor(dataDirs: readonly string[], logger: Logger): Monitor {
-  return new Monitor({ logger, clock: systemClock, counters: () => readHostCounters(dataDirs) });
-}
 
 /** Interval of the timer that detects a blocked event loop; only work that takes longer is noticed. */
 const TICK_MS = 20;
@@ -72,6 +72,7 @@ export function startMonitor(
         : undefined,
     intervalSeconds: () => settings.config.monitorInterval,
     points,
+    counters: () => readHostCounters(dnode.health().disks),
   });
 }
 
@@ -86,16 +87,8 @@ export function readinessChecks(
   ];
 }
 
-/** Filters items to the databases that the user may access. Without a user, returns all. */
-async function visibleTo<Item extends { readonly db: string }>(
-  user: string | undefined,
-  items: readonly Item[],
-  { mnode }: Dnode,
-): Promise<readonly Item[]> {
-  if (user === undefined) return items;
-  const rights = await mnode.user(user);
-  return items.filter(({ db }) => mayAccess(rights, { db, right: 'any' }));
-}
+/** How long a scrape waits for the HTTP workers, which can hang on a query's temporary files. */
+const WORKER_WAIT_MS = 2_000;
 
 function transferFigures(
   { transfers = [] }: Dnode,
@@ -111,6 +104,7 @@ export function metricsSource(
   parts: {
     readonly dnode: Dnode;
     readonly work: WorkRegistry;
+    readonly logins: StatusLogins;
     readonly audit: Audit;
     readonly protocols: Protocols;
     readonly pool: ResourcePool;
@@ -144,30 +138,31 @@ export function metricsSource(
     dnodeId: () => dnode.dnodeId,
     featureLevel: dnode.features.current,
     mnodeDamagedFiles: () => dnode.mnodeDamagedFiles,
-    vnodes: async (user) => visibleTo(user, await dnode.vnodeStats(), dnode),
-    streams: (user) => {
-      const all = (dnode.streams ?? []).map(({ uid, db, table }) => ({
+    health: () => dnode.health(),
+    cluster: () => dnode.clusterHealth(),
+    vnodes: () => dnode.vnodeStats(),
+    streams: () =>
+      (dnode.streams ?? []).map(({ uid, db, table }) => ({
         ...(parts.progress.get(uid) ?? NO_STREAM_PROGRESS),
         db,
         table,
-      }));
-      return visibleTo(user, all, dnode);
-    },
-    transfers: (user) => visibleTo(user, transferFigures(dnode, parts.transferRuns), dnode),
-    backups: (user) => visibleTo(user, dnode.backupAges, dnode),
-    alerts: (user) => alertFigures(dnode, user),
+      })),
+    transfers: () => transferFigures(dnode, parts.transferRuns),
+    backups: () => dnode.backupAges,
+    alerts: () => alertFigures(dnode),
     work: async () => {
-      const { connections, queries } = await work.list();
+      const listed = await waitAtMost(WORKER_WAIT_MS, work.list());
       return {
-        connections: connections.length,
-        queries: queries.length,
+        connections: listed?.connections.length ?? NaN,
+        queries: listed?.queries.length ?? NaN,
         memoryBytes: pool.takenBytes('queries'),
         diskBytes: pool.takenBytes('disk'),
       };
     },
   });
   return async (user) => {
-    await workers?.collectCounts();
-    return scrape(user);
+    const rights = user === undefined ? undefined : await parts.logins.user(user);
+    if (workers !== undefined) await waitAtMost(WORKER_WAIT_MS, workers.collectCounts());
+    return scrape(rights);
   };
 }

@@ -54,6 +54,7 @@ export async function startRest(parts: RestParts): Promise<RestPort | undefined>
     isReady,
     isHealthy,
     metrics,
+    checkStatusLogin: (login, client) => parts.logins.check(login, client),
     routes: [
       ...protocols.routes,
       ...pipeRoutes(service),

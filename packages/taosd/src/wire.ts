@@ -11,6 +11,7 @@ import {
 } from '@tdnode/common';
 import type { StreamProgress, TransferProgress } from '@tdnode/contracts';
 import { Dnode, refuseCopiedFolder, type DnodeOptions } from '@tdnode/dnode';
+import { Monitor, StatusLogins } from '@tdnode/monitor';
 import { Protocols } from '@tdnode/protocols';
 import { CertificateFiles } from '@tdnode/rpc';
 import type { StreamRunner } from '@tdnode/streams';
@@ -29,7 +30,7 @@ import { WorkRegistry } from './http-workers/work-registry.ts';
 import { httpThreadCount } from './http-workers/thread-count.ts';
 import { MemoryGovernor } from './memory-governor.ts';
 import { capsOf, createMerges, createPool, reducedSettings } from './memory-limit.ts';
-import { newMonitor, readinessChecks, startMonitor, watchThreads } from './monitoring.ts';
+import { readinessChecks, startMonitor, watchThreads } from './monitoring.ts';
 import { PasswordReset } from './password-reset/submit.ts';
 import { startPostgres } from './postgres.ts';
 import { openPorts } from './protocols.ts';
@@ -64,15 +65,14 @@ export async function startServices(
   isFqdnLocal: boolean,
 ): Promise<Services> {
   const settings = new Settings(config, file);
-  const monitor = newMonitor([config.dataDir, ...secondaryDirs], file);
+  const monitor = new Monitor({ logger: file, clock: systemClock });
   const { logger } = monitor;
   watchThreads((piece) => monitor.stalls.note(piece));
   const { dropped, lost, ...endCallbacks } = shutdownPromises();
   const { cores, engines, pool, memory } = divideResources(config, logger);
   const disks = new WatchedDisks({ config, secondaryDirs, engines, logger, ...endCallbacks });
   const httpThreads = httpThreadCount(config, cores, logger);
-  const ownWork = new RunningWork(systemClock, { first: 1, step: httpThreads }, pool);
-  const work = new WorkRegistry(ownWork, pool);
+  const work = newWorkRegistry(httpThreads, pool);
   const setVariable: SetVariable = (name, value) => settings.change(name, value);
   const progress = new Map<number, StreamProgress>();
   const transferRuns = new Map<number, TransferProgress>();
@@ -103,8 +103,9 @@ export async function startServices(
     await join(config, dnode, service);
     await passwordReset.submit(dnode.mnode);
     const protocols = new Protocols(service, systemClock, logger);
-    const console = newConsole(config, dnode, monitor, memory);
-    const parts = { config, httpThreads, dnode, monitor, memory, protocols };
+    const logins = new StatusLogins({ service, mnode: dnode.mnode, clock: systemClock });
+    const parts = { config, httpThreads, dnode, monitor, memory, protocols, logins };
+    const console = newConsole(config, parts);
     const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
     const served = { console, service, certificates, work, isReady, progress, transferRuns };
     const postgres = await startPostgres(config, host.tls, { service, work: work.own, logger });
@@ -170,6 +171,11 @@ function divideResources(
   memory.start();
   collectWhenTight(memory.ledger);
   return { cores, engines, pool, memory };
+}
+
+function newWorkRegistry(httpThreads: number, pool: ResourcePool): WorkRegistry {
+  const own = new RunningWork(systemClock, { first: 1, step: httpThreads }, pool);
+  return new WorkRegistry(own, pool);
 }
 
 async function join({ serverPort }: Config, dnode: Dnode, sql: Coordinator): Promise<void> {

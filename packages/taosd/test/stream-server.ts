@@ -49,7 +49,7 @@ export class Server {
       dnodeId: 1,
       segmentBytes: 16_384,
     });
-    const executor = new VnodeExecutor(engine, silentLogger);
+    const executor = new VnodeExecutor(engine, { logger: silentLogger, clock, disks: [] });
     const progress = new Map<number, StreamProgress>();
     const mnode = await openMnode({
       openJobs,

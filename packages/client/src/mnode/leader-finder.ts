@@ -70,9 +70,21 @@ export class LeaderFinder {
       const outcome = await this.#round(call, request, { ...limits, isEarly });
       if ('value' in outcome) return outcome.value;
       const pauseMs = backoffMs(BACKOFF, round);
-      if (limits.signal?.aborted === true || clock.monotonic() + pauseMs > end) throw outcome.error;
+      if (limits.signal?.aborted === true || clock.monotonic() + pauseMs > end)
+        throw this.#withUnreachable(outcome.error);
       await sleep(withJitter(pauseMs, this.#options.random), limits.signal);
     }
+  }
+
+  /** The last error names one dnode, but the lack of a leader is usually due to several. */
+  #withUnreachable(error: TaosError): TaosError {
+    const { mnodes, mayAnswer = () => true } = this.#options;
+    const unreachable = [...new Set(mnodes())].filter((endPoint) => !mayAnswer(endPoint));
+    if (unreachable.length === 0) return error;
+    const detail = `${error.detail ?? error.message}; this dnode finds no mnode master, and has no connection to ${unreachable.join(', ')}`;
+    return error instanceof NetworkError
+      ? new NetworkError(error.code, error.wasSent, detail, error)
+      : new TaosError(error.code, undefined, { detail, cause: error });
   }
 
   /**

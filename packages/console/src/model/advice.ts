@@ -12,6 +12,9 @@ export type DnodeProblem =
   | 'clock'
   | 'parameter'
   | 'port'
+  | 'diskFull'
+  | 'diskDown'
+  | 'engine'
   | 'onlyCopy'
   | 'noMaster'
   | 'noRoom'
@@ -34,6 +37,9 @@ const REASON_PATTERNS: readonly (readonly [reason: RegExp, trouble: DnodeProblem
   [/^clock not match$/u, 'clock'],
   [/^(\S+) not match$/u, 'parameter'],
   [/^port (\d+) unreachable$/u, 'port'],
+  [/^disk full$/u, 'diskFull'],
+  [/^disk (?:failed|stalled)$/u, 'diskDown'],
+  [/^engine not responding$/u, 'engine'],
   [/^only copy of vgroup (\d+)$/u, 'onlyCopy'],
   [/^no master of vgroup (\d+)$/u, 'noMaster'],
   [/^no dnode for vgroup (\d+)$/u, 'noRoom'],

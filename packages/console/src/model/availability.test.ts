@@ -10,7 +10,8 @@ test.for([
   ['master offline', 2, 'readOnly', [0]],
   ['master slave,master syncing', 1, 'lastCopy', [1]],
   ['master,master', 1, 'single', [0, 1]],
-  ['master slave offline', 2, undefined, []],
+  ['master slave offline', 2, 'missing', [0]],
+  ['master slave slave', 2, undefined, []],
 ] as const)('vgroups %j with quorum %i', ([roles, quorum, risk, vgIds]) => {
   const vgroups = roles.split(',').map((one) => one.split(' '));
   const vnodes = Object.fromEntries(

@@ -1,11 +1,12 @@
-/** Which databases cannot serve requests, or would stop if one more dnode failed. Pure. */
+/** Which databases cannot serve requests, lack replicas or have a single copy. Pure. */
 import type { ClusterState, Vnode } from './cluster-state.ts';
 
 /**
  * Worst first. `electing` has no master although all replicas are online and intact, as when a
- * vgroup is new. `lastCopy` has several replicas and one in sync, and `single` has only one.
+ * vgroup is new. `lastCopy` has several replicas and one in sync, `missing` has more in sync but not
+ * all, and `single` has only one.
  */
-const RISKS = ['unavailable', 'readOnly', 'electing', 'lastCopy', 'single'] as const;
+const RISKS = ['unavailable', 'readOnly', 'electing', 'lastCopy', 'missing', 'single'] as const;
 
 /** A database with the worst state of its vgroups. */
 export interface DatabaseRisk {
@@ -29,7 +30,8 @@ function riskOf(
   const inSync = replicas.filter(({ role }) => role === 'master' || role === 'slave').length;
   if (inSync < quorum) return 'readOnly';
   if (replica === 1) return 'single';
-  return inSync === 1 ? 'lastCopy' : undefined;
+  if (inSync === 1) return 'lastCopy';
+  return inSync < replica ? 'missing' : undefined;
 }
 
 /** Worst first; databases without a risk or without vgroups are left out. */

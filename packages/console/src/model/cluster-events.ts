@@ -12,7 +12,7 @@ export type ClusterEvent = { readonly at: number } & (
     }
   | { readonly kind: 'master'; readonly vgIds: readonly number[]; readonly to: string }
   | {
-      readonly kind: 'joined' | 'online' | 'offline' | 'dropping' | 'gone';
+      readonly kind: 'joined' | 'online' | 'degraded' | 'offline' | 'dropping' | 'gone';
       readonly dnode: string;
       readonly reason: string;
     }
@@ -28,6 +28,8 @@ export function clusterEventsOf(
   after: ClusterState,
   at: number,
 ): ClusterEvent[] {
+  // A state without dnodes was sent while no mnode responded, so its differences are no events.
+  if ([before, after].some(({ dnodes }) => Object.keys(dnodes).length === 0)) return [];
   if (before === after) return [];
   return [
     ...dnodeEvents(before, after, at),

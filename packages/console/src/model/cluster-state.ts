@@ -6,12 +6,12 @@
 /** A running taosd. */
 export interface Dnode {
   readonly endPoint: string;
-  readonly status: 'ready' | 'offline' | 'dropping';
+  readonly status: 'ready' | 'degraded' | 'offline' | 'dropping';
   /** Why it is not ready, as in `show dnodes`; '' if it is ready. */
   readonly reason: string;
   readonly role: 'any' | 'mnode' | 'vnode';
   /** Role of its mnode; '' if it has none. */
-  readonly mnode: string;
+  readonly mnode: Vnode['role'] | '';
   /** Its mnode's corrupt files and their repair status; '' or omitted if there are none. */
   readonly mnodeDamage?: string;
   readonly cores: number;
@@ -21,6 +21,24 @@ export interface Dnode {
   readonly disk: number;
   /** Unix time in ms. */
   readonly created: number;
+}
+
+/** The disk of one `dataDir`. */
+export interface Disk {
+  readonly dnode: number;
+  readonly folder: string;
+  readonly state: 'ok' | 'full' | 'failed' | 'stalled' | 'unknown';
+  readonly reason: string;
+  readonly totalBytes: number;
+  readonly freeBytes: number;
+  readonly errors: number;
+  readonly syncMs: number;
+}
+
+/** Another dnode, as the connected one sees it. */
+export interface Peer {
+  readonly endPoint: string;
+  readonly isReachable: boolean;
 }
 
 /** One replica of a vgroup. */
@@ -51,6 +69,8 @@ export interface ConnectedDnode {
   readonly privilege: 'super' | 'writable' | 'readable';
   /** Why the mnode is unreachable; '' if it is reachable. */
   readonly trouble: string;
+  /** With `trouble`: when the mnode last responded, in Unix ms; 0 if it never did. */
+  readonly listedAt?: number;
 }
 
 /** A row of `show databases`. Root sees more columns than other users. */
@@ -79,7 +99,9 @@ export interface ClusterState {
   readonly databases: Readonly<Record<string, Database>>;
   readonly vnodes: Readonly<Record<string, Vnode>>;
   readonly statements: Readonly<Record<string, StatementCounts>>;
-  /** Both are omitted by older dnodes. */
+  /** The rest is omitted by older dnodes. */
+  readonly disks?: Readonly<Record<string, Disk>>;
+  readonly peers?: Readonly<Record<string, Peer>>;
   readonly memory?: Readonly<Record<string, MemoryPart>>;
   readonly compaction?: Readonly<Record<string, { readonly bytes: number }>>;
 }

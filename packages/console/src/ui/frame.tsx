@@ -158,7 +158,7 @@ function Pages({
 function Connection({ live }: { readonly live: Live }) {
   const words = useWords();
   const trouble = live.state?.here['dnode']?.trouble ?? '';
-  const text = live.isLost ? words.connection.lost : trouble;
+  const text = live.isLost ? words.connection.lost : trouble && words.connection.noMaster(trouble);
   return (
     <p class="connection" role="status">
       {text}

@@ -67,6 +67,14 @@ export function useCluster(session: Session, onRefused: () => void): Live {
   return live;
 }
 
+/**
+ * Returns when the lists of dnodes, vnodes and databases were last current, in server ms, or 0 if
+ * never. Returns undefined while they are current.
+ */
+export function staleSince({ state, isLost, at }: Live): number | undefined {
+  return state?.here['dnode']?.listedAt ?? (isLost ? at : undefined);
+}
+
 /** Rows derived from the event stream, marked as out of date while it is disconnected. */
 export function useLiveListing<T>({ state, isLost }: Live, rows: readonly T[]): Listing<T> {
   const { connection } = useWords();

@@ -1,4 +1,5 @@
 import { inLargestUnit } from '../model/format.ts';
+import { faultsEn } from './faults.ts';
 import { durationEn } from './duration.ts';
 import { importEn } from './import.ts';
 import { operationsEn } from './operations.ts';
@@ -45,9 +46,11 @@ export const en = {
     others: 'Other zones',
   },
   skip: 'Skip to content',
+  ...faultsEn,
   connection: {
     waiting: 'Connecting …',
     stale: 'Out of date: the connection is lost.',
+    noMaster: (why: string) => `The cluster’s state is out of date: ${why}`,
     lost: 'No connection to this dnode. Showing the last known state and retrying.',
   },
   run: 'Run',
@@ -61,6 +64,7 @@ export const en = {
       `${vnodes} ${vnodes === 1 ? 'vnode' : 'vnodes'} on ${dnodes} ${dnodes === 1 ? 'dnode' : 'dnodes'}`,
     moving: (count: number) => `${count} ${count === 1 ? 'vnode is' : 'vnodes are'} moving`,
     offline: (count: number) => `${count} ${count === 1 ? 'dnode is' : 'dnodes are'} offline`,
+    degraded: (count: number) => `${count} ${count === 1 ? 'dnode is' : 'dnodes are'} degraded`,
     empty: 'Nothing stored yet',
     vnodes: (count: number) => (count === 1 ? 'vnode' : 'vnodes'),
     sizeBy: 'Tile size',
@@ -125,6 +129,12 @@ export const en = {
       `${subject} in its taos.cfg differs from the cluster’s. Make them the same and restart it.`,
     port: (subject: string, _other: string) =>
       `Port ${subject} there cannot be reached, so it gets no data. Open it in the firewall.`,
+    diskFull: (_subject: string, _other: string) =>
+      'A data disk is full, so the replicas on it store no rows. Free space, or drop data.',
+    diskDown: (_subject: string, _other: string) =>
+      'A data disk fails or does not respond. Check the host’s kernel log. The replicas return when the disk does.',
+    engine: (_subject: string, _other: string) =>
+      'A thread that runs its vnodes does not respond. Check its log, and restart it if this lasts.',
     onlyCopy: (subject: string, _other: string) =>
       `It cannot be drained: the only copy of vgroup ${subject} is there. Start it, or drop the vgroup.`,
     noMaster: (subject: string, _other: string) =>
@@ -154,6 +164,7 @@ export const en = {
     joined: (dnode: string) => `${dnode} joined the cluster`,
     online: (dnode: string) => `${dnode} is ready`,
     offline: (dnode: string, reason: string) => `${dnode} is offline: ${reason}`,
+    degraded: (dnode: string, reason: string) => `${dnode} is degraded: ${reason}`,
     dropping: (dnode: string) => `${dnode} is being drained`,
     gone: (dnode: string) => `${dnode} left the cluster`,
     created: (db: string) => `database ${db} was created`,
@@ -390,6 +401,7 @@ export const en = {
       `${db} is unavailable: reads and writes of some or all tables fail.`,
     electing: (db: string) => `${db} is waiting for a master.`,
     readOnly: (db: string) => `${db} refuses writes: fewer replicas are in sync than its quorum.`,
+    missing: (db: string) => `${db} has replicas that are missing or not in sync.`,
     lastCopy: (db: string) => `${db} is down to one copy in sync.`,
     vgroups: (ids: readonly number[], all: number) =>
       `Vgroups affected: ${ids.length} of ${all} (ID ${ids.join(', ')}).`,

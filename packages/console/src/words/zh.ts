@@ -1,4 +1,5 @@
 /** The Chinese UI strings. */
+import { faultsZh } from './faults.ts';
 import { durationZh } from './duration.ts';
 import type { Words } from './en.ts';
 import { importZh } from './import.ts';
@@ -37,9 +38,11 @@ export const zh: Words = {
     others: '其他时区',
   },
   skip: '跳到内容',
+  ...faultsZh,
   connection: {
     waiting: '正在连接……',
     stale: '连接已断开，数据不是最新的。',
+    noMaster: (why) => `集群状态不是最新的：${why}`,
     lost: '与此 dnode 的连接已断开。页面显示断开前的状态，并在重试。',
   },
   run: '执行',
@@ -52,6 +55,7 @@ export const zh: Words = {
     calm: (vnodes, dnodes) => `${dnodes} 个 dnode 上有 ${vnodes} 个 vnode`,
     moving: (count) => `${count} 个 vnode 正在迁移`,
     offline: (count) => `${count} 个 dnode 离线`,
+    degraded: (count) => `${count} 个 dnode 异常`,
     empty: '还没有数据',
     vnodes: () => 'vnode',
     sizeBy: '方块大小',
@@ -107,6 +111,9 @@ export const zh: Words = {
     clock: () => '它的时钟与集群不一致。请让各主机使用相同的时间服务器（NTP）。',
     parameter: (subject) => `其 taos.cfg 中的 ${subject} 与集群不同。请改为一致后重启。`,
     port: (subject) => `无法访问它的 ${subject} 端口，因此不会分配数据。请在防火墙中放行。`,
+    diskFull: () => '数据盘已满，其上的副本无法写入。请释放空间或删除数据。',
+    diskDown: () => '数据盘故障或无响应。请查看主机的内核日志。磁盘恢复后副本会自动恢复。',
+    engine: () => '运行 vnode 的线程无响应。请查看日志；若持续无响应，请重启。',
     onlyCopy: (subject) =>
       `无法清空：vgroup ${subject} 的唯一副本在这里。请启动它，或放弃该 vgroup 的数据。`,
     noMaster: (subject) => `无法清空：vgroup ${subject} 没有主副本。请启动其他副本所在的 dnode。`,
@@ -133,6 +140,7 @@ export const zh: Words = {
     joined: (dnode) => `${dnode} 已属于集群`,
     online: (dnode) => `${dnode} 已就绪`,
     offline: (dnode, reason) => `${dnode} 离线：${reason}`,
+    degraded: (dnode, reason) => `${dnode} 异常：${reason}`,
     dropping: (dnode) => `${dnode} 正在清空`,
     gone: (dnode) => `${dnode} 已离开集群`,
     created: (db) => `已创建数据库 ${db}`,
@@ -351,6 +359,7 @@ export const zh: Words = {
     unavailable: (db) => `${db} 不可用：部分或全部表无法读写。`,
     electing: (db) => `${db} 正在等待主副本。`,
     readOnly: (db) => `${db} 无法写入：已同步的副本数少于 quorum。`,
+    missing: (db) => `${db} 有副本缺失或未同步。`,
     lastCopy: (db) => `${db} 只剩一个已同步的副本。`,
     vgroups: (ids, all) => `共 ${all} 个 vgroup，${ids.length} 个受影响（ID ${ids.join('、')}）。`,
     single: (dbs) =>

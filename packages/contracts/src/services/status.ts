@@ -7,6 +7,7 @@ import {
   count,
   f64,
   list,
+  oneOf,
   optional,
   struct,
   text,
@@ -25,6 +26,7 @@ import { dnodeAddress, vnodeConfig } from './vnode-config.ts';
 import { vnodeReport } from './vnode-state.ts';
 
 const MAX_VNODES = 65_536;
+const MAX_DISKS = 1024;
 const message = text(2048);
 const id = text(64);
 
@@ -66,6 +68,18 @@ export const BACKUP_PARAMETER_NAMES = Object.keys(
 const load = struct({ cpu: f64, memory: f64, disk: f64, bandwidth: f64 });
 export type HostLoad = TypeOf<typeof load>;
 
+/** The disk of one `dataDir`; see `DiskStatus`. */
+const disk = struct({
+  folder: text(4096),
+  state: oneOf('ok', 'full', 'failed', 'stalled'),
+  reason: message,
+  totalBytes: f64,
+  freeBytes: f64,
+  errors: count,
+  probeMs: f64,
+});
+export type DiskReport = TypeOf<typeof disk>;
+
 const report = struct({
   /** 0 if it has never joined a cluster. */
   dnodeId: count,
@@ -82,6 +96,7 @@ const report = struct({
   /** Omitted if it neither runs nor accepts continuous queries. */
   streams: optional(streamsReport),
   transfers: advisory(Level.transfers, transfersReport),
+  disks: advisory(Level.diskHealth, list(disk, MAX_DISKS)),
 });
 export type StatusReport = TypeOf<typeof report>;
 
@@ -93,6 +108,10 @@ const command = union({
 export type VnodeCommand = TypeOf<typeof command>;
 
 const addresses = list(dnodeAddress, DNODES_MAX);
+
+/** The last version in the WAL of a vgroup's leader. */
+const leaderVersion = struct({ vgId: count, version: count });
+export type LeaderVersion = TypeOf<typeof leaderVersion>;
 
 const response = union({
   welcome: variant(0, {
@@ -115,6 +134,8 @@ const response = union({
     backup: advisory(Level.backupParameters, backupParameters),
     /** Like `streams`, for sources and pipes. */
     transfers: advisory(Level.transfers, assignedTransfers),
+    /** For this dnode's replicas that are behind. One that has stopped cannot tell by itself. */
+    leaderVersions: advisory(Level.diskHealth, list(leaderVersion, MAX_VNODES)),
     /** The cluster's committed feature level. */
     featureLevel: trailing(count),
   }),

@@ -113,5 +113,7 @@ export const vnodeReport = struct({
   /** Damage that the replica repairs by itself, if it can. */
   damaged: optional(damageReport),
   retainedLog: advisory(Level.retainedLog, retainedLog),
+  /** Whether its engine does not respond. The figures are then the last known ones. */
+  isSilent: advisory(Level.diskHealth, bool),
 });
 export type VnodeReport = TypeOf<typeof vnodeReport>;

@@ -11,12 +11,14 @@
  * - With `balance 1`, and if nothing else is to be started, move a vnode from the most loaded dnode
  *   to the least loaded one, provided that the source stays at least as loaded as the target.
  *
- * A dnode with a full disk is never a target. Balancing terminates: each move strictly lowers the
+ * A dnode that lacks space or a writable disk is never a target.
+ *
+ * Balancing terminates: each move strictly lowers the
  * higher of two load scores (`placementScore`), so the descending list of all scores decreases
  * lexicographically, and no move is reversed unless something else changes.
  */
 import type { Move } from '@tdnode/contracts';
-import { hasDiskSpace, placementScore, type ScoredDnode } from './score.ts';
+import { hasDiskSpace, hasWritableDisk, placementScore, type ScoredDnode } from './score.ts';
 
 export interface BalanceDnode extends Omit<ScoredDnode, 'vnodes'> {
   readonly isOnline: boolean;
@@ -198,7 +200,7 @@ class Draft {
   worst({ replicas, leader, damaged = [] }: BalanceVgroup): number {
     const badness = (id: number): number => {
       const dnode = this.#dnodes.get(id);
-      if (dnode === undefined || !isUsable(dnode)) return Infinity;
+      if (dnode === undefined || !isUsable(dnode) || !hasWritableDisk(dnode)) return Infinity;
       if (damaged.includes(id)) return Number.MAX_VALUE;
       return id === leader ? -1 : this.scoreWith(id, 0);
     };

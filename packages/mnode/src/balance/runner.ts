@@ -16,6 +16,7 @@ import {
   allVgroups,
   balanceDnodes,
   balanceVgroups,
+  canStore,
   findVgroup,
   isMissing,
   leaderOf,
@@ -227,7 +228,7 @@ export class BalanceRunner {
         leader: leader.dnodeId,
         members: leader.members,
         wanted: place.db.options.replica,
-        isUsable: (id) => liveness.isOnline(id) && state.dnodes.get(id)?.isDropping === false,
+        isUsable: (id) => canStore(this.#view, id) && state.dnodes.get(id)?.isDropping === false,
         isGone: (id) => !liveness.isOnline(id) && state.dnodes.get(id)?.isDropping !== false,
         vnode: (id) => liveness.of(id).vnodes.get(vgId),
       });
@@ -366,6 +367,7 @@ export class BalanceRunner {
     const { state } = this.#view;
     const candidates = balanceDnodes(this.#view).map((one): MnodeCandidate => ({
       ...one,
+      canStore: canStore(this.#view, one.id),
       role: state.dnodes.get(one.id)?.role ?? 0,
     }));
     const change = planMnodes(candidates, config.cluster.numOfMnodes, dnode.id);
@@ -394,7 +396,7 @@ export class BalanceRunner {
       (id) =>
         dnodeOf(id) !== this.#context.dnode.id &&
         state.dnodes.get(dnodeOf(id))?.isDropping === false &&
-        liveness.isOnline(dnodeOf(id)) &&
+        canStore(this.#view, dnodeOf(id)) &&
         liveness.of(dnodeOf(id)).vnodes.get(MNODE_VGID)?.role === 'slave',
     );
     if (successor !== undefined)

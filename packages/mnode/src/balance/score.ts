@@ -2,7 +2,7 @@
  * Pure computation of a dnode's load score, as `show scores` prints it. The unit is vnodes per
  * core; lower is better.
  */
-import type { HostLoad } from '@tdnode/contracts';
+import type { DiskReport, HostLoad } from '@tdnode/contracts';
 
 /** The inputs of a score. */
 export interface ScoredDnode {
@@ -11,6 +11,7 @@ export interface ScoredDnode {
   readonly cores: number;
   readonly hasMnode: boolean;
   readonly load: HostLoad;
+  readonly disks?: readonly DiskReport[];
   /** Vnode count once the running moves have finished. */
   readonly vnodes: number;
 }
@@ -48,9 +49,19 @@ export function placementScore(dnode: ScoredDnode, mnodeEqualVnodeNum: number): 
   return grade(dnode.load.disk) + module + vnode;
 }
 
-/** Returns whether a dnode's disk can take another vnode. */
-export function hasDiskSpace({ load }: Pick<ScoredDnode, 'load'>): boolean {
-  return load.disk < 100;
+/** Returns false if a dnode reports its disks, and none of them is `ok`. */
+export function hasWritableDisk({ disks = [] }: Pick<ScoredDnode, 'disks'>): boolean {
+  return disks.length === 0 || disks.some(({ state }) => state === 'ok');
+}
+
+/** Returns whether none of a dnode's disks has `minimalDataDirGB` free. */
+export function isShortOfSpace({ load }: Pick<ScoredDnode, 'load'>): boolean {
+  return load.disk >= 100;
+}
+
+/** Returns whether a dnode's disks can take another vnode. */
+export function hasDiskSpace(dnode: Pick<ScoredDnode, 'load' | 'disks'>): boolean {
+  return hasWritableDisk(dnode) && !isShortOfSpace(dnode);
 }
 
 /** Converts a resource's utilization to score points. */

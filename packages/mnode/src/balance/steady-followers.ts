@@ -1,4 +1,4 @@
-import type { ClusterView } from '../cluster/view.ts';
+import { canStore, type ClusterView } from '../cluster/view.ts';
 
 /** How long a follower must be in sync before it may be made leader. */
 const STEADY_MS = 10_000;
@@ -36,10 +36,11 @@ function keyOf({ vgId, dnodeId }: Follower): string {
   return `${vgId}:${dnodeId}`;
 }
 
-/** Lists the undamaged in-sync followers on online dnodes, including those of the mnode vgroup. */
-export function followersOnline({ state, liveness }: ClusterView): Follower[] {
+/** Lists the undamaged in-sync followers on dnodes that can store, including the mnodes. */
+export function followersOnline(view: ClusterView): Follower[] {
+  const { state, liveness } = view;
   return [...state.dnodes.keys()]
-    .filter((dnodeId) => liveness.isOnline(dnodeId))
+    .filter((dnodeId) => canStore(view, dnodeId))
     .flatMap((dnodeId) =>
       Array.from(liveness.of(dnodeId).vnodes.values())
         .filter(({ role, damaged }) => role === 'slave' && damaged === undefined)

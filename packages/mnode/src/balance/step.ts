@@ -23,7 +23,7 @@ export interface MovingVgroup {
   readonly members: VgroupMembers;
   /** The database's replica count. */
   readonly wanted: number;
-  /** Whether a dnode is online and not being dropped. */
+  /** Whether a dnode is online, has a writable disk and is not being dropped. */
   isUsable(dnodeId: number): boolean;
   /** Whether a dnode is offline and being dropped, so that its replica will not return. */
   isGone?(dnodeId: number): boolean;

@@ -113,7 +113,7 @@ export async function balanceManually(
   if (!dnodesWithDiskSpace(context.cluster).some(({ id }) => id === target))
     throw refused(
       ErrorCode.MND_DNODE_NOT_FREE,
-      `dnode ${target} is offline, takes no vnodes, or is out of disk space`,
+      `dnode ${target} is offline, takes no vnodes, or has no working disk with free space`,
     );
   if (move !== undefined)
     throw refused(ErrorCode.MND_ACTION_IN_PROGRESS, `vgroup ${vgId} is moving already`);

@@ -3,8 +3,15 @@ import { ErrorCode, TaosError } from '@tdnode/common';
 import type { FillMark, SdbRecord } from '@tdnode/contracts';
 import { planPlacement, vgroupLimit, type Placement } from '../allocate/placement.ts';
 import { chooseReplicas, type PlaceableDnode } from '../allocate/replicas.ts';
-import { hasDiskSpace } from '../balance/score.ts';
-import { unavailabilityOf, coresOnline, usableDnodes, vnodeCount } from '../cluster/view.ts';
+import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
+import { faultOf } from '../cluster/health.ts';
+import {
+  unavailabilityOf,
+  balanceDnodes,
+  coresOnline,
+  usableDnodes,
+  vnodeCount,
+} from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import { firstChanges } from '../sdb/change-queue.ts';
 import { isHidden, shownVgroups, type DbState, type VgroupState } from '../sdb/db-state.ts';
@@ -97,8 +104,19 @@ function planWithReplicas(
   }
   const places = placesOn(usable);
   if (places !== undefined) return { plan, places };
-  throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
-    detail: `${db.name} has replica ${replica}, but only ${usable.length} online dnodes accept vnodes`,
+  throw tooFewDnodes(context, db, usable.length);
+}
+
+/** The error for a vgroup that cannot be placed. It blames disk space if that alone is lacking. */
+function tooFewDnodes({ cluster }: Context, db: DbState, usable: number): TaosError {
+  const { replica } = db.options;
+  const unwritable = balanceDnodes(cluster).filter((one) => one.isOnline && !hasWritableDisk(one));
+  const full = unwritable.filter(({ disks = [] }) => disks.some(({ state }) => state === 'full'));
+  const code =
+    usable + full.length >= replica ? ErrorCode.VND_NO_DISKSPACE : ErrorCode.MND_NO_ENOUGH_DNODES;
+  const causes = unwritable.map(({ id }) => `; dnode ${id}: ${faultOf(cluster, id)}`).join('');
+  return new TaosError(code, undefined, {
+    detail: `${db.name} has replica ${replica}, but only ${usable} online dnodes accept vnodes${causes}`,
   });
 }
 

@@ -17,7 +17,7 @@ import {
 } from '@tdnode/contracts';
 import { BalanceRunner } from '../balance/runner.ts';
 import { mnodeReplicaId, transferDefinitions } from '../sdb/state.ts';
-import { dnodeList, mnodeList, repairCommands } from './status-response.ts';
+import { dnodeList, leaderVersions, mnodeList, repairCommands } from './status-response.ts';
 import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
 import { AdmissionController } from './admission.ts';
 import { AssignedWork } from './assigned-work.ts';
@@ -164,6 +164,7 @@ export class Cluster implements ClusterView {
       ...(streams && { streams }),
       ...(transfers && { transfers }),
       backup: this.#context.config.backup.parameters,
+      leaderVersions: leaderVersions(this, report.vnodes),
       featureLevel,
     };
   }
@@ -191,6 +192,8 @@ export class Cluster implements ClusterView {
    * tick joins that tick.
    */
   tick(): Promise<void> {
+    // The running tick may be waiting for the very dnode that has stopped reporting.
+    this.#applyTimeouts();
     this.#runningTick ??= this.#runTick().finally(() => (this.#runningTick = undefined));
     return this.#runningTick;
   }
@@ -236,15 +239,18 @@ export class Cluster implements ClusterView {
     await this.#runner.close();
   }
 
+  #applyTimeouts(): void {
+    for (const id of this.liveness.tick(this.state, this.self, this.#context.clock.monotonic())) {
+      const endPoint = this.state.dnodes.get(id)?.endPoint ?? '';
+      this.#logOnce(endPoint, `dnode ${id} (${endPoint}) is offline: status msg timeout`);
+      this.#runner.wake();
+    }
+  }
+
   async #runTick(): Promise<void> {
-    const { sdb, clock, logger } = this.#context;
+    const { clock, logger } = this.#context;
     try {
       const now = clock.monotonic();
-      for (const id of this.liveness.tick(sdb.state, this.self, now)) {
-        const endPoint = sdb.state.dnodes.get(id)?.endPoint ?? '';
-        this.#logOnce(endPoint, `dnode ${id} (${endPoint}) is offline: status msg timeout`);
-        this.#runner.wake();
-      }
       this.admission.tick();
       this.#watchConnections(now);
       this.#probeSilent(now);

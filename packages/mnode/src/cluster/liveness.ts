@@ -1,6 +1,7 @@
 import {
   levelOfVersion,
   type ClusterParameters,
+  type DiskReport,
   type DnodeState,
   type HostLoad,
   type StatusReport,
@@ -27,6 +28,8 @@ export interface DnodeStatus {
   readonly reason: OfflineReason | '';
   readonly cores: number;
   readonly load: HostLoad;
+  /** Empty before the first report, and below `Level.diskHealth`. */
+  readonly disks: readonly DiskReport[];
   /** By vgId. */
   readonly vnodes: ReadonlyMap<number, VnodeReport>;
   /** The highest feature level that the dnode accepts; 0 before its first report. */
@@ -118,6 +121,7 @@ export class Liveness {
       reason: '',
       cores,
       load: idle,
+      disks: [],
       vnodes: noVnodes,
       featureLevel: 0,
       lastSeenAt: now,
@@ -159,6 +163,7 @@ export class Liveness {
       reason: '',
       cores: report.cores,
       load: report.load,
+      disks: report.disks ?? [],
       vnodes,
       featureLevel: levelOfVersion(report.version),
       lastSeenAt: now,
@@ -307,6 +312,7 @@ export class Liveness {
         reason: 'status not received',
         cores: 0,
         load: idle,
+        disks: [],
         vnodes: noVnodes,
         featureLevel: 0,
         lastSeenAt: now,

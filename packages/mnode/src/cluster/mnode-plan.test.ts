@@ -4,7 +4,7 @@ import { planMnodes, type MnodeCandidate } from './mnode-plan.ts';
 const dnode = (id: number, more: Partial<MnodeCandidate> = {}): MnodeCandidate => ({
   id,
   role: 0,
-  isOnline: true,
+  canStore: true,
   isDropping: false,
   hasMnode: false,
   ...more,
@@ -21,7 +21,7 @@ test.each<[string, MnodeCandidate[], ReturnType<typeof planMnodes>]>([
     [mnode(1), dnode(2, { role: 1 })],
     { kind: 'add', dnodeId: 2 },
   ],
-  ['an offline dnode gets no mnode', [mnode(1), dnode(2, { isOnline: false })], undefined],
+  ['an offline dnode gets no mnode', [mnode(1), dnode(2, { canStore: false })], undefined],
   ['three mnodes are enough', [mnode(1), mnode(2), mnode(3), dnode(4)], undefined],
   [
     'a replacement is added before a dropping mnode is removed',
@@ -40,7 +40,7 @@ test.each<[string, MnodeCandidate[], ReturnType<typeof planMnodes>]>([
   ],
   [
     'an offline mnode remains an mnode',
-    [mnode(1), mnode(2, { isOnline: false }), mnode(3), dnode(4)],
+    [mnode(1), mnode(2, { canStore: false }), mnode(3), dnode(4)],
     undefined,
   ],
   ['too many mnodes', [mnode(1), mnode(2), mnode(3), mnode(4)], { kind: 'remove', dnodeId: 4 }],

@@ -7,7 +7,8 @@ import type { DnodeRole } from '@tdnode/contracts';
 export interface MnodeCandidate {
   readonly id: number;
   readonly role: DnodeRole;
-  readonly isOnline: boolean;
+  /** Whether it is online and has a writable disk. */
+  readonly canStore: boolean;
   readonly isDropping: boolean;
   readonly hasMnode: boolean;
 }
@@ -29,7 +30,7 @@ export function planMnodes(
   const mnodes = dnodes.filter(({ hasMnode }) => hasMnode);
   const staying = mnodes.filter((dnode) => fits(dnode) || dnode.id === leader);
   if (staying.length < numOfMnodes) {
-    const next = dnodes.find((dnode) => fits(dnode) && dnode.isOnline && !dnode.hasMnode);
+    const next = dnodes.find((dnode) => fits(dnode) && dnode.canStore && !dnode.hasMnode);
     if (next !== undefined) return { kind: 'add', dnodeId: next.id };
   }
   const leaving =

@@ -8,6 +8,7 @@
 import {
   optionsHash,
   type DnodeAddress,
+  type LeaderVersion,
   type StatusReport,
   type VnodeCommand,
   type VnodeConfig,
@@ -20,6 +21,7 @@ import {
   holdersOf,
   leaderOf,
   memberOn,
+  newestVersionOf,
   type ClusterView,
   type VgroupPlace,
 } from './view.ts';
@@ -37,6 +39,15 @@ export function dnodeList({ state }: ClusterView): readonly DnodeAddress[] {
 export function mnodeList({ state, self }: ClusterView): DnodeAddress[] {
   const ids = [...state.mnodes.keys()].sort((a, b) => Number(b === self) - Number(a === self));
   return ids.map((dnodeId) => ({ dnodeId, endPoint: state.dnodes.get(dnodeId)?.endPoint ?? '' }));
+}
+
+/** Returns the newest version of each vgroup whose replica in `vnodes` is behind it. */
+export function leaderVersions(view: ClusterView, vnodes: readonly VnodeReport[]): LeaderVersion[] {
+  return vnodes.flatMap(({ vgId, version }) => {
+    const place = findVgroup(view.state, vgId);
+    const newest = place === undefined ? 0 : newestVersionOf(view, place.vgroup);
+    return newest > version ? [{ vgId, version: newest }] : [];
+  });
 }
 
 /**
@@ -109,6 +120,7 @@ function isNew(view: ClusterView, { vgroup }: VgroupPlace, dnodeId: number): boo
     if (id === dnodeId) return true;
     const { isOnline, vnodes } = view.liveness.of(id);
     const copy = vnodes.get(vgroup.vgId);
+    if (copy?.isSilent === true) return false;
     return isOnline && (copy === undefined || (copy.version === 0 && copy.damage === undefined));
   });
 }

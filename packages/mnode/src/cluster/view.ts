@@ -2,7 +2,7 @@
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
 import type { ReplicaRole, VgroupMembers } from '@tdnode/contracts';
 import type { BalanceDnode, BalanceVgroup } from '../balance/plan.ts';
-import { hasDiskSpace } from '../balance/score.ts';
+import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
 import { lostVgroup } from '../sdb/refusals.ts';
 import { MNODE_VGID } from '../sdb/replication.ts';
@@ -97,8 +97,22 @@ export function roleOf(view: ClusterView, vgroup: VgroupState, dnodeId: number):
   return isDeposed ? 'unsynced' : role;
 }
 
-/** Returns the role of another dnode's mnode, as seen from the leader. */
-export function mnodeRoleOf({ liveness }: ClusterView, dnodeId: number): ReplicaRole {
+/** Returns the last version that the leader has reported or, without a leader, that any replica has. */
+export function newestVersionOf(view: ClusterView, vgroup: VgroupState): number {
+  const leader = leaderOf(view, vgroup);
+  const dnodeIds = leader === undefined ? vgroup.replicas : [leader.dnodeId];
+  const versions = dnodeIds.map((id) => view.liveness.of(id).vnodes.get(vgroup.vgId)?.version ?? 0);
+  return Math.max(0, ...versions);
+}
+
+/** Returns whether a dnode is online and has a disk that takes writes. */
+export function canStore({ liveness }: ClusterView, dnodeId: number): boolean {
+  return liveness.isOnline(dnodeId) && hasWritableDisk(liveness.of(dnodeId));
+}
+
+/** Returns the role of a dnode's mnode, as seen from the leader. */
+export function mnodeRoleOf({ liveness, self }: ClusterView, dnodeId: number): ReplicaRole {
+  if (dnodeId === self) return 'master';
   const { isOnline, vnodes } = liveness.of(dnodeId);
   if (!isOnline) return 'offline';
   const role = vnodes.get(MNODE_VGID)?.role ?? 'unsynced';
@@ -172,11 +186,12 @@ export function replicasLeaderFirst(view: ClusterView, vgroup: VgroupState): rea
 /** Returns all dnodes as input for the balancing plan. */
 export function balanceDnodes({ state, liveness }: ClusterView): BalanceDnode[] {
   return [...state.dnodes.values()].map(({ id, role, isDropping }) => {
-    const { cores, load, isOnline } = liveness.of(id);
+    const { cores, load, disks, isOnline } = liveness.of(id);
     return {
       id,
       cores,
       load,
+      disks,
       isOnline,
       isDropping,
       takesVnodes: role !== MNODE_ONLY,
@@ -186,12 +201,12 @@ export function balanceDnodes({ state, liveness }: ClusterView): BalanceDnode[] 
 }
 
 /**
- * Returns the dnodes that currently accept vnodes. Those with a full disk are included, as a last
- * resort.
+ * Returns the dnodes that currently accept vnodes. Those with less than `minimalDataDirGB` free are
+ * included, as a last resort.
  */
 export function usableDnodes(view: ClusterView): BalanceDnode[] {
   return balanceDnodes(view).filter(
-    ({ isOnline, isDropping, takesVnodes }) => isOnline && !isDropping && takesVnodes,
+    (dnode) => dnode.isOnline && !dnode.isDropping && dnode.takesVnodes && hasWritableDisk(dnode),
   );
 }
 

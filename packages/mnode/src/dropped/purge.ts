@@ -2,7 +2,7 @@
 import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import { Level, type AdminResult, type Dropped, type Session } from '@tdnode/contracts';
 import type { Purge } from '@tdnode/sql';
-import { hasDiskSpace } from '../balance/score.ts';
+import { isShortOfSpace } from '../balance/score.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { marksRecord } from '../delivery/marks.ts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
@@ -44,7 +44,7 @@ export async function purgeDue(context: Context, cutoff: number): Promise<void> 
   const { dnodes, vgroups } = stateOf(context);
   const { liveness } = context.cluster;
   const full = [...dnodes.keys()].filter(
-    (id) => liveness.isOnline(id) && !hasDiskSpace(liveness.of(id)),
+    (id) => liveness.isOnline(id) && isShortOfSpace(liveness.of(id)),
   );
   if (full.length === 0) return;
   const onFull = new Set(

@@ -1,21 +1,23 @@
 /**
- * `show cluster dnodes` and `show cluster vnodes`, which add what TDengine 2.1.2's lists omit:
- * load, sizes, replication lag and moves.
+ * `show cluster dnodes`, `disks` and `vnodes`, which add what TDengine 2.1.2's lists omit:
+ * load, disk health, sizes, replication lag and moves.
  */
 import { isHidden } from '../sdb/db-state.ts';
 import { dnodeOf, mayAccess } from '@tdnode/common';
 import type { AdminResult, Session, VnodeReport } from '@tdnode/contracts';
+import { missingReplicas, statusOf } from '../cluster/health.ts';
 import {
   MNODE_VGID,
   allVgroups,
   holdersOf,
   leaderOf,
   mnodeRoleOf,
+  newestVersionOf,
   type VgroupPlace,
 } from '../cluster/view.ts';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import { shownRoleOf } from '../feed/log-filler.ts';
-import { reasonOf, roleNames, statusOf } from './cluster.ts';
+import { reasonOf, roleNames } from './cluster.ts';
 import { bigint, float, int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 
 const DAMAGE_CHARACTERS = 128;
@@ -41,14 +43,13 @@ export function showClusterDnodes(context: Context): AdminResult {
   const rows = Array.from(dnodes.values(), (dnode): Cell[] => {
     const { id, endPoint, role, created } = dnode;
     const { cores, load, vnodes } = context.cluster.liveness.of(id);
-    const mnodeRole = id === context.dnode.id ? 'master' : mnodeRoleOf(context.cluster, id);
     return [
       id,
       endPoint,
       statusOf(context, dnode),
       reasonOf(context, dnode),
       roleNames[role],
-      mnodes.has(id) ? mnodeRole : '',
+      mnodes.has(id) ? mnodeRoleOf(context.cluster, id) : '',
       cores,
       load.cpu,
       load.memory,
@@ -58,6 +59,35 @@ export function showClusterDnodes(context: Context): AdminResult {
     ];
   });
   return rowsResult(dnodeColumns, rows);
+}
+
+const diskColumns = [
+  smallint('dnode'),
+  text('folder', 4096),
+  text('state', 7),
+  bigint('total_bytes'),
+  bigint('free_bytes'),
+  bigint('errors'),
+  float('sync_ms'),
+  text('reason', 256),
+];
+
+/** One row per `dataDir`. An offline dnode's disks have the state `unknown`, and their last figures. */
+export function showClusterDisks(context: Context): AdminResult {
+  const rows = [...stateOf(context).dnodes.keys()].flatMap((id) => {
+    const { isOnline, disks } = context.cluster.liveness.of(id);
+    return disks.map((disk): Cell[] => [
+      id,
+      disk.folder,
+      isOnline ? disk.state : 'unknown',
+      disk.totalBytes,
+      disk.freeBytes,
+      disk.errors,
+      disk.probeMs,
+      disk.reason,
+    ]);
+  });
+  return rowsResult(diskColumns, rows);
 }
 
 const vnodeColumns = [
@@ -72,11 +102,12 @@ const vnodeColumns = [
   bigint('lag'),
   text('move', 4),
   text('damage', DAMAGE_CHARACTERS),
+  smallint('missing_replicas'),
 ];
 
 /**
  * One row per replica. `lag` is the number of versions behind the leader. `move` is `in` for a
- * move's target and `out` for its source.
+ * move's target and `out` for its source. `missing_replicas` is that of the vgroup.
  */
 export function showClusterVnodes(context: Context, session: Session): AdminResult {
   const user = requireUser(context, session.user);
@@ -94,7 +125,6 @@ function vnodeRow(context: Context, { db, vgroup }: VgroupPlace, dnodeId: number
   const { vgId, tables, move } = vgroup;
   const report = cluster.liveness.of(dnodeId).vnodes.get(vgId);
   const leader = leaderOf(cluster, vgroup);
-  const newest = leader && cluster.liveness.of(leader.dnodeId).vnodes.get(vgId)?.version;
   const version = report?.version ?? 0;
   const isMember = leader?.members.voters.some((id) => dnodeOf(id) === dnodeId) === true;
   const isComing = move?.target === dnodeId && !isMember;
@@ -107,9 +137,10 @@ function vnodeRow(context: Context, { db, vgroup }: VgroupPlace, dnodeId: number
     report?.rows ?? 0,
     report?.storage ?? 0,
     version,
-    Math.max(0, (newest ?? version) - version),
+    Math.max(0, newestVersionOf(cluster, vgroup) - version),
     isComing ? 'in' : move?.source === dnodeId ? 'out' : '',
     damageText(report).slice(0, DAMAGE_CHARACTERS),
+    missingReplicas(context, { db, vgroup }),
   ];
 }
 

@@ -3,6 +3,7 @@ import { isHidden } from '../sdb/db-state.ts';
 import type { AdminResult, DnodeState, Session } from '@tdnode/contracts';
 import { scoreOf } from '../balance/score.ts';
 import { noSuchDnode } from '../catalog/dnodes.ts';
+import { clusterHealth, faultOf, statusOf } from '../cluster/health.ts';
 import { leftOn, obstacleTo, shortReason } from '../cluster/obstacles.ts';
 import { balanceDnodes, dataOn, mnodeRoleOf, type VgroupPlace } from '../cluster/view.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
@@ -57,12 +58,14 @@ export function showCluster(context: Context): AdminResult {
   return rowsResult([text('id', 40), time('create_time')], [[clusterId, clusterCreated]]);
 }
 
-/** Returns 1 if all dnodes and the arbitrator, if any, are ready, and 2 otherwise. */
+/** Returns 1 if all dnodes and the arbitrator, if any, are ready and no replica is missing, and 2 otherwise. */
 export function showClusterAlive(context: Context): AdminResult {
-  const dnodes = [...stateOf(context).dnodes.values()];
+  const { dnodes, vgroups, missingMnodes } = clusterHealth(context);
   const lacksArbitrator =
     context.config.cluster.arbitrator !== '' && context.arbitratorSince() === undefined;
-  const isWhole = !lacksArbitrator && dnodes.every((one) => statusOf(context, one) === 'ready');
+  const lacksReplicas = missingMnodes > 0 || vgroups.some((one) => one.missingReplicas > 0);
+  const isWhole =
+    !lacksArbitrator && !lacksReplicas && dnodes.every(({ status }) => status === 'ready');
   return rowsResult([int('status')], [[isWhole ? 1 : 2]]);
 }
 
@@ -71,7 +74,8 @@ export function reasonOf(context: Context, dnode: DnodeState): string {
   if (dnode.isDropping) return dropReason(context, dnode);
   const pending = context.cluster.pendingDrop(dnode.id);
   if (pending !== undefined) return shortReason(pending);
-  return context.cluster.liveness.of(dnode.id).reason || portReason(context, dnode);
+  const { reason } = context.cluster.liveness.of(dnode.id);
+  return reason || faultOf(context.cluster, dnode.id) || portReason(context, dnode);
 }
 
 /**
@@ -103,12 +107,6 @@ function arbitratorRow({ arbitratorSince }: Context, endPoint: string): Cell[] {
   return [0, endPoint, 0, 0, status, 'arb', since ?? NEVER_CONNECTED, '-'];
 }
 
-/** Returns a dnode's status as `show dnodes` and `show scores` print it. */
-export function statusOf(context: Context, { id, isDropping }: DnodeState): string {
-  if (isDropping || context.cluster.pendingDrop(id) !== undefined) return 'dropping';
-  return context.cluster.liveness.isOnline(id) ? 'ready' : 'offline';
-}
-
 const mnodeColumns = [
   smallint('id'),
   text('end_point', 134),
@@ -121,7 +119,7 @@ export function showMnodes(context: Context): AdminResult {
   const rows = Array.from(mnodes.values(), ({ dnodeId, created }) => [
     dnodeId,
     dnodes.get(dnodeId)?.endPoint ?? '',
-    dnodeId === context.dnode.id ? 'master' : mnodeRoleOf(context.cluster, dnodeId),
+    mnodeRoleOf(context.cluster, dnodeId),
     created,
   ]);
   return rowsResult(mnodeColumns, rows);

@@ -9,7 +9,7 @@ import type { Leadership } from '../leadership.ts';
 import { showStatements } from '../stored/show-statements.ts';
 import { showTransfers } from '../transfers/show-transfers.ts';
 import { showViews } from '../views/show-views.ts';
-import { showClusterDnodes, showClusterVnodes } from './cluster-overview.ts';
+import { showClusterDisks, showClusterDnodes, showClusterVnodes } from './cluster-overview.ts';
 import { showDatabases } from './databases.ts';
 import { showDropped } from './dropped.ts';
 import { showPrivileges } from './privileges.ts';
@@ -51,6 +51,7 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   views: showViews,
   cluster: cluster.showCluster,
   'cluster alive': cluster.showClusterAlive,
+  'cluster disks': showClusterDisks,
   'cluster dnodes': showClusterDnodes,
   'cluster streams': forUser(showClusterStreams),
   'cluster vnodes': forUser(showClusterVnodes),

@@ -1,8 +1,9 @@
 /** `show stables`, `show comments` and `show vgroups`. */
 import { TABLE_COMMENT_MAX, exactText } from '@tdnode/common';
-import type { AdminResult, ReplicaRole, Session } from '@tdnode/contracts';
+import type { AdminResult, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
 import { tableMeta } from '../catalog/tables.ts';
+import { replicasInSync } from '../cluster/health.ts';
 import { noSuchTable, requireShownDb, type Context } from '../context.ts';
 import { shownRoleOf } from '../feed/log-filler.ts';
 import { shownVgroups, type DbState } from '../sdb/db-state.ts';
@@ -42,9 +43,6 @@ export function showComments(context: Context, statement: Show, session: Session
   return rowsResult([text('table_name', 193), text('comment', TABLE_COMMENT_MAX)], rows);
 }
 
-/** Roles of replicas that have all that their leader has committed. */
-const IN_SYNC: ReadonlySet<ReplicaRole> = new Set(['master', 'slave']);
-
 /**
  * One row per vgroup. As in TDengine 2.1.2, `onlines` counts in-sync replicas, so a rolling restart
  * can proceed once all are counted.
@@ -61,7 +59,7 @@ export function showVgroups(context: Context, statement: Show, session: Session)
     const { vgId, tables, replicas } = vgroup;
     if (only !== undefined && vgId !== only) continue;
     const roles = replicas.map((id) => shownRoleOf(context, { db, vgroup }, id));
-    const onlines = roles.filter((role) => IN_SYNC.has(role)).length;
+    const onlines = replicasInSync(context, { db, vgroup });
     const row: Cell[] = [vgId, tables, 'ready', onlines];
     for (let i = 0; i < width; i++) row.push(replicas[i] ?? 0, roles[i] ?? 'offline');
     rows.push(row);

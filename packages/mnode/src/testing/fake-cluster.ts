@@ -19,6 +19,7 @@ import {
   optionsHash,
   type ClusterParameters,
   type DnodeCommands,
+  type DiskReport,
   type HostLoad,
   type MemberChange,
   type StatusResponse,
@@ -64,6 +65,7 @@ export class FakeDnode {
   role: 0 | 1 | 2 = 0;
   version = '2.1.2.0';
   load: HostLoad = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
+  disks: readonly DiskReport[] = [];
   parameters: ClusterParameters = defaultParameters;
   lastResponse: StatusResponse | undefined;
   readonly endPoint: string;
@@ -197,9 +199,9 @@ export class FakeCluster {
 
   /** Builds a dnode's current status report. */
   reportOf(dnode: FakeDnode): StatusReport {
-    const { dnodeId, endPoint, clusterId, version, cores, role, load, parameters } = dnode;
+    const { dnodeId, endPoint, clusterId, version, cores, role, load, disks, parameters } = dnode;
     const vnodes = [...dnode.replicas.keys()].map((vgId) => this.#report(dnode, vgId));
-    return { dnodeId, endPoint, clusterId, version, cores, role, load, parameters, vnodes };
+    return { dnodeId, endPoint, clusterId, version, cores, role, load, disks, parameters, vnodes };
   }
 
   /** Applies a status response to a dnode. */

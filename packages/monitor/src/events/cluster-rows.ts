@@ -1,6 +1,6 @@
 /** Converts the mnode's listings to collections of the event stream. */
 import { collectRows } from '@tdnode/client';
-import type { AdminResult } from '@tdnode/contracts';
+import type { AdminResult, DiskReport } from '@tdnode/contracts';
 import { entriesOf, type Entries } from './console-view.ts';
 
 /** A row's cells, by column name. */
@@ -68,6 +68,39 @@ export function vnodeEntries(rows: readonly Row[], dbs: Entries): Entries {
       },
     ]),
   );
+}
+
+/** Converts the rows of `show cluster disks` to entries. */
+export function diskEntries(rows: readonly Row[]): Entries {
+  return entriesOf(
+    rows.map((row) =>
+      diskEntry(Number(row['dnode']), {
+        folder: String(row['folder']),
+        state: String(row['state']),
+        reason: String(row['reason']),
+        totalBytes: Number(row['total_bytes']),
+        freeBytes: Number(row['free_bytes']),
+        errors: Number(row['errors']),
+        probeMs: Number(row['sync_ms']),
+      }),
+    ),
+  );
+}
+
+/** Returns a disk's key, `folder@dnode`, and its entry. */
+export function diskEntry(
+  dnode: number,
+  disk: Omit<DiskReport, 'state'> & { readonly state: string },
+): [key: string, value: object] {
+  const { folder, state, reason, totalBytes, errors } = disk;
+  const rounded = { freeBytes: coarse(disk.freeBytes), syncMs: Math.round(disk.probeMs) };
+  return [`${folder}@${dnode}`, { dnode, folder, state, reason, totalBytes, errors, ...rounded }];
+}
+
+/** Rounds to MiB, so that an idle dnode produces few changes. */
+export function coarse(bytes: number): number {
+  const MIB = 1024 ** 2;
+  return Math.round(bytes / MIB) * MIB;
 }
 
 /** Converts `show databases` to entries keyed by name, with the columns that this user sees. */

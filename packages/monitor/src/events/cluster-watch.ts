@@ -1,15 +1,16 @@
-import { setTimeout as pause } from 'node:timers/promises';
-import { ErrorCode, TaosError, releaseName, errorMessageOf, type Clock } from '@tdnode/common';
-import type { MnodeService, Session, UserMeta } from '@tdnode/contracts';
+import { releaseName, sleep, waitAtMost } from '@tdnode/common';
+import type { UserMeta } from '@tdnode/contracts';
+import type { DnodeHealth } from '@tdnode/dnode';
 import type { MemoryReport } from '../memory-report.ts';
 import type { StatementMeter } from '../statement-meter.ts';
+import type { StatusLogins } from '../status-logins.ts';
 import {
-  databaseEntries,
-  dnodeEntries,
-  namedRows,
-  vnodeEntries,
-  type Row,
-} from './cluster-rows.ts';
+  ClusterPoll,
+  type ClusterPollOptions,
+  type Listing,
+  type PollOutcome,
+} from './cluster-poll.ts';
+import { coarse, diskEntry } from './cluster-rows.ts';
 import {
   changeMessage,
   entriesOf,
@@ -19,12 +20,11 @@ import {
 } from './console-view.ts';
 
 /** Dependencies of `ClusterWatch`. */
-export interface ClusterWatchOptions {
-  readonly mnode: MnodeService;
-  readonly clock: Clock;
+export interface ClusterWatchOptions extends ClusterPollOptions {
+  readonly logins: Pick<StatusLogins, 'user'>;
   readonly meter: StatementMeter;
   readonly version: string;
-  readonly timezone: string;
+  readonly health: () => DnodeHealth;
   /** 0 before this dnode has joined a cluster. */
   readonly dnodeId: () => number;
   readonly memory: () => MemoryReport;
@@ -45,22 +45,24 @@ const BACKLOG_MS = 5000;
 /** The limit of concurrent consoles, each of which holds a connection. */
 const MAX_WATCHERS = 200;
 
-/** The result of one poll, which is the same for all users. */
-interface PollResult {
-  readonly dnodes: Entries;
-  readonly vnodes: readonly Row[];
-  readonly statements: Entries;
-  readonly memory: Entries;
-  /** The mnode's error; empty if it responded. */
-  readonly trouble: string;
-}
+/** How long a poll may take before the last listing counts as old, while status reports succeed and otherwise. */
+const ONLINE_WAIT_MS = 5000;
+const OFFLINE_WAIT_MS = 1000;
 
 const nothing: Entries = new Map();
+const NO_LISTING: Omit<Listing, 'user'> = {
+  at: 0,
+  isActive: false,
+  dnodes: nothing,
+  disks: nothing,
+  databases: nothing,
+  vnodes: nothing,
+};
 
 /**
  * Streams cluster changes to consoles. One poll of the mnode leader serves all consoles of this
  * dnode, and each gets the difference from what it was last sent. Without consoles, nothing is
- * polled.
+ * polled. Without a leader, the stream goes on with what this dnode knows by itself.
  *
  * Invariants: a console gets at most two changes a second, and a slow reader gets fewer, larger
  * ones. A user sees only the databases that `show databases` lists for that user. The stream ends
@@ -69,21 +71,14 @@ const nothing: Entries = new Map();
 export class ClusterWatch {
   readonly #options: ClusterWatchOptions;
   readonly #closing = new AbortController();
+  readonly #leader: ClusterPoll;
   #watchers = 0;
-  #latest: PollResult = {
-    dnodes: nothing,
-    vnodes: [],
-    statements: nothing,
-    memory: nothing,
-    trouble: '',
-  };
-  #polling: Promise<void> | undefined;
-  #polledAt = -Infinity;
   #backlog = 0;
   #backlogPolledAt = -Infinity;
 
   constructor(options: ClusterWatchOptions) {
     this.#options = options;
+    this.#leader = new ClusterPoll(options);
   }
 
   /** Whether the limit of consoles has been reached. */
@@ -96,18 +91,15 @@ export class ClusterWatch {
    * dropped or the password changes.
    */
   async *follow(user: string, signal: AbortSignal): AsyncGenerator<string> {
-    const { clock, mnode } = this.#options;
+    const { clock, logins } = this.#options;
     const ended = AbortSignal.any([signal, this.#closing.signal]);
-    const login = await mnode.user(user);
+    const login = await logins.user(user);
     this.#watchers++;
     try {
       let sent: ConsoleView | undefined;
       let sentAt = -Infinity;
-      for (let number = 1; !ended.aborted;) {
-        await this.#refresh();
-        const current = await this.#currentUser(login);
-        if (current?.passwordId !== login.passwordId) return;
-        const view = await this.#viewFor(current, sent);
+      let number = 1;
+      for await (const view of this.#views(login, ended)) {
         const now = clock.now();
         const message =
           sent === undefined
@@ -119,11 +111,6 @@ export class ClusterWatch {
           sentAt = clock.monotonic();
         }
         sent = view;
-        await pause(this.#isActive() ? ACTIVE_POLL_MS : IDLE_POLL_MS, undefined, {
-          signal: ended,
-        }).catch(
-          () => undefined, // aborted
-        );
       }
     } finally {
       this.#watchers--;
@@ -135,27 +122,33 @@ export class ClusterWatch {
     this.#closing.abort();
   }
 
-  /** Polls the mnode unless that was done recently; concurrent callers share one poll. */
-  #refresh(): Promise<void> {
-    const now = this.#options.clock.monotonic();
-    if (this.#polling === undefined && now - this.#polledAt >= ACTIVE_POLL_MS - 50) {
-      this.#polledAt = now;
-      this.#polling = this.#poll().finally(() => (this.#polling = undefined));
-    }
-    return this.#polling ?? Promise.resolve();
-  }
-
-  async #poll(): Promise<void> {
-    const { mnode } = this.#options;
-    const session = this.#session('root');
-    const own = { statements: this.#statements(), memory: this.#memory() };
-    try {
-      const dnodes = await dnodeEntries(await mnode.execute('show cluster dnodes', session));
-      const vnodes = await namedRows(await mnode.execute('show cluster vnodes', session));
-      this.#latest = { dnodes, vnodes, ...own, trouble: '' };
+  /** Yields a console's view after each poll, and while a poll is overdue. */
+  async *#views(login: UserMeta, ended: AbortSignal): AsyncGenerator<ConsoleView> {
+    let listing: Listing = { ...NO_LISTING, user: login };
+    let trouble = '';
+    let polling: Promise<PollOutcome> | undefined;
+    while (!ended.aborted) {
+      polling ??= this.#leader.poll(login);
+      const waitMs = this.#options.health().isOnline ? ONLINE_WAIT_MS : OFFLINE_WAIT_MS;
+      const outcome = await waitAtMost(waitMs, polling);
+      if (outcome !== undefined) polling = undefined;
+      switch (outcome?.kind) {
+        case 'loggedOut':
+          return;
+        case 'listed':
+          listing = outcome.listing;
+          trouble = '';
+          break;
+        case 'failed':
+          trouble = outcome.reason;
+          break;
+        case undefined:
+          trouble ||= 'no mnode master responds';
+          break;
+      }
       await this.#pollBacklog();
-    } catch (error) {
-      this.#latest = { ...this.#latest, ...own, trouble: errorMessageOf(error) };
+      yield this.#viewOf(listing, trouble);
+      await sleep(listing.isActive ? ACTIVE_POLL_MS : IDLE_POLL_MS, ended);
     }
   }
 
@@ -166,37 +159,28 @@ export class ClusterWatch {
     this.#backlog = await this.#options.compactionBacklog();
   }
 
-  /**
-   * Returns the user's current metadata, or undefined if the user was dropped. If the mnode does
-   * not respond, returns `login`.
-   */
-  async #currentUser(login: UserMeta): Promise<UserMeta | undefined> {
-    try {
-      return await this.#options.mnode.user(login.name);
-    } catch (error) {
-      const isGone = error instanceof TaosError && error.code === ErrorCode.MND_INVALID_USER;
-      return isGone ? undefined : login;
-    }
-  }
-
-  async #viewFor(user: UserMeta, before: ConsoleView | undefined): Promise<ConsoleView> {
-    const { mnode, version, dnodeId } = this.#options;
-    const { dnodes, vnodes, statements, memory, trouble } = this.#latest;
-    const databases = await mnode
-      .execute('show databases', this.#session(user.name))
-      .then(databaseEntries)
-      .catch(() => before?.['databases'] ?? nothing); // `trouble` reports the failure
-    const { name } = user;
-    const privilege = highestRight(user);
+  #viewOf({ user, at, dnodes, disks, databases, vnodes }: Listing, trouble: string): ConsoleView {
+    const id = this.#options.dnodeId();
+    const health = this.#options.health();
+    const ownDisks = entriesOf(health.disks.map((disk) => diskEntry(id, disk)));
+    const here = {
+      id,
+      version: this.#options.version,
+      release: releaseName,
+      user: user.name,
+      privilege: highestRight(user),
+      trouble,
+      ...(trouble === '' ? {} : { listedAt: at }),
+    };
     return {
-      here: entriesOf([
-        ['dnode', { id: dnodeId(), version, release: releaseName, user: name, privilege, trouble }],
-      ]),
+      here: entriesOf([['dnode', here]]),
+      peers: entriesOf(health.peers.map(({ dnodeId, ...peer }) => [dnodeId, peer])),
       dnodes,
+      disks: new Map([...disks, ...ownDisks]),
       databases,
-      vnodes: vnodeEntries(vnodes, databases),
-      statements,
-      memory,
+      vnodes,
+      statements: this.#statements(),
+      memory: this.#memory(),
       compaction: entriesOf([['backlog', { bytes: this.#backlog }]]),
     };
   }
@@ -206,7 +190,6 @@ export class ClusterWatch {
     return entriesOf(counts.map(({ kind, ...rest }) => [kind, rest]));
   }
 
-  /** Rounded to MiB, so that an idle dnode produces few changes. */
   #memory(): Entries {
     const { limitBytes, parts } = this.#options.memory();
     const total = Object.values(parts).reduce((sum, part) => sum + part.usedBytes, 0);
@@ -218,19 +201,6 @@ export class ClusterWatch {
       ]),
     );
   }
-
-  #isActive(): boolean {
-    return this.#latest.vnodes.some(({ move, lag }) => move !== '' || Number(lag) > 0);
-  }
-
-  #session(user: string): Session {
-    return { user, db: undefined, timezone: this.#options.timezone, dialect: 2 };
-  }
-}
-
-function coarse(bytes: number): number {
-  const MIB = 1024 ** 2;
-  return Math.round(bytes / MIB) * MIB;
 }
 
 /**

@@ -14,7 +14,7 @@ export function eventRoute(watch: EventSource): WebRoute {
   return {
     methods: ['GET'],
     paths: ['/events'],
-    auth: 'rest',
+    auth: 'status',
     handle: async (request) => {
       requireConsoleCapacity(watch);
       return {

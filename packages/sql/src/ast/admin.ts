@@ -73,6 +73,7 @@ export type ShowWhat =
   | 'child tables'
   | 'cluster'
   | 'cluster alive'
+  | 'cluster disks'
   | 'cluster dnodes'
   | 'cluster streams'
   | 'cluster vnodes'

@@ -110,6 +110,7 @@ test.each([
   'alter stable t rename tag a `B`',
   'show cluster',
   'show cluster alive',
+  'show cluster disks',
   'show user databases',
   "show views.views like 'a%'",
   'create or replace view d.v (a, `B`) as select x, y from t',

@@ -5,6 +5,7 @@ import type { ThreadStall, LogEntry } from '@tdnode/common';
 import { call, catalogUpdate, service, stream, type Call } from '@tdnode/contracts';
 import type { MetricsPage } from '@tdnode/monitor';
 import type { ProtocolCounts } from '@tdnode/protocols';
+import type { Login } from '@tdnode/rpc';
 import type { StatementEvent, DatabaseChoice } from '@tdnode/taosc';
 
 /** Both ends are the same build, so a value needs no declared layout. */
@@ -38,6 +39,8 @@ export const mainCalls = service('main', {
   healthy: local(nothing, nothing),
   /** Renders `/metrics` for a user, or for a local client without one. */
   metrics: local(cloned<{ readonly user: string | undefined }>(), cloned<MetricsPage>()),
+  /** Rejects unless the login may read `/metrics` and `/events`. */
+  checkStatusLogin: local(cloned<{ readonly login: Login; readonly address: string }>(), nothing),
   /** Streams the console's event lines for a user. */
   follow: stream({ request: cloned<{ readonly user: string }>(), isIdempotent: false }),
 });

@@ -18,7 +18,7 @@ import {
 } from '@tdnode/contracts';
 import { serveMnode, type Dnode } from '@tdnode/dnode';
 import type { MetricsSource, ReadyProbe } from '@tdnode/http';
-import type { Monitor } from '@tdnode/monitor';
+import type { Monitor, StatusLogins } from '@tdnode/monitor';
 import type { ProtocolCounts } from '@tdnode/protocols';
 import { ThreadCalls, type CertificateFiles, type ThreadMessage, type TlsPem } from '@tdnode/rpc';
 import type { DatabaseChoice, CurrentDatabases } from '@tdnode/taosc';
@@ -36,6 +36,7 @@ export interface HttpWorkersOptions {
   readonly certificates: CertificateFiles;
   readonly dnode: Dnode;
   readonly monitor: Monitor;
+  readonly logins: StatusLogins;
   readonly work: WorkRegistry;
   readonly use: CurrentDatabases;
   readonly pool: ResourcePool;
@@ -287,6 +288,8 @@ export class HttpWorkers {
       ready: () => isReady(),
       healthy: () => this.#options.isHealthy(),
       metrics: ({ user }) => metrics()(user),
+      checkStatusLogin: ({ login, address }, { signal }) =>
+        this.#options.logins.check(login, { address, isGone: () => signal.aborted }),
       follow: ({ user }) => linesOf((signal) => follow(user, signal)),
     });
     return serveMnode(channel, {

@@ -125,6 +125,7 @@ const rest = new RestServer({
   isReady: () => main.ready(),
   isHealthy: () => main.healthy(),
   metrics: (user) => main.metrics({ user }),
+  checkStatusLogin: (login, { address }) => main.checkStatusLogin({ login, address }),
   routes: [
     ...protocols.routes,
     ...pipeRoutes(sql),

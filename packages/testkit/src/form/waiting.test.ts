@@ -48,7 +48,7 @@ test.each([
   {
     rule: 'leave memory and latency to scripts/bench/limits.mjs',
     banned: /\bVm(?:RSS|HWM)\b|\bmemoryUsage\b|_seconds_bucket/u,
-    allowed: [],
+    allowed: ['monitoring/prometheus-rules.test'], // its latencies are made up, not measured
   },
 ])('end-to-end tests $rule', ({ banned, allowed }) => {
   const found = files.filter(({ code }) => banned.test(code)).map(({ name }) => name);

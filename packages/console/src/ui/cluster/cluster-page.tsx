@@ -1,18 +1,20 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { risksOf } from '../../model/availability.ts';
-import { coloursOf, dnodeCardsOf, type TileSize } from '../../model/dnode-cards.ts';
+import { coloursOf, dnodeCardsOf, type DnodeCard, type TileSize } from '../../model/dnode-cards.ts';
 import type { ClusterState } from '../../model/cluster-state.ts';
 import { quoteText } from '../../model/quote.ts';
+import { timeText } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { useOpenAction, type Action } from '../action.tsx';
-import type { Live } from '../use-cluster.ts';
+import { staleSince, type Live } from '../use-cluster.ts';
 import { useVariables } from '../use-variables.ts';
 import { Availability } from './availability.tsx';
 import { EventList } from './event-list.tsx';
 import { IngestLine } from './ingest-line.tsx';
+import { OwnView } from './own-view.tsx';
 import { Placement } from './placement.tsx';
 import { DnodeCards } from './dnode-cards.tsx';
 
@@ -31,6 +33,8 @@ function headline(words: Words, state: ClusterState): string {
   if (moving > 0) return words.cluster.moving(moving);
   const offline = Object.values(dnodes).filter(({ status }) => status === 'offline').length;
   if (offline > 0) return words.cluster.offline(offline);
+  const degraded = Object.values(dnodes).filter(({ status }) => status === 'degraded').length;
+  if (degraded > 0) return words.cluster.degraded(degraded);
   if (all.length === 0) return words.cluster.empty;
   return words.cluster.calm(all.length, Object.keys(dnodes).length);
 }
@@ -47,6 +51,8 @@ export function ClusterPage({ live, session }: Props) {
     [state, size],
   );
   if (state === undefined) return <p class="waiting">{words.connection.waiting}</p>;
+  if (staleSince(live) !== undefined)
+    return <StalePage live={live} session={session} cards={cards} />;
   const isRoot = state.here['dnode']?.privilege === 'super';
   return (
     <div class="cluster page">
@@ -73,6 +79,26 @@ export function ClusterPage({ live, session }: Props) {
         <Placement state={state} variables={variables} />
         {errorMessage !== '' && <p class="trouble">{words.cluster.noVariables(errorMessage)}</p>}
       </div>
+    </div>
+  );
+}
+
+/** The page while the cluster's state is unknown. The last known state is greyed out, and has no actions. */
+function StalePage({ live, session, cards }: Props & { readonly cards: readonly DnodeCard[] }) {
+  const words = useWords().outage;
+  return (
+    <div class="cluster page">
+      <div class="headline">
+        <h1 aria-live="polite">{words.headline}</h1>
+      </div>
+      {!live.isLost && <OwnView state={live.state!} />}
+      {cards.length > 0 && (
+        <section class="stale">
+          <h2>{words.lastKnown(timeText(staleSince(live)!, session.zone))}</h2>
+          <DnodeCards cards={cards} live={live} isRoot={false} mayMove={false} />
+        </section>
+      )}
+      <EventList events={live.events} zone={session.zone} />
     </div>
   );
 }

@@ -6,7 +6,8 @@ import { quoteText } from '../../model/quote.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { useOpenAction } from '../action.tsx';
-import type { Live } from '../use-cluster.ts';
+import { staleSince, type Live } from '../use-cluster.ts';
+import { DiskList } from './disk-list.tsx';
 import { useTileAnimation } from './use-tile-animation.ts';
 
 interface Props {
@@ -54,13 +55,14 @@ function CardView({ card, live, mayDrop, targets }: CardProps) {
   const [chosen, setChosen] = useState<string | undefined>();
   const tile = card.tiles.find(({ key }) => key === chosen);
   const { endPoint, status, mnode, mnodeDamage = '', count } = card;
+  const isCurrent = staleSince(live) === undefined;
   return (
     <section class={`house ${status}`} aria-label={endPoint}>
       <header>
         <h2>{endPoint}</h2>
         {mnode !== '' && (
           <span class="badge">
-            {mnode === 'master' ? words.cluster.mnodeLeader : words.cluster.mnodeFollower}
+            {isCurrent ? mnodeText(words, mnode) : words.cluster.mnodeFollower}
           </span>
         )}
       </header>
@@ -91,10 +93,18 @@ function CardView({ card, live, mayDrop, targets }: CardProps) {
           {targets.length > 0 && <MoveButton tile={tile} targets={targets} />}
         </p>
       )}
-      <Loads card={card} />
+      {isCurrent && <Loads card={card} />}
+      {isCurrent && <DiskList state={live.state} dnodeId={card.id} />}
       {mayDrop && status !== 'dropping' && <DropButton card={card} />}
     </section>
   );
+}
+
+function mnodeText({ cluster }: Words, role: Tile['role']): string {
+  if (role === 'master') return cluster.mnodeLeader;
+  return role === 'slave'
+    ? cluster.mnodeFollower
+    : `${cluster.mnodeFollower}, ${cluster.roles[role]}`;
 }
 
 function MoveButton({

@@ -12,8 +12,9 @@ function eventText({ happened }: Words, event: ClusterEvent): string {
     case 'copied':
     case 'master':
       return happened[event.kind](event.vgIds, event.to);
+    case 'degraded':
     case 'offline':
-      return happened.offline(event.dnode, event.reason);
+      return happened[event.kind](event.dnode, event.reason);
     case 'created':
     case 'dropped':
       return happened[event.kind](event.db);

@@ -8,7 +8,7 @@ import { useWords } from '../../words/choose.ts';
 import { useOpenAction } from '../action.tsx';
 import { Availability } from '../cluster/availability.tsx';
 import { List, useRows, type ListColumn } from '../list.tsx';
-import { useLiveListing, type Live } from '../use-cluster.ts';
+import { staleSince, useLiveListing, type Live } from '../use-cluster.ts';
 import { MemoryList } from './memory-list.tsx';
 import { ServerCharts } from './server-charts.tsx';
 
@@ -48,7 +48,9 @@ export function HealthPage({ live, session }: Props) {
   return (
     <div class="health page">
       <h1>{words.pages.health}</h1>
-      {live.state !== undefined && <Availability state={live.state} />}
+      {live.state !== undefined && staleSince(live) === undefined && (
+        <Availability state={live.state} />
+      )}
       <KeyMetrics live={live} rates={rates} />
       <ServerCharts live={live} session={session} />
       {isRoot && <Running session={session} />}
