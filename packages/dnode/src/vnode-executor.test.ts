@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { VnodeExecutor } from './vnode-executor.ts';
 
 test('a hung vnode is neither lost nor in sync, lags, and is asked only once', async () => {
-  const replication = { role: 'slave', replicaId: 3, lastVersion: 7, commit: 7 };
+  const replication = { role: 'slave', replicaId: 3, lastVersion: 9, commit: 7 };
   let engine = Promise.resolve();
   let requests = 0;
   const stats = async (): Promise<object> => {
@@ -19,6 +19,7 @@ test('a hung vnode is neither lost nor in sync, lags, and is asked only once', a
   const disk = { isDown: false };
   const executor = new VnodeExecutor(engines, { logger: silentLogger, clock, disks: [disk] });
   const [sound] = await executor.reports();
+  expect(await executor.stats(), 'appended, but not synced').toMatchObject([{ lagVersions: 2 }]);
 
   let resume = (): void => {};
   engine = new Promise((resolve) => (resume = resolve));
@@ -30,7 +31,7 @@ test('a hung vnode is neither lost nor in sync, lags, and is asked only once', a
   expect(await executor.stats()).toMatchObject([
     { role: 'offline', isResponding: false, isQuarantined: false, lagVersions: 93 },
   ]);
-  expect(requests).toBe(2);
+  expect(requests).toBe(3);
 
   resume();
   await new Promise((resolve) => setImmediate(resolve));

@@ -231,9 +231,9 @@ export class VnodeExecutor {
     this.#leaderVersions = new Map(versions.map(({ vgId, version }) => [vgId, version]));
   }
 
-  /** A replica's own commit index stops at the end of its WAL, so alone it would hide most lag. */
+  /** A replica's own commit index stops at what it has persisted, so it would hide the lag. */
   #lagOf(vgId: number, { replication, version }: VnodeStats): number {
-    const newest = Math.max(replication.commit, this.#leaderVersions.get(vgId) ?? 0);
+    const newest = Math.max(replication.lastVersion, this.#leaderVersions.get(vgId) ?? 0);
     return Math.max(0, newest - version);
   }
 
