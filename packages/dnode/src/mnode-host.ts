@@ -218,7 +218,7 @@ export class MnodeHost {
     if (isAlone || ++this.#ticks % TICKS_PER_MAINTENANCE === 0) void mnode.tick();
     if (mnode.failure === undefined || this.#isInTransition) return !isAlone;
     if (mnode.isSuperseded) this.#retireSuperseded(mnode);
-    else this.#reopen(mnode);
+    else if (mnode.mayReopen) this.#reopen(mnode);
     return true;
   }
 

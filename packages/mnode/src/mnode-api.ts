@@ -99,6 +99,8 @@ export interface Mnode extends MnodeService {
   readonly isLeader: boolean;
   /** Set when this mnode's disk has failed. It must then be closed and reopened. */
   readonly failure: unknown;
+  /** After a `failure`, false until the disk works again. */
+  readonly mayReopen: boolean;
   /**
    * Set along with `failure` when the other mnodes have continued without this replica. This mnode
    * must then not be reopened.

@@ -209,6 +209,10 @@ class LocalMnode implements Mnode {
     return this.#context.sdb.failure;
   }
 
+  get mayReopen(): boolean {
+    return this.#context.sdb.replica.mayReopen;
+  }
+
   get isSuperseded(): boolean {
     return this.#context.sdb.isSuperseded;
   }

@@ -122,6 +122,10 @@ class ChangedCore implements Core {
     return this.#core.isAlone;
   }
 
+  get blockingFullFollowers(): Core['blockingFullFollowers'] {
+    return this.#core.blockingFullFollowers;
+  }
+
   get isReadable(): boolean {
     return this.#core.isReadable;
   }

@@ -1,7 +1,7 @@
 /**
  * Runs the commands of testdata/*.txt on a model and prints the results.
  *
- *   cluster 1 2 3 [spares=4,5] [arbitrator] [told=true] [quorum=2] [bytes=n] [messages=n]
+ *   cluster 1 2 3 [spares=4,5] [arbitrator] [told=true] [quorum=2] [bytes=n] [messages=n] [election=n]
  *                              creates a group without a leader; told: the hosts' `hasArbitrator`
  *   tick 1 2 [times=n] [passed=n]
  *                              ticks these (0: the arbitrator); passed: ticks elapsed in a pause
@@ -11,7 +11,9 @@
  *   deliver 2 [drop=3]         delivers all packets for 2, dropping those from 3
  *   stabilize [quiet]          persists and delivers until the network is empty
  *   cut 1 2 | cut 1>2 | heal   cuts 1 off from the listed replicas, or cuts one direction
- *   lost 1 2                   notifies 1 that its connection to 2 broke
+ *   lost 1 2 [after=n]         notifies 1, after n ticks, that its connection to 2 broke
+ *   space 1 none | space 1 ok  tells 1 whether its disk takes rows
+ *   blocked 1                  prints the full followers that keep 1 from acknowledging writes
  *   crash 1 [lost=n]           1 loses its non-durable entries and n more (a power failure)
  *   boot 1 [alone]             restarts 1; alone: with a forced takeover
  *   wipe 1                     gives 1, which is down, an empty disk
@@ -50,7 +52,7 @@ function createModel({ words, options }: ScriptCommand): Model {
       applyOn: quorum === 'majority' ? 'committed' : 'persisted',
       appendBytesMax: Number(options.get('bytes') ?? 1000),
       inFlightMessagesMax: Number(options.get('messages') ?? 256),
-      electionTicks: 6,
+      electionTicks: Number(options.get('election') ?? 6),
       ...(options.has('told') ? { hasArbitrator: options.get('told') === 'true' } : {}),
     },
   });
@@ -85,6 +87,8 @@ function run(model: Model, command: ScriptCommand): string {
       return words
         .map((word) => `${word}: ${model.replica(Number(word)).core.isReadable ? 'yes' : 'no'}`)
         .join('\n');
+    case 'blocked':
+      return `{${model.replica(id).core.blockingFullFollowers.join(',')}}`;
     case 'log':
       return logLine(model.replica(id));
     case 'arbitrator': {
@@ -105,7 +109,11 @@ function disturb(model: Model, command: ScriptCommand, replica: ModelReplica | u
     case 'heal':
       model.cut.clear();
       return '';
+    case 'space':
+      replica!.step({ kind: 'space', isFull: words[1] === 'none' });
+      return '';
     case 'lost':
+      for (let i = 0; i < Number(options.get('after') ?? 0); i++) model.tick(replica!.id);
       replica!.step({ kind: 'peerLost', peer: Number(words[1]) });
       return packets(model);
     case 'crash':

@@ -74,6 +74,11 @@ function persistBatch(vnode: Vnode): void {
 }
 
 function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
+  const noSpace = vnode.replica.spaceRefusal();
+  if (noSpace !== undefined) {
+    for (const write of writes) write.error = noSpace;
+    return;
+  }
   const bounds = vnode.retention.bounds();
   const checked: CheckedSubmit[] = [];
   for (const write of writes) {

@@ -1,5 +1,6 @@
 import {
   dnodeOf,
+  errorMessageOf,
   type Clock,
   type CorruptionError,
   type DbOptions,
@@ -279,12 +280,17 @@ export class Vnode {
   /** The error for any write if this replica has failed, is not the leader or has unreadable files. */
   writeRefusal(): unknown {
     const { replica } = this;
+    if (replica.role === 'offline') return this.redirect();
     if (replica.failure !== undefined) return replica.failure;
     return replica.refusal()?.reason === 'notMaster' ? this.redirect() : this.openError;
   }
 
   /** An error that names the leader's endpoint, if it is known. */
   redirect(): RedirectError {
+    if (this.replica.role === 'offline') {
+      const why = errorMessageOf(this.replica.failure);
+      return new RedirectError([], `a replica of vgroup ${this.#config.vgId} has stopped: ${why}`);
+    }
     const leader = dnodeOf(this.replica.leader);
     const place = this.#config.replicas.find(({ dnodeId }) => dnodeId === leader);
     const detail = `vgroup ${this.#config.vgId} is not served by its replica here`;
@@ -293,11 +299,12 @@ export class Vnode {
 
   /**
    * Whether this replica may serve a read. A follower may once it has applied `atLeast`; without
-   * `atLeast`, only the leader may. 'soon' means that this follower is still catching up.
+   * `atLeast`, only the leader may. 'soon' means that a follower is still catching up, or that the
+   * leader waits for its lease.
    */
   readiness(atLeast: number | undefined): 'ready' | 'soon' | 'no' {
     const { replica } = this;
-    if (replica.role === 'master') return 'ready';
+    if (replica.role === 'master') return replica.isReadable ? 'ready' : 'soon';
     if (atLeast === undefined || replica.failure !== undefined) return 'no';
     if (replica.isReadable && this.appliedVersion >= atLeast) return 'ready';
     return replica.role === 'slave' || replica.role === 'syncing' ? 'soon' : 'no';
@@ -344,18 +351,19 @@ export class Vnode {
     this.hasWork = true;
   }
 
-  /** Whether reopening the vnode, after its replica has failed, would lose no records. */
+  /** Whether reopening the vnode, after its replica has failed, can succeed and loses no records. */
   get mayReopen(): boolean {
-    return !this.#flusher.holdsOnlyCopy;
+    return this.replica.mayReopen && !this.#flusher.holdsOnlyCopy;
   }
 
   /** Starts whatever is due, such as a sync or a flush. Called periodically and after writes. */
   tick(): void {
     const now = this.clock.monotonic();
-    if (now >= this.#syncDue) {
-      this.#syncDue = Infinity;
-      this.replica.syncLater();
-    }
+    const isSyncDue = now >= this.#syncDue;
+    if (isSyncDue) this.#syncDue = Infinity;
+    if (this.#isOutOfService) return;
+    if (isSyncDue) this.replica.syncLater();
+    this.waiting.expire(now);
     // Other replicas have joined, so records can now be rolled back and flushes must wait until
     // they are final.
     if (!this.replica.isAlone && this.store.flushPermittedVersion === Infinity)
@@ -368,6 +376,11 @@ export class Vnode {
     this.#flusher.tick(now);
   }
 
+  /** A stopped replica leaves its disk alone, since a hung one would block the engine's thread. */
+  get #isOutOfService(): boolean {
+    return this.replica.role === 'offline';
+  }
+
   /** Whether the files cover this version. If not, starts a background flush. Throws disk errors. */
   flushUpTo(version: number): boolean {
     this.#flusher.request(version);
@@ -377,6 +390,10 @@ export class Vnode {
 
   /** Runs flushes, compaction, retention and repairs until the monotonic `deadline`. */
   runSlice(deadline: number, mayCompact = true): 'idle' | 'more' {
+    if (this.#isOutOfService) {
+      this.hasWork = false;
+      return 'idle';
+    }
     const isBusy = this.store.runSlice(deadline, mayCompact) === 'more';
     const isHealing = this.healer.runSlice(deadline);
     this.hasWork = isBusy || isHealing;

@@ -159,6 +159,11 @@ export class Log {
     return this.#syncs.failure;
   }
 
+  /** Whether a write has just failed, so that `beginBatch` throws its error. */
+  get isRefusing(): boolean {
+    return this.#refusal !== undefined && this.#clock.monotonic() < this.#refusal.until;
+  }
+
   /** The Raft term of new records. */
   set term(term: number) {
     this.#term = term;
@@ -213,7 +218,7 @@ export class Log {
     this.#batchTime = Math.max(this.#lastTime, Math.floor(this.#clock.now()));
     const refusal = this.#refusal;
     if (refusal === undefined) return;
-    if (this.#clock.monotonic() < refusal.until) throw refusal.error;
+    if (this.isRefusing) throw refusal.error;
     if (refusal.needsTruncate) this.#truncatePartialWrite(refusal.error);
     this.#refusal = undefined;
   }

@@ -61,6 +61,9 @@ const OUTCOME_TIMEOUTS = 5;
 /** How long a planned shutdown waits for a reachable mnode to catch up: 15 s. */
 const HANDOVER_TICKS = 15_000 / MNODE_TICK_MS;
 
+/** Inserts send these without end, so on a full disk they would use up the space that drops need. */
+const NEW_TABLES: ReadonlySet<SdbRecord['kind']> = new Set(['putChildren', 'putNormal']);
+
 /**
  * The metadata store of one mnode: a replica of vgroup 1. A change is a batch of records, written
  * atomically as one WAL record.
@@ -232,6 +235,8 @@ export class Sdb {
     const replica = this.#replica;
     const refusal = replica.refusal();
     if (refusal !== undefined) throw refused(refusal, this.leaderEndPoint);
+    const noSpace = replica.spaceRefusal();
+    if (noSpace !== undefined && records.some(({ kind }) => NEW_TABLES.has(kind))) throw noSpace;
     const { bytes, length } = this.#encoder.encode(records);
     replica.beginBatch();
     const version = replica.add(bytes, 0, length, BATCH);
@@ -313,6 +318,11 @@ export class Sdb {
     }
   }
 
+  #verifyFiles(): void {
+    this.#guarded(() => this.#machine.verify('if due'));
+    if (this.#ticks % VERIFY_TICKS === 0) this.#repairStateFile();
+  }
+
   /** Handles a frame from another mnode. */
   receive(frame: Uint8Array<ArrayBuffer>): void {
     this.#guarded(() => this.#replica.receive(frame));
@@ -322,10 +332,10 @@ export class Sdb {
   /** Call every `MNODE_TICK_MS`. */
   tick(): void {
     this.#guarded(() => this.#replica.tick());
-    this.#guarded(() => this.#machine.verify('if due'));
-    if (++this.#ticks % VERIFY_TICKS === 0) this.#repairStateFile();
+    this.#ticks++;
+    if (this.failure === undefined) this.#verifyFiles();
     if (this.isPlaceholder && this.#ticks % RESIGN_TICKS === 0)
-      this.#guarded(() => this.#replica.resign());
+      this.#guarded(() => void this.#replica.resign());
     this.#changes.tick();
     this.#expireOutcomes();
     const handover = this.#handover;
@@ -461,8 +471,10 @@ export class Sdb {
     try {
       work();
     } catch (error) {
-      this.#machine.waiting.reject(error);
-      this.#machine.outcomes.reject(error);
+      // If other mnodes go on, callers must look for the next leader, which may commit the changes.
+      const isReplaced = this.#replica.role === 'offline';
+      this.#machine.waiting.reject(isReplaced ? deposed() : error);
+      this.#machine.outcomes.reject(isReplaced ? new UndecidedError() : error);
       this.#changes.reject(error);
     }
     this.#settle(); // Runs before any resolved waiter continues.

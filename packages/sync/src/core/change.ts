@@ -179,7 +179,8 @@ function mostUpToDateVoter(state: CoreState, { followers, transferTo }: LeaderSt
 export function onTransfer(state: CoreState, leading: LeaderState, to: ReplicaId): void {
   const follower = leading.followers.get(to);
   const isVoterOrStandby = votersAndStandby(currentConfig(state)).includes(to);
-  if (follower === undefined || !isVoterOrStandby || !isResponsive(state, follower)) {
+  const canLead = follower !== undefined && isResponsive(state, follower) && !follower.isFull;
+  if (!canLead || !isVoterOrStandby) {
     state.draft.refused = refusalOf(state, 'invalidChange');
     return;
   }

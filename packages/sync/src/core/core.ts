@@ -15,6 +15,7 @@ import {
 import { epochOf } from './epoch.ts';
 import type { Follower } from './follower.ts';
 import { onInSyncReported } from './in-sync.ts';
+import { expediteElection, hasLease } from './lease.ts';
 import { wantFinal } from './replicate.ts';
 import { becomeLeader, becomeFollower, becomeLeaderless, mayCampaign, takeOver } from './roles.ts';
 import {
@@ -28,6 +29,7 @@ import {
 } from './state.ts';
 import {
   beginLeadership,
+  blockingFullFollowers,
   hasQuorum,
   onAppendAck,
   onAppended,
@@ -119,12 +121,13 @@ export class ReplicaCore {
     state.draft = { messages: [] };
     const leadingBefore = state.leading;
     if (input.kind === 'message') this.#onMessage(input.message);
+    else if (input.kind === 'space') state.isFull = input.isFull;
     else if (leadingBefore === undefined) this.#stepFollowing(input);
     else this.#stepLeading(input);
     return this.#finish(leadingBefore);
   }
 
-  #stepLeading(input: Exclude<Input, { kind: 'message' }>): void {
+  #stepLeading(input: Exclude<Input, { kind: 'message' | 'space' }>): void {
     const state = this.#state;
     const leading = state.leading!;
     switch (input.kind) {
@@ -165,7 +168,7 @@ export class ReplicaCore {
     }
   }
 
-  #stepFollowing(input: Exclude<Input, { kind: 'message' }>): void {
+  #stepFollowing(input: Exclude<Input, { kind: 'message' | 'space' }>): void {
     const state = this.#state;
     switch (input.kind) {
       case 'tick':
@@ -185,8 +188,9 @@ export class ReplicaCore {
         onAppendFailed(state);
         break;
       case 'peerLost':
+        if (input.peer === state.leader && !state.lostPeers.has(input.peer))
+          expediteElection(state);
         state.lostPeers.add(input.peer);
-        if (input.peer === state.leader) expediteElection(state);
         break;
       case 'filesInstalled':
         onSnapshotInstalled(state, input);
@@ -351,14 +355,14 @@ export class ReplicaCore {
 
   /**
    * The role that is reported to users. `unsynced` means that no leader is known and `syncing` that
-   * the replica is a learner or is catching up; neither refers to syncing the disk.
+   * the replica is a learner, full or catching up; neither refers to syncing the disk.
    */
   get role(): Role {
-    const { role, leader, isCaughtUp, settings } = this.#state;
+    const { role, leader, isCaughtUp, isFull, settings } = this.#state;
     if (role === 'master') return 'master';
     if (leader === NO_REPLICA) return 'unsynced';
     const isVoterOrStandby = votersAndStandby(currentConfig(this.#state)).includes(settings.id);
-    return isVoterOrStandby && isCaughtUp ? 'slave' : 'syncing';
+    return isVoterOrStandby && isCaughtUp && !isFull ? 'slave' : 'syncing';
   }
 
   get term(): number {
@@ -431,11 +435,19 @@ export class ReplicaCore {
   }
 
   /**
-   * Whether reads up to `Output.appliable` may be served: on the leader, or on a caught-up voter or
-   * standby with a live leader.
+   * Whether reads up to `Output.appliable` may be served: on a leader with a lease, or on a
+   * caught-up voter or standby with a live leader.
    */
   get isReadable(): boolean {
-    return this.role === 'master' || (this.role === 'slave' && hasLiveLeader(this.#state));
+    const state = this.#state;
+    if (state.leading !== undefined) return hasLease(state, state.leading);
+    return this.role === 'slave' && hasLiveLeader(state);
+  }
+
+  /** On the leader, the followers whose full disks keep writes from being acknowledged. */
+  get blockingFullFollowers(): readonly ReplicaId[] {
+    const { leading } = this.#state;
+    return leading === undefined ? [] : blockingFullFollowers(this.#state, leading);
   }
 
   /**
@@ -467,23 +479,12 @@ export class ReplicaCore {
   #peerRole(follower: Follower): Role {
     if (!isResponsive(this.#state, follower)) return 'offline';
     const isVoterOrStandby = votersAndStandby(currentConfig(this.#state)).includes(follower.id);
-    return isVoterOrStandby && follower.progress === 'stream' ? 'slave' : 'syncing';
+    const isKeepingUp = follower.progress === 'stream' && !follower.isFull;
+    return isVoterOrStandby && isKeepingUp ? 'slave' : 'syncing';
   }
 }
 
 function hasActions(draft: Draft): boolean {
   const { truncateAfter, append, write, files, refused, superseded } = draft;
   return (truncateAfter ?? append ?? write ?? files ?? refused ?? superseded) !== undefined;
-}
-
-/**
- * Called when the connection to the leader breaks. Allows votes for other candidates immediately,
- * and campaigns after a few ticks of jitter.
- */
-function expediteElection(state: CoreState): void {
-  const { electionTicks, heartbeatTicks } = state.settings;
-  state.electionElapsed = electionTicks;
-  state.electionTimeout = 0; // the next tick chooses a new timeout
-  state.electionBaseTicks = electionTicks;
-  state.electionJitterTicks = 2 * heartbeatTicks;
 }

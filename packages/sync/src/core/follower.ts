@@ -59,6 +59,8 @@ export class Follower {
   #lagTargetAgeTicks = 0;
   /** Whether its connection broke and it has not responded since. */
   isLost = false;
+  /** Whether its last heartbeat response said that its disk takes no more rows. */
+  isFull = false;
   /** The commit index last sent to it. */
   commitSent = 0;
   finalSent = 0;

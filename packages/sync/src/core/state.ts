@@ -138,6 +138,8 @@ export interface CoreState {
    * follow that leader.
    */
   isCaughtUp: boolean;
+  /** See the input `space`. */
+  isFull: boolean;
   /** Ticks since the last message from the leader, or since the campaign began. */
   electionElapsed: number;
   /**
@@ -212,6 +214,7 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
     knownCommit: start.commit,
     knownFinal: start.commit,
     isCaughtUp: false,
+    isFull: false,
     electionElapsed: 0,
     preCandidateTicks: 0,
     electionTimeout: 0,

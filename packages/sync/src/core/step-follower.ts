@@ -167,7 +167,7 @@ export function onHeartbeat(state: CoreState, message: Heartbeat): void {
   state.wanted = Math.max(state.wanted, message.wanted);
   const isNotice = isCommitNotice(state, message);
   learnCommitAndFinal(state, message);
-  if (isNotice) return;
+  if (isNotice && !state.isFull) return;
   state.draft.messages.push({
     kind: 'heartbeatAck',
     ...envelope(state, message.from),
@@ -177,6 +177,7 @@ export function onHeartbeat(state: CoreState, message: Heartbeat): void {
     sentVersion: message.sentVersion,
     wanted: Math.min(state.wanted, state.matched),
     inSync: NO_IN_SYNC,
+    ...(state.isFull ? { isFull: true } : {}),
   });
 }
 

@@ -8,7 +8,7 @@
 import { assert } from '@tdnode/common';
 import type { AppendAck } from '../messages/append-ack.ts';
 import type { HeartbeatAck } from '../messages/heartbeat-ack.ts';
-import { electorate, votersAndStandby } from './config.ts';
+import { electorate, usesArbitrator, votersAndStandby } from './config.ts';
 import { advanceChange, advanceTransfer, tickChange } from './change.ts';
 import { advanceCommit, commitAlone, isResponsive, writeQuorum } from './commit.ts';
 import type { Follower } from './follower.ts';
@@ -135,6 +135,7 @@ export function onHeartbeatAck(
   const follower = leading.followers.get(message.from);
   if (follower === undefined) return;
   follower.onResponse();
+  follower.isFull = message.isFull === true;
   if (follower.progress === 'probe') {
     follower.isProbeSent = false;
   } else if (follower.progress === 'stream') {
@@ -225,4 +226,19 @@ export function hasQuorum(state: CoreState, leading: LeaderState): boolean {
   for (const follower of leading.followers.values())
     if (members.includes(follower.id) && isResponsive(state, follower)) responsive++;
   return responsive >= needed;
+}
+
+/** The full followers, if the other responsive replicas are too few to acknowledge a write. */
+export function blockingFullFollowers(state: CoreState, leading: LeaderState): ReplicaId[] {
+  const full: ReplicaId[] = [];
+  for (const follower of leading.followers.values())
+    if (follower.isFull && isResponsive(state, follower)) full.push(follower.id);
+  if (full.length === 0) return full;
+  const config = currentConfig(state);
+  const writable = votersAndStandby(config).filter((id) => {
+    const follower = leading.followers.get(id);
+    return follower === undefined || (!follower.isFull && isResponsive(state, follower));
+  });
+  const neededToCommit = usesArbitrator(config) ? 1 : majority(config.voters.length);
+  return writable.length < Math.max(neededToCommit, writeQuorum(state)) ? full : [];
 }

@@ -55,6 +55,11 @@ export type Input =
   /** The last `Output.append` could not be written. `LogView` shows the actual log. */
   | { readonly kind: 'appendFailed' }
   /**
+   * The disk has stopped or resumed taking rows. A full replica votes, but does not count as in
+   * sync and is not given the leadership.
+   */
+  | { readonly kind: 'space'; readonly isFull: boolean }
+  /**
    * The connection to `peer` broke. This hint speeds up failover and is never needed for safety.
    */
   | { readonly kind: 'peerLost'; readonly peer: ReplicaId }

@@ -24,6 +24,7 @@ export type Core = Pick<
   | 'needsSnapshot'
   | 'isAlone'
   | 'isReadable'
+  | 'blockingFullFollowers'
   | 'keepLogFrom'
   | 'peers'
 >;

@@ -1,4 +1,4 @@
-import { assert, dnodeOf } from '@tdnode/common';
+import { assert, dnodeOf, type TaosError } from '@tdnode/common';
 import { FIRST_INTERNAL_TYPE, type Log, type LogPiece, type LogRecord } from '@tdnode/wal';
 import { votersAndStandby } from '../core/config.ts';
 import { ReplicaCore, type PeerView } from '../core/core.ts';
@@ -9,6 +9,7 @@ import { SnapshotTransfer } from '../snapshot/snapshot-transfer.ts';
 import { Applier } from './applier.ts';
 import { WalDamageHandler } from './wal-damage-handler.ts';
 import { checkedFrame, frameParts, isSnapshotFrame, type ReplicaFrame } from './frames.ts';
+import { DiskPolicy } from './disk-policy.ts';
 import { DurabilityTracker } from './durability-tracker.ts';
 import { LaneChooser } from './lane-chooser.ts';
 import { openLog } from './open-log.ts';
@@ -36,8 +37,8 @@ import { endTakeOver, isTakeOverRequested } from './take-over.ts';
  * acknowledgement, to a client or to the leader, covers a record that is not persisted. `applied` ≤
  * log.lastVersion.
  *
- * A failed fsync or a broken invariant stops the replica (see `failure`), and the group continues
- * without it.
+ * A failed fsync, a failed or stalled disk, or a broken invariant stops the replica (see `failure`),
+ * and the group continues without it.
  */
 export class Replica {
   /** The id from the state file. */
@@ -54,16 +55,19 @@ export class Replica {
   readonly #internalWriter: InternalEntryWriter;
   readonly #ticks: TickClock;
   readonly #damage: WalDamageHandler;
+  readonly #disk: DiskPolicy;
+  /** What the core was last told with the input `space`. */
+  #isFull = false;
   readonly #lanes = new LaneChooser();
   #configVersion = -1;
   /**
    * The role as `show vgroups` prints it: `master` is the leader, `slave` a follower that has
-   * caught up, and `unsynced` a replica that knows no leader.
+   * caught up, `unsynced` a replica that knows no leader, and `offline` one that has stopped.
    */
   #role: Role = 'unsynced';
   #term = 0;
-  /** Pending inputs, each with the records of its message, if any. */
-  #queue: (readonly [Input, (Uint8Array<ArrayBuffer> | undefined)?])[] = [];
+  /** Pending inputs, each with its frame, if it is a message. */
+  #queue: (readonly [Input, (ReplicaFrame | undefined)?])[] = [];
   #isStepping = false;
   #refused: Refusal | undefined;
   #failure: unknown;
@@ -91,6 +95,7 @@ export class Replica {
     if (services.onSynced !== undefined) log.log.onSynced = services.onSynced;
     this.#ticks = new TickClock(services.clock, options.tickMs);
     this.#damage = new WalDamageHandler({ ...services, ...options });
+    this.#disk = new DiskPolicy(services.fs.diskOf?.(options.folder), services.clock);
     this.#applier = new Applier(services.machine, log);
     this.#acks = new AckTracker(log.lastVersion);
     const takesOver = isTakeOverRequested(services.fs, options.folder);
@@ -136,6 +141,11 @@ export class Replica {
   /** The error that stopped the replica, or undefined while it runs. */
   get failure(): unknown {
     return this.#failure;
+  }
+
+  /** Whether the owner may now close this stopped replica and open it again. */
+  get mayReopen(): boolean {
+    return this.#disk.mayReopen;
   }
 
   get role(): Role {
@@ -236,10 +246,11 @@ export class Replica {
   }
 
   /**
-   * Whether reads may be served: on the leader, or on a caught-up follower with a live leader. A
-   * former leader may not serve them while it has applied uncommitted entries.
+   * Whether reads may be served: on a leader with a lease, or on a caught-up follower with a live
+   * leader. A former leader may not serve them while it has applied uncommitted entries.
    */
   get isReadable(): boolean {
+    if (this.#role === 'offline') return false;
     return this.#core.isReadable && (this.#role === 'master' || this.applied <= this.commit);
   }
 
@@ -251,6 +262,14 @@ export class Replica {
   /** Returns why a proposal would be refused now, or undefined. */
   refusal(): Refusal | undefined {
     return this.#core.refusal();
+  }
+
+  /**
+   * Returns the error for proposals that add data, if the group lacks disk space for them. Other
+   * proposals may use the disks' reserves.
+   */
+  spaceRefusal(): TaosError | undefined {
+    return this.#disk.spaceRefusal(this.#options.vgId, this.#core.blockingFullFollowers);
   }
 
   /**
@@ -306,7 +325,11 @@ export class Replica {
   receive(frame: Uint8Array<ArrayBuffer>): void {
     this.wake();
     this.#guard(() => {
-      if (isSnapshotFrame(frame)) return this.#snapshots.receive(frame);
+      if (isSnapshotFrame(frame)) {
+        // Incoming files would use up the reserve. The leader offers them again.
+        if (this.#role === 'master' || !this.#disk.isFull) this.#snapshots.receive(frame);
+        return;
+      }
       const read = checkedFrame(frame, this.#options);
       if (typeof read === 'object') this.#stepMessage(read);
       else if (read !== undefined)
@@ -318,6 +341,7 @@ export class Replica {
   tick(): void {
     this.#guard(() => {
       if (this.logFailure !== undefined) throw this.logFailure;
+      this.#checkDisk();
       this.#retryInternalEntries();
       this.#tick();
       const target = this.#damage.tick(this.#log.damage, this.#core, this.#log.lastVersion);
@@ -374,12 +398,13 @@ export class Replica {
 
   /**
    * For a leader that cannot serve: transfers leadership to a random follower that has caught up
-   * (role `slave`), if there is one.
+   * (role `slave`), if there is one. Returns whether a transfer has begun.
    */
-  resign(): void {
+  resign(): boolean {
     const followers = this.peers.filter(({ role }) => role === 'slave');
-    if (followers.length === 0 || this.refusal()?.reason === 'transferring') return;
-    this.transfer(followers[Math.floor(this.#services.random.next() * followers.length)]!.id);
+    if (followers.length === 0 || this.refusal()?.reason === 'transferring') return false;
+    const successor = followers[Math.floor(this.#services.random.next() * followers.length)]!;
+    return this.transfer(successor.id) === undefined;
   }
 
   /** Rewrites the state file from memory if one of its copies is corrupt. Throws on I/O errors. */
@@ -517,11 +542,35 @@ export class Replica {
     try {
       work();
     } catch (error) {
-      this.#failure = error;
-      const why = error instanceof Error ? error.message : String(error);
-      this.#services.logger.error('SYN', `vgId:${this.#options.vgId}, replica stopped: ${why}`);
+      if (this.#failure === undefined) this.#stop(error);
       throw error;
     }
+  }
+
+  #stop(error: unknown): void {
+    this.#failure = error;
+    this.#disk.onStopped();
+    const why = error instanceof Error ? error.message : String(error);
+    this.#services.logger.error('SYN', `vgId:${this.#options.vgId}, replica stopped: ${why}`);
+    if (!this.#isReplaceable) return;
+    this.#role = 'offline';
+    this.#services.machine.onRole(this.#role, this.#term);
+  }
+
+  /** False for the only voter: no other replica can be elected, so its data stays current. */
+  get #isReplaceable(): boolean {
+    return this.#core.config.config.voters.some((id) => id !== this.id);
+  }
+
+  /** Stops the replica if its disk is down, and gives up the leadership if it takes no rows. */
+  #checkDisk(): void {
+    const { outage } = this.#disk;
+    if (outage !== undefined && this.#isReplaceable) throw outage;
+    if (outage !== undefined) return; // the only voter needs its disk to pass on its vote
+    const isFull = this.#disk.isFull || this.#log.log.isRefusing;
+    if (isFull !== this.#isFull) this.#step({ kind: 'space', isFull });
+    this.#isFull = isFull;
+    if (isFull && this.#disk.mayResign && this.resign()) this.#disk.onResigned();
   }
 
   #tick(): void {
@@ -533,9 +582,10 @@ export class Replica {
     });
   }
 
-  #stepMessage({ message, records }: ReplicaFrame): void {
+  #stepMessage(frame: ReplicaFrame): void {
+    const { message } = frame;
     const { commit } = this.#core;
-    this.#step({ kind: 'message', message }, records);
+    this.#step({ kind: 'message', message }, frame);
     if (message.kind === 'appendAck' && this.#core.commit > commit)
       this.#lanes.committedBy(message.from, this.#core.config.config.voters.length);
   }
@@ -546,8 +596,8 @@ export class Replica {
     return this.#refused;
   }
 
-  #step(input: Input, records?: Uint8Array<ArrayBuffer>): void {
-    this.#queue.push([input, records]);
+  #step(input: Input, frame?: ReplicaFrame): void {
+    this.#queue.push([input, frame]);
     if (!this.#isStepping) this.#runQueue();
   }
 
@@ -564,7 +614,7 @@ export class Replica {
   }
 
   /** Performs the core's actions in the order that `Output` specifies. */
-  #execute(output: Output, records: Uint8Array<ArrayBuffer> | undefined): void {
+  #execute(output: Output, frame: ReplicaFrame | undefined): void {
     if (output.superseded !== undefined) throw new SupersededError(output.superseded);
     if (output.refused !== undefined) this.#refused = output.refused;
     if (output.hardState !== undefined) this.#stateFile.saveHardState(output.hardState);
@@ -572,7 +622,7 @@ export class Replica {
     if (this.#role === 'master' && (output.role !== 'master' || output.term !== this.#term))
       this.#services.machine.reject(deposedError());
     if (output.truncateAfter !== undefined) this.#truncateAfter(output.truncateAfter);
-    if (output.append !== undefined) this.#append(output.append, records);
+    if (output.append !== undefined) this.#append(output.append, frame);
     for (const message of output.messages) this.#send(message);
     if (output.write !== undefined)
       this.#onInternalAppended(
@@ -589,10 +639,14 @@ export class Replica {
     this.#applier.truncateAfter(version);
   }
 
-  #append(range: AppendRange, records: Uint8Array<ArrayBuffer> | undefined): void {
-    assert(records !== undefined, 'an append must come with the records of a message');
+  #append(range: AppendRange, frame: ReplicaFrame | undefined): void {
+    assert(frame?.message.kind === 'append', 'an append must come with the records of a message');
+    if (!this.#disk.acceptsAppend(frame.message)) {
+      this.#queue.push([{ kind: 'appendFailed' }]);
+      return;
+    }
     try {
-      this.#log.append(records!, range);
+      this.#log.append(frame.records, range);
       this.#durability.hasUnreportedRecords = true;
     } catch (error) {
       if (!isRefusal(error)) throw error;

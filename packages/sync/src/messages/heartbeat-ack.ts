@@ -21,6 +21,11 @@ export interface HeartbeatAck extends Envelope {
   readonly wanted: number;
   /** The arbitrator's stored in-sync set. NO_IN_SYNC in a response from a replica. */
   readonly inSync: InSyncSet;
+  /**
+   * Set while the follower's disk takes no more rows. It takes the first byte of the frame's
+   * padding, which older releases ignore, so it needs no feature level.
+   */
+  readonly isFull?: true;
 }
 
 /** Writes the fields that follow the envelope. See docs/protocol/sync.md for the layout. */
@@ -31,6 +36,7 @@ export function encodeHeartbeatAck(writer: ByteWriter, message: HeartbeatAck): v
   writer.f64(message.sentVersion);
   writer.f64(message.wanted);
   encodeInSyncSet(writer, message.inSync);
+  if (message.isFull === true) writer.u8(1);
 }
 
 /** Reads the fields that `encodeHeartbeatAck` wrote. */
@@ -44,5 +50,6 @@ export function decodeHeartbeatAck(reader: ByteReader, envelope: Envelope): Hear
     sentVersion: reader.f64(),
     wanted: reader.f64(),
     inSync: decodeInSyncSet(reader),
+    ...(reader.remaining > 0 && reader.u8() === 1 ? { isFull: true } : {}),
   };
 }

@@ -1,5 +1,12 @@
-import { CorruptionError, ErrorCode, TaosError } from '@tdnode/common';
+import { CorruptionError, ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import type { VnodeWrite } from '../vnode-write.ts';
+
+/** Shorter than the 30 s after which another dnode abandons a forwarded write without a reason. */
+const MAX_WAIT_MS = 20_000;
+const UNLOGGED: ReadonlySet<number> = new Set([
+  ErrorCode.TDB_FILE_CORRUPTED,
+  ErrorCode.VND_NO_DISKSPACE,
+]);
 
 /**
  * A leader's writes that are in its WAL and wait for the database's `quorum`: the number of
@@ -16,6 +23,9 @@ export class WaitingWrites {
    * them, so each needs a response of its own.
    */
   #settled: VnodeWrite[] = [];
+  /** The oldest waiting write at the last `expire`, and since when it has been the oldest. */
+  #oldest: VnodeWrite | undefined;
+  #oldestSince = 0;
 
   /** Adds a write that was appended to the WAL. */
   add(write: VnodeWrite): void {
@@ -49,14 +59,25 @@ export class WaitingWrites {
     if (count > 0) this.#writes = this.#writes.slice(count);
   }
 
+  /** Fails the writes if none has succeeded for `MAX_WAIT_MS`: followers respond, but do not write. */
+  expire(now: number): void {
+    const oldest = this.#writes[0];
+    if (oldest !== this.#oldest) this.#oldestSince = now;
+    this.#oldest = oldest;
+    if (oldest === undefined || now - this.#oldestSince < MAX_WAIT_MS) return;
+    const detail = `too few replicas have stored the write within ${MAX_WAIT_MS / 1000} s: it may or may not survive`;
+    this.reject(new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, { detail }));
+  }
+
   /** Fails all waiting writes. Their outcome is unknown. */
   reject(why: unknown): void {
-    // The caller that routes a write treats a corruption error as proof that the write was not
-    // logged, and would resend it. These writes were logged, so report another error.
-    const error =
-      why instanceof CorruptionError
-        ? new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, { detail: why.message })
-        : why;
+    // The caller that routes a write treats corruption or a full disk as proof that the write was
+    // not logged, and would resend it. These writes were logged, so report another error.
+    const isMisleading =
+      why instanceof CorruptionError || (why instanceof TaosError && UNLOGGED.has(why.code));
+    const error = isMisleading
+      ? new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, { detail: errorMessageOf(why) })
+      : why;
     const writes = new Set([...this.#unsynced.keys(), ...this.#writes]);
     this.#unsynced.clear();
     this.#writes = [];

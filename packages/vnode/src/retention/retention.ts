@@ -116,7 +116,6 @@ export class Retention {
     if ((!isExpiryDue && !this.#time.isStale(monotonic)) || !this.#mayWrite) return;
     let partitions: readonly number[] = [];
     if (isExpiryDue) {
-      this.#expiryCheckAt = monotonic + EXPIRY_CHECK_MS;
       this.#dueAtCount = undefined;
       const now = Math.min(wall, this.#time.now(monotonic));
       partitions = store.partitionsBefore(now - options.keep[2] * MS_PER_DAY);
@@ -124,6 +123,8 @@ export class Retention {
     }
     if (partitions.length > 0 || this.#time.isStale(monotonic))
       this.#write({ time: this.#time.state(monotonic), partitions });
+    // Last, so that a write that a full disk has refused is soon tried again.
+    if (isExpiryDue) this.#expiryCheckAt = monotonic + EXPIRY_CHECK_MS;
   }
 
   /** Applies a retention record. */

@@ -1,0 +1,78 @@
+import { ErrorCode, TaosError, dnodeOf, type Clock, type DiskHealth } from '@tdnode/common';
+import type { ReplicaId } from '../core/types.ts';
+import type { Append } from '../messages/append.ts';
+
+/** A stopped replica waits this long for the watchdog's verdict on the error that stopped it. */
+const VERDICT_MS = 1000;
+/** On a full disk a reopened replica may stop again at once, and each reopening replays its WAL. */
+const FULL_REOPEN_MS = 10_000;
+/** A transfer that the successor does not complete blocks requests, so it is repeated rarely. */
+const RESIGN_PAUSE_MS = 5000;
+
+/** What the state of its disk means for a replica (docs/operations/disks.md). */
+export class DiskPolicy {
+  /** Undefined if the disk is not watched, as in offline tools. */
+  readonly #disk: DiskHealth | undefined;
+  readonly #clock: Clock;
+  #stoppedAt = Infinity;
+  #resignedAt = -Infinity;
+  /** The leader's commit index in the last append that had uncommitted entries. */
+  #waitingCommit = -1;
+
+  constructor(disk: DiskHealth | undefined, clock: Clock) {
+    this.#disk = disk;
+    this.#clock = clock;
+  }
+
+  get isFull(): boolean {
+    return this.#disk?.state === 'full';
+  }
+
+  /** Set while the disk has failed or stalled. */
+  get outage(): TaosError | undefined {
+    if (this.#disk?.isDown !== true) return undefined;
+    return new TaosError(ErrorCode.WAL_APP_ERROR, undefined, { detail: this.#disk.describe() });
+  }
+
+  /** The error for new data if this disk is full, or the given followers' disks are. */
+  spaceRefusal(vgId: number, fullFollowers: readonly ReplicaId[]): TaosError | undefined {
+    if (!this.isFull && fullFollowers.length === 0) return undefined;
+    const hosts = fullFollowers.map((id) => `dnode ${dnodeOf(id)}`).join(' and ');
+    const detail = this.isFull
+      ? this.#disk!.describe()
+      : `too few replicas of vgroup ${vgId} can write: the disk is full on ${hosts}`;
+    return new TaosError(ErrorCode.VND_NO_DISKSPACE, undefined, { detail });
+  }
+
+  /**
+   * Whether a follower writes the entries of an append. On a full disk they would use up the
+   * reserve, so it takes only those that the group cannot commit without it: the leader has sent
+   * them again, and its commit index has not moved.
+   */
+  acceptsAppend({ commit, lastVersion }: Append): boolean {
+    if (!this.isFull) return true;
+    if (lastVersion <= commit) return false;
+    const isGroupStuck = commit === this.#waitingCommit;
+    this.#waitingCommit = commit;
+    return isGroupStuck;
+  }
+
+  get mayResign(): boolean {
+    return this.#clock.monotonic() - this.#resignedAt >= RESIGN_PAUSE_MS;
+  }
+
+  onResigned(): void {
+    this.#resignedAt = this.#clock.monotonic();
+  }
+
+  onStopped(): void {
+    this.#stoppedAt = this.#clock.monotonic();
+  }
+
+  /** Whether reopening the stopped replica can succeed, and will not block its thread. */
+  get mayReopen(): boolean {
+    if (this.#disk === undefined) return true;
+    const waitMs = this.isFull ? FULL_REOPEN_MS : VERDICT_MS;
+    return !this.#disk.isDown && this.#clock.monotonic() - this.#stoppedAt >= waitMs;
+  }
+}
