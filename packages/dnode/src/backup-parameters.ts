@@ -37,20 +37,16 @@ export class ClusterBackupParameters {
 
   /**
    * Adopts the parameters of a status response. Below feature level 36 it has none, and those of
-   * taos.cfg apply. A failure to save them is only logged.
+   * taos.cfg apply.
    */
   adopt(received: BackupParameters | undefined, hasMnode: boolean): void {
-    const { own, file, logger, onChange } = this.#options;
+    const { own, file, onChange } = this.#options;
     const parameters = received ?? own;
     if (hasMnode) this.#warnOfDifferences(parameters);
     if (BACKUP_PARAMETER_NAMES.every((name) => this.#current?.[name] === parameters[name])) return;
     this.#current = parameters;
     onChange(parameters);
-    try {
-      file.writeBackupParameters(parameters);
-    } catch (error) {
-      logger.warn('DND', `the backup parameters were not saved: ${errorMessageOf(error)}`);
-    }
+    file.writeBackupParameters(parameters);
   }
 
   #warnOfDifferences(leader: BackupParameters): void {

@@ -38,15 +38,3 @@ test.each(['{', '{"level":"35"}', '{"level":35.5}'])(
     expect(files.readFeatureLevel()).toBe(35);
   },
 );
-
-test('a level that cannot be saved still applies', () => {
-  const { features, warnings } = open({
-    readFeatureLevel: () => 0,
-    writeFeatureLevel: () => {
-      throw new Error('disk full');
-    },
-  });
-  features.raise(36);
-  expect(features.current()).toBe(36);
-  expect(warnings).toEqual([expect.stringContaining('disk full')]);
-});

@@ -17,11 +17,9 @@ export class FeatureLevel {
   readonly current = sharedLevel(this.shared);
   readonly #cell = new Uint8Array(this.shared);
   readonly #file: LevelFile;
-  readonly #logger: Logger;
 
   constructor(file: LevelFile, logger: Logger) {
     this.#file = file;
-    this.#logger = logger;
     try {
       Atomics.store(this.#cell, 0, file.readFeatureLevel());
     } catch (error) {
@@ -32,17 +30,10 @@ export class FeatureLevel {
     }
   }
 
-  /**
-   * Adopts and saves the level from a status response, if it is higher. A failure to save is only
-   * logged.
-   */
+  /** Adopts and saves the level from a status response, if it is higher. */
   raise(level: number): void {
     if (level <= Atomics.load(this.#cell, 0)) return;
     Atomics.store(this.#cell, 0, level);
-    try {
-      this.#file.writeFeatureLevel(level);
-    } catch (error) {
-      this.#logger.warn('DND', `feature level ${level} was not saved: ${errorMessageOf(error)}`);
-    }
+    this.#file.writeFeatureLevel(level);
   }
 }

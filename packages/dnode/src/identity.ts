@@ -1,4 +1,11 @@
-import { ErrorCode, TaosError, replaceFile, type FileSystem } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  errorMessageOf,
+  replaceFile,
+  type FileSystem,
+  type Logger,
+} from '@tdnode/common';
 import { BACKUP_PARAMETER_NAMES, type BackupParameters } from '@tdnode/contracts';
 
 /** The contents of `dnodeCfg.json`. */
@@ -22,8 +29,16 @@ export interface DnodeEndPoint {
 export class IdentityFiles {
   readonly #fs: FileSystem;
   readonly #dir: string;
+  readonly #logger: Logger | undefined;
+  /** The contents that the disk has not taken yet, by file name. */
+  readonly #unsaved = new Map<string, object>();
 
-  constructor(fs: FileSystem, dataDir: string) {
+  /**
+   * A running dnode passes its `logger`, and then goes on when its disk refuses a file: the failure
+   * is logged, and `saveAgain` retries. Without it, and always for the identity, the error is thrown.
+   */
+  constructor(fs: FileSystem, dataDir: string, logger?: Logger) {
+    this.#logger = logger;
     this.#fs = fs;
     this.#dir = `${dataDir}/dnode`;
     fs.makeFolder(this.#dir);
@@ -41,7 +56,7 @@ export class IdentityFiles {
   }
 
   writeIdentity(identity: DnodeIdentity): void {
-    this.#write('dnodeCfg.json', identity);
+    this.#replace('dnodeCfg.json', identity);
   }
 
   /** Returns all known dnodes; empty before the first join. */
@@ -108,6 +123,11 @@ export class IdentityFiles {
     this.#write('backupParameters.json', parameters);
   }
 
+  /** Retries the files that the disk has refused. */
+  saveAgain(): void {
+    for (const [name, value] of this.#unsaved) this.#write(name, value);
+  }
+
   #readEndPoints(name: string, list: string): readonly DnodeEndPoint[] {
     const value = this.#read(name);
     if (value === undefined) return [];
@@ -118,6 +138,7 @@ export class IdentityFiles {
 
   #read(name: string): Record<string, unknown> | undefined {
     const file = `${this.#dir}/${name}`;
+    if (this.#unsaved.has(name)) return { ...this.#unsaved.get(name) };
     if (!this.#fs.exists(file)) return undefined;
     try {
       const value: unknown = JSON.parse(new TextDecoder().decode(this.#fs.readFile(file)));
@@ -136,6 +157,20 @@ export class IdentityFiles {
   }
 
   #write(name: string, value: object): void {
+    if (this.#logger === undefined) return this.#replace(name, value);
+    const isRetry = this.#unsaved.has(name);
+    this.#unsaved.set(name, value);
+    if (this.#fs.diskOf?.(this.#dir)?.isDown === true) return; // it could block the main thread
+    try {
+      this.#replace(name, value);
+      this.#unsaved.delete(name);
+    } catch (error) {
+      const what = `${this.#dir}/${name} will be saved later: ${errorMessageOf(error)}`;
+      if (!isRetry) this.#logger.warn('DND', what);
+    }
+  }
+
+  #replace(name: string, value: object): void {
     const file = `${this.#dir}/${name}`;
     const bytes = new TextEncoder().encode(`${JSON.stringify(value, undefined, 2)}\n`);
     replaceFile(this.#fs, file, bytes);

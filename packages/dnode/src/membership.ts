@@ -268,6 +268,7 @@ export class Membership {
   async #report(): Promise<void> {
     const { localMnode, finder, hasSecret, self } = this.#options;
     this.#reports++;
+    this.#options.files.saveAgain();
     try {
       if (!hasSecret()) {
         const { endPoint } = self;

@@ -216,13 +216,10 @@ export class ReplicationNetwork {
     const { rpc, config, logger } = this.#options;
     const { host, port } = arbitratorOf(config.arbitrator);
     const address = `${host}:${port}`;
-    if (transport.isUp(ARBITRATOR_ID)) {
-      this.#arbitrator.markVerified(address);
-      return;
-    }
-    if (!this.#arbitrator.maySendSecret(address)) return;
     try {
-      await rpc.admission.sendSecretToArbitrator(address);
+      if (transport.isUp(ARBITRATOR_ID)) this.#arbitrator.markVerified(address);
+      else if (this.#arbitrator.maySendSecret(address))
+        await rpc.admission.sendSecretToArbitrator(address);
     } catch (error) {
       logger.debug(
         'SYN',

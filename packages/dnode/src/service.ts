@@ -149,7 +149,7 @@ export class Dnode {
   /** Opens everything under `dataDir`; throws TaosError or CorruptionError when metadata cannot be read. */
   static async open(options: DnodeOptions): Promise<Dnode> {
     const { config, fs, logger, ledger, onLost, pool } = options;
-    const files = new IdentityFiles(fs, config.dataDir);
+    const files = new IdentityFiles(fs, config.dataDir, logger);
     const identity = files.readIdentity();
     const map = new ClusterMap(files);
     const clusterState = new Int32Array(new SharedArrayBuffer(CLUSTER_STATE_BYTES));

@@ -1,5 +1,11 @@
 /** Keeps a dnode within `memoryLimit`: compares the process's resident memory with it, and sets the limits of the parts. */
-import { MemoryLedger, Ticker, isMemoryTight, partLimits } from '@tdnode/common';
+import {
+  MemoryLedger,
+  Ticker,
+  isMemoryTight,
+  isOutOfDescriptors,
+  partLimits,
+} from '@tdnode/common';
 import type { Clock, Logger, MemoryCaps, MemoryParts, ResourcePool } from '@tdnode/common';
 import type { MemoryReport } from '@tdnode/monitor';
 
@@ -26,6 +32,8 @@ export class MemoryGovernor {
   readonly #options: GovernorOptions;
   #limits: MemoryParts;
   #warnedAt = -Infinity;
+  #lastResident = 0;
+  #lacksDescriptors = false;
 
   constructor(options: GovernorOptions) {
     this.ledger = MemoryLedger.of(options.engines);
@@ -44,7 +52,7 @@ export class MemoryGovernor {
   /** Sets the limits for the memory in use now; returns the resident bytes. */
   adjust(): number {
     const { caps, pool } = this.#options;
-    const resident = this.#options.resident();
+    const resident = this.#resident();
     this.#limits = partLimits(caps, {
       resident,
       queries: pool.takenBytes('queries'),
@@ -60,11 +68,11 @@ export class MemoryGovernor {
 
   /** The figures for `/metrics` and the console. */
   report(): MemoryReport {
-    const { caps, pool, resident } = this.#options;
+    const { caps, pool } = this.#options;
     const { memtables, caches, writes } = this.ledger.sum();
     const queries = pool.takenBytes('queries');
     const buffers = pool.takenBytes('buffers');
-    const other = Math.max(0, resident() - memtables - caches - queries - buffers - writes);
+    const other = Math.max(0, this.#resident() - memtables - caches - queries - buffers - writes);
     return {
       limitBytes: caps.total,
       parts: {
@@ -79,6 +87,20 @@ export class MemoryGovernor {
       delayedWrites: this.ledger.count('delayedWrites'),
       refusedWrites: this.ledger.count('refusedWrites'),
     };
+  }
+
+  #resident(): number {
+    try {
+      this.#lastResident = this.#options.resident();
+      this.#lacksDescriptors = false;
+    } catch (error) {
+      // The measurement opens a file. The last one stands in until a descriptor is free again.
+      if (!isOutOfDescriptors(error)) throw error;
+      const warning = 'no file descriptor is free: if this lasts, raise the limit of open files';
+      if (!this.#lacksDescriptors) this.#options.logger.warn('DND', warning);
+      this.#lacksDescriptors = true;
+    }
+    return this.#lastResident;
   }
 
   #warn(): void {
