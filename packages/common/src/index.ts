@@ -206,6 +206,6 @@ export { exactText } from './text/exact-text.ts';
 export { isOutOfDescriptors, isOutOfSpace } from './disks/disk-errors.ts';
 export { DiskHealth } from './disks/disk-health.ts';
 export type { DiskState, DiskStatus, SharedDisk } from './disks/disk-health.ts';
-export { largestDraw, openReserve, refillReserve } from './disks/disk-reserve.ts';
+export { filler, largestDraw, openReserve, refillReserve } from './disks/disk-reserve.ts';
 export type { DiskReserve } from './disks/disk-reserve.ts';
 export { MAIN_DISK_THREAD, watchedFileSystem } from './disks/watched-file-system.ts';

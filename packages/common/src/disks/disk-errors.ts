@@ -6,7 +6,9 @@ const NO_DESCRIPTOR: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE']);
 const ORDINARY: ReadonlySet<unknown> = new Set(['ENOENT', 'EEXIST', 'ENOTSUP', 'EXDEV']);
 
 /** Whether the disk or the user's quota is full. */
-export function isOutOfSpace(error: unknown): boolean {
+export function isOutOfSpace(
+  error: unknown,
+): error is Error & { readonly code: 'ENOSPC' | 'EDQUOT' } {
   return NO_SPACE.has(codeOf(error));
 }
 

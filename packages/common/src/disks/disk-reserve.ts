@@ -18,7 +18,7 @@ const MAX_BYTES = 8 * 1024 * 1024;
 const MAX_SHARE_OF_DISK = 1 / 16;
 /** Given out beyond the size of a write, for the file system's own records. */
 const SLACK_BYTES = 64 * 1024;
-const REFILL_STEP_BYTES = 256 * 1024;
+const FILLER_BYTES = 256 * 1024;
 
 /** Creates an empty reserve on a disk of `totalBytes`. The name `file` is used only for a moment. */
 export function openReserve(file: string, totalBytes: number): DiskReserve {
@@ -42,11 +42,17 @@ export function drawOnReserve(reserve: DiskReserve, bytes: number, keptBytes: nu
 
 /** Takes back what was given out. If the disk has less, takes that and rejects with its error. */
 export async function refillReserve({ descriptor, bytes }: DiskReserve): Promise<void> {
-  let filler: Buffer | undefined;
   for (;;) {
     const { size } = await promisify(fs.fstat)(descriptor);
     if (size >= bytes) return;
-    filler ??= randomBytes(REFILL_STEP_BYTES); // zeros take no space where files are compressed
-    await promisify(fs.write)(descriptor, filler.subarray(0, bytes - size));
+    await promisify(fs.writev)(descriptor, filler(bytes - size));
   }
+}
+
+/** The parts of one write that takes `bytes` of space. Zeros would take none if compressed. */
+export function filler(bytes: number): Buffer[] {
+  const random = randomBytes(Math.min(bytes, FILLER_BYTES));
+  const parts: Buffer[] = [];
+  for (let left = bytes; left > 0; left -= random.length) parts.push(random.subarray(0, left));
+  return parts;
 }

@@ -1,5 +1,4 @@
 import { performance } from 'node:perf_hooks';
-import { errorMessageOf } from '../errors/taos-error.ts';
 import type { FileHandle, FileSystem } from '../fs/file-system.ts';
 import { isDiskFault, isOutOfSpace } from './disk-errors.ts';
 import type { DiskHealth } from './disk-health.ts';
@@ -96,7 +95,7 @@ class DiskCalls {
     if (!isOutOfSpace(error) || reserve === undefined) return false;
     // A large file that does not fit is removed again, and the disk then still has room for others.
     if (neededBytes > largestDraw(reserve)) return false;
-    this.health.markFull(errorMessageOf(error));
+    this.health.markFull(error.message);
     // Half is kept for the mnode, without which nothing can be dropped.
     const keptBytes = this.#thread === MAIN_DISK_THREAD ? 0 : reserve.bytes / 2;
     return drawOnReserve(reserve, neededBytes, keptBytes);

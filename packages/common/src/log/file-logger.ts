@@ -108,10 +108,11 @@ export async function openFileLogger(
 /** Appends one error to the current log file, from a thread that cannot rely on the log's owner. */
 export function appendErrorLine(
   config: Config,
+  timeMs: number,
   entry: Pick<LogRecord, 'module' | 'thread' | 'message'>,
 ): void {
   const format = chooseFormat(config, timeZone(config.timezone));
-  const time = format.time(systemClock.now() * 1000);
+  const time = format.time(timeMs * 1000);
   const record: LogRecord = { level: 'error', time, pid: process.pid, ...entry };
   const neverRotating = { ...config, numOfLogLines: Infinity };
   const files = openFiles(neverRotating, systemClock, format, (message) => ({

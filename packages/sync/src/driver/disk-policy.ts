@@ -1,6 +1,8 @@
 import { ErrorCode, TaosError, dnodeOf, type Clock, type DiskHealth } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { Append } from '../messages/append.ts';
+import { recordsOf } from './record-tail.ts';
+import type { StateMachine } from './state-machine.ts';
 
 /** A stopped replica waits this long for the watchdog's verdict on the error that stopped it. */
 const VERDICT_MS = 1000;
@@ -46,11 +48,17 @@ export class DiskPolicy {
 
   /**
    * Whether a follower writes the entries of an append. On a full disk they would use up the
-   * reserve, so it takes only those that the group cannot commit without it: the leader has sent
-   * them again, and its commit index has not moved.
+   * reserve, so it takes them only if one frees space, or if the group cannot commit them without
+   * it: the leader has sent them again, and its commit index has not moved.
    */
-  acceptsAppend({ commit, lastVersion }: Append): boolean {
+  acceptsAppend(
+    { commit, lastVersion }: Append,
+    records: Uint8Array<ArrayBuffer>,
+    machine: StateMachine,
+  ): boolean {
     if (!this.isFull) return true;
+    for (const record of recordsOf([records]))
+      if (machine.freesSpace?.(record) === true) return true;
     if (lastVersion <= commit) return false;
     const isGroupStuck = commit === this.#waitingCommit;
     this.#waitingCommit = commit;

@@ -1,4 +1,4 @@
-import { assert, dnodeOf, type TaosError } from '@tdnode/common';
+import { assert, dnodeOf, errorMessageOf, type TaosError } from '@tdnode/common';
 import { FIRST_INTERNAL_TYPE, type Log, type LogPiece, type LogRecord } from '@tdnode/wal';
 import { votersAndStandby } from '../core/config.ts';
 import { ReplicaCore, type PeerView } from '../core/core.ts';
@@ -550,7 +550,7 @@ export class Replica {
   #stop(error: unknown): void {
     this.#failure = error;
     this.#disk.onStopped();
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessageOf(error);
     this.#services.logger.error('SYN', `vgId:${this.#options.vgId}, replica stopped: ${why}`);
     if (!this.#isReplaceable) return;
     this.#role = 'offline';
@@ -641,7 +641,7 @@ export class Replica {
 
   #append(range: AppendRange, frame: ReplicaFrame | undefined): void {
     assert(frame?.message.kind === 'append', 'an append must come with the records of a message');
-    if (!this.#disk.acceptsAppend(frame.message)) {
+    if (!this.#disk.acceptsAppend(frame.message, frame.records, this.#services.machine)) {
       this.#queue.push([{ kind: 'appendFailed' }]);
       return;
     }

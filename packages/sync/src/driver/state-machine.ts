@@ -27,6 +27,8 @@ export interface StateMachine {
    * schedule `Replica.syncLater`. Omit this method if the log is always synced.
    */
   unsynced?(): void;
+  /** Whether applying the record may remove files, so that a follower takes it on a full disk. */
+  freesSpace?(record: LogRecord): boolean;
   /** Called when the role, as `show vgroups` prints it, or the term changes. */
   onRole(role: Role, term: number): void;
   /**

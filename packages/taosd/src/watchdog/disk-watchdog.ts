@@ -1,10 +1,4 @@
-import {
-  errorMessageOf,
-  isOutOfDescriptors,
-  isOutOfSpace,
-  type DiskHealth,
-  type DiskState,
-} from '@tdnode/common';
+import { isOutOfDescriptors, isOutOfSpace, type DiskHealth, type DiskState } from '@tdnode/common';
 
 /** The interval of `DiskWatchdog.tick`. */
 export const WATCHDOG_TICK_MS = 500;
@@ -87,17 +81,17 @@ export class DiskWatchdog {
       // A write that has found the disk full since the probe began is the newer evidence.
       if (!wasOk) this.#markWorking('ok', '');
     } catch (error) {
-      this.#onProbeFailed(error);
+      this.#onProbeFailed(error as Error);
     }
     this.#isProbing = false;
     this.#reportChange();
   }
 
-  #onProbeFailed(error: unknown): void {
+  #onProbeFailed(error: Error): void {
     if (isOutOfDescriptors(error)) return; // the probe has not reached the disk
     this.#options.disk.countError();
-    if (isOutOfSpace(error)) this.#markWorking('full', errorMessageOf(error));
-    else this.#markDown('failed', errorMessageOf(error));
+    if (isOutOfSpace(error)) this.#markWorking('full', error.message);
+    else this.#markDown('failed', error.message);
   }
 
   #markDown(state: 'failed' | 'stalled', reason: string): void {

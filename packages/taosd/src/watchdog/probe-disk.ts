@@ -1,6 +1,5 @@
-import { randomBytes } from 'node:crypto';
 import { open, statfs } from 'node:fs/promises';
-import { largestDraw, refillReserve, type DiskHealth } from '@tdnode/common';
+import { filler, largestDraw, refillReserve, type DiskHealth } from '@tdnode/common';
 
 const PROBE_BYTES = 4096;
 
@@ -17,11 +16,11 @@ export async function probeDisk(disk: DiskHealth): Promise<void> {
 
   // A full disk needs some room to spare, or the next write would fill it again.
   const spareBytes = disk.state === 'full' && reserve !== undefined ? largestDraw(reserve) : 0;
-  const bytes = randomBytes(PROBE_BYTES);
+  const bytes = PROBE_BYTES + spareBytes;
   const file = await open(`${folder}/dnode/probe`, 'w');
   try {
-    for (let at = 0; at <= spareBytes; at += PROBE_BYTES)
-      await file.write(bytes, 0, PROBE_BYTES, at);
+    // After a short write, the next one reports the error.
+    for (let at = 0; at < bytes;) at += (await file.writev(filler(bytes - at), at)).bytesWritten;
     const began = performance.now();
     await file.datasync();
     disk.setFigures({ probeMs: performance.now() - began });

@@ -7,6 +7,6 @@ import type { UrgentLine } from './watched-disks.ts';
 /** A worker's `process.stderr` passes through the main thread. */
 const STDERR = 2;
 
-const { config, text } = workerData as UrgentLine;
+const { config, text, timeMs } = workerData as UrgentLine;
 writeSync(STDERR, `taosd: ${text}\n`);
-appendErrorLine(config, { module: 'DND', thread: 'watchdog', message: text });
+appendErrorLine(config, timeMs, { module: 'DND', thread: 'watchdog', message: text });

@@ -10,7 +10,7 @@ import { probeDisk } from './probe-disk.ts';
 import type { DiskNotice, UrgentLine, WatchdogData } from './watched-disks.ts';
 
 /** How long the last log line may take before the process ends. */
-const LAST_LINE_MS = 2000;
+const LAST_LINE_MS = 10_000;
 
 const REPLICAS_STOP =
   'its replicas stop until it works again, except those that no other can replace';
@@ -35,26 +35,27 @@ const watchdogs = disks.map(
 
 function logChange(disk: DiskHealth, state: DiskState): void {
   const text = `${disk.describe()}: ${CONSEQUENCES[state]}`;
-  if (state === 'stalled') return logUrgently(text);
+  if (state === 'stalled') return void logUrgently(text);
   const notice: DiskNotice = { level: state === 'ok' ? 'info' : 'error', text };
   parentPort!.postMessage(notice, []);
 }
 
 /** The main thread, which owns the log, may hang, and so may any thread that writes to the log. */
-function logUrgently(text: string): void {
-  const line: UrgentLine = { config, text };
+function logUrgently(text: string): Promise<unknown> {
+  const line: UrgentLine = { config, text, timeMs: Date.now() };
   const entry = threadEntry(new URL('./urgent-log-thread.js', import.meta.url));
   const notice: DiskNotice = { level: 'error', text };
   const writer = new Worker(entry, { workerData: line, execArgv: [] });
   writer.on('error', () => parentPort!.postMessage(notice, []));
+  return new Promise((resolve) => writer.once('exit', resolve));
 }
 
 /** An orderly exit would wait for the threads that hang. Acknowledged writes are in the WAL. */
 async function endProcess({ folder }: DiskHealth['shared']): Promise<void> {
-  logUrgently(
+  const logged = logUrgently(
     `the disk of dataDir ${folder} has not answered for ${config.diskExitTimeout} s (diskExitTimeout): taosd exits`,
   );
-  await sleep(LAST_LINE_MS);
+  await Promise.race([logged, sleep(LAST_LINE_MS)]);
   process.kill(process.pid, 'SIGKILL');
   // The first process of a container ignores its own SIGKILL.
   const { default: koffi } = await import('koffi');

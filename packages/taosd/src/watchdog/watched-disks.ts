@@ -31,6 +31,7 @@ export interface DiskNotice {
 export interface UrgentLine {
   readonly config: Config;
   readonly text: string;
+  readonly timeMs: number;
 }
 
 /** The dependencies and settings of `WatchedDisks`. */

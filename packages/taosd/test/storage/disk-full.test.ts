@@ -4,10 +4,11 @@
  * namespace. The test is skipped if the kernel allows no such namespace.
  */
 import { spawnSync } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { appendFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
+import { TestCluster, endPoint, refusal, sql } from '../cluster-harness.ts';
 import { newTaosd, skipUnless, type Taosd } from '../harness.ts';
 
 const namespace = process.getuid?.() === 0 ? ['unshare', '-m'] : ['unshare', '-Urm'];
@@ -19,21 +20,64 @@ afterAll(async () => {
   for (const taosd of started) await taosd.dispose();
 });
 
-/** A taosd whose dataDir is a tmpfs of 40 MiB, 24 of them taken by a file `ballast`. */
-async function onSmallDisk(): Promise<{ taosd: Taosd; freeSpace: () => void }> {
-  const taosd = await newTaosd();
-  started.push(taosd);
+/** Starts a taosd whose dataDir is a tmpfs of 40 MiB, 24 of them taken by a file `ballast`. */
+async function startOnSmallDisk(taosd: Taosd): Promise<void> {
   const { dataDir } = taosd;
   const mount = `mkdir -p '${dataDir}' && mount -t tmpfs -o size=40m tmpfs '${dataDir}'`;
   const fill = `dd if=/dev/zero of='${dataDir}/ballast' bs=1M count=24 2>/dev/null`;
   await taosd.start([...namespace, 'sh', '-c', `${mount} && ${fill} && exec "$@"`, 'sh']);
-  const inside = path.join(`/proc/${taosd.pid}/root`, dataDir, 'ballast');
-  return { taosd, freeSpace: () => rmSync(inside) };
 }
+
+const ballastOf = ({ pid, dataDir }: Taosd) => path.join(`/proc/${pid}/root`, dataDir, 'ballast');
+
+/** Takes every free byte, as another program would, until the dnode is no longer ready. */
+async function fillUp(taosd: Taosd): Promise<void> {
+  await until(async () => {
+    expect(() => appendFileSync(ballastOf(taosd), Buffer.alloc(16 << 20))).toThrow('ENOSPC');
+    expect(await (await fetch(`${taosd.rest}/-/ready`)).text()).toContain('full');
+  });
+}
+
+test.for([1, 3])('with all %i disks full, keep and drop free space', async (size, context) => {
+  skipUnless(context, canMount, 'a disk of its own needs root or user namespaces');
+  const cluster = new TestCluster();
+  context.onTestFinished(() => cluster.dispose());
+  for (let i = 0; i < size; i++) {
+    const dnode = await cluster.add();
+    if (i > 0) await sql(cluster.first, `create dnode '${endPoint(dnode)}'`);
+    await startOnSmallDisk(dnode);
+    await cluster.untilReady(dnode);
+  }
+  const { first, dnodes } = cluster;
+  for (const db of ['kept', 'dropped']) {
+    await sql(first, `create database ${db} replica ${size} quorum ${Math.min(2, size)} comp 0`);
+    await sql(first, `create table ${db}.t (ts timestamp, s binary(1000))`);
+    let ts = Date.now() - 100 * 86_400_000;
+    for (let i = 0; i < 10; i++) {
+      const rows = Array.from({ length: 200 }, () => `(${ts++},'${String(ts).repeat(70)}')`);
+      await sql(first, `insert into ${db}.t values ${rows.join(' ')}`);
+    }
+    await sql(first, `flush database ${db}`);
+  }
+
+  const insert = "insert into kept.t values (now, 'new')";
+  for (const remedy of ['alter database kept keep 30', 'drop database dropped']) {
+    await Promise.all(dnodes.map((dnode) => fillUp(dnode)));
+    expect(await refusal(first, insert)).toContain('is full');
+    expect(await refusal(first, 'create table kept.u (ts timestamp, v int)')).toContain('is full');
+    expect(await sql(first, 'select count(*) from dropped.t')).toEqual([[2000]]);
+    await sql(first, remedy);
+    for (const { rest } of dnodes) await until(async () => (await fetch(`${rest}/-/ready`)).ok);
+    await until(async () => expect((await first.sql(insert)).status).toBe('succ'));
+  }
+  expect(await sql(first, 'select count(*) from kept.t')).toEqual([[2]]);
+});
 
 test('a full disk fails writes with an error code, and they resume when space is freed', async (context) => {
   skipUnless(context, canMount, 'a disk of its own needs root or user namespaces');
-  const { taosd, freeSpace } = await onSmallDisk();
+  const taosd = await newTaosd();
+  started.push(taosd);
+  await startOnSmallDisk(taosd);
   await taosd.sql('create database d keep 36500');
   await taosd.sql('create table d.t (ts timestamp, s binary(1000))');
   let ts = 1_600_000_000_000;
@@ -52,7 +96,7 @@ test('a full disk fails writes with an error code, and they resume when space is
   expect(answer).toMatchObject({ status: 'error', code: 0x0505 });
   expect(await count()).toBe(acknowledged);
 
-  freeSpace();
+  rmSync(ballastOf(taosd));
   await until(async () => expect((await insert()).status).toBe('succ'));
   acknowledged += 200;
   expect(await count()).toBe(acknowledged);

@@ -8,6 +8,7 @@ import type {
   StateMachine,
 } from '@tdnode/sync';
 import type { LogRecord } from '@tdnode/wal';
+import { RecordType } from '../record-type.ts';
 import { installFiles, stagingFolder } from './install.ts';
 import type { Store } from '@tdnode/tsdb';
 import type { VnodeHealer } from '../heal/vnode-healer.ts';
@@ -51,6 +52,10 @@ export class VnodeMachine implements StateMachine {
   apply(records: readonly LogRecord[], upTo: number): void {
     for (const record of records) this.#host.replay(record);
     this.#host.appliedVersion = upTo;
+  }
+
+  freesSpace({ type }: LogRecord): boolean {
+    return type === RecordType.retention;
   }
 
   unsynced(): void {
