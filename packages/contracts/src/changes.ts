@@ -61,6 +61,8 @@ function createTables<Name, Tag>(name: Shape<Name>, tag: Shape<Tag>) {
   });
 }
 
+const SEQUENCE_TAG = 7;
+
 /** One change to a vnode's tables. */
 export const change = withOwnLevel(
   union({
@@ -84,7 +86,7 @@ export const change = withOwnLevel(
      * First in a payload of the mnode's change stream. The vnode accepts the payload only if `after` is the number of its last change,
      * which then becomes `last`.
      */
-    sequence: variant(7, { after: f64, last: f64 }),
+    sequence: variant(SEQUENCE_TAG, { after: f64, last: f64 }),
     /**
      * Hides dropped tables or supertables, which keep their rows for `undrop`. With `isComplete`,
      * the list replaces the hidden set.
@@ -104,6 +106,8 @@ export const change = withOwnLevel(
     placement: variant(13, { lastSplit: u32 }),
     /** First in a payload that a pipe has copied from the database with this id. */
     copy: variant(14, { copiedFrom: f64 }, { since: Level.pipes }),
+    /** Last in a payload that may be sent again. The vnode applies each number of a sender once. */
+    once: variant(15, { sender: f64, number: f64 }, { since: Level.changeIds }),
   }),
 );
 export type Change = TypeOf<typeof change>;
@@ -160,4 +164,10 @@ export function joinChanges(payloads: readonly Uint8Array[]): Uint8Array<ArrayBu
   writer.varint(readers.reduce((sum, reader) => sum + reader.varint(), 0));
   readers.forEach(({ offset }, i) => writer.bytes(payloads[i]!.subarray(offset)));
   return writer.copy();
+}
+
+/** Whether a payload needs no `once`, because it is empty or part of the mnode's numbered stream. */
+export function isRepeatablePayload(payload: Uint8Array): boolean {
+  const reader = new ByteReader(payload);
+  return reader.varint() === 0 || reader.u8() === SEQUENCE_TAG;
 }

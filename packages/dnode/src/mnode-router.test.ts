@@ -9,7 +9,6 @@ import { localLeaderSource } from './serve/serve-mnode.ts';
 
 const session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
 const affected: AdminResult = { kind: 'affected', rows: 0 };
-const rows: AdminResult = { kind: 'rows', columns: [], batches: [] };
 
 /** Returns a router, and a record of the calls that each mnode received. */
 function routerOf(answer: AdminResult = affected): {
@@ -26,7 +25,6 @@ function routerOf(answer: AdminResult = affected): {
   const router = new MnodeRouter({
     remote,
     notReady: () => undefined,
-    onRemoteStatement: () => asked.push('changed'),
     areWritesInOrder: () => true,
   });
   const leader = (error?: Error): void => {
@@ -50,13 +48,7 @@ test('calls go to the local mnode while it is the leader', async () => {
   await router.execute('b', session);
   router.setLocal(undefined);
   await router.execute('c', session);
-  expect(asked).toEqual(['remote a', 'changed', 'local b', 'remote c', 'changed']);
-});
-
-test('a remote statement that returns rows does not count as a change', async () => {
-  const { router, asked } = routerOf(rows);
-  await router.execute('show databases', session);
-  expect(asked).toEqual(['remote show databases']);
+  expect(asked).toEqual(['remote a', 'local b', 'remote c']);
 });
 
 test.each([
@@ -66,7 +58,7 @@ test.each([
   const { router, asked, leader } = routerOf();
   leader(error);
   expect(await router.execute('a', session)).toEqual(affected);
-  expect(asked).toEqual(['local a', 'remote a', 'changed']);
+  expect(asked).toEqual(['local a', 'remote a']);
 });
 
 test('a statement that may have been applied is retried only if it is idempotent', async () => {
@@ -80,7 +72,6 @@ test('a statement that may have been applied is retried only if it is idempotent
     'local create database d',
     'local create database if not exists d',
     'remote create database if not exists d',
-    'changed',
   ]);
 });
 

@@ -27,11 +27,6 @@ export interface MnodeRouterOptions {
   /** Returns the error for all requests until this dnode has joined a cluster, then undefined. */
   readonly notReady: () => TaosError | undefined;
   /**
-   * Called when a remote mnode ran a statement that may have changed vnodes, before the statement
-   * returns.
-   */
-  readonly onRemoteStatement: () => void;
-  /**
    * Whether vnodes apply this process's writes in call order, so that rows cannot overtake the
    * creation of their table.
    */
@@ -84,17 +79,12 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   }
 
   async execute(sql: string, session: Session, statement?: object): Promise<AdminResult> {
-    let answer: AdminResult | undefined;
-    let isRemote = false;
     try {
-      answer = await this.#callLeader((service) => {
-        isRemote = service === this.#options.remote;
-        return service.execute(sql, session, statement);
-      }, isRepeatable(sql));
-      return answer;
+      return await this.#callLeader(
+        (service) => service.execute(sql, session, statement),
+        isRepeatable(sql),
+      );
     } finally {
-      // A statement that returns rows, such as `show` or `describe`, changes nothing.
-      if (isRemote && answer?.kind !== 'rows') this.#options.onRemoteStatement();
       await this.changesDelivered();
     }
   }

@@ -65,6 +65,15 @@ const INTERRUPTED: ReadonlySet<number> = new Set([
   ErrorCode.VND_IS_CLOSING,
 ]);
 
+/** Errors of a replica's files or disk, after which a write is not in its WAL. */
+const REFUSED_BY_DISK: ReadonlySet<number> = new Set([
+  ErrorCode.TDB_FILE_CORRUPTED,
+  ErrorCode.VND_NO_DISKSPACE,
+]);
+
+/** Any other failure of a replica, such as an I/O error or a bug. The call may have been executed. */
+const FAILED: ReadonlySet<number> = new Set([ErrorCode.WAL_APP_ERROR, ErrorCode.VND_APP_ERROR]);
+
 /**
  * Decides how a call to a vgroup continues after a failure. A call that may have been executed is
  * retried only if it is idempotent.
@@ -89,9 +98,10 @@ export function decideRetry(attempt: FailedAttempt): RetryDecision {
 }
 
 function isRetryable({ error, isIdempotent, replicas }: FailedAttempt): boolean {
-  if (isDamagedCopy(error, replicas) || error instanceof RedirectError) return true;
+  if (error instanceof RedirectError) return true;
   if (error instanceof NetworkError) return isIdempotent || !error.wasSent;
   if (!(error instanceof TaosError)) return false;
+  if (isReplicaFault(error, replicas)) return isIdempotent || REFUSED_BY_DISK.has(error.code);
   return NOT_EXECUTED.has(error.code) || (isIdempotent && INTERRUPTED.has(error.code));
 }
 
@@ -101,17 +111,12 @@ export function isMissingVnode(error: unknown): boolean {
 }
 
 /**
- * Whether a replica refused a call because its files are damaged. A write that fails with this
- * error is not in the WAL, so it is safe to retry.
+ * Whether a call failed because of its replica, not because of what it asked for, and the vgroup
+ * has another replica to serve it.
  */
-export function isDamage(error: unknown): error is TaosError {
-  return error instanceof TaosError && error.code === ErrorCode.TDB_FILE_CORRUPTED;
-}
-
-/** Whether a replica's files are damaged, and the vgroup has another replica to serve the call. */
-export function isDamagedCopy(
-  error: unknown,
+export function isReplicaFault(
+  { code }: TaosError,
   replicas: readonly number[] | undefined,
-): error is TaosError {
-  return isDamage(error) && (replicas?.length ?? 0) > 1;
+): boolean {
+  return (REFUSED_BY_DISK.has(code) || FAILED.has(code)) && (replicas?.length ?? 0) > 1;
 }

@@ -3,22 +3,26 @@ import { DeliveredBatches } from './delivered-batches.ts';
 
 /** How to open a stream, and what to do when it fails. */
 export interface StreamRoute {
+  /** If set, the stream is opened only after this has resolved. It must not reject. */
+  readonly ready?: Promise<void> | undefined;
   /** Opens the stream on the most likely replica. */
   readonly open: () => ResponseStream;
   /** Resolves when `open` should be tried again, or rejects with the error for the reader. */
   readonly retry: (error: unknown) => Promise<void>;
+  /** Settles like a response of the open stream, or rejects if its replica has fallen silent. */
+  readonly watch: <T>(response: Promise<T>) => Promise<T>;
   /**
-   * Whether a failure may be retried after a batch has been delivered. If omitted, no such failure
-   * is retried, and no checksum of the batches is kept.
+   * Whether a failure may be retried after a batch has been delivered. If not, no checksum of the
+   * batches is kept.
    */
-  readonly isResumable?: (error: unknown) => boolean;
+  readonly isResumable: boolean;
 }
 
 /**
- * A fragment's result stream, with failover. The stream is opened immediately. After a failure
- * before the first batch, it is reopened if `route.retry` allows, usually on another replica.
+ * A fragment's result stream, with failover. After a failure before the first batch, it
+ * is reopened if `route.retry` allows, usually on another replica.
  *
- * After the first batch, only a failure that the route considers resumable is retried. The other
+ * After the first batch, a failure is retried only if the route is resumable. The other
  * replica runs the fragment from the start, and the batches that were already delivered are
  * skipped. Their checksum must match; if a concurrent write has changed them, the reader gets the
  * error that interrupted the stream.
@@ -34,8 +38,9 @@ export class RoutedStream implements ResponseStream {
 
   constructor(route: StreamRoute) {
     this.#route = route;
-    this.#delivered = new DeliveredBatches(route.isResumable !== undefined);
-    this.#open();
+    this.#delivered = new DeliveredBatches(route.isResumable);
+    if (route.ready === undefined) this.#open();
+    else void route.ready.then(() => this.#open());
   }
 
   cancel(): void {
@@ -48,11 +53,18 @@ export class RoutedStream implements ResponseStream {
    * a failure here recurs when the stream is iterated, and is handled there.
    */
   atOnce(): Promise<readonly Uint8Array[] | undefined> {
-    return this.#current?.atOnce?.() ?? Promise.resolve(undefined);
+    const response = this.#current?.atOnce?.();
+    if (response === undefined) return Promise.resolve(undefined);
+    return this.#route.watch(response).catch((error: unknown) => {
+      this.#abandon();
+      this.#openError = error;
+      return undefined;
+    });
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
     try {
+      if (this.#route.ready !== undefined) await this.#route.ready;
       while (!this.#isCancelled) {
         try {
           yield* this.#newBatches();
@@ -73,7 +85,11 @@ export class RoutedStream implements ResponseStream {
    */
   async *#newBatches(): AsyncGenerator<Uint8Array> {
     if (this.#current === undefined) throw this.#openError;
-    for await (const batch of this.#current) {
+    const batches = this.#current[Symbol.asyncIterator]();
+    for (;;) {
+      const next = await this.#route.watch(batches.next());
+      if (next.done === true) return;
+      const batch = next.value;
       const verdict = this.#delivered.take(batch);
       if (verdict === 'different') return;
       if (verdict === 'repeated') continue;
@@ -83,9 +99,10 @@ export class RoutedStream implements ResponseStream {
   }
 
   async #retry(error: unknown): Promise<void> {
+    this.#abandon();
     if (this.#isCancelled) throw error;
     if (!this.#delivered.isEmpty && this.#interruption === undefined) {
-      if (this.#route.isResumable?.(error) !== true) throw error;
+      if (!this.#route.isResumable) throw error;
       this.#interruption = error;
     }
     await this.#route.retry(error);
@@ -93,9 +110,14 @@ export class RoutedStream implements ResponseStream {
     this.#open();
   }
 
+  #abandon(): void {
+    this.#current?.cancel();
+    this.#current = undefined;
+  }
+
   /** Opens the stream. If that throws, the error is kept and thrown when the stream is read. */
   #open(): void {
-    this.#current = undefined;
+    if (this.#isCancelled) return;
     try {
       this.#current = this.#route.open();
     } catch (error) {

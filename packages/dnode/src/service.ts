@@ -232,7 +232,6 @@ export class Dnode {
     this.#mnodes = new MnodeRouter({
       remote: this.#remoteMnode(),
       notReady: () => this.#membership.notReady(),
-      onRemoteStatement: () => this.#vnodes.forgetVersions(),
       areWritesInOrder: () => this.#vnodes.areWritesInOrder,
     });
     this.#vnodes = new VnodeRouter({
@@ -246,6 +245,7 @@ export class Dnode {
       client: this.#rpc.calls,
       clock,
       electionTimeoutMs: config.electionTimeout,
+      featureLevel: this.features.current,
       slaveQuery: config.slaveQuery === 1,
     });
     this.#membership = this.#newMembership(files, identity, parts.backup);

@@ -4,6 +4,9 @@
  */
 import { ErrorCode, TaosError, systemClock, type VgId } from '@tdnode/common';
 import {
+  BUILD_LEVEL,
+  Level,
+  encodeChanges,
   NetworkError,
   RedirectError,
   type ResponseStream,
@@ -28,7 +31,7 @@ const lost = (wasSent: boolean): NetworkError =>
 function routerOf(
   script: Record<number, readonly Error[]>,
   replicas: number[][],
-  { local = false, keepsFirst = false, silent = 0 } = {},
+  { local = false, keepsFirst = false, silent = 0, level = BUILD_LEVEL } = {},
 ) {
   const asked: number[] = [];
   const queues = new Map(Object.entries(script).map(([id, errors]) => [Number(id), [...errors]]));
@@ -57,6 +60,7 @@ function routerOf(
     map,
     client: { call: (at: string) => answer(map.idOf(at)!) } as unknown as RpcClient,
     clock: systemClock,
+    featureLevel: () => level,
     slaveQuery: false,
   });
   return { router, asked };
@@ -144,32 +148,72 @@ test('a vgroup missing from its only dnode fails immediately, and the error name
   expect(asked).toEqual([2]);
 });
 
+test('a delete with an unknown outcome is resent only if vnodes can recognize it', async () => {
+  const removal = encodeChanges([{ kind: 'deleteRows', uid: 1, isStable: false, from: 0, to: 9 }]);
+  const current = routerOf({ 2: [lost(true)] }, [[2, 3]]);
+  await current.router.vnodes.write(VG, 'change', removal);
+  expect(current.asked).toEqual([2, 3]);
+
+  const level = Level.changeIds - 1;
+  const old = routerOf({ 2: [lost(true)], 3: [lost(true)] }, [[2, 3]], { level, keepsFirst: true });
+  await expect(old.router.vnodes.write(VG, 'change', removal)).rejects.toBeInstanceOf(NetworkError);
+  expect(old.asked.splice(0)).toEqual([2]);
+  await old.router.vnodes.write(
+    VG,
+    'change',
+    encodeChanges([{ kind: 'sequence', after: 0, last: 1 }]),
+  );
+  expect(old.asked).toEqual([3, 2]);
+});
+
+test.each([ErrorCode.WAL_APP_ERROR, ErrorCode.VND_APP_ERROR])(
+  'after error %i, rows are not resent, but the next ones go to another replica',
+  async (code) => {
+    const failure = new TaosError(code);
+    const { router, asked } = routerOf({ 1: [failure, failure] }, [[1, 2, 3]], { local: true });
+    await expect(router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toBe(failure);
+    await router.vnodes.write(VG, 'submit', new Uint8Array(8));
+    expect(asked).toEqual([1, 2]);
+  },
+);
+
+test('rows that a full disk has refused go to another replica', async () => {
+  const { router, asked } = routerOf({ 2: [new TaosError(ErrorCode.VND_NO_DISKSPACE)] }, [[2, 3]]);
+  await router.vnodes.write(VG, 'submit', new Uint8Array(8));
+  expect(asked).toEqual([2, 3]);
+});
+
 /**
- * A cluster of three dnodes with one vgroup, led by dnode 2. Reads are recorded as `dnode:atLeast`.
+ * A router on dnode 1 of three with one vgroup, led by dnode 2. Reads are recorded as
+ * `dnode:atLeast`. Dnode 3 is not in sync.
  */
-function readers(): { readonly router: VnodeRouter; readonly asked: string[] } {
+function readers(slaveQuery: boolean) {
   const asked: string[] = [];
+  const state = { nowMs: 0, readMs: 0, lastVersion: 7, hung: 0, failing: 0 };
   const map = new ClusterMap(new IdentityFiles(new MemoryFileSystem(), '/data'));
   const addresses = [1, 2, 3].map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   map.update(addresses, addresses.slice(0, 1));
-  const read = (id: number, atLeast: number | undefined): ResponseStream => ({
+  const reach = (id: number) => (id === state.hung ? new Promise(() => {}) : Promise.resolve());
+  const stream = (id: number, { atLeast }: { readonly atLeast?: number }): ResponseStream => ({
     async *[Symbol.asyncIterator]() {
       asked.push(`${id}:${atLeast}`);
-      if (id === 3 || (id === 1 && atLeast === undefined)) throw new RedirectError(['h2:6030']);
+      await reach(id);
+      if (id === state.failing) throw new TaosError(ErrorCode.VND_APP_ERROR);
+      if (id !== 2 && atLeast === undefined) throw new RedirectError(['h2:6030']);
+      state.nowMs += state.readMs;
       yield new Uint8Array(8);
     },
     cancel: () => {},
   });
-  const stats = async (id: number): Promise<object> => ({
-    version: 6,
-    replication: { role: id === 2 ? 'master' : 'slave', leader: 2, lastVersion: 7 },
-  });
-  const call = async (at: string, { name }: { readonly name: string }): Promise<object> =>
-    name === 'vnode.stats' ? stats(map.idOf(at)!) : { version: 11 };
+  const stats = async (id: number) => {
+    await reach(id);
+    const role = ['slave', 'master', 'syncing'][id - 1];
+    return { replication: { role, master: 2, lastVersion: id === 2 ? state.lastVersion : 1 } };
+  };
   const router = new VnodeRouter({
     self: () => 1,
     local: {
-      query: ({ atLeast }: { readonly atLeast?: number }) => read(1, atLeast),
+      query: (request: object) => stream(1, request),
       stats: () => stats(1),
     } as unknown as VnodeService,
     hasLocal: () => true,
@@ -177,33 +221,48 @@ function readers(): { readonly router: VnodeRouter; readonly asked: string[] } {
     mayBeReachable: () => true,
     map,
     client: {
-      call,
-      stream: (at: string, _call: unknown, { atLeast }: { readonly atLeast?: number }) =>
-        read(map.idOf(at)!, atLeast),
+      call: (at: string) => stats(map.idOf(at)!),
+      stream: (at: string, _call: unknown, request: object) => stream(map.idOf(at)!, request),
     } as unknown as RpcClient,
-    clock: systemClock,
-    slaveQuery: true,
+    clock: { now: () => state.nowMs, monotonic: () => state.nowMs },
+    featureLevel: () => BUILD_LEVEL,
+    slaveQuery,
   });
-  return { router, asked };
+  /** Returns the distinct attempts of `times` reads. */
+  const read = async (times = 1): Promise<string[]> => {
+    for (let i = 0; i < times; i++)
+      for await (const item of router.vnodes.query({ vgId: VG, fragment: {} }))
+        expect(item).toHaveLength(8);
+    return [...new Set(asked.splice(0))].sort();
+  };
+  return { state, read };
 }
 
-test("reads rotate over the replicas and require this dnode's writes; a lagging replica falls back to the leader", async () => {
-  const { router, asked } = readers();
-  const read = async (): Promise<void> => {
-    for await (const item of router.vnodes.query({ vgId: VG, fragment: {} }))
-      expect(item).toHaveLength(8);
-  };
+test.each([
+  [true, ['1:11', '2:11']],
+  [false, ['2:undefined']],
+])('with slaveQuery %s, short reads go to the leader and long ones to %j', async (isOn, long) => {
+  const { state, read } = readers(isOn);
   await read();
-  expect(asked.splice(0)).toEqual(['1:undefined', '2:undefined']); // finds the leader
+  expect(await read(10)).toEqual(['2:undefined']);
+  state.readMs = 100;
+  await read(2);
+  state.lastVersion = 11; // written through another dnode
+  expect(await read(100)).toEqual(long);
+});
+
+test('a current follower answers a read that fails on the leader', async () => {
+  const { state, read } = readers(false);
   await read();
-  await read();
-  expect(asked.splice(0)).toEqual(['2:undefined', '1:7']);
-  await router.vnodes.write(VG, 'submit', new Uint8Array(8));
-  for (let i = 0; i < 4; i++) await read();
-  expect(asked.splice(0)).toEqual(['2:11', '3:11', '2:undefined', '2:11', '1:11']);
-  router.forgetVersions();
-  await read();
-  expect(asked).toEqual(['2:undefined']);
+  state.failing = 2;
+  expect(await read()).toEqual(['1:7', '2:undefined']);
+});
+
+test('a read leaves a silent replica, and later ones do not try it', async () => {
+  const { state, read } = readers(false);
+  state.hung = 1;
+  expect(await read()).toEqual(['1:undefined', '2:undefined']);
+  expect(await read()).toEqual(['2:undefined']);
 });
 
 const corrupt = (): TaosError => new TaosError(ErrorCode.TDB_FILE_CORRUPTED);
@@ -232,7 +291,8 @@ async function readPastDamage(leader: number[], follower: number[]): Promise<unk
   const routed = new RoutedStream({
     open: () => opens.shift()!,
     retry: () => Promise.resolve(),
-    isResumable: () => true,
+    watch: (response) => response,
+    isResumable: true,
   });
   const got: number[] = [];
   for await (const batch of routed) got.push(...batch);

@@ -6,6 +6,7 @@ import {
   leaderSearchMs,
   errorMessageOf,
   sleep,
+  systemRandom,
   type Backoff,
   type Clock,
   type VgId,
@@ -25,16 +26,18 @@ import {
   type WriteResult,
 } from '@tdnode/contracts';
 import { lostVgroup } from '@tdnode/mnode';
+import { ChangeOrder } from './change-order.ts';
 import type { ClusterMap } from './cluster-map.ts';
-import {
-  decideRetry,
-  isDamage,
-  isDamagedCopy,
-  isMissingVnode,
-  type FailedAttempt,
-} from './retry-policy.ts';
+import { decideRetry, isMissingVnode, isReplicaFault, type FailedAttempt } from './retry-policy.ts';
 import { RoutedStream } from './routed-stream.ts';
-import { FollowerReads, type FollowerRead } from './follower-reads.ts';
+import {
+  currentReplicas,
+  surveyReplicas,
+  type CurrentReplica,
+  type Survey,
+} from './replica-survey.ts';
+import { ReadSpreader } from './read-spreader.ts';
+import { SilenceWatch } from './silence-watch.ts';
 
 /** The placement of vgroups (which dnodes hold their replicas), from the cached metadata. */
 export interface VgroupPlacements {
@@ -65,7 +68,8 @@ export interface VnodeRouterOptions {
   readonly map: ClusterMap;
   readonly client: CallClient;
   readonly clock: Clock;
-  /** Whether followers serve queries. */
+  readonly featureLevel: () => number;
+  /** Whether followers take a share of long queries. */
   readonly slaveQuery: boolean;
   /** `electionTimeout` of taos.cfg; omitted: its default. */
   readonly electionTimeoutMs?: number | undefined;
@@ -77,16 +81,14 @@ export interface VnodeRouterOptions {
  */
 const SEARCH_MS = 8_000;
 const BACKOFF: Backoff = { firstMs: 10, maxMs: 200 };
-/** How many replicas `#leaderVersion` asks: any replica, and then the leader that it names. */
-const LEADER_HOPS = 2;
+/** Time for a full leader to pass on its leadership. If all replicas are full, waiting is useless. */
+const FULL_DISK_SEARCH_MS = 2_000;
+/** A replica that leaves a survey unanswered for this long, or for an election timeout, is silent. */
+const SILENCE_MS = 1_000;
 
 /** The retry state of one call. */
 interface Search {
   readonly vgId: VgId;
-  /**
-   * False for writes of rows. Those are still retried as idempotent if the database ignores
-   * duplicate timestamps (`keepsFirst`).
-   */
   readonly isIdempotent: boolean;
   /** In monotonic ms. */
   deadline: number;
@@ -98,17 +100,16 @@ interface Search {
   dnodeId: number;
   /** The dnode to try for a vgroup whose placement is unknown. */
   guess?: number | undefined;
-  /**
-   * The error of the first replica with damaged files. It is reported if no other replica serves
-   * the call by the deadline.
-   */
-  damage?: TaosError;
+  /** The first `isReplicaFault`. It is reported if no other replica serves the call by the deadline. */
+  fault?: TaosError;
+  /** The replica that a survey has chosen for the next attempt of a read. */
+  reader?: CurrentReplica | undefined;
 }
 
 /**
  * Presents the vnodes of the whole cluster as one service. A call goes to the vgroup's leader, in
- * this process or by RPC; with `slaveQuery`, queries are spread over the followers too. A failed
- * call is retried until a deadline, as `decideRetry` directs.
+ * this process or by RPC; a read may go to a follower that has all of the leader's WAL
+ * (docs/protocol/sync.md). A failed call is retried until a deadline, as `decideRetry` directs.
  */
 export class VnodeRouter {
   readonly vnodes: VnodeService = {
@@ -123,22 +124,16 @@ export class VnodeRouter {
   };
   readonly #options: VnodeRouterOptions;
   readonly #remotes = new Map<number, VnodeService>();
-  /** The leader of each vgroup, as named by the last redirect. */
+  /** The dnode to try first for each vgroup: its last known leader, or a guess after a failure. */
   readonly #leaders = new Map<number, number>();
-  /** The last pending metadata change of each vgroup. */
-  readonly #changes = new Map<number, Promise<unknown>>();
-  readonly #followerReads: FollowerReads;
+  readonly #spreader = new ReadSpreader();
+  readonly #changes: ChangeOrder;
+  readonly #silence = new SilenceWatch((vgId) => this.#survey(vgId, this.#silenceMs));
   #isClosed = false;
 
   constructor(options: VnodeRouterOptions) {
     this.#options = options;
-    const { slaveQuery, clock } = options;
-    this.#followerReads = new FollowerReads({
-      isOn: slaveQuery,
-      clock,
-      mayBeReachable: (dnodeId) => this.#mayBeReachable(dnodeId),
-      askVersion: (vgId) => this.#leaderVersion(vgId as VgId),
-    });
+    this.#changes = new ChangeOrder(systemRandom, options.featureLevel);
   }
 
   /**
@@ -153,62 +148,80 @@ export class VnodeRouter {
     const { map, local, hasLocal } = this.#options;
     if (map.isAlone && hasLocal(vgId)) return local.write(vgId, kind, payload);
     const own = payload.slice(); // the caller may reuse its buffer before the retries end
-    // Rows need not wait for earlier writes.
-    if (kind === 'submit') return this.#write(vgId, kind, own);
-    // Metadata changes are numbered, so the vnode ignores a repeated one.
-    return this.#inOrder(vgId, () => this.#write(vgId, kind, own));
+    const send = (bytes: Uint8Array, isIdempotent: boolean): Promise<WriteResult> =>
+      this.#call(vgId, isIdempotent, (vnode) => vnode.write(vgId, kind, bytes));
+    switch (kind) {
+      case 'submit':
+        // If a database updates rows with an existing timestamp, a repeated write could overwrite
+        // newer values.
+        return send(own, this.#options.placements.keepsFirst(vgId));
+      case 'change':
+        return this.#changes.run(vgId, own, send);
+      case 'digest':
+        return send(own, true);
+    }
   }
 
-  /**
-   * Opens a stream from the leader or, with `isSpread` and `slaveQuery`, from the replica that is
-   * next in the round-robin.
-   */
+  /** Opens a stream from the leader or, with `isSpread` and `slaveQuery`, from any current replica. */
   #stream<Q extends Pick<QueryRequest, 'vgId' | 'atLeast'>>(
     request: Q,
     isSpread: boolean,
     open: (service: VnodeService, request: Q) => ResponseStream,
   ): ResponseStream {
-    const { map, local, hasLocal } = this.#options;
-    const { vgId, atLeast = 0 } = request;
+    const { map, local, hasLocal, placements, slaveQuery, clock } = this.#options;
+    const { vgId } = request;
     if (map.isAlone && hasLocal(vgId)) return open(local, request);
     const search = this.#newSearch(vgId, true);
-    const replicas = this.#options.placements.replicasOf(vgId) ?? [];
-    let follower = isSpread ? this.#followerReads.next(vgId, replicas) : undefined;
+    const isResumable = (placements.replicasOf(vgId)?.length ?? 0) > 1;
+    const maySpread = isSpread && slaveQuery && isResumable;
+    let openedAt = 0;
+    let hasFailed = false;
     return new RoutedStream({
-      ...(replicas.length > 1 ? { isResumable: isDamage } : {}),
+      isResumable,
+      ready: maySpread
+        ? this.#spreader.spread(vgId, (waitMs) => this.#chooseReader(search, waitMs))
+        : undefined,
       open: () => {
-        search.dnodeId = follower?.dnodeId ?? this.#choose(search);
-        const service = this.#service(search.dnodeId);
-        if (follower === undefined) return open(service, request);
-        return open(service, { ...request, atLeast: Math.max(follower.atLeast, atLeast) });
+        const { reader } = search;
+        openedAt = clock.monotonic();
+        search.dnodeId = reader?.dnodeId ?? this.#choose(search);
+        const sent = reader === undefined ? request : { ...request, atLeast: reader.atLeast };
+        return open(this.#service(search.dnodeId), sent);
+      },
+      watch: async (response) => {
+        const value = await this.#silence.watch(vgId, search.dnodeId, response);
+        if (maySpread) this.#spreader.noteDuration(vgId, clock.monotonic() - openedAt);
+        return value;
       },
       retry: async (error) => {
-        if (follower !== undefined && (error instanceof RedirectError || isDamage(error)))
-          this.#followerReads.skipReplica(vgId, follower.dnodeId);
-        follower = undefined;
+        // A long query may fail late, so its retries count from its first failure.
+        if (!hasFailed) search.deadline = clock.monotonic() + this.#searchMs;
+        hasFailed = true;
+        search.reader = undefined;
         await this.#prepareRetry(search, error);
-        if (search.damage !== undefined) follower = await this.#replicaAfterDamage(search);
+        // The faulty replica may be the leader, so a follower may answer even with `slaveQuery 0`.
+        if (search.fault !== undefined) await this.#chooseReader(search, this.#silenceMs);
       },
     });
   }
 
-  /**
-   * Picks a replica for a read that hit damaged files. The damaged replica may be the leader, so a
-   * follower may answer in its place, even with `slaveQuery 0`, once that follower has applied
-   * everything in the leader's WAL. Returns undefined while there is no leader.
-   */
-  async #replicaAfterDamage(search: Search): Promise<FollowerRead | undefined> {
-    // If this call fails, so does the read that follows, and that failure is handled.
-    const atLeast = await this.#leaderVersion(search.vgId).catch(() => undefined);
-    return atLeast === undefined ? undefined : { dnodeId: this.#choose(search), atLeast };
+  /** Sets `search.reader` to any current replica that has not failed, if a survey finds one. */
+  async #chooseReader(search: Search, waitMs: number): Promise<void> {
+    const current = currentReplicas(await this.#survey(search.vgId, waitMs));
+    const untried = current.filter(({ dnodeId }) => !search.failed.has(dnodeId));
+    search.reader = untried[Math.floor(systemRandom.next() * untried.length)];
   }
 
-  /**
-   * Makes follower reads ask the leaders for their versions again. Called when the mnode may have
-   * changed tables for a client of this dnode, which must then read its own changes.
-   */
-  forgetVersions(): void {
-    this.#followerReads.forget();
+  /** Asks the reachable replicas about their roles, and remembers the leader. */
+  async #survey(vgId: VgId, waitMs: number): Promise<Survey> {
+    const replicas = this.#options.placements.replicasOf(vgId) ?? [];
+    const survey = await surveyReplicas(
+      replicas.length > 1 ? replicas.filter((dnodeId) => this.#mayBeReachable(dnodeId)) : [],
+      async (dnodeId) => (await this.#service(dnodeId).stats({ vgId })).replication,
+      waitMs,
+    );
+    if (survey.leader !== undefined) this.#leaders.set(vgId, survey.leader);
+    return survey;
   }
 
   /** Stops all retries, because this dnode is shutting down. */
@@ -244,15 +257,19 @@ export class VnodeRouter {
   async #prepareRetry(search: Search, error: unknown): Promise<void> {
     const { vgId, dnodeId, failed } = search;
     const { clock, placements } = this.#options;
-    if (search.damage === undefined && isDamagedCopy(error, placements.replicasOf(vgId))) {
-      search.damage = error;
-      search.deadline = clock.monotonic() + SEARCH_MS; // a long query may reach the damage late
+    const isFault =
+      error instanceof TaosError && isReplicaFault(error, placements.replicasOf(vgId));
+    if (isFault && search.fault === undefined) {
+      const isFull = error.code === ErrorCode.VND_NO_DISKSPACE;
+      search.fault = error;
+      search.deadline = clock.monotonic() + (isFull ? FULL_DISK_SEARCH_MS : this.#searchMs);
     }
     const attempt = this.#describeFailure(search, error);
     let decision = decideRetry(attempt);
+    // Also if this call ends here, so that the next one does not meet the same failure.
+    if (decision !== 'fail' || isFault || error instanceof NetworkError) this.#leave(vgId, attempt);
     if (decision === 'fail') throw error;
-    if (decision === 'timeout') throw search.damage ?? this.#timeoutError(vgId, error);
-    this.#setLeader(vgId, attempt.redirectTo);
+    if (decision === 'timeout') throw search.fault ?? this.#timeoutError(vgId, error);
     if (decision === 'refresh') {
       if (attempt.replicas === undefined && this.#guessHost(search)) return;
       const placement = await this.#refresh(vgId);
@@ -276,8 +293,8 @@ export class VnodeRouter {
   /**
    * Directs the next attempt to a dnode that has not been asked; returns false if none is left. A
    * vgroup without a placement may exist all the same: a dnode whose mnode loses the leadership
-   * knows no placements, while its statements are still running. Rows are not sent on a guess, since
-   * the coordinator looks their tables up again.
+   * knows no placements, while its statements are still running. A write that is not idempotent is
+   * not sent on a guess, since the coordinator looks its tables up again.
    */
   #guessHost(search: Search): boolean {
     const { dnodeId, failed, isIdempotent } = search;
@@ -298,7 +315,7 @@ export class VnodeRouter {
       error,
       dnodeId,
       redirectTo: leader === dnodeId ? undefined : leader,
-      isIdempotent: search.isIdempotent || placements.keepsFirst(vgId),
+      isIdempotent: search.isIdempotent,
       isClosed: this.#isClosed,
       isOnlyDnode: map.isAlone && this.#isOnlyHere(vgId),
       isExpired: clock.monotonic() + backoffMs(BACKOFF, search.round) > search.deadline,
@@ -309,15 +326,13 @@ export class VnodeRouter {
     };
   }
 
-  /**
-   * Remembers the leader that a redirect named, or with undefined forgets the known leader. A new
-   * leader may have acknowledged writes that this dnode has not seen, so the minimum version for
-   * follower reads is fetched again.
-   */
-  #setLeader(vgId: VgId, leader: number | undefined): void {
-    if (leader === undefined) return void this.#leaders.delete(vgId);
-    if (this.#leaders.get(vgId) !== leader) this.#followerReads.forget(vgId);
-    this.#leaders.set(vgId, leader);
+  /** Directs later calls away from a replica that failed: to the leader that it named, or the next. */
+  #leave(vgId: VgId, { dnodeId, redirectTo, replicas = [] }: FailedAttempt): void {
+    const known = this.#leaders.get(vgId) ?? dnodeId;
+    if (redirectTo === undefined && known !== dnodeId) return; // they go elsewhere already
+    const next = redirectTo ?? replicas[(replicas.indexOf(dnodeId) + 1) % replicas.length];
+    if (next === undefined || next === dnodeId) this.#leaders.delete(vgId);
+    else this.#leaders.set(vgId, next);
   }
 
   #refresh(vgId: VgId): Promise<FailedAttempt['placement']> {
@@ -355,48 +370,8 @@ export class VnodeRouter {
     return hosts === undefined ? undefined : lostVgroup(vgId, hosts);
   }
 
-  async #write(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
-    // Rows are not idempotent in general: if a database updates rows with an existing timestamp, a
-    // repeated write could overwrite newer values.
-    const isIdempotent = kind !== 'submit';
-    const result = await this.#call(vgId, isIdempotent, (vnode) =>
-      vnode.write(vgId, kind, payload),
-    );
-    this.#followerReads.recordWrite(vgId, result.version);
-    return result;
-  }
-
-  /** The last version in the leader's WAL; undefined while there is no leader. */
-  async #leaderVersion(vgId: VgId): Promise<number | undefined> {
-    const search = this.#newSearch(vgId, true);
-    let dnodeId = this.#choose(search);
-    for (let hops = 0; hops < LEADER_HOPS; hops++) {
-      const { version, replication } = await this.#service(dnodeId).stats({ vgId });
-      if (replication === undefined) return version;
-      if (replication.role === 'master') return replication.lastVersion;
-      if (replication.master < 0) return undefined;
-      dnodeId = replication.master;
-    }
-    return undefined;
-  }
-
   #mayBeReachable(dnodeId: number): boolean {
     return dnodeId === this.#options.self() || this.#options.mayBeReachable(dnodeId);
-  }
-
-  /**
-   * Serializes the table metadata changes of a vgroup. They build on each other, so retries must
-   * not reorder them.
-   */
-  #inOrder<T>(vgId: number, write: () => Promise<T>): Promise<T> {
-    const before = this.#changes.get(vgId);
-    const result = before === undefined ? write() : before.then(write, write);
-    this.#changes.set(vgId, result);
-    const forget = (): void => {
-      if (this.#changes.get(vgId) === result) this.#changes.delete(vgId);
-    };
-    result.then(forget, forget);
-    return result;
   }
 
   async #call<T>(
@@ -407,7 +382,8 @@ export class VnodeRouter {
     const search = this.#newSearch(vgId, isIdempotent);
     for (;;) {
       try {
-        return await call(this.#service(this.#choose(search)));
+        const dnodeId = this.#choose(search);
+        return await this.#silence.watch(vgId, dnodeId, call(this.#service(dnodeId)));
       } catch (error) {
         await this.#prepareRetry(search, error);
       }
@@ -428,6 +404,10 @@ export class VnodeRouter {
       this.#remotes.set(dnodeId, remote);
     }
     return remote;
+  }
+
+  get #silenceMs(): number {
+    return Math.max(SILENCE_MS, this.#options.electionTimeoutMs ?? 0);
   }
 
   get #searchMs(): number {

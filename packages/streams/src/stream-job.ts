@@ -6,7 +6,7 @@
  * were not known to be complete, and those of the rows in the change feed after its stored offsets.
  */
 import { ticksPerSecond, timeArithmetic } from '@tdnode/common';
-import type { FeedOffsets, StreamDefinition, TimeSpan } from '@tdnode/contracts';
+import type { StreamDefinition, TimeSpan } from '@tdnode/contracts';
 import { BoundQuery, type RewriteScope, type StreamHost, type TimeSlice } from './bound-query.ts';
 import { FailedTables } from './failed-tables.ts';
 import type { WindowRange } from './result-batch.ts';
@@ -68,7 +68,6 @@ interface Backlog {
 interface Opened {
   readonly query: BoundQuery;
   readonly feed: StreamFeed;
-  readonly floors: Map<number, number>;
   readonly cursor: StreamCursor;
   readonly hasResults: boolean;
 }
@@ -77,8 +76,6 @@ interface Opened {
 export class StreamJob {
   readonly #host: JobHost;
   readonly #feed: StreamFeed;
-  /** Shared with the job's queries, so that they see all rows that the feed has returned. */
-  readonly #floors: Map<number, number>;
   readonly #failed = new FailedTables();
   #query: BoundQuery;
   #cursor: StreamCursor;
@@ -98,18 +95,14 @@ export class StreamJob {
     host: JobHost,
     signal: AbortSignal,
   ): Promise<StreamJob> {
-    const floors = new Map<number, number>();
-    const own = { ...host, environment: { ...host.environment, floors } };
-    const query = await BoundQuery.open(definition, own, signal);
+    const query = await BoundQuery.open(definition, host, signal);
     const feed = await StreamFeed.open(definition.uid, query.parts.source, host.environment);
-    raiseFloors(floors, feed.offsets);
-    return new StreamJob({ query, feed, floors, ...(await cursorOf(query, signal)) }, own);
+    return new StreamJob({ query, feed, ...(await cursorOf(query, signal)) }, host);
   }
 
-  private constructor({ query, feed, floors, cursor, hasResults }: Opened, host: JobHost) {
+  private constructor({ query, feed, cursor, hasResults }: Opened, host: JobHost) {
     this.#host = host;
     this.#feed = feed;
-    this.#floors = floors;
     this.#query = query;
     this.#cursor = cursor;
     const { windows, next, precision } = cursor;
@@ -175,7 +168,6 @@ export class StreamJob {
     }
     if (began < this.#lateAt || this.#backlog !== undefined) return;
     const written = await this.#feed.read(slice.onProgress);
-    raiseFloors(this.#floors, written.offsets);
     const ranges = this.#outdatedBy(written, await oldestKept(this.#query));
     if (written.gap !== undefined) this.#host.onGap(written.gap);
     this.#unsure = undefined;
@@ -296,9 +288,4 @@ async function cursorOf(
   const most = tags === undefined ? WINDOWS_MAX : PARTITIONED_WINDOWS_MAX;
   const cursor = { windows, next, to, precision, windowsMax: looksAround ? 1 : most };
   return { cursor, hasResults: last !== undefined };
-}
-
-function raiseFloors(floors: Map<number, number>, offsets: FeedOffsets): void {
-  for (const [vgId, offset] of offsets)
-    if (offset > 1 && offset < Infinity) floors.set(vgId, offset - 1);
 }

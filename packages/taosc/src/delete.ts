@@ -43,6 +43,8 @@ interface Deletion {
   readonly vnodes: PlacedVnodes;
   /** The largest row count of any attempt, shared by all attempts. */
   readonly counted: { rows: number };
+  /** Where an earlier attempt has succeeded. Deleting there again could remove newer rows. */
+  readonly done: { readonly vgIds: Set<number>; readonly uids: Set<number> };
 }
 
 /** A child table and the number of its rows in the range. */
@@ -66,7 +68,10 @@ export async function executeDelete(
   // A split in progress can fail the delete in one vgroup after the others have deleted their rows.
   // The retry then counts fewer rows, so keep the largest count.
   const counted = { rows: 0 };
-  return retryAfterSplit(() => deleteOnce({ statement, session, environment, account, counted }));
+  const done = { vgIds: new Set<number>(), uids: new Set<number>() };
+  return retryAfterSplit(() =>
+    deleteOnce({ statement, session, environment, account, counted, done }),
+  );
 }
 
 async function deleteOnce(attempt: Omit<Deletion, 'vnodes'>): Promise<number> {
@@ -100,7 +105,7 @@ async function deleteRange(
   deletion: Deletion,
 ): Promise<number> {
   if (from > to) return 0;
-  const { statement, vnodes, account, counted } = deletion;
+  const { statement, vnodes, account, counted, done } = deletion;
   const rows = (await readScalarNumber(query('count(*)', statement.where, '', deletion))) ?? 0;
   counted.rows = Math.max(counted.rows, rows);
   account.throwIfAborted();
@@ -110,8 +115,13 @@ async function deleteRange(
   ]);
   const { db, schemaUid = table.uid, name } = table;
   const tables = isSupertable ? undefined : [name];
+  const deleteIn = async (vgId: number): Promise<void> => {
+    if (done.vgIds.has(vgId)) return;
+    await vnodes.write(vgId as VgId, 'change', payload);
+    done.vgIds.add(vgId);
+  };
   await announceDelete(deletion.environment, { db, schemaUid, tables, from, to }, () =>
-    allSettled(vgIds.map((vgId) => vnodes.write(vgId as VgId, 'change', payload))),
+    allSettled(vgIds.map(deleteIn)),
   );
   return counted.rows;
 }
@@ -137,13 +147,13 @@ async function findTargets(
       const target = targets.get(name);
       if (target !== undefined) target.rows = Number(vectorValue(batch.columns[1]!, row));
     });
-  return [...targets.values()].filter(({ rows }) => rows > 0);
+  return [...targets.values()].filter(({ uid, rows }) => rows > 0 && !deletion.done.uids.has(uid));
 }
 
 async function deleteFromTables(
   targets: readonly Target[],
   { from, to }: TimeRange,
-  { vnodes, account, counted }: Deletion,
+  { vnodes, account, counted, done }: Deletion,
 ): Promise<number> {
   counted.rows = Math.max(
     counted.rows,
@@ -167,7 +177,10 @@ async function deleteFromTables(
         to,
       }));
       await vnodes.write(vgId, 'change', encodeChanges(changes));
-      for (const { rows } of some) deleted += rows;
+      for (const { uid, rows } of some) {
+        done.uids.add(uid);
+        deleted += rows;
+      }
     }
   };
   try {

@@ -9,30 +9,20 @@ export type PlacedVnodes = Pick<VnodeService, 'query' | 'write'>;
 
 /**
  * Wraps `vnodes` so that every query and write carries its vgroup's last split, as listed in
- * `databases`. Writes must be of kind `change`, not `submit`. `floors` has, by vgroup, the minimum
- * version that a replica must have applied to serve a query.
+ * `databases`. Writes must be of kind `change`, not `submit`.
  */
-export function placedVnodes(
-  vnodes: VnodeService,
-  databases: readonly DbMeta[],
-  floors?: ReadonlyMap<number, number>,
-): PlacedVnodes {
+export function placedVnodes(vnodes: VnodeService, databases: readonly DbMeta[]): PlacedVnodes {
   let splits: Map<number, number> | undefined;
   for (const { vgroups } of databases)
     for (const { vgId, lastSplit } of vgroups)
       if (lastSplit !== undefined) (splits ??= new Map()).set(vgId, lastSplit);
-  if (splits === undefined && floors === undefined) return vnodes;
+  if (splits === undefined) return vnodes;
   return {
     query: (request) => {
-      const [lastSplit, atLeast] = [splits?.get(request.vgId), floors?.get(request.vgId)];
-      return vnodes.query({
-        ...request,
-        ...(lastSplit === undefined ? {} : { lastSplit }),
-        ...(atLeast === undefined ? {} : { atLeast }),
-      });
+      const lastSplit = splits.get(request.vgId);
+      return vnodes.query(lastSplit === undefined ? request : { ...request, lastSplit });
     },
     write: (vgId, kind, payload) => {
-      if (splits === undefined) return vnodes.write(vgId, kind, payload);
       const placement = encodeChanges([{ kind: 'placement', lastSplit: splits.get(vgId) ?? 0 }]);
       return vnodes.write(vgId, kind, joinChanges([placement, payload]));
     },

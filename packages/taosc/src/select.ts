@@ -62,8 +62,6 @@ export interface SelectEnvironment extends MetadataSource {
   ) => Promise<readonly ListedView[]>;
   /** The plan cache. Without it, every select is planned. */
   readonly plans?: PlanCache;
-  /** By vgroup, the minimum version that the serving replica must have applied. */
-  readonly floors?: ReadonlyMap<number, number>;
 }
 
 /** A query's result. A small one is an array, and others are streamed as the caller reads them. */
@@ -265,7 +263,7 @@ function environmentOver(
 ): SelectRun['planEnvironment'] {
   const nowMs = environment.clock.now();
   return {
-    vnodes: placedVnodes(environment.vnodes, databases, environment.floors),
+    vnodes: placedVnodes(environment.vnodes, databases),
     table,
     listing,
     vgroups,

@@ -20,7 +20,7 @@ import {
   readSubmit,
   type SubmitGroup,
 } from '@tdnode/common';
-import { changeList, decodeChanges, type Change } from '@tdnode/contracts';
+import { changeList, decodeChanges, encodeChanges, type Change } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
 import { deleteRows } from './delete-rows.ts';
 import type { Meta } from './meta/meta.ts';
@@ -28,6 +28,13 @@ import { RecordType } from './record-type.ts';
 import { checkGroup, checkTimes, type TimeBounds } from './submit-check.ts';
 import type { VnodeWrite } from './vnode-write.ts';
 import type { Vnode } from './vnode.ts';
+
+/** See `awaitFinal`. */
+const ACKNOWLEDGED_WHEN_FINAL: ReadonlySet<Change['kind']> = new Set([
+  'sequence',
+  'setTag',
+  'copy',
+]);
 
 /** A submit that passed the checks. */
 interface CheckedSubmit {
@@ -58,7 +65,9 @@ export function runWrites(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     else runChanges(vnode, run);
     from = to;
   }
-  if (vnode.appliedVersion > before) persistBatch(vnode);
+  if (vnode.appliedVersion === before) return;
+  vnode.lastWriteVersion = vnode.appliedVersion;
+  persistBatch(vnode);
 }
 
 /**
@@ -97,10 +106,13 @@ function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
 /** Runs changes one at a time, since a change may depend on the previous one. */
 function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   for (const write of writes) {
-    const payload = payloadOf(write);
     let changes: readonly Change[];
+    let mustBeFinal: boolean;
     try {
-      changes = decodeChanges(payload);
+      changes = decodeChanges(payloadOf(write));
+      mustBeFinal = changes.some(({ kind }) => ACKNOWLEDGED_WHEN_FINAL.has(kind));
+      const id = changes.at(-1);
+      if (id?.kind === 'once' && vnode.meta.senders.hasPassed(id)) changes = makeEmpty(write);
       requireRepresentable(changeList, changes, vnode.featureLevel);
       vnode.meta.check(changes);
     } catch (error) {
@@ -108,13 +120,23 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
       continue;
     }
     if (!logAll(vnode, [write], RecordType.change)) continue;
-    const droppedTids = vnode.metaStore.apply(write.version, payload, changes);
+    const droppedTids = vnode.metaStore.apply(write.version, payloadOf(write), changes);
     if (droppedTids.length > 0) vnode.dropTables(write.version, droppedTids);
     deleteRows(vnode, write.version, changes);
     vnode.appliedVersion = write.version;
-    if (changes.some(({ kind }) => kind === 'sequence' || kind === 'setTag' || kind === 'copy'))
-      awaitFinal(vnode, write);
+    if (mustBeFinal) awaitFinal(vnode, write);
   }
+}
+
+/**
+ * Replaces a retry by an empty change. That is still logged, because its acknowledgement proves
+ * that the original, which precedes it in the WAL, has reached its quorum too.
+ */
+function makeEmpty(write: VnodeWrite): readonly Change[] {
+  const empty = encodeChanges([]);
+  payloadOf(write).set(empty);
+  write.length = empty.length;
+  return [];
 }
 
 /**

@@ -14,7 +14,7 @@ export interface VnodeWrite {
   /** Offset of the header. */
   readonly at: number;
   /** Bytes of the payload. */
-  readonly length: number;
+  length: number;
   version: number;
   error: unknown;
   /**

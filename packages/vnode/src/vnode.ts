@@ -113,6 +113,8 @@ export class Vnode {
   #config: VnodeConfig;
   /** Version of the last write that was applied to memory. */
   appliedVersion: number;
+  /** Like `appliedVersion`, without Raft's own entries; 0: none since the files were opened. */
+  lastWriteVersion = 0;
   /** Version of the last applied drop of tables; 0: none since the vnode was opened. */
   lastDropVersion = 0;
   /** Whether `runSlice` may have something to do. */
@@ -198,6 +200,7 @@ export class Vnode {
   replay(record: Omit<LogRecord, 'term'>): void {
     if (this.openError !== undefined) return;
     const { version, payload } = record;
+    this.lastWriteVersion = version;
     if (record.type === RecordType.retention) return this.retention.replay(version, payload);
     if (record.type === RecordType.digest)
       return this.readViews.open(version, this.meta, this.store);
@@ -337,6 +340,7 @@ export class Vnode {
   reopenFiles(between: () => void): void {
     this.#services.replication.onRebuilt(this.#config.vgId);
     this.#flusher.cancel();
+    this.lastWriteVersion = 0;
     this.readViews.clear();
     this.pins.clear();
     this.healer.stop();

@@ -1,4 +1,5 @@
 import {
+  DiskHealth,
   MemoryLedger,
   decodeBatch,
   encodeBatch,
@@ -39,6 +40,8 @@ export interface TestNode {
   fs: MemoryFileSystem;
   /** The disk as the process sees it, with fault injection. */
   faults: FaultyFileSystem;
+  /** The watchdog's verdict; see `watchesDisks`. */
+  disk: DiskHealth;
   client: EngineClient;
   incarnation: Incarnation;
 }
@@ -80,6 +83,8 @@ export class TestCluster {
   dropsFrame: () => boolean = () => false;
   /** Whether dnodes started from now on are configured with an arbitrator. */
   hasArbitrator = false;
+  /** Whether the replicas of dnodes started from now on obey `TestNode.disk`. */
+  watchesDisks = false;
   /** Scrub rate of dnodes started from now on, in bytes per second. */
   scrubRate = 0;
   /** Memory ledgers for dnodes started from now on, by id. Others have no limit. */
@@ -101,6 +106,8 @@ export class TestCluster {
     }
     const incarnation: Incarnation = { isKilled: false };
     const faults = new FaultyFileSystem(fs);
+    const disk = DiskHealth.create('/data', 1);
+    if (this.watchesDisks) Object.assign(faults, { diskOf: () => disk });
     const starting = startLocalEngine({
       place: { fs: faults, dataDir: '/data', keepDropped: false },
       clock: this.clock,
@@ -115,7 +122,7 @@ export class TestCluster {
       random: seededRandom(id * 7919 + this.clock.now()),
     });
     await this.settle();
-    const node: TestNode = { id, fs, faults, client: await starting, incarnation };
+    const node: TestNode = { id, fs, faults, disk, client: await starting, incarnation };
     node.client.onSend((frame) => {
       const own = { ...frame, bytes: frame.bytes.slice() };
       this.#soon.push({ incarnation, run: () => this.#deliver(id, own) });

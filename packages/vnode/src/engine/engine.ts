@@ -8,6 +8,7 @@ import {
   type Clock,
   type Random,
   type ResourcePool,
+  type TagValue,
   type VgId,
 } from '@tdnode/common';
 import {
@@ -30,7 +31,7 @@ import type { EngineHandlers, EngineMethod } from './engine-calls.ts';
 import { EngineImages } from './engine-images.ts';
 import { EngineMemory } from './engine-memory.ts';
 import { initialMembers } from './initial-members.ts';
-import { FragmentRunner } from './fragment-runner.ts';
+import { FragmentRunner, type StreamHead } from './fragment-runner.ts';
 import { WriteBatch } from './write-batch.ts';
 import type { PostFromEngine, Scheduler } from './port.ts';
 import {
@@ -224,8 +225,8 @@ export class Engine {
       ...this.#images.handlers(),
       tids: ({ vgId, uids }) =>
         Uint32Array.from(uids, (uid) => this.#leaderVnode(vgId).meta.tables.find(uid)),
-      tags: ({ vgId, uid }) => this.#leaderVnode(vgId).meta.tagsOf(uid),
-      stats: ({ vgId }) => this.#slots.get(vgId).stats(),
+      tags: ({ vgId, uid }) => this.#readTags(vgId, uid),
+      stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),
       catalog: ({ vgId, withTables }) => this.#leaderVnode(vgId).meta.catalog(withTables),
       flush: (request) => this.#flush(request),
       create: ({ config, incarnation }) => this.#create(config, incarnation),
@@ -499,10 +500,16 @@ export class Engine {
       try {
         const { pool, runFragment } = this.#services;
         const account = new Account(pool, 'owner' in request ? request.owner : undefined);
-        const running = readVnode(this.#slots.get(vgId), message, (fragment, scan) =>
+        const vnode = this.#slots.get(vgId);
+        const running = readVnode(vnode, message, (fragment, scan) =>
           runFragment(fragment, scan, account),
         );
-        this.#runner.start({ id: stream, vgId, name, account }, running);
+        // The feed and digests read only committed versions.
+        const gate: StreamHead['gate'] =
+          message.method === 'query'
+            ? (send, fail) => this.#replication.gate.pass(vnode, send, fail)
+            : undefined;
+        this.#runner.start({ id: stream, vgId, name, account, gate }, running);
         this.#schedule();
       } catch (error) {
         refuse(error);
@@ -515,6 +522,14 @@ export class Engine {
     } catch (error) {
       refuse(error);
     }
+  }
+
+  #readTags(vgId: VgId, uid: number): Promise<TagValue[] | undefined> {
+    const vnode = this.#leaderVnode(vgId);
+    const tags = vnode.meta.tagsOf(uid);
+    return new Promise((resolve, reject) =>
+      this.#replication.gate.pass(vnode, () => resolve(tags), reject),
+    );
   }
 
   async #flush(request: FlushRequest): Promise<FlushProgress> {
@@ -554,10 +569,16 @@ export class Engine {
    * files could not be opened.
    */
   #leaderVnode(vgId: VgId): Vnode {
-    const vnode = this.#slots.get(vgId);
-    this.#replication.wake(vnode);
+    const vnode = this.#wokenVnode(vgId);
     if (vnode.readiness(undefined) !== 'ready') throw vnode.redirect();
     if (vnode.openError !== undefined) throw vnode.openError;
+    return vnode;
+  }
+
+  /** Returns the vnode with its role up to date, also after a pause of this thread. */
+  #wokenVnode(vgId: VgId): Vnode {
+    const vnode = this.#slots.get(vgId);
+    this.#replication.wake(vnode);
     return vnode;
   }
 
@@ -624,6 +645,7 @@ export class Engine {
     }
     this.#replication.sendOutput();
     this.#slots.clear();
+    this.#replication.gate.settle();
     if (failure !== undefined) throw failure;
   }
 

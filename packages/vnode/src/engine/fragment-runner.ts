@@ -38,6 +38,8 @@ export interface StreamHead {
   readonly name: string;
   /** Closed when the stream ends. */
   readonly account: Account;
+  /** Delays or refuses the sending of what was just read. If omitted, it is sent at once. */
+  readonly gate?: ((send: () => void, fail: (error: unknown) => void) => void) | undefined;
 }
 
 /** A fragment, and the memory that it holds between two time slices. */
@@ -161,11 +163,13 @@ export class FragmentRunner {
 
   /** Fails all fragments on a vnode that is being dropped, closed or reopened. */
   abort(vgId: number, error: WireError): void {
-    for (const { head, state } of this.#streams.values()) {
-      if (head.vgId !== vgId || state === 'ended') continue;
-      this.cancel(head.id);
-      this.#post({ kind: 'rows', stream: head.id, batches: [], isLast: true, error }, []);
-    }
+    for (const { head, state } of this.#streams.values())
+      if (head.vgId === vgId && state !== 'ended') this.#fail(head.id, error);
+  }
+
+  #fail(id: number, error: WireError): void {
+    this.cancel(id);
+    this.#post({ kind: 'rows', stream: id, batches: [], isLast: true, error }, []);
   }
 
   /** Runs fragments until `deadline` (monotonic ms). At least one gets a time slice. */
@@ -245,10 +249,16 @@ export class FragmentRunner {
     };
     if (error !== undefined) message.error = error;
     if (stream.state !== 'ready' && stream.hasUnreadPages) message.awaitsReader = true;
+    this.#send(stream.head, message);
+  }
+
+  #send({ id, gate }: StreamHead, message: Draft<FromEngine, 'rows'>): void {
     const transfer: ArrayBuffer[] = [];
-    for (const batch of batches)
+    for (const batch of message.batches)
       if (batch.length >= MIN_TRANSFER_BYTES) transfer.push(batch.buffer as ArrayBuffer);
-    this.#post(message, transfer);
+    const send = (): void => this.#post(message, transfer);
+    if (gate === undefined) send();
+    else gate(send, (error) => this.#fail(id, toWire(error)));
   }
 }
 

@@ -11,6 +11,7 @@ import { votersAndStandby, refusalError, type Replica } from '@tdnode/sync';
 import { REPLICA_TICK_MS, type ReplicationServices } from '../replication/open-replica.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
 import type { Vnode } from '../vnode.ts';
+import { CommitGate } from './commit-gate.ts';
 import { FeedWaits } from './feed-waits.ts';
 import { visitFrames } from './frame-run.ts';
 import { Handovers } from './handovers.ts';
@@ -30,6 +31,8 @@ import { outcomeOf } from './write-batch.ts';
 
 /** How long a read waits for a lagging follower to catch up before it is redirected. */
 const READ_WAIT_MS = 100;
+/** Likewise for a leader's lease. No other replica can serve meanwhile, so the wait is longer. */
+const LEASE_WAIT_MS = 1000;
 /** How long a membership change may take before its caller gets a redirect and has to retry. */
 const CHANGE_WAIT_MS = 10_000;
 
@@ -85,6 +88,7 @@ interface WaitingChange {
  * changes).
  */
 export class EngineReplication {
+  readonly gate: CommitGate;
   readonly #host: ReplicationHost;
   #dnodeId: number | undefined;
   readonly #outgoing = new OutgoingFrames();
@@ -102,6 +106,7 @@ export class EngineReplication {
   constructor(host: ReplicationHost, dnodeId: number | undefined) {
     this.#host = host;
     this.#dnodeId = dnodeId;
+    this.gate = new CommitGate(host.clock, (vgId) => host.find(vgId));
     this.#handovers = new Handovers(host);
     this.#feeds = new FeedWaits({
       scheduler: host.scheduler,
@@ -183,8 +188,9 @@ export class EngineReplication {
       return;
     }
     const { clock, scheduler } = this.#host;
-    this.#reads.push({ query, deadline: clock.monotonic() + READ_WAIT_MS });
-    scheduler.later(READ_WAIT_MS, () => this.endIteration());
+    const waitMs = vnode.replica.role === 'master' ? LEASE_WAIT_MS : READ_WAIT_MS;
+    this.#reads.push({ query, deadline: clock.monotonic() + waitMs });
+    scheduler.later(waitMs, () => this.endIteration());
   }
 
   /**
@@ -292,9 +298,10 @@ export class EngineReplication {
     this.sendOutput();
   }
 
-  /** Sends the pending write responses, frames and role changes as one message. */
+  /** Sends the committed results, then the write responses, frames and role changes as one message. */
   sendOutput(): void {
     const { post } = this.#host;
+    this.gate.settle();
     const responses = this.#host.takeResponses();
     const late = this.#takeLate();
     const sent = this.#outgoing.take();

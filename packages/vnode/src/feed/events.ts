@@ -67,6 +67,7 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
     case 'placement':
     case 'sequence':
     case 'copy':
+    case 'once':
       return [];
   }
 }

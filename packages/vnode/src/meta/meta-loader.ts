@@ -111,6 +111,7 @@ export class MetaLoader {
     }
     if (reader.remaining > 0) meta.lastChange = reader.f64();
     if (reader.remaining > 0) meta.marks.read(reader);
+    if (reader.remaining > 0) meta.senders.read(reader);
     this.#check(reader);
     meta.tables.skipTo(end);
     return version;

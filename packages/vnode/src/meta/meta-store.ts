@@ -291,7 +291,8 @@ export function versionBeforeMetaLog(fs: FileSystem, folder: string): number {
  * - `lastChange`, the sequence number of the last change from the mnode, omitted if it is 0 and no
  *   marks follow;
  * - the `TableMarks`, if used (last piece only): which tables are hidden (dropped but restorable),
- *   and which a split has moved to another vgroup.
+ *   and which a split has moved to another vgroup;
+ * - the `ChangeSenders`, if there are any (last piece only, and then always after marks).
  */
 function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
   const { tables } = meta;
@@ -319,9 +320,11 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
     }
     header.varint(count);
     header.bytes(body.view());
-    const hasMarks = tid >= tables.end && meta.marks.isUsed;
+    const hasSenders = tid >= tables.end && !meta.senders.isEmpty;
+    const hasMarks = hasSenders || (tid >= tables.end && meta.marks.isUsed);
     if (meta.lastChange > 0 || hasMarks) header.f64(meta.lastChange);
     if (hasMarks) meta.marks.write(header);
+    if (hasSenders) meta.senders.write(header);
     const type = tid >= tables.end ? MetaRecord.lastPiece : MetaRecord.piece;
     yield { type, payload: header.view() };
   } while (tid < tables.end);

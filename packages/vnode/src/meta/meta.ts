@@ -8,6 +8,7 @@ import {
 } from '@tdnode/common';
 import type { Change, MarkChange, VnodeCatalog } from '@tdnode/contracts';
 import { TABLE_NAME } from '@tdnode/query';
+import { ChangeSenders } from './change-senders.ts';
 import { TableMap } from './table-map.ts';
 import { TableMarks, outdatedPlacement } from './table-marks.ts';
 import { encodeTags, findTag, replaceTag, roundFloats } from './tag-codec.ts';
@@ -46,6 +47,7 @@ export interface MetaSchema {
 export class Meta {
   readonly tables = new TableMap();
   readonly marks = new TableMarks();
+  readonly senders = new ChangeSenders();
   /** Sequence number of the last applied change from the mnode. */
   lastChange = 0;
   readonly #schemas = new Map<number, MetaSchema>();
@@ -190,6 +192,9 @@ export class Meta {
     switch (change.kind) {
       case 'sequence':
         this.lastChange = change.last;
+        return [];
+      case 'once':
+        this.senders.record(change);
         return [];
       case 'putSchema':
         this.#putSchema(change);

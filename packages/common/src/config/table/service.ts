@@ -150,7 +150,7 @@ export const serviceParameters = {
     0,
     1,
     'server show clusterWide',
-    '1: followers serve queries too, which spreads the load. A client still reads its own writes.',
+    '1: followers take a share of long queries. 0: they answer only when the leader fails to. Either way, a query sees every acknowledged write.',
   ),
   adjustMaster: int8(
     1,

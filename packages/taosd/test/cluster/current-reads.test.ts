@@ -1,16 +1,10 @@
-/**
- * With `slaveQuery 1`, a client of one dnode reads its own writes, whichever replica serves the
- * read. Three dnodes with replica 3 each have a concurrent client, whose reads after a write are
- * spread over all replicas.
- */
+/** A write through one dnode is read at once through every other. Each dnode has a concurrent writer. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster, sql } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 
 const ROUNDS = 40;
-/** One for each replica. */
-const READS = 3;
 const START_MS = 1_600_000_000_000;
 
 const cluster = new TestCluster({ slaveQuery: 1 });
@@ -28,24 +22,25 @@ afterAll(() => cluster.dispose());
 
 /** Writes rows, tags and deletes through one dnode; every read must show them. */
 async function writeAndRead(dnode: Taosd, table: string, supertable: string): Promise<void> {
+  const readers = [...cluster.dnodes.filter((other) => other !== dnode), dnode];
   for (let i = 1; i <= ROUNDS; i++) {
     await sql(dnode, `insert into ${table} values (${START_MS + i}, ${i})`);
-    for (let read = 0; read < READS; read++)
-      expect(await sql(dnode, `select count(*), last(v) from ${table}`)).toEqual([[i, i]]);
+    for (const reader of readers)
+      expect(await sql(reader, `select count(*), last(v) from ${table}`)).toEqual([[i, i]]);
     if (i % 10 !== 0) continue;
     await sql(dnode, `alter table ${table} set tag g = ${i}`);
     const name = table.slice(table.indexOf('.') + 1);
-    for (let read = 0; read < READS; read++) {
+    for (const reader of readers) {
       const tagged = `select count(*) from ${supertable} where g = ${i} and tbname in ('${name}')`;
-      expect(await sql(dnode, tagged)).toEqual([[i]]);
+      expect(await sql(reader, tagged)).toEqual([[i]]);
     }
   }
   await sql(dnode, `delete from ${table} where ts > ${START_MS + 1}`);
-  for (let read = 0; read < READS; read++)
-    expect(await sql(dnode, `select count(*) from ${table}`)).toEqual([[1]]);
+  for (const reader of readers)
+    expect(await sql(reader, `select count(*) from ${table}`)).toEqual([[1]]);
 }
 
-test.each([1, 2])('a client of one dnode reads its own writes, quorum %i', async (quorum) => {
+test.each([1, 2])('every dnode reads each acknowledged write, quorum %i', async (quorum) => {
   const clients = cluster.dnodes.map((dnode, i) =>
     writeAndRead(dnode, `q${quorum}.t${i}`, `q${quorum}.s`),
   );
