@@ -17,7 +17,7 @@ import { fileURLToPath } from 'node:url';
 import { until } from '@tdnode/testkit';
 import type { TestContext } from 'vitest';
 import { newLogDir, readLog } from './logs.ts';
-import { reservePorts, type PortBlock } from './ports.ts';
+import { isListening, reservePorts, type PortBlock } from './ports.ts';
 import { threadSettings } from './thread-settings.ts';
 
 const built = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd');
@@ -42,6 +42,21 @@ export const isFull = process.env['TDNODE_FULL'] === '1';
 /** A port that was free when it was chosen was taken before the server opened it. */
 export class PortTakenError extends Error {
   override readonly name = 'PortTakenError';
+}
+
+/** Sends one statement as root. */
+export async function postSql(
+  url: string,
+  text: string,
+  signal?: AbortSignal,
+): Promise<SqlResponse> {
+  const answer = await fetch(url, {
+    method: 'POST',
+    body: text,
+    headers: { authorization: `Basic ${Buffer.from('root:taosdata').toString('base64')}` },
+    signal: signal ?? null,
+  });
+  return (await answer.json()) as SqlResponse;
 }
 
 /** A client's view of a server. */
@@ -71,14 +86,8 @@ export class Server {
   }
 
   /** Sends one statement and resolves with the JSON response. Rejects if the connection fails. */
-  async sql(text: string, url = '/rest/sql', signal?: AbortSignal): Promise<SqlResponse> {
-    const answer = await fetch(this.rest + url, {
-      method: 'POST',
-      body: text,
-      headers: { authorization: `Basic ${Buffer.from('root:taosdata').toString('base64')}` },
-      signal: signal ?? null,
-    });
-    return (await answer.json()) as SqlResponse;
+  sql(text: string, url = '/rest/sql', signal?: AbortSignal): Promise<SqlResponse> {
+    return postSql(this.rest + url, text, signal);
   }
 
   /** The values of `/metrics`, by name with labels. */
@@ -179,7 +188,8 @@ export class Taosd extends Server {
       const child = this.#child!;
       if (child.exitCode !== null || child.signalCode !== null)
         throw endedWith(await this.ended(), this.#output);
-      // The port is closed at first.
+      // A refused connection costs far less than a failed `fetch`.
+      if (!(await isListening(this.port + 11))) return false;
       const answer = await this.sql('select server_status()').catch(() => undefined);
       return answer?.status === 'succ';
     });

@@ -3,7 +3,7 @@
  * +2, +10 and +11, which it may open late). The test itself listens on the last port while the block is
  * in use, so that no other test process takes it. All blocks lie below the ephemeral range.
  */
-import { createServer, type Server } from 'node:net';
+import { connect, createServer, type Server } from 'node:net';
 
 const FIRST_PORT = 10_000;
 const BLOCKS = 1400;
@@ -32,6 +32,17 @@ export async function reservePorts(): Promise<PortBlock> {
     guard.close();
   }
   throw new Error(`no free ports after ${ATTEMPTS} attempts`);
+}
+
+/** Whether a port on loopback accepts a connection. */
+export function isListening(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect(port, '127.0.0.1', () => {
+      socket.destroy();
+      resolve(true);
+    });
+    socket.once('error', () => resolve(false));
+  });
 }
 
 async function isFree(port: number): Promise<boolean> {

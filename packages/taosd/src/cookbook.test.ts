@@ -1,22 +1,23 @@
 /** docs/sql/cookbook.md from top to bottom, on an empty server of each dialect. Rows must come in the order of the page. */
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { startTaosd, type Taosd } from '../harness.ts';
-import { readExamples } from '../sql-examples.ts';
+import { InProcessRest } from '../test/in-process-rest.ts';
+import { readExamples } from '../test/sql-examples.ts';
 
 /** The page prints local times as dialect 2 does. */
 const RFC_3339 = /(\d{4}-\d\d-\d\d)T([\d:.]+)(?:Z|[+-]\d\d:\d\d)/g;
 
 describe.each([2, 3])('dialect %i', (sqlDialect) => {
-  let taosd: Taosd;
+  let server: InProcessRest;
   beforeAll(async () => {
-    taosd = await startTaosd({ sqlDialect, maxFirstStreamCompDelay: 1000 });
+    server = await InProcessRest.open({ sqlDialect });
   });
-  afterAll(() => taosd.dispose());
+  afterAll(() => server.close());
 
   test.each(readExamples('cookbook.md'))('$sql', async ({ sql, url, answer, isDelayed }) => {
     const check = async (): Promise<void> => {
-      const got = await taosd.sql(sql, url);
+      if (isDelayed) await server.advance(1000);
+      const got = await server.sql(sql, url);
       expect(got.status, JSON.stringify(got)).toBe('succ');
       const rows = got.data!.map((row) => JSON.stringify(row).replaceAll(RFC_3339, '$1 $2'));
       if (answer.length > 0 || /^(select|with) /.test(sql)) expect(rows).toEqual(answer);

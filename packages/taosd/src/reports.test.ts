@@ -4,8 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { startTaosd, type Server, type Taosd } from '../harness.ts';
-import { taosd } from '../shared-server.ts';
+import type { SqlResponse } from '../test/harness.ts';
+import { InProcessRest } from '../test/in-process-rest.ts';
 
 interface Answer {
   readonly head?: readonly string[];
@@ -30,28 +30,27 @@ interface Report {
   readonly steps: readonly (readonly [sql: string, answer?: Answer, path?: string])[];
 }
 
-const file = new URL('../../../../conformance/reports.jsonl', import.meta.url);
+const file = new URL('../../../conformance/reports.jsonl', import.meta.url);
 const reports = readFileSync(file, 'utf8')
   .trim()
   .split('\n')
   .map((line) => JSON.parse(line) as Report);
 
-const servers = new Map<string, Promise<Taosd>>();
+const servers = new Map<string, Promise<InProcessRest>>();
 afterAll(async () => {
-  for (const server of servers.values()) await (await server).dispose();
+  for (const server of servers.values()) await (await server).close();
 });
 
-async function serverIn(timezone: string): Promise<Server> {
-  if (timezone === 'UTC') return taosd;
+async function serverIn(timezone: string): Promise<InProcessRest> {
   const known = servers.get(timezone);
   if (known !== undefined) return known;
-  const started = startTaosd({ timezone });
+  const started = InProcessRest.open({ timezone });
   servers.set(timezone, started);
   return started;
 }
 
 /** Formats the expected and the actual result as strings for comparison. */
-function compared(wanted: Answer, got: Awaited<ReturnType<Taosd['sql']>>): [string[], string[]] {
+function compared(wanted: Answer, got: SqlResponse): [string[], string[]] {
   if (wanted.error !== undefined) return [[`error ${wanted.error}`], [`${got.status} ${got.code}`]];
   const texts = ({ head, data = [] }: Pick<Answer, 'head' | 'data'>): string[] => {
     const rows = data.map((row) => JSON.stringify(row));

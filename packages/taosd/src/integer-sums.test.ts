@@ -1,9 +1,12 @@
 /** Sums of integers just beyond 2⁵³, which a double rounds to 2⁵³. */
-import { expect, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
-import { taosd } from '../shared-server.ts';
+import { afterAll, expect, test } from 'vitest';
+import { sql } from '../test/cluster-harness.ts';
+import { InProcessRest } from '../test/in-process-rest.ts';
 
 const THIRD = 3_002_399_751_580_331n;
+
+const server = await InProcessRest.open();
+afterAll(() => server.close());
 
 test.each([
   ['pair', [2n ** 53n - 1n, 2n]],
@@ -13,20 +16,20 @@ test.each([
 ])('the sum of %s is exact in memory, in files and across tables', async (name, values) => {
   const db = `integer_sums_${name}`;
   const expected = String(values.reduce((sum, value) => sum + value));
-  await sql(taosd, `create database ${db} keep 36500`);
-  await sql(taosd, `create table ${db}.st (ts timestamp, v bigint) tags (g int)`);
+  await sql(server, `create database ${db} keep 36500`);
+  await sql(server, `create table ${db}.st (ts timestamp, v bigint) tags (g int)`);
   for (const [i, value] of values.entries()) {
     const row = `values (${1_700_000_000_000 + i}, ${value})`;
-    await sql(taosd, `insert into ${db}.whole using ${db}.st tags (0) ${row}`);
-    await sql(taosd, `insert into ${db}.part${i} using ${db}.st tags (1) ${row}`);
+    await sql(server, `insert into ${db}.whole using ${db}.st tags (0) ${row}`);
+    await sql(server, `insert into ${db}.part${i} using ${db}.st tags (1) ${row}`);
   }
   const sums = (): Promise<unknown[]> =>
     Promise.all(
       ['whole', 'st where g = 1'].map((from) =>
-        sql(taosd, `select cast(sum(v) as binary(30)) from ${db}.${from}`),
+        sql(server, `select cast(sum(v) as binary(30)) from ${db}.${from}`),
       ),
     );
   expect(await sums()).toEqual([[[expected]], [[expected]]]);
-  await sql(taosd, `flush database ${db}`);
+  await sql(server, `flush database ${db}`);
   expect(await sums()).toEqual([[[expected]], [[expected]]]);
 });

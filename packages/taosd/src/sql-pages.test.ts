@@ -1,13 +1,13 @@
 /** The examples of the pages under docs/sql, in order, on an empty server. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTaosd, type Taosd } from '../harness.ts';
-import { readExamples } from '../sql-examples.ts';
+import { InProcessRest } from '../test/in-process-rest.ts';
+import { readExamples } from '../test/sql-examples.ts';
 
-let taosd: Taosd;
+let server: InProcessRest;
 beforeAll(async () => {
-  taosd = await startTaosd({});
+  server = await InProcessRest.open();
 });
-afterAll(() => taosd.dispose());
+afterAll(() => server.close());
 
 const pages = [
   'statements.md',
@@ -21,7 +21,7 @@ const pages = [
 const examples = pages.flatMap(readExamples);
 
 test.each(examples)('$sql', async ({ sql, url, answer }) => {
-  const got = await taosd.sql(sql, url);
+  const got = await server.sql(sql, url);
   const error = /^error (\d+)$/.exec(answer[0] ?? '');
   if (error !== null) {
     expect(got).toMatchObject({ status: 'error', code: Number(error[1]) });
