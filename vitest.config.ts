@@ -1,9 +1,13 @@
 import { readFileSync, readdirSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** Tests run from source: each package's `exports` names its `source` first. Real threads and processes run on `dist`. */
-const resolveFromSource = { conditions: ['source', 'node'] };
+/**
+ * Tests import other packages from source: each package's `exports` names its `source` first. After a build, Node.js can load
+ * their `dist` itself, which is faster to import and to call. Real threads and processes always run on `dist`.
+ */
+const isFromBuild = process.env['TDNODE_FROM_BUILD'] === '1';
+const resolve = { conditions: isFromBuild ? ['node'] : ['source', 'node'] };
 
 /** The words that the build gives to the console's page (scripts/console.mjs), from the same table. */
 const consoleModules = {
@@ -36,7 +40,9 @@ const LONG = [
   'sim/src/sim',
   'sql/src/parse-cache/parse-cache',
   'sync/src/core/simulation',
+  'taosd/src/cookbook',
   'taosd/src/prepared-selects',
+  'taosd/src/reports',
   'taosd/src/spilled-groups',
   'taosd/src/stored-statements',
   'tsdb/src/store/store.crash',
@@ -64,6 +70,20 @@ const ISOLATED = readdirSync(`${root}/packages`)
 /** The folders of end-to-end tests that are projects of their own. All others make up `e2e`. */
 const OWN_PROJECTS = ['smoke', 'packaging', 'bench'];
 
+/** Files that may take a minute or more. Without timings, Vitest starts the largest first, and many of these are small. */
+const SLOW =
+  /\/packages\/(?:sim|taosd\/test\/(?:duckdb|hosts|model|packaging|recovery|releases))\//u;
+
+/** Starts the slow files first, so that no core is idle while the last of them ends. */
+class SlowFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const sorted = await super.sort(files);
+    const isSlow = ({ project, moduleId }: TestSpecification): boolean =>
+      project.name !== 'unit' && SLOW.test(moduleId);
+    return [...sorted.filter(isSlow), ...sorted.filter((file) => !isSlow(file))];
+  }
+}
+
 // The limits end what hangs; a busy machine may take minutes for half a minute's work.
 const inProcess = { testTimeout: 300_000 };
 const endToEnd = {
@@ -75,11 +95,11 @@ const endToEnd = {
 
 export default defineConfig({
   plugins: [consoleModules],
-  ssr: { resolve: resolveFromSource },
-  resolve: resolveFromSource,
+  ssr: { resolve },
+  resolve,
   test: {
-    // One more than there are cores, because end-to-end tests spend a third of their time waiting for timers.
-    maxWorkers: availableParallelism() + 1,
+    sequence: { sequencer: SlowFirst },
+    server: { deps: { external: [/\/packages\/\w+\/dist\//u] } },
     coverage: {
       include: ['packages/*/src/**/*.ts'],
       exclude: ['packages/{sim,testkit}/**', '**/{testing,fixtures}/**', '**/*.bench.ts'],

@@ -10,6 +10,7 @@
 // With TDNODE_SKIP_NOTHING=1, a test that this machine cannot run is a failure.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -32,16 +33,23 @@ if (tiers.length === 0 || tiers.some((tier) => !Object.hasOwn(TIERS, tier))) {
   process.exit(2);
 }
 const isFull = tiers.includes('full');
+const hasQuick = isFull || tiers.includes('quick');
 const report = '.test-report.json';
 
 const projects = tiers.flatMap((tier) => TIERS[tier]).map((name) => `--project=${name}`);
 const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
+// More than there are cores, because end-to-end tests spend much of their time waiting for timers.
+const workers = `--maxWorkers=${availableParallelism() + (hasQuick ? 1 : 2)}`;
+const env = {
+  ...process.env,
+  TDNODE_FULL: isFull ? '1' : '',
+  // Unit tests share their modules, and must not see a package both as source and as build.
+  TDNODE_FROM_BUILD: hasQuick ? '' : '1',
+};
 const steps = [
   ['build and type check', 'npm', ['run', '--silent', 'build']],
-  ...(isFull || tiers.includes('quick')
-    ? [['lint and format', 'npm', ['run', '--silent', 'lint']]]
-    : []),
-  ['tests', 'node_modules/.bin/vitest', ['run', ...projects, ...reporters]],
+  ...(hasQuick ? [['lint and format', 'npm', ['run', '--silent', 'lint']]] : []),
+  ['tests', 'node_modules/.bin/vitest', ['run', workers, ...projects, ...reporters]],
 ];
 
 /** Prints the slowest files and the skipped tests from the report, and returns its counts. */
@@ -66,7 +74,6 @@ for (const step of steps) {
   const [name, command, args] = step;
   const started = Date.now();
   console.log(`\n== ${name}`);
-  const env = { ...process.env, TDNODE_FULL: isFull ? '1' : '' };
   const { status } = spawnSync(command, args, { stdio: 'inherit', env });
   const seconds = ((Date.now() - started) / 1000).toFixed(1);
   console.log(`== ${name}: ${status === 0 ? 'ok' : 'FAILED'} in ${seconds} s`);

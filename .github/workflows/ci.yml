@@ -16,7 +16,7 @@ concurrency:
   cancel-in-progress: true
 
 env:
-  # Scheduled and manual runs are full ones.
+  # Scheduled and manual runs are full ones. Only they test the package, the service and the downloaded clients.
   TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'full' || '' }}
 
 jobs:

@@ -1,4 +1,4 @@
-/** PostgreSQL's clients, unmodified, and the examples of their pages. `.ci/run` installs them. */
+/** PostgreSQL's clients, unmodified, and the examples of their pages. `.ci/run full` installs them. */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

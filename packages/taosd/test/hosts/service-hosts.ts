@@ -51,10 +51,13 @@ export class ServiceHosts {
     return output;
   }
 
-  /** Sends a statement to a host's taosd and returns the response. */
+  /** Sends a statement to a host's taosd and returns the response, or an error if there is none. */
   send(host: string, text: string): SqlResponse {
-    const line = JSON.stringify(text).replaceAll("'", `'\\''`);
-    return JSON.parse(this.run(host, `echo '${line}' | ${CLIENT} sql`)) as SqlResponse;
+    // Tests poll with this, and curl starts much faster than Node.js.
+    const curl = `curl -sS -m 20 --noproxy '*' -u root:taosdata --data-binary @- http://${host}:6041/rest/sql`;
+    const { status, output } = this.#machines.run(host, `${curl} <<'END'\n${text}\nEND`);
+    if (status !== 0) return { status: 'error', code: -1, desc: output };
+    return JSON.parse(output) as SqlResponse;
   }
 
   /** Runs a statement that must succeed and returns its rows. */
