@@ -1,4 +1,5 @@
 /** Asks all replicas of a vgroup about their roles, without waiting long for any of them. */
+import { waitAtMost } from '@tdnode/common';
 import type { VnodeReplicationStats } from '@tdnode/contracts';
 
 /** What the replicas that answered in time have said. */
@@ -17,10 +18,7 @@ export async function surveyReplicas(
 ): Promise<Survey> {
   const answers = new Map<number, VnodeReplicationStats>();
   const asking = dnodeIds.map(async (dnodeId) => answers.set(dnodeId, await ask(dnodeId)));
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise((resolve) => (timer = setTimeout(resolve, waitMs)));
-  await Promise.race([Promise.allSettled(asking), late]);
-  clearTimeout(timer);
+  await waitAtMost(waitMs, Promise.allSettled(asking));
   const leader = dnodeIds.find((dnodeId) => answers.get(dnodeId)?.master === dnodeId);
   return { answers, leader };
 }

@@ -19,7 +19,7 @@ const KINDS: Readonly<Record<string, Statements>> = {
     `alter table d.p${serial} add column w int`,
     `drop table d.p${serial}`,
   ],
-  show: () => ['show cluster dnodes', 'show d.vgroups'],
+  show: () => ['show cluster dnodes', 'show d.vgroups', 'show d.tables', 'show queries'],
 };
 
 let lastSerial = 0;
