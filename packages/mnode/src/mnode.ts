@@ -398,8 +398,11 @@ class LocalMnode implements Mnode {
   }
 
   async database(name: string): Promise<DbMeta | undefined> {
+    const { sdb } = this.#context;
+    // Every query begins here. A deposed leader would lack the newest tables and vgroups.
+    if (!sdb.hasLease) await sdb.awaitLease();
     const meta = this.#databaseNow(name);
-    await this.#context.sdb.settled();
+    await sdb.settled();
     return meta;
   }
 
@@ -438,7 +441,8 @@ class LocalMnode implements Mnode {
   }
 
   peekDatabase(name: string): DbMeta | undefined {
-    return this.#context.sdb.isSettled ? this.#databaseNow(name) : undefined;
+    const { sdb } = this.#context;
+    return sdb.hasLease && sdb.isSettled ? this.#databaseNow(name) : undefined;
   }
 
   peekTable(db: string, name: string): TableMeta | undefined {

@@ -140,6 +140,18 @@ test('a partitioned leader rolls back its uncommitted change and returns a retry
   expect(names.toSorted()).toEqual(['d', 'kept']);
 });
 
+test('a partitioned leader looks up no database once its lease has ended', async () => {
+  const group = await MnodeGroup.of(3, 3);
+  await group.sql('create database d');
+  const old = group.leader!.mnode!;
+  group.cut(1);
+  await group.until(() => old.peekDatabase?.('d') === undefined);
+  expect(old.isLeader).toBe(true);
+  await expect(group.waitFor(old.database('d'))).rejects.toMatchObject({
+    code: ErrorCode.MND_NOT_READY,
+  });
+});
+
 test('a leader that stops receiving later learns that its last change was committed, and reports success', async () => {
   const group = await MnodeGroup.of(3, 3);
   await group.sql('create database d');

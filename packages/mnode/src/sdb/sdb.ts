@@ -99,6 +99,7 @@ export class Sdb {
   #handover: { ticks: number; readonly end: () => void } | undefined;
   #isCheckpointRequested = false;
   #ticks = 0;
+  readonly #leaseWaiters: (() => void)[] = [];
 
   /**
    * Reads the checkpoint, opens the WAL and, on a sole mnode, replays it. Throws CorruptionError.
@@ -256,6 +257,20 @@ export class Sdb {
     if (this.isSettled) return undefined;
     this.#persistSoon();
     return this.#machine.waiting.until(this.#replica.applied);
+  }
+
+  /** Whether this mnode leads, and no other can have been elected without its knowledge. */
+  get hasLease(): boolean {
+    const replica = this.#replica;
+    return this.isLeader && (replica.isAlone || (replica.isReadable && !replica.hasMissedTicks));
+  }
+
+  /** Resolves when the lease is renewed. Rejects if this mnode is not, or ceases to be, the leader. */
+  async awaitLease(): Promise<void> {
+    this.requireLeader();
+    this.#persistSoon(); // also takes the ticks that a pause has missed
+    await new Promise<void>((resolve) => this.#leaseWaiters.push(resolve));
+    this.requireLeader();
   }
 
   /** Whether `settled` would resolve at once. */
@@ -478,6 +493,8 @@ export class Sdb {
       this.#changes.reject(error);
     }
     this.#settle(); // Runs before any resolved waiter continues.
+    if (this.#leaseWaiters.length > 0 && (this.hasLease || !this.isLeader))
+      for (const resolve of this.#leaseWaiters.splice(0)) resolve();
   }
 
   /**
