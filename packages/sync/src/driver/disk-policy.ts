@@ -10,6 +10,8 @@ const VERDICT_MS = 1000;
 const FULL_REOPEN_MS = 10_000;
 /** A transfer that the successor does not complete blocks requests, so it is repeated rarely. */
 const RESIGN_PAUSE_MS = 5000;
+/** Sound replicas commit an entry in less time, so one that waits longer needs the full ones. */
+const STUCK_MS = 300;
 
 /** What the state of its disk means for a replica (docs/operations/disks.md). */
 export class DiskPolicy {
@@ -18,8 +20,8 @@ export class DiskPolicy {
   readonly #clock: Clock;
   #stoppedAt = Infinity;
   #resignedAt = -Infinity;
-  /** The leader's commit index in the last append that had uncommitted entries. */
-  #waitingCommit = -1;
+  /** The leader's commit index in the last append that had uncommitted entries, and since when. */
+  #waiting = { commit: -1, since: 0 };
 
   constructor(disk: DiskHealth | undefined, clock: Clock) {
     this.#disk = disk;
@@ -49,7 +51,7 @@ export class DiskPolicy {
   /**
    * Whether a follower writes the entries of an append. On a full disk they would use up the
    * reserve, so it takes them only if one frees space, or if the group cannot commit them without
-   * it: the leader has sent them again, and its commit index has not moved.
+   * it: the leader keeps sending them, and its commit index does not move.
    */
   acceptsAppend(
     { commit, lastVersion }: Append,
@@ -60,9 +62,9 @@ export class DiskPolicy {
     for (const record of recordsOf([records]))
       if (machine.freesSpace?.(record) === true) return true;
     if (lastVersion <= commit) return false;
-    const isGroupStuck = commit === this.#waitingCommit;
-    this.#waitingCommit = commit;
-    return isGroupStuck;
+    const now = this.#clock.monotonic();
+    if (commit !== this.#waiting.commit) this.#waiting = { commit, since: now };
+    return now - this.#waiting.since >= STUCK_MS;
   }
 
   get mayResign(): boolean {

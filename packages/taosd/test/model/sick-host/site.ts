@@ -1,3 +1,4 @@
+import { waitAtMost } from '@tdnode/common';
 import { pause, until } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
 import { TestCluster } from '../../cluster-harness.ts';
@@ -5,6 +6,7 @@ import { isResponding, type SqlResponse, type Taosd } from '../../harness.ts';
 
 /** Ends waits during a fault, before a dnode with a hung disk exits and so becomes a dead one. */
 export const FAULT_LIMIT_MS = 60_000;
+const READY_TIMEOUT_MS = 3000;
 const DNODES = 3;
 /** Fewer than dnodes, so that one dnode leads none. */
 const VGROUPS = 2;
@@ -106,8 +108,9 @@ export class Site {
   }
 }
 
-export function isReady(dnode: Taosd): Promise<boolean> {
-  return isResponding(`${dnode.rest}/-/ready`);
+/** A dnode whose main thread hangs does not answer, which a load balancer also takes for a no. */
+export async function isReady(dnode: Taosd): Promise<boolean> {
+  return (await waitAtMost(READY_TIMEOUT_MS, isResponding(`${dnode.rest}/-/ready`))) === true;
 }
 
 /** Sends a statement once. A timeout or a broken connection gives an error without a code. */
