@@ -12,7 +12,6 @@ import {
   type VgId,
 } from '@tdnode/common';
 import {
-  BUILD_LEVEL,
   Level,
   RedirectError,
   clientOf,
@@ -124,7 +123,7 @@ function recorder(answers: Record<string, unknown>): { service: never; asked: un
   return { service: service as never, asked };
 }
 
-test.each([Level.base, BUILD_LEVEL])(
+test.each([...new Set(Object.values(Level))])(
   'at level %d, a remote vnode receives the same requests as a local one',
   async (level) => {
     const stream = {
@@ -200,7 +199,7 @@ test.each([Level.base, BUILD_LEVEL])(
   },
 );
 
-test.each([Level.base, BUILD_LEVEL])(
+test.each([...new Set(Object.values(Level))])(
   'at level %d, images and the feed are served',
   async (level) => {
     const copy = { bytes: Uint8Array.of(1, 2), last: 3, end: 4, isLeader: true };

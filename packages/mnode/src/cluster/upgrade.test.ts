@@ -36,6 +36,32 @@ test('the level rises when every dnode is upgraded and online', async () => {
   ]);
 });
 
+test('a cluster of three releases rises to the level of its oldest dnode at each step', async () => {
+  const harness = await ClusterHarness.open();
+  const { first } = harness;
+  const previous = versionWithLevel('2.1.2.0', BUILD_LEVEL - 1);
+  const second = await harness.join('h2:6030', (dnode) => (dnode.version = previous));
+  const third = await harness.join('h3:6030', (dnode) => (dnode.version = OLD));
+  first.version = NEW;
+  await harness.run(2);
+  expect(await levelFor(harness, first)).toBe(Level.base);
+  third.version = NEW;
+  expect(await levelFor(harness, third)).toBe(BUILD_LEVEL - 1);
+
+  // An offline dnode neither lowers nor raises the level.
+  second.isUp = false;
+  await harness.restartMnode();
+  await harness.run(5);
+  expect(await levelFor(harness, first)).toBe(BUILD_LEVEL - 1);
+  second.isUp = true;
+  second.version = OLD;
+  expect(await levelFor(harness, second)).toContain(`enabled feature level ${BUILD_LEVEL - 1}`);
+  second.version = previous;
+  expect(await levelFor(harness, second)).toBe(BUILD_LEVEL - 1);
+  second.version = NEW;
+  expect(await levelFor(harness, second)).toBe(BUILD_LEVEL);
+});
+
 test('the level survives a crash and a checkpoint, and keeps older builds out', async () => {
   const harness = await ClusterHarness.open();
   const { first } = harness;
