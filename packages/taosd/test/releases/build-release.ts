@@ -1,5 +1,5 @@
 /** Builds a release from the git history, as a user would from a checkout. */
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -10,6 +10,11 @@ const run = promisify(execFile);
 
 /** This checkout. */
 export const CHECKOUT = path.resolve(import.meta.dirname, '../../../..');
+
+/** False in a shallow clone, in an unpacked archive, and without git. */
+export function hasCommit(commit: string): boolean {
+  return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: CHECKOUT }).status === 0;
+}
 
 /** Returns the folder of the built release, which is removed after the running test. */
 export async function buildRelease(commit: string): Promise<string> {

@@ -2,6 +2,7 @@
  * Exercises every kind of operation that involves other dnodes and checks the results. Used on
  * clusters of mixed releases.
  */
+import { Level } from '@tdnode/contracts';
 import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
@@ -20,11 +21,12 @@ export const WORK_SETTINGS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, ma
 
 type Run = (text: string) => ReturnType<typeof sql>;
 
-/** Sends everything through `dnode`, in a new database `db` with one vgroup on each of three dnodes. */
-export async function doEachKindOfWork(dnode: Taosd, db: string): Promise<void> {
+/** Sends everything that `level` allows through `dnode`, in a new database `db` with one vgroup on each of three dnodes. */
+export async function doEachKindOfWork(dnode: Taosd, db: string, level: number): Promise<void> {
   const run: Run = (text) => sql(dnode, text.replaceAll('$', db));
   await write(run);
   await read(run);
+  if (level >= Level.views) await readView(run);
   await subscribe(run, dnode, db);
   await computeContinuously(run);
   await administer(run, dnode, db);
@@ -66,6 +68,13 @@ async function read(run: Run): Promise<void> {
     12, 212,
   ]);
   for (const i of [1, 5, 9]) expect(await values(`select diff(v) from $.t${i}`)).toEqual([100]);
+}
+
+async function readView(run: Run): Promise<void> {
+  await run('create view $.late as select v, g from $.m where v > 99');
+  expect(await run('select sum(distinct g) from $.late')).toEqual([[66]]);
+  expect(await run('select v from $.late order by v desc limit 2')).toEqual([[111], [110]]);
+  await run('drop view $.late');
 }
 
 async function subscribe(run: Run, dnode: Taosd, db: string): Promise<void> {

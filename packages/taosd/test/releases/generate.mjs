@@ -6,8 +6,8 @@
 //
 // Each scenario becomes <commit>/<scenario>.tar.br beside this file. An archive holds the data folders (dnode1, dnode2, ...)
 // or a dump, and expected.json: the dnodes' ports, and queries with the rows that the release returned.
-// The scenario `features` needs 0.2.0 or later. Its archive also holds a backup target.
-// Generating needs Node.js 24, and the ports 9030 to 9241 on loopback; the test runs on any ports.
+// The scenario `features` needs 0.2.0 or later, and `transfers` 0.3.0 and mosquitto. Their archives also hold a backup target.
+// Generating needs Node.js 24, and 212 ports on loopback from PORT or 9030; the test runs on any ports.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
@@ -19,25 +19,31 @@ import { brotliCompressSync, constants } from 'node:zlib';
 import { HttpStream } from '../http-stream.ts';
 import { TmqClient } from '../tmq-client.ts';
 import {
+  BACKUP_KEY,
   CONSUMED_ROWS,
   DATABASES,
   FEATURE_QUERIES,
   FEATURE_SETTINGS,
   QUERIES,
   SETTINGS,
+  TRANSFER_QUERIES,
   featureStatementsOf,
+  pendingStatementsOf,
   statementsOf,
+  transferStatementsOf,
   unreadRowOf,
 } from './workload.mjs';
 
-const FIRST_PORT = 9030;
+const FIRST_PORT = Number(process.env.PORT ?? 9030);
+const BROKER_PORT = String(FIRST_PORT + 50);
 const TIMEOUT_MS = 180_000;
 const SCENARIOS = {
   'single-stopped': { count: 1, signal: 'SIGTERM', hasDump: true },
   'single-killed': { count: 1, signal: 'SIGKILL' },
   'two-stopped': { count: 2, signal: 'SIGTERM' },
   'three-killed': { count: 3, signal: 'SIGKILL' },
-  features: { count: 1, signal: 'SIGKILL' },
+  features: { count: 1, signal: 'SIGKILL', write: generateFeatures },
+  transfers: { count: 1, signal: 'SIGKILL', write: generateTransfers },
 };
 
 const [build, release, ...chosen] = process.argv.slice(2);
@@ -54,23 +60,26 @@ const program = (name) => path.resolve(build, 'packages', name, 'bin', `${name}.
 class Dnode {
   #child;
 
-  constructor(root, id, more) {
+  constructor(root, id) {
     this.name = `dnode${id}`;
     this.port = FIRST_PORT + (id - 1) * 100;
     this.dataDir = path.join(root, this.name);
     this.configDir = path.join(root, `config${id}`);
-    const settings = {
+    fs.mkdirSync(this.configDir);
+    this.configure({
       ...SETTINGS,
-      ...more,
       fqdn: 'localhost',
       firstEp: `localhost:${FIRST_PORT}`,
       serverPort: this.port,
       dataDir: this.dataDir,
       logDir: this.configDir,
-    };
+    });
+  }
+
+  /** Adds lines to taos.cfg, for the next start. */
+  configure(settings) {
     const lines = Object.entries(settings).map(([name, value]) => `${name} ${value}\n`);
-    fs.mkdirSync(this.configDir);
-    fs.writeFileSync(path.join(this.configDir, 'taos.cfg'), lines.join(''));
+    fs.appendFileSync(path.join(this.configDir, 'taos.cfg'), lines.join(''));
   }
 
   get rest() {
@@ -97,8 +106,8 @@ class Dnode {
     await once(this.#child, 'exit');
   }
 
-  async send(statement) {
-    const response = await fetch(`${this.rest}/rest/sql`, {
+  async send(statement, parameters = '') {
+    const response = await fetch(`${this.rest}/rest/sql${parameters}`, {
       method: 'POST',
       body: statement,
       headers: { authorization: `Basic ${btoa('root:taosdata')}` },
@@ -107,8 +116,8 @@ class Dnode {
   }
 
   /** The rows as JSON text, so that 64-bit integers keep their digits. Throws if the statement fails. */
-  async rows(statement) {
-    const text = await this.send(statement);
+  async rows(statement, parameters) {
+    const text = await this.send(statement, parameters);
     const rows = /"data":(.*),"rows":/s.exec(text)?.[1];
     if (rows === undefined) throw new Error(`${statement.slice(0, 100)}: ${text}`);
     return rows;
@@ -238,9 +247,14 @@ async function resumeToken(dnode, topic) {
   return stream.token;
 }
 
+function addBackupTarget(root, dnode) {
+  fs.mkdirSync(path.join(root, 'backups'));
+  dnode.configure({ ...FEATURE_SETTINGS, backupTarget: `file://${root}/backups` });
+}
+
 /** Round 0 ends in the mnode's checkpoint, and round 1 stays in its WAL. */
 async function generateFeatures(name, root, [dnode]) {
-  fs.mkdirSync(path.join(root, 'backups'));
+  addBackupTarget(root, dnode);
   const [resumeTokens, accessTokens] = [[], []];
   for (const round of [0, 1]) {
     await dnode.stop('SIGTERM');
@@ -259,16 +273,59 @@ async function generateFeatures(name, root, [dnode]) {
   archive(name, root, [dnode.name, 'backups'], expected);
 }
 
+/** Creates a round's objects, and has one message pass through its source and its pipe. */
+async function runTransfers(dnode, round) {
+  const untilRows = (query, rows) =>
+    until(`${query} returns ${rows}`, async () => (await dnode.send(query)).includes(rows));
+  for (const statement of transferStatementsOf(round)) await dnode.rows(statement, '?dialect=3');
+  await untilRows('select distinct status from information_schema.ins_sources', '[["running"]]');
+  const message = ['-q', '1', '-t', `sensors${round}/pump`, '-m', '{"v":7}'];
+  execFileSync('mosquitto_pub', ['-h', '127.0.0.1', '-p', BROKER_PORT, ...message]);
+  await untilRows(`select count(*) from centre${round}.readings`, '[[1]]');
+  await untilRows(`select count(*) from centre${round}.m`, '[[3]]');
+  await dnode.rows(`check pipe up${round}`);
+  for (const statement of pendingStatementsOf(round)) {
+    await dnode.rows(statement);
+    await sleep(3000); // A pause arrives with a status report, and the WAL is archived every second.
+  }
+}
+
+/** The rounds are stored as in `generateFeatures`. */
+async function generateTransfers(name, root, [dnode]) {
+  await dnode.start();
+  await dnode.rows("create user sender pass 'send-rows'");
+  const [[pipeToken]] = JSON.parse(await dnode.rows('create token sender from user sender'));
+  const backupKeyFile = path.join(root, 'backup.key');
+  fs.writeFileSync(backupKeyFile, BACKUP_KEY, { mode: 0o600 });
+  addBackupTarget(root, dnode);
+  dnode.configure({
+    backupKeyFile,
+    mqttBroker: `hall mqtt://127.0.0.1:${BROKER_PORT}`,
+    pipeTarget: `self ${dnode.rest} token=${pipeToken}`,
+  });
+  const broker = spawn('mosquitto', ['-p', BROKER_PORT], { stdio: 'ignore' });
+  await once(broker, 'spawn');
+  try {
+    for (const round of [0, 1]) {
+      await dnode.stop('SIGTERM');
+      await dnode.start();
+      await runTransfers(dnode, round);
+    }
+    const answers = await record(dnode, TRANSFER_QUERIES);
+    await dnode.stop(SCENARIOS[name].signal);
+    const expected = { ports: [dnode.port], answers, pipeToken, time: Date.now() };
+    archive(name, root, [dnode.name, 'backups', 'backup.key'], expected);
+  } finally {
+    broker.kill();
+  }
+}
+
 for (const name of chosen.length > 0 ? chosen : Object.keys(SCENARIOS)) {
   const root = fs.mkdtempSync(path.join(tmpdir(), 'tdnode-release-'));
-  const more =
-    name === 'features' ? { ...FEATURE_SETTINGS, backupTarget: `file://${root}/backups` } : {};
-  const dnodes = Array.from(
-    { length: SCENARIOS[name].count },
-    (_, i) => new Dnode(root, i + 1, more),
-  );
+  const { count, write = generate } = SCENARIOS[name];
+  const dnodes = Array.from({ length: count }, (_, i) => new Dnode(root, i + 1));
   try {
-    await (name === 'features' ? generateFeatures : generate)(name, root, dnodes);
+    await write(name, root, dnodes);
   } finally {
     await stopAll(dnodes, 'SIGKILL');
     fs.rmSync(root, { recursive: true });

@@ -1,5 +1,5 @@
 /**
- * Upgrades a cluster from the last release to this build, one dnode at a time and under load,
+ * Upgrades a cluster from an earlier release to this build, one dnode at a time and under load,
  * following the manual.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -9,17 +9,22 @@ import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { until } from '@tdnode/testkit';
 import { Client } from 'pg';
 import { expect, onTestFinished, test } from 'vitest';
-import { CHECKOUT, buildRelease } from './build-release.ts';
+import { CHECKOUT, buildRelease, hasCommit } from './build-release.ts';
 import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
 import { WORK_SETTINGS, doEachKindOfWork } from './each-kind-of-work.ts';
-import { WITH_POSTGRES, type Taosd } from '../harness.ts';
+import { WITH_POSTGRES, isFull, skipUnless, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { MeterLoad, createMeters } from '../meter-load.ts';
 import { rollingRestart } from './rolling-restart.ts';
 import { SteadyConsumer } from '../steady-consumer.ts';
+import { pipeToken } from '../transfers/pipe-harness.ts';
 
-const LAST_RELEASE = { commit: 'ca3587d0', level: Level.base };
+/** The newest is first, and is the only one without `isFull`. */
+const RELEASES = [
+  { version: '0.3.0', commit: '9f864d55', level: 36 },
+  { version: '0.2.0', commit: 'ca3587d0', level: 35 },
+];
 const TABLES = 12;
 
 /** Moves the mnode leadership away from `dnode`, which hands it over when it stops. */
@@ -69,11 +74,23 @@ async function catalogTables(dnode: Taosd): Promise<string[]> {
   }
 }
 
-test(
-  'three dnodes are upgraded under load, one is rolled back, and no acknowledged row is lost',
+/** Starts the target of a pipe, which is never upgraded. */
+async function startCentre(program: string): Promise<Taosd> {
+  const cluster = new TestCluster({}, program);
+  onTestFinished(() => cluster.dispose());
+  const centre = await cluster.join();
+  await sql(centre, 'create database power');
+  return centre;
+}
+
+test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
+  'three dnodes of $version are upgraded under load, one is rolled back, and no acknowledged row is lost',
   { timeout: 900_000 },
-  async () => {
-    const old = await buildRelease(LAST_RELEASE.commit);
+  async ({ commit, level }, context) => {
+    skipUnless(context, hasCommit(commit), `needs git, and commit ${commit} in the history`);
+    const old = await buildRelease(commit);
+    const program = path.join(old, 'packages/taosd/bin/taosd');
+    const centre = level >= Level.pipes ? await startCentre(program) : undefined;
     const target = mkdtempSync(path.join(tmpdir(), 'tdnode-backups-'));
     onTestFinished(() => rmSync(target, { recursive: true }));
     const cluster = new TestCluster(
@@ -86,8 +103,9 @@ test(
         backupWalInterval: 1,
         maxStreamCompDelay: 100,
         maxFirstStreamCompDelay: 1000,
+        ...(centre && { pipeTarget: `centre ${centre.rest} token=${await pipeToken(centre)}` }),
       },
-      path.join(old, 'packages/taosd/bin/taosd'),
+      program,
     );
     onTestFinished(() => cluster.dispose());
     const dnodes = [await cluster.join(), await cluster.join(), await cluster.join()];
@@ -100,6 +118,7 @@ test(
       'create table power.counts as select count(*) as n from power.meters interval(10s)',
     );
     await sql(first, 'backup database power');
+    if (centre) await sql(first, 'create pipe up from stable power.meters to centre');
 
     const consumed = new Set<string>();
     const consumer = new SteadyConsumer(dnodes, 'readings', (rows) => {
@@ -114,7 +133,7 @@ test(
     let works = 0;
     const workThrough = async (...some: Taosd[]): Promise<void> => {
       for (const dnode of some) {
-        await doEachKindOfWork(dnode, `work${++works}`);
+        await doEachKindOfWork(dnode, `work${++works}`, level);
         await expectEqualReplicas(dnode, 'power');
       }
     };
@@ -123,7 +142,7 @@ test(
 
     // One new dnode, under an old mnode leader.
     second.change(WITH_POSTGRES);
-    third.change({ maxFeatureLevel: LAST_RELEASE.level });
+    third.change({ maxFeatureLevel: level });
     await rollingRestart([second, third, first], {
       build: CHECKOUT,
       between: async (restarted) => {
@@ -137,7 +156,7 @@ test(
       dnodes,
       `feature level ${BUILD_LEVEL} waits for dnode 3 (${endPoint(third)}), which reports`,
     );
-    expect(await levels()).toEqual(dnodes.map(() => LAST_RELEASE.level));
+    expect(await levels()).toEqual(dnodes.map(() => level));
 
     // One old dnode, which reads what the new build has written, under a new mnode leader.
     await rollingRestart([second], { build: old });
@@ -159,6 +178,7 @@ test(
     await until(async () => {
       expect(consumed.size).toBe(rows);
       expect(await sql(first, 'select sum(n) from power.counts')).toEqual([[rows]]);
+      if (centre) expect(await sql(centre, 'select count(*) from power.meters')).toEqual([[rows]]);
     });
     expect(consumer.gaps).toEqual([]);
     await expectEqualReplicas(first, 'power');

@@ -16,17 +16,20 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
 import { until } from '@tdnode/testkit';
+import { Client } from 'pg';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
-import { isFull, type Taosd } from '../harness.ts';
+import { WITH_POSTGRES, isFull, skipUnless, type Taosd } from '../harness.ts';
 import { HttpStream } from '../http-stream.ts';
 import { runTool } from '../run-tool.ts';
 import { TmqClient } from '../tmq-client.ts';
+import { hasMosquitto, newMosquitto } from '../transfers/mosquitto.ts';
+import { objectsOf } from '../transfers/pipe-harness.ts';
 
 const RELEASES = import.meta.dirname;
 /**
  * A killed dnode has both files and a WAL to replay. Without `isFull`, a single dnode is opened only
- * from the first release, and from the last one by the fixture `features`.
+ * from the first release, and from later ones by the fixture `features`.
  */
 const scenariosOf = (release: string): string[] => [
   'three-killed',
@@ -51,6 +54,8 @@ interface Fixture {
   readonly time: number;
   readonly resumeTokens: readonly string[];
   readonly accessTokens: readonly string[];
+  /** For the scenario `transfers`, which also has a `time`: the token of its pipes. */
+  readonly pipeToken: string;
 }
 
 /** Unpacks a fixture for the running test. */
@@ -210,17 +215,17 @@ function startAt(dnode: Taosd, time: number): Promise<void> {
   return dnode.start(['env', `NODE_OPTIONS=--import=${preload}`, ...variables]);
 }
 
-const withFeatures = releases.filter((release) =>
-  existsSync(path.join(RELEASES, release, 'features.tar.br')),
-);
+const valuesOf = async (dnode: Taosd, table: string): Promise<unknown[]> =>
+  (await sql(dnode, `select v from ${table} order by v`)).flat();
 
-describe.each(withFeatures)('release %s', (release) => {
+const releasesWith = (scenario: string): string[] =>
+  releases.filter((release) => existsSync(path.join(RELEASES, release, `${scenario}.tar.br`)));
+
+describe.each(releasesWith('features'))('release %s', (release) => {
   const firstRows = [0, 1, 2, 3, 4, 5, 6, 7];
   const lastRows = [...firstRows, ...firstRows.map((v) => v + 100), 200].filter(
     (v) => v % 100 !== 3,
   );
-  const valuesOf = async (dnode: Taosd, table: string): Promise<unknown[]> =>
-    (await sql(dnode, `select v from ${table} order by v`)).flat();
 
   test('its topics, offsets, tokens, alerts and dropped tables work', async () => {
     const fixture = unpack(release, 'features');
@@ -279,5 +284,80 @@ describe.each(withFeatures)('release %s', (release) => {
     }
     expect(await sql(dnode, 'show topics')).toHaveLength(4);
     expect(await sql(dnode, 'show alerts')).toHaveLength(4);
+  });
+});
+
+/** Logs in as a round's user, which must happen by SCRAM, and reads the round's view. */
+async function readViewByScram(dnode: Taosd, round: number): Promise<unknown[]> {
+  const client = new Client(dnode.postgresUrl(`plant${round}`, `analyst${round}:scram-${round}`));
+  let isScram = false;
+  client.connection.on('authenticationSASLFinal', () => (isScram = true));
+  await client.connect();
+  try {
+    expect(isScram).toBe(true);
+    return (await client.query('select v from tens order by v')).rows.map(({ v }) => Number(v));
+  } finally {
+    await client.end();
+  }
+}
+
+describe.each(releasesWith('transfers'))('release %s', (release) => {
+  const backupSettings = ({ folder }: Fixture) => ({
+    backupTarget: `file://${folder}/backups`,
+    backupKeyFile: path.join(folder, 'backup.key'),
+  });
+  const untilValues = (dnode: Taosd, table: string, values: number[]): Promise<void> =>
+    until(async () => expect(await valuesOf(dnode, table), table).toEqual(values));
+
+  test('its views, SCRAM users, sources and pipes work', async (context) => {
+    skipUnless(context, hasMosquitto, 'needs mosquitto and mosquitto_pub');
+    const fixture = unpack(release, 'transfers');
+    const broker = await newMosquitto();
+    await broker.start();
+    const cluster = newCluster({ ...WITH_POSTGRES, ...backupSettings(fixture) });
+    await install(fixture, cluster);
+    const dnode = cluster.first;
+    dnode.change({
+      mqttBroker: `hall ${broker.url}`,
+      pipeTarget: `self ${dnode.rest} token=${fixture.pipeToken}`,
+    });
+    await startAt(dnode, fixture.time);
+    for (const [query, rows] of Object.entries(fixture.answers))
+      expect(await rowsOf(dnode, query), query).toBe(rows);
+    await until(async () =>
+      expect(await objectsOf(dnode, 'show sources')).toMatchObject([
+        { status: 'running' },
+        { status: 'running' },
+      ]),
+    );
+
+    for (const round of [0, 1]) {
+      expect(await readViewByScram(dnode, round)).toEqual([20, 30, 40]);
+      // A delete and a row are waiting for the pipe.
+      expect(await valuesOf(dnode, `centre${round}.m`)).toEqual([1, 2, 3]);
+      await sql(dnode, `resume pipe up${round}`);
+      await untilValues(dnode, `centre${round}.m`, [2, 3, 4]);
+      await broker.publish(`sensors${round}/pump`, '{"v":8}');
+      await untilValues(dnode, `centre${round}.readings`, [7, 8]);
+    }
+
+    // A new backup shares encrypted files with those of the release.
+    await sql(dnode, 'backup database plant0');
+    await sql(dnode, 'restore database plant0 as again');
+    expect(await valuesOf(dnode, 'again.readings')).toEqual([7, 8]);
+  });
+
+  test('its encrypted backup and WAL archive are restored into a new cluster', async () => {
+    const fixture = unpack(release, 'transfers');
+    expect(readdirSync(path.join(fixture.folder, 'backups'))).toEqual(['encrypted']);
+    const dnode = await newCluster({ ...WITH_POSTGRES, ...backupSettings(fixture) }).join();
+    await sql(dnode, 'verify backup');
+    await sql(dnode, "restore cluster until 'latest'");
+    for (const round of [0, 1]) expect(await readViewByScram(dnode, round)).toEqual([20, 30, 40]);
+    for (const list of ['show sources', 'show pipes'])
+      expect(await objectsOf(dnode, list)).toMatchObject([
+        { status: 'paused' },
+        { status: 'paused' },
+      ]);
   });
 });

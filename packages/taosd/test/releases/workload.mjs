@@ -134,7 +134,7 @@ export const QUERIES = [
   'select * from events.raw',
 ];
 
-/** taos.cfg of the scenario `features`, besides `backupTarget`. */
+/** taos.cfg of the scenarios `features` and `transfers`, besides `backupTarget`. */
 export const FEATURE_SETTINGS = { backupWal: 1, backupWalInterval: 1 };
 
 /** The statements of round 0 or 1 for what is stored since 0.2.0. Each round has objects of its own. */
@@ -194,4 +194,51 @@ export const FEATURE_QUERIES = [
   'show user privileges',
   'show alert states',
   'select alert_name, db_name, `user`, `sql`, interval_ms, for_ms, firing, pending from information_schema.ins_alerts',
+];
+
+/** The key of the backups in the scenario `transfers`. */
+export const BACKUP_KEY = '0123456789abcdef'.repeat(4);
+
+/**
+ * The statements of round 0 or 1 for what is stored since 0.3.0, in dialect 3. The pipe leads to
+ * another database of the same server, so that one fixture has the state of both ends.
+ */
+export function* transferStatementsOf(round) {
+  const db = `plant${round}`;
+  for (const name of [db, `centre${round}`])
+    yield `create database ${name} keep 36500 cache 1 blocks 3`;
+  yield `create table ${db}.m (ts timestamp, v int) tags (built timestamp) comment 'meters'`;
+  for (const v of [1, 2, 3])
+    yield `insert into ${db}.t using ${db}.m tags (${START_MS}) values (${START_MS + v}, ${v})`;
+  yield `create view ${db}.tens as select v from ${db}.m`;
+  yield `create or replace view ${db}.tens as select v * 10 as v from ${db}.m`;
+  yield `create view ${db}.dropped as select v from ${db}.m`;
+  yield `drop view ${db}.dropped`;
+  yield `create user analyst${round} pass 'scram-${round}'`;
+  for (const name of [`sensors${round}`, 'dropped'])
+    yield `create source ${name} from hall topic '${name}/{device}' into ${db}.readings`;
+  yield 'drop source dropped';
+  yield `create pipe up${round} from database ${db} to self.centre${round} tag site 'north' with deletes`;
+}
+
+/** Follows once the pipe has caught up. It leaves a delete and a row that neither the pipe's target nor the backup has. */
+export function* pendingStatementsOf(round) {
+  yield `pause pipe up${round}`;
+  yield 'backup cluster';
+  yield `delete from plant${round}.t where ts = ${START_MS + 1}`;
+  yield `insert into plant${round}.t values (${START_MS + 4}, 4)`;
+}
+
+/** Queries on those objects whose results do not depend on the time. */
+export const TRANSFER_QUERIES = [
+  ...[0, 1].flatMap((round) => [
+    `select * from plant${round}.m`,
+    `select * from plant${round}.readings`,
+    `select * from plant${round}.tens`,
+    `select tbname, * from centre${round}.m`,
+    `show create table plant${round}.m`,
+    `show create view plant${round}.tens`,
+    `show create user analyst${round}`,
+  ]),
+  'show statements',
 ];
