@@ -5,6 +5,7 @@
 #   /usr/local/lib/systemd/system   taosd.service, tarbitratord.service (on hosts with systemd)
 # Running it again upgrades the programs and units. It keeps existing configuration, data, logs and unit overrides
 # in /etc/systemd/system (`systemctl edit taosd`). It does not start the service.
+# It replaces and removes only TDnode's files, and stops before any change if others are in the way.
 #
 #   scripts/install.sh [-y] [--first-ep host:port] [--fqdn name] [--destdir folder]
 #     -y                 do not prompt
@@ -21,7 +22,7 @@ while [ $# -gt 0 ]; do
     -e) [ "${2:-}" = no ] && ask=no; shift ;; # 2.1.2's spelling of -y
     --first-ep) first_ep=${2:?--first-ep needs host:port}; shift ;;
     --fqdn) fqdn=${2:?--fqdn needs a name}; shift ;;
-    --destdir) destdir=${2:?--destdir needs a folder}; shift ;;
+    --destdir) destdir=$(realpath -m -- "${2:?--destdir needs a folder}"); shift ;;
     -h | --help) sed -n '2,/^set/s/^# \{0,1\}//p' "$0"; exit 0 ;;
     *) die "unknown option $1 (see --help)" ;;
   esac
@@ -29,7 +30,12 @@ while [ $# -gt 0 ]; do
 done
 [ -n "$destdir" ] || [ "$(id -u)" = 0 ] || die 'needs root, or --destdir'
 [ -t 0 ] || ask=no
-programs='taosd taos taosdemo taosdump tarbitrator'
+# shellcheck source-path=SCRIPTDIR source=installation.sh
+. "$here/scripts/installation.sh"
+config=$destdir/etc/taos/taos.cfg
+upgrade=no with_systemd=no
+! is_installed || upgrade=yes
+[ -n "$destdir" ] || [ ! -d /run/systemd/system ] || with_systemd=yes
 units=/usr/local/lib/systemd/system
 
 # --- the runtime ----------------------------------------------------------------------------------------------------
@@ -38,23 +44,78 @@ node=$(readlink -f "$node")
 "$node" -e 'const [a, b] = process.versions.node.split("."); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)' ||
   die "needs Node.js 20.19 or later, $node is $("$node" --version)"
 
-case $node in
-  /root/* | /home/*) [ -n "$destdir" ] || echo "install.sh: the service cannot access $node: install Node.js for all users" >&2 ;;
-esac
+# The unit hides home folders, unless an override says otherwise.
+service_reaches_home() {
+  [ $upgrade = yes ] && [[ $(systemctl show --property ProtectHome --value taosd) =~ ^(no|read-only)$ ]] &&
+    runuser -u taos -- test -x "$node"
+}
+if [ $with_systemd = yes ] && [[ $node =~ ^/(root|home|run/user)/ ]]; then
+  service_reaches_home || die "the service cannot access $node: install Node.js for all users"
+fi
 
-# --- programs and libraries -----------------------------------------------------------------------------------------
 cd "$here"
 if [ ! -e dist/launcher.js ]; then
   echo 'building …'
   npm install --no-audit --no-fund
 fi
-target=$destdir/usr/local/taos
-fresh=$target.new
-rm -rf "$fresh"
+
+# --- checks of the configuration and the host -------------------------------------------------------------------------
+if [ ! -e "$config" ] && [ $ask = yes ] && [ -z "$first_ep" ]; then
+  echo 'End point (fqdn:port) of a dnode of the cluster to join, or Enter to create a new cluster:'
+  read -r first_ep
+fi
+case $first_ep in '' | *:*) ;; *) first_ep=$first_ep:6030 ;; esac
+for address in "$first_ep" "$fqdn"; do
+  [[ $address != *[^][:alnum:].:%_[-]* ]] || die "'$address' is not a host name or an end point"
+done
+
+understood=''
+# Prints the values that the existing configuration gives to parameter $1.
+setting() { sed -n "s/^line [0-9]*: $1 = //p" <<<"$understood"; }
+require_setting() {
+  [ -z "$2" ] || [ "$(setting "$1")" = "$2" ] ||
+    die "$config is kept, and does not have '$1 $2': edit that file, or leave out $3"
+}
+if [ -e "$config" ]; then
+  # Problems are printed but stop nothing, since the service may have variables that override the file.
+  understood=$("$node" packages/taosd/bin/taosd.mjs -c "$config" --check-config || true)
+  require_setting firstEp "$first_ep" --first-ep
+  require_setting fqdn "$fqdn" --fqdn
+fi
+
+MIGRATION='docs/operations/migration.md'
+data_folders=$(setting dataDir)
+while IFS= read -r folder; do
+  ! has_tdengine_data "$destdir$folder" ||
+    die "$destdir$folder holds TDengine's data, which TDnode cannot open: see $MIGRATION"
+done <<<"${data_folders:-/var/lib/taos}"
+
+in_the_way() { die "$1 is in the way and is not TDnode's: move it or, if it is TDengine's, see $MIGRATION"; }
+exists() { [ -e "$1" ] || [ -L "$1" ]; }
+require_room_for_folder() { [ -d "$1" ] || ! exists "$1" || in_the_way "$1"; }
+for folder in "$target" "$destdir"/{usr/bin,etc/taos,var/lib/taos,var/log/taos}; do
+  require_room_for_folder "$folder"
+done
+while read -r name link; do
+  command=$destdir/usr/bin/$name
+  # A link into $target is judged by its file, below. Where npm's prefix is /usr, the links are those of `npm install -g`.
+  [ ! -e "$command" ] || [ "$command" -ef "$destdir/usr/bin/$link" ] ||
+    [[ $(readlink "$command") == */node_modules/tdnode/* ]] || in_the_way "$command"
+done < <(links)
+for unit in "$units"/{taosd,tarbitratord}.service; do
+  [ $with_systemd = no ] || [ ! -e "$unit" ] || is_own_unit "$unit" || in_the_way "$unit"
+done
+
+# --- programs and libraries -------------------------------------------------------------------------------------------
+# The new files are assembled on the disk of the old ones, so that a full disk stops this before any is replaced.
+mkdir -p "$target"
+work=$(mktemp -d "$target/.install.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+fresh=$work/files
 mkdir -p "$fresh/bin"
 "$node" scripts/copy-package.mjs "$fresh"
 install -m 755 scripts/taosd.sh scripts/remove.sh docker/entrypoint.sh "$fresh/bin/"
-for program in $programs; do
+for program in $PROGRAMS; do
   entry=packages/$program/bin/$program
   # Pin the runtime that was checked above, whatever the service manager's PATH; the folder may be moved or mounted elsewhere.
   start="exec $node" name=$entry.mjs
@@ -63,30 +124,31 @@ for program in $programs; do
   printf '#!/bin/sh\n%s "$(dirname "$(readlink -f "$0")")/../%s" "$@"\n' "$start" "$name" >"$fresh/bin/$program"
   chmod 755 "$fresh/bin/$program"
 done
-rm -rf "$target.old"
-upgrade=no
-[ ! -e "$target" ] || { upgrade=yes; mv "$target" "$target.old"; }
-mv "$fresh" "$target"
-rm -rf "$target.old"
+own_files | sort -u >"$work/old"
+find "$fresh" ! -type d -printf '%P\n' | sort >"$work/new"
+find "$fresh" -mindepth 1 -type d -printf '%P\n' >"$work/folders"
+while IFS= read -r folder; do require_room_for_folder "$target/$folder"; done <"$work/folders"
+while IFS= read -r file; do
+  ! exists "$target/$file" || in_the_way "$target/$file"
+done < <(comm -13 "$work/old" "$work/new")
+
+# The changes begin here. Until they end, the list has the files of both releases, so an interrupted run can be repeated.
+sort -u "$work/old" "$work/new" >"$work/both"
+mv "$work/both" "$target/$FILE_LIST"
+while IFS= read -r folder; do mkdir -p "$target/$folder"; done <"$work/folders"
+while IFS= read -r file; do mv -fT "$fresh/$file" "$target/$file"; done <"$work/new"
+comm -23 "$work/old" "$work/new" | remove_files
+mv "$work/new" "$target/$FILE_LIST"
 mkdir -p "$destdir/usr/bin"
-for program in $programs; do
-  ln -sfn "../local/taos/bin/$program" "$destdir/usr/bin/$program"
-done
-ln -sfn ../local/taos/bin/remove.sh "$destdir/usr/bin/rmtaos"
+while read -r name link; do ln -sfn "$link" "$destdir/usr/bin/$name"; done < <(links)
 
 # --- configuration, data, logs --------------------------------------------------------------------------------------
 mkdir -p "$destdir"/etc/taos "$destdir"/var/lib/taos "$destdir"/var/log/taos
-config=$destdir/etc/taos/taos.cfg
 if [ -e "$config" ]; then
   echo "kept $config"
 else
   [ -n "$fqdn" ] || fqdn=$(hostname -f 2>/dev/null || hostname)
-  if [ $ask = yes ] && [ -z "$first_ep" ]; then
-    echo 'End point (fqdn:port) of a dnode of the cluster to join, or Enter to create a new cluster:'
-    read -r first_ep
-  fi
-  case $first_ep in '') first_ep=$fqdn:6030 ;; *:*) ;; *) first_ep=$first_ep:6030 ;; esac
-  sed -e "s|@FIRST_EP@|$first_ep|" -e "s|@FQDN@|$fqdn|" scripts/service/taos.cfg >"$config"
+  sed -e "s|@FIRST_EP@|${first_ep:-$fqdn:6030}|" -e "s|@FQDN@|$fqdn|" scripts/service/taos.cfg >"$config"
 fi
 
 # --- user and service -----------------------------------------------------------------------------------------------
@@ -113,12 +175,15 @@ install_units() {
 }
 if [ -z "$destdir" ]; then
   getent passwd taos >/dev/null || useradd --system --home-dir /var/lib/taos --shell /usr/sbin/nologin taos
-  chown taos:taos /var/lib/taos /var/log/taos
-  # Only the service and its group may read rows, password hashes and statements. Every user's shell reads taos.cfg.
-  chmod 750 /var/lib/taos /var/log/taos
-  # What a root-run server or an earlier build left there must be readable by the service's user.
-  find /var/lib/taos /var/log/taos ! -user taos -exec chown -h taos:taos {} +
-  if [ -d /run/systemd/system ]; then
+  for folder in /var/lib/taos /var/log/taos; do
+    ! has_tdengine_data $folder || continue # taos.cfg names another dataDir
+    chown taos:taos $folder
+    # Only the service and its group may read rows, password hashes and statements. Every user's shell reads taos.cfg.
+    chmod 750 $folder
+    # What a root-run server or an earlier build left there must be readable by the service's user.
+    find $folder ! -user taos -exec chown -h taos:taos {} +
+  done
+  if [ $with_systemd = yes ]; then
     install_units
     begin='systemctl start taosd' status='systemctl status taosd'
   else

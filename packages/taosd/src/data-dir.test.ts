@@ -139,3 +139,11 @@ test('a dnode does not start empty while the folder that 0.2.0 read from its lin
   expect(() => withFormer('a')).toThrow('which TDnode 0.2.0 used for this line');
   expect(withFormer('c').primary).toBe(`${root}/b`);
 });
+
+test.each([
+  ['a/dnode/dnodeEps.json', { dnodeInfos: [{ dnodeId: 1, dnodeFqdn: 'h', dnodePort: 6030 }] }],
+  ['b/dnode/dnode.json', { dnodeId: 1 }],
+])("a folder with TDengine's %s is refused", (file, content) => {
+  write(file, content);
+  expect(() => choose(['a', 'b'], [IDENTITY])).toThrow(`${root}/${file[0]} holds TDengine's data`);
+});

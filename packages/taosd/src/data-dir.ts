@@ -42,6 +42,11 @@ export function chooseDataDirs(file: ConfigFile): DataDirChoice {
   const { configDir, dataDir } = file.config;
   const implied = { file: configDir, line: 0, folder: dataDir, isPrimary: undefined };
   const candidates = (file.dataDirs.length > 0 ? file.dataDirs : [implied]).map(inspect);
+  const foreign = candidates.find(({ contents }) => contents?.isFromTdengine === true);
+  if (foreign !== undefined)
+    throw new StartupError(
+      `dataDir ${foreign.folder} holds TDengine's data, which TDnode cannot open: name another folder, and move the rows as docs/operations/migration.md describes`,
+    );
   const primary = choosePrimary(candidates);
   const others = distinct(candidates).filter(({ realPath }) => realPath !== primary.realPath);
   const identity = others.length > 0 ? readIdentity(primary.folder) : undefined;

@@ -17,6 +17,7 @@ export interface FolderContents {
   readonly hasMetadata: boolean;
   readonly hasVnodeFolder: boolean;
   readonly hasVnodes: boolean;
+  readonly isFromTdengine: boolean;
   /** The dnode whose secondary folder this is. */
   readonly owner: DnodeIdentity | undefined;
 }
@@ -29,8 +30,16 @@ export function readContents(folder: string): FolderContents {
     hasMetadata: namesIn('dnode').includes(IDENTITY) || namesIn('mnode').length > 0,
     hasVnodeFolder: namesIn('.').includes('vnode'),
     hasVnodes: namesIn('vnode').length > 0,
+    isFromTdengine: isFromTdengine(folder),
     owner: readFile(folder, OWNER, isIdentity),
   };
+}
+
+/** TDengine 2 has the same file names with other fields, and TDengine 3 has `dnode.json`. */
+function isFromTdengine(folder: string): boolean {
+  if (fs.existsSync(path.join(folder, 'dnode/dnode.json'))) return true;
+  const file = path.join(folder, 'dnode/dnodeEps.json');
+  return unlessMissing(() => fs.readFileSync(file, 'utf8').includes('"dnodeFqdn"')) ?? false;
 }
 
 /** Returns undefined if the dnode has not joined a cluster. */

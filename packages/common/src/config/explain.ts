@@ -6,7 +6,7 @@ import { formatAmount } from './units.ts';
 
 /**
  * Says how each accepted line of taos.cfg was understood, without secrets. `epochMs` is the instant
- * at which the time zone's offset is shown. scripts/taosd.sh and docker/entrypoint.sh read the form
+ * at which the time zone's offset is shown. taosd.sh, install.sh and entrypoint.sh read the form
  * `line <n>: <name> = <value>`.
  */
 export function explainConfig(

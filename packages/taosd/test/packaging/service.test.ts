@@ -88,8 +88,24 @@ onHost('an upgrade keeps local changes to the service', () => {
   expect(machines.run('hadoop1', 'systemctl is-enabled taosd').output).toBe('disabled\n');
 });
 
+onHost('a Node.js that the service cannot reach is refused, and the service stays usable', () => {
+  run('mkdir -p /home/ann/bin && cp "$(command -v node)" /home/ann/bin/');
+  // A Node.js with shared libraries finds them relative to itself.
+  run('ln -s "$(dirname "$(readlink -f "$(command -v node)")")/../lib" /home/ann/lib');
+  expect(machines.run('hadoop1', 'PATH=/home/ann/bin:$PATH scripts/install.sh -y')).toMatchObject({
+    status: 1,
+    output: expect.stringContaining('the service cannot access /home/ann/bin/node'),
+  });
+  run('systemctl restart taosd');
+});
+
 onHost('uninstalling keeps the data and configuration', () => {
   run('rmtaos');
   expect(machines.run('hadoop1', 'systemctl is-active taosd').output).toBe('inactive\n');
   run('test -d /var/lib/taos/mnode -a -e /etc/taos/taos.cfg -a ! -e /usr/local/taos');
+});
+
+onHost('a later purge removes those, the overrides and the user', () => {
+  run('scripts/remove.sh --purge -y');
+  run(`test ! -e /var/lib/taos -a ! -e /etc/taos -a ! -e ${DROP_IN} && ! getent passwd taos`);
 });
