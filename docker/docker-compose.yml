@@ -7,13 +7,9 @@
 
 x-dnode: &dnode
   image: tdnode
-  build:
-    context: ..
-    dockerfile: docker/Dockerfile
+  pull_policy: never
   restart: unless-stopped
   stop_grace_period: 90s
-  ulimits:
-    nofile: 1048576
 
 x-cluster: &cluster
   TAOS_FIRST_EP: hadoop1:6030
@@ -28,6 +24,10 @@ x-cluster: &cluster
 services:
   hadoop1:
     <<: *dnode
+    # Only this service builds the shared image: parallel builds of one tag can fail.
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
     hostname: hadoop1
     environment:
       <<: *cluster

@@ -7,9 +7,7 @@ name: tdnode-plant
 
 x-dnode: &dnode
   image: tdnode
-  build:
-    context: ../..
-    dockerfile: docker/Dockerfile
+  pull_policy: never
   restart: unless-stopped
   stop_grace_period: 90s
 
@@ -46,6 +44,10 @@ services:
 
   centre:
     <<: *dnode
+    # Only this service builds the shared image: parallel builds of one tag can fail.
+    build:
+      context: ../..
+      dockerfile: docker/Dockerfile
     hostname: centre
     environment:
       TAOS_FQDN: centre

@@ -66,3 +66,17 @@ test('the plant of the compose example has its broker and target, and does not s
   );
   expect(checkWith('').stderr).toContain('token= has no value');
 });
+
+test.each(['docker', 'docker/plant'])(
+  'the compose file in %s builds the image once, never pulls it, and sets no limit that an engine may refuse',
+  (place) => {
+    const file = readFileSync(`${root}/${place}/docker-compose.yml`, 'utf8');
+    const services = Object.values(parse(file, { merge: true }).services);
+    const own = services.filter(({ image }) => image === 'tdnode');
+    expect(own.filter(({ build }) => build !== undefined)).toHaveLength(1);
+    for (const service of own) {
+      expect(service.pull_policy).toBe('never');
+      expect(service.ulimits).toBeUndefined();
+    }
+  },
+);
