@@ -233,6 +233,7 @@ function apply(vnode: FakeVnode, change: Change): void {
       return; // these decide which tables queries see; tests read them from `log`
     case 'deleteRows':
     case 'copy':
+    case 'once':
       throw new Error(`the mnode sends no ${change.kind}`);
   }
 }
