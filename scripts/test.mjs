@@ -38,8 +38,8 @@ const report = '.test-report.json';
 
 const projects = tiers.flatMap((tier) => TIERS[tier]).map((name) => `--project=${name}`);
 const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
-// More than there are cores, because end-to-end tests spend much of their time waiting for timers.
-const workers = `--maxWorkers=${availableParallelism() + (hasQuick ? 1 : 2)}`;
+// One more than there are cores, because end-to-end tests spend much of their time waiting for timers.
+const workers = `--maxWorkers=${availableParallelism() + 1}`;
 const env = {
   ...process.env,
   TDNODE_FULL: isFull ? '1' : '',
