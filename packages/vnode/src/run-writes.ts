@@ -20,7 +20,7 @@ import {
   readSubmit,
   type SubmitGroup,
 } from '@tdnode/common';
-import { changeList, decodeChanges, encodeChanges, type Change } from '@tdnode/contracts';
+import { Level, changeList, decodeChanges, encodeChanges, type Change } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
 import { deleteRows } from './delete-rows.ts';
 import type { Meta } from './meta/meta.ts';
@@ -113,7 +113,9 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
       mustBeFinal = changes.some(({ kind }) => ACKNOWLEDGED_WHEN_FINAL.has(kind));
       const id = changes.at(-1);
       if (id?.kind === 'once' && vnode.meta.senders.hasPassed(id)) changes = makeEmpty(write);
-      requireRepresentable(changeList, changes, vnode.featureLevel);
+      // An id proves that the cluster has its level, which this dnode may learn a moment later.
+      const level = Math.max(vnode.featureLevel, id?.kind === 'once' ? Level.changeIds : 0);
+      requireRepresentable(changeList, changes, level);
       vnode.meta.check(changes);
     } catch (error) {
       write.error = error instanceof CorruptionError ? malformedMessage(error.what) : error;

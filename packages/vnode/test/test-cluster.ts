@@ -9,6 +9,7 @@ import {
   type Random,
   type VgId,
 } from '@tdnode/common';
+import { BUILD_LEVEL } from '@tdnode/contracts';
 import type { Scan } from '@tdnode/query';
 import { ARBITRATOR, Arbitrator } from '@tdnode/sync';
 import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
@@ -85,6 +86,8 @@ export class TestCluster {
   hasArbitrator = false;
   /** Whether the replicas of dnodes started from now on obey `TestNode.disk`. */
   watchesDisks = false;
+  /** The cluster's feature level as the dnodes know it. */
+  featureLevel = BUILD_LEVEL;
   /** Scrub rate of dnodes started from now on, in bytes per second. */
   scrubRate = 0;
   /** Memory ledgers for dnodes started from now on, by id. Others have no limit. */
@@ -115,6 +118,7 @@ export class TestCluster {
       scheduler: this.#scheduler(incarnation),
       runFragment: readAll,
       hasArbitrator: this.hasArbitrator,
+      featureLevel: () => this.featureLevel,
       scrubRate: this.scrubRate,
       ledger: this.ledgers.get(id) ?? MemoryLedger.of(1),
       ...(isIdentified ? { dnodeId: id } : {}),
