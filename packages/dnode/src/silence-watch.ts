@@ -2,13 +2,15 @@ import { ErrorCode, InFlightMap, type VgId } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 import type { Survey } from './replica-survey.ts';
 
-/** A call is examined when it has been pending at two checks in a row. */
+/** The interval of checks, and the least time by which an examined call is overdue. */
 const CHECK_MS = 500;
 
 interface PendingCall {
   readonly id: number;
   readonly vgId: VgId;
   readonly dnodeId: number;
+  /** Until it is overdue. Each check deducts `CHECK_MS`. */
+  remainingMs: number;
   readonly reject: (error: unknown) => void;
 }
 
@@ -28,12 +30,15 @@ export class SilenceWatch {
     this.#survey = survey;
   }
 
-  /** Settles like `response`, or rejects with an error that says that the call may have run. */
-  watch<T>(vgId: VgId, dnodeId: number, response: Promise<T>): Promise<T> {
+  /**
+   * Settles like `response`, or rejects with an error that says that the call may have run. A long
+   * poll passes the time for which it may rightly get no response.
+   */
+  watch<T>(vgId: VgId, dnodeId: number, response: Promise<T>, expectedMs = 0): Promise<T> {
     const id = ++this.#lastId;
     if (this.#timer === undefined) this.#scheduleCheck();
     return new Promise((resolve, reject) => {
-      this.#pending.set(id, { id, vgId, dnodeId, reject });
+      this.#pending.set(id, { id, vgId, dnodeId, remainingMs: expectedMs + CHECK_MS, reject });
       response.then(
         (value) => this.#pending.take(id) && resolve(value),
         (error: unknown) => this.#pending.take(id)?.reject(error),
@@ -42,13 +47,15 @@ export class SilenceWatch {
   }
 
   #scheduleCheck(): void {
-    const upToId = this.#lastId;
-    this.#timer = setTimeout(() => void this.#check(upToId), CHECK_MS).unref();
+    this.#timer = setTimeout(() => void this.#check(), CHECK_MS).unref();
   }
 
-  async #check(upToId: number): Promise<void> {
-    const overdue = this.#pending.values().filter(({ id }) => id <= upToId);
-    const vgIds = new Set(overdue.map(({ vgId }) => vgId));
+  async #check(): Promise<void> {
+    const vgIds = new Set<VgId>();
+    for (const call of this.#pending.values()) {
+      if (call.remainingMs <= 0) vgIds.add(call.vgId);
+      call.remainingMs -= CHECK_MS;
+    }
     await Promise.all(Array.from(vgIds, (vgId) => this.#examine(vgId)));
     this.#timer = undefined;
     if (this.#pending.size > 0) this.#scheduleCheck();

@@ -163,7 +163,7 @@ export class VnodeRouter {
   }
 
   /** Opens a stream from the leader or, with `isSpread` and `slaveQuery`, from any current replica. */
-  #stream<Q extends Pick<QueryRequest, 'vgId' | 'atLeast'>>(
+  #stream<Q extends Pick<QueryRequest, 'vgId' | 'atLeast'> & { readonly waitMs?: number }>(
     request: Q,
     isSpread: boolean,
     open: (service: VnodeService, request: Q) => ResponseStream,
@@ -189,7 +189,7 @@ export class VnodeRouter {
         return open(this.#service(search.dnodeId), sent);
       },
       watch: async (response) => {
-        const value = await this.#silence.watch(vgId, search.dnodeId, response);
+        const value = await this.#silence.watch(vgId, search.dnodeId, response, request.waitMs);
         if (maySpread) this.#spreader.noteDuration(vgId, clock.monotonic() - openedAt);
         return value;
       },
