@@ -1,16 +1,13 @@
 import type { MetricsScrape, MetricsSources } from './metrics.ts';
 
 /**
- * Returns the function that renders `/metrics`. The library is loaded now, in the background,
- * because an import needs the thread pool, which a hung disk can exhaust. Its collectors start at
- * the first scrape.
+ * Returns the function that renders `/metrics`. The metrics library is loaded at the first scrape,
+ * since most dnodes start without one.
  */
 export function scraper(sources: MetricsSources): MetricsScrape {
-  const loading = import('./metrics.ts');
-  loading.catch(() => undefined); // each scrape reports the failure
   let page: Promise<MetricsScrape> | undefined;
   return async (user) => {
-    page ??= loading.then(({ metricsPage }) => metricsPage(sources));
+    page ??= import('./metrics.ts').then(({ metricsPage }) => metricsPage(sources));
     return (await page)(user);
   };
 }

@@ -27,7 +27,7 @@ test('a server loads libraries and starts threads at their first use, and sleeps
     expect((await fetch(`${taosd.rest}/-/ready`)).status).toBe(200);
   };
   const lines = () => readFileSync(file, 'utf8').trim().split('\n');
-  const always = ['taosd', 'commander', 'pino', 'papaparse', 'fastify', 'ws'];
+  const always = ['taosd', 'commander', 'pino', 'papaparse', 'fastify', 'ws', 'watchdog-thread'];
   const loaded = () => lines().filter((one) => !one.startsWith('timers') && !always.includes(one));
 
   await restart();
