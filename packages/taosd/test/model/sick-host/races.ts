@@ -1,7 +1,8 @@
 /**
- * Two orders of events that random faults almost never produce. A busy machine can spoil the order,
+ * Orders of events that random faults almost never produce. A busy machine can spoil the order,
  * but every order must be linearizable, so that fails no test.
  */
+import { waitAtMost } from '@tdnode/common';
 import { pause, until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { setDisk } from '../../faulty-disk/faulty-disk.ts';
@@ -13,6 +14,8 @@ import type { Site, Table } from './site.ts';
 const TIMEOUTS_TO_DISCONNECT = 1.7;
 /** Enough for a read that does not wait for a commit. */
 const READ_MS = 500;
+/** A call to another dnode times out after 30 s, whether or not the router has noticed its silence. */
+const BEFORE_CALL_TIMEOUT_MS = 28_000;
 
 /** Reads arrive while only the leader has a row, and then the other replicas go on without that row. */
 export async function loseUncommittedRow(site: Site, table: Table): Promise<void> {
@@ -52,6 +55,20 @@ export async function loseDeleteResponse(site: Site, table: Table): Promise<void
   process.kill(coordinator.pid, 'SIGCONT');
 
   await response;
+  await history.expectLinearizable();
+}
+
+/** Without DDL, a hung disk blocks only an engine, so its dnode stays connected and says nothing. */
+export async function silenceLeader(site: Site, table: Table): Promise<void> {
+  const { history, leader, followers } = await prepare(site, table);
+  setDisk(leader.dataDir, 'writes hang');
+  const writeAndRead = async (): Promise<string> => {
+    await until(() => history.insert(followers[0]!));
+    await until(() => history.read(followers[1]!));
+    return 'served';
+  };
+  expect(await waitAtMost(BEFORE_CALL_TIMEOUT_MS, writeAndRead())).toBe('served');
+  setDisk(leader.dataDir, 'sound');
   await history.expectLinearizable();
 }
 

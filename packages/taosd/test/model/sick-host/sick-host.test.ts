@@ -13,7 +13,7 @@ import { DISK_STATES, faultyTaosd } from '../../faulty-disk/faulty-disk.ts';
 import { isFull } from '../../harness.ts';
 import { Dice } from '../dice.ts';
 import { ROLES, runDiskFault, type DiskFault } from './disk-fault.ts';
-import { loseDeleteResponse, loseUncommittedRow } from './races.ts';
+import { loseDeleteResponse, loseUncommittedRow, silenceLeader } from './races.ts';
 import { Site } from './site.ts';
 
 const SEED = Number(process.env['TDNODE_MODEL_SEED'] ?? 1);
@@ -38,11 +38,16 @@ const LOST_RESPONSE: Step = {
   name: 'lost response to a delete',
   run: (site, dice) => loseDeleteResponse(site, dice.pick(site.tables)!),
 };
+const SILENT_LEADER: Step = {
+  name: 'silent leader',
+  run: (site, dice) => silenceLeader(site, dice.pick(site.tables)!),
+};
 const FAULTY_STATES = DISK_STATES.filter((state) => state !== 'sound');
 const ALL_STEPS = [
   ...FAULTY_STATES.flatMap((state) => ROLES.map((role) => faultStep(state, role))),
   LOST_ROW,
   LOST_RESPONSE,
+  SILENT_LEADER,
 ];
 
 /** Each run has its own cluster. `steps` are for a run that is not timed. */
@@ -62,6 +67,7 @@ const RUNS = [
     seed: SEED + 1,
     walOptions: 'wal 1',
     steps: [
+      SILENT_LEADER,
       LOST_RESPONSE,
       faultStep('full', 'follower'),
       faultStep('read-only', 'mnode leader'),
