@@ -51,6 +51,7 @@ export function mnodeConfig(config: Config): MnodeConfig {
       timezone: config.timezone,
     },
     adjustMaster: config.adjustMaster === 1,
+    repairDelayMs: config.repairDelay * 1000,
     dropGraceMs: config.dropGrace * 1000,
     splitGraceMs: config.splitGrace * 1000,
     feedKeep: { ms: config.feedKeep * 1000, bytes: config.feedMaxSize * 1024 ** 2 },

@@ -13,6 +13,8 @@ export interface MnodeConfig {
   readonly cluster: ClusterParameters;
   /** taos.cfg `adjustMaster`: whether to spread leaders evenly. */
   readonly adjustMaster: boolean;
+  /** taos.cfg `repairDelay`: how long a dnode is offline before it is replaced; 0 means never. */
+  readonly repairDelayMs: number;
   /** taos.cfg `dropGrace`: how long a drop can be undone; 0 makes drops irreversible. */
   readonly dropGraceMs: number;
   /**
@@ -70,6 +72,7 @@ export const defaultMnodeConfig: MnodeConfig = {
   },
   cluster: defaultParameters,
   adjustMaster: true,
+  repairDelayMs: 600_000,
   dropGraceMs: 0,
   splitGraceMs: 600_000,
   feedKeep: { ms: 86_400_000, bytes: 1024 ** 3 },

@@ -137,6 +137,14 @@ export const clusterParameters = {
     'A dnode that is offline for this long is dropped from the cluster and cannot rejoin with its data. Set it longer than your longest repair.',
     's',
   ),
+  repairDelay: int32(
+    600,
+    0,
+    31_536_000,
+    'server clusterWide strict',
+    'The replicas of a dnode that is offline for this long are rebuilt on other dnodes, unless it is drained. 0: never.',
+    's',
+  ),
   rpcTimer: int32(
     300,
     100,
