@@ -148,6 +148,7 @@ export type { ConfigEntry, ConfigProblem } from './config/load.ts';
 export { explainConfig } from './config/explain.ts';
 export type { AlertTarget, MqttBroker, PipeTarget } from './config/remote-forms.ts';
 export { alertTargetsOf, mqttBrokersOf, pipeTargetsOf } from './config/remotes.ts';
+export { isEveryAddress, listenAddress, ownServerHost } from './config/listen-host.ts';
 export { readHostDefaults } from './config/host.ts';
 export type { HostDefaults } from './config/host.ts';
 export { dumpConfig, dumpLine, showVariables } from './config/dump.ts';

@@ -1,5 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Clock, Config, FileSystem, Logger } from '@tdnode/common';
+import {
+  listenAddress,
+  type Clock,
+  type Config,
+  type FileSystem,
+  type Logger,
+} from '@tdnode/common';
 import {
   commandCalls,
   entrust,
@@ -158,7 +164,7 @@ export class ClusterRpc {
       if (peer.clusterId !== '') onCaller(peer);
       return this.admission.greet();
     });
-    await server.listen({ port: config.serverPort });
+    await server.listen(listenAddress(config.listenHost, config.serverPort));
     const over = new AbortController();
     try {
       return await Promise.race([caller, sleep(waitMs, undefined, { signal: over.signal })]);
@@ -197,7 +203,7 @@ export class ClusterRpc {
     server.handleUnsigned(entrust, (sealedSecret) => this.admission.receiveSecret(sealedSecret));
     server.handleUnsigned(requestJoin, async (peer) => leader().onJoinRequest(peer));
     server.handle(ping, () => this.admission.greet());
-    await server.listen({ port: config.serverPort });
+    await server.listen(listenAddress(config.listenHost, config.serverPort));
   }
 
   /** Stops the server; the client stays usable. */

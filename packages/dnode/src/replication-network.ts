@@ -2,6 +2,7 @@ import {
   ErrorCode,
   TaosError,
   errorMessageOf,
+  listenAddress,
   systemRandom,
   type Clock,
   type Config,
@@ -234,7 +235,7 @@ export class ReplicationNetwork {
     const { dnodeId, clusterId } = identity();
     const transport = new sync.Transport({
       self: { dnodeId, endPoint: `${config.fqdn}:${config.serverPort}` },
-      listen: { port },
+      listen: listenAddress(config.listenHost, port),
       keys: rpc.secret.replication,
       clusterId,
       clock,

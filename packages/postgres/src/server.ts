@@ -24,7 +24,7 @@ export interface PostgresOptions {
   /** 0: any free port. */
   readonly port: number;
   /** Undefined: all addresses. */
-  readonly host: string | undefined;
+  readonly host?: string;
   readonly maxConnections: number;
   /** Enables TLS. */
   readonly certificate: TlsOptions | undefined;

@@ -1,4 +1,4 @@
-import type { Config } from '@tdnode/common';
+import { listenAddress, type Config } from '@tdnode/common';
 import { createPostgresServer, type PostgresOptions, type PostgresServer } from '@tdnode/postgres';
 import { socketsWithin, type TlsOptions } from '@tdnode/rpc';
 import { StartupError, portError } from './startup-error.ts';
@@ -12,14 +12,13 @@ export async function startPostgres(
   certificate: TlsOptions | undefined,
   parts: Pick<PostgresOptions, 'service' | 'work' | 'logger'>,
 ): Promise<PostgresServer | undefined> {
-  const { postgresPort: port, postgresHost } = config;
+  const { postgresPort: port, postgresHost, listenHost } = config;
   if (port === 0) return undefined;
   const isTlsRequired = config.postgresTls === 'require';
   if (isTlsRequired && certificate === undefined)
     throw new StartupError('postgresTls require needs tlsCert and tlsKey');
   const server = createPostgresServer({
-    port,
-    host: postgresHost === '' ? undefined : postgresHost,
+    ...listenAddress(postgresHost === '' ? listenHost : postgresHost, port),
     maxConnections: socketsWithin(config.maxConnections, SHARE_OF_FILES),
     certificate,
     isTlsRequired,

@@ -2,33 +2,38 @@
 import http from 'node:http';
 import https from 'node:https';
 import { connect } from 'node:net';
-import type { Config } from '@tdnode/common';
+import { ownServerHost, type Config } from '@tdnode/common';
 import { reasonOf } from './startup-error.ts';
 
 /** `healthy`: the process serves. `ready`: it also reaches its cluster and answers statements. */
 export type ProbeKind = 'healthy' | 'ready';
 
-const HOST = '127.0.0.1';
 const REST_PORT_OFFSET = 11;
 const TIMEOUT_MS = 3000;
 
 /** Resolves with undefined if the server is in the state `kind`, and otherwise with the reason. */
 export async function probe(config: Config, kind: ProbeKind): Promise<string | undefined> {
   const hasRest = config.http === 1;
+  const host = ownServerHost(config.listenHost);
   const port = config.serverPort + (hasRest ? REST_PORT_OFFSET : 0);
   try {
-    if (!hasRest) return await accepts(port);
-    const status = await statusOf(port, `/-/${kind}`, config.restfulTls === 'require');
+    if (!hasRest) return await accepts(host, port);
+    const status = await statusOf(host, port, `/-/${kind}`, config.restfulTls === 'require');
     return status === 200 ? undefined : `port ${port} answers /-/${kind} with status ${status}`;
   } catch (error) {
     return `port ${port} does not answer: ${reasonOf(error)}`;
   }
 }
 
-function statusOf(port: number, path: string, isTls: boolean): Promise<number | undefined> {
-  const options = { host: HOST, port, path, agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
+function statusOf(
+  host: string,
+  port: number,
+  path: string,
+  isTls: boolean,
+): Promise<number | undefined> {
+  const options = { host, port, path, agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
   return new Promise((resolve, reject) => {
-    // The certificate is not checked: it names the fqdn, not the loopback address, and the request carries no credentials.
+    // The certificate is not checked: it names the fqdn, not this address, and the request carries no credentials.
     const request = isTls
       ? https.get({ ...options, rejectUnauthorized: false })
       : http.get(options);
@@ -40,9 +45,9 @@ function statusOf(port: number, path: string, isTls: boolean): Promise<number | 
 /**
  * Without the REST port, the only check that needs no credentials is whether the server listens.
  */
-function accepts(port: number): Promise<undefined> {
+function accepts(host: string, port: number): Promise<undefined> {
   return new Promise((resolve, reject) => {
-    const socket = connect({ host: HOST, port, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const socket = connect({ host, port, signal: AbortSignal.timeout(TIMEOUT_MS) });
     socket.once('error', reject);
     socket.once('connect', () => {
       socket.destroy();

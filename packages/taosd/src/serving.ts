@@ -1,5 +1,12 @@
 /** Derives coordinator and REST settings from taos.cfg. They are the same in every HTTP thread. */
-import { pipeTargetsOf, systemClock, timeZone, type Config, type Logger } from '@tdnode/common';
+import {
+  pipeTargetsOf,
+  systemClock,
+  listenAddress,
+  timeZone,
+  type Config,
+  type Logger,
+} from '@tdnode/common';
 import type { ResponseFormatChoice, RestOptions } from '@tdnode/http';
 import { checkPipe } from '@tdnode/pipes';
 import type { TlsOptions } from '@tdnode/rpc';
@@ -51,7 +58,7 @@ export function restSettings(
   tls: TlsOptions | undefined,
 ): Omit<RestOptions, 'service' | 'logger'> {
   return {
-    port: config.serverPort + REST_OFFSET,
+    ...listenAddress(config.listenHost, config.serverPort + REST_OFFSET),
     zone: timeZone(config.timezone),
     rowLimit: config.restfulRowLimit,
     responseFormat: responseFormatOf(config),

@@ -15,7 +15,7 @@ export const program = {
     },
     configPath: {
       flags: '-c <path>',
-      help: 'configuration folder or file, for clusterSecret, fqdn, electionTimeout and TLS (default: /etc/taos)',
+      help: 'configuration folder or file, for clusterSecret, fqdn, listenHost, electionTimeout and TLS (default: /etc/taos)',
     },
     help: { flags: '-h, --help', help: 'print this help and exit', aliases: ['-?'] },
   },

@@ -68,6 +68,7 @@ async function run(command: Run, config: Config, logger: FileLogger): Promise<vo
     fs: nodeFileSystem,
     dataDir,
     endPoint: `${config.fqdn}:${port}`,
+    listenHost: config.listenHost,
     port,
     secret: new ClusterSecret({
       fs: nodeFileSystem,

@@ -1,4 +1,4 @@
-import { ErrorCode, TaosError, type Clock, type Logger } from '@tdnode/common';
+import { ErrorCode, TaosError, listenAddress, type Clock, type Logger } from '@tdnode/common';
 import { entrust, greet } from '@tdnode/contracts';
 import {
   Authenticator,
@@ -16,6 +16,7 @@ export interface SecretListenerOptions {
   readonly secret: ClusterSecret;
   readonly cluster: ClusterBinding;
   readonly endPoint: string;
+  readonly listenHost: string;
   readonly port: number;
   readonly version: string;
   readonly clock: Clock;
@@ -63,7 +64,7 @@ export async function openSecretListener(
     );
     setImmediate(onTaken);
   });
-  const opened = await server.listen({ port });
+  const opened = await server.listen(listenAddress(options.listenHost, port));
   logger.info(
     'SYN',
     `no secret yet: waiting on port ${opened} for a cluster; this arbitrator's key is ${fingerprint}`,

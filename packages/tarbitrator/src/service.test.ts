@@ -63,6 +63,7 @@ function startOn(fs: MemoryFileSystem): ReturnType<typeof startArbitrator> {
     fs,
     dataDir: '/votes',
     endPoint: 'h3:6042',
+    listenHost: '127.0.0.1',
     port: 0,
     version: 'v',
     tls: undefined,

@@ -1,6 +1,7 @@
 /** Connects the arbitrator to its transport. Dnodes dial it; it never dials. */
 import {
   electionTicksOf,
+  listenAddress,
   systemClock,
   systemRandom,
   type Clock,
@@ -21,6 +22,7 @@ export interface ArbitratorOptions {
   /** The folder for its votes. It is created if missing. */
   readonly dataDir: string;
   readonly endPoint: string;
+  readonly listenHost: string;
   readonly port: number;
   /** The cluster secret. If it is missing, the first cluster that connects provides it. */
   readonly secret: ClusterSecret;
@@ -85,7 +87,7 @@ async function startVoting(
   const { fs, dataDir, endPoint, port, secret, tls, logger, clock = systemClock } = options;
   const transport = new Transport({
     self: { dnodeId: ARBITRATOR, endPoint },
-    listen: { port },
+    listen: listenAddress(options.listenHost, port),
     keys: secret.replication,
     clusterId: '',
     clock,

@@ -210,6 +210,12 @@ export const serviceParameters = {
     'server',
     'Cardinality limit for schemaless writes: once a database has this many tables, new series are rejected. It stops a tag with unbounded values from creating tables without limit.',
   ),
+  listenHost: text(
+    '',
+    128,
+    'server',
+    'Address or host name on which taosd and tarbitrator listen; fqdn must lead to it. Empty: all addresses. `localhost` means 127.0.0.1. The ports without authentication follow openPortsHost instead.',
+  ),
   statsdPort: uint16(
     0,
     0,
@@ -235,7 +241,7 @@ export const serviceParameters = {
     '',
     128,
     'server',
-    'Address on which postgresPort listens. Empty: all addresses.',
+    'Address on which postgresPort listens. Empty: listenHost.',
   ),
   httpMaxThreads: int32(
     2,
