@@ -145,6 +145,8 @@ export { hasFlag, parameterNames, parameters } from './config/parameters.ts';
 export type { Config, ParameterName } from './config/parameters.ts';
 export { defaultConfig, describeProblem, formatProblem, parseConfig } from './config/load.ts';
 export type { ConfigEntry, ConfigProblem } from './config/load.ts';
+export type { Finding } from './config/table/row.ts';
+export { splitEndPoint } from './names/end-point.ts';
 export { explainConfig } from './config/explain.ts';
 export type { AlertTarget, MqttBroker, PipeTarget } from './config/remote-forms.ts';
 export { alertTargetsOf, mqttBrokersOf, pipeTargetsOf } from './config/remotes.ts';

@@ -26,6 +26,9 @@ test.each([
   ['logDir @/var/my log@', 'logDir', '/var/my log'],
   ['timezone Asia/Shanghai (CST, +0800)', 'timezone', 'Asia/Shanghai'],
   ['timezone UTC-8', 'timezone', 'UTC-8'],
+  ['timezone EST5EDT', 'timezone', 'EST5EDT'],
+  ['timezone Etc/GMT+8', 'timezone', 'Etc/GMT+8'],
+  ['firstEp [::1]:6030', 'firstEp', '[::1]:6030'],
   ['firstEp other', 'firstEp', 'other:6030'],
   ['firstEp other:7030\r', 'firstEp', 'other:7030'],
   ['# serverPort 1', 'serverPort', 6030],
@@ -157,6 +160,9 @@ test.each([
   ['dataDir /a 0 yes', '"0 yes" is not understood'],
   ['timezone UTC+99', 'neither an IANA zone'],
   ['timezone gmt-24:30', 'neither an IANA zone'],
+  ['timezone UTX+8', 'neither an IANA zone'],
+  ['timezone UTC+8:75', 'neither an IANA zone'],
+  ['timezone Asia/Shanghai(CST)', 'neither an IANA zone'],
   ['timezone UTC -8', '"-8" is not understood'],
 ])('%s is an error and sets nothing', (line, reason) => {
   const { problems, entries } = load(line);
@@ -206,3 +212,17 @@ test.each([
 ])('for %s, the folder of 0.2.0 is %s', (line, folder) =>
   expect(load(line).dataDirs[0]!.formerFolder).toBe(folder),
 );
+
+test.each([
+  'fqdn h1:6030',
+  'fqdn http://h1',
+  'firstEp h1:',
+  'firstEp h1:6030,h2:6030',
+  'secondEp http://h2:6030',
+  'arbitrator h3:70000',
+])('%s is a fault, and is not replaced by a default', (line) => {
+  expect(load(line)).toMatchObject({
+    problems: [{ level: 'fault' }],
+    entries: [{ value: line.split(' ')[1] }],
+  });
+});

@@ -5,6 +5,7 @@
  * - An unknown name is a warning that suggests the nearest name.
  * - A value out of range is a warning, and the line is ignored (as in TDengine 2.1.2).
  * - A value of the wrong type is an error, and the server refuses to start.
+ * - A value that fails its row's `check` has the level that the check gives.
  * - Surplus words are an error for a `strict` parameter, and otherwise a warning.
  *
  * If a name is repeated, the last valid line wins. The exceptions are `dataDir`, whose lines are
@@ -16,8 +17,9 @@ import { splitLine, splitPlainLine, type ConfigLine } from './line.ts';
 import { nearestName } from './nearest-name.ts';
 import type { Config, ParameterName } from './parameters.ts';
 import { hasFlag, parameterNames, parameters } from './parameters.ts';
-import { readValue, type Finding, type Reading } from './read-value.ts';
+import { readValue, type Reading } from './read-value.ts';
 import { isRemoteName, isRemoteParameter } from './remotes.ts';
+import type { Finding } from './table/row.ts';
 
 /** A warning or error about one line. */
 export interface ConfigProblem extends Finding {
@@ -117,9 +119,9 @@ export function describeProblem(problem: ConfigProblem): string {
   return `${file}:${line}: ${name}${value === '' ? '' : ` ${value}`}: ${text}`;
 }
 
-/** Formats a problem for the terminal, with its level. */
+/** Formats a problem for the terminal, as an error only if it prevents a start. */
 export function formatProblem(problem: ConfigProblem): string {
-  return `${problem.level}: ${describeProblem(problem)}`;
+  return `${problem.level === 'error' ? 'error' : 'warning'}: ${describeProblem(problem)}`;
 }
 
 /**

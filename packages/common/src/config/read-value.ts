@@ -1,18 +1,11 @@
 /** Reads the words after a parameter's name as its value. No word is dropped without a finding. */
 import { hasInvalidBytes } from '../text/decode.ts';
-import { findZone, isoZone } from '../time/zone.ts';
 import type { ConfigLine } from './line.ts';
 import type { NumberParameter, Parameter, ParameterName, TextParameter } from './parameters.ts';
 import { hasFlag, parameters } from './parameters.ts';
 import { isRemoteParameter, withRemote } from './remotes.ts';
+import type { Finding } from './table/row.ts';
 import { convert, isDuration, unitsLike } from './units.ts';
-
-/** What is wrong with a line. An error keeps the server from starting. */
-export interface Finding {
-  readonly level: 'warning' | 'error';
-  /** Says what is wrong, what is allowed and what the consequence is. */
-  readonly text: string;
-}
 
 /** A value, a finding, or a value with a warning. */
 export interface Reading {
@@ -67,10 +60,8 @@ function readText(name: ParameterName, row: TextParameter, { words, isCut }: Con
     const shown = row.default === '' ? 'the default' : `the default ${row.default}`;
     return warning(`at most ${row.maxLength} bytes are allowed, ${shown} stays`);
   }
-  if (name === 'timezone' && !isZone(value))
-    return error(
-      'neither an IANA zone (Asia/Shanghai) nor of the form UTC-8, with at most 24 hours',
-    );
+  const finding = row.check?.(value);
+  if (finding !== undefined) return finding.level === 'error' ? { finding } : { value, finding };
   const suffix = SUFFIXES[name];
   if (rest.length > 0 && suffix?.pattern.test(rest.join(' ')) !== true)
     return withSurplus(
@@ -129,19 +120,4 @@ function withSurplus(
   return hasFlag(name, 'strict')
     ? error(`${what} is not understood: ${hint}`)
     : { value, ...warning(`${what} is ignored: ${hint}`) };
-}
-
-/**
- * Whether the name is an IANA zone that the runtime knows, an offset such as `+08:00`, or `UTC` or
- * `GMT` with an optional POSIX offset of up to 24 hours.
- */
-function isZone(name: string): boolean {
-  if (/^(UTC|GMT)([+-]\d{1,2}(:?[0-5]\d)?)?$/iu.test(name)) return findZone(name) !== undefined;
-  if (isoZone(name) !== undefined) return true;
-  try {
-    Intl.DateTimeFormat('en', { timeZone: name });
-    return true;
-  } catch {
-    return false; // RangeError for an unknown zone
-  }
 }

@@ -1,5 +1,5 @@
 /** `create dnode` and `alter dnode … balance`: cluster membership and manual moves. */
-import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, splitEndPoint } from '@tdnode/common';
 import { DNODES_MAX, type AdminResult, type DnodeState, type Session } from '@tdnode/contracts';
 import type { CreateDnode } from '@tdnode/sql';
 import { findVgroup, dnodesWithDiskSpace } from '../cluster/view.ts';
@@ -7,7 +7,6 @@ import { commit, requireSuperRight, stateOf, type Context } from '../context.ts'
 import { newMove } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
 
-const PORT_MAX = 65_535;
 const END_POINT_BYTES_MAX = 133;
 
 /**
@@ -75,11 +74,9 @@ function isLoopback(endPoint: string): boolean {
  * TSC_INVALID_OPERATION if it is invalid.
  */
 export function endPointOf(text: string, defaultPort: string): string {
-  const [host = '', port = defaultPort, ...more] = text.trim().toLowerCase().split(':');
-  const isPort = /^\d+$/.test(port) && Number(port) > 0 && Number(port) <= PORT_MAX;
-  const endPoint = `${host}:${Number(port)}`;
-  if (!/^[\w.-]+$/.test(host) || !isPort || more.length > 0)
-    throw invalidOperation("invalid end point, wanted 'fqdn:port'", text);
+  const parts = splitEndPoint(text.trim().toLowerCase());
+  if (parts === undefined) throw invalidOperation("invalid end point, wanted 'fqdn:port'", text);
+  const endPoint = `${parts.host}:${parts.port ?? defaultPort}`;
   if (endPoint.length > END_POINT_BYTES_MAX) throw invalidOperation('end point too long', text);
   return endPoint;
 }

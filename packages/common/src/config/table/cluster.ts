@@ -2,27 +2,28 @@
  * The parameters of clustering, placement and storage, which come first in the output of TDengine
  * 2.1.2's `taosd -C`.
  */
-import { float, int16, int32, int8, text, uint16 } from './row.ts';
+import { checkEndPoint, checkHostName } from './checks.ts';
+import { checked, float, int16, int32, int8, text, uint16 } from './row.ts';
 
 /**
  * Rows of the parameter table, in the order in which `taosd -C` prints them. row.ts explains the
  * arguments.
  */
 export const clusterParameters = {
-  firstEp: text(
-    '',
+  firstEp: checked(
+    checkEndPoint,
     134,
     'client server',
     'End point (fqdn:port) that a new dnode contacts first to join a cluster. A dnode whose firstEp is its own end point founds a cluster. A dnode needs it only until it has joined.',
   ),
-  secondEp: text(
-    '',
+  secondEp: checked(
+    checkEndPoint,
     134,
     'client server',
     'Another dnode of the same cluster. Dnodes and clients contact it when firstEp does not answer. A first dnode with an empty dataDir asks it before founding a cluster.',
   ),
-  fqdn: text(
-    '',
+  fqdn: checked(
+    checkHostName,
     128,
     'client server',
     'Host name by which other dnodes and clients reach this dnode. It must resolve on all of them and on this host. fqdn:serverPort is the end point of the dnode.',
@@ -56,8 +57,8 @@ export const clusterParameters = {
     'Folder of the data. It must be local and writable, preferably on its own disk; taosd locks it. Several lines use several disks, each for whole vnodes. A tier level, which is ignored, and a primary flag (0 or 1) may follow. The primary folder also holds the metadata: it is the one that already does, else the flagged one, otherwise the last.',
     'folder',
   ),
-  arbitrator: text(
-    '',
+  arbitrator: checked(
+    checkEndPoint,
     134,
     'client server show clusterWide',
     'End point of tarbitrator, which breaks ties between two replicas. Empty: no arbitrator.',

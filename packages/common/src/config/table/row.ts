@@ -1,6 +1,22 @@
 /** The row types of the parameter table, and their constructors. */
 import type { Unit } from '../units.ts';
 
+/** What is wrong with a setting. */
+export interface Finding {
+  /**
+   * - `warning`: the server works, though perhaps not as intended.
+   * - `fault`: a feature cannot work. `--check-config` fails, but a start only warns, so that a server
+   *   that does without the feature survives an upgrade.
+   * - `error`: the server does not start.
+   */
+  readonly level: 'warning' | 'fault' | 'error';
+  /** Says what is wrong, what is allowed and what the consequence is. */
+  readonly text: string;
+}
+
+/** Validates the value of a string parameter. */
+type Check = (value: string) => Finding | undefined;
+
 /** The integer widths of TDengine 2.1.2, or a float. */
 export type NumberType = 'int8' | 'int16' | 'uint16' | 'int32' | 'float';
 
@@ -25,6 +41,7 @@ export interface TextParameter {
   readonly maxLength: number;
   /** If present, the allowed values; case is ignored. */
   readonly choices?: readonly string[];
+  readonly check?: Check;
   readonly unit?: undefined;
   readonly flags: string;
   readonly meaning: string;
@@ -87,4 +104,14 @@ export function choice(
 ): TextParameter {
   const longest = Math.max(...choices.map((word) => word.length));
   return { ...text(choices[0], longest, flags, meaning), choices };
+}
+
+/** Declares a string parameter that is empty by default, and whose value must pass `check`. */
+export function checked(
+  check: Check,
+  maxLength: number,
+  flags: string,
+  meaning: string,
+): TextParameter {
+  return { ...text('', maxLength, flags, meaning), check };
 }

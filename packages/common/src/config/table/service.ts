@@ -1,5 +1,6 @@
 /** The parameters of queries, connections and services. */
-import { float, int32, int8, text, uint16 } from './row.ts';
+import { checkTimeZone } from './checks.ts';
+import { checked, float, int32, int8, text, uint16 } from './row.ts';
 
 /**
  * Rows of the parameter table, in the order in which `taosd -C` prints them. row.ts explains the
@@ -72,8 +73,8 @@ export const serviceParameters = {
     'client server show',
     '1: the result column of first, last, max and similar functions has the plain column name.',
   ),
-  timezone: text(
-    '',
+  timezone: checked(
+    checkTimeZone,
     96,
     'client server show clusterWide strict',
     'Time zone of timestamp literals, printed times and calendar windows. An IANA name, an offset such as -06:00 (west of UTC), or a POSIX offset such as UTC-8 (eight hours east of UTC). A label in parentheses may follow, and is ignored.',

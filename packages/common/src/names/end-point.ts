@@ -1,0 +1,16 @@
+const PORT_MAX = 65_535;
+
+/** The parts of `host[:port]`. */
+export interface EndPointParts {
+  readonly host: string;
+  readonly port: number | undefined;
+}
+
+/** Splits the end point of a dnode. Undefined unless it is a host name or an IPv4 address, with a valid port or none. */
+export function splitEndPoint(text: string): EndPointParts | undefined {
+  const [, host, digits] = /^([\w.-]+)(?::(\d+))?$/.exec(text) ?? [];
+  if (host === undefined) return undefined;
+  if (digits === undefined) return { host, port: undefined };
+  const port = Number(digits);
+  return port > 0 && port <= PORT_MAX ? { host, port } : undefined;
+}
