@@ -22,6 +22,7 @@ import {
   type SecretStage,
   type TlsOptions,
 } from '@tdnode/rpc';
+import { printable } from './own-end-point.ts';
 
 /** Dependencies of `Admission`. */
 export interface AdmissionOptions {
@@ -32,9 +33,7 @@ export interface AdmissionOptions {
   readonly clusterId: () => string;
   readonly dnodeId: () => number;
   readonly client: RpcClient;
-  /**
-   * The dnodes to contact for joining: firstEp and secondEp from taos.cfg, excluding this dnode.
-   */
+  /** See `StartPlan`. */
   readonly seedNodes: readonly string[];
   readonly clock: Clock;
   readonly logger: Logger;
@@ -243,10 +242,6 @@ export class Admission {
       `no seed node in its taos.cfg (${seedNodes.join(', ')}) has that secret: ${last}`,
     );
   }
-}
-
-function printable(word: string): string {
-  return word.replaceAll(/[^\w.:-]/g, '?');
 }
 
 function refusal(detail: string): TaosError {

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   listenAddress,
   type Clock,
@@ -58,9 +57,7 @@ export interface ClusterRpcOptions {
   readonly dnodeId: () => number;
   /** Whether dataDir records a cluster membership. */
   readonly isMember: boolean;
-  /**
-   * The dnodes to contact for joining: firstEp and secondEp from taos.cfg, excluding this dnode.
-   */
+  /** See `StartPlan`. */
   readonly seedNodes: readonly string[];
   /** Called when this dnode has received the cluster secret. */
   readonly onSecret: () => void;
@@ -79,6 +76,8 @@ export interface RpcServices {
   readonly sql: SqlBackend;
   /** Called with every status report, also if this dnode does not host the mnode leader. */
   readonly onReport: (report: StatusReport) => void;
+  /** Called with the claimed identity of each caller of `greet`. */
+  readonly onGreeting: (caller: JoinCaller) => void;
   /** Throws RedirectError unless this dnode hosts the mnode leader. */
   readonly requireLeader: () => void;
   /**
@@ -111,7 +110,6 @@ export class ClusterRpc {
   /** The fragments that the replication connections have started, which `vnode.query` takes over. */
   startedQueries: Pick<IncomingQueries, 'take'> | undefined;
   readonly #options: ClusterRpcOptions;
-  readonly #auth: Authenticator;
   readonly #server: RpcServer;
   readonly #endPoint: string;
   readonly #log: RateLimitedLog;
@@ -132,7 +130,6 @@ export class ClusterRpc {
     this.tls = options.tls;
     this.featureLevel = options.featureLevel;
     const auth = new Authenticator(this.secret.rpc, { clusterId, endPoint: this.#endPoint }, clock);
-    this.#auth = auth;
     this.#server = new RpcServer({ auth, clock, logger, tls: this.tls });
     this.client = new RpcClient({ auth, clock, tls: this.tls, level: options.featureLevel });
     this.calls = withFallbacks(this.client, options.featureLevel);
@@ -149,29 +146,6 @@ export class ClusterRpc {
       tls: this.tls,
       onSecretReceived: onSecret,
     });
-  }
-
-  /**
-   * Listens on serverPort and serves only `greet`, until a member of some cluster calls. Returns
-   * that caller, or undefined if none has called within `waitMs`.
-   */
-  async waitForCaller(waitMs: number): Promise<JoinCaller | undefined> {
-    const { config, clock, logger } = this.#options;
-    const server = new RpcServer({ auth: this.#auth, clock, logger, tls: this.tls });
-    let onCaller: (caller: JoinCaller) => void = () => {};
-    const caller = new Promise<JoinCaller>((resolve) => (onCaller = resolve));
-    server.handleUnsigned(greet, async (peer) => {
-      if (peer.clusterId !== '') onCaller(peer);
-      return this.admission.greet();
-    });
-    await server.listen(listenAddress(config.listenHost, config.serverPort));
-    const over = new AbortController();
-    try {
-      return await Promise.race([caller, sleep(waitMs, undefined, { signal: over.signal })]);
-    } finally {
-      over.abort();
-      await server.close();
-    }
   }
 
   /** Registers the handlers and starts listening. */
@@ -196,7 +170,7 @@ export class ClusterRpc {
       return this.#status(services, leader(), report, caller.dialled);
     });
     server.handleUnsigned(greet, async (peer) => {
-      this.#warnOfForeign(peer);
+      services.onGreeting(peer);
       return this.admission.greet();
     });
     server.handle(renewSecret, async (renewal) => this.admission.receiveRenewal(renewal));
@@ -215,20 +189,6 @@ export class ClusterRpc {
   /** Closes the client; pending calls fail. */
   async closeClient(): Promise<void> {
     await this.client.close();
-  }
-
-  /**
-   * Warns when a dnode of another cluster greets this one. That cluster ran `create dnode` for this
-   * endpoint, but this dnode will never join it.
-   */
-  #warnOfForeign({ endPoint, clusterId }: JoinCaller): void {
-    const own = this.#options.clusterId();
-    if (clusterId === '' || own === '' || clusterId === own) return;
-    const [from, other] = [endPoint, clusterId].map((word) => word.replaceAll(/[^\w.:-]/g, '?'));
-    this.#log.warn(
-      'foreign',
-      `${from} of cluster ${other} contacted this dnode, which belongs to cluster ${own}: to join that cluster, stop this dnode, set firstEp to ${from}, and empty its dataDir`,
-    );
   }
 
   async #status(

@@ -1,4 +1,3 @@
-export { refuseCopiedFolder } from './copied-folder.ts';
 export type { DnodeIdentity } from './identity.ts';
 export { scheduleTakeOver, prepareTakeOver } from './take-over/take-over.ts';
 export type { TakeOver } from './take-over/take-over.ts';

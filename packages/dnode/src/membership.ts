@@ -21,6 +21,7 @@ import type { Mnode } from '@tdnode/mnode';
 import type { ClusterBackupParameters } from './backup-parameters.ts';
 import type { ClusterMap } from './cluster-map.ts';
 import type { DnodeIdentity, IdentityFiles } from './identity.ts';
+import type { StartPlan } from './startup/start-context.ts';
 
 /** Interval at which an unchanged warning is logged again. */
 const REPEAT_WARNING_MS = 60_000;
@@ -61,10 +62,7 @@ export interface MembershipOptions {
   readonly hasSecret: () => boolean;
   /** Returns false for a dnode that is known to be unreachable, which is then tried last. */
   readonly mayBeReachable: (dnodeId: number) => boolean;
-  /**
-   * The dnodes to contact for joining: firstEp and secondEp from taos.cfg, excluding this dnode.
-   */
-  readonly seedNodes: readonly string[];
+  readonly plan: StartPlan;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Called when this dnode has joined a cluster. */
@@ -88,21 +86,6 @@ export interface MembershipOptions {
 }
 
 /**
- * Explains why a dnode has not joined. Empty `seedNodes` mean that taos.cfg names only this dnode
- * as firstEp and secondEp, and that it did not create a cluster because it detected an existing
- * one.
- */
-export function notJoinedMessage(
-  endPoint: string,
-  seedNodes: readonly string[],
-  reason: string,
-): string {
-  if (seedNodes.length === 0)
-    return `${endPoint} has not joined a cluster and is not serving: firstEp in its taos.cfg names itself; set firstEp or secondEp to a dnode of the cluster and restart taosd`;
-  return `${endPoint} has not joined a cluster and is not serving; it contacted ${seedNodes.join(', ')}: ${reason}`;
-}
-
-/**
  * Maintains this dnode's cluster membership. It sends join requests until it has the cluster
  * secret, then a status report every `statusInterval`, and applies the responses
  * (docs/protocol/rpc.md, `mnode.status`).
@@ -113,7 +96,7 @@ export function notJoinedMessage(
 export class Membership {
   readonly #options: MembershipOptions;
   #identity: DnodeIdentity | undefined;
-  #notReadyReason = 'this dnode has not joined a cluster yet';
+  #notReadyReason: string;
   #lastWarning = { text: '', at: 0 };
   #running: Promise<void> | undefined;
   #queued: Promise<void> | undefined;
@@ -129,6 +112,7 @@ export class Membership {
   constructor(options: MembershipOptions, identity: DnodeIdentity | undefined) {
     this.#options = options;
     this.#identity = identity;
+    this.#notReadyReason = options.plan.waitReason ?? 'this dnode has not joined a cluster yet';
   }
 
   /** 0 before the first join. */
@@ -176,7 +160,8 @@ export class Membership {
 
   /** Returns the endpoints at which to look for the mnode leader, best first. */
   candidates(): readonly string[] {
-    const { map, seedNodes, self, mayBeReachable } = this.#options;
+    const { map, plan, self, mayBeReachable } = this.#options;
+    const { seedNodes } = plan;
     if (this.#identity === undefined) return seedNodes;
     const known = [...map.mnodes, ...map.dnodes].filter(({ dnodeId }) => dnodeId !== this.dnodeId);
     const reachable = known.filter(({ dnodeId }) => mayBeReachable(dnodeId));
@@ -360,8 +345,12 @@ export class Membership {
   }
 
   #notJoinedMessage(reason: string): string {
-    const { seedNodes, self } = this.#options;
-    return notJoinedMessage(self.endPoint, seedNodes, reason);
+    const { plan, self } = this.#options;
+    const parts = [`${self.endPoint} has not joined a cluster and is not serving`];
+    if (plan.waitReason !== undefined) parts.push(plan.waitReason);
+    if (plan.seedNodes.length > 0)
+      parts.push(`it contacted ${plan.seedNodes.join(', ')}: ${reason}`);
+    return parts.join('; ');
   }
 
   /** Records the reason for `notReady` and logs it, at most once a minute while it is unchanged. */

@@ -59,7 +59,7 @@ export interface MnodeHostOptions {
  * status responses direct.
  *
  * Invariants: an mnode created at the cluster's request joins the existing mnodes; a new cluster is
- * started only if `open` finds no mnode on disk and is given no `replicaId`. If the mnode is
+ * started only by a dnode that has no identity, and so never by a reopen. If the mnode is
  * damaged and other mnodes exist, its files are left untouched until their leader notices that the
  * replica is missing from status reports and assigns this dnode a new replica.
  */
@@ -93,8 +93,8 @@ export class MnodeHost {
 
   /**
    * Opens the mnode on disk. If there is none, creates one that joins the other mnodes as
-   * `replicaId` or, without `replicaId`, starts a new cluster. Throws CorruptionError if the files
-   * are damaged.
+   * `replicaId` or, on a dnode without an identity, starts a new cluster. Throws CorruptionError if
+   * the files are damaged or missing.
    */
   async open(dnodeId: number, replicaId?: number): Promise<Mnode> {
     const { fs, dir, logger, mnodes, send, onLeader, onChange } = this.#options;
@@ -105,6 +105,7 @@ export class MnodeHost {
       dir,
       logger,
       openJobs,
+      isMember: this.#options.dnodeId() !== 0,
       replication: {
         random: this.#options.random ?? systemRandom,
         send,
@@ -241,6 +242,7 @@ export class MnodeHost {
   #moveFilesToBackup(): void {
     const { fs, dir } = this.#options;
     this.#isDamaged = false;
+    if (!fs.exists(dir)) return;
     fs.removeFolder(`${dir}_bak`);
     fs.rename(dir, `${dir}_bak`);
     fs.syncFolder(dir.slice(0, dir.lastIndexOf('/')));

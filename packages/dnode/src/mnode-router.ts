@@ -1,5 +1,5 @@
 import { isLeaderChangeError, isRepeatable, type MnodeClient } from '@tdnode/client';
-import type { TagValue, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, type TagValue } from '@tdnode/common';
 import {
   feedCalls,
   routed,
@@ -26,6 +26,8 @@ export interface MnodeRouterOptions {
   readonly remote: MnodeClient;
   /** Returns the error for all requests until this dnode has joined a cluster, then undefined. */
   readonly notReady: () => TaosError | undefined;
+  /** While this returns a reason, only `show` statements run; see `ForeignContacts`. */
+  readonly claim?: () => string | undefined;
   /**
    * Whether vnodes apply this process's writes in call order, so that rows cannot overtake the
    * creation of their table.
@@ -79,6 +81,9 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   }
 
   async execute(sql: string, session: Session, statement?: object): Promise<AdminResult> {
+    const detail = this.#options.claim?.();
+    if (detail !== undefined && !/^show\b/i.test(sql.trimStart()))
+      throw new TaosError(ErrorCode.MND_NOT_READY, undefined, { detail });
     try {
       return await this.#callLeader(
         (service) => service.execute(sql, session, statement),

@@ -1,7 +1,5 @@
 import { LeaderFinder, MnodeClient, type LeaderFinderOptions } from '@tdnode/client';
 import {
-  ErrorCode,
-  TaosError,
   systemRandom,
   type Clock,
   type Config,
@@ -34,6 +32,7 @@ import {
 import {
   EarlyCheckpoint,
   MNODE_VGID,
+  hasMnodeFiles,
   type AlertStore,
   type BackupAge,
   type ClusterHealth,
@@ -51,24 +50,28 @@ import { ClusterRpc } from './cluster-rpc.ts';
 import { DirectEngineAccess } from './direct-engine-access.ts';
 import type { DnodeHealth } from './dnode-health.ts';
 import { FeatureLevel } from './feature-level.ts';
-import { clusterExists } from './founding.ts';
+import { ForeignContacts } from './foreign-contacts.ts';
 import { LoadMeter } from './host-load.ts';
 import { IdentityFiles, type DnodeIdentity } from './identity.ts';
 import { Membership } from './membership.ts';
 import { mnodeConfig, mnodeFolder } from './mnode-config.ts';
 import { MnodeHost } from './mnode-host.ts';
 import { MnodeRouter } from './mnode-router.ts';
-import { seedNodesOf, endPointOf } from './own-end-point.ts';
+import { endPointOf } from './own-end-point.ts';
 import { checkReadiness, type ReadinessCheck } from './readiness.ts';
 import { ReplicationNetwork } from './replication-network.ts';
 import type { SqlBackend } from './serve/serve-sql.ts';
+import { LastClusterFile, mountPointOf } from './startup/last-cluster.ts';
+import { Neighbours } from './startup/neighbours.ts';
+import { planStart } from './startup/plan-start.ts';
+import type { StartContext, StartPlan } from './startup/start-context.ts';
 import { VnodeExecutor, type VnodeState } from './vnode-executor.ts';
 import { VnodeRouter } from './vnode-router.ts';
 
 const MIB = 1024 ** 2;
 const GIB = 1024 ** 3;
 
-export interface DnodeOptions {
+export interface DnodeOptions extends Pick<StartContext, 'isFqdnLocal' | 'isNewCluster'> {
   readonly config: Config;
   /** Directories for vnodes in addition to `config.dataDir`. */
   readonly secondaryDirs: readonly string[];
@@ -106,6 +109,20 @@ export interface DnodeOptions {
   readonly ledger: MemoryLedger;
 }
 
+/** What `Dnode.open` prepares for the constructor. */
+interface OpenedParts {
+  readonly files: IdentityFiles;
+  readonly identity: DnodeIdentity | undefined;
+  readonly map: ClusterMap;
+  readonly engines: EngineClient;
+  readonly clusterState: Int32Array<SharedArrayBuffer>;
+  readonly early: EarlyCheckpoint;
+  readonly features: FeatureLevel;
+  readonly backup: ClusterBackupParameters;
+  readonly plan: StartPlan;
+  readonly lastCluster: LastClusterFile;
+}
+
 /** Every cluster has this user, so `ready` looks it up to test the metadata service. */
 const ROOT = 'root';
 
@@ -124,8 +141,7 @@ const SEARCH_MS = 500;
  *
  * Startup is bottom-up: the vnodes, the mnode (which resends changes that vnodes have missed), the
  * RPC port, and then status reports. Shutdown first transfers leaderships and stops the engines
- * last. With an empty dataDir, the host named by firstEp creates a cluster unless it finds an
- * existing one (founding.ts); every other host requests to join.
+ * last. `planStart` decides whether the dnode founds a cluster, joins one, or waits.
  */
 export class Dnode {
   readonly #options: DnodeOptions;
@@ -138,6 +154,9 @@ export class Dnode {
   readonly #vnodes: VnodeRouter;
   readonly #replication: ReplicationNetwork;
   readonly #host: MnodeHost;
+  readonly #plan: StartPlan;
+  readonly #lastCluster: LastClusterFile;
+  readonly #foreign: ForeignContacts;
   /**
    * Verified client passwords. The cache is shared by the local mnode and the remote client, so it
    * survives leader changes.
@@ -149,6 +168,8 @@ export class Dnode {
   /** Opens everything under `dataDir`; throws TaosError or CorruptionError when metadata cannot be read. */
   static async open(options: DnodeOptions): Promise<Dnode> {
     const { config, fs, logger, ledger, onLost, pool } = options;
+    const lastCluster = new LastClusterFile(config, fs, logger, mountPointOf(config.dataDir));
+    const plan = await planStart({ ...options, lastCluster, neighbours: new Neighbours(options) });
     const files = new IdentityFiles(fs, config.dataDir, logger);
     const identity = files.readIdentity();
     const map = new ClusterMap(files);
@@ -198,29 +219,27 @@ export class Dnode {
       early,
       features,
       backup,
+      plan,
+      lastCluster,
     });
-    if (needsMnode(options, identity, map) && !(await dnode.#clusterExists()))
-      await dnode.#openMnode();
+    if (plan.isFounder || hasMnodeFiles(fs, mnodeFolder(config))) await dnode.#openMnode();
+    dnode.#rememberCluster();
+    map.onChange(() => dnode.#rememberCluster());
     early.take(); // discard the checkpoint if unused: it would become stale
     return dnode;
   }
 
-  private constructor(
-    options: DnodeOptions,
-    parts: {
-      readonly files: IdentityFiles;
-      readonly identity: DnodeIdentity | undefined;
-      readonly map: ClusterMap;
-      readonly engines: EngineClient;
-      readonly clusterState: Int32Array<SharedArrayBuffer>;
-      readonly early: EarlyCheckpoint;
-      readonly features: FeatureLevel;
-      readonly backup: ClusterBackupParameters;
-    },
-  ) {
+  private constructor(options: DnodeOptions, parts: OpenedParts) {
     const { config, clock, logger } = options;
     const { files, identity, map, engines } = parts;
     this.#options = options;
+    this.#plan = parts.plan;
+    this.#lastCluster = parts.lastCluster;
+    this.#foreign = new ForeignContacts({
+      ...options,
+      clusterId: () => this.#membership.clusterId,
+      lone: () => this.#mnodes.local?.lone(),
+    });
     this.features = parts.features;
     this.#clusterState = parts.clusterState;
     this.#engines = engines;
@@ -232,6 +251,7 @@ export class Dnode {
     this.#mnodes = new MnodeRouter({
       remote: this.#remoteMnode(),
       notReady: () => this.#membership.notReady(),
+      claim: () => this.#foreign.claim,
       areWritesInOrder: () => this.#vnodes.areWritesInOrder,
     });
     this.#vnodes = new VnodeRouter({
@@ -312,6 +332,10 @@ export class Dnode {
     // The response needs no login, so it names no folder.
     for (const { state } of this.#options.disks)
       if (state !== 'ok') throw new Error(`the state of a data disk is "${state}", see the log`);
+    const conflict = this.#plan.conflict ?? this.#foreign.claim;
+    // A conflict ends when the other host joins this cluster instead.
+    if (conflict !== undefined && this.#mnodes.local?.lone() !== undefined)
+      throw new Error(conflict);
     const engines = Array.from({ length: this.#engines.size }, (_, i) => ({
       name: `engine ${i}`,
       probe: () => this.#engines.ping(i),
@@ -382,6 +406,7 @@ export class Dnode {
       operations: this.#options.operations,
       sql,
       onReport: (report) => this.#membership.noteReport(report),
+      onGreeting: (caller) => this.#foreign.note(caller),
       requireLeader: () => this.#requireLeader(),
       updateClusterMap: (dnodes, mnodes) => this.#map.update(dnodes, mnodes),
     });
@@ -432,22 +457,24 @@ export class Dnode {
     throw new RedirectError(others, `${own} has no mnode`);
   }
 
-  /** Whether a cluster to join already exists, although this dnode names itself as firstEp. */
-  async #clusterExists(): Promise<boolean> {
-    const { config, fs, logger } = this.#options;
-    if (this.#membership.dnodeId !== 0 || fs.exists(mnodeFolder(config))) return false;
-    return clusterExists({
-      config,
-      endPoint: endPointOf(config),
-      client: this.#rpc.client,
-      waitForCaller: (waitMs) => this.#rpc.waitForCaller(waitMs),
-      logger,
-    });
+  #rememberCluster(): void {
+    const { clusterId } = this.#membership;
+    const peers = this.#map.dnodes.filter(({ dnodeId }) => dnodeId !== this.dnodeId);
+    const endPoints = peers.map(({ endPoint }) => endPoint);
+    if (clusterId !== '') this.#lastCluster.save(clusterId, endPoints);
+  }
+
+  /** The mnode's message advises emptying dataDir, so this adds what is still in it. */
+  #onDropped(message: string): void {
+    this.#lastCluster.remove();
+    const { databases } = this.#executor;
+    const held = `; that deletes its copies of the databases ${databases.join(', ')}`;
+    this.#options.onDropped?.(databases.length === 0 ? message : message + held);
   }
 
   async #openMnode(): Promise<void> {
     const { logger, config } = this.#options;
-    const isFounder = this.#membership.dnodeId === 0;
+    const { isFounder } = this.#plan;
     const dnodeId = isFounder ? FIRST_DNODE_ID : this.#membership.dnodeId;
     const endPoint = endPointOf(config);
     if (isFounder || this.#map.isAlone) this.#rpc.secret.ensureOwnSecret();
@@ -465,7 +492,7 @@ export class Dnode {
     if (this.#map.idOf(firstEp) === undefined && this.#membership.formerEndPoint === undefined) {
       logger.warn(
         'DND',
-        `firstEp ${firstEp} is ignored: it is not a dnode of cluster ${clusterId}, to which this dnode's data belongs; to join the cluster of ${firstEp}, stop taosd and empty dataDir`,
+        `firstEp ${firstEp} is ignored: it is not a dnode of cluster ${clusterId}, to which this dnode's data belongs`,
       );
     }
   }
@@ -476,7 +503,7 @@ export class Dnode {
       clusterId: () => this.#membership.clusterId,
       dnodeId: () => this.#membership.dnodeId,
       isMember,
-      seedNodes: seedNodesOf(this.#options.config),
+      seedNodes: this.#plan.seedNodes,
       onSecret: () => void this.#membership.heartbeat(),
       featureLevel: this.features.current,
     });
@@ -517,7 +544,7 @@ export class Dnode {
         hasSecret: () => !this.#rpc.secret.isMissing,
         mayBeReachable: (dnodeId) => this.#replication.mayBeReachable(dnodeId),
         localMnode: () => this.#mnodes.local,
-        seedNodes: seedNodesOf(config),
+        plan: this.#plan,
         clock,
         logger,
         onJoined: (joined) => {
@@ -529,7 +556,7 @@ export class Dnode {
         onConfirmed: () => void Atomics.add(this.#clusterState, ClusterStateCell.confirmations, 1),
         onFeatureLevel: (level) => features.raise(level),
         onMnode: (replicaId) => this.#host.applyAssignment(replicaId),
-        onDropped: (message) => this.#options.onDropped?.(message),
+        onDropped: (message) => this.#onDropped(message),
       },
       identity,
     );
@@ -663,23 +690,4 @@ export class Dnode {
     const late = new Promise<void>((resolve) => setTimeout(resolve, REPORT_WAIT_MS).unref());
     await Promise.race([this.#membership.heartbeat(), late]);
   }
-}
-
-/**
- * Whether this dnode must open an mnode: it has one on disk, or it has no identity and is its own
- * firstEp, so that it may create a cluster. Throws if its mnode was the only copy and is missing.
- */
-function needsMnode(
-  { config, fs }: DnodeOptions,
-  identity: DnodeIdentity | undefined,
-  map: ClusterMap,
-): boolean {
-  if (fs.exists(mnodeFolder(config))) return true;
-  const endPoint = endPointOf(config).toLowerCase();
-  if (identity === undefined) return config.firstEp.toLowerCase() === endPoint;
-  const isOnlyOne = map.mnodes.every(({ dnodeId }) => dnodeId === identity.dnodeId);
-  if (!isOnlyOne) return false;
-  throw new TaosError(ErrorCode.COM_FILE_CORRUPTED, undefined, {
-    detail: `${mnodeFolder(config)} is missing, and with it all metadata of cluster ${identity.clusterId}: this dnode had the only copy`,
-  });
 }

@@ -111,6 +111,11 @@ export class VnodeExecutor {
     };
   }
 
+  /** The names of the databases that have a vnode here. */
+  get databases(): readonly string[] {
+    return [...new Set([...this.#vnodes.values()].flatMap(({ db }) => db ?? []))];
+  }
+
   /** Whether this dnode has the vnode. */
   has(vgId: number): boolean {
     return this.#vnodes.has(vgId);

@@ -27,6 +27,7 @@ import type { LocalRuns } from './cluster/assigned-work.ts';
 import type { MnodeConfig } from './config.ts';
 import type { BackupAge, OpenJobs } from './job-service.ts';
 import type { EarlyCheckpoint } from './sdb/early-checkpoint.ts';
+import type { LoneCluster } from './sdb/lone-cluster.ts';
 import type { MnodeReplication } from './sdb/replication.ts';
 
 /** The dependencies and settings of an mnode. */
@@ -40,6 +41,8 @@ export interface MnodeOptions {
   readonly vnodes: VnodeService;
   readonly config: MnodeConfig;
   readonly dnode: DnodeInfo;
+  /** Whether the dnode already has a cluster, so that missing metadata must not found another. */
+  readonly isMember?: boolean;
   /** What `show variables` prints. */
   readonly variables: () => readonly (readonly [name: string, value: string])[];
   /** How each dnode is reached, this one included. */
@@ -122,6 +125,8 @@ export interface Mnode extends MnodeService {
   backupAges(): readonly BackupAge[];
   /** Undefined unless this mnode is the leader and has had time to receive all reports. */
   health(): ClusterHealth | undefined;
+  /** Undefined if the cluster has other dnodes. Leader only. */
+  lone(): LoneCluster | undefined;
   /** Throws RedirectError or MND_NOT_READY unless this mnode is the leader. */
   requireLeader(): void;
   /** Handles a frame from another mnode, and may keep a reference to it. Never throws. */

@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { isHidden, shownVgroups, type VgroupState } from './sdb/db-state.ts';
 import {
+  CorruptionError,
   ErrorCode,
   LONG_STATEMENT_BYTES,
   ROOT_USER,
@@ -71,9 +72,10 @@ import { clusterHealth, type ClusterHealth } from './cluster/health.ts';
 import type { BackupAge, OpenJobs } from './job-service.ts';
 import { Leadership } from './leadership.ts';
 import type { Mnode, MnodeOptions } from './mnode-api.ts';
+import { loneCluster, type LoneCluster } from './sdb/lone-cluster.ts';
 import { UndecidedError, notReady } from './sdb/refusals.ts';
 import { MNODE_VGID, type MnodeReplication } from './sdb/replication.ts';
-import { Sdb } from './sdb/sdb.ts';
+import { Sdb, hasMnodeFiles } from './sdb/sdb.ts';
 import { idsToSkip } from './sdb/skipped-ids.ts';
 
 export type { Mnode, MnodeOptions } from './mnode-api.ts';
@@ -103,6 +105,8 @@ function heldFrom(logBytes: number, archivedFrom = Infinity): number {
 /** Opens the mnode. Throws CorruptionError if its files are damaged. */
 export async function openMnode(options: MnodeOptions): Promise<Mnode> {
   const { fs, dir, clock, logger, dnode, replication } = options;
+  const isResumed = options.isMember === true && replication?.join === undefined;
+  if (isResumed && !hasMnodeFiles(fs, dir)) throw missingMetadata(dir);
   const opened: { mnode?: LocalMnode } = {}; // The WAL calls `heldFrom` while it opens, before the mnode exists.
   const isArchived = options.config.backup.walIntervalMs > 0;
   const sdb = new Sdb({
@@ -115,9 +119,17 @@ export async function openMnode(options: MnodeOptions): Promise<Mnode> {
     early: options.early,
     ...(replication === undefined ? {} : { replication }),
   });
+  if (isResumed && sdb.isLeader && sdb.state.clusterId === '') {
+    sdb.close();
+    throw missingMetadata(dir);
+  }
   const mnode = (opened.mnode = new LocalMnode(options, sdb));
   await mnode.start();
   return mnode;
+}
+
+function missingMetadata(dir: string): CorruptionError {
+  return new CorruptionError(dir, 0, "the cluster's metadata is missing");
 }
 
 class LocalMnode implements Mnode {
@@ -244,6 +256,10 @@ class LocalMnode implements Mnode {
   health(): ClusterHealth | undefined {
     if (!this.isLeader || this.#context.cluster.isAwaitingReports) return undefined;
     return clusterHealth(this.#context);
+  }
+
+  lone(): LoneCluster | undefined {
+    return loneCluster(this.#context.sdb.state);
   }
 
   requireLeader(): void {

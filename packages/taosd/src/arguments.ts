@@ -20,6 +20,10 @@ export const program = {
       help: 'exit with status 0 if the server is up (healthy) or accepts statements (ready), else 1; states',
       choices: ['healthy', 'ready'],
     },
+    newCluster: {
+      flags: '--new-cluster',
+      help: 'start, and found a cluster in an empty dataDir despite signs of an earlier one (docs/operations/cluster.md)',
+    },
     check: { flags: '--check', help: 'verify all files in dataDir, report damage and exit' },
     repair: {
       flags: '--repair',
@@ -40,7 +44,14 @@ export const program = {
 /** The action that the command line selects. */
 export type Command =
   | {
-      readonly kind: 'run' | 'dump' | 'checkConfig' | 'check' | 'repair' | 'resetRootPassword';
+      readonly kind:
+        | 'run'
+        | 'newCluster'
+        | 'dump'
+        | 'checkConfig'
+        | 'check'
+        | 'repair'
+        | 'resetRootPassword';
       readonly configPath: string;
       readonly isExplicit: boolean;
     }
@@ -73,6 +84,7 @@ export function parseArguments(args: readonly string[]): Command {
   const gone = given.get('takeOver');
   if (gone !== undefined)
     return { kind: 'takeOver', ...config, gone, isConfirmed: given.has('yes') };
-  const kind = given.inOrder('dump', 'check', 'repair', 'resetRootPassword').at(-1) ?? 'run';
+  const start = given.has('newCluster') ? 'newCluster' : 'run';
+  const kind = given.inOrder('dump', 'check', 'repair', 'resetRootPassword').at(-1) ?? start;
   return { kind, ...config };
 }

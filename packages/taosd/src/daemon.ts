@@ -38,6 +38,7 @@ const DROPPED_STATUS = 78;
 /** Runs the server until a stop signal or a fatal error. Resolves with the exit status. */
 export async function runDaemon(
   file: DataDirChoice,
+  isNewCluster: boolean,
   printToStderr: (line: string) => void,
 ): Promise<number> {
   const { config, problems } = file;
@@ -67,7 +68,8 @@ export async function runDaemon(
     }
     const warning = await resolving;
     if (warning !== undefined) logger.warn('DND', warning);
-    services = await startServices(config, disks.secondary, logger, warning === undefined);
+    const start = { isFqdnLocal: warning === undefined, isNewCluster };
+    services = await startServices(config, disks.secondary, logger, start);
     logger.info('DND', 'TDengine is initialized successfully');
     if (file.isMissing) for (const line of welcomeLines(config)) printToStderr(line);
     collectWhenIdle();

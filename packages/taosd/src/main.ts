@@ -38,7 +38,8 @@ async function run(args: readonly string[]): Promise<number> {
   }
   if (command.kind === 'checkConfig') return checkConfig(loaded, print, printError);
   const file = chooseDataDirs(loaded);
-  if (command.kind === 'run') return runDaemon(file, printError);
+  if (command.kind === 'run' || command.kind === 'newCluster')
+    return runDaemon(file, command.kind === 'newCluster', printError);
   if (command.kind === 'resetRootPassword') {
     becomeOwnerOf(file.config.dataDir);
     return runPasswordReset(file.config.dataDir, print);

@@ -10,7 +10,7 @@ import {
   type ResourcePool,
 } from '@tdnode/common';
 import type { StreamProgress, TransferProgress } from '@tdnode/contracts';
-import { Dnode, refuseCopiedFolder, type DnodeOptions } from '@tdnode/dnode';
+import { Dnode, type DnodeOptions } from '@tdnode/dnode';
 import { Monitor, StatusLogins } from '@tdnode/monitor';
 import { Protocols } from '@tdnode/protocols';
 import { CertificateFiles } from '@tdnode/rpc';
@@ -54,15 +54,12 @@ export interface Services {
   stop(): Promise<void>;
 }
 
-/**
- * Starts all services. Throws StartupError if a port or a folder cannot be opened. `isFqdnLocal`
- * means that `fqdn` is known to resolve to this host.
- */
+/** Starts all services. Throws StartupError if a port or a folder cannot be opened. */
 export async function startServices(
   config: Config,
   secondaryDirs: readonly string[],
   file: FileLogger,
-  isFqdnLocal: boolean,
+  start: Pick<DnodeOptions, 'isFqdnLocal' | 'isNewCluster'>,
 ): Promise<Services> {
   const settings = new Settings(config, file);
   const monitor = new Monitor({ logger: file, clock: systemClock });
@@ -79,10 +76,10 @@ export async function startServices(
   const passwordReset = new PasswordReset(disks.fs, config.dataDir, logger);
   const certificates = new CertificateFiles(config, systemClock, logger);
   const host = { config, fs: disks.fs, clock: systemClock, logger, tls: certificates.tls };
-  await refuseCopiedFolder({ ...host, isFqdnLocal });
   const merges = createMerges(config, pool, logger);
   const dnode = await Dnode.open({
     ...host,
+    ...start,
     ...diskOptions(secondaryDirs, endCallbacks.onLost),
     disks: disks.all,
     cores,

@@ -103,6 +103,8 @@ export class Taosd extends Server {
   readonly logDir: string;
   /** The `bin/taosd` of the next start. */
   program: string;
+  /** Further arguments of the next start. */
+  flags: readonly string[] = [];
   #settings: Settings;
   #ports: PortBlock;
   #hasServed = false;
@@ -169,7 +171,7 @@ export class Taosd extends Server {
 
   /** Starts the process without waiting for it. */
   launch(wrapper: readonly string[] = []): void {
-    const words = [...wrapper, this.program, '-c', path.join(this.dir, 'cfg')];
+    const words = [...wrapper, this.program, '-c', path.join(this.dir, 'cfg'), ...this.flags];
     const child = spawn(words[0]!, words.slice(1), {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, NODE: process.execPath },

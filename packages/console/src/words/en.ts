@@ -120,9 +120,9 @@ export const en = {
     version: (_subject: string, _other: string) =>
       'It runs a different version from the cluster. Install the same version there.',
     otherData: (_subject: string, _other: string) =>
-      'It has the data of a dnode that was removed. Empty its dataDir and start it again.',
+      'It has the data of a dnode that was removed. Move the content of its dataDir away and start it again.',
     otherCluster: (_subject: string, other: string) =>
-      `It has created its own cluster. Set “firstEp ${other}” in its taos.cfg, empty its dataDir and start it again.`,
+      `It has created its own cluster. Set “firstEp ${other}” in its taos.cfg and restart it. If it has user data, it stays out, and its log names that data.`,
     clock: (_subject: string, _other: string) =>
       'Its clock differs from the cluster’s. Synchronize both hosts with NTP.',
     parameter: (subject: string, _other: string) =>

@@ -105,9 +105,9 @@ export const zh: Words = {
       `它从未上报过状态。请在那台主机的 taos.cfg 中设置“firstEp ${other}”并启动 taosd。`,
     newMaster: () => 'mnode 刚换了主节点，正在等待它的第一次上报。',
     version: () => '它的版本与集群不同，请安装相同版本。',
-    otherData: () => '它带有已被移除的 dnode 的数据。请清空其 dataDir 后重新启动。',
+    otherData: () => '它带有已被移除的 dnode 的数据。请移走其 dataDir 中的内容后重新启动。',
     otherCluster: (_subject, other) =>
-      `它自己建立了一个集群。请在其 taos.cfg 中设置“firstEp ${other}”，清空 dataDir 后重新启动。`,
+      `它自己建立了一个集群。请在其 taos.cfg 中设置“firstEp ${other}”并重新启动。如果它有用户数据，则不会加入，其日志会列出这些数据。`,
     clock: () => '它的时钟与集群不一致。请让各主机使用相同的时间服务器（NTP）。',
     parameter: (subject) => `其 taos.cfg 中的 ${subject} 与集群不同。请改为一致后重启。`,
     port: (subject) => `无法访问它的 ${subject} 端口，因此不会分配数据。请在防火墙中放行。`,

@@ -70,6 +70,7 @@ const INCONCLUSIVE_REASONS: ReadonlySet<string> = new Set<OfflineReason>([
   'status not received',
   'status reset by mnode',
   'clock not match',
+  'clusterId not match',
 ]);
 /**
  * Whether the dnode is online, or awaited since this mnode became the leader. Both states time out.
@@ -292,8 +293,9 @@ export class Liveness {
   recordProbedReason(id: number, reason: OfflineReason | undefined): void {
     const status = this.#dnodes.get(id);
     if (status === undefined || status.isOnline) return;
-    const wasClock = status.reason === 'clock not match';
-    const after = reason ?? (wasClock ? 'status msg timeout' : status.reason);
+    const wasProbed =
+      status.reason === 'clock not match' || status.reason === 'clusterId not match';
+    const after = reason ?? (wasProbed ? 'status msg timeout' : status.reason);
     this.#dnodes.set(id, { ...status, reason: after });
   }
 

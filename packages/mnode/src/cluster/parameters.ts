@@ -63,7 +63,7 @@ export function parameterMismatch(
 export function foreignCluster(endPoint: string, clusterId: string, own: string): Mismatch {
   return {
     reason: 'clusterId not match',
-    detail: `${endPoint} belongs to cluster ${clusterId}, this one is ${own}: a dnode whose firstEp names itself creates its own cluster; set firstEp to a dnode of this one and empty its dataDir`,
+    detail: `${endPoint} belongs to cluster ${clusterId}, this one is ${own}: set its firstEp to a dnode of this one and restart it; it then joins if it has no user data, and otherwise its log names that data`,
   };
 }
 

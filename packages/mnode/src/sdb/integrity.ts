@@ -30,6 +30,7 @@ import { applyRecord } from './apply.ts';
 import { decodeBatch } from './batch.ts';
 import { CheckpointFile } from './checkpoint-file.ts';
 import { checkpointImage, readCheckpoint, type Checkpoint } from './checkpoint.ts';
+import { loneCluster, type LoneCluster } from './lone-cluster.ts';
 import { lostLog } from './sdb.ts';
 import { mnodeReplicaId, type SdbState } from './state.ts';
 
@@ -192,6 +193,13 @@ export function readVnodeConfigs(fs: FileSystem, dir: string): VnodeConfig[] {
       })),
     })),
   );
+}
+
+/** Like `loneCluster`, for a closed mnode. Returns undefined if damage may hide some metadata. */
+export function readLoneCluster(fs: FileSystem, dir: string): LoneCluster | undefined {
+  if (checkMnode(fs, dir).some(({ state }) => state === 'damaged')) return undefined;
+  const { state } = readState(fs, dir);
+  return state.clusterId === '' ? undefined : loneCluster(state);
 }
 
 /** Reads the checkpoint and applies the intact records after it. Throws CorruptionError. */

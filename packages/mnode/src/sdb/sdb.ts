@@ -596,6 +596,12 @@ export function lostLog(fs: FileSystem, dir: string, version: number): Corruptio
   return new CorruptionError(`${dir}/wal`, 0, `the WAL after version ${version} is missing`);
 }
 
+/** Whether `dir` holds anything of an mnode. Empty folders do not count. */
+export function hasMnodeFiles(fs: FileSystem, dir: string): boolean {
+  if (hasReplica(fs, dir) || fs.exists(`${dir}/checkpoint`)) return true;
+  return fs.exists(`${dir}/wal`) && fs.list(`${dir}/wal`).length > 0;
+}
+
 /**
  * Creates the folders and syncs them, including those that a killed process left unsynced. A
  * joining mnode first records that it is a learner, so that after a crash it can never mistake
@@ -603,12 +609,12 @@ export function lostLog(fs: FileSystem, dir: string, version: number): Corruptio
  */
 function makeFolders({ fs, dir, dnodeId, replication }: SdbOptions): void {
   const join = replication?.join;
-  if (!fs.exists(`${dir}/wal`) && join !== undefined) {
+  if (join !== undefined && !hasMnodeFiles(fs, dir)) {
     fs.makeFolder(dir);
     const { replicaId: owner, dnodeIds } = join;
     const voters = dnodeIds.filter((id) => id !== dnodeId).sort((a, b) => a - b);
     const config = { voters, learners: [owner], arbitrator: false };
-    if (!hasReplica(fs, dir)) bootstrapReplica(fs, dir, { owner, config });
+    bootstrapReplica(fs, dir, { owner, config });
   }
   fs.makeFolder(`${dir}/wal`);
   fs.syncFolder(dir);

@@ -169,7 +169,7 @@ describe('dnodes of another cluster', () => {
     const [own, foreign] = await Promise.all([clusterId(cluster.first), clusterId(outsider)]);
     const message = `${endPoint(outsider)} belongs to cluster ${foreign}, this one is ${own}`;
     await waitForLog(cluster.first, message);
-    await waitForLog(cluster.first, 'empty its dataDir');
+    await waitForLog(cluster.first, 'set its firstEp to a dnode of this one');
     await waitForLog(outsider, `cluster ${own} contacted this dnode`);
     expect(await sql(outsider, 'show dnodes')).toHaveLength(1);
   });
