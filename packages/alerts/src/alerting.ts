@@ -1,5 +1,5 @@
 /** Alerting on one dnode: evaluates and notifies while its mnode is the leader. */
-import { Ticker, alertTargetsOf, type Clock, type Config, type Logger } from '@tdnode/common';
+import { Ticker, type Clock, type Config, type Logger } from '@tdnode/common';
 import type { AlertStore } from '@tdnode/mnode';
 import { Evaluator, type EvaluatorOptions } from './evaluator.ts';
 import { HttpPoster } from './notify/http-poster.ts';
@@ -8,6 +8,7 @@ import { TargetSender, type SenderOptions } from './notify/target-sender.ts';
 /** The configuration and dependencies of `Alerting`. */
 export interface AlertingOptions {
   readonly config: Config;
+  readonly targets: SenderOptions['targets'];
   /** The local mnode's store; undefined while that is not the leader. */
   readonly store: () => AlertStore | undefined;
   readonly coordinator: EvaluatorOptions['coordinator'];
@@ -38,7 +39,6 @@ export class Alerting {
       ...parts,
       maxSeries: config.alertMaxSeries,
       queryTimeoutMs: config.alertQueryTimeout * 1000,
-      targets: alertTargetsOf(config),
       post: this.#poster.post,
       retries: config.alertRetries,
       resendIntervalMs: config.alertResendInterval * 1000,

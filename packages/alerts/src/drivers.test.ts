@@ -9,7 +9,7 @@ import { Evaluator } from './evaluator.ts';
 import type { PostFailure } from './notify/http-poster.ts';
 import { TargetSender } from './notify/target-sender.ts';
 
-const config = { ...defaultMnodeConfig, alertTargets: ['ops'] };
+const config = { ...defaultMnodeConfig, remoteNames: () => ['ops'] };
 const origin = { name: 'a', uid: 1, targets: [], annotations: '{}' };
 
 type Opened = Harness & { readonly store: AlertStore };
@@ -117,7 +117,7 @@ test('a message waits for its retry and keeps its place, while resends go on', a
   const sent: string[] = [];
   let failure: PostFailure | undefined = { reason: 'down', isTransient: true };
   const sender = new TargetSender('ops', store, {
-    targets: [{ name: 'ops', kind: 'alertmanager', url: 'http://127.0.0.1/' }],
+    targets: () => [{ name: 'ops', kind: 'alertmanager', url: 'http://127.0.0.1/' }],
     post: async (_target, body) => {
       const alerts = JSON.parse(body) as { labels: { id: string } }[];
       sent.push(`${clock.monotonic() / 1000}s: ${alerts.map(({ labels }) => labels.id).join()}`);

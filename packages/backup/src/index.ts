@@ -1,4 +1,4 @@
-export { openTarget } from './target.ts';
+export { checkTarget, openTarget } from './target.ts';
 export type { ObjectStore, StoredObject } from './object-store.ts';
 export { Repository, backupId, databaseId } from './repository.ts';
 export type * from './manifest.ts';

@@ -1,10 +1,10 @@
 /** Sends requests to one bucket. The SDK gets its region and keys explicitly, so it looks nothing up. */
 import { lookup } from 'node:dns';
 import { Agent } from 'node:http';
-import { isIP, type LookupFunction } from 'node:net';
+import type { LookupFunction } from 'node:net';
 import { S3Client } from '@aws-sdk/client-s3';
-import { invalidSetting } from './object-store.ts';
 import { InvalidResponse, withRetries, type S3Request } from './s3-retries.ts';
+import { checkBucket, obstacleToVirtualStyle, type BucketSettings } from './s3-settings.ts';
 
 const CONNECT_MS = 5000;
 /** How Aliyun OSS, Tencent COS, Huawei OBS and Volcengine TOS refuse a bucket in the path. */
@@ -14,24 +14,6 @@ const PATH_REFUSALS = new Set([
   'VirtualHostDomainRequired',
   'InvalidPathAccess',
 ]);
-
-/** Where a URL names the bucket: in its path, in its host name, or where the server accepts it. */
-export type S3Style = 'auto' | 'path' | 'virtual';
-
-/** Where the bucket is and how to sign requests. */
-export interface BucketSettings {
-  readonly bucket: string;
-  /** If undefined, Amazon S3. */
-  readonly endpoint: string | undefined;
-  /** Omitted: `auto`. */
-  readonly style?: S3Style;
-  readonly region: string;
-  readonly credentials: {
-    readonly accessKeyId: string;
-    readonly secretAccessKey: string;
-    readonly sessionToken?: string;
-  };
-}
 
 /** One attempt of a request. It must pass `options` to `send`. */
 export type Attempt<T> = (
@@ -46,11 +28,10 @@ export class BucketClient {
   #byPath: S3Client | undefined;
   readonly #byHost: S3Client;
 
-  /** Throws if the style is impossible for the endpoint or the bucket. */
+  /** Throws like `checkBucket`. */
   constructor(settings: BucketSettings) {
     const { endpoint, style = 'auto' } = settings;
-    const obstacle = style === 'virtual' ? obstacleToVirtualStyle(settings) : undefined;
-    if (obstacle !== undefined) throw invalidSetting(`backupS3Style is virtual, but ${obstacle}`);
+    checkBucket(settings);
     const usesPath = style === 'path' || (style === 'auto' && endpoint !== undefined);
     this.#settings = settings;
     this.#byPath = usesPath ? newClient(settings, true) : undefined;
@@ -80,19 +61,6 @@ export class BucketClient {
       return attempt(this.#byHost, { abortSignal });
     }
   }
-}
-
-/** In these cases the SDK would silently put the bucket in the path. */
-function obstacleToVirtualStyle({ endpoint, bucket }: BucketSettings): string | undefined {
-  const url = endpoint === undefined ? undefined : new URL(endpoint);
-  if (url !== undefined && (isIP(url.hostname) !== 0 || url.hostname.startsWith('[')))
-    return 'backupS3Endpoint has an IP address instead of a host name';
-  // A certificate for `*.host` covers only one label.
-  const labels = url?.protocol === 'http:' ? bucket.split('.') : [bucket];
-  const isHostName = labels.every((label) => /^(?!-)[a-z\d-]{1,63}(?<!-)$/.test(label));
-  return isHostName && bucket.length >= 3
-    ? undefined
-    : "the bucket's name is not 3 to 63 lower-case letters, digits and hyphens";
 }
 
 /** Names below `localhost` are loopback (RFC 6761), but not every resolver knows that. */

@@ -10,8 +10,9 @@ import {
   type ObjectStore,
   type StoredObject,
 } from './object-store.ts';
-import { BucketClient, type Attempt, type BucketSettings } from './s3-client.ts';
+import { BucketClient, type Attempt } from './s3-client.ts';
 import { bytesOf, pageOf, required } from './s3-responses.ts';
+import type { BucketSettings } from './s3-settings.ts';
 
 /**
  * A larger object is uploaded in parts of at least this size; S3 requires 5 MiB. Some servers

@@ -7,3 +7,5 @@ export type { DnodeOptions } from './service.ts';
 export { serveMnode } from './serve/serve-mnode.ts';
 export type { DnodeHealth } from './dnode-health.ts';
 export { VnodeExecutor, type VnodeState } from './vnode-executor.ts';
+export { mnodeConfig } from './mnode-config.ts';
+export { TRANSPORT_OFFSET } from './replication-network.ts';

@@ -1,12 +1,6 @@
 /** Derives the mnode's settings from taos.cfg. */
 import { openTarget } from '@tdnode/backup';
-import {
-  alertTargetsOf,
-  mqttBrokersOf,
-  pipeTargetsOf,
-  type Config,
-  type Precision,
-} from '@tdnode/common';
+import { ReloadableRemotes, type Config, type Precision } from '@tdnode/common';
 import type { MnodeConfig } from '@tdnode/mnode';
 
 /** Returns the mnode's directory within dataDir. */
@@ -15,7 +9,7 @@ export function mnodeFolder({ dataDir }: Config): string {
 }
 
 /** Extracts the mnode's parameters from the configuration and converts their units. */
-export function mnodeConfig(config: Config): MnodeConfig {
+export function mnodeConfig(config: Config, remotes = new ReloadableRemotes(config)): MnodeConfig {
   return {
     placement: {
       maxVgroupsPerDb: config.maxVgroupsPerDb,
@@ -55,9 +49,7 @@ export function mnodeConfig(config: Config): MnodeConfig {
     dropGraceMs: config.dropGrace * 1000,
     splitGraceMs: config.splitGrace * 1000,
     feedKeep: { ms: config.feedKeep * 1000, bytes: config.feedMaxSize * 1024 ** 2 },
-    alertTargets: alertTargetsOf(config).map(({ name }) => name),
-    mqttBrokers: mqttBrokersOf(config).map(({ name }) => name),
-    pipeTargets: pipeTargetsOf(config).map(({ name }) => name),
+    remoteNames: (parameter) => remotes.of(parameter).map(({ name }) => name),
     backup: {
       openTarget: () => openTarget(config, process.env),
       bytesPerSecond: config.backupRate * 1024 ** 2,

@@ -30,7 +30,7 @@ import { NO_VGROUP } from './write-frames.ts';
 import { WriteForwarder } from './write-forwarder.ts';
 
 /** The replication transport listens on serverPort plus this offset. */
-const TRANSPORT_OFFSET = 10;
+export const TRANSPORT_OFFSET = 10;
 /** The arbitrator's peer id, which no dnode has. */
 const ARBITRATOR_ID = 0;
 /** Used if `arbitrator` in taos.cfg has no port. */

@@ -6,6 +6,7 @@ import {
   type DiskHealth,
   type FileSystem,
   type Logger,
+  type ReloadableRemotes,
   type MemoryLedger,
   type ResourcePool,
 } from '@tdnode/common';
@@ -73,6 +74,8 @@ const GIB = 1024 ** 3;
 
 export interface DnodeOptions extends Pick<StartContext, 'isFqdnLocal' | 'isNewCluster'> {
   readonly config: Config;
+  /** If omitted, those of `config`. */
+  readonly remotes?: ReloadableRemotes;
   /** Directories for vnodes in addition to `config.dataDir`. */
   readonly secondaryDirs: readonly string[];
   /** The state of each data directory's disk, the primary one first. */
@@ -608,7 +611,7 @@ export class Dnode {
         early,
         verified: this.#verified,
         vnodes: this.vnodes,
-        config: mnodeConfig(config),
+        config: mnodeConfig(config, this.#options.remotes),
         dnode: { id: dnodeId, endPoint: endPointOf(config), cores },
         variables,
         arbitratorSince: () => this.#replication.arbitratorSince,

@@ -1,6 +1,6 @@
 /** The taos.cfg settings that the mnode needs. */
 import type { ObjectStore } from '@tdnode/backup';
-import type { DbOptions } from '@tdnode/common';
+import type { DbOptions, RemoteParameter } from '@tdnode/common';
 import type { BackupParameters, ClusterParameters, FeedKeep } from '@tdnode/contracts';
 import type { PlacementConfig } from './allocate/placement.ts';
 import { defaultParameters } from './cluster/parameters.ts';
@@ -23,12 +23,8 @@ export interface MnodeConfig {
   readonly splitGraceMs: number;
   /** taos.cfg `feedKeep` and `feedMaxSize`. */
   readonly feedKeep: FeedKeep;
-  /** The names of the `alertTarget` lines. */
-  readonly alertTargets: readonly string[];
-  /** The names of the `mqttBroker` lines. */
-  readonly mqttBrokers: readonly string[];
-  /** The names of the `pipeTarget` lines. */
-  readonly pipeTargets: readonly string[];
+  /** The current names of the alert targets, brokers or pipe targets. */
+  readonly remoteNames: (parameter: RemoteParameter) => readonly string[];
   readonly backup: BackupConfig;
   /** This build's version, in the format that dnodes report. */
   readonly version: string;
@@ -76,9 +72,7 @@ export const defaultMnodeConfig: MnodeConfig = {
   dropGraceMs: 0,
   splitGraceMs: 600_000,
   feedKeep: { ms: 86_400_000, bytes: 1024 ** 3 },
-  alertTargets: [],
-  mqttBrokers: [],
-  pipeTargets: [],
+  remoteNames: () => [],
   backup: {
     openTarget: () => Promise.resolve(undefined),
     bytesPerSecond: 0,

@@ -40,7 +40,7 @@ export { type BackupAge, type JobService } from './job-service.ts';
 export { feedRecords } from './sdb/apply-feed.ts';
 export { applyRecord } from './sdb/apply.ts';
 export { decodeBatch, encodeBatch } from './sdb/batch.ts';
-export { checkKeep } from './catalog/db-options.ts';
+export { checkKeep, newOptions } from './catalog/db-options.ts';
 export {
   lastChangeOf,
   normalTableChanges,

@@ -95,7 +95,7 @@ async function listen(
 ): Promise<{ messages: Message[]; warning: string | null }> {
   const seconds = countParameter(request, 'seconds', 5, 60);
   const limit = countParameter(request, 'limit', 20, 100);
-  const broker = brokerNamed(brokers, source.broker);
+  const broker = brokerNamed(brokers(), source.broker);
   const stop = new AbortController();
   const { signal } = stop;
   request.signal.addEventListener('abort', () => stop.abort());

@@ -35,7 +35,8 @@ const AHEAD =
 export interface SourceServices {
   readonly data: DataService;
   readonly clock: Clock;
-  readonly brokers: readonly MqttBroker[];
+  /** The current brokers, which a reload of taos.cfg changes. */
+  readonly brokers: () => readonly MqttBroker[];
 }
 
 /** Returns the function that runs a source for as long as one connection lasts. */
@@ -97,7 +98,7 @@ class SourceRun {
     const times = new ArrivalTimes(this.#target, precision, lastTimes);
     const hadSession = await this.#log.exists();
     const connection = await Connection.open({
-      broker: brokerNamed(brokers, this.#source.broker),
+      broker: brokerNamed(brokers(), this.#source.broker),
       clientId: this.#clientId,
       isPersistent: true,
       account: this.#account,

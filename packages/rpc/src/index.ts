@@ -2,6 +2,7 @@ export { Authenticator, hashOf, proofOf, constantTimeEquals } from './auth/authe
 export type { Caller, SigningKeys } from './auth/authenticator.ts';
 export { readAuthorization, type Authorization, type Login } from './auth/authorization.ts';
 export type { CertificateValidity } from './auth/certificate-checks.ts';
+export { namesHost } from './auth/certificate-checks.ts';
 export { CertificateFiles } from './auth/certificate-files.ts';
 export { deriveClusterKeys } from './auth/cluster-key.ts';
 export { ClusterSecret, SECRET_STAGES, type SecretStage } from './auth/cluster-secret.ts';

@@ -58,6 +58,17 @@ export class TransferRunner {
     return this.#entries.size > 0;
   }
 
+  /** Aborts the runs of the matching transfers. They start again without a delay, unless they are paused. */
+  restart(matches: (definition: TransferDefinition) => boolean): void {
+    for (const definition of this.#options.definitions() ?? []) {
+      const entry = this.#entries.get(definition.uid);
+      if (entry === undefined || !matches(definition)) continue;
+      entry.abort?.abort(new Error('its settings have changed'));
+      entry.notBefore = -Infinity;
+      entry.retryMs = RETRY_MIN_MS;
+    }
+  }
+
   /** Aborts all runs, waits for them, and starts no more. */
   async close(): Promise<void> {
     this.#isClosed = true;

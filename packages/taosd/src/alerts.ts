@@ -1,6 +1,6 @@
 /** Wires up alert evaluation, which runs on the dnode of the mnode leader, and its metrics. */
 import { Alerting } from '@tdnode/alerts';
-import { systemClock, type Config, type Logger } from '@tdnode/common';
+import { systemClock, type Config, type Logger, type ReloadableRemotes } from '@tdnode/common';
 import type { Dnode } from '@tdnode/dnode';
 import type { AlertFigures } from '@tdnode/monitor';
 import type { Coordinator } from '@tdnode/taosc';
@@ -11,12 +11,20 @@ import type { Coordinator } from '@tdnode/taosc';
  */
 export function startAlerts(
   config: Config,
+  remotes: ReloadableRemotes,
   dnode: Dnode,
   coordinator: Coordinator,
   logger: Logger,
 ): Alerting {
   const store = (): Dnode['alerts'] => dnode.alerts;
-  return new Alerting({ config, store, coordinator, clock: systemClock, logger });
+  return new Alerting({
+    config,
+    targets: () => remotes.of('alertTarget'),
+    store,
+    coordinator,
+    clock: systemClock,
+    logger,
+  });
 }
 
 /** Returns the metrics of all rules and targets. Empty unless this dnode hosts the mnode leader. */

@@ -8,6 +8,8 @@ import { withUserFolders } from './unconfigured.ts';
 
 /** A configuration, with the problems found in its file. */
 export interface ConfigFile {
+  /** The file or folder that was asked for. */
+  readonly location: string;
   readonly config: Config;
   readonly problems: readonly ConfigProblem[];
   readonly entries: readonly ConfigEntry[];
@@ -28,6 +30,7 @@ export function readConfigFile(location: string, isExplicit: boolean): ConfigFil
   const loaded = parseConfig(bytes ?? '', file, readHostDefaults());
   const config = { ...loaded.config, configDir: path.dirname(file) };
   return {
+    location,
     config: isMissing ? withUserFolders(config) : config,
     problems: loaded.problems,
     entries: loaded.entries,

@@ -1,5 +1,6 @@
 /** The server's lifecycle: logging, startup checks, folder locks, services and shutdown. */
 import {
+  ReloadableRemotes,
   collectWhenIdle,
   debugFlags,
   describeProblem,
@@ -13,6 +14,8 @@ import {
   timeZone,
 } from '@tdnode/common';
 import type { Config, FileLogger } from '@tdnode/common';
+import { featureFaults } from './config-faults.ts';
+import { reloadConfig } from './config-reload.ts';
 import type { DataDirChoice } from './data-dir.ts';
 import { openDisks, type DataDisks } from './data-disks.ts';
 import type { ServiceState } from './service-manager.ts';
@@ -44,8 +47,12 @@ export async function runDaemon(
   const { config, problems } = file;
   for (const problem of problems) printToStderr(formatProblem(problem));
   let services: Services | undefined;
-  onReloadSignal(() => services?.reloadCertificates()); // polling detects a change during startup
   let logger: FileLogger | undefined;
+  const remotes = new ReloadableRemotes(config);
+  onReloadSignal(() => {
+    if (logger !== undefined) reloadConfig(file, remotes, logger);
+    services?.reloadCertificates(); // polling detects a change during startup
+  });
   let disks: DataDisks | undefined;
   try {
     if (problems.some(({ level }) => level === 'error')) {
@@ -60,6 +67,7 @@ export async function runDaemon(
     for (const problem of problems) logger.warn('UTL', describeProblem(problem));
     logStart(config, logger);
     warnOfLimits(config, logger);
+    void warnOfFaults(config, logger, printToStderr);
     disks = openDisks(file.dirs);
     for (const folder of disks.secondary) logger.info('DND', `dataDir ${folder} also holds vnodes`);
     for (const failure of disks.failures) {
@@ -68,7 +76,7 @@ export async function runDaemon(
     }
     const warning = await resolving;
     if (warning !== undefined) logger.warn('DND', warning);
-    const start = { isFqdnLocal: warning === undefined, isNewCluster };
+    const start = { isFqdnLocal: warning === undefined, isNewCluster, remotes };
     services = await startServices(config, disks.secondary, logger, start);
     logger.info('DND', 'TDengine is initialized successfully');
     if (file.isMissing) for (const line of welcomeLines(config)) printToStderr(line);
@@ -83,6 +91,18 @@ export async function runDaemon(
   } finally {
     disks?.release();
     await logger?.close();
+  }
+}
+
+/** The start does not wait for this, since a backup folder may be on a mount that hangs. */
+async function warnOfFaults(
+  config: Config,
+  logger: FileLogger,
+  printToStderr: (line: string) => void,
+): Promise<void> {
+  for (const fault of await featureFaults(config, process.env)) {
+    printToStderr(`warning: ${fault}`);
+    logger.warn('UTL', fault);
   }
 }
 

@@ -61,7 +61,7 @@ async function setUp(clauses = '', { granted = 1, options = '' } = {}) {
   /** Starts the source as a new process would, and returns the function that stops it. */
   const start = async () => {
     const abort = new AbortController();
-    const brokers = [
+    const brokers = () => [
       {
         name: 'b',
         url: broker.url,

@@ -14,14 +14,11 @@ export async function startPostgres(
 ): Promise<PostgresServer | undefined> {
   const { postgresPort: port, postgresHost, listenHost } = config;
   if (port === 0) return undefined;
-  const isTlsRequired = config.postgresTls === 'require';
-  if (isTlsRequired && certificate === undefined)
-    throw new StartupError('postgresTls require needs tlsCert and tlsKey');
   const server = createPostgresServer({
     ...listenAddress(postgresHost === '' ? listenHost : postgresHost, port),
     maxConnections: socketsWithin(config.maxConnections, SHARE_OF_FILES),
     certificate,
-    isTlsRequired,
+    isTlsRequired: requiresPostgresTls(config, certificate),
     ...parts,
   });
   try {
@@ -31,4 +28,12 @@ export async function startPostgres(
   }
   parts.logger.info('HTP', `PostgreSQL server listening on port ${port}`);
   return server;
+}
+
+/** Whether logins need TLS. Throws StartupError if they do and there is no certificate. */
+export function requiresPostgresTls(config: Config, certificate: TlsOptions | undefined): boolean {
+  const isRequired = config.postgresTls === 'require';
+  if (isRequired && certificate === undefined)
+    throw new StartupError('postgresTls require needs tlsCert and tlsKey');
+  return isRequired;
 }

@@ -1,5 +1,5 @@
 /** The REST port and the threads that serve it. */
-import { mqttBrokersOf, systemClock } from '@tdnode/common';
+import { systemClock } from '@tdnode/common';
 import type { StreamProgress, TransferProgress } from '@tdnode/contracts';
 import { RestServer, type MetricsSource } from '@tdnode/http';
 import { previewRoute } from '@tdnode/mqtt';
@@ -63,7 +63,7 @@ export async function startRest(parts: RestParts): Promise<RestPort | undefined>
         data: service,
         mnode: parts.dnode.mnode,
         clock: systemClock,
-        brokers: mqttBrokersOf(config),
+        brokers: () => parts.remotes.of('mqttBroker'),
       }),
     ],
     sockets: webSocketRoutes(service, systemClock),

@@ -1,6 +1,6 @@
 /** Derives coordinator and REST settings from taos.cfg. They are the same in every HTTP thread. */
 import {
-  pipeTargetsOf,
+  ReloadableRemotes,
   systemClock,
   listenAddress,
   timeZone,
@@ -17,7 +17,7 @@ import { restTls } from './rest-tls.ts';
 import { StartupError } from './startup-error.ts';
 
 /** The REST port is `serverPort` plus this offset. */
-const REST_OFFSET = 11;
+export const REST_OFFSET = 11;
 /** Open responses of `/rest/subscribe` on one dnode. */
 const MAX_STREAMS = 1000;
 
@@ -26,6 +26,7 @@ export function coordinatorSettings(
   config: Config,
   httpThreads: number,
   logger: Logger,
+  remotes = new ReloadableRemotes(config),
 ): Omit<CoordinatorOptions, 'mnode' | 'vnodes' | 'featureLevel' | 'audit' | 'work' | 'merges'> {
   return {
     clock: systemClock,
@@ -39,7 +40,7 @@ export function coordinatorSettings(
     queryTimeout: config.queryTimeout,
     catalogBytes: capsOf(config).catalogs / httpThreads,
     checkPipe: (name, environment, account) =>
-      checkPipe(name, { environment, targets: pipeTargetsOf(config) }, account),
+      checkPipe(name, { environment, targets: remotes.of('pipeTarget') }, account),
     points: {
       createsDatabases: config.smlAutoCreateDB === 1,
       maxSeries: config.smlMaxSeries,

@@ -22,10 +22,27 @@ export function checkFolder(parameter: string, folder: string): void {
     fs.unlinkSync(probe);
   } catch (error) {
     if (fs.existsSync(probe)) fs.rmSync(probe, { force: true }); // a full disk leaves a partial file
-    throw new StartupError(
-      `the folder ${folder} (${parameter}) cannot be written: ${reasonOf(error)}`,
-    );
+    throw folderError(parameter, folder, error);
   }
+}
+
+/** Like `checkFolder`, but changes nothing: for a missing folder, it tests the nearest existing parent. */
+export function requireWritable(parameter: string, folder: string): void {
+  let existing = path.resolve(folder);
+  while (!fs.existsSync(existing)) existing = path.dirname(existing);
+  try {
+    // The final slash makes a plain file fail.
+    fs.accessSync(`${existing}/`, fs.constants.W_OK | fs.constants.X_OK);
+  } catch (error) {
+    throw folderError(parameter, folder, error);
+  }
+}
+
+function folderError(parameter: string, folder: string, cause: unknown): StartupError {
+  return new StartupError(
+    `the folder ${folder} (${parameter}) cannot be written: ${reasonOf(cause)}`,
+    { cause },
+  );
 }
 
 /**

@@ -7,8 +7,7 @@ import { Server, openServer } from '../test/stream-server.ts';
 const CONFIG = {
   ...defaultMnodeConfig,
   dropGraceMs: 86_400_000,
-  mqttBrokers: ['hall', 'yard'],
-  pipeTargets: ['centre'],
+  remoteNames: (parameter: string) => (parameter === 'mqttBroker' ? ['hall', 'yard'] : ['centre']),
 };
 const SOURCE = "create source s from hall topic 'a/{b}' into m";
 const PIPE = 'create pipe p from stable m to centre';

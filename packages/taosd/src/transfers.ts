@@ -1,22 +1,22 @@
 /** Wires up the sources and pipes that the mnode leader assigns to this dnode. */
 import {
-  mqttBrokersOf,
-  pipeTargetsOf,
   systemClock,
-  type Config,
   type Logger,
+  type ReloadableRemotes,
+  type RemoteChange,
   type ResourcePool,
 } from '@tdnode/common';
-import type { TransferProgress } from '@tdnode/contracts';
+import type { TransferDefinition, TransferProgress } from '@tdnode/contracts';
 import type { Dnode } from '@tdnode/dnode';
 import { sourceRunner } from '@tdnode/mqtt';
 import { runPipe } from '@tdnode/pipes';
+import { parseStored } from '@tdnode/sql';
 import { TransferRunner } from '@tdnode/streams';
 import type { Coordinator } from '@tdnode/taosc';
 
 /** The services that sources and pipes use. */
 export interface TransferParts {
-  readonly config: Config;
+  readonly remotes: ReloadableRemotes;
   readonly dnode: Dnode;
   readonly service: Coordinator;
   readonly pool: ResourcePool;
@@ -25,9 +25,9 @@ export interface TransferParts {
   readonly transferRuns: Map<number, TransferProgress>;
 }
 
-/** Creates the runner. */
+/** Creates the runner. A transfer starts again when its broker or target changes. */
 export function newTransfers(parts: TransferParts): TransferRunner {
-  return new TransferRunner({
+  const runner = new TransferRunner({
     clock: systemClock,
     logger: parts.logger,
     definitions: () => parts.dnode.transfers,
@@ -36,13 +36,24 @@ export function newTransfers(parts: TransferParts): TransferRunner {
       source: sourceRunner({
         data: parts.service,
         clock: systemClock,
-        brokers: mqttBrokersOf(parts.config),
+        brokers: () => parts.remotes.of('mqttBroker'),
       }),
       pipe: (run) =>
         runPipe(run, {
           environment: parts.service.environment,
-          targets: pipeTargetsOf(parts.config),
+          targets: parts.remotes.of('pipeTarget'),
         }),
     },
   });
+  parts.remotes.onChange((changes) => {
+    runner.restart((definition) => changes.some((change) => usesRemote(definition, change)));
+  });
+  return runner;
+}
+
+function usesRemote(definition: TransferDefinition, { parameter, name }: RemoteChange): boolean {
+  const statement = parseStored(definition);
+  if (statement.kind === 'createSource')
+    return parameter === 'mqttBroker' && statement.broker === name;
+  return statement.kind === 'createPipe' && parameter === 'pipeTarget' && statement.target === name;
 }

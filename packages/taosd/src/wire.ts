@@ -59,7 +59,7 @@ export async function startServices(
   config: Config,
   secondaryDirs: readonly string[],
   file: FileLogger,
-  start: Pick<DnodeOptions, 'isFqdnLocal' | 'isNewCluster'>,
+  { remotes, ...start }: Required<Pick<DnodeOptions, 'isFqdnLocal' | 'isNewCluster' | 'remotes'>>,
 ): Promise<Services> {
   const settings = new Settings(config, file);
   const monitor = new Monitor({ logger: file, clock: systemClock });
@@ -75,7 +75,7 @@ export async function startServices(
   const transferRuns = new Map<number, TransferProgress>();
   const passwordReset = new PasswordReset(disks.fs, config.dataDir, logger);
   const certificates = new CertificateFiles(config, systemClock, logger);
-  const host = { config, fs: disks.fs, clock: systemClock, logger, tls: certificates.tls };
+  const host = { config, remotes, fs: disks.fs, clock: systemClock, logger, tls: certificates.tls };
   const merges = createMerges(config, pool, logger);
   const dnode = await Dnode.open({
     ...host,
@@ -96,12 +96,12 @@ export async function startServices(
     const audit = new Audit(logger, systemClock);
     const use = new CurrentDatabases(systemClock);
     const own = { work: work.own, use, setVariable, audit, merges, pool };
-    const service = coordinatorOf({ config, httpThreads, dnode, monitor }, own);
+    const service = coordinatorOf({ config, remotes, httpThreads, dnode, monitor }, own);
     await join(config, dnode, service);
     await passwordReset.submit(dnode.mnode);
     const protocols = new Protocols(service, systemClock, logger);
     const logins = new StatusLogins({ service, mnode: dnode.mnode, clock: systemClock });
-    const parts = { config, httpThreads, dnode, monitor, memory, protocols, logins };
+    const parts = { config, remotes, httpThreads, dnode, monitor, memory, protocols, logins };
     const console = newConsole(config, parts);
     const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
     const served = { console, service, certificates, work, isReady, progress, transferRuns };
@@ -112,9 +112,9 @@ export async function startServices(
     startMonitor(monitor, service, { dnode, settings }, points);
     void warnOfDefaultPassword(dnode.mnode, logger);
     const isOn = (): boolean => settings.config.stream === 1;
-    const transfers = newTransfers({ config, dnode, service, pool, logger, transferRuns });
+    const transfers = newTransfers({ remotes, dnode, service, pool, logger, transferRuns });
     streams = startStreams(config, dnode, { ...own, logger, isOn, progress, service, transfers });
-    const alerts = startAlerts(config, dnode, service, logger);
+    const alerts = startAlerts(config, remotes, dnode, service, logger);
     const front = [certificates, passwordReset, console, rest, postgres, protocols];
     const back = [transfers, alerts, monitor, streams, merges, dnode, disks];
     const stop = (): Promise<void> => closeInOrder([...front, ...back]);
@@ -189,14 +189,15 @@ type SetVariable = (name: string, value: string | undefined) => void;
 function coordinatorOf(
   {
     config,
+    remotes,
     httpThreads,
     dnode,
     monitor,
-  }: Pick<RestParts, 'config' | 'httpThreads' | 'dnode' | 'monitor'>,
+  }: Pick<RestParts, 'config' | 'remotes' | 'httpThreads' | 'dnode' | 'monitor'>,
   own: Pick<CoordinatorOptions, 'work' | 'use' | 'setVariable' | 'audit' | 'merges'>,
 ): Coordinator {
   return new Coordinator({
-    ...coordinatorSettings(config, httpThreads, monitor.logger),
+    ...coordinatorSettings(config, httpThreads, monitor.logger, remotes),
     ...own,
     mnode: dnode.mnode,
     vnodes: dnode.vnodes,

@@ -8,7 +8,8 @@ import type { Post, PostFailure } from './http-poster.ts';
 
 /** The settings and dependencies of a `TargetSender`. */
 export interface SenderOptions {
-  readonly targets: readonly AlertTarget[];
+  /** The current targets, which a reload of taos.cfg changes. */
+  readonly targets: () => readonly AlertTarget[];
   readonly post: Post;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -34,14 +35,14 @@ const NOT_CONFIGURED: PostFailure = {
 /** Sends what is due at each `tick`. There is one per target for each period as mnode leader. */
 export class TargetSender {
   readonly #name: string;
-  readonly #target: AlertTarget | undefined;
+  #target: AlertTarget | undefined;
   readonly #store: AlertStore;
   readonly #options: SenderOptions;
   /** The message at the head of the queue. `isDone`: only its removal is left. */
   #head: { readonly message: AlertMessage; failures: number; isDone: boolean } | undefined;
   /** Monotonic times. */
   #retryAt = -Infinity;
-  #resendAt: number;
+  #resendAt = Infinity;
   /** The last logged cause of a delay, so that retries every second do not repeat it. */
   #lastDelay = '';
   #isBusy = false;
@@ -49,20 +50,20 @@ export class TargetSender {
 
   constructor(name: string, store: AlertStore, options: SenderOptions) {
     this.#name = name;
-    this.#target = options.targets.find((target) => target.name === name);
     this.#store = store;
     this.#options = options;
-    this.#resendAt = this.#target?.kind === 'alertmanager' ? -Infinity : Infinity;
   }
 
   /** Sends what is due, unless an earlier call is still running. Never rejects. */
   async tick(): Promise<void> {
     if (this.#isBusy) return;
     this.#isBusy = true;
+    this.#followTarget();
     const { clock, logger } = this.#options;
     try {
       while (this.#store.queues.has(this.#name) && clock.monotonic() >= this.#retryAt) {
         await this.#sendHead();
+        this.#followTarget();
         if (clock.monotonic() >= this.#resendAt) break; // a long queue must not let alerts expire
       }
       if (clock.monotonic() >= this.#resendAt) await this.#resend();
@@ -81,6 +82,17 @@ export class TargetSender {
   /** No further request is made, and the outcome of an open one is discarded. */
   stop(): void {
     this.#isStopped = true;
+  }
+
+  /** A new address is tried at once, with all retries, and a new Alertmanager gets the firing alerts. */
+  #followTarget(): void {
+    const target = this.#options.targets().find(({ name }) => name === this.#name);
+    if (target?.url === this.#target?.url && target?.kind === this.#target?.kind) return;
+    this.#target = target;
+    this.#retryAt = -Infinity;
+    this.#resendAt = target?.kind === 'alertmanager' ? -Infinity : Infinity;
+    if (this.#head !== undefined) this.#head.failures = 0;
+    this.#store.healthOf(this.#name).error = target === undefined ? NOT_CONFIGURED.reason : '';
   }
 
   async #sendHead(): Promise<void> {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { dumpConfig, showVariables } from './dump.ts';
 import { explainConfig } from './explain.ts';
 import { formatProblem, parseConfig, type LoadedConfig } from './load.ts';
-import { alertTargetsOf, mqttBrokersOf, pipeTargetsOf } from './remotes.ts';
+import { ReloadableRemotes } from './reloadable-remotes.ts';
 
 const load = (text: string): LoadedConfig =>
   parseConfig(text, 'taos.cfg', { fqdn: 'h1', timezone: 'UTC', locale: 'C.UTF-8' });
@@ -13,7 +13,7 @@ test('each line is a target, and no dump has its URL', () => {
     'alertTarget Ops alertmanager http://127.0.0.1:9093\nalerttarget chat WEBHOOK https://u:s3cret@h1/a?b # chat',
   );
   expect(problems).toEqual([]);
-  expect(alertTargetsOf(config)).toEqual([
+  expect(new ReloadableRemotes(config).of('alertTarget')).toEqual([
     { name: 'ops', kind: 'alertmanager', url: 'http://127.0.0.1:9093/' },
     { name: 'chat', kind: 'webhook', url: 'https://u:s3cret@h1/a?b' },
   ]);
@@ -41,7 +41,7 @@ test('brokers and pipe targets are read with their options, and shown by name on
     pipeTarget @hall https://a:6041/,https://[::1]:6041 token=s3cret== ca=/ca@`);
   const { config, problems } = loaded;
   expect(problems).toEqual([]);
-  expect(mqttBrokersOf(config)).toEqual([
+  expect(new ReloadableRemotes(config).of('mqttBroker')).toEqual([
     { name: 'hall', url: 'mqtt://h1' },
     {
       name: 'yard',
@@ -52,7 +52,7 @@ test('brokers and pipe targets are read with their options, and shown by name on
       key: '/k',
     },
   ]);
-  expect(pipeTargetsOf(config)).toEqual([
+  expect(new ReloadableRemotes(config).of('pipeTarget')).toEqual([
     { name: 'hall', urls: ['https://a:6041', 'https://[::1]:6041'], token: 's3cret==', ca: '/ca' },
   ]);
   expect(explainConfig(loaded, 0)).toEqual([

@@ -4,7 +4,7 @@
  * message quotes any word but the name.
  */
 import { splitLine, type ConfigLine } from './line.ts';
-import { parameters, type Config } from './parameters.ts';
+import { parameters } from './parameters.ts';
 import {
   readAlertTarget,
   readMqttBroker,
@@ -15,7 +15,8 @@ import {
   type RemoteLine,
 } from './remote-forms.ts';
 
-interface Remotes {
+/** The remote that a line of each parameter describes. */
+export interface Remotes {
   readonly alertTarget: AlertTarget;
   readonly mqttBroker: MqttBroker;
   readonly pipeTarget: PipeTarget;
@@ -30,6 +31,9 @@ const READERS: { readonly [P in RemoteParameter]: (line: RemoteLine) => Remotes[
   pipeTarget: readPipeTarget,
 };
 
+/** All parameters that name remotes. */
+export const remoteParameters = Object.keys(READERS) as readonly RemoteParameter[];
+
 const REMOTES_MAX = 32;
 
 /** Whether the lines of this parameter name remotes. */
@@ -40,21 +44,6 @@ export function isRemoteParameter(name: string): name is RemoteParameter {
 /** Whether a word can name a remote. */
 export function isRemoteName(word: string): boolean {
   return /^[a-z_]\w{0,63}$/iu.test(word);
-}
-
-/** The receivers of alerts, in the order of their lines. */
-export function alertTargetsOf({ alertTarget }: Pick<Config, 'alertTarget'>): AlertTarget[] {
-  return remotesOf('alertTarget', alertTarget);
-}
-
-/** The brokers that sources can subscribe to, in the order of their lines. */
-export function mqttBrokersOf({ mqttBroker }: Pick<Config, 'mqttBroker'>): MqttBroker[] {
-  return remotesOf('mqttBroker', mqttBroker);
-}
-
-/** The clusters that pipes can copy to, in the order of their lines. */
-export function pipeTargetsOf({ pipeTarget }: Pick<Config, 'pipeTarget'>): PipeTarget[] {
-  return remotesOf('pipeTarget', pipeTarget);
 }
 
 /** Describes the last remote in a parameter's value, without secrets. */
@@ -84,7 +73,8 @@ export function withRemote(
   return { value: before === '' ? quoted : `${before}\n${quoted}` };
 }
 
-function remotesOf<P extends RemoteParameter>(parameter: P, value: string): Remotes[P][] {
+/** The remotes in a parameter's value, in the order of their lines. */
+export function remotesOf<P extends RemoteParameter>(parameter: P, value: string): Remotes[P][] {
   if (value === '') return [];
   return value.split('\n').map((text) => {
     const remote = readRemote(parameter, splitLine(`${parameter} ${text}`)!);

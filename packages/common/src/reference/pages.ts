@@ -11,7 +11,7 @@ export function configPage(): string {
   return `# Parameters of taos.cfg
 
 Each line is \`name value\` or \`name = value\`. Names are case-insensitive, and \`#\` starts a comment. A value with spaces or \`#\` goes
-between quotes, or between \`@\` signs with any \`@\` in it doubled. Only \`@\` quotes \`clusterSecret\`. Changes take effect at the next start.
+between quotes, or between \`@\` signs with any \`@\` in it doubled. Only \`@\` quotes \`clusterSecret\`. Changes take effect at the next start, or for brokers and targets at a [reload](#reloading).
 
 ## Units
 
@@ -23,10 +23,25 @@ A parameter with a unit also takes the other units of its kind: \`backupKeep 30 
 | size | \`B\`, \`KB\`, \`MB\`, \`GB\`, \`TB\`; also as in \`G\`, \`Gi\` or \`GiB\`. All are powers of 1024. The result is rounded for an integer parameter. |
 | rate | A size, with or without \`/s\`. |
 
+## Reloading
+
+\`systemctl reload taosd\`, or \`SIGHUP\`, makes a dnode read \`mqttBroker\`, \`pipeTarget\` and \`alertTarget\` again. Reload every dnode. A container reads its settings only at its start.
+
+| the file has | result |
+|---|---|
+| a changed line | Its sources and pipes reconnect, and waiting notifications go to the new address. Others are not interrupted. |
+| a name no longer | Its sources and pipes are \`failing\` until the name returns. \`show alerts\` reports a missing target, whose notifications are dropped after \`alertRetries\`. |
+| an error, or a new TLS file that cannot be loaded | Nothing changes, and the log says why. |
+| other changed parameters | The log names them as needing a restart. |
+
 ## Checking a file
 
 \`taosd --check-config -c <file or folder>\` prints how each line is understood, such as \`line 4: backupKeep = 2592000 s (30 d)\`, and all
 problems. It starts and changes nothing, and exits with 1 if there is an error. \`taosd -C\` prints all parameters, including the defaults.
+
+Run it on the server's host, with the server's user and environment. It resolves \`fqdn\`, loads certificates and keys, and tests folders, listening addresses, the backup target and the defaults of \`create database\`. It does not contact dnodes, brokers, targets or S3, nor test whether ports are free.
+
+A setting that breaks only one feature, such as a malformed \`backupTarget\` or \`secondEp\`, is an error of the check. The server still starts with it, and warns.
 
 | a line has | result |
 |---|---|

@@ -112,12 +112,12 @@ export class AlertStore {
    * ones.
    */
   targetsOf({ targets }: Pick<AlertRule, 'targets'>): readonly string[] {
-    return targets.length > 0 ? targets : this.#context.config.alertTargets;
+    return targets.length > 0 ? targets : this.#context.config.remoteNames('alertTarget');
   }
 
   /** The configured targets, and any others that have or had messages. */
   targets(): string[] {
-    const { alertTargets } = this.#context.config;
+    const alertTargets = this.#context.config.remoteNames('alertTarget');
     return [...new Set([...alertTargets, ...this.queues.keys(), ...this.#health.keys()])];
   }
 

@@ -78,6 +78,8 @@ export function newOptions(
   const changes = readOptions(written, false);
   if (dialect === 3) changes.update ??= MERGE_UPDATES;
   changes.quorum ??= impliedQuorum(changes.replica ?? configured.replica, configured, defaults);
+  // A partition cannot be longer than the retention.
+  changes.days ??= Math.min(configured.days, (changes.keep ?? configured.keep)[0]);
   const options = changed(configured, changes);
   if (options.minRows > options.maxRows)
     throw invalidOption(`minrows ${options.minRows} is above maxrows ${options.maxRows}`);

@@ -9,7 +9,7 @@ export function requireRemote(
   parameter: keyof typeof NOUNS,
   name: string,
 ): void {
-  const known = config[`${parameter}s`];
+  const known = config.remoteNames(parameter);
   if (known.includes(name)) return;
   // A URL in the place of the name may contain a password.
   const shown = /[:@]/.test(name) ? 'of that name (a URL belongs in taos.cfg)' : name;

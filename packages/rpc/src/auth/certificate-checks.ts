@@ -55,10 +55,14 @@ export function replacementProblem(
   const [before, after] = [new X509Certificate(current.cert), new X509Certificate(next.cert)];
   const isValid = (certificate: X509Certificate): boolean =>
     Date.parse(certificate.validFrom) <= nowMs && nowMs <= Date.parse(certificate.validTo);
-  const namesHost = (certificate: X509Certificate): boolean =>
-    (isIP(fqdn) === 0 ? certificate.checkHost(fqdn) : certificate.checkIP(fqdn)) !== undefined;
   if (isValid(before) && !isValid(after))
     return `is valid only from ${after.validFrom} to ${after.validTo}`;
-  if (namesHost(before) && !namesHost(after)) return `does not name this host, ${fqdn}`;
+  if (namesHost(current, fqdn) && !namesHost(next, fqdn)) return `does not name this host, ${fqdn}`;
   return undefined;
+}
+
+/** Whether the certificate is for this host name or address. */
+export function namesHost({ cert }: TlsPem, fqdn: string): boolean {
+  const certificate = new X509Certificate(cert);
+  return (isIP(fqdn) === 0 ? certificate.checkHost(fqdn) : certificate.checkIP(fqdn)) !== undefined;
 }

@@ -5,6 +5,8 @@ import {
   relayLogEntry,
   threadEntry,
   type Config,
+  type ReloadableRemotes,
+  type RemoteConfig,
   type PoolHandle,
   type ResourcePool,
 } from '@tdnode/common';
@@ -34,6 +36,7 @@ export interface HttpWorkersOptions {
   /** The number of HTTP threads, including the main thread. */
   readonly httpThreads: number;
   readonly certificates: CertificateFiles;
+  readonly remotes: ReloadableRemotes;
   readonly dnode: Dnode;
   readonly monitor: Monitor;
   readonly logins: StatusLogins;
@@ -58,6 +61,7 @@ export interface HttpWorkerData {
    * The certificate as validated by the main thread. The files may be in the middle of a renewal.
    */
   readonly pem: TlsPem | undefined;
+  readonly remotes: RemoteConfig;
   readonly pool: PoolHandle;
   /** The buffer of the `MemoryLedger`. */
   readonly ledger: SharedArrayBuffer;
@@ -72,6 +76,7 @@ export interface HttpWorkerData {
 export type WorkerMessage =
   | { readonly kind: 'parcels'; readonly parcels: readonly ThreadMessage[] }
   | { readonly kind: 'certificate'; readonly pem: TlsPem }
+  | { readonly kind: 'remotes'; readonly remotes: RemoteConfig }
   /** Transfers ownership of a connection's descriptor to the worker. */
   | { readonly kind: 'connection'; readonly descriptor: number }
   /** A direct channel to engine thread `engine` of `engines`. */
@@ -137,10 +142,9 @@ export class HttpWorkers {
     this.#connections = new ConnectionCounts(options.httpThreads);
     options.use.share((choice) => this.#broadcastUse(choice, undefined));
     const { tls } = options.certificates;
-    tls?.onChange(() => {
-      const message: WorkerMessage = { kind: 'certificate', pem: tls.pem };
-      for (const { worker } of this.#workers.values()) worker.postMessage(message);
-    });
+    tls?.onChange(() => this.#broadcast({ kind: 'certificate', pem: tls.pem }));
+    const { remotes } = options;
+    remotes.onChange(() => this.#broadcast({ kind: 'remotes', remotes: remotes.config }));
     for (let index = 1; index < options.httpThreads; index++) this.#start(index);
   }
 
@@ -199,6 +203,10 @@ export class HttpWorkers {
     );
   }
 
+  #broadcast(message: WorkerMessage): void {
+    for (const { worker } of this.#workers.values()) worker.postMessage(message);
+  }
+
   #start(index: number): void {
     const { config, httpThreads, pool, dnode } = this.#options;
     const share = pool.newThread();
@@ -211,6 +219,7 @@ export class HttpWorkers {
       index,
       httpThreads,
       pem,
+      remotes: this.#options.remotes.config,
       pool: share,
       ledger,
       connections,

@@ -7,11 +7,11 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { MnodeClient } from '@tdnode/client';
 import {
   MemoryLedger,
+  ReloadableRemotes,
   ResourcePool,
   assert,
   collectWhenIdle,
   collectWhenTight,
-  mqttBrokersOf,
   systemClock,
   systemRandom,
   threadLogger,
@@ -87,9 +87,10 @@ use.share((choice) => main.use(choice));
 const meter = new StatementMeter();
 const audit = new Audit(logger, clock);
 const merges = createMerges(config, pool, logger);
+const remotes = new ReloadableRemotes((workerData as HttpWorkerData).remotes);
 
 const sql = new Coordinator({
-  ...coordinatorSettings(config, httpThreads, logger),
+  ...coordinatorSettings(config, httpThreads, logger, remotes),
   mnode,
   vnodes,
   featureLevel: sharedLevel(featureLevel),
@@ -130,7 +131,7 @@ const rest = new RestServer({
     ...protocols.routes,
     ...pipeRoutes(sql),
     ...consoleRoutes({ isFull: false, follow }),
-    previewRoute({ data: sql, mnode, clock, brokers: mqttBrokersOf(config) }),
+    previewRoute({ data: sql, mnode, clock, brokers: () => remotes.of('mqttBroker') }),
   ],
   sockets: webSocketRoutes(sql, clock),
 });
@@ -139,6 +140,7 @@ function receive(message: WorkerMessage): void {
   if (message.kind === 'parcels') channel.receive(message.parcels);
   else if (message.kind === 'connection') serveConnection(message.descriptor);
   else if (message.kind === 'certificate') tls?.replace(message.pem);
+  else if (message.kind === 'remotes') remotes.replace(message.remotes);
   else engines.connect(message.engine, message.engines, toEnginePort(message.port));
 }
 

@@ -274,7 +274,7 @@ export const clusterParameters = {
     1,
     3650,
     'server show strict',
-    'Days of data per file partition. Retention removes whole partitions. Default for `create database`.',
+    'Days of data per file partition. Retention removes whole partitions. Default for `create database`, limited to its `keep`.',
     'days',
   ),
   keep: int32(
@@ -282,7 +282,7 @@ export const clusterParameters = {
     1,
     365000,
     'server show strict',
-    'Retention in days, at least `days`. Older rows are rejected on insert and removed from disk. Default for `create database`.',
+    'Retention in days. Older rows are rejected on insert and removed from disk. Default for `create database`.',
     'days',
   ),
   minRows: int32(
