@@ -31,6 +31,7 @@ const LONG = [
   'common/src/time/zone',
   'mnode/src/auth/credentials',
   'mnode/src/balance/moves',
+  'mnode/src/cluster/maintenance',
   'mnode/src/durability',
   'mnode/src/sdb/integrity',
   'protocols/src/any-bytes',

@@ -68,7 +68,8 @@ spec:
       labels:
         app.kubernetes.io/name: tdnode
     spec:
-      terminationGracePeriodSeconds: 90
+      # 120 s for preStop, and 90 s for taosd.
+      terminationGracePeriodSeconds: 210
       automountServiceAccountToken: false
       # A Service named taos-… would otherwise add TAOS_* variables, which the entrypoint reads as parameters.
       enableServiceLinks: false
@@ -136,6 +137,19 @@ spec:
               command: [/usr/local/taos/bin/entrypoint.sh, probe, ready]
             periodSeconds: 10
             timeoutSeconds: 5
+          # A ready pod may still be catching up, so the next one waits until it is safe to stop. Without an answer, it stops at once.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - bash
+                  - -c
+                  - |
+                    ask() {
+                      timeout 15 /usr/local/taos/bin/entrypoint.sh taos -h "$TAOS_FQDN" "-p${TDNODE_ROOT_PASSWORD:-taosdata}" \
+                        -s "show cluster maintenance '$TAOS_FQDN:6030'"
+                    }
+                    while ((SECONDS < 105)) && ask | grep -F '| wait '; do sleep 2; done
           resources:
             requests: { cpu: '1', memory: 2Gi }
             limits: { cpu: '2', memory: 2Gi }

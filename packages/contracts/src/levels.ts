@@ -85,6 +85,8 @@ export const Level = {
   diskHealth: 37,
   /** Deletes and tag changes have an id, so that a retry runs once. */
   changeIds: 37,
+  /** Zones, drained dnodes, chosen leaders, and the time that counts towards a repair. */
+  dnodeMarks: 37,
 } as const;
 
 /** The highest level that this build supports. */

@@ -33,6 +33,7 @@ export interface SelfDescription {
   readonly version: string;
   readonly cores: number;
   readonly role: DnodeRole;
+  readonly zone?: string;
   readonly parameters: ClusterParameters;
 }
 

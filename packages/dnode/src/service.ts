@@ -530,6 +530,7 @@ export class Dnode {
           ),
           cores,
           role: config.role as DnodeRole,
+          zone: config.zone.toLowerCase(),
           parameters: mnodeConfig(config).cluster,
         },
         files,

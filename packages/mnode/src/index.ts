@@ -21,6 +21,8 @@ export { alertKey, sizeOfAlert } from './sdb/alert-state.ts';
 // For package jobs, which works on the leader's state.
 export { chooseReplicas } from './allocate/replicas.ts';
 export { hasDiskSpace, placementScore } from './balance/score.ts';
+export { pickSpread, spreadGain, type ZoneOf } from './balance/zones.ts';
+export { zonesOf } from './sdb/dnode-marks.ts';
 export { alterDatabase, dbByName, done, requireFreeDbName } from './catalog/databases.ts';
 export { placeableDnodes } from './catalog/place.ts';
 export { checkTableName, nameTaken } from './catalog/tables.ts';

@@ -57,7 +57,7 @@ const parameters: Readonly<Record<string, string>> = {
 
 /** Returns the advice for a dnode, or undefined if it has no problem. */
 export function adviceFor({ reason }: Pick<Dnode, 'reason'>): Advice | undefined {
-  if (reason === '') return undefined;
+  if (reason === '' || reason === 'drained') return undefined;
   for (const [pattern, problem] of REASON_PATTERNS) {
     const found = pattern.exec(reason);
     if (found === null) continue;

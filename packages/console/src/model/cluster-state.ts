@@ -10,6 +10,9 @@ export interface Dnode {
   /** Why it is not ready, as in `show dnodes`; '' if it is ready. */
   readonly reason: string;
   readonly role: 'any' | 'mnode' | 'vnode';
+  /** '' or omitted if it has none. */
+  readonly zone?: string;
+  readonly isDrained?: boolean;
   /** Role of its mnode; '' if it has none. */
   readonly mnode: Vnode['role'] | '';
   /** Its mnode's corrupt files and their repair status; '' or omitted if there are none. */

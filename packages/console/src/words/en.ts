@@ -84,6 +84,8 @@ export const en = {
     giveUp: (vgroup: string) => `Drop vgroup ${vgroup}`,
     giveUpHelp:
       'All tables and rows of this vgroup will be lost permanently, unless the host returns first.',
+    inZone: (zone: string) => `zone ${zone}`,
+    drained: 'drained',
     mnodeLeader: 'mnode, master',
     mnodeFollower: 'mnode',
     noVariables: (why: string) => `Could not read the cluster’s parameters: ${why}`,
@@ -136,11 +138,11 @@ export const en = {
     engine: (_subject: string, _other: string) =>
       'A thread that runs its vnodes does not respond. Check its log, and restart it if this lasts.',
     onlyCopy: (subject: string, _other: string) =>
-      `It cannot be drained: the only copy of vgroup ${subject} is there. Start it, or drop the vgroup.`,
+      `It cannot be emptied: the only copy of vgroup ${subject} is there. Start it, or drop the vgroup.`,
     noMaster: (subject: string, _other: string) =>
-      `It cannot be drained: vgroup ${subject} has no master. Start the dnodes of its other replicas.`,
+      `It cannot be emptied: vgroup ${subject} has no master. Start the dnodes of its other replicas.`,
     noRoom: (subject: string, _other: string) =>
-      `It cannot be drained: no other dnode can take vgroup ${subject}. Add one, or lower the database’s replica.`,
+      `It cannot be emptied: no other dnode can take vgroup ${subject}. Add one, or lower the database’s replica.`,
     leaving: (subject: string, _other: string) => `${subject} vnodes still have to move away.`,
     unknown: (subject: string, _other: string) => subject,
   },
@@ -165,7 +167,7 @@ export const en = {
     online: (dnode: string) => `${dnode} is ready`,
     offline: (dnode: string, reason: string) => `${dnode} is offline: ${reason}`,
     degraded: (dnode: string, reason: string) => `${dnode} is degraded: ${reason}`,
-    dropping: (dnode: string) => `${dnode} is being drained`,
+    dropping: (dnode: string) => `${dnode} is being dropped`,
     gone: (dnode: string) => `${dnode} left the cluster`,
     created: (db: string) => `database ${db} was created`,
     dropped: (db: string) => `database ${db} was dropped`,

@@ -74,6 +74,8 @@ export const zh: Words = {
       '它的 vnode 会先迁移到其他 dnode。在它从本页消失之前，请让那里的 taosd 继续运行。清空数据目录后才能重新加入。',
     giveUp: (vgroup) => `放弃 vgroup ${vgroup}`,
     giveUpHelp: '除非该主机先恢复，否则此 vgroup 的所有表和数据将永久丢失。',
+    inZone: (zone) => `可用区 ${zone}`,
+    drained: '维护中',
     mnodeLeader: 'mnode 主',
     mnodeFollower: 'mnode',
     noVariables: (why) => `无法读取集群参数：${why}`,

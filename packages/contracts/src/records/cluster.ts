@@ -1,7 +1,9 @@
 /** Records about the cluster itself: its identity, feature level, dnodes and mnodes. */
 import {
+  bool,
   f64,
   leaf,
+  list,
   mapped,
   string,
   struct,
@@ -53,6 +55,22 @@ const plainDnode = mapped(
   (identity): DnodeState => ({ ...identity, role: 0, isDropping: false, hasJoined: true }),
 );
 
+/** The most vgroups for which one dnode can be the chosen leader. */
+const MAX_LEADS = 65_536;
+
+/** What placement remembers about a dnode. */
+const dnodeMarks = struct({
+  /** The zone that it last reported; '' for none. */
+  zone: string,
+  /** It keeps its replicas, but gets no new ones and gives up leading. */
+  isDrained: bool,
+  /** How much of `repairDelay` has passed in its current outage. */
+  downMs: f64,
+  /** The vgroups that an operator has chosen it to lead. */
+  leads: list(u32, MAX_LEADS),
+});
+export type DnodeMarks = TypeOf<typeof dnodeMarks>;
+
 /** A dnode that holds a replica of the metadata; mnodes have no ids of their own. */
 export interface MnodeState {
   readonly dnodeId: number;
@@ -98,6 +116,7 @@ export const clusterRecords = {
   cluster: variant(1, { id: string, created: f64 }),
   dropDnode: variant(5, { id: u32 }),
   putDnode: variant(14, { dnode }, { alternatives: [{ tag: 4, fields: { dnode: plainDnode } }] }),
+  markDnode: variant(80, { id: u32, marks: dnodeMarks }, { since: Level.dnodeMarks }),
   putMnode: variant(15, { mnode }),
   dropMnode: variant(16, { dnodeId: u32 }),
   /** Makes every mnode write a checkpoint at this version. It is the last record of its batch. */

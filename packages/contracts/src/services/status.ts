@@ -97,6 +97,8 @@ const report = struct({
   streams: optional(streamsReport),
   transfers: advisory(Level.transfers, transfersReport),
   disks: advisory(Level.diskHealth, list(disk, MAX_DISKS)),
+  /** taos.cfg's `zone`, in lower case. */
+  zone: advisory(Level.dnodeMarks, text(256)),
 });
 export type StatusReport = TypeOf<typeof report>;
 

@@ -30,6 +30,14 @@ test('a busy vgroup is split although the tables are even', () => {
   expect(skew).toBeLessThanOrEqual(1.2);
 });
 
+test('splits and moves keep replicas in different zones', () => {
+  const zoneOf = (id: number): string => (id === 1 ? 'a' : 'b');
+  const vgroups = [vgroup(2, [1, 2], 100), vgroup(3, [1, 2], 100)];
+  const { splits, moves } = planByLoad(vgroups, [1, 2, 3, 4], 2, zoneOf);
+  for (const { replicas } of splits) expect(replicas).toContain(1);
+  expect(moves.map(({ source }) => source)).not.toContain(1);
+});
+
 test('a plan never raises the skew, and never puts two replicas on one dnode', () => {
   const dnodes = [1, 2, 3, 4, 5];
   const one = fc.tuple(

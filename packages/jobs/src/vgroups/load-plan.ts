@@ -2,6 +2,7 @@
  * Pure planning of the splits and moves that spread one database's measured load evenly over the
  * dnodes.
  */
+import { pickSpread, spreadGain, type ZoneOf } from '@tdnode/mnode';
 
 /** A vgroup's size and write rate. */
 export interface VgroupLoad {
@@ -73,12 +74,13 @@ export function planByLoad(
   vgroups: readonly VgroupLoad[],
   dnodeIds: readonly number[],
   replica: number,
+  zoneOf: ZoneOf = () => '',
 ): LoadPlan {
   const canSplit = dnodeIds.length >= replica;
   const most = canSplit ? VGROUPS_PER_DNODE * dnodeIds.length : 0;
-  let best = planFor(vgroups, piecesOf(vgroups, 0), dnodeIds, replica);
+  let best = planFor(vgroups, piecesOf(vgroups, 0), dnodeIds, replica, zoneOf);
   for (let total = vgroups.length + 1; total <= most && best.skew > TOLERATED_SKEW; total++) {
-    const plan = planFor(vgroups, piecesOf(vgroups, total), dnodeIds, replica);
+    const plan = planFor(vgroups, piecesOf(vgroups, total), dnodeIds, replica, zoneOf);
     if (plan.skew < best.skew - EPSILON) best = plan;
   }
   return best;
@@ -97,6 +99,7 @@ function planFor(
   pieces: readonly number[],
   dnodeIds: readonly number[],
   replica: number,
+  zoneOf: ZoneOf,
 ): LoadPlan {
   const shares = loadShares(vgroups);
   const loads = new Map(dnodeIds.map((id) => [id, 0]));
@@ -116,14 +119,14 @@ function planFor(
   for (const { replicas, load } of old) add(replicas, load);
   const splits = old.flatMap(({ vgId, parts, load }) =>
     Array.from({ length: parts - 1 }, (_, made) => {
-      const replicas = byLoad().slice(0, replica);
+      const replicas = pickSpread(zoneOf, byLoad(), replica);
       add(replicas, load);
       return { vgId, parts: parts - made, replicas };
     }),
   );
   const moves: LoadPlan['moves'][number][] = [];
   while (skewOf([...loads.values()]) > TOLERATED_SKEW) {
-    const move = nextMove(old, byLoad(), loads);
+    const move = nextMove(old, byLoad(), loads, zoneOf);
     if (move === undefined) break;
     const { piece, source, target } = move;
     piece.places.delete(source);
@@ -143,6 +146,7 @@ function nextMove(
   pieces: readonly Piece[],
   byLoad: readonly number[],
   loads: ReadonlyMap<number, number>,
+  zoneOf: ZoneOf,
 ): { readonly piece: Piece; readonly source: number; readonly target: number } | undefined {
   const source = byLoad.at(-1)!;
   for (const target of byLoad) {
@@ -154,7 +158,8 @@ function nextMove(
         places.has(source) &&
         replicas.includes(source) &&
         !places.has(target) &&
-        !replicas.includes(target),
+        !replicas.includes(target) &&
+        spreadGain(zoneOf, [...places], { source, target }) >= 0,
     );
     if (piece !== undefined) return { piece, source, target };
   }

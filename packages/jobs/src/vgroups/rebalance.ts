@@ -18,6 +18,7 @@ import {
   shownVgroups,
   stateOf,
   text,
+  zonesOf,
   type Cell,
   type Context,
   type DbState,
@@ -51,7 +52,8 @@ function candidates(context: Context): number[] {
 }
 
 function planOf(context: Context, loads: Loads, db: DbState): LoadPlan {
-  return planByLoad(loads.forPlanning(db), candidates(context), db.options.replica);
+  const zoneOf = zonesOf(stateOf(context));
+  return planByLoad(loads.forPlanning(db), candidates(context), db.options.replica, zoneOf);
 }
 
 /**

@@ -8,6 +8,7 @@ const dnode = (id: number, vnodes = 0, hasMnode = false): PlaceableDnode => ({
   load: { cpu: 0, memory: 0, disk: 0, bandwidth: 0 },
   vnodes,
   leaders: 0,
+  zone: '',
 });
 
 test('with three replicas on three dnodes, each dnode is listed first for every third vgroup', () => {

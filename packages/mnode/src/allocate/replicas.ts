@@ -1,15 +1,18 @@
 import { placementScore, type ScoredDnode } from '../balance/score.ts';
+import { pickSpread, zonesAmong } from '../balance/zones.ts';
 
 /** A dnode that currently accepts vnodes. */
 export interface PlaceableDnode extends ScoredDnode {
   /** Number of vgroups whose first replica, normally the leader, is on this dnode. */
   readonly leaders: number;
+  readonly zone: string;
 }
 
 /**
  * Chooses the dnodes for the replicas of `vgroups` new vgroups. Each vgroup in turn gets the least
- * loaded dnodes, with the one that has the fewest leaders listed first. Ties go to the newest
- * dnode, as in TDengine 2.1.2. Returns undefined if there are fewer dnodes than replicas.
+ * loaded dnodes that the zone rule allows, with the one that has the fewest leaders listed first.
+ * Ties go to the newest dnode, as in TDengine 2.1.2.
+ * Returns undefined if there are fewer dnodes than replicas.
  */
 export function chooseReplicas(
   dnodes: readonly PlaceableDnode[],
@@ -19,10 +22,14 @@ export function chooseReplicas(
 ): number[][] | undefined {
   if (dnodes.length < replica) return undefined;
   const counts = dnodes.map((dnode) => ({ ...dnode }));
+  const zoneOf = zonesAmong(dnodes);
   return Array.from({ length: vgroups }, () => {
-    const chosen = counts
+    const byLoad = counts
       .toSorted((a, b) => score(a) - score(b) || a.leaders - b.leaders || b.id - a.id)
-      .slice(0, replica)
+      .map(({ id }) => id);
+    const picked = pickSpread(zoneOf, byLoad, replica);
+    const chosen = counts
+      .filter(({ id }) => picked.includes(id))
       .sort((a, b) => a.leaders - b.leaders || score(a) - score(b) || b.id - a.id);
     chosen.forEach((dnode, i) => {
       dnode.vnodes++;

@@ -1,10 +1,12 @@
 /** Checks where vnodes end up and that they stay there, by applying plans until none is left. */
 import { seededRandom } from '@tdnode/common';
 import { expect, test } from 'vitest';
+import { chooseReplicas } from '../allocate/replicas.ts';
+import { balanceDnode as dnode } from '../testing/balance-dnode.ts';
+import type { BalanceDnode } from './eligibility.ts';
 import {
   MOVES_PER_DNODE,
   planBalance,
-  type BalanceDnode,
   type BalanceInput,
   type BalanceVgroup,
   type MoveGoal,
@@ -12,17 +14,12 @@ import {
 
 const idle = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
 
-function dnode(id: number, more: Partial<BalanceDnode> = {}): BalanceDnode {
-  const usual = { isOnline: true, isDropping: false, takesVnodes: true, hasMnode: false };
-  return { id, cores: 4, load: idle, ...usual, ...more };
-}
-
 function vgroup(
   vgId: number,
   replicas: number[],
   more: Partial<BalanceVgroup> = {},
 ): BalanceVgroup {
-  const usual = { wanted: replicas.length, move: undefined, lost: [], strays: [] };
+  const usual = { bytes: 0, wanted: replicas.length, move: undefined, lost: [], strays: [] };
   return { vgId, replicas, leader: replicas[0], ...usual, ...more };
 }
 
@@ -126,7 +123,7 @@ const scripts: readonly {
     moves: 1,
   },
   {
-    name: 'a dnode with a full disk is drained and receives no vnodes, for balance or as new replicas',
+    name: 'a dnode with a full disk is emptied and receives no vnodes, for balance or as new replicas',
     dnodes: [dnode(1, { load: { ...idle, disk: 100 } }), dnode(2), dnode(3)],
     vgroups: [...many(4, [1]), vgroup(9, [2], { wanted: 3 })],
     vnodes: [0, 3, 3],
@@ -175,7 +172,7 @@ const scripts: readonly {
     moves: 1,
   },
   {
-    name: 'a dnode with a nearly full disk is drained',
+    name: 'a dnode with a nearly full disk is emptied',
     dnodes: [dnode(1, { load: { ...idle, disk: 85 } }), dnode(2)],
     vgroups: many(4, [1]),
     vnodes: [0, 4],
@@ -205,13 +202,13 @@ test('plans concurrent moves up to the per-dnode limit, counting running ones', 
   expect(planBalance(inputOf(dnodes, running))).toEqual([]);
 });
 
-test('draining and replica counts take priority over balancing', () => {
+test('dropped dnodes and replica counts take priority over balancing', () => {
   const dnodes = [dnode(1), dnode(2, { isDropping: true }), dnode(3)];
   const plan = planBalance(inputOf(dnodes, [...many(8, [1]), vgroup(20, [2])]));
   expect(plan).toEqual([{ vgId: 20, target: 3, source: 2 }]);
 });
 
-test('plans converge on random clusters, keep replicas on distinct dnodes, and drain dropping dnodes', () => {
+test('plans converge on random clusters, keep replicas on distinct dnodes, and empty dropping dnodes', () => {
   const random = seededRandom(20_210_726);
   const upTo = (n: number): number => Math.floor(random.next() * n);
   for (let run = 0; run < 300; run++) {
@@ -242,4 +239,78 @@ test('a vgroup with a surplus replica removes the damaged one, even if it is the
   const spare = vgroup(2, [1, 2], { wanted: 1, damaged: [1] });
   const plan = planBalance(inputOf([dnode(1), dnode(2)], [spare]));
   expect(plan).toEqual([{ vgId: 2, target: 0, source: 1 }]);
+});
+
+const dead = { isOnline: false, isRepairDue: true };
+
+test('a repair is limited in rate, and waits for a busy dnode in the right zone', () => {
+  const dnodes = ['a', 'b', 'c', 'c', 'a'].map((zone, i) =>
+    dnode(i + 1, { zone, ...(i === 2 && dead) }),
+  );
+  const busy = vgroup(99, [1], { move: { source: 1, target: 4 } });
+  const plan = planBalance(inputOf(dnodes, [...many(20, [1, 2, 3]), busy]));
+  expect(plan.map(({ target }) => target)).toEqual(Array(MOVES_PER_DNODE - 1).fill(4));
+});
+
+test('a repair copies only what fits, and never just removes a replica', () => {
+  const disk = {
+    folder: '/',
+    state: 'ok',
+    reason: '',
+    totalBytes: 900,
+    freeBytes: 500,
+    errors: 0,
+    probeMs: 0,
+  } as const;
+  const dnodes = [dnode(1), dnode(2), dnode(3, dead), dnode(4, { disks: [disk] })];
+  const vgroups = [300, 200, 100, 50].map((bytes, i) => vgroup(i + 2, [1, 2, 3], { bytes }));
+  expect(planBalance(inputOf(dnodes, vgroups)).map(({ vgId }) => vgId)).toEqual([3, 5]);
+  expect(planBalance(inputOf(dnodes.slice(0, 3), vgroups))).toEqual([]);
+});
+
+test('a surplus replica leaves an offline dnode rather than a drained one', () => {
+  const dnodes = [dnode(1), dnode(2, { isDrained: true }), dnode(3, { isOnline: false })];
+  const plan = planBalance(inputOf(dnodes, [vgroup(2, [1, 2, 3], { wanted: 2 })]));
+  expect(plan).toEqual([{ vgId: 2, target: 0, source: 3 }]);
+});
+
+test('on random clusters, new and moved vgroups span as many zones as they can, and avoid dead and drained dnodes', () => {
+  for (let seed = 1; seed <= 300; seed++) {
+    const random = seededRandom(seed);
+    const upTo = (n: number): number => Math.floor(random.next() * n);
+    const labels = ['a', 'b', 'c', ''].slice(0, 1 + upTo(4));
+    const draw = (id: number, more = {}): BalanceDnode =>
+      dnode(id, {
+        zone: labels[upTo(labels.length)]!,
+        cores: 1 + upTo(8),
+        hasMnode: upTo(3) === 0,
+        ...more,
+      });
+    const sound = Array.from({ length: 3 + upTo(6) }, (_, i) => draw(i + 1));
+    const ids = sound.map(({ id }) => id);
+    const dnodes = [...sound, draw(20, dead), draw(21, { isDrained: true })];
+    const zones = (replicas: readonly number[]): number =>
+      new Set(replicas.map((id) => sound[id - 1]!.zone || id)).size;
+    const expectSpread = (replicas: readonly number[], wanted: number): void => {
+      expect(replicas, `seed ${seed}`).toHaveLength(wanted);
+      expect(
+        ids.filter((id) => replicas.includes(id)),
+        `seed ${seed}`,
+      ).toHaveLength(wanted);
+      expect(zones(replicas), `seed ${seed}`).toBe(Math.min(wanted, zones(ids)));
+    };
+
+    const vgroups = Array.from({ length: upTo(20) }, (_, i) => {
+      const replicas = ids.toSorted(() => random.next() - 0.5).slice(0, 1 + upTo(3));
+      if (upTo(3) === 0) replicas.push(20);
+      return vgroup(i + 2, replicas, { wanted: 1 + upTo(3), isPinned: upTo(4) === 0 });
+    });
+    const end = settle(inputOf(dnodes, vgroups, upTo(2) === 0));
+    for (const { replicas, wanted } of end.vgroups) expectSpread(replicas, wanted);
+
+    const replica = 1 + upTo(3);
+    const placeable = sound.map((one) => ({ ...one, vnodes: upTo(9), leaders: 0 }));
+    for (const replicas of chooseReplicas(placeable, 3, replica, 4)!)
+      expectSpread(replicas, replica);
+  }
 });

@@ -11,6 +11,7 @@ import type { MemberChange, Move, SdbRecord, VgroupMembers, VnodeReport } from '
 import { vnodeConfig, type ClusterContext } from '../cluster/cluster-context.ts';
 import { planMnodes, type MnodeCandidate } from '../cluster/mnode-plan.ts';
 import { obstacleTo } from '../cluster/obstacles.ts';
+import { replicaGroups } from '../cluster/replica-groups.ts';
 import {
   MNODE_VGID,
   allVgroups,
@@ -28,9 +29,10 @@ import {
 } from '../cluster/view.ts';
 import { newMove } from '../sdb/db-state.ts';
 import { mnodeReplicaId } from '../sdb/state.ts';
-import { planLeaderTransfer, type LeaderTransfer, type LedVgroup } from './leader-transfer.ts';
+import { planLeaders } from './leader-plan.ts';
+import type { LeaderTransfer } from './leader-transfer.ts';
 import { planBalance } from './plan.ts';
-import { SteadyFollowers, followersOnline } from './steady-followers.ts';
+import { SteadyFollowers } from './steady-followers.ts';
 import { nextStep, type Step } from './step.ts';
 
 /** Delay before a failed step is retried. */
@@ -47,7 +49,7 @@ const LOST_INTERVALS = 5;
 
 /**
  * Executes the balancing plans: starts and advances moves, transfers leadership, adds and removes
- * mnodes, and removes drained dnodes.
+ * mnodes, and removes dropped dnodes once they are empty.
  *
  * At most one task drives a vgroup at a time. Every decision is derived from the current sdb and
  * status reports, so a new mnode leader continues where the old one stopped. A failed step is
@@ -67,7 +69,7 @@ export class BalanceRunner {
    * position when it is recreated on the same dnode.
    */
   readonly #replicasBefore = new Map<number, readonly number[]>();
-  /** For each dnode that is being dropped, the last logged reason why it cannot be drained. */
+  /** For each dnode that is being dropped, the last logged reason why it cannot be emptied. */
   readonly #obstacles = new Map<number, string>();
   /** The followers that have been in sync long enough to be given leadership. */
   readonly #steadyFollowers = new SteadyFollowers();
@@ -126,10 +128,7 @@ export class BalanceRunner {
       await this.#beginMoves();
       await this.#finishDrops();
       await this.#changeMnodes();
-      this.#steadyFollowers.watch(followersOnline(this.#view), now);
-      for (const transfer of this.#transfersToFirstReplica())
-        await this.#transferLeadership(transfer);
-      await this.#balanceLeaders();
+      await this.#moveLeaders(now);
     }
     for (const { vgroup } of this.#view.state.vgroups.moving) this.#drive(vgroup.vgId, now);
   }
@@ -332,7 +331,7 @@ export class BalanceRunner {
     return since !== undefined && clock.monotonic() - since >= limit;
   }
 
-  /** Removes dropping dnodes that are fully drained. */
+  /** Removes dropping dnodes that are empty. */
   async #finishDrops(): Promise<void> {
     const { state } = this.#view;
     for (const { id, isDropping, endPoint } of state.dnodes.values()) {
@@ -346,15 +345,15 @@ export class BalanceRunner {
       }
       if (strandedOn(state, id).length > 0) continue;
       await this.#propose([{ kind: 'dropDnode', id }]);
-      this.#log(`dnode ${id} (${endPoint}) is drained and dropped`);
+      this.#log(`dnode ${id} (${endPoint}) is empty and dropped`);
     }
   }
 
-  /** Logs why a dropping dnode cannot be drained, once per reason. */
+  /** Logs why a dropping dnode cannot be emptied, once per reason. */
   #logObstacle(id: number, endPoint: string): void {
     const message = obstacleTo(this.#view, id)?.message;
     if (message !== undefined && this.#obstacles.get(id) !== message)
-      this.#context.logger.warn('MND', `dnode ${id} (${endPoint}) cannot be drained: ${message}`);
+      this.#context.logger.warn('MND', `dnode ${id} (${endPoint}) cannot be emptied: ${message}`);
     if (message === undefined) this.#obstacles.delete(id);
     else this.#obstacles.set(id, message);
   }
@@ -367,8 +366,7 @@ export class BalanceRunner {
     const { state } = this.#view;
     const candidates = balanceDnodes(this.#view).map((one): MnodeCandidate => ({
       ...one,
-      canStore: canStore(this.#view, one.id),
-      role: state.dnodes.get(one.id)?.role ?? 0,
+      isVoter: members.voters.some((id) => dnodeOf(id) === one.id),
     }));
     const change = planMnodes(candidates, config.cluster.numOfMnodes, dnode.id);
     if (change?.kind === 'add') {
@@ -382,25 +380,6 @@ export class BalanceRunner {
     }
     const leaving = change?.kind === 'remove' ? change.dnodeId : 0;
     await this.#reconcileMnodeMembers(members, leaving);
-    if (state.dnodes.get(dnode.id)?.isDropping === true)
-      await this.#handOverMnodeLeadership(members.voters);
-  }
-
-  /**
-   * Transfers the mnode leadership away from this dnode, which is being dropped, because only
-   * another leader can remove its mnode.
-   */
-  async #handOverMnodeLeadership(voters: readonly number[]): Promise<void> {
-    const { state, liveness } = this.#view;
-    const successor = voters.find(
-      (id) =>
-        dnodeOf(id) !== this.#context.dnode.id &&
-        state.dnodes.get(dnodeOf(id))?.isDropping === false &&
-        canStore(this.#view, dnodeOf(id)) &&
-        liveness.of(dnodeOf(id)).vnodes.get(MNODE_VGID)?.role === 'slave',
-    );
-    if (successor !== undefined)
-      await this.#changeMnodeMembers({ kind: 'transfer', replicaId: successor });
   }
 
   /**
@@ -441,13 +420,24 @@ export class BalanceRunner {
     }
   }
 
-  /** Balances leaders, one transfer at a time and only while no move is running. */
-  async #balanceLeaders(): Promise<void> {
-    if (!this.#context.config.adjustMaster) return;
-    const places = [...allVgroups(this.#view.state)];
-    if (places.some(({ vgroup }) => vgroup.move !== undefined)) return;
-    const transfer = planLeaderTransfer(places.flatMap((place) => this.#transferCandidate(place)));
-    if (transfer !== undefined) await this.#transferLeadership(transfer);
+  async #moveLeaders(now: number): Promise<void> {
+    const { config } = this.#context;
+    const groups = replicaGroups(this.#view);
+    const followers = groups.flatMap(({ vgId, inSync, leader }) =>
+      inSync.filter((id) => id !== leader).map((dnodeId) => ({ vgId, dnodeId })),
+    );
+    this.#steadyFollowers.watch(followers, now);
+    const transfers = planLeaders({
+      dnodes: balanceDnodes(this.#view),
+      groups,
+      isSteady: (follower) => this.#steadyFollowers.has(follower),
+      hasArbitrator: config.cluster.arbitrator !== '',
+      adjustMaster: config.adjustMaster,
+    });
+    for (const transfer of transfers) {
+      // Each call to a dnode that has gone meanwhile would wait for its deadline.
+      if (this.#view.liveness.isOnline(transfer.from)) await this.#transferLeadership(transfer);
+    }
   }
 
   /** Returns the membership in the Raft log of a vgroup or of the mnodes. */
@@ -481,53 +471,6 @@ export class BalanceRunner {
   #logDeferred(what: string, error: unknown): void {
     const isWaiting = error instanceof TaosError && error.code === ErrorCode.VND_IS_BALANCING;
     this.#context.logger[isWaiting ? 'info' : 'warn']('MND', `${what}: ${errorMessageOf(error)}`);
-  }
-
-  #transferCandidate({ vgroup }: VgroupPlace): LedVgroup[] {
-    const { vgId, replicas } = vgroup;
-    const leader = leaderOf(this.#view, vgroup);
-    // With two replicas and no arbitrator, the first replica should always lead: see
-    // `#transfersToFirstReplica`.
-    if (leader === undefined || replicas.length < (this.#hasArbitrator ? 2 : 3)) return [];
-    const followers = leader.members.voters
-      .map(dnodeOf)
-      .filter((dnodeId) => this.#steadyFollowers.has({ vgId, dnodeId }));
-    return [{ vgId, preferredLeader: replicas[0]!, leader: leader.dnodeId, followers }];
-  }
-
-  get #hasArbitrator(): boolean {
-    return this.#context.config.cluster.arbitrator !== '';
-  }
-
-  /**
-   * Returns the transfers that give leadership back to the first of two replicas when there is no
-   * arbitrator. In such a pair only the leader votes, so only the leader's loss stops the vgroup. A
-   * planned stop of the first replica leaves the second as leader, but users expect the vgroup to
-   * stay available when the second replica is lost.
-   */
-  #transfersToFirstReplica(): LeaderTransfer[] {
-    if (this.#hasArbitrator) return [];
-    const { state, self } = this.#view;
-    const transferOf = (
-      vgId: number,
-      ids: readonly number[],
-      from: number | undefined,
-    ): LeaderTransfer[] => {
-      const [to = 0] = ids;
-      if (ids.length !== 2 || from === undefined || from === to) return [];
-      const isStaying = state.dnodes.get(to)?.isDropping === false;
-      return isStaying && this.#steadyFollowers.has({ vgId, dnodeId: to })
-        ? [{ vgId, from, to }]
-        : [];
-    };
-    return [
-      ...transferOf(MNODE_VGID, [...state.mnodes.keys()], self),
-      ...Array.from(allVgroups(state)).flatMap(({ vgroup }) =>
-        vgroup.move === undefined
-          ? transferOf(vgroup.vgId, vgroup.replicas, leaderOf(this.#view, vgroup)?.dnodeId)
-          : [],
-      ),
-    ];
   }
 
   async #propose(records: readonly SdbRecord[]): Promise<void> {

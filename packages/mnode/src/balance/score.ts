@@ -64,6 +64,15 @@ export function hasDiskSpace(dnode: Pick<ScoredDnode, 'load' | 'disks'>): boolea
   return hasWritableDisk(dnode) && !isShortOfSpace(dnode);
 }
 
+/** A copy may fill half of the free space. The rest is for its WAL, its compaction and new rows. */
+const COPY_SHARE = 0.5;
+
+/** Returns whether a dnode can take copies of this size. True if it does not report its disks. */
+export function hasSpaceFor({ disks = [] }: Pick<ScoredDnode, 'disks'>, bytes: number): boolean {
+  if (disks.length === 0) return true;
+  return disks.some(({ state, freeBytes }) => state === 'ok' && bytes <= freeBytes * COPY_SHARE);
+}
+
 /** Converts a resource's utilization to score points. */
 function grade(percent: number, busyFrom = 80, fullFrom = 90): number {
   if (percent < busyFrom) return IDLE;

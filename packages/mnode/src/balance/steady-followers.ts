@@ -1,5 +1,3 @@
-import { canStore, type ClusterView } from '../cluster/view.ts';
-
 /** How long a follower must be in sync before it may be made leader. */
 const STEADY_MS = 10_000;
 
@@ -34,16 +32,4 @@ export class SteadyFollowers {
 
 function keyOf({ vgId, dnodeId }: Follower): string {
   return `${vgId}:${dnodeId}`;
-}
-
-/** Lists the undamaged in-sync followers on dnodes that can store, including the mnodes. */
-export function followersOnline(view: ClusterView): Follower[] {
-  const { state, liveness } = view;
-  return [...state.dnodes.keys()]
-    .filter((dnodeId) => canStore(view, dnodeId))
-    .flatMap((dnodeId) =>
-      Array.from(liveness.of(dnodeId).vnodes.values())
-        .filter(({ role, damaged }) => role === 'slave' && damaged === undefined)
-        .map(({ vgId }) => ({ vgId, dnodeId })),
-    );
 }

@@ -4,6 +4,7 @@ import type { AdminResult, Session } from '@tdnode/contracts';
 import type { AlterDnode, AlterLocal, Kill } from '@tdnode/sql';
 import { requireSuperRight, type Context } from '../context.ts';
 import { balanceManually, requireDnode } from './dnodes.ts';
+import { chooseLeader, setDrained } from './maintenance.ts';
 import { renameDnode } from './rename-dnode.ts';
 
 /** The result of statements that do not return a row count. */
@@ -65,7 +66,8 @@ export async function alterDnode(
 ): Promise<AdminResult> {
   const { name, value } = statement;
   const isSwitch = name === 'monitor' && (value?.text === '0' || value?.text === '1');
-  const isClusterOption = name === 'balance' || name === 'endpoint';
+  const isDrain = (name === 'drain' || name === 'undrain') && value === undefined;
+  const isClusterOption = isDrain || ['balance', 'endpoint', 'lead'].includes(name);
   const isCache = name === 'resetquerycache' && value === undefined;
   if (!isSwitch && !isClusterOption && !isCache && !isDnodeFlag(name, value?.text)) {
     throw invalidOperation(
@@ -77,6 +79,8 @@ export async function alterDnode(
   const dnode = requireDnode(context, statement.dnode);
   // Stale cached metadata is detected on use, so there is nothing to reset.
   if (isCache) return emptyResult;
+  if (isDrain) return setDrained(context, dnode.id, name === 'drain');
+  if (name === 'lead') return chooseLeader(context, dnode.id, value?.text ?? '');
   if (name === 'balance') return balanceManually(context, dnode, value?.text ?? '');
   if (name === 'endpoint') return renameDnode(context, dnode, value?.text ?? '');
   await context.operations(dnode.id).setVariable({ name, value: value?.text });

@@ -2,9 +2,11 @@
 import { ErrorCode, TaosError, invalidOperation, splitEndPoint } from '@tdnode/common';
 import { DNODES_MAX, type AdminResult, type DnodeState, type Session } from '@tdnode/contracts';
 import type { CreateDnode } from '@tdnode/sql';
+import { spreadGain } from '../balance/zones.ts';
 import { findVgroup, dnodesWithDiskSpace } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';
 import { newMove } from '../sdb/db-state.ts';
+import { zonesOf } from '../sdb/dnode-marks.ts';
 import { done } from './databases.ts';
 
 const END_POINT_BYTES_MAX = 133;
@@ -110,7 +112,14 @@ export async function balanceManually(
   if (!dnodesWithDiskSpace(context.cluster).some(({ id }) => id === target))
     throw refused(
       ErrorCode.MND_DNODE_NOT_FREE,
-      `dnode ${target} is offline, takes no vnodes, or has no working disk with free space`,
+      `dnode ${target} is offline or drained, takes no vnodes, or has no working disk with free space`,
+    );
+  const zoneOf = zonesOf(stateOf(context));
+  // The planner would move the replica out of that zone again.
+  if (spreadGain(zoneOf, replicas, { source: source.id, target }) < 0)
+    throw refused(
+      ErrorCode.MND_DNODE_NOT_FREE,
+      `dnode ${target} is in zone ${zoneOf(target)}, where vgroup ${vgId} has a replica already`,
     );
   if (move !== undefined)
     throw refused(ErrorCode.MND_ACTION_IN_PROGRESS, `vgroup ${vgId} is moving already`);

@@ -17,7 +17,7 @@ import { requireDnode } from './dnodes.ts';
  * Starts to drop a dnode: its vnodes move away, then its record is removed. An empty dnode is
  * removed immediately.
  *
- * Throws MND_NO_ENOUGH_DNODES if an operator must act before the dnode can be drained, even if the
+ * Throws MND_NO_ENOUGH_DNODES if an operator must act before the dnode can be emptied, even if the
  * drop has already started, and MND_NO_REMOVE_MASTER for the dnode of the oldest mnode while that
  * mnode is the leader.
  */
@@ -41,7 +41,7 @@ export async function dropDnode(
   const obstacle = obstacleTo(cluster, dnode.id);
   if (obstacle !== undefined)
     throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
-      detail: `dnode ${dnode.id} (${dnode.endPoint}) cannot be drained: ${obstacle.message}`,
+      detail: `dnode ${dnode.id} (${dnode.endPoint}) cannot be emptied: ${obstacle.message}`,
     });
   if (dnode.isDropping) return done;
   await commit(context, [{ kind: 'putDnode', dnode: { ...dnode, isDropping: true } }]);
@@ -86,6 +86,6 @@ function refuseLossOfDropped(context: Context, { id, endPoint }: DnodeState): vo
   const [object] = objects;
   if (object !== undefined)
     throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
-      detail: `dnode ${id} (${endPoint}) cannot be drained: it holds the dropped ${object}; undrop it while the dnode is online, or give it up with purge ${object}`,
+      detail: `dnode ${id} (${endPoint}) cannot be emptied: it holds the dropped ${object}; undrop it while the dnode is online, or give it up with purge ${object}`,
     });
 }

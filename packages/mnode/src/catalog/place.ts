@@ -115,8 +115,12 @@ function tooFewDnodes({ cluster }: Context, db: DbState, usable: number): TaosEr
   const code =
     usable + full.length >= replica ? ErrorCode.VND_NO_DISKSPACE : ErrorCode.MND_NO_ENOUGH_DNODES;
   const causes = unwritable.map(({ id }) => `; dnode ${id}: ${faultOf(cluster, id)}`).join('');
+  const drained = balanceDnodes(cluster)
+    .filter(({ isDrained }) => isDrained)
+    .map(({ id }) => `; dnode ${id} is drained`)
+    .join('');
   return new TaosError(code, undefined, {
-    detail: `${db.name} has replica ${replica}, but only ${usable} online dnodes accept vnodes${causes}`,
+    detail: `${db.name} has replica ${replica}, but only ${usable} online dnodes accept vnodes${causes}${drained}`,
   });
 }
 

@@ -5,6 +5,7 @@
  */
 import { BoundedCache, nextIncarnation, errorMessageOf } from '@tdnode/common';
 import {
+  Level,
   streamsHash,
   transfersHash,
   type DnodeState,
@@ -16,7 +17,8 @@ import {
   type TransferProgress,
 } from '@tdnode/contracts';
 import { BalanceRunner } from '../balance/runner.ts';
-import { mnodeReplicaId, transferDefinitions } from '../sdb/state.ts';
+import { markDnode, marksOf } from '../sdb/dnode-marks.ts';
+import { levelInForce, mnodeReplicaId, transferDefinitions } from '../sdb/state.ts';
 import { dnodeList, leaderVersions, mnodeList, repairCommands } from './status-response.ts';
 import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
 import { AdmissionController } from './admission.ts';
@@ -26,6 +28,7 @@ import { LevelGate } from './level-gate.ts';
 import { Liveness } from './liveness.ts';
 import { obstacleToExpiry, type Obstacle } from './obstacles.ts';
 import { Prober } from './prober.ts';
+import { RepairTimer } from './repair-timer.ts';
 import { streamDefinitions } from './stream-assignment.ts';
 import {
   MNODE_VGID,
@@ -41,6 +44,7 @@ export class Cluster implements ClusterView {
   readonly self: number;
   readonly admission: AdmissionController;
   readonly joiningMnodes: JoiningMnodes;
+  readonly repairTimer: RepairTimer;
   readonly streams: AssignedWork<StreamDefinition, StreamProgress>;
   readonly transfers: AssignedWork<TransferDefinition, TransferProgress>;
   /**
@@ -76,6 +80,7 @@ export class Cluster implements ClusterView {
     this.#leaderSince = clock.monotonic();
     this.liveness.putSelf(dnode.id, dnode.cores, this.#leaderSince);
     this.joiningMnodes = new JoiningMnodes(context, this.liveness);
+    this.repairTimer = new RepairTimer(context, this.liveness);
     this.streams = new AssignedWork(this, () => streamDefinitions(this.state), streamsHash);
     this.transfers = new AssignedWork(this, () => transferDefinitions(this.state), transfersHash);
     this.#runner = new BalanceRunner(context, this);
@@ -102,6 +107,7 @@ export class Cluster implements ClusterView {
     this.streams.clear();
     this.transfers.clear();
     this.#runner.reset();
+    this.repairTimer.begin();
     this.admission.begin();
   }
 
@@ -145,7 +151,8 @@ export class Cluster implements ClusterView {
     // tick instead of the next interval.
     if (this.joiningMnodes.has(dnode.id) && report.vnodes.some(({ vgId }) => vgId === MNODE_VGID))
       this.#runner.wake();
-    await this.#persistReport(dnode, report);
+    // Both are proposed in one step, so that no plan sees a dnode that has joined without its zone.
+    await Promise.all([this.#persistZone(dnode, report), this.#persistReport(dnode, report)]);
     await this.#replaceLostMnode(dnode.id, report);
     const featureLevel = await this.#levelGate.committedLevel();
     const commands = repairCommands(this, dnode.id, report, ({ db, vgroup }) =>
@@ -194,6 +201,7 @@ export class Cluster implements ClusterView {
   tick(): Promise<void> {
     // The running tick may be waiting for the very dnode that has stopped reporting.
     this.#applyTimeouts();
+    this.repairTimer.tick();
     this.#runningTick ??= this.#runTick().finally(() => (this.#runningTick = undefined));
     return this.#runningTick;
   }
@@ -257,6 +265,7 @@ export class Cluster implements ClusterView {
       await this.#dropExpired(now);
       // A dnode that has not reported yet looks offline, so a move to it would be abandoned.
       if (!this.isAwaitingReports) await this.#runner.tick();
+      if (this.#context.sdb.isLeader) await this.repairTimer.store();
     } catch (error) {
       logger.error('MND', `cluster maintenance failed, will retry: ${String(error)}`);
     }
@@ -329,6 +338,19 @@ export class Cluster implements ClusterView {
     if (hasMoved)
       this.#logOnce(dnode.endPoint, `dnode ${dnode.id} is renamed to ${after.endPoint}`);
     await this.#context.sdb.propose([{ kind: 'putDnode', dnode: after }]);
+    this.#runner.wake();
+  }
+
+  /** The zone is stored because it matters most while its dnode is offline. */
+  async #persistZone({ id, endPoint }: DnodeState, { zone }: StatusReport): Promise<void> {
+    const { sdb, logger } = this.#context;
+    if (zone === undefined || zone === marksOf(sdb.state, id).zone) return;
+    if (levelInForce(sdb.state) < Level.dnodeMarks) return;
+    await sdb.propose([markDnode(sdb.state, id, { zone })]);
+    logger.info(
+      'MND',
+      `dnode ${id} (${endPoint}) is in ${zone === '' ? 'no zone' : `zone ${zone}`}`,
+    );
     this.#runner.wake();
   }
 

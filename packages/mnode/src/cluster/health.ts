@@ -1,11 +1,11 @@
 /** Judges dnodes and vgroups by their status reports, for `show` and the metrics. */
-import type { DnodeState, ReplicaRole } from '@tdnode/contracts';
+import type { DnodeState } from '@tdnode/contracts';
 import type { Context } from '../context.ts';
 import { shownRoleOf } from '../feed/log-filler.ts';
 import { isHidden } from '../sdb/db-state.ts';
 import {
   allVgroups,
-  canStore,
+  isInSync,
   mnodeRoleOf,
   roleOf,
   type ClusterView,
@@ -52,11 +52,6 @@ export function statusOf({ cluster }: Context, { id, isDropping }: DnodeState): 
   if (isDropping || cluster.pendingDrop(id) !== undefined) return 'dropping';
   if (!cluster.liveness.isOnline(id)) return 'offline';
   return faultOf(cluster, id) === '' ? 'ready' : 'degraded';
-}
-
-/** The role alone does not tell: a sole replica stays the leader on a disk that takes no writes. */
-function isInSync(view: ClusterView, dnodeId: number, role: ReplicaRole): boolean {
-  return (role === 'master' || role === 'slave') && canStore(view, dnodeId);
 }
 
 /** Counts the replicas that have all that their leader has committed, and can store more. */

@@ -1,24 +1,27 @@
 /**
- * Pure planning of which dnodes host an mnode: up to `numOfMnodes` of them, in the order in which
- * they joined. It makes one change at a time, and adds a replacement before it removes an mnode.
+ * Pure planning of which dnodes host an mnode: up to `numOfMnodes` of them, spread over zones, and
+ * otherwise in the order in which they joined. It makes one change at a time. An mnode moves in two:
+ * one too many is added, and then the worst is removed.
  */
-import type { DnodeRole } from '@tdnode/contracts';
+import { mayLead, mayTakeMnode, type BalanceDnode } from '../balance/eligibility.ts';
+import { highestBy } from '../balance/rank.ts';
+import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
+import {
+  inEmptiestZones,
+  spreadGain,
+  zonePeers,
+  zonesAmong,
+  type ZoneOf,
+} from '../balance/zones.ts';
 
-export interface MnodeCandidate {
-  readonly id: number;
-  readonly role: DnodeRole;
-  /** Whether it is online and has a writable disk. */
-  readonly canStore: boolean;
-  readonly isDropping: boolean;
-  readonly hasMnode: boolean;
+export interface MnodeCandidate extends BalanceDnode {
+  /** Whether it has an mnode that has caught up and joined vgroup 1. */
+  readonly isVoter: boolean;
 }
 
 export type MnodeChange =
   | { readonly kind: 'add'; readonly dnodeId: number }
   | { readonly kind: 'remove'; readonly dnodeId: number };
-
-/** The taos.cfg `role` of a dnode that hosts no mnode. */
-const VNODES_ONLY: DnodeRole = 2;
 
 /** Returns the next change, if any. `leader`, the calling dnode, is never removed. */
 export function planMnodes(
@@ -26,15 +29,52 @@ export function planMnodes(
   numOfMnodes: number,
   leader: number,
 ): MnodeChange | undefined {
-  const fits = (dnode: MnodeCandidate): boolean => !dnode.isDropping && dnode.role !== VNODES_ONLY;
+  const zoneOf = zonesAmong(dnodes);
   const mnodes = dnodes.filter(({ hasMnode }) => hasMnode);
-  const staying = mnodes.filter((dnode) => fits(dnode) || dnode.id === leader);
+  const staying = mnodes.filter((one) => (one.takesMnode && !one.isDropping) || one.id === leader);
+  const free = dnodes.filter((one) => mayTakeMnode(one) && !one.hasMnode);
   if (staying.length < numOfMnodes) {
-    const next = dnodes.find((dnode) => fits(dnode) && dnode.canStore && !dnode.hasMnode);
-    if (next !== undefined) return { kind: 'add', dnodeId: next.id };
+    const [next] = inEmptiestZones(zoneOf, idsOf(staying), idsOf(free));
+    if (next !== undefined) return { kind: 'add', dnodeId: next };
   }
-  const leaving =
-    mnodes.find((dnode) => !staying.includes(dnode)) ??
-    (staying.length > numOfMnodes ? staying.findLast(({ id }) => id !== leader) : undefined);
-  return leaving === undefined ? undefined : { kind: 'remove', dnodeId: leaving.id };
+  const leaving = mnodes.find((one) => !staying.includes(one));
+  if (leaving !== undefined) return { kind: 'remove', dnodeId: leaving.id };
+
+  const worst = worstMnode(zoneOf, mnodes, leader);
+  if (worst === undefined) return undefined;
+  const others = mnodes.filter((one) => one !== worst);
+  // A removal before the replacement votes would leave fewer copies than there were.
+  if (others.some((one) => isWorking(one) && !one.isVoter)) return undefined;
+  if (mnodes.length > numOfMnodes) return { kind: 'remove', dnodeId: worst.id };
+
+  const [target] = inEmptiestZones(zoneOf, idsOf(others), idsOf(free.filter(hasDiskSpace)));
+  if (target === undefined) return undefined;
+  const gain = spreadGain(zoneOf, idsOf(mnodes), { source: worst.id, target });
+  const shouldSpread = gain > 0 && mnodes.every(mayLead);
+  return worst.isRepairDue || shouldSpread ? { kind: 'add', dnodeId: target } : undefined;
+}
+
+/** Picks the follower that the mnodes can best do without. Ties go to the newest dnode. */
+function worstMnode(
+  zoneOf: ZoneOf,
+  mnodes: readonly MnodeCandidate[],
+  leader: number,
+): MnodeCandidate | undefined {
+  const followers = mnodes.filter(({ id }) => id !== leader);
+  return highestBy(followers, [
+    (one) => !isWorking(one),
+    (one) => !isWorking(one) && !one.isVoter,
+    (one) => one.isRepairDue,
+    (one) => zonePeers(zoneOf, idsOf(mnodes), one.id),
+    (one) => !one.isVoter,
+    (one) => one.id,
+  ]);
+}
+
+function isWorking(dnode: BalanceDnode): boolean {
+  return dnode.isOnline && hasWritableDisk(dnode);
+}
+
+function idsOf(dnodes: readonly BalanceDnode[]): number[] {
+  return dnodes.map(({ id }) => id);
 }

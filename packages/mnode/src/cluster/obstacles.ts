@@ -1,5 +1,5 @@
 /**
- * Pure checks of what prevents a dnode from being drained and of what is left on it, for
+ * Pure checks of what prevents a dnode from being emptied and of what is left on it, for
  * `drop dnode`, `show dnodes` and the log.
  *
  * A vnode leaves by being copied elsewhere or, if its host is offline, by being removed from a
@@ -9,6 +9,7 @@ import { errorMessageOf } from '@tdnode/common';
 import { strandedOn } from '../sdb/stranded.ts';
 import {
   unavailabilityOf,
+  balanceDnodes,
   dataOn,
   leaderOf,
   dnodesWithDiskSpace,
@@ -16,7 +17,7 @@ import {
   type VgroupPlace,
 } from './view.ts';
 
-/** Why a dnode cannot be drained automatically. */
+/** Why a dnode cannot be emptied automatically. */
 export interface Obstacle {
   readonly kind: 'onlyCopy' | 'noMaster' | 'noDnode';
   /** The first affected vgroup. */
@@ -25,7 +26,7 @@ export interface Obstacle {
   readonly message: string;
 }
 
-/** Returns the first problem that an operator must fix before the dnode can be drained, if any. */
+/** Returns the first problem that an operator must fix before the dnode can be emptied, if any. */
 export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undefined {
   const places = dataOn(view.state, dnodeId);
   const lost = places.filter((place) => isOnlyCopy(view, place, dnodeId));
@@ -42,7 +43,9 @@ export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undef
   if (stuck.length === 0) return undefined;
   const needed = Math.max(...stuck.map(({ db }) => db.options.replica));
   const left = dnodesWithDiskSpace(view).filter(({ id }) => id !== dnodeId).length;
-  const message = `${vgroupsOf(stuck)} need ${needed} dnodes, but only ${left} others are online with free disk space: add one, or lower replica`;
+  const drained = balanceDnodes(view).find(({ id, isDrained }) => isDrained && id !== dnodeId);
+  const remedy = drained === undefined ? 'add one' : `undrain dnode ${drained.id}, add one`;
+  const message = `${vgroupsOf(stuck)} need ${needed} dnodes, but only ${left} others are online with free disk space: ${remedy}, or lower replica`;
   return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, message };
 }
 

@@ -1,17 +1,22 @@
 /** Pure queries over the sdb combined with the status reports. */
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
 import type { ReplicaRole, VgroupMembers } from '@tdnode/contracts';
-import type { BalanceDnode, BalanceVgroup } from '../balance/plan.ts';
+import { mayTakeVnode, type BalanceDnode } from '../balance/eligibility.ts';
+import type { BalanceVgroup } from '../balance/plan.ts';
 import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
+import { hasZones, marksOf } from '../sdb/dnode-marks.ts';
 import { lostVgroup } from '../sdb/refusals.ts';
 import { MNODE_VGID } from '../sdb/replication.ts';
 import type { SdbState } from '../sdb/state.ts';
 import { holdersOf, type VgroupPlace } from '../sdb/vgroup-index.ts';
 import type { Liveness } from './liveness.ts';
+import type { RepairTimer } from './repair-timer.ts';
 
 /** The taos.cfg `role` of a dnode that hosts no vnodes. */
 const MNODE_ONLY = 1;
+/** The taos.cfg `role` of a dnode that hosts no mnode. */
+const VNODES_ONLY = 2;
 
 export { MNODE_VGID, holdersOf, type VgroupPlace };
 
@@ -26,6 +31,7 @@ export interface ClusterView {
    * lists them, and must not be dropped as unknown meanwhile.
    */
   readonly building?: ReadonlySet<number>;
+  readonly repairTimer?: Pick<RepairTimer, 'remainingMs'>;
 }
 
 /** All vgroups, by database in order of creation. */
@@ -110,6 +116,11 @@ export function canStore({ liveness }: ClusterView, dnodeId: number): boolean {
   return liveness.isOnline(dnodeId) && hasWritableDisk(liveness.of(dnodeId));
 }
 
+/** The role alone does not tell: a sole replica stays the leader on a disk that takes no writes. */
+export function isInSync(view: ClusterView, dnodeId: number, role: ReplicaRole): boolean {
+  return (role === 'master' || role === 'slave') && canStore(view, dnodeId);
+}
+
 /** Returns the role of a dnode's mnode, as seen from the leader. */
 export function mnodeRoleOf({ liveness, self }: ClusterView, dnodeId: number): ReplicaRole {
   if (dnodeId === self) return 'master';
@@ -184,8 +195,10 @@ export function replicasLeaderFirst(view: ClusterView, vgroup: VgroupState): rea
 }
 
 /** Returns all dnodes as input for the balancing plan. */
-export function balanceDnodes({ state, liveness }: ClusterView): BalanceDnode[] {
-  return [...state.dnodes.values()].map(({ id, role, isDropping }) => {
+export function balanceDnodes({ state, liveness, repairTimer }: ClusterView): BalanceDnode[] {
+  const isZoned = hasZones(state);
+  return [...state.dnodes.values()].map(({ id, role, isDropping, hasJoined }) => {
+    const { zone, isDrained } = marksOf(state, id);
     const { cores, load, disks, isOnline } = liveness.of(id);
     return {
       id,
@@ -194,7 +207,12 @@ export function balanceDnodes({ state, liveness }: ClusterView): BalanceDnode[] 
       disks,
       isOnline,
       isDropping,
+      isDrained,
+      isRepairDue: repairTimer?.remainingMs(id) === 0,
+      zone,
+      isZoneAwaited: isZoned && !hasJoined,
       takesVnodes: role !== MNODE_ONLY,
+      takesMnode: role !== VNODES_ONLY,
       hasMnode: state.mnodes.has(id),
     };
   });
@@ -205,9 +223,7 @@ export function balanceDnodes({ state, liveness }: ClusterView): BalanceDnode[] 
  * included, as a last resort.
  */
 export function usableDnodes(view: ClusterView): BalanceDnode[] {
-  return balanceDnodes(view).filter(
-    (dnode) => dnode.isOnline && !dnode.isDropping && dnode.takesVnodes && hasWritableDisk(dnode),
-  );
+  return balanceDnodes(view).filter(mayTakeVnode);
 }
 
 /** Returns the usable dnodes that have free disk space. */
@@ -245,9 +261,11 @@ export function balanceVgroups(
   return Array.from(allVgroups(view.state), ({ db, vgroup }) => {
     const { vgId, replicas, move } = vgroup;
     const leader = leaderOf(view, vgroup);
+    const report = leader && view.liveness.of(leader.dnodeId).vnodes.get(vgId);
     return {
       vgId,
       replicas,
+      bytes: report?.storage ?? 0,
       wanted: db.options.replica,
       move,
       isPinned: vgroup.marks.pinnedAt === view.state.nextDnodeId,

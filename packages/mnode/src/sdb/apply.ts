@@ -70,8 +70,10 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   },
   dropDnode(state, { id }) {
     state.dnodes.delete(id);
+    state.dnodeMarks.delete(id);
     state.addresses = undefined;
   },
+  markDnode: (state, { id, marks }) => void state.dnodeMarks.set(id, marks),
   putMnode(state, { mnode }) {
     state.mnodes.set(mnode.dnodeId, mnode);
     if (mnode.life > 0) state.lastMnodeIncarnation = mnode.life;

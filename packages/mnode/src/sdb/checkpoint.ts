@@ -180,6 +180,7 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   if (state.featureLevel > 0) records.push({ kind: 'setFeatureLevel', level: state.featureLevel });
   for (const user of state.users.values()) records.push(...userRecords(user));
   for (const dnode of state.dnodes.values()) records.push({ kind: 'putDnode', dnode });
+  for (const [id, marks] of state.dnodeMarks) records.push({ kind: 'markDnode', id, marks });
   for (const mnode of state.mnodes.values()) records.push({ kind: 'putMnode', mnode });
   if (state.lastMnodeIncarnation > 0)
     records.push({ kind: 'setLife', vgId: MNODE_VGID, life: state.lastMnodeIncarnation });

@@ -7,6 +7,7 @@ import {
   Level,
   type AlertRule,
   type DnodeAddress,
+  type DnodeMarks,
   type DnodeState,
   type Dropped,
   type MnodeState,
@@ -36,6 +37,8 @@ export interface SdbState {
   lastMnodeIncarnation: number;
   readonly users: Map<string, UserState>;
   readonly dnodes: Map<number, DnodeState>;
+  /** By dnode id. Read them with `marksOf`. */
+  readonly dnodeMarks: Map<number, DnodeMarks>;
   /** Cache of the dnode addresses for status responses; undefined when invalidated. */
   addresses: readonly DnodeAddress[] | undefined;
   /** By dnode id, in order of creation. */
@@ -69,6 +72,7 @@ export function emptyState(): SdbState {
     lastMnodeIncarnation: 0,
     users: new Map(),
     dnodes: new Map(),
+    dnodeMarks: new Map(),
     addresses: undefined,
     mnodes: new Map(),
     dbs: new Map(),

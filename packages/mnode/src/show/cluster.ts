@@ -8,6 +8,7 @@ import { leftOn, obstacleTo, shortReason } from '../cluster/obstacles.ts';
 import { balanceDnodes, dataOn, mnodeRoleOf, type VgroupPlace } from '../cluster/view.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
 import { shownRoleOf } from '../feed/log-filler.ts';
+import { marksOf } from '../sdb/dnode-marks.ts';
 import { bigint, float, int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 
 const dnodeColumns = [
@@ -75,7 +76,8 @@ export function reasonOf(context: Context, dnode: DnodeState): string {
   const pending = context.cluster.pendingDrop(dnode.id);
   if (pending !== undefined) return shortReason(pending);
   const { reason } = context.cluster.liveness.of(dnode.id);
-  return reason || faultOf(context.cluster, dnode.id) || portReason(context, dnode);
+  const drained = marksOf(stateOf(context), dnode.id).isDrained ? 'drained' : '';
+  return reason || faultOf(context.cluster, dnode.id) || portReason(context, dnode) || drained;
 }
 
 /**

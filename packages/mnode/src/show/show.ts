@@ -12,6 +12,7 @@ import { showViews } from '../views/show-views.ts';
 import { showClusterDisks, showClusterDnodes, showClusterVnodes } from './cluster-overview.ts';
 import { showDatabases } from './databases.ts';
 import { showDropped } from './dropped.ts';
+import { showClusterMaintenance, showClusterZones } from './outages.ts';
 import { showPrivileges } from './privileges.ts';
 import { showClusterStreams, showStreams } from './streams.ts';
 import { showTables } from './table-list.ts';
@@ -55,6 +56,8 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   'cluster dnodes': showClusterDnodes,
   'cluster streams': forUser(showClusterStreams),
   'cluster vnodes': forUser(showClusterVnodes),
+  'cluster maintenance': (context, { argument }) => showClusterMaintenance(context, argument?.text),
+  'cluster zones': forUser(showClusterZones),
   dnodes: cluster.showDnodes,
   mnodes: cluster.showMnodes,
   users: (context) => cluster.showUsers(context, false),

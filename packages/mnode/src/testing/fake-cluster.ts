@@ -62,6 +62,7 @@ export class FakeDnode {
   /** Set when the mnode responded that this dnode was dropped. */
   hasExited = false;
   cores = 4;
+  zone = '';
   role: 0 | 1 | 2 = 0;
   version = '2.1.2.0';
   load: HostLoad = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
@@ -201,7 +202,21 @@ export class FakeCluster {
   reportOf(dnode: FakeDnode): StatusReport {
     const { dnodeId, endPoint, clusterId, version, cores, role, load, disks, parameters } = dnode;
     const vnodes = [...dnode.replicas.keys()].map((vgId) => this.#report(dnode, vgId));
-    return { dnodeId, endPoint, clusterId, version, cores, role, load, disks, parameters, vnodes };
+    // A dnode learns the cluster's feature level from the response to its first report.
+    const zone = dnodeId === 0 ? {} : { zone: dnode.zone };
+    return {
+      ...zone,
+      dnodeId,
+      endPoint,
+      clusterId,
+      version,
+      cores,
+      role,
+      load,
+      disks,
+      parameters,
+      vnodes,
+    };
   }
 
   /** Applies a status response to a dnode. */

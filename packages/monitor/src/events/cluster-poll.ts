@@ -85,8 +85,10 @@ export class ClusterPoll {
 
   async #list(): Promise<SharedLists> {
     const hasDisks = this.#options.featureLevel() >= Level.diskHealth;
+    const hasMarks = this.#options.featureLevel() >= Level.dnodeMarks;
+    const maintenance = hasMarks ? await namedRows(await this.#show('cluster maintenance')) : [];
     return {
-      dnodes: await dnodeEntries(await this.#show('cluster dnodes')),
+      dnodes: await dnodeEntries(await this.#show('cluster dnodes'), maintenance),
       vnodes: await namedRows(await this.#show('cluster vnodes')),
       disks: diskEntries(hasDisks ? await namedRows(await this.#show('cluster disks')) : []),
     };

@@ -21,8 +21,12 @@ export async function namedRows(answer: AdminResult): Promise<Row[]> {
   );
 }
 
-/** Converts `show cluster dnodes` to entries keyed by id. */
-export async function dnodeEntries(answer: AdminResult): Promise<Entries> {
+/** Converts `show cluster dnodes`, with the rows of `show cluster maintenance`, to entries keyed by id. */
+export async function dnodeEntries(
+  answer: AdminResult,
+  maintenance: readonly Row[],
+): Promise<Entries> {
+  const marks = new Map(maintenance.map((row) => [row['id'], row]));
   const rows = await namedRows(answer);
   return entriesOf(
     rows.map((row) => [
@@ -32,6 +36,8 @@ export async function dnodeEntries(answer: AdminResult): Promise<Entries> {
         status: row['status'],
         reason: row['reason'],
         role: row['role'],
+        zone: marks.get(row['id'])?.['zone'] ?? '',
+        isDrained: marks.get(row['id'])?.['drained'] === 'yes',
         mnode: row['mnode'],
         mnodeDamage: row['mnode_damage'],
         cores: row['cores'],

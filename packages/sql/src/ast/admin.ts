@@ -75,8 +75,10 @@ export type ShowWhat =
   | 'cluster alive'
   | 'cluster disks'
   | 'cluster dnodes'
+  | 'cluster maintenance'
   | 'cluster streams'
   | 'cluster vnodes'
+  | 'cluster zones'
   | 'comments'
   | 'connections'
   | 'consumers'
@@ -109,7 +111,7 @@ export type ShowWhat =
 
 /**
  * `show what`. `db` is that of `show d.tables`; `like` applies to tables and supertables, `table`
- * to vgroups, and `argument` to vnodes and jobs.
+ * to vgroups, and `argument` to vnodes, jobs and cluster maintenance.
  */
 export interface Show extends Span {
   readonly kind: 'show';

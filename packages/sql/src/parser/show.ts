@@ -55,7 +55,7 @@ type ShowStatement =
   | ast.ShowCreateTable
   | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | user | tags | (name '.')? 'comments' | 'cluster' ('alive' | 'disks' | 'dnodes' | 'streams' | 'vnodes')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | 'sources' | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
+/** show ::= 'show' (create | user | tags | (name '.')? 'comments' | 'cluster' ('alive' | 'disks' | 'dnodes' | 'maintenance' word? | 'streams' | 'vnodes' | 'zones')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | 'sources' | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');
@@ -154,6 +154,15 @@ function parseShowCluster(cursor: Cursor, start: number): ast.Show {
   if (cursor.atWord('alive')) {
     cursor.next();
     return plainShow(cursor, start, 'cluster alive');
+  }
+  if (cursor.atWord('zones')) {
+    cursor.next();
+    return plainShow(cursor, start, 'cluster zones');
+  }
+  if (cursor.atWord('maintenance')) {
+    cursor.next();
+    const argument = cursor.atName() ? parseWord(cursor) : undefined;
+    return { ...plainShow(cursor, start, 'cluster maintenance'), argument };
   }
   if (cursor.atWord('disks')) {
     cursor.next();

@@ -27,7 +27,7 @@ const files = ['test', 'clients'].flatMap((folder) =>
  */
 const PAUSING =
   `cluster/balance.test cluster/clocks.test cluster/election-timeout.test cluster/pauses.test cluster/split.test
-  console/console.test corpus feed/streams.test meter-load model/centre model/client model/faults model/operations
+  cluster/zones.test console/console.test corpus feed/streams.test meter-load model/centre model/client model/faults model/operations
   model/sick-host/disk-fault model/sick-host/races model/sick-host/site steady-consumer storage/sigkill.test`.split(
     /\s+/u,
   );

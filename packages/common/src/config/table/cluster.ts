@@ -104,7 +104,7 @@ export const clusterParameters = {
     0,
     1,
     'server show clusterWide',
-    '1: vnodes move automatically from loaded dnodes to idle ones. 0: they move only when a dnode is dropped, a replica count changes or a move is requested; a new dnode gets only new tables.',
+    '1: vnodes move automatically from loaded dnodes to idle ones. 0: they move only on request, or for a dropped dnode, a changed replica count, zones or a repair.',
   ),
   balanceInterval: int32(
     300,
@@ -122,6 +122,12 @@ export const clusterParameters = {
     '0: mnode and vnodes. 1: mnode only. 2: vnodes only. If too few dnodes accept vnodes, placement fails with "Out of DNodes".',
   ),
   maxTmrCtrl: int32(512, 8, 2048, 'server show unused', 'The number of timers is not limited.'),
+  zone: text(
+    '',
+    64,
+    'server strict',
+    'Name of the rack or site of this dnode; case is ignored. The replicas of each vgroup, and the mnodes, are spread over zones. Empty: the dnode is a zone of its own.',
+  ),
   monitorInterval: int32(
     30,
     1,
@@ -143,7 +149,7 @@ export const clusterParameters = {
     0,
     31_536_000,
     'server clusterWide strict',
-    'The replicas of a dnode that is offline for this long are rebuilt on other dnodes, unless it is drained. 0: never.',
+    'The replicas of a dnode that is offline, or has no working disk, for this long are rebuilt on other dnodes, unless it is drained. 0: never.',
     's',
   ),
   rpcTimer: int32(

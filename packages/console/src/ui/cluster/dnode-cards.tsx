@@ -34,7 +34,12 @@ export function DnodeCards({ cards, live, isRoot, mayMove }: Props) {
           live={live}
           mayDrop={isRoot && cards.length > 1}
           targets={
-            mayMove ? cards.filter(({ id, status }) => id !== card.id && status === 'ready') : []
+            mayMove
+              ? cards.filter(
+                  ({ id, status, isDrained }) =>
+                    id !== card.id && status === 'ready' && isDrained !== true,
+                )
+              : []
           }
         />
       ))}
@@ -54,7 +59,7 @@ function CardView({ card, live, mayDrop, targets }: CardProps) {
   const words = useWords();
   const [chosen, setChosen] = useState<string | undefined>();
   const tile = card.tiles.find(({ key }) => key === chosen);
-  const { endPoint, status, mnode, mnodeDamage = '', count } = card;
+  const { endPoint, status, mnode, mnodeDamage = '', zone = '', isDrained = false, count } = card;
   const isCurrent = staleSince(live) === undefined;
   return (
     <section class={`house ${status}`} aria-label={endPoint}>
@@ -68,6 +73,8 @@ function CardView({ card, live, mayDrop, targets }: CardProps) {
       </header>
       <p class="count">
         <b>{count}</b> {words.cluster.vnodes(count)}
+        {zone !== '' && ` · ${words.cluster.inZone(zone)}`}
+        {isDrained && ` · ${words.cluster.drained}`}
       </p>
       <AdviceText card={card} live={live} />
       {mnodeDamage !== '' && (

@@ -1,0 +1,109 @@
+/**
+ * Pure planning of who leads the vgroups and the mnodes. The first rule that applies decides:
+ * - A drained dnode gives up leading.
+ * - A vgroup goes to its fixed leader, if it has one.
+ * - With `adjustMaster 1`, the other vgroups even out the number of leaders per dnode.
+ */
+import type { ReplicaGroup } from '../cluster/replica-groups.ts';
+import { MNODE_VGID } from '../sdb/replication.ts';
+import { mayLead, type BalanceDnode } from './eligibility.ts';
+import { planLeaderTransfer, type LeaderTransfer, type LedVgroup } from './leader-transfer.ts';
+import { highestBy } from './rank.ts';
+import type { Follower } from './steady-followers.ts';
+
+export interface LeaderInput {
+  readonly dnodes: readonly BalanceDnode[];
+  readonly groups: readonly ReplicaGroup[];
+  /** Whether a follower has been in sync for a while. */
+  readonly isSteady: (follower: Follower) => boolean;
+  readonly hasArbitrator: boolean;
+  readonly adjustMaster: boolean;
+}
+
+/** Returns the transfers to make now, in the order of the groups. */
+export function planLeaders(input: LeaderInput): LeaderTransfer[] {
+  const planner = new LeaderPlanner(input);
+  const required = input.groups.flatMap((group) => planner.required(group));
+  return required.length > 0 || !input.adjustMaster ? required : planner.balancing();
+}
+
+class LeaderPlanner {
+  readonly #input: LeaderInput;
+  readonly #dnodes: ReadonlyMap<number, BalanceDnode>;
+  /** How many groups each dnode leads, or is given by this plan. */
+  readonly #leaders = new Map<number, number>();
+
+  constructor(input: LeaderInput) {
+    this.#input = input;
+    this.#dnodes = new Map(input.dnodes.map((dnode) => [dnode.id, dnode]));
+    for (const { leader } of input.groups) if (leader !== undefined) this.#count(leader);
+  }
+
+  /** Returns the transfer that the first two rules ask for, if any. */
+  required(group: ReplicaGroup): LeaderTransfer[] {
+    const { vgId, leader: from } = group;
+    if (from === undefined) return [];
+    const to = this.#mustResign(vgId, from) ? this.#successor(group) : this.#returningLeader(group);
+    if (to === undefined) return [];
+    this.#count(to);
+    return [{ vgId, from, to }];
+  }
+
+  /** Returns at most one transfer, and none while a vnode moves. */
+  balancing(): LeaderTransfer[] {
+    const vgroups = this.#input.groups.filter(({ vgId }) => vgId !== MNODE_VGID);
+    if (vgroups.some(({ moving }) => moving.length > 0)) return [];
+    const led = vgroups.flatMap((group): LedVgroup[] => {
+      const { vgId, replicas, leader, chosenLeader } = group;
+      if (leader === undefined || replicas.length === 1 || this.#hasStandby(group)) return [];
+      const followers = leader === chosenLeader ? [] : this.#steadyFollowers(group);
+      return [{ vgId, preferredLeader: replicas[0]!, leader, followers }];
+    });
+    const transfer = planLeaderTransfer(led);
+    return transfer === undefined ? [] : [transfer];
+  }
+
+  #mustResign(vgId: number, leader: number): boolean {
+    const dnode = this.#dnodes.get(leader);
+    // Only another leader can remove a dropped dnode's mnode. Its vnodes resign in their moves.
+    return dnode !== undefined && (dnode.isDrained || (dnode.isDropping && vgId === MNODE_VGID));
+  }
+
+  #successor(group: ReplicaGroup): number | undefined {
+    return highestBy(this.#followers(group), [
+      (id) => id === group.chosenLeader,
+      (id) => -(this.#leaders.get(id) ?? 0),
+    ]);
+  }
+
+  /**
+   * Returns the fixed leader if it is ready to take over. That is the operator's choice, or else the
+   * first of a pair with a standby: only the leader's loss stops such a pair, and users expect it to
+   * survive the loss of the second replica.
+   */
+  #returningLeader(group: ReplicaGroup): number | undefined {
+    const fixed = group.chosenLeader ?? (this.#hasStandby(group) ? group.replicas[0] : undefined);
+    if (fixed === undefined || group.moving.length > 0) return undefined;
+    return this.#steadyFollowers(group).includes(fixed) ? fixed : undefined;
+  }
+
+  #hasStandby({ replicas }: ReplicaGroup): boolean {
+    return replicas.length === 2 && !this.#input.hasArbitrator;
+  }
+
+  #followers({ inSync, leader, moving }: ReplicaGroup): number[] {
+    return inSync.filter((id) => {
+      const dnode = this.#dnodes.get(id);
+      return id !== leader && !moving.includes(id) && dnode !== undefined && mayLead(dnode);
+    });
+  }
+
+  #steadyFollowers(group: ReplicaGroup): number[] {
+    const { vgId } = group;
+    return this.#followers(group).filter((dnodeId) => this.#input.isSteady({ vgId, dnodeId }));
+  }
+
+  #count(leader: number): void {
+    this.#leaders.set(leader, (this.#leaders.get(leader) ?? 0) + 1);
+  }
+}
