@@ -83,6 +83,8 @@ export const Level = {
   // Release 0.4.0
   /** Data disks and silent engines in a dnode's reports, and leaders' versions in the responses. */
   diskHealth: 37,
+  /** The replica count of the monitor's database follows the mnodes. */
+  monitorReplicas: 37,
   /** Deletes and tag changes have an id, so that a retry runs once. */
   changeIds: 37,
   /** Zones, drained dnodes, chosen leaders, and the time that counts towards a repair. */

@@ -56,6 +56,8 @@ const NOT_EXECUTED: ReadonlySet<number> = new Set([
   // The replica's dnode is stopping, or it has just joined and the next status response brings its
   // endpoint.
   ErrorCode.RPC_NETWORK_UNAVAIL,
+  // The dnode has returned empty, and waits to be admitted.
+  ErrorCode.RPC_NOT_READY,
 ]);
 
 /** Errors that interrupt a running call, because the vnode is moving or installing a snapshot. */

@@ -6,6 +6,7 @@ export { defaultMnodeConfig } from './config.ts';
 export type { MnodeConfig } from './config.ts';
 export { defaultParameters } from './cluster/parameters.ts';
 export { encodeCheckpoint } from './sdb/checkpoint.ts';
+export { MONITOR_DATABASE } from './cluster/monitor-replicas.ts';
 export { lostVgroup } from './sdb/refusals.ts';
 export { EarlyCheckpoint } from './sdb/early-checkpoint.ts';
 export { Sdb } from './sdb/sdb.ts';

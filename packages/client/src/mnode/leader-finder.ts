@@ -132,6 +132,8 @@ export class LeaderFinder {
 
 function isRetryable(error: unknown, isIdempotent: boolean): error is TaosError {
   if (error instanceof NetworkError) return isIdempotent || !error.wasSent;
+  // That dnode has returned empty, and waits to be admitted.
+  if (error instanceof TaosError && error.code === ErrorCode.RPC_NOT_READY) return true;
   return isLeaderChangeError(error, isIdempotent);
 }
 

@@ -15,6 +15,7 @@ export type DnodeProblem =
   | 'diskFull'
   | 'diskDown'
   | 'engine'
+  | 'lostVgroup'
   | 'onlyCopy'
   | 'noMaster'
   | 'noRoom'
@@ -40,6 +41,7 @@ const REASON_PATTERNS: readonly (readonly [reason: RegExp, trouble: DnodeProblem
   [/^disk full$/u, 'diskFull'],
   [/^disk (?:failed|stalled)$/u, 'diskDown'],
   [/^engine not responding$/u, 'engine'],
+  [/^vgroup (\d+) is lost$/u, 'lostVgroup'],
   [/^only copy of vgroup (\d+)$/u, 'onlyCopy'],
   [/^no master of vgroup (\d+)$/u, 'noMaster'],
   [/^no dnode for vgroup (\d+)$/u, 'noRoom'],

@@ -137,6 +137,8 @@ export const en = {
       'A data disk fails or does not respond. Check the host’s kernel log. The replicas return when the disk does.',
     engine: (_subject: string, _other: string) =>
       'A thread that runs its vnodes does not respond. Check its log, and restart it if this lasts.',
+    lostVgroup: (subject: string, _other: string) =>
+      `Its dataDir lacks the only copy of vgroup ${subject}. Put the disk back and restart it, or give up those tables with “drop vgroup ${subject}”.`,
     onlyCopy: (subject: string, _other: string) =>
       `It cannot be emptied: the only copy of vgroup ${subject} is there. Start it, or drop the vgroup.`,
     noMaster: (subject: string, _other: string) =>

@@ -116,6 +116,8 @@ export const zh: Words = {
     diskFull: () => '数据盘已满，其上的副本无法写入。请释放空间或删除数据。',
     diskDown: () => '数据盘故障或无响应。请查看主机的内核日志。磁盘恢复后副本会自动恢复。',
     engine: () => '运行 vnode 的线程无响应。请查看日志；若持续无响应，请重启。',
+    lostVgroup: (subject) =>
+      `它的 dataDir 中缺少 vgroup ${subject} 的唯一副本。请装回磁盘并重启，或用“drop vgroup ${subject}”放弃这些表。`,
     onlyCopy: (subject) =>
       `无法清空：vgroup ${subject} 的唯一副本在这里。请启动它，或放弃该 vgroup 的数据。`,
     noMaster: (subject) => `无法清空：vgroup ${subject} 没有主副本。请启动其他副本所在的 dnode。`,

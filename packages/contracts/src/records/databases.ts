@@ -95,6 +95,7 @@ function hasJsonOrVarbinary({ columns, tags }: Schema): boolean {
 export const databaseRecords = {
   /** Creates a database, or replaces its options. */
   putDb: variant(6, { name: string, created: f64, options }),
+  setAutomaticReplica: variant(87, { db: string, replica: u8 }, { since: Level.monitorReplicas }),
   dropDb: variant(7, { name: string, vgIds: list(u32) }),
   /** Creates or replaces the schema of a supertable or a normal table. */
   putSchema: variant(9, schemaFields, {

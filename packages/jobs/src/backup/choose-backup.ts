@@ -6,11 +6,9 @@ import {
   type Repository,
 } from '@tdnode/backup';
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
-import { decodeBatch } from '@tdnode/mnode';
+import { MONITOR_DATABASE, decodeBatch } from '@tdnode/mnode';
 import { outOfReach, timeText, type Until } from './restore-point.ts';
 
-/** Every cluster creates its own monitor database, unless `monitor` is 0. */
-export const MONITOR_DATABASE = 'log';
 /** The most candidates that an error lists. */
 const LISTED = 8;
 

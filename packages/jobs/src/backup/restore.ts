@@ -3,6 +3,7 @@ import { ChainChecker, databaseId, type ClusterBackup, type Repository } from '@
 import { ErrorCode, SqlType, TaosError, invalidOperation, timeZone } from '@tdnode/common';
 import type { SdbRecord, Session } from '@tdnode/contracts';
 import {
+  MONITOR_DATABASE,
   checkKeep,
   decodeBatch,
   encodeBatch,
@@ -16,12 +17,7 @@ import type { Job, NewJob } from '../jobs.ts';
 import { doneRecords } from '../stored-jobs.ts';
 import { NewVgroups } from '../vgroups/new-vgroups.ts';
 import type { Backups } from './backups.ts';
-import {
-  MONITOR_DATABASE,
-  chooseBackup,
-  chooseClusterBackup,
-  type Wanted,
-} from './choose-backup.ts';
+import { chooseBackup, chooseClusterBackup, type Wanted } from './choose-backup.ts';
 import { DatabaseRestore, type RestoreRequest } from './restore-database.ts';
 import { selectAll, selectOne } from './restore-plan.ts';
 import { RestorePoint, outOfReach } from './restore-point.ts';

@@ -54,6 +54,8 @@ export interface BalanceVgroup {
 export interface BalanceInput {
   readonly dnodes: readonly BalanceDnode[];
   readonly vgroups: readonly BalanceVgroup[];
+  /** See `dnodesAwaitingDisk`. */
+  readonly awaitingDisk?: readonly number[];
   /** taos.cfg `balance`. */
   readonly isBalancing: boolean;
   readonly mnodeEqualVnodeNum: number;
@@ -139,7 +141,7 @@ function evenOut(draft: Draft): boolean {
   for (const source of byLoad.toReversed()) {
     for (const target of byLoad) {
       if (draft.scoreWith(source, -1) + SCORE_EPSILON < draft.scoreWith(target, 1)) break;
-      if (!draft.isTarget(target)) continue;
+      if (!draft.isTarget(target) || draft.awaitsDisk(target)) continue;
       const vgroup = draft.movable(source, target);
       if (vgroup === undefined) continue;
       draft.begin(vgroup, { target, source });
@@ -204,6 +206,10 @@ class Draft {
     return this.isOnline(id) && this.#dnodes.get(id)?.isDrained === false;
   }
 
+  awaitsDisk(id: number): boolean {
+    return this.#input.awaitingDisk?.includes(id) === true;
+  }
+
   isTarget(id: number): boolean {
     return this.#targets.has(id);
   }
@@ -248,7 +254,9 @@ class Draft {
   ): number | undefined {
     const staying = replicas.filter((id) => id !== source);
     const spread = inEmptiestZones(this.zoneOf, staying, targets);
-    return this.byLoad(spread).find((id) => this.#canTakeAnotherMove(id));
+    const settled = spread.filter((id) => !this.awaitsDisk(id));
+    const best = staying.length === 0 && settled.length > 0 ? settled : spread;
+    return this.byLoad(best).find((id) => this.#canTakeAnotherMove(id));
   }
 
   hasSpaceFor(id: number, { bytes }: BalanceVgroup): boolean {
@@ -265,6 +273,7 @@ class Draft {
     return highestBy(replicas, [
       (id) => damaged.includes(id),
       (id) => zonePeers(this.zoneOf, replicas, id),
+      (id) => this.awaitsDisk(id),
       (id) => !this.isInService(id),
       (id) => id !== leader,
       (id) => this.scoreWith(id, 0),

@@ -18,6 +18,7 @@ import {
   balanceDnodes,
   balanceVgroups,
   canStore,
+  dnodesAwaitingDisk,
   findVgroup,
   isMissing,
   leaderOf,
@@ -177,6 +178,7 @@ export class BalanceRunner {
     const plan = planBalance({
       dnodes: balanceDnodes(this.#view),
       vgroups: balanceVgroups(this.#view, (vgId, dnodeId) => this.#isLost(vgId, dnodeId)),
+      awaitingDisk: dnodesAwaitingDisk(this.#view),
       isBalancing: config.cluster.balance === 1,
       mnodeEqualVnodeNum: config.cluster.mnodeEqualVnodeNum,
     });

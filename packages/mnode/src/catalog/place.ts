@@ -9,6 +9,7 @@ import {
   unavailabilityOf,
   balanceDnodes,
   coresOnline,
+  dnodesAwaitingDisk,
   usableDnodes,
   vnodeCount,
 } from '../cluster/view.ts';
@@ -92,7 +93,10 @@ function planWithReplicas(
   const placesOn = (dnodes: typeof usable): number[][] | undefined =>
     chooseReplicas(dnodes, plan.newVgroups - spare, replica, config.cluster.mnodeEqualVnodeNum);
   const connected = usable.filter(({ id }) => !cluster.liveness.of(id).isDisconnected);
-  const onConnected = placesOn(connected.filter(hasDiskSpace)) ?? placesOn(connected);
+  const withSpace = connected.filter(hasDiskSpace);
+  const awaitingDisk = dnodesAwaitingDisk(cluster);
+  const settled = withSpace.filter(({ id }) => !awaitingDisk.includes(id));
+  const onConnected = placesOn(settled) ?? placesOn(withSpace) ?? placesOn(connected);
   if (onConnected !== undefined) return { plan, places: onConnected };
   // A new mnode leader does not overfill vgroups, because dnodes may only seem offline: the client
   // retries until they have reported.

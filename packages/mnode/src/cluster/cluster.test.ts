@@ -134,7 +134,7 @@ test.each([
   },
 );
 
-test('refuses an unknown dnode, a foreign cluster, another version and an emptied dataDir', async () => {
+test('refuses an unknown dnode, a foreign cluster and another version', async () => {
   const harness = await ClusterHarness.open(4, oneTableEach);
   const unknownDnode = harness.cluster.add('h9:6030');
   await harness.run(2);
@@ -144,16 +144,33 @@ test('refuses an unknown dnode, a foreign cluster, another version and an emptie
     dnode.clusterId = 'another';
   });
   await harness.join('h3:6030', (dnode) => (dnode.version = '2.0.20.0'));
-  await harness.fill('d', 2);
-  const fourth = await harness.join('h4:6030');
-  await harness.run(4);
-  expect(fourth.replicas.size).toBeGreaterThan(0);
-  fourth.isUp = false;
-  const emptied = harness.cluster.add('h4:6030');
-  await harness.run(4);
-  expect(emptied.lastResponse?.kind).toBe('refused');
   const reasons = (await harness.sql('show dnodes')).map((row) => row[7]);
-  expect(reasons).toEqual(['', 'clusterId not match', 'version not match', 'dnodeId not match']);
+  expect(reasons).toEqual(['', 'clusterId not match', 'version not match']);
+});
+
+test('an emptied dnode gets its replicas back, but no sole copies while one of its own is lost', async () => {
+  const harness = await ClusterHarness.open(4, oneTableEach);
+  await harness.join('h2:6030');
+  const third = await harness.join('h3:6030');
+  await harness.fill('sole', 1);
+  await harness.fill('d', 1, 'replica 3');
+  const emptied = harness.cluster.add('h3:6030');
+  await harness.run(4);
+  expect([...third.replicas.keys()]).toEqual([2, 3]);
+  expect(emptied.lastResponse).toMatchObject({ detail: 'dnode 3 of that name is online' });
+
+  third.isUp = false;
+  await harness.run(15);
+  await harness.fill('later', 12);
+  await harness.run(5);
+  expect([...emptied.replicas.keys()]).toEqual([3]);
+  expect((await harness.sql('show dnodes'))[2]!.at(-1)).toBe('vgroup 2 is lost');
+  expect((await harness.sql('show cluster vnodes'))[0]!.join()).toContain('drop vgroup 2');
+
+  await harness.sql('drop vgroup 2');
+  await harness.run(10);
+  expect(emptied.replicas.size).toBeGreaterThan(1);
+  expect(await harness.sql('show cluster alive')).toEqual([[1]]);
 });
 
 test('a dnode can change its endpoint once the old one is offline', async () => {

@@ -26,18 +26,12 @@ import { AssignedWork } from './assigned-work.ts';
 import { JoiningMnodes } from './joining-mnodes.ts';
 import { LevelGate } from './level-gate.ts';
 import { Liveness } from './liveness.ts';
+import { MONITOR_DATABASE, planMonitorReplicas } from './monitor-replicas.ts';
 import { obstacleToExpiry, type Obstacle } from './obstacles.ts';
 import { Prober } from './prober.ts';
 import { RepairTimer } from './repair-timer.ts';
 import { streamDefinitions } from './stream-assignment.ts';
-import {
-  MNODE_VGID,
-  unavailabilityOf,
-  dataOn,
-  findVgroup,
-  isLost,
-  type ClusterView,
-} from './view.ts';
+import { MNODE_VGID, unavailabilityOf, findVgroup, lostOn, type ClusterView } from './view.ts';
 
 export class Cluster implements ClusterView {
   readonly liveness: Liveness;
@@ -266,9 +260,20 @@ export class Cluster implements ClusterView {
       // A dnode that has not reported yet looks offline, so a move to it would be abandoned.
       if (!this.isAwaitingReports) await this.#runner.tick();
       if (this.#context.sdb.isLeader) await this.repairTimer.store();
+      await this.#fitMonitorReplicas();
     } catch (error) {
       logger.error('MND', `cluster maintenance failed, will retry: ${String(error)}`);
     }
+  }
+
+  async #fitMonitorReplicas(): Promise<void> {
+    const { sdb, config, notify } = this.#context;
+    if (!sdb.isLeader || this.isAwaitingReports) return;
+    const records = planMonitorReplicas(this, config.cluster.numOfMnodes);
+    if (records.length === 0) return;
+    await sdb.propose(records);
+    notify({ db: MONITOR_DATABASE, table: undefined });
+    this.#runner.wake();
   }
 
   #watchConnections(now: number): void {
@@ -381,10 +386,8 @@ export class Cluster implements ClusterView {
 
   /** Logs the vgroups that are lost because a dnode returned without them. */
   #logLostVgroups(dnodeId: number): void {
-    for (const place of dataOn(this.state, dnodeId)) {
-      if (!isLost(this, place.vgroup)) continue;
+    for (const place of lostOn(this, dnodeId))
       this.#context.logger.error('MND', errorMessageOf(unavailabilityOf(this, place)));
-    }
   }
 
   #logOnce(endPoint: string, text: string, level: 'info' | 'warn' = 'warn'): void {

@@ -139,7 +139,10 @@ export class Liveness {
         this.#setOfflineReason(state, report.endPoint, 'dnodeId not match', now);
       return dnode;
     }
-    const { id } = dnode.dnode;
+    const { id, hasJoined } = dnode.dnode;
+    // An empty host must not take the id of a member that is still running.
+    if (report.dnodeId === 0 && hasJoined && this.isOnline(id) && !this.of(id).isDisconnected)
+      return { kind: 'unknown', detail: `dnode ${id} of that name is online` };
     if (this.#unreported.size > 0)
       for (const { vgId } of report.vnodes) this.#unreported.delete(vgId);
     const mismatch = this.#mismatch(state, dnode.dnode, report);
@@ -156,6 +159,9 @@ export class Liveness {
         });
       return { kind: 'refused', ...mismatch };
     }
+    // The report of a dnode that has returned cannot predate its vnodes.
+    if (!before.isOnline || before.isDisconnected)
+      for (const { vgroup } of state.vgroups.on(id)) this.#unreported.delete(vgroup.vgId);
     const vnodes = new Map(report.vnodes.map((vnode) => [vnode.vgId, vnode]));
     for (const vgId of before.vnodes.keys()) if (!vnodes.has(vgId)) this.#claim(vgId, id, false);
     for (const { vgId, role } of report.vnodes) this.#claim(vgId, id, role === 'master');
@@ -362,15 +368,6 @@ export class Liveness {
         reason: 'dnodeId not match',
         detail: `dnode ${dnode.id} is ${dnode.endPoint} here and calls itself ${report.endPoint}: its fqdn or serverPort was changed, or its dataDir was copied to another host`,
       };
-    const lost = report.dnodeId === 0 && dnode.hasJoined ? onlyCopiesOn(state, dnode.id) : [];
-    if (lost.length > 0) {
-      const first = `vgroup ${lost[0]!}`;
-      const what = lost.length === 1 ? first : `${lost.length} vgroups, ${first} among them`;
-      return {
-        reason: 'dnodeId not match',
-        detail: `${report.endPoint} is dnode ${dnode.id}, but its dataDir is empty, and it had the only copy of ${what}: restore it from a backup, or discard the lost data (drop ${first})`,
-      };
-    }
     return (
       versionMismatch(report.version, this.#options.version) ??
       belowLevel(report.version, state.featureLevel) ??
@@ -415,13 +412,4 @@ export function unknownDnodeMessage(endPoint: string): string {
 /** Host names are case-insensitive. */
 function sameEndPoint(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase();
-}
-
-/** Returns the vgroups whose only replica is on this dnode. */
-function onlyCopiesOn(state: SdbState, dnodeId: number): number[] {
-  return [...state.dbs.values()].flatMap(({ vgroups }) =>
-    vgroups
-      .filter(({ replicas }) => replicas.length === 1 && replicas[0] === dnodeId)
-      .map(({ vgId }) => vgId),
-  );
 }

@@ -7,6 +7,7 @@
  */
 import { errorMessageOf } from '@tdnode/common';
 import { strandedOn } from '../sdb/stranded.ts';
+import { followsMnodes } from './monitor-replicas.ts';
 import {
   unavailabilityOf,
   balanceDnodes,
@@ -60,6 +61,7 @@ export function obstacleToExpiry(view: ClusterView, dnodeId: number): Obstacle |
   const stuck = dataOn(view.state, dnodeId).filter(
     ({ db, vgroup: { replicas } }) =>
       db.options.replica > 1 &&
+      !followsMnodes(view.state, db) &&
       replicas.length === 2 &&
       dnodesWithDiskSpace(view).every(({ id }) => replicas.includes(id)),
   );
@@ -108,6 +110,7 @@ function noLeader(view: ClusterView, place: VgroupPlace, dnodeId: number): strin
 function canLeave(view: ClusterView, { db, vgroup }: VgroupPlace, dnodeId: number): boolean {
   const { replicas } = vgroup;
   if (replicas.length > db.options.replica) return true;
+  if (replicas.length > 1 && followsMnodes(view.state, db)) return true; // its count will be lowered
   if (replicas.length > 1 && !view.liveness.isOnline(dnodeId)) return true;
   return dnodesWithDiskSpace(view).some(({ id }) => id !== dnodeId && !replicas.includes(id));
 }

@@ -4,7 +4,7 @@ import type { ReplicaRole, VgroupMembers } from '@tdnode/contracts';
 import { mayTakeVnode, type BalanceDnode } from '../balance/eligibility.ts';
 import type { BalanceVgroup } from '../balance/plan.ts';
 import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
-import type { VgroupState } from '../sdb/db-state.ts';
+import { isHidden, type VgroupState } from '../sdb/db-state.ts';
 import { hasZones, marksOf } from '../sdb/dnode-marks.ts';
 import { lostVgroup } from '../sdb/refusals.ts';
 import { MNODE_VGID } from '../sdb/replication.ts';
@@ -160,6 +160,20 @@ export function isLost(
   { vgId, replicas, hasBegun }: VgroupState,
 ): boolean {
   return hasBegun && replicas.every((id) => liveness.lacks(id, vgId));
+}
+
+/** Returns the vgroups with tables that are lost because a dnode has returned without them. */
+export function lostOn(view: ClusterView, dnodeId: number): VgroupPlace[] {
+  const places = [...view.state.vgroups.on(dnodeId)];
+  return places.filter(({ vgroup }) => !isHidden(vgroup) && isLost(view, vgroup));
+}
+
+/**
+ * Returns the dnodes that have a lost vgroup. If their old disk is mounted again, it hides all that
+ * they have stored since, so they should get no replica that its vgroup cannot do without.
+ */
+export function dnodesAwaitingDisk(view: ClusterView): number[] {
+  return [...view.state.dnodes.keys()].filter((id) => lostOn(view, id).length > 0);
 }
 
 /**

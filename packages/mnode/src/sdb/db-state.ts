@@ -86,6 +86,8 @@ export interface DbState {
   /** The id of the database that it was restored from under the same name. */
   inheritedId: string | undefined;
   options: DbOptions;
+  /** The replica count that the mnode last chose (monitor-replicas.ts), or else 1. */
+  automaticReplica: number;
   /** In order of creation. */
   readonly vgroups: VgroupState[];
   /** The current table capacity of each vgroup; 0 before the first vgroup. */
@@ -130,6 +132,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     created,
     inheritedId: undefined,
     options,
+    automaticReplica: 1,
     vgroups: [],
     room: 0,
     current: 0,

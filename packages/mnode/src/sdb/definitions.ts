@@ -16,10 +16,11 @@ export function userRecords(user: UserState): SdbRecord[] {
 
 /** Returns the records that recreate a database, except for its tables and `fillRecord`. */
 export function databaseDefinitions(db: DbState): SdbRecord[] {
-  const { name, created, options, inheritedId: id } = db;
+  const { name, created, options, inheritedId: id, automaticReplica: replica } = db;
   return [
     { kind: 'putDb', name, created, options },
     ...(id === undefined ? [] : [{ kind: 'setDbId', db: name, id } as const]),
+    ...(replica === 1 ? [] : [{ kind: 'setAutomaticReplica', db: name, replica } as const]),
     ...db.vgroups.flatMap((vgroup) => vgroupRecords(name, vgroup)),
     ...[...db.schemaByUid.values()].flatMap((entry) => schemaRecords(name, entry)),
     ...commentRecords(name, db, db.comments.keys()),

@@ -145,6 +145,7 @@ const records: readonly SdbRecord[] = [
   { kind: 'hideVgroup', db: 'd', vgId: 9 },
   { kind: 'dropVgroup', db: 'd', vgId: 9 },
   { kind: 'setGrants', user: 'root', grants: undefined },
+  { kind: 'setAutomaticReplica', db: 'd', replica: 3 },
   { kind: 'setDbId', db: 'd', id: '5f0a4dd4-1700000000000' },
   {
     kind: 'putJob',

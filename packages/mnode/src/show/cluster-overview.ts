@@ -2,7 +2,7 @@
  * `show cluster dnodes`, `disks` and `vnodes`, which add what TDengine 2.1.2's lists omit:
  * load, disk health, sizes, replication lag and moves.
  */
-import { isHidden } from '../sdb/db-state.ts';
+import { isHidden, type VgroupState } from '../sdb/db-state.ts';
 import { dnodeOf, mayAccess } from '@tdnode/common';
 import type { AdminResult, Session, VnodeReport } from '@tdnode/contracts';
 import { missingReplicas, statusOf } from '../cluster/health.ts';
@@ -10,6 +10,7 @@ import {
   MNODE_VGID,
   allVgroups,
   holdersOf,
+  isLost,
   leaderOf,
   mnodeRoleOf,
   newestVersionOf,
@@ -128,6 +129,7 @@ function vnodeRow(context: Context, { db, vgroup }: VgroupPlace, dnodeId: number
   const version = report?.version ?? 0;
   const isMember = leader?.members.voters.some((id) => dnodeOf(id) === dnodeId) === true;
   const isComing = move?.target === dnodeId && !isMember;
+  const damage = absenceText(context, vgroup, dnodeId) ?? damageText(report);
   return [
     vgId,
     dnodeId,
@@ -139,9 +141,24 @@ function vnodeRow(context: Context, { db, vgroup }: VgroupPlace, dnodeId: number
     version,
     Math.max(0, newestVersionOf(cluster, vgroup) - version),
     isComing ? 'in' : move?.source === dnodeId ? 'out' : '',
-    damageText(report).slice(0, DAMAGE_CHARACTERS),
+    damage.slice(0, DAMAGE_CHARACTERS),
     missingReplicas(context, { db, vgroup }),
   ];
+}
+
+/** Explains a replica that its dnode lacks and that no leader can rebuild. */
+function absenceText(
+  { cluster }: Context,
+  vgroup: VgroupState,
+  dnodeId: number,
+): string | undefined {
+  const { vgId, hasBegun, replicas } = vgroup;
+  const isAbsent = hasBegun && replicas.includes(dnodeId) && cluster.liveness.lacks(dnodeId, vgId);
+  if (!isAbsent || leaderOf(cluster, vgroup) !== undefined) return undefined;
+  const remedy = isLost(cluster, vgroup)
+    ? `give up its tables with drop vgroup ${vgId}`
+    : 'get the other replicas a master';
+  return `lost: dataDir has no vnode/vnode${vgId}; put it back, or ${remedy}`;
 }
 
 function damageText(report: VnodeReport | undefined): string {

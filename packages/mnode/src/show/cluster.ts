@@ -5,7 +5,7 @@ import { scoreOf } from '../balance/score.ts';
 import { noSuchDnode } from '../catalog/dnodes.ts';
 import { clusterHealth, faultOf, statusOf } from '../cluster/health.ts';
 import { leftOn, obstacleTo, shortReason } from '../cluster/obstacles.ts';
-import { balanceDnodes, dataOn, mnodeRoleOf, type VgroupPlace } from '../cluster/view.ts';
+import { balanceDnodes, dataOn, lostOn, mnodeRoleOf, type VgroupPlace } from '../cluster/view.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
 import { shownRoleOf } from '../feed/log-filler.ts';
 import { marksOf } from '../sdb/dnode-marks.ts';
@@ -77,7 +77,19 @@ export function reasonOf(context: Context, dnode: DnodeState): string {
   if (pending !== undefined) return shortReason(pending);
   const { reason } = context.cluster.liveness.of(dnode.id);
   const drained = marksOf(stateOf(context), dnode.id).isDrained ? 'drained' : '';
-  return reason || faultOf(context.cluster, dnode.id) || portReason(context, dnode) || drained;
+  return (
+    reason ||
+    faultOf(context.cluster, dnode.id) ||
+    portReason(context, dnode) ||
+    lossReason(context, dnode) ||
+    drained
+  );
+}
+
+/** Names a vgroup whose last copy a dnode has lost, else ''. Its other vnodes serve. */
+function lossReason({ cluster }: Context, { id }: DnodeState): string {
+  const [lost] = lostOn(cluster, id);
+  return lost === undefined ? '' : `vgroup ${lost.vgroup.vgId} is lost`;
 }
 
 /**

@@ -129,15 +129,19 @@ export class Authenticator {
       throw refusal(ErrorCode.RPC_AUTH_REQUIRED, 'the request is not signed');
     const [to, from, clusterId, time, signer, sequence, receiverBootId] = fields as string[];
     const keys = this.#keys();
+    // Not an authentication failure: the caller may be a member, and should try another dnode.
+    if (keys.length === 0)
+      throw refusal(
+        ErrorCode.RPC_NOT_READY,
+        `${this.#identity.endPoint} has not joined a cluster yet and rejects requests from ${printable(from!)}`,
+      );
     const key = keys.find((one) =>
       constantTimeEquals(mac, proofOf(one, 'request', method, path, ...(fields as string[]))),
     );
     if (key === undefined) {
       throw refusal(
         ErrorCode.RPC_AUTH_FAILURE,
-        keys.length === 0
-          ? `${this.#identity.endPoint} has not joined a cluster yet and rejects requests from ${printable(from!)}`
-          : this.#explainBadSignature(printable(from!), printable(clusterId!)),
+        this.#explainBadSignature(printable(from!), printable(clusterId!)),
       );
     }
     return {

@@ -423,6 +423,7 @@ const STATUS: ReadonlyMap<number, number> = new Map([
   [ErrorCode.RPC_INVALID_TIME_STAMP, 401],
   [ErrorCode.RPC_ALREADY_PROCESSED, 401],
   [ErrorCode.RPC_INVALID_SESSION_ID, 401],
+  [ErrorCode.RPC_NOT_READY, 401],
   [ErrorCode.RPC_MAX_SESSIONS, 503],
   [ErrorCode.MND_INVALID_CLUSTER_ID, 403],
   [ErrorCode.RPC_FQDN_ERROR, 403],

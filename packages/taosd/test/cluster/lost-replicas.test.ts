@@ -2,7 +2,7 @@
  * Lost replicas are rebuilt automatically from the others: a whole dataDir, one vnode's folder, or
  * a damaged vnode. Runs three replicas as real processes on loopback.
  */
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -87,6 +87,39 @@ test('two dnodes of three that start with a corrupt config.json and checkpoint h
   await untilFilled();
   expect(existsSync(path.join(third.dataDir, 'mnode_bak'))).toBe(false);
   await expectEqualReplicas(second, 'd');
+});
+
+test('a host that lost a sole copy is refilled, and the copy serves again when its disk returns', async () => {
+  await sql(second, 'create database sole replica 1');
+  await sql(second, 'create table sole.t (ts timestamp, v int)');
+  await sql(second, 'insert into sole.t values (now, 7)');
+  await sql(second, 'create table d.later (ts timestamp, v int)');
+  const [vgId, , , , dnodeId] = (await sql(second, 'show sole.vgroups'))[0]!;
+  const host = [cluster.first, second, third][Number(dnodeId) - 1]!;
+  const untilRefilled = async () => {
+    await untilFilled();
+    await untilMnodesFollow();
+  };
+  await host.stop('SIGKILL');
+  renameSync(host.dataDir, `${host.dataDir}-away`);
+  await host.start();
+  const reasons = async () => (await host.sql('show dnodes')).data?.flat() ?? [];
+  await until(async () => (await reasons()).includes(`vgroup ${String(vgId)} is lost`));
+  await untilRefilled();
+  await sql(host, 'insert into d.later values (now, 8)');
+  for (const statement of ['select * from sole.t', 'insert into sole.t values (now, 9)'])
+    expect((await host.sql(statement)).status).toBe('error');
+
+  await host.stop('SIGKILL');
+  rmSync(host.dataDir, { recursive: true });
+  renameSync(`${host.dataDir}-away`, host.dataDir);
+  await host.start();
+  expect(await sql(host, 'select v from d.later')).toEqual([[8]]);
+  expect(await sql(host, 'select v from sole.t')).toEqual([[7]]);
+  await until(async () => !(await reasons()).includes(`vgroup ${String(vgId)} is lost`));
+  await untilRefilled();
+  await expectEqualReplicas(host, 'd');
+  await sql(host, 'drop database sole');
 });
 
 test('a host with a new name replaces a dead one and receives its replicas', async () => {
