@@ -23,8 +23,9 @@ USER 999:999
 # shell and cluster, replication, REST, arbitrator
 EXPOSE 6030 6040 6041 6042
 VOLUME ["/var/lib/taos", "/var/log/taos"]
+# `ready`, so that a dnode outside its cluster is not called healthy.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s --retries=3 \
-  CMD ["/usr/local/taos/bin/entrypoint.sh", "probe", "healthy"]
+  CMD ["/usr/local/taos/bin/entrypoint.sh", "probe", "ready"]
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/usr/local/taos/bin/entrypoint.sh"]
 CMD ["taosd"]

@@ -4,6 +4,8 @@
 #   docker compose -f docker/docker-compose.yml exec hadoop1 taos -h hadoop1 -s 'show dnodes'
 #   curl -u root:taosdata -d 'show dnodes' http://localhost:6041/rest/sql
 # The host names are the dnodes' fqdn. The data is in volumes, so containers can be recreated.
+# The log volumes also record the cluster, so that hadoop1 does not found another on an empty data volume.
+# The project has no `name`: existing volumes are named after this folder, as in docker_data1.
 
 x-dnode: &dnode
   image: tdnode
@@ -19,6 +21,7 @@ x-cluster: &cluster
   TAOS_REPLICA: '3'
   TAOS_QUORUM: '2'
   TAOS_POSTGRES_PORT: '6032'
+  TDNODE_ROOT_PASSWORD: ${TDNODE_ROOT_PASSWORD:-}
   TZ: ${TZ:-UTC}
 
 services:
@@ -46,6 +49,11 @@ services:
     environment:
       <<: *cluster
       TAOS_FQDN: hadoop2
+      TAOS_SECOND_EP: hadoop3:6030
+    ports:
+      - "127.0.0.1:6130:6030"
+      - "127.0.0.1:6132:6032"
+      - "127.0.0.1:6141:6041"
     volumes:
       - data2:/var/lib/taos
       - log2:/var/log/taos
@@ -56,6 +64,10 @@ services:
     environment:
       <<: *cluster
       TAOS_FQDN: hadoop3
+    ports:
+      - "127.0.0.1:6230:6030"
+      - "127.0.0.1:6232:6032"
+      - "127.0.0.1:6241:6041"
     volumes:
       - data3:/var/lib/taos
       - log3:/var/log/taos

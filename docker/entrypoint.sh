@@ -3,7 +3,7 @@
 #
 #   TAOS_<UPPER_SNAKE>=value       parameter upperSnake of taos.cfg: TAOS_FIRST_EP, TAOS_FQDN, TAOS_SERVER_PORT, TAOS_DATA_DIR, …
 #                                  (appended to the file's own lines, so the environment takes precedence)
-#   TDNODE_ROOT_PASSWORD           password of root for `create dnode` (default taosdata)
+#   TDNODE_ROOT_PASSWORD           root's password: set in a new cluster, and used for `create dnode` (default taosdata)
 #   TDNODE_JOIN=0                  do not send `create dnode`: the operator does
 #   TAOS_CFG_DIR                   folder of taos.cfg (default /etc/taos)
 #
@@ -45,57 +45,136 @@ done
 is_set() { grep -qiE "^[^#a-z]*$1[[:space:]=]+[^[:space:]=#]" "$config"; }
 is_set fqdn || echo "fqdn $(hostname -f 2>/dev/null || hostname)" >>"$config"
 
-setting() { sed -n "s/^line [0-9]*: $1 = //p" <<<"$understood"; }
-# Sets fqdn, port and first as taosd reads them. The program that runs afterwards reports any problems.
+settings() { sed -n "s/^line [0-9]*: $1 = //p" <<<"$understood"; }
+# Of several lines for one parameter, the last counts.
+setting() { settings "$1" | tail -1; }
+
+# Sets fqdn, port, first and second as taosd reads them. The program that runs afterwards reports any problems.
+# Asking taosd takes about 90 MB, too much for every probe, so the answer is kept for as long as the settings stay the same.
 read_end_points() {
-  understood=$(taosd -c "$run_dir" --check-config 2>/dev/null || true)
+  local kept
+  kept=${run_dir%/*}/tdnode-settings-$UID-$(sha256sum <"$config" | cut -c1-32)
+  if [ ! -s "$kept" ]; then
+    taosd -c "$run_dir" --check-config >"$run_dir/understood" 2>/dev/null || true
+    mv "$run_dir/understood" "$kept"
+  fi
+  understood=$(<"$kept")
   fqdn=$(setting fqdn)
   port=$(setting serverPort)
   port=${port:-6030}
   first=$(setting firstEp)
   first=${first:-$fqdn:$port}
+  second=$(setting secondEp)
 }
 
 has_identity() {
   local folder
   while IFS= read -r folder; do
     [ ! -e "${folder:-/var/lib/taos}/dnode/dnodeCfg.json" ] || return 0
-  done <<<"$(setting dataDir)"
+  done <<<"$(settings dataDir)"
   return 1
 }
 
-# Repeats `create dnode` until the cluster accepts it or already knows this dnode. taosd waits meanwhile.
-join() {
-  local answer
-  for _ in $(seq 300); do
-    if answer=$(taos -c "$run_dir" -h "${first%:*}" -P "${first##*:}" -uroot "-p${TDNODE_ROOT_PASSWORD:-taosdata}" \
-      -s "create dnode '$fqdn:$port';" 2>&1) && grep -qE 'Query OK|already exists' <<<"$answer"; then
-      echo "joined the cluster of $first as $fqdn:$port"
-      return 0
-    fi
-    sleep 1
-  done
-  echo "could not join the cluster of $first within five minutes; the last answer:" >&2
-  tail -2 <<<"$answer" >&2
+# Sends standard input to a host and port, and prints the response.
+exchange() {
+  if [ "$(setting restfulTls)" = require ]; then
+    # The certificate names the fqdn, not this address, and the request has no credentials.
+    timeout 4 node -e 'const [, host, port] = process.argv;
+      const socket = require("tls").connect({ host, port, rejectUnauthorized: false });
+      socket.on("error", (error) => console.log(error.message));
+      process.stdin.pipe(socket, { end: false }).pipe(process.stdout);' "$@"
+  else
+    # shellcheck disable=SC2016 # the inner shell expands them
+    timeout 4 bash -c 'exec 3<>"/dev/tcp/$1/$2" && cat >&3 && cat <&3' probe "$@"
+  fi
 }
+
+# Succeeds if taosd is in the state $1, healthy or ready. Otherwise prints why not.
+probe() {
+  local host answer rest_port=$((port + 11))
+  if [ "$1" = ready ] && ! has_identity; then
+    echo 'taosd is not ready: it has not joined a cluster; its log says why' >&2
+    return 1
+  fi
+  if [ "$(setting http)" = 0 ]; then
+    taosd -c "$run_dir" --probe "$1"
+    return
+  fi
+  host=$(setting listenHost)
+  case $host in '' | localhost | 0.0.0.0 | ::) host=127.0.0.1 ;; esac
+  answer=$(printf 'GET /-/%s HTTP/1.0\r\n\r\n' "$1" | exchange "$host" $rest_port 2>&1) || true
+  [[ $answer != HTTP/1.?\ 200\ * ]] || return 0
+  answer=${answer##*$'\n'}
+  echo "taosd is not $1: port $rest_port: ${answer:-no answer}" >&2
+  return 1
+}
+
+# Repeats `create dnode` at the given dnodes until taosd has been admitted. The answer does not tell: "already exists" is also
+# what a dnode on a new volume gets while its predecessor still counts as online, and a new mnode leader forgets an invitation.
+join() {
+  local seed answer known_at=''
+  local -A last=()
+  until has_identity; do
+    for seed; do
+      answer=$(timeout 30 taos -c "$run_dir" -h "${seed%:*}" -P "${seed##*:}" -uroot "-p${TDNODE_ROOT_PASSWORD:-taosdata}" \
+        -s "create dnode '$fqdn:$port';" 2>&1) || true
+      if grep -qE 'Query OK|already exists' <<<"$answer"; then
+        known_at=$seed
+        break
+      fi
+      answer=$(sed -E '/^(Welcome|Copyright|taos>|$)/d; s/ ?\([0-9.]+ ?s\)//' <<<"$answer" | paste -sd ' ')
+      [[ $answer != *'Authentication failure'* ]] || answer+=" (TDNODE_ROOT_PASSWORD must be root's current password)"
+      [ "$answer" = "${last[$seed]:-}" ] || echo "create dnode at $seed failed, and is repeated: $answer" >&2
+      last[$seed]=$answer
+    done
+    pause
+  done
+  # If no other dnode knew this one, it has founded the cluster.
+  [ -n "$known_at" ] || return 0
+  until probe ready 2>/dev/null; do pause; done
+  echo "joined the cluster of $known_at as $fqdn:$port"
+}
+
+# Waits between two attempts, longer after the first minute. Ends the attempts if taosd has exited.
+pause() {
+  sleep $((SECONDS < 60 ? 2 : 10))
+  kill -0 $$ 2>/dev/null || exit 0
+}
+
+# The first dnode asks secondEp, since it too may be on a new volume.
+start_joining() {
+  local seed seeds=()
+  read_end_points
+  for seed in "$first" ${second:+"$second"}; do
+    [ "${seed,,}" = "${fqdn,,}:$port" ] || seeds+=("$seed")
+  done
+  if [ ${#seeds[@]} -gt 0 ]; then join "${seeds[@]}" & fi
+}
+
+log_to_stdout() { is_set logStdout || echo 'logStdout 1' >>"$config"; }
 
 program=${1:-taosd}
 [ $# -eq 0 ] || shift
 case $program in
   taosd)
-    # A check of the settings must not add a dnode to the cluster.
-    case " $* " in *' -C '* | *' --check-config '*) TDNODE_JOIN=0 ;; esac
-    if [ "${TDNODE_JOIN:-1}" != 0 ]; then
-      read_end_points
-      if [ "$first" != "$fqdn:$port" ] && ! has_identity; then join & fi
-    fi
+    # With options, such as a check of the settings or --new-cluster, it must not add a dnode to a cluster.
+    case $#:${1:-} in 0: | 2:-c) [ "${TDNODE_JOIN:-1}" = 0 ] || start_joining ;; esac
+    [[ " $* " == *' --check-config '* ]] || log_to_stdout
     exec taosd -c "$run_dir" "$@"
     ;;
   probe)
     trap 'rm -r "$run_dir"' EXIT
-    taosd -c "$run_dir" --probe "$@"
+    if [[ ! $* =~ ^(healthy|ready)$ ]]; then
+      echo "probe takes healthy or ready, not '$*'" >&2
+      exit 1
+    fi
+    read_end_points
+    probe "$1"
     ;;
-  tarbitrator) exec tarbitrator -c "$run_dir" "$@" ;;
+  tarbitrator)
+    log_to_stdout
+    exec tarbitrator -c "$run_dir" "$@"
+    ;;
   taos | taosdemo | taosdump)
     if ! is_set firstEp; then
       read_end_points

@@ -162,8 +162,6 @@ spec:
             - { name: logs, mountPath: /var/log/taos }
             - { name: tls, mountPath: /etc/taos/tls, readOnly: true }
       volumes:
-        - name: logs
-          emptyDir: {}
         - name: tls
           secret: { secretName: tdnode-tls, optional: true, defaultMode: 288 } # 0440
   volumeClaimTemplates:
@@ -174,3 +172,11 @@ spec:
         resources:
           requests:
             storage: 20Gi
+    # logDir also records the cluster, so that tdnode-0 does not found another on an empty data volume.
+    - metadata:
+        name: logs
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests:
+            storage: 5Gi

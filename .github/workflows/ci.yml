@@ -23,7 +23,7 @@ jobs:
   test:
     name: Node.js ${{ matrix.node }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 240 || 40 }}
+    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 300 || 90 }}
     strategy:
       fail-fast: false
       matrix:
@@ -31,11 +31,12 @@ jobs:
           - { node: 20, workers: 1 }
           - { node: 22, workers: 1 }
           - { node: 24, workers: 2 }
+          - { node: 26, workers: 2 }
     container:
       # The client tests use the packages of Debian 12.
       image: node:${{ matrix.node }}-bookworm
-      # Tests create namespaces, and overlays whose upper folder, in /tmp, cannot itself be on an overlay.
-      options: --privileged --init --volume /tmp
+      # Tests create namespaces, and overlays whose upper folders, in /tmp and Podman's store, cannot be on an overlay.
+      options: --privileged --init --volume /tmp --volume /var/lib/containers
     env:
       TDNODE_NODE: ${{ matrix.node }}
       TDNODE_HTTP_WORKERS: ${{ matrix.workers }}
@@ -80,8 +81,6 @@ jobs:
           done
           docker compose exec -T hadoop3 taos -h hadoop3 -s 'select v from d.t' | grep '4711 |'
       - if: failure()
-        run: |
-          docker compose logs
-          for host in hadoop1 hadoop2 hadoop3; do docker compose exec -T "$host" cat /var/log/taos/taosdlog.0; done
+        run: docker compose logs
       - if: always()
         run: docker compose down --volumes

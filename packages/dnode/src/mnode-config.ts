@@ -10,6 +10,7 @@ export function mnodeFolder({ dataDir }: Config): string {
 
 /** Extracts the mnode's parameters from the configuration and converts their units. */
 export function mnodeConfig(config: Config, remotes = new ReloadableRemotes(config)): MnodeConfig {
+  const password = process.env['TDNODE_ROOT_PASSWORD'] ?? '';
   return {
     placement: {
       maxVgroupsPerDb: config.maxVgroupsPerDb,
@@ -65,6 +66,7 @@ export function mnodeConfig(config: Config, remotes = new ReloadableRemotes(conf
         dropGrace: config.dropGrace,
       },
     },
+    ...(password !== '' && { firstLogin: { password, maxFeatureLevel: config.maxFeatureLevel } }),
     version: config.version,
   };
 }

@@ -26,6 +26,8 @@ export interface MnodeConfig {
   /** The current names of the alert targets, brokers or pipe targets. */
   readonly remoteNames: (parameter: RemoteParameter) => readonly string[];
   readonly backup: BackupConfig;
+  /** Root's password in a cluster that this mnode creates, and taos.cfg `maxFeatureLevel`. */
+  readonly firstLogin?: { readonly password: string; readonly maxFeatureLevel: number };
   /** This build's version, in the format that dnodes report. */
   readonly version: string;
 }

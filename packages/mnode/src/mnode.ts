@@ -18,6 +18,7 @@ import {
   type VgId,
 } from '@tdnode/common';
 import {
+  Level,
   feedCalls,
   lookUpInTwoCalls,
   routed,
@@ -323,7 +324,10 @@ class LocalMnode implements Mnode {
   async #createCluster(): Promise<void> {
     const { sdb, clock, dnode, logger } = this.#context;
     const created = clock.now();
-    const users = await firstUsers(created);
+    // A SCRAM verifier cannot be derived later, except that of the default password.
+    if ((this.#context.config.firstLogin?.maxFeatureLevel ?? 0) >= Level.scram)
+      await sdb.propose([{ kind: 'setFeatureLevel', level: Level.scram }]);
+    const users = await firstUsers(this.#context, created);
     await sdb.propose([
       { kind: 'cluster', id: randomUUID(), created },
       { kind: 'putDnode', dnode: foundingDnode(dnode, created) },

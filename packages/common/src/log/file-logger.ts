@@ -55,6 +55,8 @@ export async function openFileLogger(
     thread: MAIN_THREAD,
     message,
   }));
+  const toStdout =
+    config.logStdout === 1 ? stdoutWriter((text) => log('warn', 'UTL', text)) : undefined;
   let flags = debugFlags(config);
   const root = pino(
     {
@@ -68,7 +70,8 @@ export async function openFileLogger(
         const record = JSON.parse(json) as LogRecord;
         const line = format.line(record, json);
         files.write(line);
-        if ((flags[record.module] & TERMINAL_BIT) !== 0) terminal?.(line);
+        if (toStdout !== undefined) toStdout(line);
+        else if ((flags[record.module] & TERMINAL_BIT) !== 0) terminal?.(line);
       },
     },
   );
@@ -121,6 +124,18 @@ export function appendErrorLine(
   }));
   files.write(format.line(record, JSON.stringify(record)));
   void files.close();
+}
+
+/** Writes to standard output until that fails: a reader that goes away must not end the server. */
+function stdoutWriter(warn: (text: string) => void): (line: string) => void {
+  let isOpen = true;
+  process.stdout.on('error', ({ message }: Error) => {
+    isOpen = false;
+    warn(`standard output takes no more lines: ${message}`);
+  });
+  return (line) => {
+    if (isOpen) process.stdout.write(line);
+  };
 }
 
 function chooseFormat({ logFormat }: Config, zone: TimeZone): LogFormat {

@@ -28,6 +28,9 @@ export interface LogFormat {
   notice(record: LogRecord): string;
 }
 
+/** All but the tab. A terminal would act on them, and grep would take the file for binary. */
+const CONTROL_CHARACTERS = /[^\P{Cc}\t]/gu;
+
 const levelPrefixes: Readonly<Record<LogLevel, string>> = {
   error: 'ERROR ',
   warn: 'WARN ',
@@ -45,7 +48,7 @@ export function textFormat(zone: TimeZone): LogFormat {
     banner: `${'new log file'.padStart(28).padEnd(50)}\n${'='.repeat(50)}\n`,
     time: (micros) => local(micros).slice('YYYY-'.length).replace('-', '/'),
     line: ({ time, pid, module, level, message }) => {
-      const text = oneLine(message);
+      const text = oneLine(message).replaceAll(CONTROL_CHARACTERS, escaped);
       return `${time} ${String(pid).padStart(8, '0')} ${module} ${levelPrefixes[level]}${text}\n`;
     },
     notice: ({ message }) => `${message}\n`,

@@ -25,11 +25,12 @@ type Controller = 'cpu' | 'memory';
 
 const MEMORY_FILES = {
   1: {
-    limit: 'memory.limit_in_bytes',
+    limits: ['memory.limit_in_bytes'],
     usage: 'memory.usage_in_bytes',
     cache: 'total_inactive_file',
   },
-  2: { limit: 'memory.max', usage: 'memory.current', cache: 'inactive_file' },
+  // Above `memory.high` the kernel throttles a process until it hardly runs.
+  2: { limits: ['memory.max', 'memory.high'], usage: 'memory.current', cache: 'inactive_file' },
 } as const;
 
 /**
@@ -90,7 +91,8 @@ export class Cgroup {
     let limitBytes = Infinity;
     let availableBytes = Infinity;
     for (const folder of this.#memory.folders) {
-      const limit = parseLimit(this.#read(`${folder}/${files.limit}`));
+      const limits = files.limits.map((name) => parseLimit(this.#read(`${folder}/${name}`)));
+      const limit = Math.min(...limits);
       if (limit === Infinity) continue;
       const usage = Number(this.#read(`${folder}/${files.usage}`) ?? 0);
       const statistics = this.#read(`${folder}/memory.stat`) ?? '';

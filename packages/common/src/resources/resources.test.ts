@@ -122,8 +122,17 @@ test.each([
 test('the memory limit is the requested one, capped by the cgroup and the host', () => {
   const limited = resources(v2('/', { '/cg/memory.max': 2 * GIB }));
   const limits = [undefined, GIB, 3 * GIB].map((wanted) => limited.memoryLimitBytes(wanted));
-  expect(limits).toEqual([2 * GIB, GIB, 2 * GIB]);
+  expect(limits).toEqual([1.75 * GIB, GIB, 2 * GIB]);
   expect(resources({}).memoryLimitBytes(100 * GIB)).toBe(64 * GIB);
+});
+
+test.each([
+  ['max', GIB, 0.875 * GIB],
+  [GIB, 'max', 0.875 * GIB],
+  [16 * GIB, 8 * GIB, 7.75 * GIB],
+])('the default limit leaves room below memory.max %s and memory.high %s', (max, high, bytes) => {
+  const limited = resources(v2('/', { '/cg/memory.max': max, '/cg/memory.high': high }));
+  expect(limited.memoryLimitBytes()).toBe(bytes);
 });
 
 test('a memory limit alone caps the cores', () => {

@@ -31,6 +31,10 @@ const MEMORY_BYTES_PER_CORE = 128 * 1024 ** 2;
 /** The share of a host's memory that a dnode takes by default. The rest is for the system and its page cache. */
 const HOST_SHARE = 3 / 4;
 
+/** What a dnode leaves of a cgroup's limit by default, for probes and a shell: a share, up to a size. */
+const CGROUP_RESERVE_SHARE = 1 / 8;
+const CGROUP_RESERVE_MAX_BYTES = 256 * 1024 ** 2;
+
 /** Combines the size of a host with the limits of a control group. */
 export class Resources {
   readonly #host: Host;
@@ -51,12 +55,15 @@ export class Resources {
     return Math.max(1, Math.floor(cores));
   }
 
-  /**
-   * Returns the memory that the process may use: `wanted` (by default `HOST_SHARE` of the host's
-   * memory), but no more than the cgroup or the host has.
-   */
-  memoryLimitBytes(wanted = Math.floor(this.#host.totalmem() * HOST_SHARE)): number {
+  /** Returns the memory that the process may use: `wanted`, but no more than the cgroup or the host has. */
+  memoryLimitBytes(wanted = this.#defaultLimitBytes()): number {
     return Math.min(wanted, this.memory().totalBytes);
+  }
+
+  #defaultLimitBytes(): number {
+    const { limitBytes } = this.#cgroup.memory();
+    const reserveBytes = Math.min(limitBytes * CGROUP_RESERVE_SHARE, CGROUP_RESERVE_MAX_BYTES);
+    return Math.floor(Math.min(this.#host.totalmem() * HOST_SHARE, limitBytes - reserveBytes));
   }
 
   /** Total and currently available memory, each the lower of the host's and the control group's. */

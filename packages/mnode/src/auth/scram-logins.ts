@@ -50,8 +50,8 @@ export async function checkProof(
 }
 
 /**
- * Root is created before the cluster has the feature level that can store a verifier. Its password
- * is then the public default, whose verifier can be computed instead.
+ * With the public default password, root is created before the cluster has the feature level that
+ * can store a verifier. That password's verifier can be computed instead.
  */
 async function hasInitialPassword({ root, logins }: ScramContext): Promise<boolean> {
   if (root.verifier !== undefined) return false;

@@ -41,14 +41,18 @@ const NAME_BYTES_MAX = 23;
 const internalUsers: readonly string[] = ['_root', 'monitor'];
 
 /**
- * Returns the users of a new cluster: root with the default password, and the internal users with
- * none.
+ * Returns the users of a new cluster: root with the configured or the default password, and the
+ * internal users with none. Throws if the configured password is invalid.
  */
-export async function firstUsers(created: number): Promise<UserState[]> {
+export async function firstUsers(context: Context, created: number): Promise<UserState[]> {
   const none = { salt: new Uint8Array(0), hash: new Uint8Array(0) };
-  const { salt, hash } = await hashPassword(DEFAULT_PASSWORD);
+  const password = context.config.firstLogin?.password ?? DEFAULT_PASSWORD;
+  const problem = passwordProblem(password);
+  if (problem !== undefined)
+    throw invalidOperation('invalid password', `TDNODE_ROOT_PASSWORD is invalid: ${problem}`);
+  const hash = await hashPassword(password);
   return [
-    { name: ROOT_USER, privilege: 'super', salt, hash, created },
+    withPassword(context, { name: ROOT_USER, privilege: 'super', created }, hash),
     ...internalUsers.map((name): UserState => ({ name, privilege: 'writable', ...none, created })),
   ];
 }

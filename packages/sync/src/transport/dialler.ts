@@ -9,6 +9,7 @@ import { MAX_MESSAGE_BYTES } from './limits.ts';
 import type { PeerAddress } from './peer.ts';
 
 const MAX_REFUSAL_BYTES = 2000;
+const NOT_REPLICATING = 'it is waiting for the cluster secret, or this is not its replication port';
 const EMPTY_HASH = hashOf(new Uint8Array(0));
 
 /** The dependencies and options of `dial`. */
@@ -71,7 +72,10 @@ export function dial(
       if (text.length < MAX_REFUSAL_BYTES) text += piece;
     });
     response.once('close', () => {
-      fail(`${place} refused the connection: ${cutText(text) || response.statusCode}`);
+      // An RPC server's refusal is binary. One holds an arbitrator's port until it has the secret.
+      const isRpc = response.headers['content-type'] === 'application/octet-stream';
+      const reason = isRpc ? NOT_REPLICATING : cutText(text);
+      fail(`${place} refused the connection: ${reason || response.statusCode}`);
       socket.terminate();
     });
   });

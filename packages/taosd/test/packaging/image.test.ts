@@ -1,21 +1,18 @@
-/**
- * The image, the compose cluster and the Kubernetes manifests, without a container engine: the Dockerfile is replayed from the
- * filtered build context, and its result runs on test hosts as the compose files and the manifests describe it.
- */
+/** Builds the image on a container engine, and runs it as the compose files and the Kubernetes manifests describe. */
 import { execFileSync } from 'node:child_process';
-import { chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { isFull, skipUnless } from '../harness.ts';
-import { buildImage, checkout, type Image } from './build.ts';
 import { Containers } from './containers.ts';
+import { buildImage, checkout, engine, type Image } from './engine.ts';
 import { composeServices, kubernetesObjects, kubernetesPods, type Deployed } from './manifests.ts';
-import { hasOverlays } from '../hosts/lab-machine.ts';
-import { hasLab } from '../hosts/lab.ts';
 
-const isPossible = hasLab && hasOverlays();
+const BUILD_MS = 30 * 60_000;
+
+const isPossible = engine !== undefined;
 const dir = mkdtempSync(path.join(tmpdir(), 'tdnode-image-'));
 const tlsFolder = path.join(dir, 'docker/tls');
 let image: Image;
@@ -31,44 +28,42 @@ function createCertificate() {
     stdio: 'pipe',
   });
   execFileSync('cp', ['node.pem', 'ca.pem'], { cwd: tlsFolder });
-  chownSync(path.join(tlsFolder, 'node.key'), 999, 999);
+  chmodSync(path.join(tlsFolder, 'node.key'), 0o644); // only root could give it to user 999
 }
 
 beforeAll(async () => {
   if (!isPossible) return;
-  image = await buildImage(path.join(checkout, 'docker/Dockerfile'), dir);
+  image = await buildImage();
   createCertificate();
-});
+}, BUILD_MS);
 beforeEach((context) => {
-  skipUnless(context, isPossible, 'containers need root, iproute2 and overlay mounts');
+  skipUnless(context, isPossible, 'containers need Docker or Podman');
 });
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 /** Starts all containers at once and waits until each passes its checks. */
 async function deploy(specs: readonly Deployed[]) {
-  const containers = new Containers(image, specs, dir);
+  const containers = await Containers.create(image, specs);
   onTestFinished(() => containers.dispose());
   const untilChecked = async (index: number) => {
     for (const check of specs[index]!.checks ?? [image.healthcheck])
       await until(async () => {
         const { status, output } = await containers.exec(index, check);
-        expect(status, output + containers.output).toBe(0);
+        expect(status, output + (await containers.output(index))).toBe(0);
       });
   };
   /** Repeats statements in the first container's shell until it prints `pattern` `times` times. */
   const untilShown = (sql: string, pattern: RegExp, times = 1) =>
     until(async () => {
       const { output } = await containers.exec(0, ['taos', '-s', sql]);
-      expect(output.match(new RegExp(pattern, 'g')) ?? [], output + containers.output).toHaveLength(
-        times,
-      );
+      expect(output.match(new RegExp(pattern, 'g')) ?? [], output).toHaveLength(times);
     });
   for (const index of specs.keys()) await containers.start(index);
   for (const index of specs.keys()) await untilChecked(index);
   return { containers, untilChecked, untilShown };
 }
 
-/** Writes with the default replicas, replaces the second container, and reads through the first all along. */
+/** Writes with the default replicas, recreates the second container on its volume, and the first on an empty one. */
 async function expectToSurviveReplacement(cluster: Awaited<ReturnType<typeof deploy>>) {
   const { containers, untilChecked, untilShown } = cluster;
   await untilShown('show mnodes', /\| (master|slave) /, 3);
@@ -80,17 +75,25 @@ async function expectToSurviveReplacement(cluster: Awaited<ReturnType<typeof dep
   const identity = () => containers.exec(1, ['cat', '/var/lib/taos/dnode/dnodeCfg.json']);
   const before = await identity();
   expect(before.status).toBe(0);
-  expect(await containers.stop(1)).toBe(0);
+  expect(await containers.remove(1)).toBe(0);
   await untilShown('show dnodes', /\| offline /);
   await untilShown('select last(v) from d.t', /4711 \|/);
   await containers.start(1);
   await untilChecked(1);
   await untilShown('show dnodes', /\| offline /, 0);
   expect(await identity()).toEqual(before);
+
+  await untilShown('show cluster alive', / 1 \|/);
+  await containers.remove(0);
+  await containers.removeData(0);
+  await containers.start(0);
+  await untilChecked(0);
+  await untilShown('show cluster alive', / 1 \|/);
+  await untilShown('select last(v) from d.t', /4711 \|/);
+  expect(await containers.output(0)).toMatch(/joined cluster \S+ as dnode 1/);
 }
 
 test('one container: its release, its user, its parameters, and a health check that can fail', async () => {
-  expect(image.base).toMatch(/^node:24-/);
   const env = { TAOS_SERVER_PORT: '7030', TAOS_MINIMAL_LOG_DIR_G_B: '0.01' };
   const { containers, untilShown } = await deploy([
     { names: ['tdnode'], env, volumes: ['data:/var/lib/taos'], checks: undefined },

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
-import { checkout } from './build.ts';
 import type { ContainerSpec } from './containers.ts';
+import { checkout } from './engine.ts';
 
 const read = (name: string): string => readFileSync(path.join(checkout, 'docker', name), 'utf8');
 

@@ -1,0 +1,62 @@
+/** The container engine of this machine: Docker if its daemon answers, or else Podman. */
+import { execFile, spawnSync } from 'node:child_process';
+import path from 'node:path';
+
+export const checkout = path.resolve(import.meta.dirname, '../../../..');
+
+export const engine = ['docker', 'podman'].find(
+  (program) => spawnSync(program, ['info'], { stdio: 'ignore' }).status === 0,
+);
+
+const OUTPUT_BYTES_MAX = 64 * 1024 ** 2;
+
+export interface Executed {
+  readonly status: number;
+  readonly stdout: string;
+  /** Standard output, followed by standard error. */
+  readonly output: string;
+}
+
+/** Runs a command of the engine that may fail. */
+export function tryEngine(...words: string[]): Promise<Executed> {
+  return new Promise((resolve) => {
+    execFile(engine!, words, { maxBuffer: OUTPUT_BYTES_MAX }, (error, stdout, stderr) => {
+      const status = error === null ? 0 : Number(error.code ?? -1);
+      resolve({ status, stdout, output: stdout + stderr });
+    });
+  });
+}
+
+/** Runs a command of the engine that must succeed, and returns its standard output. */
+export async function runEngine(...words: string[]): Promise<string> {
+  const { status, stdout, output } = await tryEngine(...words);
+  if (status !== 0) throw new Error(`${engine} ${words.join(' ')}: ${output}`);
+  return stdout.trim();
+}
+
+export interface Image {
+  readonly name: string;
+  readonly healthcheck: readonly string[];
+}
+
+/** Builds the image from the checkout, unless TDNODE_IMAGE names one that was built from it. */
+export async function buildImage(): Promise<Image> {
+  const built = process.env['TDNODE_IMAGE'];
+  const name = built ?? 'tdnode-test';
+  const isPodman = engine === 'podman';
+  // Podman's default format has no health check.
+  const format = isPodman ? ['--format', 'docker'] : [];
+  if (built === undefined)
+    await runEngine(
+      'build',
+      ...format,
+      '-f',
+      `${checkout}/docker/Dockerfile`,
+      '-t',
+      name,
+      checkout,
+    );
+  const field = isPodman ? '.HealthCheck' : '.Config.Healthcheck';
+  const test = await runEngine('image', 'inspect', '--format', `{{json ${field}.Test}}`, name);
+  return { name, healthcheck: (JSON.parse(test) as string[]).slice(1) };
+}
