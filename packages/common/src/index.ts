@@ -147,6 +147,7 @@ export { defaultConfig, describeProblem, formatProblem, parseConfig } from './co
 export type { ConfigEntry, ConfigProblem } from './config/load.ts';
 export type { Finding } from './config/table/row.ts';
 export { splitEndPoint } from './names/end-point.ts';
+export { readAmount } from './config/units.ts';
 export { explainConfig } from './config/explain.ts';
 export type { AlertTarget, MqttBroker, PipeTarget } from './config/remote-forms.ts';
 export { isRemoteParameter } from './config/remotes.ts';

@@ -89,6 +89,8 @@ export const Level = {
   changeIds: 37,
   /** Zones, drained dnodes, chosen leaders, and the time that counts towards a repair. */
   dnodeMarks: 37,
+  /** The database option `vgroups`. */
+  vgroupsOption: 37,
 } as const;
 
 /** The highest level that this build supports. */

@@ -13,6 +13,7 @@ import {
   struct,
   structOf,
   text,
+  transient,
   tuple,
   u16,
   u32,
@@ -150,6 +151,7 @@ export const dbOptions = structOf<DbOptions>({
   cacheLast: f64,
   precision,
   future: optional(count),
+  vgroups: transient<number>(),
 });
 
 /** A column of a result, as `column_meta` prints it. */

@@ -83,11 +83,11 @@ class LeaderJobs implements JobService {
     statement: AlterDatabase,
     session: Session,
   ): Promise<AdminResult> {
-    const { name, options, vgroups: count = 0 } = statement;
+    const { name, vgroups: count = 0 } = statement;
     const db = dbByName(context, name);
     const splits = shownVgroups(db).length < Math.min(count, db.tables.size);
     if (splits) this.#requireReady();
-    if (options.length > 0) await alterDatabase(context, statement, session);
+    await alterDatabase(context, statement, session);
     if (!splits) return done;
     const run: NewJob['run'] = (job) =>
       splitUntil(this.#context, job, this.#loads, { name, count });

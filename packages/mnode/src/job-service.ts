@@ -22,7 +22,7 @@ export interface JobService {
   readonly catalogFrom: number;
   /** Starts a job and returns its row without waiting for it. */
   start(statement: JobStatement, session: Session): AdminResult;
-  /** `alter database … vgroups n`, which may start a job; its other options are changed in the statement's `context`. */
+  /** `alter database … vgroups n`, which may start a job; its options are changed in the statement's `context`. */
   alterVgroups(context: Context, statement: AlterDatabase, session: Session): Promise<AdminResult>;
   explainBalance(db: string | undefined): AdminResult;
   show(id: string | undefined, session: Session): AdminResult;

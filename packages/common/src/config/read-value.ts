@@ -5,15 +5,13 @@ import type { NumberParameter, Parameter, ParameterName, TextParameter } from '.
 import { hasFlag, parameters } from './parameters.ts';
 import { isRemoteParameter, withRemote } from './remotes.ts';
 import type { Finding } from './table/row.ts';
-import { convert, isDuration, unitsLike } from './units.ts';
+import { convert, isDuration, leadingNumber, unitsLike } from './units.ts';
 
 /** A value, a finding, or a value with a warning. */
 export interface Reading {
   readonly value?: string | number;
   readonly finding?: Finding;
 }
-
-const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/iu;
 
 /** What TDengine allows after a value: a tier and a primary flag, and a label such as `(CST, +0800)`. */
 const SUFFIXES: Partial<Record<ParameterName, { pattern: RegExp; hint: string }>> = {
@@ -86,7 +84,7 @@ function readNumber(name: ParameterName, row: NumberParameter, words: readonly s
   const range = `${row.min} to ${row.max}${unit === undefined ? '' : ` ${unit}`}`;
   const units = unit === undefined ? '' : `, or a number with one unit (${unitsLike(unit)})`;
   const expected = `expected ${isInteger ? 'an integer' : 'a number'} from ${range}${units}`;
-  const digits = NUMBER.exec(first)?.[0];
+  const digits = leadingNumber(first);
   if (digits === undefined) return error(expected);
   // `taosd -C` prints a unit in parentheses.
   const written = (first.slice(digits.length) || (rest[0] ?? '')).replace(/^\((.*)\)$/u, '$1');

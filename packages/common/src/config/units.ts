@@ -1,4 +1,4 @@
-/** The units of durations, sizes and rates in taos.cfg. */
+/** The units of durations, sizes and rates in taos.cfg and in the options of databases. */
 
 /** The unit in which a parameter is held, and in which a number without a unit is read. */
 export type Unit = 'ms' | 's' | 'days' | 'byte' | 'MB' | 'MiB' | 'GB' | 'MiB/s';
@@ -56,6 +56,18 @@ export function convert(amount: number, written: string, unit: Unit): number | u
   if (size === undefined) return undefined;
   // Rounding removes the error of binary fractions: 1.1 h are exactly 3960 s.
   return Number(((amount * size) / sizeOf(unit, SCALES[unit])!).toPrecision(15));
+}
+
+/** Reads `30`, `30d` or `1.5 hours` as an amount of `unit`, which is also that of a plain number. Undefined for any other text. */
+export function readAmount(text: string, unit: Unit): number | undefined {
+  const digits = leadingNumber(text);
+  if (digits === undefined) return undefined;
+  return convert(Number(digits), text.slice(digits.length).trim() || unit, unit);
+}
+
+/** The decimal number with which the text begins. */
+export function leadingNumber(text: string): string | undefined {
+  return /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/iu.exec(text)?.[0];
 }
 
 /** Lists the units that convert to `unit`, for a message. */

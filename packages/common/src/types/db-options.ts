@@ -39,6 +39,8 @@ export interface DbOptions {
    * which is the limit otherwise. A value of 0 is stored as an absent field.
    */
   readonly future?: number;
+  /** New tables are spread evenly over this many vgroups. Only the mnode uses it; 0 is stored as an absent field. */
+  readonly vgroups?: number;
 }
 
 /** How many days ahead of the clock a database accepts rows. */

@@ -156,7 +156,7 @@ export const en = {
     today: (least: number) => `Now, minTablesPerVnode ${least}`,
     other: (least: number) => `With minTablesPerVnode ${least}`,
     how: (least: number) =>
-      `Put “minTablesPerVnode ${least}” and “tableIncStepPerVnode ${least}” into taos.cfg of every dnode and restart them. Tables that exist stay where they are.`,
+      `Put “minTablesPerVnode ${least}” and “tableIncStepPerVnode ${least}” into taos.cfg of every dnode and restart them. Tables that exist stay where they are. A database created with the option “vgroups” spreads its tables evenly without these.`,
   },
   happened: {
     copying: (ids: readonly number[], from: string, to: string) =>

@@ -134,7 +134,7 @@ export const zh: Words = {
     today: (least) => `现在：minTablesPerVnode ${least}`,
     other: (least) => `如果 minTablesPerVnode 为 ${least}`,
     how: (least) =>
-      `在每个 dnode 的 taos.cfg 中加入“minTablesPerVnode ${least}”和“tableIncStepPerVnode ${least}”并重启。已有的表不会移动。`,
+      `在每个 dnode 的 taos.cfg 中加入“minTablesPerVnode ${least}”和“tableIncStepPerVnode ${least}”并重启。已有的表不会移动。使用“vgroups”选项创建的数据库无需这些参数即可均匀分布表。`,
   },
   happened: {
     copying: (ids, from, to) => `vnode ${ids.join('、')} 从 ${from} 出发前往 ${to}`,

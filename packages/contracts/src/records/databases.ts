@@ -5,6 +5,7 @@ import {
   f64,
   list,
   mapped,
+  since,
   string,
   struct,
   structOf,
@@ -43,6 +44,7 @@ const options = mapped(
     minRows: u32,
     maxRows: u32,
     fsync: u32,
+    vgroups: since(Level.vgroupsOption, u16),
     future: trailing(u32),
   }),
   ({ precision, ...rest }: DbOptions) => ({

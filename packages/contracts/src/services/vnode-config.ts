@@ -35,7 +35,9 @@ export function optionsHash(
   supertableKeeps: readonly SupertableKeep[] = [],
   feed?: FeedKeep,
 ): number {
-  const names = Object.keys(options).sort() as (keyof DbOptions)[];
+  // Vnodes are not sent `vgroups`.
+  const sent = Object.keys(options).filter((key) => key !== 'vgroups');
+  const names = sent.sort() as (keyof DbOptions)[];
   const keeps = supertableKeeps.map(({ uid, days }) => `${uid}=${days}`).sort();
   if (feed !== undefined) keeps.push(`feed=${feed.ms},${feed.bytes}`);
   return crc32([...names.map((key) => `${key}=${String(options[key])}`), ...keeps].join(';'));

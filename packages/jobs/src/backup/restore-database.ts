@@ -103,7 +103,7 @@ export class DatabaseRestore {
     this.#order = order;
     this.#check();
     this.#level = levelInForce(stateOf(context));
-    const { options } = order.target ?? order.point.db;
+    const options = this.#storable((order.target ?? order.point.db).options);
     const dnodes = Math.max(1, placeableDnodes(context).filter(hasDiskSpace).length);
     const members = [...stateOf(context).dnodes.values()].filter(
       ({ isDropping }) => !isDropping,
@@ -122,6 +122,15 @@ export class DatabaseRestore {
       this.remarks.push(
         `${order.name} has ${this.#copies} of its ${replica} replicas until more dnodes are online`,
       );
+  }
+
+  #storable(options: DbOptions): DbOptions {
+    const { vgroups, ...older } = options;
+    if (vgroups === undefined || this.#level >= Level.vgroupsOption) return options;
+    this.remarks.push(
+      `the option vgroups is left out, because it needs feature level ${Level.vgroupsOption}`,
+    );
+    return older;
   }
 
   get #replacesOriginal(): boolean {

@@ -1,7 +1,8 @@
 /**
  * Pure placement of new tables in vgroups.
  *
- * Vgroups fill strictly in order, starting with the one that took the last table. When all are
+ * A database with the option `vgroups` is filled evenly (`planEvenPlacement`). In any other,
+ * vgroups fill strictly in order, starting with the one that took the last table. When all are
  * full, a vgroup is added. Once the vgroup limit is reached, the capacity of all vgroups grows and
  * filling restarts at the first. Capacity that dropped tables have freed in other vgroups is reused
  * only after the current vgroup is full. An unreachable vgroup gets no tables unless all are
@@ -92,6 +93,36 @@ export function planPlacement(
     }
   }
   return { runs, newVgroups: tables.length - state.tables.length, room, current, refused: left };
+}
+
+/**
+ * Plans as if each of `count` tables went to the vgroup with the fewest, but gives each vgroup one
+ * run. Up to `limit`, a vgroup is added with its first table. Existing ones beyond it take part too.
+ */
+export function planEvenPlacement(
+  state: FillState,
+  count: number,
+  config: PlacementConfig,
+  limit: number,
+): Placement {
+  const before = state.tables.length;
+  const existing = state.tables.map((tables, vgroup) => ({ vgroup, tables, count: 0 }));
+  const reachable = existing.filter(({ vgroup }) => state.isUnreachable?.(vgroup) !== true);
+  for (let vgroup = before; vgroup < limit; vgroup++)
+    reachable.push({ vgroup, tables: 0, count: 0 });
+  const candidates = reachable.length > 0 ? reachable : existing;
+  let left = count;
+  const fewest = Math.min(...candidates.map(({ tables }) => tables));
+  for (let level = fewest; left > 0 && level < config.maxTablesPerVnode; level++) {
+    for (const candidate of candidates) {
+      if (left === 0 || candidate.tables > level) continue;
+      candidate.count++;
+      left--;
+    }
+  }
+  const runs = candidates.filter((one) => one.count > 0);
+  const newVgroups = runs.filter(({ vgroup }) => vgroup >= before).length;
+  return { runs, newVgroups, room: state.room, current: state.current, refused: left };
 }
 
 /**

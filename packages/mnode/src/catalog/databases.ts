@@ -1,11 +1,12 @@
 /** `create`, `alter`, `drop database`, `use`, `syncdb`. */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/contracts';
+import { Level, type AdminResult, type Session } from '@tdnode/contracts';
 import {
   isIdentifier,
   type AlterDatabase,
   type CreateDatabase,
   type DropDatabase,
+  type Option,
   type SyncDatabase,
   type UseDatabase,
 } from '@tdnode/sql';
@@ -14,6 +15,7 @@ import { holdersOf, maxReplicas } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { emptyFeed } from '../sdb/feed-state.ts';
+import { notReady } from '../sdb/refusals.ts';
 import { changeOptions, newOptions } from './db-options.ts';
 import { retentionChange, withoutRetention } from './feed-retention.ts';
 import { softDropRecord } from './soft-drop.ts';
@@ -37,7 +39,7 @@ export async function createDatabase(
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('name too long', name);
   const options = newOptions(
     { configured: context.config.dbDefaults, dialect },
-    withoutRetention(statement.options),
+    storedOptions(context, statement),
     maxReplicas(context.cluster),
   );
   if (stateOf(context).dbs.has(name)) {
@@ -61,7 +63,7 @@ export async function alterDatabase(
   const { name } = statement;
   const change = changeOptions(
     { configured: context.config.dbDefaults, dialect },
-    withoutRetention(statement.options),
+    storedOptions(context, statement),
   );
   const db = dbByName(context, name);
   const options = change(db.options, maxReplicas(context.cluster));
@@ -82,6 +84,23 @@ export async function alterDatabase(
   }
   context.cluster.wake();
   return done;
+}
+
+/** The options that go into the database's record. */
+function storedOptions(context: Context, statement: CreateDatabase | AlterDatabase): Option[] {
+  const options = withoutRetention(statement.options);
+  const older = options.filter(({ name }) => name !== 'vgroups');
+  const { featureLevel } = stateOf(context);
+  if (older.length === options.length || featureLevel >= Level.vgroupsOption) return options;
+  // A new cluster gets its level with the first status report. The caller retries until then.
+  const { liveness, self } = context.cluster;
+  if (!liveness.of(self).hasReported) throw notReady('the feature level is not known yet');
+  // Older releases accept `vgroups`, so a refusal would break their clients during an upgrade.
+  context.logger.warn(
+    'MND',
+    `database ${statement.name}: vgroups is not stored below feature level ${Level.vgroupsOption}; set it with alter database after the upgrade`,
+  );
+  return older;
 }
 
 export async function dropDatabase(

@@ -46,6 +46,7 @@ const rules: Readonly<Record<string, OptionRule>> = {
   update: { field: 'update', min: 0, max: 2, alter: true },
   cachelast: { field: 'cacheLast', min: 0, max: 3, alter: true },
   future: { field: 'future', min: 0, max: 36_500, alter: true },
+  vgroups: { field: 'vgroups', min: 0, max: 1024, alter: true },
 };
 
 const KEEP_MAX = 365_000;
@@ -135,6 +136,7 @@ function impliedQuorum(
 function changed(before: DbOptions, changes: Changes): DbOptions {
   const after: Mutable<DbOptions> = { ...before, ...changes };
   if (after.future === 0) delete after.future;
+  if (after.vgroups === 0) delete after.vgroups;
   return after;
 }
 

@@ -1,7 +1,12 @@
 /** Assigns new tables to vgroups, creating vgroups as the placement plan requires. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { FillMark, SdbRecord } from '@tdnode/contracts';
-import { planPlacement, vgroupLimit, type Placement } from '../allocate/placement.ts';
+import {
+  planEvenPlacement,
+  planPlacement,
+  vgroupLimit,
+  type Placement,
+} from '../allocate/placement.ts';
 import { chooseReplicas, type PlaceableDnode } from '../allocate/replicas.ts';
 import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
 import { faultOf } from '../cluster/health.ts';
@@ -85,8 +90,9 @@ function planWithReplicas(
     room,
     current,
   };
-  const limit = vgroupLimit(config.placement, coresOnline(cluster));
-  const plan = planPlacement(before, count, config.placement, limit);
+  const planner = db.options.vgroups === undefined ? planPlacement : planEvenPlacement;
+  const limit = db.options.vgroups ?? vgroupLimit(config.placement, coresOnline(cluster));
+  const plan = planner(before, count, config.placement, limit);
   if (plan.newVgroups <= spare) return { plan, places: [] };
   const usable = placeableDnodes(context);
   const { replica } = db.options;
@@ -101,7 +107,7 @@ function planWithReplicas(
   // A new mnode leader does not overfill vgroups, because dnodes may only seem offline: the client
   // retries until they have reported.
   if (!cluster.isAwaitingReports && vgroups.some((_, at) => !before.isUnreachable(at))) {
-    const overfilled = planPlacement(before, count, config.placement, vgroups.length);
+    const overfilled = planner(before, count, config.placement, vgroups.length);
     // The old capacity (`room`) is kept, so that the new vgroup is created as soon as there are
     // enough dnodes.
     if (overfilled.refused === 0) return { plan: { ...overfilled, room }, places: [] };
@@ -139,7 +145,9 @@ export function placeableDnodes({ cluster }: Pick<Context, 'cluster'>): Placeabl
 
 /** Returns the error for a database whose vgroups are all full. */
 export function vgroupsFullError(db: DbState): TaosError {
+  const limit = db.options.vgroups === undefined ? 'maxVgroupsPerDb' : 'its option vgroups';
+  const most = Math.max(0, ...db.vgroups.map(({ tables }) => tables));
   return new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
-    detail: `${db.name} has ${shownVgroups(db).length} vgroups with ${db.room} tables each; raise maxVgroupsPerDb or maxTablesPerVnode`,
+    detail: `${db.name} has ${shownVgroups(db).length} vgroups with ${most} tables each; raise ${limit} or maxTablesPerVnode`,
   });
 }

@@ -69,10 +69,11 @@ export function showCreateDatabase(
       detail: `there is no database ${statement.name}`,
     });
   }
-  const { replica, quorum, days, blocks, future } = db.options;
+  const { replica, quorum, days, blocks, future, vgroups } = db.options;
   const ahead = future === undefined ? '' : ` FUTURE ${future}`;
+  const spread = vgroups === undefined ? '' : ` VGROUPS ${vgroups}`;
   const others = dialect === 3 ? otherOptionsSql(db.options) : '';
-  const sql = `CREATE DATABASE ${printName(db.name)} REPLICA ${replica} QUORUM ${quorum} DAYS ${days} BLOCKS ${blocks}${ahead}${others}${printRetention(db.feed)}`;
+  const sql = `CREATE DATABASE ${printName(db.name)} REPLICA ${replica} QUORUM ${quorum} DAYS ${days} BLOCKS ${blocks}${ahead}${spread}${others}${printRetention(db.feed)}`;
   return rowsResult(
     [text('Database', 32), text('Create Database', Buffer.byteLength(sql))],
     [[db.name, sql]],

@@ -23,7 +23,7 @@ export interface AlterDatabase extends Span {
   readonly topic: boolean;
   readonly name: string;
   readonly options: readonly Option[];
-  /** `vgroups 4`: vgroups are split until there are this many. */
+  /** The last `vgroups` of the options: vgroups are split until there are this many. */
   readonly vgroups?: number;
 }
 

@@ -6,7 +6,8 @@ import { Keyword } from '../lexer/keyword.ts';
 import type { KeywordName } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
-import { parseDays, parseTdengine3Option } from './tdengine3-options.ts';
+import { atDuration, parseDays, parseKeep } from './option-durations.ts';
+import { parseTdengine3Option } from './tdengine3-options.ts';
 import { parseIfExists, parseIfNotExists, parseLiteral, parseName } from './name.ts';
 
 /** Options that `alter database` takes too. */
@@ -69,9 +70,8 @@ export function parseAlterDatabase(
   topic: boolean,
 ): ast.AlterDatabase {
   const name = parseName(cursor, 'a database name');
-  const all = parseOptions(cursor, topic ? alterTopicOptions : alterOptions, true);
-  const options = all.filter((option) => option.name !== 'vgroups');
-  const count = all.findLast((option) => option.name === 'vgroups')?.values[0];
+  const options = parseOptions(cursor, topic ? alterTopicOptions : alterOptions);
+  const count = options.findLast((option) => option.name === 'vgroups')?.values[0];
   const vgroups = count === undefined ? {} : { vgroups: Number(count.text) };
   const fixed = createOptions.get(cursor.kind);
   if (fixed !== undefined)
@@ -125,11 +125,8 @@ export function parseFlushDatabase(cursor: Cursor): ast.FlushDatabase {
   return { ...parseCheckDatabase(cursor), kind: 'flushDatabase' };
 }
 
-/**
- * option* — in any order, with repeats kept. `vgroups` is accepted and ignored unless `splits` is
- * set.
- */
-export function parseOptions(cursor: Cursor, names: OptionNames, splits = false): Option[] {
+/** option* — in any order, with repeats kept. */
+export function parseOptions(cursor: Cursor, names: OptionNames): Option[] {
   const options: Option[] = [];
   for (;;) {
     const start = cursor.start;
@@ -138,12 +135,6 @@ export function parseOptions(cursor: Cursor, names: OptionNames, splits = false)
       cursor.next();
       const values = [parseDays(cursor)];
       options.push({ kind: 'option', name: 'future', values, start, end: cursor.previousEnd });
-      continue;
-    }
-    if (splits && cursor.kind === Keyword.vgroups && cursor.peek().kind === TokenKind.INTEGER) {
-      cursor.next();
-      const values = [parseLiteral(cursor)];
-      options.push({ kind: 'option', name: 'vgroups', values, start, end: cursor.previousEnd });
       continue;
     }
     const tdengine3Option = isOfDatabase ? parseTdengine3Option(cursor) : undefined;
@@ -161,9 +152,10 @@ export function parseOptions(cursor: Cursor, names: OptionNames, splits = false)
   }
 }
 
-/** option ::= 'keep' literal (',' literal)* | ('precision' STRING) | 'state' name | word INTEGER */
+/** option ::= 'keep' days (',' days)* | 'days' days | ('precision' STRING) | 'state' name | word INTEGER */
 function parseOptionValues(cursor: Cursor, name: KeywordName): Literal[] {
-  if (name === 'keep') return cursor.list(parseDays);
+  if (name === 'keep') return cursor.list(parseKeep);
+  if (name === 'days' && atDuration(cursor)) return [parseDays(cursor)];
   if (name === 'precision' && cursor.kind !== TokenKind.STRING) cursor.fail('a string');
   if (name === 'state') return [parseStateValue(cursor)];
   if (name !== 'precision' && cursor.kind !== TokenKind.INTEGER) cursor.fail('an integer');

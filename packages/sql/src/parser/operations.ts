@@ -5,6 +5,7 @@ import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseId } from './cluster.ts';
 import { parseLiteral, parseName, parseNewTableName, parseTableName } from './name.ts';
+import { atDuration, parseKeep } from './option-durations.ts';
 
 type Production = (cursor: Cursor, start: number) => ast.OperationStatement;
 
@@ -65,7 +66,7 @@ function parseVerify(cursor: Cursor, start: number): ast.VerifyBackup {
   return { kind: 'verifyBackup', backupId, ...parseJobEnd(cursor, start) };
 }
 
-/** restore ::= 'restore' ('cluster' | object ('as' tableName)?) ('from' STRING)? ('until' (STRING | INTEGER))? ('keep' INTEGER)? 'async'? */
+/** restore ::= 'restore' ('cluster' | object ('as' tableName)?) ('from' STRING)? ('until' (STRING | INTEGER))? ('keep' days)? 'async'? */
 function parseRestore(cursor: Cursor, start: number): ast.Restore {
   const isCluster = cursor.optionalKeyword('cluster');
   const object = isCluster ? undefined : parseObject(cursor, 'cluster, database, stable or table');
@@ -75,7 +76,7 @@ function parseRestore(cursor: Cursor, start: number): ast.Restore {
   if (hasTime && cursor.kind !== TokenKind.STRING && cursor.kind !== TokenKind.INTEGER)
     cursor.fail('a time in quotes');
   const until = hasTime ? parseLiteral(cursor) : undefined;
-  const keep = cursor.optionalKeyword('keep') ? { keep: parseDays(cursor) } : {};
+  const keep = cursor.optionalKeyword('keep') ? { keep: parseRestoredKeep(cursor) } : {};
   return {
     kind: 'restore',
     object,
@@ -125,10 +126,9 @@ function parseDatabaseName(cursor: Cursor): string {
   return parseName(cursor, 'a database name');
 }
 
-function parseDays(cursor: Cursor): number {
-  const text = cursor.text();
-  cursor.expect(TokenKind.INTEGER, 'a number of days');
-  return Number(text);
+function parseRestoredKeep(cursor: Cursor): number {
+  if (cursor.kind !== TokenKind.INTEGER && !atDuration(cursor)) cursor.fail('a number of days');
+  return Number(parseKeep(cursor).text);
 }
 
 function parseBackupId(cursor: Cursor): string {

@@ -4,10 +4,10 @@ import type { TableOptions } from '../ast/table.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseName, parseSigned } from './name.ts';
-import { parseDays } from './tdengine3-options.ts';
+import { atDuration, parseKeep } from './option-durations.ts';
 
 /**
- * options ::= ('keep' (signed | DURATION) | 'comment' STRING | 'ttl' '0' | 'sma' '(' name (',' name)* ')')*
+ * options ::= ('keep' (signed | DURATION | STRING) | 'comment' STRING | 'ttl' '0' | 'sma' '(' name (',' name)* ')')*
  *
  * Only `keep` is reserved: the other words may name the next table of a `create table`.
  */
@@ -16,8 +16,7 @@ export function parseTableOptions(cursor: Cursor): TableOptions {
   for (;;) {
     const { start } = cursor;
     if (cursor.optionalKeyword('keep')) {
-      const isDuration = cursor.kind === TokenKind.DURATION;
-      options.keep = isDuration ? Number(parseDays(cursor).text) : parseSigned(cursor);
+      options.keep = atDuration(cursor) ? Number(parseKeep(cursor).text) : parseSigned(cursor);
     } else if (optionalOption(cursor, 'comment')) {
       options.comment =
         cursor.kind === TokenKind.STRING ? cursor.stringValue() : cursor.fail('a string');

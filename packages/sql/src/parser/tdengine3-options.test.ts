@@ -13,8 +13,11 @@ test.each([
   ],
   [
     "create database d vgroups 4 pages 256 strict 'off' stt_trigger 2 wal_roll_period -1 replica 1",
-    'create database d replica 1',
+    'create database d vgroups 4 replica 1',
   ],
+  ['create database d days 1w future 12h', 'create database d days 7 future 1'],
+  ['create database d wal_retention_period 1y', 'create database d wal_retention_period 31536000'],
+  ['create database d wal_retention_period 1500a', 'create database d wal_retention_period 2'],
   ['create database d duration 6h', 'create database d days 1'],
 ])('%s', (text, expected) => {
   const statement = parseStatement(text);
@@ -25,6 +28,8 @@ test.each([
 test.each([
   ['create database d duration soon', 'expected a value of duration, found "soon"'],
   ["create database d cachemodel 'some'", 'expected a value of cachemodel'],
+  ['create database d keep 6n', 'expected a number of days'],
+  ['create database d wal_retention_period 1n', 'expected a number of seconds'],
   ['create database d vgroup 2', 'found "vgroup"'],
   ['create account a pass "b" duration 3', 'duration'],
 ])('%s', (text, detail) => {
@@ -40,6 +45,7 @@ describe.each([
   'create stable s (ts timestamp, v int) tags (t int) keep',
   'alter stable s keep',
   'alter table s keep',
+  'restore database d keep',
 ])('%s', (head) => {
   test.each(['6m', '6M', '120m', '1439m', '23h'])('%s is refused', (keep) => {
     expect(() => parseStatement(`${head} ${keep}`)).toThrow(
@@ -51,6 +57,9 @@ describe.each([
     ['1440m', 1],
     ['24h', 1],
     ['36h', 2],
+    ['2w', 14],
+    ['1y', 365],
+    ["'30 days'", 30],
     ['5256000m', 3650],
   ])('%s is %i days', (keep, days) => {
     const statement = parseStatement(`${head} ${keep}`);

@@ -3,12 +3,11 @@
  * 2.1 equivalent are converted to its name and unit; those that tune TDengine 3's own storage are
  * accepted and ignored.
  */
-import { syntaxError } from '@tdnode/common';
 import type { Literal } from '../ast/name.ts';
-import { durationOfText, millisecondsOf } from '../lexer/duration.ts';
 import { FIRST_KEYWORD, TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseLiteral } from './name.ts';
+import { atDuration, durationIn, optionText, takeRoundedUp } from './option-durations.ts';
 
 /** The 2.1 equivalent of an option. */
 interface Tdengine3Option {
@@ -25,16 +24,9 @@ function parseInteger(text: string): number | undefined {
   return /^\d+$/u.test(text) ? Number(text) : undefined;
 }
 
-/** Converts minutes, hours or days to days, which may have a fraction. A bare number is days. */
-function days(text: string): number | undefined {
-  const [, amount, unit] = /^(\d+)([mhd]?)$/iu.exec(text) ?? [];
-  if (amount === undefined) return undefined;
-  const perDay = { m: 1440, h: 24 }[unit!.toLowerCase()] ?? 1;
-  return Number(amount) / perDay;
-}
-
 const convertedOptions: Readonly<Record<string, Tdengine3Option>> = {
-  duration: { name: 'days', valueOf: days },
+  duration: { name: 'days', valueOf: (text) => durationIn('days', text) },
+  vgroups: { name: 'vgroups', valueOf: parseInteger },
   buffer: {
     name: 'blocks',
     valueOf: (text) => {
@@ -71,7 +63,6 @@ const ignoredOptions: ReadonlySet<string> = new Set([
   'table_prefix',
   'table_suffix',
   'tsdb_pagesize',
-  'vgroups',
   'wal_roll_period',
   'wal_segment_size',
 ]);
@@ -93,43 +84,20 @@ export function parseTdengine3Option(
     cursor.list(skipValue);
     return 'idle';
   }
-  const value = option.valueOf(cursor.text().replaceAll(/^['"]|['"]$/gu, ''));
+  const value = option.valueOf(optionText(cursor));
   if (value === undefined) return cursor.fail(`a value of ${word}`);
   return { name: option.name, value: takeRoundedUp(cursor, value) };
 }
 
-/** `keep 3650d`, `keep 3650`: days. */
-export function parseDays(cursor: Cursor): Literal {
-  if (cursor.kind !== TokenKind.DURATION) return parseLiteral(cursor);
-  const value = days(cursor.text());
-  if (value === undefined) return cursor.fail('a number of days');
-  // `6m` is usually meant as months, and as one day it would delete nearly all rows.
-  if (value > 0 && value < 1)
-    throw syntaxError(
-      `keep ${cursor.text()} is less than a day (m is minutes, not months); write a number of days`,
-      cursor.start,
-    );
-  return takeRoundedUp(cursor, value);
-}
-
-/** Consumes the current token, and returns an integer literal with its span. */
-function takeRoundedUp(cursor: Cursor, value: number): Literal {
-  const { start, end } = cursor;
-  cursor.next();
-  return { kind: 'literal', form: 'integer', text: String(Math.ceil(value)), start, end };
-}
-
-/** Any value is accepted. 0 means that the database sets no limit of its own. */
+/** 0 means that the database sets no limit of its own, and so does TDengine's -1. */
 function parseRetention(cursor: Cursor, word: string): Literal {
   const { start } = cursor;
-  const isDuration = cursor.kind === TokenKind.DURATION && word === 'wal_retention_period';
-  const text = cursor.text().replaceAll(/^['"]|['"]$/gu, '');
-  const ms = isDuration
-    ? millisecondsOf(durationOfText(text) ?? { amount: 0, unit: 's' })
-    : undefined;
-  const value = ms === undefined ? (parseInteger(text) ?? 0) : Math.ceil(ms / 1000);
+  const text = optionText(cursor);
+  const hasUnit = word === 'wal_retention_period' && atDuration(cursor) && !text.startsWith('-');
+  const value = hasUnit ? durationIn('s', text) : (parseInteger(text) ?? 0);
+  if (value === undefined) return cursor.fail('a number of seconds, or of m, h, d, w or y');
   cursor.list(skipValue);
-  const written = String(Math.min(value, Number.MAX_SAFE_INTEGER));
+  const written = String(Math.min(Math.ceil(value), Number.MAX_SAFE_INTEGER));
   return { kind: 'literal', form: 'integer', text: written, start, end: cursor.previousEnd };
 }
 

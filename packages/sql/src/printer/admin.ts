@@ -22,10 +22,8 @@ export function printDatabaseStatement(statement: DatabaseStatement): string {
       const condition = statement.ifNotExists ? 'if not exists ' : '';
       return `create ${databaseOrTopic(statement)} ${condition}${defined}${printOptions(statement.options)}`;
     }
-    case 'alterDatabase': {
-      const vgroups = statement.vgroups === undefined ? '' : ` vgroups ${statement.vgroups}`;
-      return `alter ${databaseOrTopic(statement)} ${name}${printOptions(statement.options)}${vgroups}`;
-    }
+    case 'alterDatabase':
+      return `alter ${databaseOrTopic(statement)} ${name}${printOptions(statement.options)}`;
     case 'dropDatabase':
       return `drop database ${statement.ifExists ? 'if exists ' : ''}${name}`;
     case 'use':

@@ -367,3 +367,21 @@ test('while the target is down, writes continue and the WAL stays bounded; then 
   );
   expect(await first.finalLog()).not.toContain(target);
 });
+
+test('the option vgroups outlasts an undrop, a restore and a restart', async () => {
+  const { first } = await clusterWith(1, newTarget());
+  await fill(first, 'd', 'vgroups 2');
+  for (const text of [
+    'alter database d vgroups 3',
+    'drop database d',
+    'undrop database d',
+    'backup database d',
+    'restore database d as e',
+  ])
+    await sql(first, text);
+  await first.stop();
+  await first.start();
+  expect(String(await sql(first, 'show create database e'))).toMatch(/ VGROUPS 3$/);
+  for (let i = 0; i < 6; i++) await sql(first, `create table e.n${i} (ts timestamp, v int)`);
+  expect((await sql(first, 'show e.vgroups')).map((row) => row[1])).toEqual([5, 5, 5]);
+});

@@ -336,7 +336,7 @@ const statementsIn = async (...databases: string[]) =>
 
 test('stored statements come back with their owner, database, zone, dialect and time', async () => {
   await run(
-    'create database sraw future 9 wal_retention_period 7200',
+    'create database sraw future 9 vgroups 2 wal_retention_period 7200',
     'create database sagg',
     "create user sowner pass 'x'",
     'create table sraw.e (ts timestamp, kwh double) tags (g int)',

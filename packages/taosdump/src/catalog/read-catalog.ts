@@ -183,7 +183,7 @@ export async function keepOf(
 async function furtherOptions(catalog: CatalogReader, db: string): Promise<DatabaseDef['options']> {
   const words = (await definitionOf(catalog, `database ${printName(db)}`)).toLowerCase().split(' ');
   const further = words.slice(words.lastIndexOf('blocks'));
-  return ['future', 'wal_retention_period', 'wal_retention_size']
+  return ['future', 'vgroups', 'wal_retention_period', 'wal_retention_size']
     .filter((option) => further.includes(option))
     .map((option) => [option, Math.ceil(Number(further[further.indexOf(option) + 1]))]);
 }

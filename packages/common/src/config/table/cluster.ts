@@ -237,7 +237,7 @@ export const clusterParameters = {
     0,
     8192,
     'server show clusterWide',
-    'Maximum number of vgroups (shards) per database. 0: the number of usable cores in the cluster, between 2 and 64. Each vnode has its own write buffer and uses one core; more vgroups than cores gain little.',
+    'Maximum number of vgroups (shards) of a database without the option `vgroups`. 0: the number of usable cores in the cluster, between 2 and 64. Each vnode has its own write buffer and uses one core; more vgroups than cores gain little.',
   ),
   maxTablesPerVnode: int32(
     1000000,

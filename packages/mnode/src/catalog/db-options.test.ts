@@ -1,0 +1,89 @@
+/** The option `vgroups`, and the `days` of a statement that gives none. */
+import { versionWithLevel } from '@tdnode/contracts';
+import { expect, test } from 'vitest';
+import { defaultMnodeConfig } from '../config.ts';
+import { ClusterHarness } from '../testing/cluster-harness.ts';
+
+async function createDatabase(harness: ClusterHarness, options: string, level?: number) {
+  for (const dnode of harness.cluster.dnodes) dnode.version = versionWithLevel('2.1.2.0', level);
+  await harness.run(2);
+  await harness.fill('d', 0, options);
+  let next = 0;
+  return {
+    add: (length: number) => {
+      const tables = Array.from({ length }, () => `t${next++} using s tags (0)`);
+      return harness.sql(`create table ${tables.join(' ')}`, 'd');
+    },
+    tables: async () => (await harness.sql('show d.vgroups')).map((row) => row[1]),
+    definition: async () => String(await harness.sql('show create database d')),
+  };
+}
+
+test.each([
+  [3650, 'keep 7', 7],
+  [3650, 'keep 30', 10],
+  [3650, 'keep 7 days 2', 2],
+  [7, '', 7],
+  [7, 'keep 365', 10],
+])('with keep %i in taos.cfg, "%s" gives days %i', async (keep, options, days) => {
+  const dbDefaults = { ...defaultMnodeConfig.dbDefaults, keep: [keep, keep, keep] as const };
+  const db = await createDatabase(await ClusterHarness.open(1, { dbDefaults }), options);
+  expect(await db.definition()).toContain(` DAYS ${days} `);
+});
+
+test.each([0, 60_000])(
+  'tables stay even through drops with a grace of %i ms, up to the limit',
+  async (dropGraceMs) => {
+    const placement = {
+      ...defaultMnodeConfig.placement,
+      maxVgroupsPerDb: 2,
+      maxTablesPerVnode: 301,
+    };
+    const harness = await ClusterHarness.open(1, { placement, dropGraceMs });
+    const db = await createDatabase(harness, 'vgroups 4 future 30');
+    await db.add(2);
+    await harness.sql('create table d.plain (ts timestamp, v int)');
+    expect(await db.tables()).toEqual([1, 1, 1]);
+    harness.cluster.dropping.add(2);
+    await harness.sql('drop table d.t0');
+    await harness.restartMnode();
+    await harness.run(2);
+    expect(await db.definition()).toMatch(/ FUTURE 30 VGROUPS 4$/);
+    await db.add(1198);
+    expect(await db.tables()).toEqual([300, 300, 300, 300]);
+    await expect(db.add(5)).rejects.toThrow('Out of DNodes');
+    expect(await db.tables()).toEqual([301, 301, 301, 301]);
+  },
+);
+
+test('vgroups that lack dnodes are added later, and catch up', async () => {
+  const harness = await ClusterHarness.open();
+  await harness.join('h2:6030');
+  const third = await harness.join('h3:6030');
+  const db = await createDatabase(harness, 'replica 3 vgroups 3');
+  await db.add(1);
+  third.isUp = false;
+  await harness.run(10);
+  await db.add(3);
+  expect(await db.tables()).toEqual([4]);
+  third.isUp = true;
+  await harness.run(5);
+  await db.add(6);
+  expect(await db.tables()).toEqual([4, 3, 3]);
+});
+
+test.each(['1025', '4294967300', '9'.repeat(400), '-1', '2.5'])(
+  'an invalid vgroups is refused: %#',
+  async (count) => {
+    const harness = await ClusterHarness.open();
+    await expect(createDatabase(harness, `vgroups ${count}`)).rejects.toThrow(/option|syntax/i);
+  },
+);
+
+test('below its level, vgroups is accepted and not stored, but only once the level is known', async () => {
+  const harness = await ClusterHarness.open();
+  const db = await createDatabase(harness, 'vgroups 4', 36);
+  expect(await db.definition()).not.toContain('VGROUPS');
+  await harness.restartMnode();
+  await expect(harness.sql('create database e vgroups 4')).rejects.toThrow(/not ready/i);
+});
