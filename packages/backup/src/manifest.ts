@@ -1,4 +1,5 @@
 /** The JSON objects of a backup target. See docs/format/backup.md. Times are in epoch ms. */
+import type { SettingValue } from '@tdnode/common';
 import type { ImageFile, RecordProof } from '@tdnode/contracts';
 
 /** A reference to another object, with the size and checksum that verify it. */
@@ -59,6 +60,8 @@ export interface ClusterBackup {
   readonly databases: readonly string[];
   /** The mnode records of users, grants and tokens. */
   readonly users: ObjectRef;
+  /** Omitted below feature level 37. */
+  readonly settings?: readonly SettingValue[] | undefined;
 }
 
 /** WAL records `from` to `to` of a vgroup. For vgroup 1, the mnode's, only those about the database. */

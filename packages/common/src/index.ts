@@ -148,6 +148,15 @@ export type { ConfigEntry, ConfigProblem } from './config/load.ts';
 export type { Finding } from './config/table/row.ts';
 export { splitEndPoint } from './names/end-point.ts';
 export { readAmount } from './config/units.ts';
+export {
+  clusterSettingNames,
+  configOfSettings,
+  readSetting,
+  requireSettingName,
+  settingValuesOf,
+  type SettingValue,
+} from './config/cluster-settings.ts';
+export { SharedTimeZone } from './time/shared-time-zone.ts';
 export { explainConfig } from './config/explain.ts';
 export type { AlertTarget, MqttBroker, PipeTarget } from './config/remote-forms.ts';
 export { isRemoteParameter } from './config/remotes.ts';

@@ -51,3 +51,4 @@ export {
 export type { StoredJob } from './records/jobs.ts';
 export type { FeedKeep, ResultColumn } from './values.ts';
 export * from './stored-statement.ts';
+export type { StoredSetting, StoredSettings } from './records/settings.ts';

@@ -91,6 +91,8 @@ export const Level = {
   dnodeMarks: 37,
   /** The database option `vgroups`. */
   vgroupsOption: 37,
+  /** The mnode stores the cluster's settings. */
+  clusterSettings: 37,
 } as const;
 
 /** The highest level that this build supports. */

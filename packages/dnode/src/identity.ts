@@ -2,11 +2,13 @@ import {
   ErrorCode,
   TaosError,
   errorMessageOf,
+  readSetting,
   replaceFile,
+  requireSettingName,
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
-import { BACKUP_PARAMETER_NAMES, type BackupParameters } from '@tdnode/contracts';
+import type { SentSettings } from '@tdnode/contracts';
 
 /** The contents of `dnodeCfg.json`. */
 export interface DnodeIdentity {
@@ -110,17 +112,28 @@ export class IdentityFiles {
     this.#write('featureLevel.json', { level });
   }
 
-  /** Returns the last known backup parameters of the cluster, if any are stored. */
-  readBackupParameters(): BackupParameters | undefined {
-    const value = this.#read('backupParameters.json');
-    if (value === undefined) return undefined;
-    const missing = BACKUP_PARAMETER_NAMES.find((name) => !Number.isInteger(value[name]));
-    if (missing === undefined) return value as BackupParameters;
-    throw this.#malformed('backupParameters.json', `expected an integer ${missing}`);
+  /** Returns the last known settings of the cluster. Release 0.3.0 saved those of backups. */
+  readSettings(): SentSettings | undefined {
+    const file = this.#fs.exists(`${this.#dir}/settings.json`)
+      ? 'settings.json'
+      : 'backupParameters.json';
+    const saved = this.#read(file);
+    if (saved === undefined) return undefined;
+    const { version, ...rest } = saved;
+    try {
+      const values = Object.entries(rest).map(([name, value]) => ({
+        name,
+        value: readSetting(requireSettingName(name), String(value)),
+      }));
+      return { version: typeof version === 'number' ? version : 0, values };
+    } catch (cause) {
+      throw this.#malformed(file, errorMessageOf(cause), cause);
+    }
   }
 
-  writeBackupParameters(parameters: BackupParameters): void {
-    this.#write('backupParameters.json', parameters);
+  writeSettings({ version, values }: SentSettings): void {
+    const byName = Object.fromEntries(values.map(({ name, value }) => [name, value]));
+    this.#write('settings.json', { version, ...byName });
   }
 
   /** Retries the files that the disk has refused. */

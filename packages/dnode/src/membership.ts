@@ -1,11 +1,11 @@
 import type { LeaderFinder } from '@tdnode/client';
 import { ErrorCode, TaosError, errorMessageOf, type Clock, type Logger } from '@tdnode/common';
 import {
+  Level,
   requestJoin,
   status,
   streamsHash,
   transfersHash,
-  type ClusterParameters,
   type DnodeRole,
   type LeaderVersion,
   type StatusResponse,
@@ -18,13 +18,15 @@ import {
   type VnodeReport,
 } from '@tdnode/contracts';
 import type { Mnode } from '@tdnode/mnode';
-import type { ClusterBackupParameters } from './backup-parameters.ts';
 import type { ClusterMap } from './cluster-map.ts';
+import type { ClusterSettings } from './cluster-settings.ts';
 import type { DnodeIdentity, IdentityFiles } from './identity.ts';
 import type { StartPlan } from './startup/start-context.ts';
 
 /** Interval at which an unchanged warning is logged again. */
 const REPEAT_WARNING_MS = 60_000;
+
+type Welcome = Extract<StatusResponse, { readonly kind: 'welcome' }>;
 
 /** The part of a status report that is constant while the dnode runs. */
 export interface SelfDescription {
@@ -34,7 +36,6 @@ export interface SelfDescription {
   readonly cores: number;
   readonly role: DnodeRole;
   readonly zone?: string;
-  readonly parameters: ClusterParameters;
 }
 
 /** Dependencies of `Membership`. */
@@ -42,7 +43,7 @@ export interface MembershipOptions {
   readonly self: SelfDescription;
   readonly files: IdentityFiles;
   readonly map: ClusterMap;
-  readonly backup: Pick<ClusterBackupParameters, 'adopt'>;
+  readonly settings: ClusterSettings;
   /** The replicas on this dnode. */
   readonly vnodes: {
     reports(): Promise<VnodeReport[]>;
@@ -240,7 +241,8 @@ export class Membership {
   async #loop(): Promise<void> {
     await this.heartbeat();
     if (this.#isClosed) return;
-    const { statusInterval } = this.#options.self.parameters;
+    const { statusInterval } = this.#options.settings.config;
+    clearTimeout(this.#timer);
     this.#timer = setTimeout(() => void this.#loop(), statusInterval * 1000);
   }
 
@@ -277,12 +279,14 @@ export class Membership {
   }
 
   async #buildReport(): Promise<StatusReport> {
-    const { self, vnodes, load, streamRuns, transferRuns } = this.#options;
+    const { self, settings, vnodes, load, streamRuns, transferRuns } = this.#options;
     return {
       ...self,
       dnodeId: this.dnodeId,
       clusterId: this.clusterId,
       vnodes: await vnodes.reports(),
+      parameters: settings.mnodeConfig.cluster,
+      settings: settings.report,
       ...load.read(),
       streams: { hash: streamsHash(this.#streams), runs: listRuns(streamRuns) },
       transfers: { hash: transfersHash(this.#transfers), runs: listRuns(transferRuns) },
@@ -310,7 +314,7 @@ export class Membership {
     }
   }
 
-  #handleWelcome(answer: Extract<StatusResponse, { readonly kind: 'welcome' }>): void {
+  #handleWelcome(answer: Welcome): void {
     const { map, self, logger } = this.#options;
     const { dnodeId, clusterId } = answer;
     if (dnodeId !== this.dnodeId || clusterId !== this.clusterId) {
@@ -320,7 +324,7 @@ export class Membership {
     }
     this.#options.vnodes.noteLeaderVersions(answer.leaderVersions ?? []);
     if (answer.featureLevel !== undefined) this.#options.onFeatureLevel(answer.featureLevel);
-    this.#options.backup.adopt(answer.backup, answer.mnodeId !== 0);
+    this.#adoptSettings(answer);
     map.update(answer.dnodes, answer.mnodes);
     this.#options.onMnode(answer.mnodeId);
     if (!this.#isOnline && this.#lastWarning.text !== '')
@@ -338,6 +342,14 @@ export class Membership {
       );
     });
     void Promise.all(applied).then(() => this.#options.onConfirmed());
+  }
+
+  #adoptSettings({ settings, backup, featureLevel = Level.base }: Welcome): void {
+    if (featureLevel < Level.clusterSettings) this.#options.settings.adoptBackupParameters(backup);
+    else if (settings !== undefined) {
+      this.#options.settings.adopt(settings);
+      void this.#loop(); // confirms them to a waiting `alter cluster`, and applies `statusInterval`
+    }
   }
 
   #setOnline(isOnline: boolean): void {

@@ -110,7 +110,7 @@ export class MnodeHost {
         random: this.#options.random ?? systemRandom,
         send,
         electionTimeoutMs: this.#options.electionTimeoutMs,
-        hasArbitrator: options.config.cluster.arbitrator !== '',
+        hasArbitrator: () => options.config.cluster.arbitrator !== '',
         ...(replicaId === undefined ? {} : { join: { replicaId, dnodeIds: mnodes() } }),
         onLeader: (isLeader) => onLeader(isLeader ? this.#mnode : undefined),
         onRole: onChange,

@@ -45,6 +45,8 @@ const EXPIRY_CHECK_MS = 1_000;
 /** Dependencies of `ReplicationNetwork`. */
 export interface ReplicationNetworkOptions {
   readonly config: Config;
+  /** The cluster setting, which may change; `updatePeers` must then be called. */
+  readonly arbitrator: () => string;
   readonly engines: Pick<EngineClient, 'onSend' | 'receiveFrame' | 'peerLost' | 'vnodes'>;
   readonly mnode: Pick<MnodeHost, 'receiveFrame' | 'peerLost'>;
   readonly map: ClusterMap;
@@ -65,7 +67,7 @@ export interface ReplicationNetworkOptions {
 /**
  * The replication connections to the other dnodes, on serverPort + 10. Frames pass between the
  * transport and the engines or the mnode as opaque bytes. The only dnode of a cluster opens no port
- * and does not load the transport, unless taos.cfg names an arbitrator.
+ * and does not load the transport, unless there is an arbitrator.
  */
 export class ReplicationNetwork {
   readonly #options: ReplicationNetworkOptions;
@@ -75,6 +77,7 @@ export class ReplicationNetwork {
   readonly #arbitrator: KnownArbitrator;
   #transport: Transport | undefined;
   #arbitratorSince = 0;
+  #dialledArbitrator = '';
   #isStarting = false;
   #isClosed = false;
   #retry: NodeJS.Timeout | undefined;
@@ -113,11 +116,14 @@ export class ReplicationNetwork {
   updatePeers(): void {
     const { map, identity } = this.#options;
     if (this.#isClosed || identity().dnodeId === 0) return;
+    const arbitrator = this.#options.arbitrator();
     if (this.#transport !== undefined) {
-      const { arbitrator } = this.#options.config;
       const peers = map.dnodes.map(peerOf);
+      // A peer keeps its connection when its address changes, but this may be another arbitrator.
+      if (arbitrator !== this.#dialledArbitrator) this.#transport.setPeers(peers);
+      this.#dialledArbitrator = arbitrator;
       this.#transport.setPeers(arbitrator === '' ? peers : [...peers, arbitratorOf(arbitrator)]);
-    } else if (!(map.isAlone && this.#options.config.arbitrator === '') && !this.#isStarting) {
+    } else if (!(map.isAlone && arbitrator === '') && !this.#isStarting) {
       void this.#start();
     }
   }
@@ -194,8 +200,7 @@ export class ReplicationNetwork {
         EXPIRY_CHECK_MS,
       );
       logger.info('SYN', `replication server listening on port ${port}`);
-      if (config.arbitrator !== '')
-        this.#offerTimer = setInterval(() => void this.#offerSecret(transport), OFFER_SECRET_MS);
+      this.#offerTimer = setInterval(() => void this.#offerSecret(transport), OFFER_SECRET_MS);
       this.updatePeers();
     } catch (error) {
       const isTaken = (error as { readonly code?: unknown }).code === 'EADDRINUSE';
@@ -214,8 +219,9 @@ export class ReplicationNetwork {
    * that the secret is never sent there again.
    */
   async #offerSecret(transport: Transport): Promise<void> {
-    const { rpc, config, logger } = this.#options;
-    const { host, port } = arbitratorOf(config.arbitrator);
+    const { rpc, arbitrator, logger } = this.#options;
+    if (arbitrator() === '') return;
+    const { host, port } = arbitratorOf(arbitrator());
     const address = `${host}:${port}`;
     try {
       if (transport.isUp(ARBITRATOR_ID)) this.#arbitrator.markVerified(address);

@@ -45,9 +45,9 @@ import {
   startEngineThreads,
   type EngineClient,
 } from '@tdnode/vnode';
-import { ClusterBackupParameters } from './backup-parameters.ts';
 import { ClusterMap } from './cluster-map.ts';
 import { ClusterRpc } from './cluster-rpc.ts';
+import { ClusterSettings } from './cluster-settings.ts';
 import { DirectEngineAccess } from './direct-engine-access.ts';
 import type { DnodeHealth } from './dnode-health.ts';
 import { FeatureLevel } from './feature-level.ts';
@@ -55,7 +55,7 @@ import { ForeignContacts } from './foreign-contacts.ts';
 import { LoadMeter } from './host-load.ts';
 import { IdentityFiles, type DnodeIdentity } from './identity.ts';
 import { Membership } from './membership.ts';
-import { mnodeConfig, mnodeFolder } from './mnode-config.ts';
+import { mnodeFolder } from './mnode-config.ts';
 import { MnodeHost } from './mnode-host.ts';
 import { MnodeRouter } from './mnode-router.ts';
 import { endPointOf } from './own-end-point.ts';
@@ -88,8 +88,10 @@ export interface DnodeOptions extends Pick<StartContext, 'isFqdnLocal' | 'isNewC
   readonly tls: TlsOptions | undefined;
   /** Cores that this process may use. */
   readonly cores: number;
-  /** The rows of `show variables`. */
-  readonly variables: () => readonly (readonly [name: string, value: string])[];
+  /** The rows of `show variables`, given the cluster's settings. */
+  readonly variables: (
+    settings: Partial<Config>,
+  ) => readonly (readonly [name: string, value: string])[];
   /** `show queries`, `kill` and `alter dnode` for this dnode. */
   readonly operations: DnodeOperations;
   /** Progress of the continuous queries that run here, by uid. */
@@ -121,7 +123,7 @@ interface OpenedParts {
   readonly clusterState: Int32Array<SharedArrayBuffer>;
   readonly early: EarlyCheckpoint;
   readonly features: FeatureLevel;
-  readonly backup: ClusterBackupParameters;
+  readonly settings: ClusterSettings;
   readonly plan: StartPlan;
   readonly lastCluster: LastClusterFile;
 }
@@ -177,14 +179,11 @@ export class Dnode {
     const identity = files.readIdentity();
     const map = new ClusterMap(files);
     const clusterState = new Int32Array(new SharedArrayBuffer(CLUSTER_STATE_BYTES));
-    const backup = new ClusterBackupParameters({
-      own: mnodeConfig(config).backup.parameters,
-      file: files,
-      logger,
-      onChange: ({ backupWal, backupWalMaxSize, dropGrace }) => {
-        Atomics.store(clusterState, ClusterStateCell.archiveMiB, backupWal * backupWalMaxSize);
-        Atomics.store(clusterState, ClusterStateCell.dropGraceSeconds, dropGrace);
-      },
+    const settings = new ClusterSettings(config, files, logger, options.remotes);
+    settings.follow(({ backupWal, backupWalMaxSize, dropGrace, arbitrator }) => {
+      Atomics.store(clusterState, ClusterStateCell.archiveMiB, backupWal * backupWalMaxSize);
+      Atomics.store(clusterState, ClusterStateCell.dropGraceSeconds, dropGrace);
+      Atomics.store(clusterState, ClusterStateCell.hasArbitrator, arbitrator === '' ? 0 : 1);
     });
     const features = new FeatureLevel(files, logger);
     const starting = startEngineThreads({
@@ -200,7 +199,6 @@ export class Dnode {
       featureLevel: features.shared,
       logger,
       electionTimeoutMs: config.electionTimeout,
-      hasArbitrator: config.arbitrator !== '',
       ...(identity === undefined ? {} : { dnodeId: identity.dnodeId }),
       ...(onLost === undefined ? {} : { onLost }),
       ...(pool === undefined ? {} : { pool }),
@@ -221,7 +219,7 @@ export class Dnode {
       clusterState,
       early,
       features,
-      backup,
+      settings,
       plan,
       lastCluster,
     });
@@ -243,6 +241,7 @@ export class Dnode {
       clusterId: () => this.#membership.clusterId,
       lone: () => this.#mnodes.local?.lone(),
     });
+    this.settings = parts.settings;
     this.features = parts.features;
     this.#clusterState = parts.clusterState;
     this.#engines = engines;
@@ -271,11 +270,12 @@ export class Dnode {
       featureLevel: this.features.current,
       slaveQuery: config.slaveQuery === 1,
     });
-    this.#membership = this.#newMembership(files, identity, parts.backup);
+    this.#membership = this.#newMembership(files, identity);
     engines.onRole(() => this.#membership.announce());
     this.#host = this.#newHost(parts.early);
     this.#replication = new ReplicationNetwork({
       config,
+      arbitrator: () => this.settings.config.arbitrator,
       engines,
       mnode: this.#host,
       map,
@@ -292,6 +292,8 @@ export class Dnode {
       identity: () => this.#membership,
     });
   }
+
+  readonly settings: ClusterSettings;
 
   /** The cluster's feature level. */
   readonly features: FeatureLevel;
@@ -414,7 +416,7 @@ export class Dnode {
       updateClusterMap: (dnodes, mnodes) => this.#map.update(dnodes, mnodes),
     });
     logger.info('DND', `RPC server listening on port ${config.serverPort}`);
-    this.#replication.updatePeers();
+    this.settings.follow(() => this.#replication.updatePeers());
     this.#membership.start();
   }
 
@@ -512,11 +514,7 @@ export class Dnode {
     });
   }
 
-  #newMembership(
-    files: IdentityFiles,
-    identity: DnodeIdentity | undefined,
-    backup: ClusterBackupParameters,
-  ): Membership {
+  #newMembership(files: IdentityFiles, identity: DnodeIdentity | undefined): Membership {
     const { features } = this;
     const { config, clock, logger, cores, disks } = this.#options;
     const endPoint = endPointOf(config);
@@ -531,11 +529,10 @@ export class Dnode {
           cores,
           role: config.role as DnodeRole,
           zone: config.zone.toLowerCase(),
-          parameters: mnodeConfig(config).cluster,
         },
         files,
         map: this.#map,
-        backup,
+        settings: this.settings,
         vnodes: {
           reports: async () => [...this.#host.reports(), ...(await this.#executor.reports())],
           applyCommand: (command) => this.#executor.applyCommand(command),
@@ -612,9 +609,10 @@ export class Dnode {
         early,
         verified: this.#verified,
         vnodes: this.vnodes,
-        config: mnodeConfig(config, this.#options.remotes),
+        config: this.settings.mnodeConfig,
+        settingsHost: this.settings,
         dnode: { id: dnodeId, endPoint: endPointOf(config), cores },
-        variables,
+        variables: () => variables(this.settings.values),
         arbitratorSince: () => this.#replication.arbitratorSince,
         isConnected: (asked) => this.#replication.mayBeReachable(asked),
         ping: (asked) => this.#rpc.admission.identify(asked),

@@ -17,7 +17,7 @@ const service: SqlService = {
 const server = new RestServer({
   service,
   logger: silentLogger,
-  zone: timeZone('UTC'),
+  zone: () => timeZone('UTC'),
   rowLimit: 1,
   maxSqlLength: 1000,
   port: 0,

@@ -33,7 +33,7 @@ export interface RestApiOptions {
   readonly service: SqlService;
   readonly logger: Logger;
   /** The time zone of printed timestamps, unless a request names another. */
-  readonly zone: TimeZone;
+  readonly zone: () => TimeZone;
   /** restfulRowLimit. */
   readonly rowLimit: number;
   /** restfulDialect. Default: auto. */
@@ -120,7 +120,7 @@ export class RestApi {
       );
       return undefined;
     }
-    const times = { form, zone, serverZone: this.#options.zone };
+    const times = { form, zone, serverZone: this.#options.zone() };
     const format = rowFormatOf(result, times, { accept: raw.headers.accept, responseFormat });
     const sending = this.#sendRows(
       request,

@@ -30,7 +30,7 @@ const pieces = async function* (signal: AbortSignal): AsyncGenerator<string> {
 const server = new RestServer({
   service,
   logger: silentLogger,
-  zone: timeZone('UTC'),
+  zone: () => timeZone('UTC'),
   rowLimit: 1,
   maxSqlLength: 1000,
   port: 0,

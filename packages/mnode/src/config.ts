@@ -1,4 +1,4 @@
-/** The taos.cfg settings that the mnode needs. */
+/** The parameters that the mnode needs. Cluster settings change while it runs, so keep no copies. */
 import type { ObjectStore } from '@tdnode/backup';
 import type { DbOptions, RemoteParameter } from '@tdnode/common';
 import type { BackupParameters, ClusterParameters, FeedKeep } from '@tdnode/contracts';
@@ -9,7 +9,6 @@ export interface MnodeConfig {
   readonly placement: PlacementConfig;
   /** Defaults for the options that `create database` omits. */
   readonly dbDefaults: DbOptions;
-  /** Parameters that must match on all dnodes. This mnode's values are the reference. */
   readonly cluster: ClusterParameters;
   /** taos.cfg `adjustMaster`: whether to spread leaders evenly. */
   readonly adjustMaster: boolean;

@@ -18,6 +18,7 @@ import type { Leadership } from './leadership.ts';
 import { showCreateUser } from './show/create-user.ts';
 import { showCreateDatabase } from './show/databases.ts';
 import { describe, showCreateTable } from './show/definition.ts';
+import { alterCluster } from './settings/alter-cluster.ts';
 import { show } from './show/show.ts';
 import * as cluster from './catalog/cluster.ts';
 import * as databases from './catalog/databases.ts';
@@ -151,6 +152,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   dropDnode,
   dropVgroup,
   alterDnode: cluster.alterDnode,
+  alterCluster,
   alterLocal: cluster.alterLocal,
   resetQueryCache: () => cluster.emptyResult,
   kill,

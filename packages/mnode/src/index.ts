@@ -80,3 +80,4 @@ export { type VgroupPlace } from './sdb/vgroup-index.ts';
 export { bigint, float, int, rowsResult, text, time, type Cell } from './show/rows.ts';
 export { shownDatabases } from './sdb/stranded.ts';
 export { movedViewRecord } from './views/moved-view.ts';
+export type { SettingsHost } from './settings/settings-host.ts';

@@ -29,6 +29,7 @@ import type { BackupAge, OpenJobs } from './job-service.ts';
 import type { EarlyCheckpoint } from './sdb/early-checkpoint.ts';
 import type { LoneCluster } from './sdb/lone-cluster.ts';
 import type { MnodeReplication } from './sdb/replication.ts';
+import type { SettingsHost } from './settings/settings-host.ts';
 
 /** The dependencies and settings of an mnode. */
 export interface MnodeOptions {
@@ -40,6 +41,8 @@ export interface MnodeOptions {
   /** Access to the vnodes, which must already be open. */
   readonly vnodes: VnodeService;
   readonly config: MnodeConfig;
+  /** If omitted, no settings are stored, and `config` never changes. */
+  readonly settingsHost?: SettingsHost | undefined;
   readonly dnode: DnodeInfo;
   /** Whether the dnode already has a cluster, so that missing metadata must not found another. */
   readonly isMember?: boolean;

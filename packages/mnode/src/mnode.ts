@@ -109,9 +109,11 @@ export async function openMnode(options: MnodeOptions): Promise<Mnode> {
   const isResumed = options.isMember === true && replication?.join === undefined;
   if (isResumed && !hasMnodeFiles(fs, dir)) throw missingMetadata(dir);
   const opened: { mnode?: LocalMnode } = {}; // The WAL calls `heldFrom` while it opens, before the mnode exists.
-  const isArchived = options.config.backup.walIntervalMs > 0;
   const sdb = new Sdb({
-    heldFrom: isArchived ? (logBytes) => heldFrom(logBytes, opened.mnode?.archivedFrom) : undefined,
+    heldFrom: (logBytes) =>
+      options.config.backup.walIntervalMs > 0
+        ? heldFrom(logBytes, opened.mnode?.archivedFrom)
+        : Infinity,
     fs,
     dir,
     clock,
@@ -166,6 +168,7 @@ class LocalMnode implements Mnode {
       ping,
       courier,
       isConnected,
+      settingsHost: options.settingsHost,
       copyRetainedWal: async (vgId) => (await this.#leadership.feeds.filler.fill(vgId)).isDone,
     });
     const isOnline = (dnodeId: number): boolean => cluster.liveness.isOnline(dnodeId);
@@ -313,6 +316,7 @@ class LocalMnode implements Mnode {
       const created = sdb.state.clusterCreated;
       await sdb.propose([{ kind: 'putMnode', mnode: { dnodeId: dnode.id, created, life: 0 } }]);
     }
+    await cluster.settings.begin();
     // Only vgroups that are entirely on this dnode are awaited. Other dnodes may start later than
     // the mnode; `tick` retries their vgroups.
     const own = [...sdb.state.vgroups.on(dnode.id)].filter(

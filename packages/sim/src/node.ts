@@ -134,13 +134,14 @@ export class SimNode {
     this.wasLeader = false;
     this.#guard(() => {
       const { random, history, send, machine, style, hasArbitrator } = this.#services;
+      const isConfigured = hasArbitrator();
       this.process = machine.open({
         id: this.id,
         fs: this.#faulty,
         clock: this.clock,
         random,
         style,
-        hasArbitrator: hasArbitrator(),
+        hasArbitrator: () => isConfigured,
         send: (to, parts) => {
           if (generation === this.#generation) send(this.id, to, parts, this.clock.spentMs);
         },

@@ -38,7 +38,7 @@ export interface ProcessServices {
   readonly random: Random;
   readonly style: ReplicaStyle;
   /** Whether this host has an arbitrator configured. */
-  readonly hasArbitrator: boolean;
+  readonly hasArbitrator: () => boolean;
   readonly send: (to: ReplicaId, parts: readonly Uint8Array[]) => void;
   readonly createCore: (start: CoreStart, options: CoreOptions) => Core;
   /** Records an acknowledgement. Ignored once the process is dead. */

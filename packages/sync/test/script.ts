@@ -53,7 +53,7 @@ function createModel({ words, options }: ScriptCommand): Model {
       appendBytesMax: Number(options.get('bytes') ?? 1000),
       inFlightMessagesMax: Number(options.get('messages') ?? 256),
       electionTicks: Number(options.get('election') ?? 6),
-      ...(options.has('told') ? { hasArbitrator: options.get('told') === 'true' } : {}),
+      ...(options.has('told') ? { hasArbitrator: () => options.get('told') === 'true' } : {}),
     },
   });
 }

@@ -71,6 +71,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'dropTable':
     case 'delete':
     case 'createDnode':
+    case 'alterCluster':
     case 'alterDnode':
     case 'dropDnode':
     case 'dropVgroup':

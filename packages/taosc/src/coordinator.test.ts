@@ -1,4 +1,4 @@
-import { silentLogger, systemClock } from '@tdnode/common';
+import { silentLogger, systemClock, timeZone } from '@tdnode/common';
 import { BUILD_LEVEL, type MnodeService, type VnodeService } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { Audit } from './audit.ts';
@@ -11,7 +11,7 @@ function coordinatorOf(mnode: Partial<MnodeService>, audit?: Audit): Coordinator
     audit,
     vnodes: {} as VnodeService,
     clock: systemClock,
-    timezone: 'UTC',
+    zone: () => timeZone('UTC'),
     dialect: 2,
     version: '2.1.2.0',
     maxSqlLength: 2 ** 20,

@@ -99,7 +99,7 @@ export interface CoordinatorOptions {
   readonly featureLevel: () => number;
   readonly clock: Clock;
   /** The server's time zone. A request may override it. */
-  readonly timezone: string;
+  readonly zone: () => TimeZone;
   /** sqlDialect: the default when neither the request nor its user sets a dialect. */
   readonly dialect: SqlDialect;
   /** The result of `server_version()`. */
@@ -166,7 +166,6 @@ export class Coordinator implements DataService {
   readonly #points: PointWriter;
   readonly #rows: RowWriter;
   readonly #currentDatabases: CurrentDatabases;
-  readonly #zone: TimeZone;
   readonly #selectEnvironment: SelectEnvironment;
   readonly #work: RunningWork;
   readonly #quarantine: StatementQuarantine;
@@ -191,7 +190,6 @@ export class Coordinator implements DataService {
     this.#currentDatabases = options.use ?? new CurrentDatabases(options.clock);
     this.#work = options.work ?? new RunningWork(clock, undefined, options.pool);
     this.#quarantine = new StatementQuarantine(clock);
-    this.#zone = timeZone(options.timezone);
     this.#selectEnvironment = {
       mnode: options.mnode,
       vnodes: options.vnodes,
@@ -254,9 +252,9 @@ export class Coordinator implements DataService {
   }
 
   greet(caller: SqlCaller): SqlWelcome {
-    const { version, timezone, endPoints = () => [] } = this.#options;
+    const { version, zone, endPoints = () => [] } = this.#options;
     this.#work.recordActivity(clientOf(caller));
-    return { version, timezone, endPoints: endPoints() };
+    return { version, timezone: zone().name, endPoints: endPoints() };
   }
 
   leave(caller: SqlCaller): void {
@@ -273,14 +271,15 @@ export class Coordinator implements DataService {
     read: ReadPoints,
     context: WriteContext & PointOptions,
   ): Promise<PointsWritten> {
-    const { mnode, timezone } = this.#options;
+    const { mnode } = this.#options;
+    const timezone = this.#options.zone().name;
     const session: Session = { user: context.user, db: undefined, timezone, dialect: 2 };
     await requireWriteTo([db], session, mnode);
     return this.#points.write(db, read, session, context);
   }
 
   async writeRows(write: RowWrite<TagInput>, { user, signal }: WriteContext): Promise<RowsWritten> {
-    const { timezone } = this.#options;
+    const timezone = this.#options.zone().name;
     const observed = new ObservedStatement('insert', user, TYPED_WRITE, this.#options);
     try {
       const session: Session = { user, db: undefined, timezone, dialect: 2 };
@@ -527,14 +526,14 @@ export class Coordinator implements DataService {
   }
 
   #session(context: RequestContext, dialect: SqlDialect): Session & { readonly zone: TimeZone } {
-    const zone = context.timezone === undefined ? this.#zone : timeZone(context.timezone);
+    const zone = context.timezone === undefined ? this.#options.zone() : timeZone(context.timezone);
     const { user, password, pathDb, connection, socket } = context;
     return {
       user,
       db:
         pathDb ??
         (connection === undefined ? this.#currentDatabases.get(user, password, socket) : undefined),
-      timezone: context.timezone ?? this.#options.timezone,
+      timezone: context.timezone ?? zone.name,
       zone,
       dialect,
     };
@@ -609,6 +608,7 @@ export class Coordinator implements DataService {
       }
       case 'alterAccount':
       case 'alterDatabase':
+      case 'alterCluster':
       case 'alterDnode':
       case 'alterTable':
       case 'alterToken':

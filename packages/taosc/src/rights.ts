@@ -85,11 +85,12 @@ const CREDENTIAL_STATEMENTS: ReadonlySet<Statement['kind']> = new Set<Statement[
 ]);
 
 /**
- * Whether the statement admits a host to the cluster: `create dnode` or `alter dnode … endpoint`.
- * That host receives the cluster secret, which gives full access.
+ * Whether the statement admits a host to the cluster: `create dnode`, `alter dnode … endpoint` or
+ * `alter cluster arbitrator`. That host receives the cluster secret, which gives full access.
  */
 function admitsHost(statement: Statement): boolean {
   if (statement.kind === 'alterDnode') return statement.name === 'endpoint';
+  if (statement.kind === 'alterCluster') return statement.name.toLowerCase() === 'arbitrator';
   return statement.kind === 'createDnode';
 }
 

@@ -49,6 +49,7 @@ export async function startRest(parts: RestParts): Promise<RestPort | undefined>
   const rest = new RestServer({
     ...restSettings(config, threads, parts.certificates.tls),
     service,
+    zone: parts.dnode.settings.timeZone.current,
     subscriptions: subscribeSettings(config, threads, service),
     logger,
     isReady,

@@ -3,7 +3,6 @@ import {
   ReloadableRemotes,
   systemClock,
   listenAddress,
-  timeZone,
   type Config,
   type Logger,
 } from '@tdnode/common';
@@ -27,11 +26,13 @@ export function coordinatorSettings(
   httpThreads: number,
   logger: Logger,
   remotes = new ReloadableRemotes(config),
-): Omit<CoordinatorOptions, 'mnode' | 'vnodes' | 'featureLevel' | 'audit' | 'work' | 'merges'> {
+): Omit<
+  CoordinatorOptions,
+  'mnode' | 'vnodes' | 'zone' | 'featureLevel' | 'audit' | 'work' | 'merges'
+> {
   return {
     clock: systemClock,
     logger,
-    timezone: config.timezone,
     dialect: config.sqlDialect === 3 ? 3 : 2,
     version: config.version,
     maxSqlLength: config.maxSQLLength,
@@ -57,10 +58,9 @@ export function restSettings(
   config: Config,
   httpThreads: number,
   tls: TlsOptions | undefined,
-): Omit<RestOptions, 'service' | 'logger'> {
+): Omit<RestOptions, 'service' | 'zone' | 'logger'> {
   return {
     ...listenAddress(config.listenHost, config.serverPort + REST_OFFSET),
-    zone: timeZone(config.timezone),
     rowLimit: config.restfulRowLimit,
     responseFormat: responseFormatOf(config),
     tls: restTls(config, tls),

@@ -1,4 +1,4 @@
-import { defaultConfig, silentLogger, type Config } from '@tdnode/common';
+import { defaultConfig, silentLogger, timeZone, type Config } from '@tdnode/common';
 import { RestServer } from '@tdnode/http';
 import { defaultMnodeConfig } from '@tdnode/mnode';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
@@ -27,9 +27,11 @@ export class InProcessRest {
     const server = await Server.open(fs, clock, { ...defaultMnodeConfig, dropGraceMs: DAY_MS });
     await server.enableBuildLevel();
     const coordinator = coordinatorSettings(config, HTTP_THREADS, silentLogger);
+    const zone = () => timeZone(config.timezone);
     const http = new RestServer({
       ...restSettings(config, HTTP_THREADS, undefined),
-      service: server.newCoordinator({ ...coordinator, clock }),
+      service: server.newCoordinator({ ...coordinator, clock, zone }),
+      zone,
       logger: silentLogger,
       host: '127.0.0.1',
       port: 0,

@@ -6,6 +6,7 @@ import {
   vectorValue,
   type Batch,
   type FileSystem,
+  timeZone,
 } from '@tdnode/common';
 import {
   BUILD_LEVEL,
@@ -114,7 +115,7 @@ export class Server {
       vnodes: this.#engine.vnodes,
       featureLevel: () => BUILD_LEVEL,
       clock: this.#clock,
-      timezone: 'UTC',
+      zone: () => timeZone('UTC'),
       dialect: 2,
       version: VERSION,
       maxSqlLength: 1 << 20,

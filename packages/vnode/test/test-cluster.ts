@@ -117,7 +117,7 @@ export class TestCluster {
       logger: this.#logger,
       scheduler: this.#scheduler(incarnation),
       runFragment: readAll,
-      hasArbitrator: this.hasArbitrator,
+      hasArbitrator: () => this.hasArbitrator,
       featureLevel: () => this.featureLevel,
       scrubRate: this.scrubRate,
       ledger: this.ledgers.get(id) ?? MemoryLedger.of(1),

@@ -6,7 +6,7 @@
  * Flags:
  * - `server`, `client`: which programs read the parameter
  * - `show`: listed by `show variables`
- * - `clusterWide`: one value applies to the whole cluster
+ * - `clusterWide`: a cluster setting (cluster-settings.ts)
  * - `alterable`: accepted by `alter dnode`
  * - `log`: concerns logging
  * - `hidden`: not dumped

@@ -3,6 +3,7 @@ import { decodeStored, union, withOwnLevel, type Member, type TypeOf } from '@td
 import { ByteWriter } from '@tdnode/common';
 import { alertRecords } from './alerts.ts';
 import { clusterRecords } from './cluster.ts';
+import { settingsRecords } from './settings.ts';
 import { databaseRecords } from './databases.ts';
 import { dropRecords } from './drops.ts';
 import { jobRecords } from './jobs.ts';
@@ -18,6 +19,7 @@ import { viewRecords } from './views.ts';
 export const sdbRecord = withOwnLevel(
   union({
     ...clusterRecords,
+    ...settingsRecords,
     ...userRecords,
     ...databaseRecords,
     ...vgroupRecords,

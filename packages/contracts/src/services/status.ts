@@ -26,6 +26,7 @@ import { dnodeAddress, vnodeConfig } from './vnode-config.ts';
 import { vnodeReport } from './vnode-state.ts';
 
 const MAX_VNODES = 65_536;
+const MAX_SETTINGS = 1024;
 const MAX_DISKS = 1024;
 const message = text(2048);
 const id = text(64);
@@ -34,7 +35,16 @@ const id = text(64);
 export const dnodeRole = checkedByte<0 | 1 | 2>('role', (role) => role <= 2);
 export type DnodeRole = TypeOf<typeof dnodeRole>;
 
-/** Settings that must be the same on every dnode. Times are in seconds, as in taos.cfg. */
+const settingValues = list(struct({ name: id, value: text(256) }), MAX_SETTINGS);
+
+/** The version of the cluster's settings that a dnode uses, and their values in its taos.cfg. */
+const settingsReport = struct({ version: f64, file: settingValues });
+export type SettingsReport = TypeOf<typeof settingsReport>;
+
+const sentSettings = struct({ version: f64, values: settingValues });
+export type SentSettings = TypeOf<typeof sentSettings>;
+
+/** Until the mnode stores the settings, these must be the same on every dnode. Times are in seconds. */
 const parameters = struct({
   numOfMnodes: f64,
   balance: f64,
@@ -48,21 +58,16 @@ const parameters = struct({
 });
 export type ClusterParameters = TypeOf<typeof parameters>;
 
-const backupFields = {
+/** Until the mnode stores the settings, the leader's values of these apply to all dnodes. */
+const backupParameters = struct({
   backupWal: f64,
   backupWalInterval: f64,
   backupWalMaxSize: f64,
   backupInterval: f64,
   backupKeep: f64,
   dropGrace: f64,
-};
-/** Settings for which the mnode leader's values apply to all dnodes. Units are those of taos.cfg. */
-const backupParameters = struct(backupFields);
+});
 export type BackupParameters = TypeOf<typeof backupParameters>;
-/** The keys of `BackupParameters`, which are also their names in taos.cfg. */
-export const BACKUP_PARAMETER_NAMES = Object.keys(
-  backupFields,
-) as readonly (keyof BackupParameters)[];
 
 /** How busy a host is, in percent. `disk` is 100 when less than `minimalDataDirGB` is free. */
 const load = struct({ cpu: f64, memory: f64, disk: f64, bandwidth: f64 });
@@ -99,6 +104,7 @@ const report = struct({
   disks: advisory(Level.diskHealth, list(disk, MAX_DISKS)),
   /** taos.cfg's `zone`, in lower case. */
   zone: advisory(Level.dnodeMarks, text(256)),
+  settings: advisory(Level.clusterSettings, settingsReport),
 });
 export type StatusReport = TypeOf<typeof report>;
 
@@ -138,6 +144,8 @@ const response = union({
     transfers: advisory(Level.transfers, assignedTransfers),
     /** For this dnode's replicas that are behind. One that has stopped cannot tell by itself. */
     leaderVersions: advisory(Level.diskHealth, list(leaderVersion, MAX_VNODES)),
+    /** Omitted if the dnode has reported this version. */
+    settings: advisory(Level.clusterSettings, sentSettings),
     /** The cluster's committed feature level. */
     featureLevel: trailing(count),
   }),

@@ -53,7 +53,7 @@ export class SubscribeApi {
     const dialect = await feed.dialectOf({ user: request.user, dialect: chosen });
     const messages = new StreamMessages(
       raw.headers.accept,
-      timesOf({ dialect }, { form, zone, serverZone }),
+      timesOf({ dialect }, { form, zone, serverZone: serverZone() }),
     );
     const subscription = await feed.subscribe(
       source,

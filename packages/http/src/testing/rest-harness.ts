@@ -98,7 +98,7 @@ export const options: RestOptions = {
     warn: (_module, text) => void warnings.push(text),
   },
   recordSql: true,
-  zone: timeZone('UTC'),
+  zone: () => timeZone('UTC'),
   rowLimit: 100_000,
   maxSqlLength: 1_048_576,
   port: 0,

@@ -49,7 +49,7 @@ export class Backups {
   readonly #automatic = new Map<string, { readonly job: ListedJob; readonly startedAt: number }>();
   #isTicking = false;
   #tickAt = 0;
-  #archiveAt = 0;
+  #archivedAt = -Infinity;
 
   constructor(context: Context, jobs: Jobs, signal: AbortSignal) {
     this.#context = context;
@@ -155,13 +155,14 @@ export class Backups {
   }
 
   async #putCluster(repository: Repository, id: string, databases: string[]): Promise<number> {
-    const { clusterId, users: all } = stateOf(this.#context);
+    const { clusterId, users: all, settings: stored } = stateOf(this.#context);
+    const settings = stored?.values.map(({ name, value }) => ({ name, value }));
     const records = encodeBatch([...all.values()].flatMap(userRecords));
     await this.#context.sdb.settled();
     const users = await repository.putBytes(`clusters/${id}.users`, records);
     const takenAt = Math.ceil(this.#context.clock.now());
     await this.#known?.archives?.timeline.update(true);
-    await repository.putManifest({ id, clusterId, takenAt, databases, users });
+    await repository.putManifest({ id, clusterId, takenAt, databases, users, settings });
     return takenAt;
   }
 
@@ -205,8 +206,8 @@ export class Backups {
     const { archives, clusterTakenAt, newest } = await this.#load();
     if (intervalMs > 0 && clock.now() - clusterTakenAt >= intervalMs)
       this.#startAutomatic(undefined);
-    if (archives === undefined || clock.monotonic() < this.#archiveAt) return;
-    this.#archiveAt = clock.monotonic() + walIntervalMs;
+    if (archives === undefined || clock.monotonic() < this.#archivedAt + walIntervalMs) return;
+    this.#archivedAt = clock.monotonic();
     await archives.stepAll();
     // With a schedule, a new database need not wait for it. The scheduled backup takes those that exist.
     const isScheduled = intervalMs > 0 && !this.#isRunningAutomatic(undefined);
@@ -243,6 +244,12 @@ export class Backups {
   }
 
   #load(): Promise<TargetContents> {
+    const isArchiving = this.#context.config.backup.walIntervalMs > 0;
+    if (this.#known !== undefined && isArchiving !== (this.#known.archives !== undefined)) {
+      // `backupWal` has changed, so this starts over like a new leader.
+      this.#known = undefined;
+      this.#loading = undefined;
+    }
     this.#loading ??= this.#list().catch((error: unknown) => {
       this.#loading = undefined;
       throw error;

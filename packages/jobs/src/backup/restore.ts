@@ -22,6 +22,7 @@ import { DatabaseRestore, type RestoreRequest } from './restore-database.ts';
 import { selectAll, selectOne } from './restore-plan.ts';
 import { RestorePoint, outOfReach } from './restore-point.ts';
 import { databasesAt } from './timeline.ts';
+import { restoredSettings } from './restore-settings.ts';
 
 /** The batch must fit into one replication frame. */
 const BATCH_BYTES_MAX = 40 * 1024 * 1024;
@@ -43,6 +44,7 @@ interface RestoreWork {
   readonly orders: readonly RestoreRequest[];
   /** The records of users. Existing users are left unchanged. */
   readonly users?: readonly SdbRecord[];
+  readonly settings?: ClusterBackup['settings'];
 }
 
 /**
@@ -198,7 +200,7 @@ async function findCluster(restoring: Restoring): Promise<RestoreWork> {
       ? { ...record, grants: record.grants?.filter(({ db }) => !dropped.includes(db)) }
       : record,
   );
-  return { orders, users };
+  return { orders, users, settings: backup.settings };
 }
 
 /**
@@ -242,6 +244,12 @@ async function restore(
     for (const one of restores) await one.build(building);
     const users = newUsers(context, work.users ?? []);
     const records = [...restores.flatMap((one) => one.records()), ...users];
+    const settings = restoredSettings(
+      work.settings ?? [],
+      stateOf(context).settings?.values,
+      remarks,
+    );
+    if (settings.length > 0) records.push(context.cluster.settings.recordOf(settings));
     if (encodeBatch(records).length > BATCH_BYTES_MAX)
       throw invalidOperation(
         'restore failed',
@@ -253,6 +261,7 @@ async function restore(
     );
     if (records.length > 0)
       await building.commit([...records, ...doneRecords(context, job, message)]);
+    if (settings.length > 0) await context.cluster.settings.publish();
     if (users.length > 0) context.notify({ db: '', table: undefined });
     if (work.users !== undefined) backups.clusterRestored();
     job.doneBytes = job.totalBytes;

@@ -4,6 +4,7 @@ import type { MnodeConfig } from '../config.ts';
 import { supertableKeepsOf, type DbState } from '../sdb/db-state.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
 import type { Sdb } from '../sdb/sdb.ts';
+import type { SettingsHost } from '../settings/settings-host.ts';
 import type { SecretCourier } from './admission.ts';
 import type { Ping } from './prober.ts';
 
@@ -21,6 +22,7 @@ export interface DnodeInfo {
 export interface ClusterContext {
   readonly sdb: Sdb;
   readonly config: MnodeConfig;
+  readonly settingsHost?: SettingsHost | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly dnode: DnodeInfo;

@@ -19,6 +19,7 @@ import {
 import { BalanceRunner } from '../balance/runner.ts';
 import { markDnode, marksOf } from '../sdb/dnode-marks.ts';
 import { levelInForce, mnodeReplicaId, transferDefinitions } from '../sdb/state.ts';
+import { SettingsKeeper } from '../settings/settings-keeper.ts';
 import { dnodeList, leaderVersions, mnodeList, repairCommands } from './status-response.ts';
 import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
 import { AdmissionController } from './admission.ts';
@@ -37,6 +38,7 @@ export class Cluster implements ClusterView {
   readonly liveness: Liveness;
   readonly self: number;
   readonly admission: AdmissionController;
+  readonly settings: SettingsKeeper;
   readonly joiningMnodes: JoiningMnodes;
   readonly repairTimer: RepairTimer;
   readonly streams: AssignedWork<StreamDefinition, StreamProgress>;
@@ -70,7 +72,8 @@ export class Cluster implements ClusterView {
     const { config, dnode, clock } = context;
     this.#context = context;
     this.self = dnode.id;
-    this.liveness = new Liveness({ parameters: config.cluster, version: config.version });
+    this.liveness = new Liveness(config);
+    this.settings = new SettingsKeeper(context);
     this.#leaderSince = clock.monotonic();
     this.liveness.putSelf(dnode.id, dnode.cores, this.#leaderSince);
     this.joiningMnodes = new JoiningMnodes(context, this.liveness);
@@ -149,6 +152,7 @@ export class Cluster implements ClusterView {
     await Promise.all([this.#persistZone(dnode, report), this.#persistReport(dnode, report)]);
     await this.#replaceLostMnode(dnode.id, report);
     const featureLevel = await this.#levelGate.committedLevel();
+    const settings = await this.settings.onReport(dnode.id, report.settings);
     const commands = repairCommands(this, dnode.id, report, ({ db, vgroup }) =>
       vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas),
     );
@@ -164,6 +168,7 @@ export class Cluster implements ClusterView {
       commands: report.dnodeId === 0 ? [] : commands,
       ...(streams && { streams }),
       ...(transfers && { transfers }),
+      ...(settings && { settings }),
       backup: this.#context.config.backup.parameters,
       leaderVersions: leaderVersions(this, report.vnodes),
       featureLevel,

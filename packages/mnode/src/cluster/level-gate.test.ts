@@ -19,7 +19,7 @@ test('a record that is applied but never committed is not announced, and is prop
       return new Promise<void>((resolve, reject) => proposals.push({ resolve, reject }));
     },
   };
-  const liveness = new Liveness({ parameters: defaultParameters, version: '2.1.2.0' });
+  const liveness = new Liveness({ cluster: defaultParameters, version: '2.1.2.0' });
   const gate = new LevelGate(
     { sdb: sdb as unknown as Sdb, logger: silentLogger },
     { liveness, isAwaitingReports: false },
@@ -57,7 +57,7 @@ test('leaving the level of 0.2.0 gives root the continuous queries of dropped us
     views: new Map(),
   };
   state.dbs.set('d', db as unknown as DbState);
-  const liveness = new Liveness({ parameters: defaultParameters, version: '2.1.2.0' });
+  const liveness = new Liveness({ cluster: defaultParameters, version: '2.1.2.0' });
   const sdb = { state, propose } as unknown as Sdb;
   await new LevelGate(
     { sdb, logger: silentLogger },

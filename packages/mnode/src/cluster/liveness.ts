@@ -1,12 +1,12 @@
 import {
   levelOfVersion,
-  type ClusterParameters,
   type DiskReport,
   type DnodeState,
   type HostLoad,
   type StatusReport,
   type VnodeReport,
 } from '@tdnode/contracts';
+import type { MnodeConfig } from '../config.ts';
 import { mayBeLostDnode } from '../sdb/skipped-ids.ts';
 import type { SdbState } from '../sdb/state.ts';
 import {
@@ -43,6 +43,8 @@ export interface DnodeStatus {
   readonly hasReported: boolean;
   /** The connection closed and no report has arrived since, so the dnode may be down. */
   readonly isDisconnected: boolean;
+  /** The `statusInterval` that it last reported, which lags behind a change of the cluster's. */
+  readonly statusInterval?: number;
   /** Time of the first refused report since the last accepted one. */
   readonly refusedSince?: number;
 }
@@ -54,11 +56,7 @@ export type Verdict =
   | { readonly kind: 'refused'; readonly reason: OfflineReason; readonly detail: string }
   | { readonly kind: 'dropped'; readonly detail: string };
 
-export interface LivenessOptions {
-  /** The cluster's parameters, which are those of this mnode. */
-  readonly parameters: ClusterParameters;
-  readonly version: string;
-}
+type LivenessOptions = Pick<MnodeConfig, 'cluster' | 'version'>;
 
 const idle: HostLoad = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
 /**
@@ -169,6 +167,7 @@ export class Liveness {
       isOnline: true,
       reason: '',
       cores: report.cores,
+      statusInterval: report.parameters.statusInterval,
       load: report.load,
       disks: report.disks ?? [],
       vnodes,
@@ -243,9 +242,10 @@ export class Liveness {
 
   /** Applies timeouts and returns the dnodes that went offline. `self` never times out. */
   tick(state: SdbState, self: number, now: number): number[] {
-    const limit = MISSED_REPORTS * this.#options.parameters.statusInterval * 1000;
     const lost: number[] = [];
     for (const [id, status] of this.#dnodes) {
+      const interval = Math.max(status.statusInterval ?? 0, this.#options.cluster.statusInterval);
+      const limit = MISSED_REPORTS * interval * 1000;
       if (!state.dnodes.has(id)) {
         for (const vgId of status.vnodes.keys()) this.#claim(vgId, id, false);
         this.#dnodes.delete(id);
@@ -265,7 +265,7 @@ export class Liveness {
    * not expire, nor does a new dnode that has not started yet.
    */
   expired(state: SdbState, self: number, now: number): number[] {
-    const limit = this.#options.parameters.offlineThreshold * 1000;
+    const limit = this.#options.cluster.offlineThreshold * 1000;
     const silent = this.#silent(state, self, now, limit);
     return [...state.dnodes.values()]
       .filter(({ id, hasJoined }) => {
@@ -277,7 +277,7 @@ export class Liveness {
 
   /** Returns the dnodes whose report is overdue for no known reason. */
   overdue(state: SdbState, self: number, now: number): number[] {
-    const limit = MISSED_REPORTS * this.#options.parameters.statusInterval * 1000;
+    const limit = MISSED_REPORTS * this.#options.cluster.statusInterval * 1000;
     return this.#silent(state, self, now, limit).filter((id) =>
       INCONCLUSIVE_REASONS.has(this.of(id).reason),
     );
@@ -371,7 +371,7 @@ export class Liveness {
     return (
       versionMismatch(report.version, this.#options.version) ??
       belowLevel(report.version, state.featureLevel) ??
-      parameterMismatch(report.parameters, this.#options.parameters)
+      (state.settings ? undefined : parameterMismatch(report.parameters, this.#options.cluster))
     );
   }
 }

@@ -1,4 +1,4 @@
-/** Settings that all dnodes of a cluster must share, and the messages for mismatches. */
+/** The reasons for which a dnode's reports are refused. */
 import { levelOfVersion, type ClusterParameters } from '@tdnode/contracts';
 
 /** TDengine 2.1.2's defaults. */
@@ -44,7 +44,10 @@ export interface Mismatch {
   readonly detail: string;
 }
 
-/** Returns the first setting in which a dnode differs from the cluster, if any. */
+/**
+ * Returns the first setting in which a dnode differs from the leader. This matters only until the
+ * settings are stored, since older releases cannot adopt them.
+ */
 export function parameterMismatch(
   reported: ClusterParameters,
   expected: ClusterParameters,

@@ -24,7 +24,7 @@ function viewOf(reports: readonly StatusReport[]): ClusterView {
   }
   applyRecord(state, { kind: 'putDb', name: 'd', created: 0, options });
   applyRecord(state, { kind: 'addVgroup', db: 'd', vgId: 2, replicas: [1, 2, 3] });
-  const liveness = new Liveness({ parameters: defaultParameters, version: '2.1.2.0' });
+  const liveness = new Liveness({ cluster: defaultParameters, version: '2.1.2.0' });
   for (const report of reports) liveness.onStatus(state, report, 0);
   return { state, liveness, self: 1 };
 }

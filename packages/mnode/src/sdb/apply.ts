@@ -60,6 +60,9 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     state.clusterId = id;
     state.clusterCreated = created;
   },
+  putSettings(state, { settings }) {
+    state.settings = settings;
+  },
   setFeatureLevel(state, { level }) {
     state.featureLevel = Math.max(state.featureLevel, level);
   },

@@ -178,6 +178,7 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   if (state.clusterId !== '')
     records.push({ kind: 'cluster', id: state.clusterId, created: state.clusterCreated });
   if (state.featureLevel > 0) records.push({ kind: 'setFeatureLevel', level: state.featureLevel });
+  if (state.settings !== undefined) records.push({ kind: 'putSettings', settings: state.settings });
   for (const user of state.users.values()) records.push(...userRecords(user));
   for (const dnode of state.dnodes.values()) records.push({ kind: 'putDnode', dnode });
   for (const [id, marks] of state.dnodeMarks) records.push({ kind: 'markDnode', id, marks });

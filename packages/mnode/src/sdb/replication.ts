@@ -29,8 +29,8 @@ export interface MnodeReplication {
   readonly send: (dnodeId: number, parts: readonly Uint8Array[], lane: SendLane) => void;
   /** Used only if the folder has no mnode yet. If omitted, this dnode creates the cluster. */
   readonly join?: JoinMnodes;
-  /** Whether taos.cfg names an arbitrator, which votes while there are two mnodes. */
-  readonly hasArbitrator?: boolean;
+  /** Whether the cluster has an arbitrator, which votes while there are two mnodes. */
+  readonly hasArbitrator?: () => boolean;
   /** taos.cfg `electionTimeout`; its default if omitted. */
   readonly electionTimeoutMs?: number | undefined;
   /** The shared rate limit for outgoing checkpoints. */

@@ -578,7 +578,7 @@ function openReplica(options: SdbOptions, machine: SdbMachine, onSynced: () => v
       tickMs: replication?.tickMs ?? MNODE_TICK_MS,
       electionTicks: electionTicksOf(MNODE_TICK_MS, replication?.electionTimeoutMs),
       heartbeatTicks: HEARTBEAT_TICKS,
-      hasArbitrator: replication?.hasArbitrator ?? false,
+      hasArbitrator: replication?.hasArbitrator ?? (() => false),
       ...(segmentBytes === undefined ? {} : { segmentBytes }),
     },
   );

@@ -13,6 +13,7 @@ import {
   type MnodeState,
   type SkippedIds,
   type StoredJob,
+  type StoredSettings,
   type TransferDefinition,
   type TransferState,
   type UserState,
@@ -27,6 +28,8 @@ export interface SdbState {
   featureLevel: number;
   clusterId: string;
   clusterCreated: number;
+  /** Undefined below `Level.clusterSettings`. Each change replaces the object. */
+  settings: StoredSettings | undefined;
   nextUid: number;
   nextVgId: number;
   nextDnodeId: number;
@@ -66,6 +69,7 @@ export function emptyState(): SdbState {
     featureLevel: 0,
     clusterId: '',
     clusterCreated: 0,
+    settings: undefined,
     nextUid: 1,
     nextVgId: 2,
     nextDnodeId: 1,

@@ -6,6 +6,7 @@ import { showAlertStates, showAlerts } from '../alerts/show-alerts.ts';
 import type { Context } from '../context.ts';
 import { showConsumers, showSubscriptions, showTopics } from '../feed/show-feed.ts';
 import type { Leadership } from '../leadership.ts';
+import { showSettings } from '../settings/show-settings.ts';
 import { showStatements } from '../stored/show-statements.ts';
 import { showTransfers } from '../transfers/show-transfers.ts';
 import { showViews } from '../views/show-views.ts';
@@ -54,6 +55,7 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   'cluster alive': cluster.showClusterAlive,
   'cluster disks': showClusterDisks,
   'cluster dnodes': showClusterDnodes,
+  'cluster settings': (context) => showSettings(context),
   'cluster streams': forUser(showClusterStreams),
   'cluster vnodes': forUser(showClusterVnodes),
   'cluster maintenance': (context, { argument }) => showClusterMaintenance(context, argument?.text),

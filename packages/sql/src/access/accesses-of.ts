@@ -116,6 +116,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
       return [];
     // These check the user's privilege themselves: root may run them, and any user some of them for their own account.
     case 'alterAccount':
+    case 'alterCluster':
     case 'alterDnode':
     case 'alterLocal':
     case 'alterToken':

@@ -74,6 +74,7 @@ export type ShowWhat =
   | 'cluster'
   | 'cluster alive'
   | 'cluster disks'
+  | 'cluster settings'
   | 'cluster dnodes'
   | 'cluster maintenance'
   | 'cluster streams'
@@ -269,6 +270,14 @@ export interface AlterLocal extends Span {
   readonly kind: 'alterLocal';
   readonly name: string;
   readonly value: Word | undefined;
+}
+
+/** `alter cluster balance 0`; without a value, `alter cluster reset balance`. */
+export interface AlterCluster extends Span {
+  readonly kind: 'alterCluster';
+  readonly name: string;
+  /** As it would be written in taos.cfg. */
+  readonly value: string | undefined;
 }
 
 /** `reset query cache`. */

@@ -70,6 +70,7 @@ export type AdminStatement =
   | admin.DropDnode
   | admin.DropVgroup
   | admin.AlterDnode
+  | admin.AlterCluster
   | admin.AlterLocal
   | admin.ResetQueryCache
   | admin.Kill

@@ -37,6 +37,30 @@ export function parseAlterLocal(cursor: Cursor, start: number): ast.AlterLocal {
   return { kind: 'alterLocal', name, value, start, end: cursor.previousEnd };
 }
 
+/** alterCluster ::= 'reset' setting | 'set'? setting '='? (STRING | token+) */
+export function parseAlterCluster(cursor: Cursor, start: number): ast.AlterCluster {
+  const isReset = cursor.optionalKeyword('reset');
+  if (!isReset) cursor.optionalKeyword('set');
+  // Some settings, such as `keep`, are keywords.
+  const name = cursor.kind === TokenKind.STRING ? cursor.stringValue() : cursor.text();
+  if (!/^[a-z]\w*$/i.test(name)) cursor.fail('the name of a setting');
+  cursor.next();
+  const value = isReset ? undefined : parseSettingValue(cursor);
+  return { kind: 'alterCluster', name, value, start, end: cursor.previousEnd };
+}
+
+/** Without quotes, the value is the rest of the statement, such as `10 min` or `Europe/Berlin`. */
+function parseSettingValue(cursor: Cursor): string {
+  cursor.optional(TokenKind.EQUAL);
+  if (cursor.kind === TokenKind.STRING) return parseWord(cursor).text;
+  const isAtEnd = (): boolean =>
+    cursor.kind === TokenKind.END || cursor.kind === TokenKind.SEMICOLON;
+  if (isAtEnd()) cursor.fail('a value');
+  const { start } = cursor;
+  while (!isAtEnd()) cursor.next();
+  return cursor.slice(start, cursor.previousEnd);
+}
+
 /** reset ::= 'reset' 'query' 'cache' */
 export function parseReset(cursor: Cursor): ast.ResetQueryCache {
   const start = cursor.start;

@@ -168,6 +168,10 @@ function parseShowCluster(cursor: Cursor, start: number): ast.Show {
     cursor.next();
     return plainShow(cursor, start, 'cluster disks');
   }
+  if (cursor.atWord('settings') || cursor.kind === Keyword.variables) {
+    cursor.next();
+    return plainShow(cursor, start, 'cluster settings');
+  }
   if (cursor.optionalKeyword('streams')) return plainShow(cursor, start, 'cluster streams');
   const what = cursor.optionalKeyword('dnodes') ? 'cluster dnodes' : 'cluster vnodes';
   if (what === 'cluster vnodes') cursor.expectKeyword('vnodes');

@@ -204,12 +204,14 @@ function parseAlter(cursor: Cursor): Statement {
       return user.parseAlterAccount(cursor, start);
     case Keyword.dnode:
       return cluster.parseAlterDnode(cursor, start);
+    case Keyword.cluster:
+      return cluster.parseAlterCluster(cursor, start);
     case Keyword.local:
       return cluster.parseAlterLocal(cursor, start);
     default:
       return cursor.failAt(
         start,
-        'alter table, stable, database, topic, user, account, dnode or local',
+        'alter table, stable, database, topic, user, account, cluster, dnode or local',
       );
   }
 }

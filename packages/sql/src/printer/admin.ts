@@ -62,6 +62,8 @@ export function printAdminStatement(statement: AdminStatement): string {
       return `drop vgroup ${statement.vgId}`;
     case 'alterDnode':
       return `alter dnode ${printDnode(statement.dnode)} ${printSetting(statement)}`;
+    case 'alterCluster':
+      return printAlterCluster(statement);
     case 'alterLocal':
       return `alter local ${printSetting(statement)}`;
     case 'resetQueryCache':
@@ -99,6 +101,11 @@ function printShow({ what, db, like, table, argument }: ast.Show): string {
 
 function printDialect({ dialect }: ast.CreateUser | ast.AlterUser): string {
   return dialect === undefined ? '' : ` dialect ${dialect}`;
+}
+
+function printAlterCluster({ name, value }: ast.AlterCluster): string {
+  if (value === undefined) return `alter cluster reset ${name}`;
+  return `alter cluster set ${name} ${printLiteral({ form: 'string', text: value })}`;
 }
 
 function printSetting({ name, value }: ast.AlterLocal | ast.AlterDnode): string {

@@ -75,6 +75,7 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'checkPipe':
       return printTransferStatement(statement);
     case 'alterAccount':
+    case 'alterCluster':
     case 'alterDnode':
     case 'alterLocal':
     case 'alterToken':

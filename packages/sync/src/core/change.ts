@@ -111,7 +111,7 @@ function writeConfig(state: CoreState, leading: LeaderState, config: Config): vo
  * according to whether this host has one configured.
  */
 function reconcileArbitratorSetting(state: CoreState, leading: LeaderState): void {
-  const { hasArbitrator } = state.settings;
+  const hasArbitrator = state.settings.hasArbitrator?.();
   const config = currentConfig(state);
   if (hasArbitrator === undefined || hasArbitrator === config.arbitrator) return;
   if (votersAndStandby(config).length === 2)
@@ -124,7 +124,7 @@ function reconcileArbitratorSetting(state: CoreState, leading: LeaderState): voi
  */
 function demoteSecondVoter(state: CoreState, leading: LeaderState): void {
   const { voters, arbitrator } = currentConfig(state);
-  if (voters.length !== 2 || arbitrator || state.settings.hasArbitrator === true) return;
+  if (voters.length !== 2 || arbitrator || state.settings.hasArbitrator?.() === true) return;
   const id = voters.find((one) => one !== state.settings.id)!;
   tryStartChange(state, leading, { kind: 'demote', id });
 }

@@ -35,7 +35,7 @@ export interface Settings extends Window {
   readonly electionTicks: number;
   readonly appendBytesMax: number;
   readonly uncommittedBytesMax: number;
-  readonly hasArbitrator: boolean | undefined;
+  readonly hasArbitrator: (() => boolean) | undefined;
 }
 
 /** The `Output` under construction. */

@@ -135,7 +135,7 @@ export interface CoreOptions {
    * Whether this host has an arbitrator configured. A leader of two replicas changes
    * `Config.arbitrator` to match. If omitted, that flag is left unchanged.
    */
-  readonly hasArbitrator?: boolean;
+  readonly hasArbitrator?: () => boolean;
   /**
    * Whether this replica should be the first leader of a new group. If its term is 0 and its log is
    * empty, it then campaigns after two ticks.

@@ -251,7 +251,7 @@ test('a former leader serves no reads while it has applied uncommitted entries',
 });
 
 test('a config written at the end of a slow sync is sent only after its own sync', () => {
-  const [leader] = pair({ hasArbitrator: true });
+  const [leader] = pair({ hasArbitrator: () => true });
   const configsSent = (): number =>
     leader.sent.filter(({ frame }) => {
       const message = readFrame(frame, 2)?.message;
@@ -379,7 +379,7 @@ test('a full disk refuses the batch without stopping the replica', () => {
 });
 
 test('a new leader applies its whole log immediately, even if it cannot write', () => {
-  const [leader, follower] = pair({ hasArbitrator: true });
+  const [leader, follower] = pair({ hasArbitrator: () => true });
   leader.write(7);
   for (const { frame } of leader.sent.splice(0)) follower.replica.receive(frame);
   for (const { replica } of [leader, follower]) replica.persist();
@@ -409,7 +409,7 @@ test('a failed sync stops the replica, which sends nothing more', () => {
 });
 
 test('a vote is on the disk before it is sent', () => {
-  const [leader, follower] = pair({ hasArbitrator: true });
+  const [leader, follower] = pair({ hasArbitrator: () => true });
   expect(leader.replica.leader).not.toBe(NO_REPLICA);
   const { term } = follower.replica;
   follower.fs.fail({ operation: 'write', code: 'EIO', pathPart: '/replica' });

@@ -8,6 +8,7 @@ import {
   f64Vector,
   readSubmit,
   silentLogger,
+  timeZone,
 } from '@tdnode/common';
 import { BUILD_LEVEL } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
@@ -90,7 +91,7 @@ function cluster() {
     mnode,
     vnodes,
     clock,
-    timezone: 'UTC',
+    zone: () => timeZone('UTC'),
     dialect: 2,
     points,
   });

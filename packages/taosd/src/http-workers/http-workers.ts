@@ -70,6 +70,8 @@ export interface HttpWorkerData {
   readonly singleDnodeFlag: SharedArrayBuffer;
   /** The feature level, read through `sharedLevel`. */
   readonly featureLevel: SharedArrayBuffer;
+  /** The buffer of the cluster's `SharedTimeZone`. */
+  readonly zone: SharedArrayBuffer;
 }
 
 /** A message from the main thread to a worker. */
@@ -225,6 +227,7 @@ export class HttpWorkers {
       connections,
       singleDnodeFlag,
       featureLevel: dnode.features.shared,
+      zone: dnode.settings.timeZone.buffer,
     };
     const worker = new Worker(threadEntry(new URL('./worker-thread.js', import.meta.url)), {
       workerData,

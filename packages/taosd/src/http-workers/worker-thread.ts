@@ -9,6 +9,7 @@ import {
   MemoryLedger,
   ReloadableRemotes,
   ResourcePool,
+  SharedTimeZone,
   assert,
   collectWhenIdle,
   collectWhenTight,
@@ -51,6 +52,7 @@ const {
   singleDnodeFlag,
 } = workerData as HttpWorkerData;
 const { featureLevel } = workerData as HttpWorkerData;
+const zone = new SharedTimeZone((workerData as HttpWorkerData).zone).current;
 
 const channel = new ThreadCalls({
   post: (parcels, transfer) => port.postMessage(parcels, transfer as ArrayBuffer[]),
@@ -93,6 +95,7 @@ const sql = new Coordinator({
   ...coordinatorSettings(config, httpThreads, logger, remotes),
   mnode,
   vnodes,
+  zone,
   featureLevel: sharedLevel(featureLevel),
   pool,
   merges,
@@ -121,6 +124,7 @@ const tls = pem === undefined ? undefined : new ReloadableTls(pem);
 const rest = new RestServer({
   ...restSettings(config, httpThreads, tls),
   service: sql,
+  zone,
   subscriptions: subscribeSettings(config, httpThreads, sql),
   logger,
   isReady: () => main.ready(),

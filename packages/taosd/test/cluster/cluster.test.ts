@@ -86,16 +86,6 @@ test('a stopped dnode is shown as offline with the reason, and rejoins', async (
   expect(await sql(second, 'show mnodes')).toEqual(await sql(first, 'show mnodes'));
 });
 
-test('a dnode with mismatched settings is refused, naming the first mismatch', async () => {
-  await clusterOf(1);
-  const second = await cluster.add({ statusInterval: 2 });
-  await sql(cluster.first, `create dnode '${endPoint(second)}'`);
-  second.launch();
-  await until(async () => (await cluster.stateOf(second))?.reason === 'interval not match');
-  await waitForLog(second, 'statusInterval is 2 in its taos.cfg');
-  await waitForLog(cluster.first, `${endPoint(second)} is refused: statusInterval is 2`);
-});
-
 test('a dnode without the secret is refused, and both sides log it', async () => {
   await clusterOf(1);
   const outsider = await cluster.add({ clusterSecret: 'another' });

@@ -39,7 +39,7 @@ afterAll(() => lab?.dispose());
 async function cluster(context: TestContext): Promise<readonly [LabHost, LabHost]> {
   skipUnless(context, hasLab, WHY);
   if (lab === undefined) {
-    lab = new Lab('arb', 3, { arbitrator: 'hadoop3:6042' });
+    lab = new Lab('arb', 3, {});
     launchArbitrator();
     await createCluster(lab.hosts.slice(0, 2));
   }
@@ -78,6 +78,9 @@ async function killArbitrator(): Promise<void> {
 async function createCluster(hosts: readonly LabHost[]): Promise<void> {
   const [first] = hosts;
   await formCluster(hosts);
+  // The running mnodes must take the arbitrator up, and restarted dnodes must remember it.
+  await sql(first!, "alter cluster arbitrator 'hadoop3:6042'");
+  for (const host of hosts) await untilArbitrator(host, 'ready');
   for (const [db, quorum] of [
     ['d', 1],
     ['safe', 2],

@@ -111,6 +111,7 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     const dnodes = [await cluster.join(), await cluster.join(), await cluster.join()];
     const [first, second, third] = dnodes;
     await sql(first, 'create database power replica 3 quorum 2');
+    const variables = await sql(first, 'show variables');
     await createMeters(first, 'power', TABLES);
     await sql(first, 'create topic readings as select v, g from power.meters');
     await sql(
@@ -167,6 +168,12 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     await rollingRestart([third, second], { build: CHECKOUT });
     await until(async () => expect(await levels()).toEqual(dnodes.map(() => BUILD_LEVEL)));
     await workThrough(third);
+    const settings = await sql(third, 'show cluster settings');
+    const values = Object.fromEntries(settings.map(([name, value]) => [name, value]));
+    expect(values).toMatchObject({ balance: '0', backupWal: '1', backupWalInterval: '1' });
+    expect(settings.filter(([, , , , differsOn]) => differsOn !== '')).toEqual([]);
+    const before = variables.filter(([name]) => String(name) in values);
+    expect(await sql(third, 'show variables')).toEqual(expect.arrayContaining(before));
 
     const created = await stopCreating();
     await load.finish();

@@ -17,6 +17,8 @@ export const ClusterStateCell = {
   archiveMiB: 2,
   /** How long a drop can be undone. */
   dropGraceSeconds: 3,
+  /** 1 while the cluster has an arbitrator. */
+  hasArbitrator: 4,
 } as const;
 
 /** The size of the buffer that `ClusterStateCell` describes. */

@@ -45,7 +45,7 @@ const DROPPED_PURGE_INTERVAL_MS = 60_000;
 const port = parentPort;
 assert(port !== null, 'engine-thread must run in a worker thread');
 const { dataDir, keepDropped, reserveBytes, index, count } = workerData as ThreadData;
-const { dnodeId, hasArbitrator, electionTimeoutMs, memory, scrubRate } = workerData as ThreadData;
+const { dnodeId, electionTimeoutMs, memory, scrubRate } = workerData as ThreadData;
 const pool = memory === undefined ? undefined : new ResourcePool(memory);
 const { ledger: cells } = workerData as ThreadData;
 const { secondaryDirs, placementLock, featureLevel } = workerData as ThreadData;
@@ -100,7 +100,7 @@ const engine = new Engine({
   ledger,
   scrubRate,
   archiveBytes: () => Atomics.load(state, ClusterStateCell.archiveMiB) * 1024 ** 2,
-  hasArbitrator,
+  hasArbitrator: () => Atomics.load(state, ClusterStateCell.hasArbitrator) === 1,
   electionTimeoutMs,
   ...(dnodeId === undefined ? {} : { dnodeId }),
 });

@@ -79,8 +79,8 @@ export interface EngineServices extends DiskServices {
   readonly count: number;
   /** If omitted, no vnode opens until an `identify` message arrives. */
   readonly dnodeId?: number;
-  /** Whether taos.cfg names an arbitrator. */
-  readonly hasArbitrator?: boolean;
+  /** Whether the cluster has an arbitrator. */
+  readonly hasArbitrator?: () => boolean;
   /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
   /**
@@ -199,7 +199,7 @@ export class Engine {
         scheduler,
         post,
         random,
-        hasArbitrator: services.hasArbitrator ?? false,
+        hasArbitrator: services.hasArbitrator ?? (() => false),
         electionTimeoutMs: services.electionTimeoutMs,
         allVnodes: () => this.#slots.all(),
         activeVnodes: () => this.#slots.active,

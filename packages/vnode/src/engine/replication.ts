@@ -49,8 +49,8 @@ export interface ReplicationHost {
   readonly logger: Logger;
   readonly scheduler: Scheduler;
   readonly post: PostFromEngine;
-  /** Whether taos.cfg names an arbitrator. */
-  readonly hasArbitrator: boolean;
+  /** Whether the cluster has an arbitrator. */
+  readonly hasArbitrator: () => boolean;
   /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
   allVnodes(): Iterable<Vnode>;

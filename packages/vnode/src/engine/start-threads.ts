@@ -44,8 +44,6 @@ export interface EngineThreadsOptions {
   readonly logger: Logger;
   /** If omitted, the id is set later by `EngineClient.identify`. */
   readonly dnodeId?: number;
-  /** Whether taos.cfg names an arbitrator. */
-  readonly hasArbitrator?: boolean;
   /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
   /** Called when an engine has exited and cannot be restarted. */
@@ -76,7 +74,6 @@ export interface ThreadData {
   /** Whether this engine removes expired vnodes from vnode_bak/. The first one to start does. */
   readonly purgesDropped: boolean;
   readonly dnodeId: number | undefined;
-  readonly hasArbitrator: boolean;
   readonly electionTimeoutMs: number | undefined;
   readonly memory: PoolHandle | undefined;
   readonly ledger: SharedArrayBuffer | undefined;
@@ -89,7 +86,7 @@ export interface ThreadData {
  */
 export function startEngineThreads(options: EngineThreadsOptions): Promise<EngineClient> {
   const { dataDir, keepDropped, engines: count, logger, onLost, pool } = options;
-  const { hasArbitrator = false, secondaryDirs = [] } = options;
+  const { secondaryDirs = [] } = options;
   const placementLock = new SharedArrayBuffer(4);
   const { reserveBytes = 0, clusterState } = options;
   const needed = enginesWithFiles([dataDir, ...secondaryDirs], count);
@@ -112,7 +109,6 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         count,
         purgesDropped: index === first,
         dnodeId,
-        hasArbitrator,
         electionTimeoutMs: options.electionTimeoutMs,
         memory,
         ledger: options.ledger?.buffer,

@@ -27,8 +27,8 @@ export interface ReplicationServices {
   /** This dnode. */
   readonly dnodeId: number;
   readonly random: Random;
-  /** Whether taos.cfg names an arbitrator. */
-  readonly hasArbitrator: boolean;
+  /** Whether the cluster has an arbitrator. */
+  readonly hasArbitrator: () => boolean;
   /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
   /** Sends a frame, which may be lost. `parts` are copied before it returns. */
@@ -57,7 +57,7 @@ export function replicationWithoutTransport(dnodeId: number): ReplicationService
   return {
     dnodeId,
     random: systemRandom,
-    hasArbitrator: false,
+    hasArbitrator: () => false,
     send: () => {},
     onRole: () => {},
     onRebuilt: () => {},

@@ -18,7 +18,7 @@ export const backupParameters = {
     600,
     0,
     86_400,
-    'server strict',
+    'server clusterWide strict',
     'How long a vgroup keeps the tables that a split has moved, for queries that began earlier. A query that runs longer fails.',
     's',
   ),

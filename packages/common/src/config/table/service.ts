@@ -143,14 +143,14 @@ export const serviceParameters = {
     1,
     0,
     1,
-    'server show clusterWide unused',
+    'server show unused',
     'Writers are always throttled when too many writes wait for replication.',
   ),
   slaveQuery: int8(
     1,
     0,
     1,
-    'server show clusterWide',
+    'server show',
     '1: followers take a share of long queries. 0: they answer only when the leader fails to. Either way, a query sees every acknowledged write.',
   ),
   adjustMaster: int8(

@@ -1,0 +1,55 @@
+/** The parameters that have one value in a cluster. The mnode stores them as text, in taos.cfg's units. */
+import { invalidOperation } from '../errors/taos-error.ts';
+import { splitLine } from './line.ts';
+import { nearestName } from './nearest-name.ts';
+import type { Config, ParameterName } from './parameters.ts';
+import { hasFlag, parameterNames, parameters } from './parameters.ts';
+import { readValue } from './read-value.ts';
+
+export interface SettingValue {
+  readonly name: string;
+  readonly value: string;
+}
+
+export const clusterSettingNames: readonly ParameterName[] = parameterNames.filter((name) =>
+  hasFlag(name, 'clusterWide'),
+);
+
+/** The cluster settings among some parameters, as text. */
+export function settingValuesOf(config: Partial<Config>): SettingValue[] {
+  return clusterSettingNames
+    .filter((name) => name in config)
+    .map((name) => ({ name, value: String(config[name]) }));
+}
+
+/** The reverse of `settingValuesOf`. Skips the settings of later releases. */
+export function configOfSettings(values: readonly SettingValue[]): Partial<Config> {
+  const config: Record<string, string | number> = {};
+  for (const { name, value } of values) {
+    const known = clusterSettingNames.find((one) => one === name);
+    if (known !== undefined)
+      config[known] = parameters[known].kind === 'number' ? Number(value) : value;
+  }
+  return config;
+}
+
+/** Finds a cluster setting, ignoring case. Throws TaosError for any other name. */
+export function requireSettingName(written: string): ParameterName {
+  const name = parameterNames.find((one) => one.toLowerCase() === written.toLowerCase());
+  if (name !== undefined && clusterSettingNames.includes(name)) return name;
+  if (name !== undefined)
+    throw invalidOperation('not a cluster setting', `each dnode takes ${name} from its taos.cfg`);
+  const nearest = nearestName(written, clusterSettingNames);
+  const hint = nearest === undefined ? 'see show cluster settings' : `did you mean ${nearest}?`;
+  throw invalidOperation('not a cluster setting', `there is no setting ${written}; ${hint}`);
+}
+
+/** Reads a value as taos.cfg does, and throws TaosError for anything of which that would warn. */
+export function readSetting(name: ParameterName, text: string): string {
+  if (name === 'arbitrator' && text === '') return text;
+  const { value, finding } = readValue(name, splitLine(`${name} ${text}`)!, '');
+  if (finding === undefined) return String(value);
+  // What a file does with such a line is of no concern here.
+  const [cause] = finding.text.split(/, the (?:default|line)\b/u);
+  throw invalidOperation('invalid value of a cluster setting', `${name} '${text}': ${cause}`);
+}

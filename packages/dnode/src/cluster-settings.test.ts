@@ -1,0 +1,67 @@
+import {
+  SharedTimeZone,
+  defaultConfig,
+  replaceFile,
+  settingValuesOf,
+  silentLogger,
+} from '@tdnode/common';
+import { MemoryFileSystem } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+import { ClusterSettings } from './cluster-settings.ts';
+import { IdentityFiles } from './identity.ts';
+
+const own = defaultConfig();
+const cluster = { ...own, timezone: 'Asia/Tokyo', dropGrace: 5 };
+const sent = { version: 7, values: settingValuesOf(cluster) };
+
+function start(fs: MemoryFileSystem) {
+  const warnings: string[] = [];
+  const logger = { ...silentLogger, warn: (_: string, text: string) => void warnings.push(text) };
+  return { settings: new ClusterSettings(own, new IdentityFiles(fs, '/data'), logger), warnings };
+}
+
+function withFile(name: string, text: string): MemoryFileSystem {
+  const fs = new MemoryFileSystem();
+  fs.makeFolder('/data/dnode');
+  replaceFile(fs, `/data/dnode/${name}`, Buffer.from(text));
+  return fs;
+}
+
+test("the cluster's values apply in all threads and after a restart, with one warning each", () => {
+  const fs = new MemoryFileSystem();
+  const { settings, warnings } = start(fs);
+  const { mnodeConfig } = settings;
+  const elsewhere = new SharedTimeZone(settings.timeZone.buffer);
+  expect(elsewhere.current().name).toBe('UTC');
+  settings.adopt(sent);
+  settings.adopt({ ...sent, version: 8 });
+  expect([elsewhere.current().name, mnodeConfig.dropGraceMs]).toEqual(['Asia/Tokyo', 5000]);
+  expect(warnings).toEqual([
+    expect.stringContaining("timezone is 'Asia/Tokyo' in the cluster, which overrides 'UTC'"),
+    expect.stringContaining('dropGrace'),
+  ]);
+  expect(start(fs)).toMatchObject({
+    settings: { config: cluster, report: { version: 0 } },
+    warnings: [],
+  });
+});
+
+test("below level 37, the leader's backup parameters apply to vnodes, but not to this mnode", () => {
+  const fs = withFile('backupParameters.json', '{"backupWal": 1}');
+  const { settings } = start(fs);
+  expect([settings.config.backupWal, settings.mnodeConfig.backup.walIntervalMs]).toEqual([1, 0]);
+  settings.adoptBackupParameters(undefined);
+  expect(start(fs).settings.config).toEqual(own);
+});
+
+test.each(['{', '{"statusInterval": "x"}', '{"timezone": "Mars"}', '{"dataDir": "/"}'])(
+  'the damaged file %s is replaced',
+  (text) => {
+    const fs = withFile('settings.json', text);
+    const { settings, warnings } = start(fs);
+    expect(settings.config).toEqual(own);
+    expect(warnings).toEqual([expect.stringContaining('settings.json cannot be read')]);
+    settings.adopt(sent);
+    expect(start(fs).warnings).toEqual([]);
+  },
+);

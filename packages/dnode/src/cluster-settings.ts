@@ -1,0 +1,118 @@
+import {
+  SharedTimeZone,
+  clusterSettingNames,
+  configOfSettings,
+  errorMessageOf,
+  settingValuesOf,
+  type Config,
+  type Logger,
+  type ReloadableRemotes,
+  type SettingValue,
+} from '@tdnode/common';
+import type { BackupParameters, SentSettings, SettingsReport } from '@tdnode/contracts';
+import type { MnodeConfig, SettingsHost } from '@tdnode/mnode';
+import type { IdentityFiles } from './identity.ts';
+import { mnodeConfig } from './mnode-config.ts';
+
+/** The version of settings that the mnode does not store yet, below feature level 37. */
+const UNSTORED = 0;
+
+type SettingsFile = Pick<IdentityFiles, 'readSettings' | 'writeSettings'>;
+
+/**
+ * This dnode's copy of the cluster's settings, which override its taos.cfg. The copy is saved,
+ * because after a restart replicas elect leaders and trim their WAL before the mnode responds.
+ */
+export class ClusterSettings implements SettingsHost {
+  readonly file: readonly SettingValue[];
+  readonly timeZone = new SharedTimeZone();
+  /** Updated in place, so that the mnode reads the current values. */
+  readonly mnodeConfig: MnodeConfig;
+  readonly #own: Config;
+  readonly #remotes: ReloadableRemotes | undefined;
+  readonly #saved: SettingsFile;
+  readonly #logger: Logger;
+  readonly #listeners: ((config: Config) => void)[] = [];
+  #config: Config;
+  /** What the mnode has sent since the start. */
+  #received: SentSettings | undefined;
+
+  constructor(own: Config, saved: SettingsFile, logger: Logger, remotes?: ReloadableRemotes) {
+    this.#remotes = remotes;
+    this.#own = own;
+    this.#config = own;
+    this.#saved = saved;
+    this.#logger = logger;
+    this.file = settingValuesOf(own);
+    this.mnodeConfig = mnodeConfig(own, remotes);
+    this.#apply(this.#readSaved() ?? { version: UNSTORED, values: [] });
+  }
+
+  /** taos.cfg with the cluster's values. */
+  get config(): Config {
+    return this.#config;
+  }
+
+  /** The part of `config` that the cluster decides. */
+  get values(): Partial<Config> {
+    return configOfSettings(settingValuesOf(this.#config));
+  }
+
+  get report(): SettingsReport {
+    return { version: this.#received?.version ?? UNSTORED, file: this.file };
+  }
+
+  /** Calls `listener` now and after each change. */
+  follow(listener: (config: Config) => void): void {
+    this.#listeners.push(listener);
+    listener(this.#config);
+  }
+
+  adopt({ version, values }: SentSettings): void {
+    const settings = { version, values: values.map(({ name, value }) => ({ name, value })) };
+    if (JSON.stringify(settings) === JSON.stringify(this.#received)) return;
+    const before = this.#received === undefined ? this.#own : this.#config;
+    this.#received = settings;
+    this.#apply(settings);
+    this.#saved.writeSettings(settings);
+    this.#logChanges(before);
+  }
+
+  /** Until the settings are stored, the leader sends those of its file that concern backups. */
+  adoptBackupParameters(parameters: BackupParameters | undefined): void {
+    this.adopt({ version: UNSTORED, values: settingValuesOf(parameters ?? {}) });
+  }
+
+  #apply({ version, values }: SentSettings): void {
+    this.#config = { ...this.#own, ...configOfSettings(values) };
+    this.timeZone.set(this.#config.timezone);
+    if (version !== UNSTORED)
+      Object.assign(this.mnodeConfig, mnodeConfig(this.#config, this.#remotes));
+    for (const listener of this.#listeners) listener(this.#config);
+  }
+
+  #readSaved(): SentSettings | undefined {
+    try {
+      return this.#saved.readSettings();
+    } catch (error) {
+      this.#logger.warn(
+        'DND',
+        `taos.cfg applies until the mnode responds: ${errorMessageOf(error)}`,
+      );
+      return undefined;
+    }
+  }
+
+  #logChanges(before: Config): void {
+    for (const name of clusterSettingNames) {
+      if (this.#config[name] === before[name]) continue;
+      const text = `${name} is '${this.#config[name]}' in the cluster`;
+      if (this.#config[name] === this.#own[name]) this.#logger.info('DND', text);
+      else
+        this.#logger.warn(
+          'DND',
+          `${text}, which overrides '${this.#own[name]}' of this dnode's taos.cfg; it changes with alter cluster, or when every taos.cfg is edited`,
+        );
+    }
+  }
+}

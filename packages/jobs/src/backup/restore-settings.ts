@@ -1,0 +1,49 @@
+import { parameters, readSetting, clusterSettingNames, type SettingValue } from '@tdnode/common';
+import type { StoredSetting } from '@tdnode/contracts';
+
+/**
+ * These depend on the hosts and the target of the cluster that was backed up. A copy for a test must
+ * not call its arbitrator, or begin to write and prune backups.
+ */
+const OF_THE_SITE: ReadonlySet<string> = new Set([
+  'arbitrator',
+  'replica',
+  'backupWal',
+  'backupInterval',
+  'backupKeep',
+]);
+
+/**
+ * Returns the changes that `restore cluster` makes to the settings, and says in `remarks` what it
+ * takes and leaves. Like existing users, what an operator has set in this cluster stays.
+ */
+export function restoredSettings(
+  saved: readonly SettingValue[],
+  current: readonly StoredSetting[] | undefined,
+  remarks: string[],
+): StoredSetting[] {
+  if (current === undefined) {
+    if (saved.length > 0) remarks.push('settings are not restored below feature level 37');
+    return [];
+  }
+  const taken: StoredSetting[] = [];
+  const left: SettingValue[] = [];
+  for (const name of clusterSettingNames) {
+    const wanted = saved.find((one) => one.name === name);
+    const own = current.find((one) => one.name === name);
+    if (wanted === undefined || own === undefined || wanted.value === own.value) continue;
+    // The default zone is the host's, which is UTC unless someone has set it.
+    const byDefault = name === 'timezone' ? ['UTC', 'Etc/UTC'] : [String(parameters[name].default)];
+    const isUnset = own.origin === 'taos.cfg' && byDefault.includes(own.value);
+    if (isUnset && !OF_THE_SITE.has(name))
+      taken.push({ ...own, value: readSetting(name, wanted.value), origin: 'restore cluster' });
+    else left.push(wanted);
+  }
+  if (taken.length > 0) remarks.push(`settings restored: ${listOf(taken)}`);
+  if (left.length > 0) remarks.push(`settings left to alter cluster: ${listOf(left)}`);
+  return taken;
+}
+
+function listOf(settings: readonly SettingValue[]): string {
+  return settings.map(({ name, value }) => `${name} '${value}'`).join(', ');
+}

@@ -1,0 +1,81 @@
+import { silentLogger } from '@tdnode/common';
+import { Level, type SdbRecord } from '@tdnode/contracts';
+import { ManualClock } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+import { applyRecord } from '../sdb/apply.ts';
+import type { Sdb } from '../sdb/sdb.ts';
+import { emptyState } from '../sdb/state.ts';
+import { SettingsKeeper } from './settings-keeper.ts';
+
+/** Three dnodes, the first two with an mnode, and one setting. */
+function clusterWith(name: string) {
+  const state = emptyState();
+  state.featureLevel = Level.clusterSettings;
+  for (const id of [1, 2, 3])
+    state.dnodes.set(id, {
+      id,
+      endPoint: `h${id}:1`,
+      created: 0,
+      role: 0,
+      isDropping: false,
+      hasJoined: true,
+    });
+  for (const dnodeId of [1, 2]) state.mnodes.set(dnodeId, { dnodeId, created: 0, life: 0 });
+  const propose = async (records: readonly SdbRecord[]) => {
+    for (const record of records) applyRecord(state, record);
+  };
+  const sdb = { state, propose, settled: async () => {} } as unknown as Sdb;
+
+  /** Runs a term in which dnode i has the value `files[i - 1]`, or is down. Returns the value in effect. */
+  const term = async (leader: number, ...files: (string | undefined)[]) => {
+    let adopted: string | undefined;
+    const keeper = new SettingsKeeper({
+      sdb,
+      clock: new ManualClock(),
+      logger: silentLogger,
+      dnode: { id: leader, endPoint: '', cores: 1 },
+      settingsHost: {
+        file: [{ name, value: files[leader - 1]! }],
+        adopt: ({ values }) => void (adopted = values[0]!.value),
+      },
+    });
+    await keeper.begin();
+    for (const [i, value] of files.entries())
+      if (value !== undefined)
+        await keeper.onReport(i + 1, { version: 0, file: [{ name, value }] });
+    return adopted;
+  };
+  return { state, term };
+}
+
+test('a setting follows the files only when all have been edited', async () => {
+  const { term } = clusterWith('timezone');
+  expect(await term(1, 'a', 'b', 'b')).toBe('a');
+  expect(await term(2, 'a', 'b', 'b')).toBe('a');
+  expect(await term(2, undefined, 'b', 'b')).toBe('a');
+  expect(await term(2, 'b', 'b', 'a')).toBe('a');
+  expect(await term(2, 'b', 'b', 'b')).toBe('b');
+  expect(await term(1, 'a', 'a', 'a')).toBe('a');
+});
+
+test('the dnodes with an mnode decide a setting that only they used to read', async () => {
+  const { term } = clusterWith('backupWal');
+  expect(await term(1, '0', '0', '0')).toBe('0');
+  expect(await term(1, '1', '0', '1')).toBe('0');
+  expect(await term(1, '1', '1', '0')).toBe('1');
+});
+
+test.each(['timezone', 'backupWal'])('%s outlasts the dnode whose file had it', async (name) => {
+  const { state, term } = clusterWith(name);
+  await term(1, 'a', 'b', 'b');
+  state.dnodes.delete(1);
+  state.mnodes.delete(1);
+  expect(await term(2, undefined, 'b', 'b')).toBe('a');
+  expect(await term(2, undefined, 'c', 'c')).toBe('c');
+});
+
+test('nothing is stored while an older release may return', async () => {
+  const { state, term } = clusterWith('timezone');
+  state.featureLevel--;
+  expect([await term(1, 'a', 'a', 'a'), state.settings]).toEqual([undefined, undefined]);
+});

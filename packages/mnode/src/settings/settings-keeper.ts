@@ -1,0 +1,127 @@
+import { errorMessageOf } from '@tdnode/common';
+import {
+  Level,
+  type SdbRecord,
+  type SettingsReport,
+  type StoredSetting,
+  type StoredSettings,
+} from '@tdnode/contracts';
+import type { ClusterContext } from '../cluster/cluster-context.ts';
+import { defaultParameters } from '../cluster/parameters.ts';
+import { levelInForce } from '../sdb/state.ts';
+
+type KeeperContext = Pick<ClusterContext, 'sdb' | 'clock' | 'logger' | 'dnode' | 'settingsHost'>;
+
+/**
+ * Keeps the cluster's settings on the mnode leader. A setting begins with the value of the leader's
+ * taos.cfg. It changes by a statement, or when the files that decide it agree on a new value.
+ */
+export class SettingsKeeper {
+  readonly #context: KeeperContext;
+  /** The last report of each dnode in this term. */
+  readonly #reports = new Map<number, SettingsReport>();
+  /** The sdb state shows a change before it is committed; dnodes get only this. */
+  #committed: StoredSettings | undefined;
+  #lastFailure = '';
+
+  constructor(context: KeeperContext) {
+    this.#context = context;
+  }
+
+  /** Starts a leadership term. A single server applies its edited file here, before it serves. */
+  async begin(): Promise<void> {
+    this.#reports.clear();
+    this.#committed = undefined;
+    await this.#update();
+  }
+
+  /** Returns the settings, unless the dnode has them. */
+  async onReport(
+    dnodeId: number,
+    report: SettingsReport | undefined,
+  ): Promise<StoredSettings | undefined> {
+    if (report !== undefined) this.#reports.set(dnodeId, report);
+    await this.#update();
+    return report?.version === this.#committed?.version ? undefined : this.#committed;
+  }
+
+  /** A setting's value in a dnode's taos.cfg; undefined until that dnode reports. */
+  fileValue(dnodeId: number, name: string): string | undefined {
+    const { dnode, settingsHost } = this.#context;
+    const file = dnodeId === dnode.id ? settingsHost?.file : this.#reports.get(dnodeId)?.file;
+    return file?.find((one) => one.name === name)?.value;
+  }
+
+  /** The dnodes that have joined. */
+  members(): number[] {
+    const { dnodes } = this.#context.sdb.state;
+    return [...dnodes.values()].filter(({ hasJoined }) => hasJoined).map(({ id }) => id);
+  }
+
+  /** The other dnodes that have not confirmed the current settings. */
+  pending(): number[] {
+    const { sdb, dnode } = this.#context;
+    const version = sdb.state.settings?.version;
+    return this.members().filter(
+      (id) => id !== dnode.id && this.#reports.get(id)?.version !== version,
+    );
+  }
+
+  /** Returns the record that stores some changes. It must be proposed before the next `await`. */
+  recordOf(changes: readonly StoredSetting[]): SdbRecord {
+    const { sdb, clock } = this.#context;
+    const before = sdb.state.settings ?? { version: 0, values: [] };
+    const byName = new Map([...before.values, ...changes].map((one) => [one.name, one]));
+    const version = Math.max(before.version + 1, Math.floor(clock.now()));
+    return { kind: 'putSettings', settings: { version, values: [...byName.values()] } };
+  }
+
+  /** Puts the stored settings into effect on this dnode, once they are committed. */
+  async publish(): Promise<void> {
+    const { sdb, settingsHost } = this.#context;
+    const { settings } = sdb.state;
+    if (settings === undefined || settings === this.#committed) return;
+    await sdb.settled();
+    this.#committed = settings;
+    settingsHost?.adopt(settings);
+  }
+
+  /** A failure, as on a full disk, must not fail a status response; the next report tries again. */
+  async #update(): Promise<void> {
+    const { sdb, logger } = this.#context;
+    if (levelInForce(sdb.state) < Level.clusterSettings) return;
+    try {
+      const edits = this.#changesFromFiles();
+      if (edits.length > 0) await sdb.propose([this.recordOf(edits)]);
+      await this.publish();
+    } catch (error) {
+      const failure = `the cluster settings were not updated, will retry: ${errorMessageOf(error)}`;
+      if (failure !== this.#lastFailure) logger.warn('MND', failure);
+      this.#lastFailure = failure;
+    }
+  }
+
+  #changesFromFiles(): StoredSetting[] {
+    const { sdb, dnode, settingsHost } = this.#context;
+    const members = this.members();
+    const mnodes = [...sdb.state.mnodes.keys()];
+    const byName = new Map(sdb.state.settings?.values.map((one) => [one.name, one]));
+    const edits: StoredSetting[] = [];
+    for (const { name, value } of settingsHost?.file ?? []) {
+      // The files that released versions read: all for the parameters that had to match, and
+      // otherwise those beside an mnode.
+      const deciders = name in defaultParameters ? members : mnodes;
+      const stored = byName.get(name);
+      const own = { fileValue: value, fileOwner: dnode.id };
+      if (stored !== undefined && !deciders.includes(stored.fileOwner)) {
+        // The files that remain may agree on another value, but nobody has asked for it.
+        if (stored.fileOwner !== dnode.id) edits.push({ ...stored, ...own });
+        continue;
+      }
+      if (stored?.fileValue === value) continue;
+      const isAgreed = deciders.every((id) => this.fileValue(id, name) === value);
+      if (stored === undefined || isAgreed) edits.push({ name, value, origin: 'taos.cfg', ...own });
+    }
+    return edits;
+  }
+}

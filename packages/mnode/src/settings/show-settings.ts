@@ -1,0 +1,39 @@
+import { clusterSettingNames, parameters, type ParameterName } from '@tdnode/common';
+import type { AdminResult } from '@tdnode/contracts';
+import { stateOf, type Context } from '../context.ts';
+import { rowsResult, text } from '../show/rows.ts';
+
+const LIST_BYTES = 256;
+
+const columns = [
+  text('name', 24),
+  text('value', 134),
+  text('unit', 4),
+  text('origin', 16),
+  text('differs_on', LIST_BYTES),
+  text('pending_on', LIST_BYTES),
+];
+
+/** `show cluster settings`, or one row of it. Until they are stored, the leader's file applies. */
+export function showSettings(context: Context, only?: ParameterName): AdminResult {
+  const keeper = context.cluster.settings;
+  const stored = stateOf(context).settings?.values;
+  const members = keeper.members();
+  const pending = stored === undefined ? '' : idList(keeper.pending());
+  const rows = (only === undefined ? clusterSettingNames : [only]).map((name) => {
+    const setting = stored?.find((one) => one.name === name);
+    const byDefault = String(parameters[name].default);
+    const value = setting?.value ?? keeper.fileValue(context.dnode.id, name) ?? byDefault;
+    const origin = setting?.origin ?? 'taos.cfg';
+    const isDefault = origin === 'taos.cfg' && value === byDefault;
+    const differing = members.filter((id) => (keeper.fileValue(id, name) ?? value) !== value);
+    const { unit = '' } = parameters[name];
+    return [name, value, unit, isDefault ? 'default' : origin, idList(differing), pending];
+  });
+  return rowsResult(columns, rows);
+}
+
+function idList(ids: readonly number[]): string {
+  const list = ids.join(',');
+  return list.length > LIST_BYTES ? `${ids.length} dnodes` : list;
+}
