@@ -2,7 +2,7 @@ const REPEATABLE = [
   /^\s*(?:show|describe|desc|use)\b/i,
   /^\s*(?:create|drop)\s+\w+\s+if\s+(?:not\s+)?exists\b/i,
   // These set absolute values, so repeating them changes nothing.
-  /^\s*alter\s+(?:user|database)\b/i,
+  /^\s*alter\s+(?:user|database|cluster)\b/i,
 ];
 
 /**

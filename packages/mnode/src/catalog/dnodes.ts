@@ -98,8 +98,7 @@ export async function balanceManually(
   const [vgId, target] = [Number(match[1]), Number(match[2])];
   if (context.config.cluster.balance === 1)
     throw new TaosError(ErrorCode.MND_BALANCE_ENABLED, undefined, {
-      detail:
-        'automatic balancing is on; set balance to 0 in taos.cfg of all dnodes to move vnodes manually',
+      detail: 'automatic balancing is on; to move vnodes manually, run alter cluster balance 0',
     });
   const place = findVgroup(stateOf(context), vgId);
   if (place === undefined) throw refused(ErrorCode.MND_VGROUP_NOT_EXIST, `no vgroup ${vgId}`);

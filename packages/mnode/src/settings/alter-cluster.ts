@@ -15,6 +15,15 @@ const POLL_MS = 20;
 /** Longer than the longest `statusInterval`, and shorter than the deadline of a statement. */
 const CONFIRM_MS = 15_000;
 
+/** These count seconds, are thought of in days, and delete something as soon as they are lowered. */
+const RETENTIONS: readonly ParameterName[] = [
+  'backupKeep',
+  'dropGrace',
+  'feedKeep',
+  'offlineThreshold',
+];
+const LIKELY_DAYS_MAX = 366;
+
 /** Changes one setting, waits until the online dnodes use it, and returns its row of `show cluster settings`. */
 export async function alterCluster(
   context: Context,
@@ -25,6 +34,7 @@ export async function alterCluster(
   requireSuperRight(context, session);
   requireLevel(context, Level.clusterSettings, 'alter cluster');
   const name = requireSettingName(statement.name);
+  requireUnit(name, statement.value);
   const stored = stateOf(context).settings?.values.find((one) => one.name === name);
   if (stored === undefined) throw notReady('the cluster settings are not stored yet');
   const changed: StoredSetting =
@@ -44,6 +54,15 @@ export async function alterCluster(
   cluster.wake();
   await untilConfirmed(context);
   return showSettings(context, name);
+}
+
+function requireUnit(name: ParameterName, written: string | undefined): void {
+  const bare = Number(written);
+  if (RETENTIONS.includes(name) && bare > 0 && bare <= LIKELY_DAYS_MAX)
+    throw invalidOperation(
+      'invalid value of a cluster setting',
+      `${name} ${bare} needs a unit: write ${bare}d for days, or ${bare}s for seconds`,
+    );
 }
 
 async function obstacleTo(

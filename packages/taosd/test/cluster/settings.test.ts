@@ -61,6 +61,7 @@ test.each([
   ['balance 0 keep 7', 'keep 7'],
   ['offlineThreshold 6m', 'minutes or months'],
   ['timezone UTC+99', 'UTC+99'],
+  ['backupKeep 30', 'write 30d for days'],
   ['replica 3', 'the number of dnodes is 2'],
 ])('alter cluster %s is refused', async (text, reason) => {
   expect(await refusal(first, `alter cluster ${text}`)).toContain(reason);
