@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Runs a local test cluster on loopback, with one process and one folder per dnode.
+# Only this host can connect, unless `up` is given listenHost=0.0.0.0.
 #
 #   scripts/cluster.sh up N [parameter=value …]   start N dnodes as a cluster, or restart those that are stopped
 #   scripts/cluster.sh status                     list the dnodes and their addresses
@@ -35,6 +36,7 @@ configure() {
     echo "dataDir $home/data"
     echo "logDir $home/log"
     shift
+    [[ " ${*,,}" == *' listenhost='* ]] || echo "listenHost $host"
     for parameter in "$@"; do echo "${parameter%%=*} ${parameter#*=}"; done
   } >"$home/taos.cfg"
 }

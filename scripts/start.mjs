@@ -2,17 +2,21 @@
 // `npm start`: runs one taosd with configs/taos.cfg, data and logs under ./var, until Ctrl-C.
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
+import { isIPv6 } from 'node:net';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { ownServerHost, parseConfig, readHostDefaults } from '@tdnode/common';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..');
 process.chdir(root);
 for (const folder of ['var/data', 'var/log']) mkdirSync(folder, { recursive: true });
 
-const config = readFileSync('configs/taos.cfg', 'utf8');
-const port = /^\s*serverPort\W+(\d+)/im.exec(config)?.[1] ?? '6030';
-const postgresPort = /^postgresPort +([1-9]\d*)/im.exec(config)?.[1];
-const rest = `http://localhost:${Number(port) + 11}`;
+const file = 'configs/taos.cfg';
+const { config } = parseConfig(readFileSync(file), file, readHostDefaults());
+const { listenHost, serverPort, postgresPort } = config;
+const address = ownServerHost(listenHost);
+const host = address === '127.0.0.1' ? 'localhost' : address;
+const rest = `http://${isIPv6(host) ? `[${host}]` : host}:${serverPort + 11}`;
 const responds = (path) =>
   fetch(rest + path, { signal: AbortSignal.timeout(2000) }).then(
     (answer) => answer.ok || path === '/',
@@ -39,5 +43,5 @@ if (taosd.exitCode === null) {
   const credentials = isNew ? 'user root, password taosdata' : 'user root, with your password';
   console.log(`TDnode answers SQL at ${rest}/rest/sql (${credentials}). Try:\n`);
   console.log(`  curl -u root${isNew ? ':taosdata' : ''} -d 'show databases' ${rest}/rest/sql\n`);
-  if (postgresPort !== undefined) console.log(`  psql -h localhost -p ${postgresPort} -U root\n`);
+  if (postgresPort !== 0) console.log(`  psql -h ${host} -p ${postgresPort} -U root\n`);
 }

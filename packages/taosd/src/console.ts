@@ -40,6 +40,7 @@ interface ConsoleParts {
 export function newConsole(
   { version, timezone }: Config,
   { dnode, monitor, memory, logins }: ConsoleParts,
+  isOpenToNetwork: boolean,
 ): Console {
   const watch = new ClusterWatch({
     mnode: dnode.mnode,
@@ -49,6 +50,7 @@ export function newConsole(
     featureLevel: dnode.features.current,
     health: () => dnode.health(),
     version,
+    isOpenToNetwork,
     timezone,
     dnodeId: () => dnode.dnodeId,
     memory: () => memory.report(),

@@ -21,6 +21,7 @@ import { openDisks, type DataDisks } from './data-disks.ts';
 import type { ServiceState } from './service-manager.ts';
 import { notifyServiceManager } from './service-manager.ts';
 import { onLogSignals, onReloadSignal, onStopSignal } from './signals.ts';
+import { checkListenHost, isOpenToNetwork } from './listen-checks.ts';
 import { checkFolder, checkFqdn, warnOfLimits } from './startup-checks.ts';
 import { StartupError, startupMessage } from './startup-error.ts';
 import { welcomeLines } from './unconfigured.ts';
@@ -74,9 +75,19 @@ export async function runDaemon(
       printToStderr(`taosd: ${failure}`);
       logger.error('DND', failure);
     }
+    const unreachable = await checkListenHost(config);
+    if (unreachable !== undefined) {
+      printToStderr(`taosd: ${unreachable}`);
+      logger.warn('DND', unreachable);
+    }
     const warning = await resolving;
     if (warning !== undefined) logger.warn('DND', warning);
-    const start = { isFqdnLocal: warning === undefined, isNewCluster, remotes };
+    const start = {
+      isFqdnLocal: warning === undefined,
+      isOpenToNetwork: await isOpenToNetwork(config),
+      isNewCluster,
+      remotes,
+    };
     services = await startServices(config, disks.secondary, logger, start);
     logger.info('DND', 'TDengine is initialized successfully');
     if (file.isMissing) for (const line of welcomeLines(config)) printToStderr(line);

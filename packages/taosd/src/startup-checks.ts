@@ -63,7 +63,7 @@ export async function checkFqdn(
   fqdn: string,
   interfaces: () => ReturnType<typeof networkInterfaces> = networkInterfaces,
 ): Promise<string | undefined> {
-  const addresses = await resolve(fqdn);
+  const addresses = await resolveFqdn(fqdn);
   if (addresses.some(isLoopback)) return undefined;
   let own: string[];
   try {
@@ -76,7 +76,7 @@ export async function checkFqdn(
 }
 
 /** Resolves a name. The error distinguishes an unresponsive name server from an unknown name. */
-async function resolve(fqdn: string): Promise<string[]> {
+export async function resolveFqdn(fqdn: string): Promise<string[]> {
   try {
     return (await lookup(fqdn, { all: true })).map(({ address }) => address);
   } catch (error) {
@@ -91,7 +91,8 @@ async function resolve(fqdn: string): Promise<string[]> {
   }
 }
 
-function isLoopback(address: string): boolean {
+/** Whether only this host can reach an IP address. */
+export function isLoopback(address: string): boolean {
   return address === '::1' || address.startsWith('127.');
 }
 

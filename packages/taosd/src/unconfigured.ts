@@ -20,6 +20,7 @@ function isWritable(folder: string): boolean {
 /**
  * The defaults, with the system's folders replaced by the user's own where these cannot be written. A server in a home folder calls
  * itself `localhost`: a dnode is tied to its name, and a workstation's name often changes or does not resolve.
+ * It is a user's trial, so it is closed to the network.
  */
 export function withUserFolders(config: Config): Config {
   const own = (name: string): string => {
@@ -30,7 +31,15 @@ export function withUserFolders(config: Config): Config {
   const logDir = isWritable(config.logDir) ? config.logDir : own('log');
   if (isWritable(config.dataDir)) return { ...config, logDir };
   const firstEp = `localhost:${config.serverPort}`;
-  return { ...config, logDir, dataDir: own('data'), fqdn: 'localhost', firstEp, secondEp: firstEp };
+  return {
+    ...config,
+    logDir,
+    dataDir: own('data'),
+    fqdn: 'localhost',
+    listenHost: 'localhost',
+    firstEp,
+    secondEp: firstEp,
+  };
 }
 
 /** Returns the lines that are printed once the server is up. */

@@ -54,12 +54,18 @@ export interface Services {
   stop(): Promise<void>;
 }
 
+interface StartOptions extends Required<
+  Pick<DnodeOptions, 'isFqdnLocal' | 'isNewCluster' | 'remotes'>
+> {
+  readonly isOpenToNetwork: boolean;
+}
+
 /** Starts all services. Throws StartupError if a port or a folder cannot be opened. */
 export async function startServices(
   config: Config,
   secondaryDirs: readonly string[],
   file: FileLogger,
-  { remotes, ...start }: Required<Pick<DnodeOptions, 'isFqdnLocal' | 'isNewCluster' | 'remotes'>>,
+  { remotes, isOpenToNetwork, ...start }: StartOptions,
 ): Promise<Services> {
   const settings = new Settings(config, file);
   const monitor = new Monitor({ logger: file, clock: systemClock });
@@ -102,7 +108,7 @@ export async function startServices(
     const protocols = new Protocols(service, systemClock, logger);
     const logins = new StatusLogins({ service, mnode: dnode.mnode, clock: systemClock });
     const parts = { config, remotes, httpThreads, dnode, monitor, memory, protocols, logins };
-    const console = newConsole(config, parts);
+    const console = newConsole(config, parts, isOpenToNetwork);
     const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
     const served = { console, service, certificates, work, isReady, progress, transferRuns };
     const postgres = await startPostgres(config, host.tls, { service, work: work.own, logger });
@@ -110,7 +116,7 @@ export async function startServices(
     await openPorts(protocols, config);
     const points = (): number => protocols.counts.points + (rest?.workerPoints() ?? 0);
     startMonitor(monitor, service, { dnode, settings }, points);
-    void warnOfDefaultPassword(dnode.mnode, logger);
+    if (isOpenToNetwork) void warnOfDefaultPassword(dnode.mnode, logger);
     const isOn = (): boolean => settings.config.stream === 1;
     const transfers = newTransfers({ remotes, dnode, service, pool, logger, transferRuns });
     streams = startStreams(config, dnode, { ...own, logger, isOn, progress, service, transfers });

@@ -23,7 +23,8 @@ export function isEveryAddress(listenHost: string): boolean {
   return /^[0.:]*$/.test(socketHost(listenHost));
 }
 
-function socketHost(listenHost: string): string {
+/** Returns `listenHost` in the form that sockets take. */
+export function socketHost(listenHost: string): string {
   // A socket has one address. Clients of `localhost` try both families, but those of 127.0.0.1 would not find ::1.
   if (listenHost.toLowerCase() === 'localhost') return IPV4_LOOPBACK;
   const isBracketed = listenHost.startsWith('[') && listenHost.endsWith(']');

@@ -2,7 +2,7 @@
  * The current login. The password stays in this browser tab: in memory, and in `sessionStorage` so
  * that it survives a reload. It is sent only in a header, never in a URL.
  */
-import { findZone, timeZone, type TimeZone } from '@tdnode/common';
+import { DEFAULT_PASSWORD, ROOT_USER, findZone, timeZone, type TimeZone } from '@tdnode/common';
 import { serverErrorOf } from './server-error.ts';
 
 /** A login that the server has accepted. */
@@ -32,6 +32,16 @@ export function browserZone(): TimeZone | undefined {
   return findZone(new Intl.DateTimeFormat().resolvedOptions().timeZone);
 }
 
+function authorizationOf(user: string, password: string): string {
+  const bytes = new TextEncoder().encode(`${user}:${password}`);
+  return `Basic ${btoa(String.fromCodePoint(...bytes))}`;
+}
+
+/** Whether this is root's login with the password of a new cluster. */
+export function usesDefaultPassword({ authorization }: Session): boolean {
+  return authorization === authorizationOf(ROOT_USER, DEFAULT_PASSWORD);
+}
+
 function selectZone(authorization: string, tz: string): Promise<Response> {
   return fetch(`/rest/sqlutc?${new URLSearchParams({ tz, response_format: '2' })}`, {
     method: 'POST',
@@ -45,8 +55,7 @@ function selectZone(authorization: string, tz: string): Promise<Response> {
  * or else the browser's. If the server does not know that zone, it gets the server's.
  */
 export async function logIn(user: string, password: string): Promise<Session> {
-  const bytes = new TextEncoder().encode(`${user}:${password}`);
-  const authorization = `Basic ${btoa(String.fromCodePoint(...bytes))}`;
+  const authorization = authorizationOf(user, password);
   const response = await selectZone(authorization, '');
   if (!response.ok) throw await serverErrorOf(response);
   const { data } = (await response.json()) as { readonly data: readonly [readonly [string]] };

@@ -1,5 +1,5 @@
 import { useCallback, useEffect, useState } from 'preact/hooks';
-import type { Session } from '../net/session.ts';
+import { usesDefaultPassword, type Session } from '../net/session.ts';
 import { useWords } from '../words/choose.ts';
 import { ActionContext, ActionDialog, type Action } from './action.tsx';
 import { AlertsPage } from './alerts/alerts-page.tsx';
@@ -97,7 +97,10 @@ export function Frame({ session, onSession, onLeave, ...choice }: Props) {
             {words.login.leave}
           </button>
         </header>
-        <Connection live={live} />
+        <div>
+          <Connection live={live} />
+          {page !== 'query' && <PasswordWarning live={live} session={session} />}
+        </div>
         <DropNotices session={session}>
           <Pages page={page} live={live} session={session} />
         </DropNotices>
@@ -164,4 +167,11 @@ function Connection({ live }: { readonly live: Live }) {
       {text}
     </p>
   );
+}
+
+function PasswordWarning({ live, session }: { readonly live: Live; readonly session: Session }) {
+  const words = useWords();
+  const isOpen = live.state?.here['dnode']?.isOpenToNetwork === true;
+  if (!isOpen || !usesDefaultPassword(session)) return null;
+  return <aside class="password-warning">{words.connection.defaultPassword}</aside>;
 }

@@ -1,8 +1,10 @@
 /** Combines the command line with taos.cfg. */
 import fs from 'node:fs';
+import { isIPv6 } from 'node:net';
 import path from 'node:path';
 import {
   describeProblem,
+  isEveryAddress,
   parseConfig,
   readHostDefaults,
   timeZone,
@@ -47,7 +49,7 @@ export function readSettings(given: Arguments): Settings {
   };
 }
 
-/** Uses `-h` and `-P` if given; otherwise firstEp and secondEp of taos.cfg; otherwise localhost. */
+/** Uses `-h` and `-P` if given; otherwise firstEp and secondEp of taos.cfg; otherwise this host. */
 function endPointsOf(
   { host, port }: Arguments,
   config: Config,
@@ -55,9 +57,20 @@ function endPointsOf(
 ): readonly string[] {
   const ownPort = port ?? config.serverPort;
   if (host !== undefined) return [host.includes(':') ? host : `${host}:${ownPort}`];
-  if (!hasFirstEp || port !== undefined) return [`${LOCAL_HOST}:${ownPort}`];
+  const listening = ownPort === config.serverPort ? listeningEndPoint(config) : undefined;
+  if (!hasFirstEp || port !== undefined) return [listening ?? `${LOCAL_HOST}:${ownPort}`];
   const named = [config.firstEp, config.secondEp].filter((one) => one !== '');
-  return [...new Set(named.map((one) => (one.includes(':') ? one : `${one}:${ownPort}`)))];
+  const endPoints = new Set(named.map((one) => (one.includes(':') ? one : `${one}:${ownPort}`)));
+  // This host's fqdn may lead to an address that listenHost has closed. It stays first, for TLS.
+  if (listening !== undefined && endPoints.has(`${config.fqdn}:${ownPort}`))
+    endPoints.add(listening);
+  return [...endPoints];
+}
+
+/** Where this host's server listens, if that is a single address. */
+function listeningEndPoint({ listenHost, serverPort }: Config): string | undefined {
+  if (isEveryAddress(listenHost)) return undefined;
+  return isIPv6(listenHost) ? `[${listenHost}]:${serverPort}` : `${listenHost}:${serverPort}`;
 }
 
 function bytesOf(file: string, isNamed: boolean): Uint8Array {

@@ -1,6 +1,7 @@
 /** The checks that rows of the parameter table name. Each calls the parser that uses the value. */
 import { splitEndPoint } from '../../names/end-point.ts';
 import { findZone } from '../../time/zone.ts';
+import { socketHost } from '../listen-host.ts';
 import type { Finding } from './row.ts';
 
 /** POSIX allows any letters before an offset, so that a misspelt zone would pass as one. */
@@ -28,4 +29,12 @@ export function checkEndPoint(endPoint: string): Finding | undefined {
     return undefined;
   const text = 'cannot be reached: expected one host or host:port, with a port from 1 to 65535';
   return { level: 'fault', text };
+}
+
+/** Accepts a host name or an IP address. Whether it is this host's shows only at the start. */
+export function checkListenHost(listenHost: string): Finding | undefined {
+  const host = socketHost(listenHost);
+  const isIpv6 = URL.canParse(`http://[${host.split('%')[0]}]`); // a zone may follow the address
+  if (isIpv6 || checkHostName(host) === undefined) return undefined;
+  return { level: 'error', text: 'expected one host name or IP address, without a port' };
 }

@@ -1,5 +1,5 @@
 /** The parameters of queries, connections and services. */
-import { checkTimeZone } from './checks.ts';
+import { checkListenHost, checkTimeZone } from './checks.ts';
 import { checked, float, int32, int8, text, uint16 } from './row.ts';
 
 /**
@@ -211,10 +211,10 @@ export const serviceParameters = {
     'server',
     'Cardinality limit for schemaless writes: once a database has this many tables, new series are rejected. It stops a tag with unbounded values from creating tables without limit.',
   ),
-  listenHost: text(
-    '',
-    128,
-    'server',
+  listenHost: checked(
+    checkListenHost,
+    253,
+    'server strict',
     'Address or host name on which taosd and tarbitrator listen; fqdn must lead to it. Empty: all addresses. `localhost` means 127.0.0.1. The ports without authentication follow openPortsHost instead.',
   ),
   statsdPort: uint16(
