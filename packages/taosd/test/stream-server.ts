@@ -163,8 +163,8 @@ export class Server {
   /** Makes the mnode enable this build's feature level. Must precede the first vgroup. */
   async enableBuildLevel(): Promise<void> {
     const response = await this.#mnode.onStatus({
-      dnodeId: 0,
-      clusterId: '',
+      dnodeId: 1,
+      clusterId: this.#mnode.clusterId,
       endPoint: 'localhost:6030',
       version: versionWithLevel(VERSION),
       cores: 2,

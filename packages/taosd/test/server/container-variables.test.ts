@@ -26,6 +26,7 @@ test('variables carry any value', () => {
     TAOS_BACKUP_KEEP: '30 days\r\n',
     TAOS_BACKUP_S3_REGION: awkward,
     TAOS_DATA_DIR: `${folder}/a 0 1\n${folder}/disk 2`,
+    TAOS_LOG_DIR: folder,
     TAOS_MQTT_BROKER: 'a mqtt://u:p@127.0.0.1 version=5\nb mqtt://127.0.0.1',
     TAOS_PIPE_TARGET: 'a http://127.0.0.1 token=t\nb http://127.0.0.1 token=t',
   });
@@ -38,10 +39,11 @@ test('variables carry any value', () => {
     `line 6: dataDir = ${folder}/a`,
     `line 7: dataDir = ${folder}/disk 2`,
     'line 8: fqdn = 127.0.0.1',
-    'line 9: mqttBroker = a ******',
-    'line 10: mqttBroker = b ******',
-    'line 11: pipeTarget = a ******',
-    'line 12: pipeTarget = b ******',
+    `line 9: logDir = ${folder}`,
+    'line 10: mqttBroker = a ******',
+    'line 11: mqttBroker = b ******',
+    'line 12: pipeTarget = a ******',
+    'line 13: pipeTarget = b ******',
     `no errors; the primary data folder is ${folder}/a`,
   ]);
 });
