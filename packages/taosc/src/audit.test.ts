@@ -40,6 +40,8 @@ test('an administrative statement is logged with its user and address, but no pa
     "create user u pass 'SECRET'",
     "alter user u pass 'SECRET'",
     'alter user u privilege read',
+    'alter stable s keep 7',
+    'alter stable s add tag g int',
     'drop database d',
     'show databases',
     'create table d.t (ts timestamp, a int)',
@@ -49,6 +51,7 @@ test('an administrative statement is logged with its user and address, but no pa
     'user root at 10.0.0.5: create user u pass ***',
     'user root at 10.0.0.5: alter user u pass ***',
     'user root at 10.0.0.5: alter user u privilege read',
+    'user root at 10.0.0.5: alter stable s keep 7',
     'user root at 10.0.0.5: drop database d',
   ]);
 });

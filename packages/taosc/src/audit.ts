@@ -99,6 +99,12 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'alterLocal':
     case 'kill':
       return recordedText(Buffer.from(text), TEXT_BYTES);
+    case 'alterTable': {
+      // A shorter `keep` deletes rows.
+      const { action } = statement;
+      const setsKeep = action.kind === 'setOptions' && action.keep !== undefined;
+      return setsKeep ? recordedText(Buffer.from(text), TEXT_BYTES) : undefined;
+    }
     case 'select':
     case 'explain':
     case 'subscribe':
@@ -107,7 +113,6 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'createStable':
     case 'createTable':
     case 'createChildTables':
-    case 'alterTable':
     case 'describe':
     case 'use':
     case 'syncDatabase':
