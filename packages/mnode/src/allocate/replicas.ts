@@ -11,8 +11,8 @@ export interface PlaceableDnode extends ScoredDnode {
 /**
  * Chooses the dnodes for the replicas of `vgroups` new vgroups. Each vgroup in turn gets the least
  * loaded dnodes that the zone rule allows, with the one that has the fewest leaders listed first.
- * Ties go to the newest dnode, as in TDengine 2.1.2.
- * Returns undefined if there are fewer dnodes than replicas.
+ * Ties go to the newest dnode, as in TDengine 2.1.2. Returns undefined if there are fewer dnodes
+ * than replicas.
  */
 export function chooseReplicas(
   dnodes: readonly PlaceableDnode[],

@@ -59,7 +59,7 @@ function refuseFirstLeader(context: Context, { id, endPoint }: DnodeState): void
   if (id !== context.dnode.id || first !== id) return;
   const detail =
     others.length > 0
-      ? `dnode ${id} (${endPoint}) is the first mnode and the current master: restart its taosd so that another mnode takes over, then drop it`
+      ? `dnode ${id} (${endPoint}) is the first mnode and the current master: drain it or restart its taosd so that another mnode takes over, then drop it`
       : `dnode ${id} (${endPoint}) has the only copy of the metadata: set numOfMnodes to 2 or 3 to replicate it`;
   throw new TaosError(ErrorCode.MND_NO_REMOVE_MASTER, undefined, { detail });
 }
