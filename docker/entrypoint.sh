@@ -122,8 +122,12 @@ join() {
         known_at=$seed
         break
       fi
-      answer=$(sed -E '/^(Welcome|Copyright|taos>|$)/d; s/ ?\([0-9.]+ ?s\)//' <<<"$answer" | paste -sd ' ')
-      [[ $answer != *'Authentication failure'* ]] || answer+=" (TDNODE_ROOT_PASSWORD must be root's current password)"
+      answer=$(sed -E '/^(Welcome|Copyright|taos>|$)/d; s/ ?\([0-9.]+ ?s\)//' <<<"$answer" | paste -sd ' ' | tr -s ' ')
+      if [[ $answer == *'Authentication failure'* ]]; then
+        answer+=" (TDNODE_ROOT_PASSWORD must be root's current password)"
+      elif ((SECONDS < 30)); then
+        continue # the other dnodes are probably still starting
+      fi
       [ "$answer" = "${last[$seed]:-}" ] || echo "create dnode at $seed failed, and is repeated: $answer" >&2
       last[$seed]=$answer
     done

@@ -1,5 +1,6 @@
 /** The container engine of this machine: Docker if its daemon answers, or else Podman. */
 import { execFile, spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 
 export const checkout = path.resolve(import.meta.dirname, '../../../..');
@@ -43,20 +44,12 @@ export interface Image {
 export async function buildImage(): Promise<Image> {
   const built = process.env['TDNODE_IMAGE'];
   const name = built ?? 'tdnode-test';
-  const isPodman = engine === 'podman';
+  const dockerfile = path.join(checkout, 'docker/Dockerfile');
   // Podman's default format has no health check.
-  const format = isPodman ? ['--format', 'docker'] : [];
+  const format = engine === 'podman' ? ['--format', 'docker'] : [];
   if (built === undefined)
-    await runEngine(
-      'build',
-      ...format,
-      '-f',
-      `${checkout}/docker/Dockerfile`,
-      '-t',
-      name,
-      checkout,
-    );
-  const field = isPodman ? '.HealthCheck' : '.Config.Healthcheck';
-  const test = await runEngine('image', 'inspect', '--format', `{{json ${field}.Test}}`, name);
-  return { name, healthcheck: (JSON.parse(test) as string[]).slice(1) };
+    await runEngine('build', ...format, '-f', dockerfile, '-t', name, checkout);
+  // The engines report an image's health check in different places, or not at all.
+  const [, check] = /^HEALTHCHECK .*\n +CMD (.*)/mu.exec(readFileSync(dockerfile, 'utf8'))!;
+  return { name, healthcheck: JSON.parse(check!) as string[] };
 }
