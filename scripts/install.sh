@@ -85,10 +85,11 @@ fi
 
 MIGRATION='docs/operations/migration.md'
 data_folders=$(setting dataDir)
+: "${data_folders:=/var/lib/taos}"
 while IFS= read -r folder; do
   ! has_tdengine_data "$destdir$folder" ||
     die "$destdir$folder holds TDengine's data, which TDnode cannot open: see $MIGRATION"
-done <<<"${data_folders:-/var/lib/taos}"
+done <<<"$data_folders"
 
 in_the_way() { die "$1 is in the way and is not TDnode's: move it or, if it is TDengine's, see $MIGRATION"; }
 exists() { [ -e "$1" ] || [ -L "$1" ]; }
@@ -154,6 +155,14 @@ fi
 # --- user and service -----------------------------------------------------------------------------------------------
 # Checksums of the unmodified units that older releases put in /etc, where they would override the new ones.
 SHIPPED_IN_ETC='badb16f7b9d9ff2f 82ae9893d6005f2e'
+# Prints a line of the unit for each data folder. The service runs in /, and systemd does not follow links to find a mount.
+required_mounts() {
+  local folder
+  while IFS= read -r folder; do
+    folder=$(realpath -m -- "/$folder" | sed -e 's/["\\]/\\&/g' -e 's/%/%%/g')
+    echo "RequiresMountsFor=\"$folder\""
+  done <<<"$data_folders"
+}
 install_units() {
   local unit own enabled=()
   [ $upgrade = yes ] || enabled=(taosd)
@@ -168,7 +177,9 @@ install_units() {
     fi
   done
   mkdir -p $units
-  install -m 644 scripts/service/taosd.service scripts/service/tarbitratord.service $units/
+  required_mounts >"$work/mounts"
+  sed -e "/^RequiresMountsFor=/{r $work/mounts" -e 'd}' scripts/service/taosd.service >"$work/taosd.service"
+  install -m 644 "$work/taosd.service" scripts/service/tarbitratord.service $units/
   systemctl daemon-reload
   # Re-enable, since the links may point to the units' old location. A disabled service stays disabled.
   [ ${#enabled[@]} = 0 ] || systemctl reenable --quiet "${enabled[@]}"

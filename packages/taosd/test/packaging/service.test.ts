@@ -88,6 +88,17 @@ onHost('an upgrade keeps local changes to the service', () => {
   expect(machines.run('hadoop1', 'systemctl is-enabled taosd').output).toBe('disabled\n');
 });
 
+onHost('the service waits for the mounts of its data folders', () => {
+  const mounts = (): string => run('systemctl show --property RequiresMountsFor taosd');
+  expect(mounts()).toContain('/var/lib/taos');
+  run('cp /etc/taos/taos.cfg /root/taos.cfg');
+  run(`echo 'dataDir "/mnt/50%h disk"' >>/etc/taos/taos.cfg`);
+  run('scripts/install.sh -y');
+  expect(mounts()).toContain('/var/lib/taos');
+  expect(mounts()).toContain('/mnt/50%h disk');
+  run('cp /root/taos.cfg /etc/taos/taos.cfg');
+});
+
 onHost('a Node.js that the service cannot reach is refused, and the service stays usable', () => {
   run('mkdir -p /home/ann/bin && cp "$(command -v node)" /home/ann/bin/');
   // A Node.js with shared libraries finds them relative to itself.
