@@ -1,7 +1,7 @@
 // A taosd that a benchmark starts itself.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Server } from './server.mjs';
@@ -47,4 +47,15 @@ export class OwnServer {
     this.process.kill(signal);
     await this.exited;
   }
+}
+
+/** The CPU time of all threads of some `OwnServer`s. `Server.cpuMs` counts in steps of 10 ms. */
+export function cpuMs(dnodes) {
+  let ns = 0;
+  for (const { process } of dnodes) {
+    const tasks = `/proc/${process.pid}/task`;
+    for (const task of readdirSync(tasks))
+      ns += Number.parseInt(readFileSync(`${tasks}/${task}/schedstat`, 'latin1'), 10);
+  }
+  return ns / 1e6;
 }

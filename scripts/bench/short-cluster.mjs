@@ -2,12 +2,12 @@
 //   node scripts/bench/short-cluster.mjs [--only cluster|idle] [--seconds 40] [--port 22000] <taosd>...
 // Each <taosd> is the program of a build. Their servers run side by side and take turns, with one
 // request at a time. The first third of each part's time warms up. Needs Linux.
-import { mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync } from 'node:fs';
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { DB, OwnServer } from './own-server.mjs';
+import { DB, OwnServer, cpuMs } from './own-server.mjs';
 
 const { values: options, positionals: programs } = parseArgs({
   allowPositionals: true,
@@ -53,17 +53,6 @@ async function stopAll() {
     await dnode.stop('SIGKILL');
     await dnode.server?.close();
   }
-}
-
-/** The CPU time of all threads. `Server.cpuMs` counts in steps of 10 ms, which is too coarse here. */
-function cpuMs(dnodes) {
-  let ns = 0;
-  for (const { process } of dnodes) {
-    const tasks = `/proc/${process.pid}/task`;
-    for (const task of readdirSync(tasks))
-      ns += Number.parseInt(readFileSync(`${tasks}/${task}/schedstat`, 'latin1'), 10);
-  }
-  return ns / 1e6;
 }
 
 async function fill(dnode, settings = '') {

@@ -1,5 +1,6 @@
-import { TaosError, waitAtMost, type Clock } from '@tdnode/common';
+import { ErrorCode, TaosError, waitAtMost, type Clock, type VgId } from '@tdnode/common';
 import type { VnodeStats } from '@tdnode/contracts';
+import type { EngineStats } from '@tdnode/vnode';
 
 /** Short enough for a status report to arrive before its dnode counts as offline. */
 const WAIT_MS = 1_000;
@@ -13,41 +14,63 @@ export type Reading =
   | { readonly kind: 'late' | 'silent'; readonly stats: VnodeStats | undefined }
   | { readonly kind: 'failed'; readonly error: TaosError };
 
-/** Reads one vnode's statistics from its engine, which may hang on a disk. */
-export class StatsReader {
-  readonly #request: () => Promise<VnodeStats>;
-  readonly #clock: Clock;
-  #last: VnodeStats | undefined;
-  /** The request that the engine has yet to respond to. Sharing it keeps requests from piling up. */
-  #pending: { readonly since: number; readonly reading: Promise<Reading | undefined> } | undefined;
+/** Looks up a vnode in the outcome of one request to its engine. */
+export type Readings = (vgId: VgId) => Reading;
 
-  constructor(request: () => Promise<VnodeStats>, clock: Clock) {
+/** Converts the error of a request for statistics. Rethrows anything but TaosError. */
+export function failedReading(error: unknown): Reading {
+  if (!(error instanceof TaosError)) throw error;
+  return { kind: 'failed', error };
+}
+
+/** Reads the statistics of one engine's vnodes. The engine may hang on a disk. */
+export class StatsReader {
+  readonly #request: () => Promise<EngineStats>;
+  readonly #clock: Clock;
+  readonly #last = new Map<VgId, VnodeStats>();
+  /** The request that the engine has yet to respond to. Sharing it keeps requests from piling up. */
+  #pending:
+    | { readonly since: number; readonly readings: Promise<Readings | undefined> }
+    | undefined;
+
+  constructor(request: () => Promise<EngineStats>, clock: Clock) {
     this.#request = request;
     this.#clock = clock;
   }
 
-  /** Waits for the engine, however long it takes. */
-  async current(): Promise<Reading> {
-    try {
-      this.#last = await this.#request();
-      return { kind: 'current', stats: this.#last };
-    } catch (error) {
-      this.#last = undefined;
-      if (!(error instanceof TaosError)) throw error;
-      return { kind: 'failed', error };
-    }
-  }
-
   /** Waits at most `WAIT_MS`, and not at all for an engine that is already late. */
-  async prompt(): Promise<Reading> {
+  async prompt(): Promise<Readings> {
     if (this.#pending === undefined) {
-      const current = this.current().finally(() => (this.#pending = undefined));
-      this.#pending = { since: this.#clock.monotonic(), reading: waitAtMost(WAIT_MS, current) };
+      const current = this.#current().finally(() => (this.#pending = undefined));
+      this.#pending = { since: this.#clock.monotonic(), readings: waitAtMost(WAIT_MS, current) };
     }
-    const { since, reading } = this.#pending;
-    const inTime = await reading;
+    const { since, readings } = this.#pending;
+    const inTime = await readings;
     if (inTime !== undefined) return inTime;
     const kind = this.#clock.monotonic() - since < SILENT_MS ? 'late' : 'silent';
-    return { kind, stats: this.#last };
+    return (vgId) => ({ kind, stats: this.#last.get(vgId) });
+  }
+
+  /** Called for a removed vnode, so that its successor is never reported with its statistics. */
+  forget(vgId: VgId): void {
+    this.#last.delete(vgId);
+  }
+
+  async #current(): Promise<Readings> {
+    try {
+      const all = await this.#request();
+      for (const [vgId, stats] of all) {
+        if (stats instanceof TaosError) this.#last.delete(vgId);
+        else this.#last.set(vgId, stats);
+      }
+      return (vgId) => {
+        const stats = all.get(vgId) ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
+        return stats instanceof TaosError ? failedReading(stats) : { kind: 'current', stats };
+      };
+    } catch (error) {
+      this.#last.clear();
+      const reading = failedReading(error);
+      return () => reading;
+    }
   }
 }

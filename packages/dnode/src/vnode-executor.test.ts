@@ -9,12 +9,17 @@ test('a hung vnode is neither lost nor in sync, lags, and is asked only once', a
   const replication = { role: 'slave', replicaId: 3, lastVersion: 9, commit: 7 };
   let engine = Promise.resolve();
   let requests = 0;
-  const stats = async (): Promise<object> => {
+  const statsOf = async (): Promise<object> => {
     requests++;
     await engine;
-    return { version: 7, replication };
+    return new Map([[2, { version: 7, replication }]]);
   };
-  const engines = { opened: [{ vgId: 2, db: 'd' }], vnodes: { stats } } as unknown as EngineClient;
+  const engines = {
+    opened: [{ vgId: 2, db: 'd' }],
+    size: 1,
+    engineOf: () => 0,
+    statsOf,
+  } as unknown as EngineClient;
   const clock = new ManualClock();
   const disk = { isDown: false };
   const executor = new VnodeExecutor(engines, { logger: silentLogger, clock, disks: [disk] });

@@ -18,7 +18,7 @@ import {
   type VnodeStats,
 } from '@tdnode/contracts';
 import type { EngineClient } from '@tdnode/vnode';
-import { StatsReader, type Reading } from './stats-reader.ts';
+import { StatsReader, failedReading, type Reading } from './stats-reader.ts';
 import { vnodeReportOf } from './vnode-report.ts';
 
 /** The database name and options hash of a local vnode. */
@@ -76,7 +76,10 @@ export class VnodeExecutor {
   readonly #engines: EngineClient;
   readonly #logger: Logger;
   readonly #options: ExecutorOptions;
-  readonly #readers = new Map<number, StatsReader>();
+  /** By engine. */
+  readonly #readers: readonly StatsReader[];
+  /** The statistics of an idle vnode stay the same object, so its report is built once. */
+  readonly #reports = new WeakMap<VnodeStats, VnodeReport>();
   readonly #vnodes = new Map<number, VnodeSummary>();
   /** The last queued command of each vnode. */
   readonly #queues = new Map<number, Promise<unknown>>();
@@ -87,6 +90,10 @@ export class VnodeExecutor {
     this.#engines = engines;
     this.#logger = options.logger;
     this.#options = options;
+    this.#readers = Array.from(
+      { length: engines.size },
+      (_, engine) => new StatsReader(() => engines.statsOf(engine), options.clock),
+    );
     for (const one of engines.opened) this.#vnodes.set(one.vgId, one);
     const { images } = engines;
     // An image is a copy of a vgroup (a snapshot plus the WAL after it), used for backups, restores
@@ -169,7 +176,7 @@ export class VnodeExecutor {
   async #remove(vgId: VgId): Promise<void> {
     await this.#engines.drop(vgId);
     this.#vnodes.delete(vgId);
-    this.#readers.delete(vgId);
+    this.#readerOf(vgId).forget(vgId);
   }
 
   #registerOpened(config: VnodeConfig, origin: string): void {
@@ -179,34 +186,39 @@ export class VnodeExecutor {
   }
 
   #readerOf(vgId: number): StatsReader {
-    let reader = this.#readers.get(vgId);
-    if (reader === undefined) {
-      const request = (): Promise<VnodeStats> => this.#engines.vnodes.stats({ vgId: vgId as VgId });
-      reader = new StatsReader(request, this.#options.clock);
-      this.#readers.set(vgId, reader);
-    }
-    return reader;
+    return this.#readers[this.#engines.engineOf(vgId)]!;
   }
 
   /** Waits for the engine, because moves and replacements must not act on an old state. */
   async #report(vgId: VgId): Promise<VnodeReport | undefined> {
     if (!this.has(vgId)) return undefined;
-    const reading = await this.#readerOf(vgId).current();
+    const reading = await this.#engines.vnodes
+      .stats({ vgId })
+      .then((stats): Reading => ({ kind: 'current', stats }), failedReading);
     return this.has(vgId) ? this.#reportOf(vgId, reading) : undefined;
   }
 
   /** Reads all vnodes without waiting long, and converts those that were not dropped meanwhile. */
   async #readAll<T>(convert: (vgId: number, reading: Reading) => T): Promise<T[]> {
-    const vgIds = [...this.#vnodes.keys()];
-    const readings = await Promise.all(vgIds.map((vgId) => this.#readerOf(vgId).prompt()));
-    return vgIds.flatMap((vgId, i) => (this.has(vgId) ? [convert(vgId, readings[i]!)] : []));
+    const vgIds = [...this.#vnodes.keys()] as VgId[];
+    // A request would start an engine that has no vnodes.
+    const readers = new Set(vgIds.map((vgId) => this.#readerOf(vgId)));
+    const asking = Array.from(readers, async (reader) => [reader, await reader.prompt()] as const);
+    const readings = new Map(await Promise.all(asking));
+    return vgIds
+      .filter((vgId) => this.has(vgId))
+      .map((vgId) => convert(vgId, readings.get(this.#readerOf(vgId))!(vgId)));
   }
 
   #reportOf(vgId: number, reading: Reading): VnodeReport {
     const hash = this.#vnodes.get(vgId)!.optionsHash;
+    const known = reading.kind === 'current' ? this.#reports.get(reading.stats) : undefined;
+    if (known !== undefined && known.optionsHash === hash) return known;
     const isDiskDown = this.#options.disks.some(({ isDown }) => isDown);
-    const report = vnodeReportOf(vgId, reading, isDiskDown);
-    return hash === undefined ? report : { ...report, optionsHash: hash };
+    const state = vnodeReportOf(vgId, reading, isDiskDown);
+    const report = hash === undefined ? state : { ...state, optionsHash: hash };
+    if (reading.kind === 'current') this.#reports.set(reading.stats, report);
+    return report;
   }
 
   /** Returns a status report entry for each local vnode, also if its engine hangs. */

@@ -82,6 +82,7 @@ export class Faults {
       { weight: 4, run: (node) => this.#breakConnection(node.id) },
       { weight: 2, run: () => this.#setNetwork() },
       { weight: 3, run: () => this.#storm() },
+      { weight: 4, run: () => this.#stopWrites() },
       { weight: 5, run: (node) => this.#fillDisk(node) },
       { weight: 2, run: (node) => node.failSync() },
       { weight: 3, run: (node) => this.#slowDisk(node) },
@@ -154,6 +155,14 @@ export class Faults {
     this.#cluster.crashPoints = { ...crashPoints, voting: true };
     queue.after(STORM_MS, () => {
       if (this.#isOn) this.#cluster.crashPoints = crashPoints;
+    });
+  }
+
+  /** Lets the replicas become idle, so that other faults meet them in that state. */
+  #stopWrites(): void {
+    this.#cluster.isWriting = false;
+    this.#cluster.queue.after(2 * this.#drawDurationMs(), () => {
+      if (this.#isOn) this.#cluster.isWriting = true;
     });
   }
 

@@ -6,6 +6,7 @@ import type {
   ConfigAt,
   Core,
   HardState,
+  IdleCore,
   Input,
   Output,
   PeerView,
@@ -51,26 +52,30 @@ export function observedCore(core: Core, events: CoreEvents): Core {
 
 /**
  * Wraps `core` so that `change` can replace each output. `onNeedsSnapshot` is called for each
- * snapshot that it accepts.
+ * snapshot that it accepts, and `changeIdle` can replace each shortcut for an idle replica.
  */
 export function changedCore(
   core: Core,
   change: (output: Output, input: Input | 'start') => Output,
   onNeedsSnapshot?: (version: number, term: number) => void,
+  changeIdle = (idle: IdleCore): IdleCore => idle,
 ): Core {
-  return new ChangedCore(core, change, onNeedsSnapshot);
+  return new ChangedCore(core, change, onNeedsSnapshot, changeIdle);
 }
 
 class ChangedCore implements Core {
   readonly #core: Core;
   readonly #change: (output: Output, input: Input | 'start') => Output;
   readonly #onNeedsSnapshot: ((version: number, term: number) => void) | undefined;
+  readonly #changeIdle: (idle: IdleCore) => IdleCore;
 
   constructor(
     core: Core,
     change: (output: Output, input: Input | 'start') => Output,
     onNeedsSnapshot: ((version: number, term: number) => void) | undefined,
+    changeIdle: (idle: IdleCore) => IdleCore,
   ) {
+    this.#changeIdle = changeIdle;
     this.#core = core;
     this.#change = change;
     this.#onNeedsSnapshot = onNeedsSnapshot;
@@ -82,6 +87,11 @@ class ChangedCore implements Core {
 
   start(): Output {
     return this.#change(this.#core.start(), 'start');
+  }
+
+  idle(): IdleCore | undefined {
+    const idle = this.#core.idle();
+    return idle && this.#changeIdle(idle);
   }
 
   refusal(): Refusal | undefined {

@@ -53,6 +53,16 @@ const PLANTED = {
     from: 'if (!hasActiveMajority(state, leading)) {',
     to: 'if (false) {',
   },
+  'an idle leader does not count silence': {
+    file: 'sync/src/core/idle.ts',
+    from: 'follower.silentTicks += elapsedTicks;',
+    to: '',
+  },
+  'an idle follower does not count silence': {
+    file: 'sync/src/core/idle.ts',
+    from: 'state.electionElapsed = elapsed;',
+    to: '',
+  },
   'the arbitrator forgets its term and vote': {
     file: 'sync/src/driver/arbitrator.ts',
     from: 'body.f64(state.term);\n  body.i32(state.votedFor);',

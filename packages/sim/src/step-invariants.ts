@@ -1,4 +1,5 @@
 /** The default of `CoreOptions.electionTicks`. */
+import { isDeepStrictEqual } from 'node:util';
 import {
   ARBITRATOR,
   NO_REPLICA,
@@ -8,6 +9,7 @@ import {
   type CoreOptions,
   type CoreStart,
   type HardState,
+  type IdleCore,
   type Input,
   type Message,
   type Output,
@@ -149,7 +151,39 @@ export class StepInvariants {
         const isSame = has && log.termOf(version) === term;
         this.#require(!isSame, id, `takes files up to ${version}, which is in its log`);
       },
+      (idle) => this.#checkedIdle(id, core, idle, activity),
     );
+  }
+
+  /** Wraps the shortcut of an idle `core`. The first message from each peer also gets a real step. */
+  #checkedIdle(id: ReplicaId, core: Core, idle: IdleCore, activity: PeerActivity): IdleCore {
+    const { exchanges } = idle;
+    const { config } = core.config;
+    const { role } = core;
+    const isLeader = role === 'master';
+    const unchecked = new Set(exchanges.keys());
+    return {
+      exchanges,
+      tick: (elapsedTicks, tickNumber) => {
+        const action = idle.tick(elapsedTicks, tickNumber);
+        if (action === 'step') return action;
+        activity.note({ kind: 'tick', jitter: 0, elapsedTicks }, isLeader, config);
+        if (isLeader)
+          this.#require(activity.hasMajority(config, id), id, 'idles without an active majority');
+        return action;
+      },
+      receive: (index) => {
+        const { sent, expected } = exchanges[index]!;
+        const input: Input = { kind: 'message', message: expected };
+        idle.receive(index);
+        activity.note(input, isLeader, config);
+        if (!unchecked.delete(index)) return;
+        const output = core.step(input);
+        const stepped = [output.messages, output.role, core.idle()?.exchanges];
+        const isSame = isDeepStrictEqual(stepped, [isLeader ? [] : [sent], role, exchanges]);
+        this.#require(isSame, id, `is idle, but a step for its ${expected.kind} does more`);
+      },
+    };
   }
 
   /**

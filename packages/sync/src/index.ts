@@ -39,3 +39,4 @@ export { Transport } from './transport/transport.ts';
 export type { PeerAddress } from './transport/peer.ts';
 export type { SendLane } from './transport/send-queue.ts';
 export { transportTiming } from './transport/limits.ts';
+export type { IdleCore } from './core/idle.ts';

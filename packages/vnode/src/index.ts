@@ -15,3 +15,4 @@ export { repairVnode } from './integrity/repair.ts';
 export { readConfig, restoreConfig, vnodeFolder } from './engine/vnode-folder.ts';
 export { ambiguousCopies, findVnodes } from './engine/vnode-copies.ts';
 export { Handovers } from './engine/handovers.ts';
+export type { EngineStats } from './engine/stats-changes.ts';

@@ -14,6 +14,7 @@ import {
 } from './election.ts';
 import { epochOf } from './epoch.ts';
 import type { Follower } from './follower.ts';
+import { idleCore, type IdleCore } from './idle.ts';
 import { onInSyncReported } from './in-sync.ts';
 import { expediteElection, hasLease } from './lease.ts';
 import { wantFinal } from './replicate.ts';
@@ -75,7 +76,7 @@ export interface PeerView {
  * The Raft state machine of one replica, with pre-vote, learners and leadership transfer from
  * Ongaro's thesis. It has no sockets, files, timers or randomness: the driver passes each event to
  * `step` and executes the returned `Output`. Its observable state changes only in `start` and
- * `step`.
+ * `step`, and through the shortcut that `idle` returns.
  *
  * See docs/protocol/sync.md for the state table and the safety argument.
  */
@@ -125,6 +126,11 @@ export class ReplicaCore {
     else if (leadingBefore === undefined) this.#stepFollowing(input);
     else this.#stepLeading(input);
     return this.#finish(leadingBefore);
+  }
+
+  /** After a tick: returns a cheaper substitute for the next steps, if the replica is idle. */
+  idle(): IdleCore | undefined {
+    return idleCore(this.#state);
   }
 
   #stepLeading(input: Exclude<Input, { kind: 'message' | 'space' }>): void {

@@ -28,7 +28,7 @@ import type { VoteAck } from '../messages/vote-ack.ts';
  * A tick that reports this many elapsed ticks means that the process was paused or its thread was
  * blocked.
  */
-const PAUSE_TICKS = 2;
+export const PAUSE_TICKS = 2;
 
 /** A sole voter stops waiting for its standby after this many election timeouts. */
 const STANDBY_TIMEOUTS = 3;

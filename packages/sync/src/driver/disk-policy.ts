@@ -32,6 +32,10 @@ export class DiskPolicy {
     return this.#disk?.state === 'full';
   }
 
+  get isSound(): boolean {
+    return this.#disk === undefined || this.#disk.state === 'ok';
+  }
+
   /** Set while the disk has failed or stalled. */
   get outage(): TaosError | undefined {
     if (this.#disk?.isDown !== true) return undefined;

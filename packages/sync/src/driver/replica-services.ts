@@ -11,6 +11,7 @@ export type Core = Pick<
   ReplicaCore,
   | 'step'
   | 'start'
+  | 'idle'
   | 'refusal'
   | 'role'
   | 'term'

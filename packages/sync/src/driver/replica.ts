@@ -11,6 +11,7 @@ import { WalDamageHandler } from './wal-damage-handler.ts';
 import { checkedFrame, frameParts, isSnapshotFrame, type ReplicaFrame } from './frames.ts';
 import { DiskPolicy } from './disk-policy.ts';
 import { DurabilityTracker } from './durability-tracker.ts';
+import { IdleDriver } from './idle-driver.ts';
 import { LaneChooser } from './lane-chooser.ts';
 import { openLog } from './open-log.ts';
 import { InternalEntryWriter } from './internal-entry-writer.ts';
@@ -24,6 +25,9 @@ import { StateFile } from './state-file.ts';
 import type { StagedFile } from './state-machine.ts';
 import { TickClock } from './tick-clock.ts';
 import { endTakeOver, isTakeOverRequested } from './take-over.ts';
+
+/** An idle replica looks for other work, such as damage that a read has found, once in so many ticks. */
+const CHORE_CHECK_TICKS = 10;
 
 /**
  * One replica of a vgroup. It drives the Raft core and connects it to the WAL, the state file and
@@ -59,6 +63,9 @@ export class Replica {
   /** What the core was last told with the input `space`. */
   #isFull = false;
   readonly #lanes = new LaneChooser();
+  /** Set from a tick that finds the core idle until its next step. */
+  #idle: IdleDriver | undefined;
+  #idleTicks = 0;
   #configVersion = -1;
   /**
    * The role as `show vgroups` prints it: `master` is the leader, `slave` a follower that has
@@ -301,6 +308,7 @@ export class Replica {
    * TaosError and writes nothing.
    */
   writeBatch(): void {
+    this.#idle = undefined; // also if the disk refuses the batch, which the next tick must see
     const bytes = this.#log.writeBatch();
     if (bytes === 0) return;
     this.#durability.hasUnreportedRecords = true;
@@ -323,9 +331,11 @@ export class Replica {
    * Handles a frame from another replica, and may retain its buffer. Invalid frames are dropped.
    */
   receive(frame: Uint8Array<ArrayBuffer>): void {
+    if (this.receiveIdle(frame)) return;
     this.wake();
     this.#guard(() => {
       if (isSnapshotFrame(frame)) {
+        this.#idle = undefined; // a transfer may begin without a step, and needs ticks
         // Incoming files would use up the reserve. The leader offers them again.
         if (this.#role === 'master' || !this.#disk.isFull) this.#snapshots.receive(frame);
         return;
@@ -339,6 +349,7 @@ export class Replica {
 
   /** Advances the timers. The owner calls it every `tickMs`. */
   tick(): void {
+    if (this.tickIdle()) return;
     this.#guard(() => {
       if (this.logFailure !== undefined) throw this.logFailure;
       this.#checkDisk();
@@ -347,7 +358,41 @@ export class Replica {
       const target = this.#damage.tick(this.#log.damage, this.#core, this.#log.lastVersion);
       if (target !== undefined) this.#step({ kind: 'transfer', to: target });
       this.#snapshots.tick();
+      const idle = this.#hasChores ? undefined : this.#core.idle();
+      this.#idle = idle && new IdleDriver(idle, this.#options.vgId, this.#services.send);
     });
+  }
+
+  /**
+   * Like `receive`, if the replica is idle and stays so (`core/idle.ts`). Nothing has then changed
+   * for the owner, and no `persist` is needed. Otherwise returns false, and `receive` must follow.
+   */
+  receiveIdle(frame: Uint8Array): boolean {
+    return this.#idle !== undefined && !this.#ticks.isOverdue && this.#idle.receive(frame);
+  }
+
+  /** The counterpart of `receiveIdle` for `tick`. */
+  tickIdle(): boolean {
+    const idle = this.#idle;
+    if (idle === undefined) return false;
+    if (this.#disk.isSound && this.#staysWithoutChores() && idle.tick(this.#ticks)) return true;
+    this.#idle = undefined;
+    return false;
+  }
+
+  /** Counts an idle tick. The search for chores costs more than the rest of it, so most skip that. */
+  #staysWithoutChores(): boolean {
+    if (++this.#idleTicks < CHORE_CHECK_TICKS) return true;
+    this.#idleTicks = 0;
+    this.#snapshots.skipTicks(CHORE_CHECK_TICKS);
+    return !this.#hasChores;
+  }
+
+  /** Whether a tick has work outside the core. */
+  get #hasChores(): boolean {
+    const { log, damage } = this.#log;
+    const isLogFaulty = log.isRefusing || log.failure !== undefined || damage !== undefined;
+    return isLogFaulty || this.#internalWriter.isWaiting || this.#snapshots.needsTicks;
   }
 
   /** Whether `wake` has anything to do. */
@@ -532,6 +577,7 @@ export class Replica {
 
   /** Closes the WAL and any transfers. The owner closes the state machine. */
   close(): void {
+    this.#idle = undefined;
     this.#snapshots.close();
     this.#log.log.close();
   }
@@ -549,6 +595,7 @@ export class Replica {
 
   #stop(error: unknown): void {
     this.#failure = error;
+    this.#idle = undefined;
     this.#disk.onStopped();
     const why = errorMessageOf(error);
     this.#services.logger.error('SYN', `vgId:${this.#options.vgId}, replica stopped: ${why}`);
@@ -604,6 +651,7 @@ export class Replica {
   /** Steps the queued inputs in order, fully executing each output before the next step. */
   #runQueue(first?: Output): void {
     this.#isStepping = true;
+    this.#idle = undefined;
     try {
       if (first !== undefined) this.#execute(first, undefined);
       for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift())

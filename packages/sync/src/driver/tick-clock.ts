@@ -1,4 +1,5 @@
 import type { Clock } from '@tdnode/common';
+import type { IdleAction, IdleCore } from '../core/idle.ts';
 
 /** After this many missed ticks, the replica must process a tick before anything else. */
 const OVERDUE_TICKS = 2;
@@ -26,8 +27,20 @@ export class TickClock {
   /** Returns the ticks elapsed since the last call: at least 1, because a timer may fire early. */
   take(): number {
     const now = this.#clock.monotonic();
-    const passed = (now - this.#at) / this.#tickMs;
+    const passed = this.#ticksUntil(now);
     this.#at = now;
-    return Math.max(1, passed);
+    return passed;
+  }
+
+  /** Passes the elapsed ticks to an idle core. They stay for `take` if it asks for a step. */
+  offer(core: IdleCore): IdleAction {
+    const now = this.#clock.monotonic();
+    const action = core.tick(this.#ticksUntil(now), Math.round(now / this.#tickMs));
+    if (action !== 'step') this.#at = now;
+    return action;
+  }
+
+  #ticksUntil(now: number): number {
+    return Math.max(1, (now - this.#at) / this.#tickMs);
   }
 }

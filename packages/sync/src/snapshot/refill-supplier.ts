@@ -69,6 +69,10 @@ export class RefillSupplier {
     }
   }
 
+  get needsTicks(): boolean {
+    return this.#sources.size > 0 || this.#preparing.size > 0;
+  }
+
   close(): void {
     for (const source of this.#sources.values()) source.close();
     for (const { supply } of this.#preparing.values()) supply.cancel();

@@ -111,6 +111,10 @@ export class Refill {
     if (attempt !== undefined) this.#catchDiskFull(attempt, () => this.#advance(attempt));
   }
 
+  get needsTicks(): boolean {
+    return this.#request !== undefined || this.#services.machine.request() !== undefined;
+  }
+
   close(): void {
     this.#attempt?.target?.close();
     this.#attempt = undefined;

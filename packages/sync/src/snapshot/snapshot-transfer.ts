@@ -250,6 +250,20 @@ export class SnapshotTransfer {
     else this.#tickIncoming();
   }
 
+  /** Whether `tick` would do more than count. */
+  get needsTicks(): boolean {
+    const isSending = this.#outgoing.size > 0 || this.#postponed.size > 0;
+    const isReceiving = this.#incoming !== undefined || this.#diskFullTicks > 0;
+    const isRefilling = this.#refill?.needsTicks === true || this.#supplier?.needsTicks === true;
+    return isSending || isReceiving || isRefilling || this.#idleTicks === STAGED_TICKS - 1;
+  }
+
+  /** Counts ticks that were left out, but not the one that removes staged files. */
+  skipTicks(count: number): void {
+    if (this.#idleTicks >= STAGED_TICKS) return;
+    this.#idleTicks = Math.min(this.#idleTicks + count, STAGED_TICKS - 1);
+  }
+
   #tickPostponed(): void {
     for (const [to, ticks] of this.#postponed) {
       if (this.#services.isLeader() && ticks < POSTPONED_TICKS) {

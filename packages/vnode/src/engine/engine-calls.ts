@@ -15,13 +15,22 @@ import {
   type Service,
   type VnodeConfig,
   type VnodeService,
+  type VnodeStats,
 } from '@tdnode/contracts';
 import { packFragment, type PackedFragment } from '../packed-fragment.ts';
+import type { WireError } from './wire-error.ts';
 
 type VnodeMethods = Service<typeof vnodeCalls>;
 type StreamMethod = {
   [K in keyof VnodeMethods]: ReturnType<VnodeMethods[K]> extends ResponseStream ? K : never;
 }[keyof VnodeMethods];
+
+/** See stats-changes.ts. A restarted engine has sent nothing yet, so it lists all as changed. */
+export interface StatsChanges {
+  readonly unchanged: VgId[];
+  readonly changed: Map<VgId, VnodeStats>;
+  readonly failed: Map<VgId, WireError>;
+}
 
 /** The calls that have a single response. */
 export interface EngineCalls extends Omit<VnodeMethods, StreamMethod>, ImageService {
@@ -30,6 +39,7 @@ export interface EngineCalls extends Omit<VnodeMethods, StreamMethod>, ImageServ
   drop(request: { readonly vgId: VgId }): Promise<void>;
   changeMembers(request: { readonly vgId: VgId; readonly change: MemberChange }): Promise<void>;
   flushNow(request: { readonly vgId: VgId }): Promise<void>;
+  statsChanges(request: undefined): Promise<StatsChanges>;
   handOver(request: undefined): Promise<void>;
   ping(request: undefined): Promise<void>;
   close(request: undefined): Promise<void>;

@@ -27,6 +27,7 @@ import {
   type ReplicaFrame,
   type RoleChange,
 } from './protocol.ts';
+import { applyStatsChanges, type EngineStats } from './stats-changes.ts';
 
 /** Dependencies and settings of an `EngineClient`. */
 export interface EngineClientServices {
@@ -73,6 +74,8 @@ export class EngineClient {
   readonly #engines: readonly EngineSupervisor[];
   readonly #services: EngineClientServices;
   readonly #opened: OpenedVnode[] = [];
+  /** By engine, the last result of `statsOf`. */
+  readonly #stats: EngineStats[] = [];
   readonly #onOpen = new Set<(engine: number) => void>();
   #onReady: (() => void) | undefined;
   #onStartFailed: ((error: Error) => void) | undefined;
@@ -227,8 +230,20 @@ export class EngineClient {
     await this.#engines[engine]!.call('ping', undefined);
   }
 
+  /** The index of the engine that owns a vgroup's vnode. */
+  engineOf(vgId: number): number {
+    return vgId % this.#engines.length;
+  }
+
+  /** Reads the statistics of all vnodes of an engine, with one message each way. */
+  async statsOf(engine: number): Promise<EngineStats> {
+    const changes = await this.#engines[engine]!.call('statsChanges', undefined);
+    this.#stats[engine] = applyStatsChanges(this.#stats[engine] ?? new Map(), changes);
+    return this.#stats[engine];
+  }
+
   #engine(vgId: VgId): EngineSupervisor {
-    return this.#engines[vgId % this.#engines.length]!;
+    return this.#engines[this.engineOf(vgId)]!;
   }
 
   /** Calls every engine that is running. */

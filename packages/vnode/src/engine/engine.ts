@@ -43,6 +43,7 @@ import {
   type ToEngine,
 } from './protocol.ts';
 import { EngineReplication } from './replication.ts';
+import { SentStats } from './stats-changes.ts';
 import { SyncTimer } from './sync-timer.ts';
 import { VnodeDisks, type DiskServices } from './vnode-disks.ts';
 import { createVnodeFolder, setVnodeAside, writeConfig } from './vnode-folder.ts';
@@ -137,6 +138,7 @@ export class Engine {
   readonly #syncs: SyncTimer;
   readonly #delayed: DelayedWrites;
   readonly #images: EngineImages;
+  readonly #sentStats = new SentStats();
   readonly #handlers: EngineHandlers;
   /** Executed batches whose responses have not been sent. */
   #unansweredBatches: WriteBatch[] = [];
@@ -227,6 +229,8 @@ export class Engine {
         Uint32Array.from(uids, (uid) => this.#leaderVnode(vgId).meta.tables.find(uid)),
       tags: ({ vgId, uid }) => this.#readTags(vgId, uid),
       stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),
+      statsChanges: () =>
+        this.#sentStats.changes(this.#slots.vgIds, (vgId) => this.#wokenVnode(vgId).stats()),
       catalog: ({ vgId, withTables }) => this.#leaderVnode(vgId).meta.catalog(withTables),
       flush: (request) => this.#flush(request),
       create: ({ config, incarnation }) => this.#create(config, incarnation),
@@ -575,9 +579,9 @@ export class Engine {
     return vnode;
   }
 
-  /** Returns the vnode with its role up to date, also after a pause of this thread. */
+  /** Returns the vnode for reading, with its role up to date, also after a pause of this thread. */
   #wokenVnode(vgId: VgId): Vnode {
-    const vnode = this.#slots.get(vgId);
+    const vnode = this.#slots.peek(vgId) ?? this.#slots.get(vgId);
     this.#replication.wake(vnode);
     return vnode;
   }

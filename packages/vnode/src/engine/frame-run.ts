@@ -41,7 +41,7 @@ export class FrameRun {
       this.#bytes.set(part, at);
       at += part.length;
     }
-    this.#bytes.fill(0, at, this.#end);
+    if (at < this.#end) this.#bytes.fill(0, at, this.#end);
   }
 
   /** Returns the run as a view of a possibly larger buffer. No frame may be added afterwards. */

@@ -18,6 +18,7 @@ import {
 import { RedirectError } from '@tdnode/contracts';
 import type { Role, SendLane } from '@tdnode/sync';
 import type { EngineMethod, EngineRead, EngineRequest } from './engine-calls.ts';
+import type { WireError } from './wire-error.ts';
 
 /**
  * A replication frame (a message between replicas) for the dnode `peer`. Its buffer is reused, so a
@@ -165,14 +166,7 @@ export interface OpenedVnode {
   readonly optionsHash: number | undefined;
 }
 
-/** An error in a form that can be posted between threads. */
-export interface WireError {
-  readonly code: number;
-  readonly text: string;
-  readonly detail: string | undefined;
-  /** For a redirect, the endpoints to try instead. */
-  readonly where?: readonly string[];
-}
+export type { WireError };
 
 /**
  * Flow control window: how many batches of one stream an engine sends before it needs a `credit`

@@ -35,6 +35,8 @@ const READ_WAIT_MS = 100;
 const LEASE_WAIT_MS = 1000;
 /** How long a membership change may take before its caller gets a redirect and has to retry. */
 const CHANGE_WAIT_MS = 10_000;
+/** How far one tick may be moved. An early one counts as a whole tick, which shortens timeouts. */
+const TICK_SHIFT_MS = 3;
 
 /**
  * Frames are messages between replicas. Votes, heartbeats and acknowledgements never exceed this
@@ -98,8 +100,8 @@ export class EngineReplication {
   readonly #handovers: Handovers;
   readonly #feeds: FeedWaits;
   #touched = new Set<Vnode>();
-  /** The vgroups whose replicas get the next tick. */
-  readonly #ticking = new Set<VgId>();
+  /** The replicas that get the next tick. One that has been closed since is not idle, and is looked up anew. */
+  readonly #ticking = new Map<VgId, Replica>();
   #cancelTimer: (() => void) | undefined;
   #isClosed = false;
 
@@ -155,6 +157,7 @@ export class EngineReplication {
   receive(runs: readonly Uint8Array<ArrayBuffer>[]): void {
     for (const run of runs) {
       visitFrames(run, (vgId, bytes) => {
+        if (this.#ticking.get(vgId)?.receiveIdle(bytes) === true) return;
         const vnode = this.#host.find(vgId);
         if (vnode === undefined) return;
         if (bytes.length > CONTROL_FRAME_BYTES && this.#host.isOverloaded(vnode)) return; // the leader resends it
@@ -333,9 +336,10 @@ export class EngineReplication {
    */
   armTimer(changed: Iterable<Vnode> = this.#host.allVnodes()): void {
     for (const { replica, config } of changed)
-      if (replica.needsTicks) this.#ticking.add(config.vgId);
+      if (replica.needsTicks) this.#ticking.set(config.vgId, replica);
     if (this.#ticking.size === 0 || this.#isClosed) return;
-    this.#cancelTimer ??= this.#host.scheduler.later(REPLICA_TICK_MS, () => this.#tick());
+    const { scheduler, clock } = this.#host;
+    this.#cancelTimer ??= scheduler.later(tickDelayMs(clock.monotonic()), () => this.#tick());
   }
 
   close(): void {
@@ -346,14 +350,15 @@ export class EngineReplication {
 
   #tick(): void {
     this.#cancelTimer = undefined;
-    for (const vgId of this.#ticking) {
+    this.armTimer([]); // first, so that the work below does not shift the next tick
+    for (const [vgId, ticking] of this.#ticking) {
+      if (ticking.tickIdle()) continue;
       const vnode = this.#host.find(vgId);
       if (vnode?.replica.needsTicks !== true) this.#ticking.delete(vgId);
       else if (vnode.replica.failure === undefined) this.#guard(vnode, (replica) => replica.tick());
       else this.#host.reopen(vnode);
     }
     this.endIteration();
-    this.armTimer([]);
   }
 
   /**
@@ -407,6 +412,16 @@ export class EngineReplication {
       return false;
     });
   }
+}
+
+/**
+ * Moves ticks towards multiples of `REPLICA_TICK_MS`, so that the heartbeats of a dnode's engines
+ * share a message. The clock starts with the process, so dnodes do not campaign in step.
+ */
+function tickDelayMs(now: number): number {
+  const earliest = now + REPLICA_TICK_MS - TICK_SHIFT_MS;
+  const aligned = Math.ceil(earliest / REPLICA_TICK_MS) * REPLICA_TICK_MS;
+  return Math.min(Math.ceil(aligned - now), REPLICA_TICK_MS + TICK_SHIFT_MS);
 }
 
 function lateResponse(write: VnodeWrite): LateResponse {

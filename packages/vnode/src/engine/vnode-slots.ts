@@ -39,7 +39,7 @@ interface Slot {
  * file descriptors, no space, an I/O error) are retried, since the vnode may have the only copy of
  * its data.
  *
- * Every method that returns a vnode marks it as active, since its caller may change it. The engine
+ * Every method but `peek` that returns a vnode marks it as active, since its caller may change it. The engine
  * examines only active vnodes after a request, so that the others add nothing to its cost.
  */
 export class VnodeSlots {
@@ -139,9 +139,19 @@ export class VnodeSlots {
     return this.#slots.has(vgId);
   }
 
+  /** Includes those of quarantined vnodes. */
+  get vgIds(): Iterable<VgId> {
+    return this.#slots.keys();
+  }
+
+  /** Like `find`, for a caller that does not change the vnode. */
+  peek(vgId: VgId): Vnode | undefined {
+    return this.#slots.get(vgId)?.vnode;
+  }
+
   /** Returns the vnode if it is open. */
   find(vgId: VgId): Vnode | undefined {
-    const vnode = this.#slots.get(vgId)?.vnode;
+    const vnode = this.peek(vgId);
     if (vnode !== undefined) this.#active.add(vnode);
     return vnode;
   }
