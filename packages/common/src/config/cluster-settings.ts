@@ -6,11 +6,13 @@ import type { Config, ParameterName } from './parameters.ts';
 import { hasFlag, parameterNames, parameters } from './parameters.ts';
 import { readValue } from './read-value.ts';
 
+/** A parameter and its value as text. */
 export interface SettingValue {
   readonly name: string;
   readonly value: string;
 }
 
+/** In the order of the parameter table. */
 export const clusterSettingNames: readonly ParameterName[] = parameterNames.filter((name) =>
   hasFlag(name, 'clusterWide'),
 );

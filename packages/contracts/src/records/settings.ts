@@ -19,6 +19,7 @@ const settings = struct({
 });
 export type StoredSettings = TypeOf<typeof settings>;
 
+/** One record replaces all settings. */
 export const settingsRecords = {
   putSettings: variant(78, { settings }, { since: Level.clusterSettings }),
 };
