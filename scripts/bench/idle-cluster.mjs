@@ -1,5 +1,5 @@
 // CPU time of an idle cluster of three dnodes whose vgroups have three replicas, and its failover time.
-//   node scripts/bench/idle-cluster.mjs [--vgroups 300] [--seconds 30] [--failovers 3] [--port 22000]
+//   node scripts/bench/idle-cluster.mjs [--vgroups 300] [--seconds 90] [--failovers 3] [--port 22000]
 //     [--set 'a line of taos.cfg']... <taosd>...
 // Each <taosd> is the program of a build. Their clusters idle side by side, for --seconds to warm up
 // and as long again to be measured. Then they take turns to lose a dnode. Needs Linux.
@@ -14,7 +14,7 @@ const { values: options, positionals: programs } = parseArgs({
   allowPositionals: true,
   options: {
     vgroups: { type: 'string', default: '300' },
-    seconds: { type: 'string', default: '30' },
+    seconds: { type: 'string', default: '90' },
     failovers: { type: 'string', default: '3' },
     set: { type: 'string', multiple: true, default: [] },
     port: { type: 'string', default: '22000' },

@@ -30,7 +30,7 @@ export type IdleAction = 'none' | 'heartbeat' | 'step';
 export interface IdleCore {
   readonly exchanges: readonly Exchange[];
   /**
-   * `tickNumber` is the same for all replicas of a dnode. Leaders use it to send their heartbeats
+   * `tickNumber` is the same for all replicas of a thread. Leaders use it to send their heartbeats
    * together, which may make one of them early.
    */
   tick(elapsedTicks: number, tickNumber: number): IdleAction;

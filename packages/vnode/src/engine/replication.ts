@@ -35,8 +35,6 @@ const READ_WAIT_MS = 100;
 const LEASE_WAIT_MS = 1000;
 /** How long a membership change may take before its caller gets a redirect and has to retry. */
 const CHANGE_WAIT_MS = 10_000;
-/** How far one tick may be moved. An early one counts as a whole tick, which shortens timeouts. */
-const TICK_SHIFT_MS = 3;
 
 /**
  * Frames are messages between replicas. Votes, heartbeats and acknowledgements never exceed this
@@ -338,8 +336,7 @@ export class EngineReplication {
     for (const { replica, config } of changed)
       if (replica.needsTicks) this.#ticking.set(config.vgId, replica);
     if (this.#ticking.size === 0 || this.#isClosed) return;
-    const { scheduler, clock } = this.#host;
-    this.#cancelTimer ??= scheduler.later(tickDelayMs(clock.monotonic()), () => this.#tick());
+    this.#cancelTimer ??= this.#host.scheduler.later(REPLICA_TICK_MS, () => this.#tick());
   }
 
   close(): void {
@@ -350,7 +347,6 @@ export class EngineReplication {
 
   #tick(): void {
     this.#cancelTimer = undefined;
-    this.armTimer([]); // first, so that the work below does not shift the next tick
     for (const [vgId, ticking] of this.#ticking) {
       if (ticking.tickIdle()) continue;
       const vnode = this.#host.find(vgId);
@@ -359,6 +355,7 @@ export class EngineReplication {
       else this.#host.reopen(vnode);
     }
     this.endIteration();
+    this.armTimer([]);
   }
 
   /**
@@ -412,16 +409,6 @@ export class EngineReplication {
       return false;
     });
   }
-}
-
-/**
- * Moves ticks towards multiples of `REPLICA_TICK_MS`, so that the heartbeats of a dnode's engines
- * share a message. The clock starts with the process, so dnodes do not campaign in step.
- */
-function tickDelayMs(now: number): number {
-  const earliest = now + REPLICA_TICK_MS - TICK_SHIFT_MS;
-  const aligned = Math.ceil(earliest / REPLICA_TICK_MS) * REPLICA_TICK_MS;
-  return Math.min(Math.ceil(aligned - now), REPLICA_TICK_MS + TICK_SHIFT_MS);
 }
 
 function lateResponse(write: VnodeWrite): LateResponse {
