@@ -22,7 +22,7 @@ export interface Exchange {
 
 /**
  * What the driver must do for a tick: nothing, send each exchange's heartbeat, or pass the tick to
- * `step`, because a timeout is near and the shortcut has not counted it.
+ * `step`, as when a timeout is near. The shortcut has then not counted it.
  */
 export type IdleAction = 'none' | 'heartbeat' | 'step';
 
@@ -95,10 +95,12 @@ class IdleLeader implements IdleCore {
   readonly #state: CoreState;
   readonly #leading: LeaderState;
   readonly #followers: readonly Follower[];
+  readonly #hadArbitrator: boolean | undefined;
 
   constructor(state: CoreState, leading: LeaderState) {
     this.#state = state;
     this.#leading = leading;
+    this.#hadArbitrator = state.settings.hasArbitrator?.();
     this.#followers = [...leading.followers.values()];
     this.exchanges = this.#followers.map(({ id }) => ({
       sent: heartbeatOf(state, state.settings.id, id),
@@ -110,6 +112,8 @@ class IdleLeader implements IdleCore {
     const { settings, final } = this.#state;
     const leading = this.#leading;
     if (elapsedTicks >= PAUSE_TICKS) return 'step';
+    // This setting changes without a step, and may require a new config.
+    if (settings.hasArbitrator?.() !== this.#hadArbitrator) return 'step';
     for (const { silentTicks } of this.#followers)
       if (silentTicks + elapsedTicks >= settings.electionTicks) return 'step';
     leading.arbitratorSilentTicks += elapsedTicks;

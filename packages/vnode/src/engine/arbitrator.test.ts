@@ -210,3 +210,15 @@ test("a follower's handover ends at once, and one to an unreachable target after
   await cluster.advance(LONG_MS);
   await write(cluster, await cluster.leader(two), 1);
 });
+
+test('an idle group adds an arbitrator that is set while it runs', async () => {
+  const cluster = new TestCluster();
+  const { leader, other } = await group(cluster, 1);
+  await cluster.advance(2 * LONG_MS);
+  cluster.startArbitrator();
+  cluster.hasArbitrator = true;
+  await cluster.advance(LONG_MS);
+  cluster.kill(leader.id);
+  await cluster.advance(LONG_MS);
+  expect(await roleOf(cluster, other)).toBe('master');
+});
