@@ -82,7 +82,7 @@ export class TestCluster {
   readonly #segmentBytes: number | undefined;
   /** Decides which frames are lost. By default none are. */
   dropsFrame: () => boolean = () => false;
-  /** Whether dnodes started from now on are configured with an arbitrator. */
+  /** Whether the dnodes are configured with an arbitrator. */
   hasArbitrator = false;
   /** Whether the replicas of dnodes started from now on obey `TestNode.disk`. */
   watchesDisks = false;
@@ -137,8 +137,7 @@ export class TestCluster {
   }
 
   /** Starts the arbitrator on its previous disk, or on a new one. */
-  startArbitrator(): void {
-    const fs = this.#arbitrator?.fs ?? new MemoryFileSystem();
+  startArbitrator(fs = this.#arbitrator?.fs ?? new MemoryFileSystem()): void {
     fs.makeFolder(VOTES);
     fs.syncAll();
     const incarnation: Incarnation = { isKilled: false };

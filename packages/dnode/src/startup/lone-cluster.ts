@@ -2,6 +2,7 @@
  * A host that was started before its firstEp was set has founded a cluster of its own. If nobody has
  * used that cluster, the host leaves it and starts as if its dataDir were empty.
  */
+import { lookup } from 'node:dns/promises';
 import type { FileSystem } from '@tdnode/common';
 import { readLoneCluster } from '@tdnode/mnode';
 import type { IdentityFiles } from '../identity.ts';
@@ -27,9 +28,10 @@ export async function reviewLoneCluster(
   if (!isSoleMnode) return undefined;
 
   const foreign = await findForeignSeed(context, files, identity?.clusterId);
-  // A firstEp that was edited shows the intent even while that host is down.
+  // A firstEp that was edited shows the intent even while that host is down, unless it names none.
   const formerFirstEp = lastCluster.read()?.firstEp ?? firstEp;
-  const isRedirected = formerFirstEp !== firstEp && !isOwnEndPoint(config, firstEp);
+  const isRedirected =
+    formerFirstEp !== firstEp && !isOwnEndPoint(config, firstEp) && (await resolves(firstEp));
   if (foreign === undefined && !isRedirected) return undefined;
 
   const lone = readLoneCluster(fs, mnodeFolder(config));
@@ -50,6 +52,14 @@ export async function reviewLoneCluster(
     `this dnode is not ready: firstEp ${firstEp} belongs to cluster ${foreign.clusterId}, but this dnode has its own cluster with ${lone.userData}. To keep that, set firstEp to this dnode and restart taosd. To join the other, save the data with taosdump, stop taosd, and move the content of dataDir away`,
   );
   return 'firstEp belongs to another cluster, see the log';
+}
+
+function resolves(endPoint: string): Promise<boolean> {
+  const host = endPoint.slice(0, endPoint.lastIndexOf(':'));
+  return lookup(host).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** Skips a secondEp that is a member, so that an ordinary restart waits for no other host. */

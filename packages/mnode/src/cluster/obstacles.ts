@@ -104,7 +104,7 @@ function noLeader(view: ClusterView, place: VgroupPlace, dnodeId: number): strin
   if (absence !== undefined) return errorMessageOf(absence);
   if (view.liveness.isOnline(dnodeId) || leaderOf(view, place.vgroup) !== undefined)
     return undefined;
-  return `vgroup ${place.vgroup.vgId} of ${place.db.name} has no master: too few of its replicas are online to elect one`;
+  return `vgroup ${place.vgroup.vgId} of ${place.db.name} has no master: too few of its replicas are online to elect one; start the others, or use taosd --take-over`;
 }
 
 function canLeave(view: ClusterView, { db, vgroup }: VgroupPlace, dnodeId: number): boolean {

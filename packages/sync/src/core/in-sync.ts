@@ -24,7 +24,11 @@ import { ARBITRATOR, type InSyncSet, type ReplicaId } from './types.ts';
  */
 export function onInSyncReported(leading: LeaderState, reported: InSyncSet): void {
   leading.arbitratorSilentTicks = 0;
-  if (leading.registered !== undefined && reported.epoch < leading.registered.epoch) return;
+  if (leading.registered !== undefined && reported.epoch < leading.registered.epoch) {
+    // This is a late response, or a replaced arbitrator, which votes for nobody without the set.
+    leading.requested ??= leading.registered;
+    return;
+  }
   leading.registered = reported;
   if (leading.requested !== undefined && reported.epoch >= leading.requested.epoch)
     leading.requested = undefined;

@@ -48,6 +48,15 @@ test('a single server starts afresh in an emptied folder, but not with half of i
   await waitForLog(first, 'starts afresh');
 });
 
+test('an unused server waits for its new firstEp, even if that is down', async () => {
+  const { first } = await clusterOf(1);
+  await first.stop();
+  first.change({ firstEp: `localhost:${first.port + 1}` });
+  first.launch();
+  await waitForLog(first, /has no user data.*has not joined a cluster/su);
+  expect(await isReady(first)).toBe(false);
+});
+
 test('after create dnode on both sides, the host with data serves on and the unused one joins', async () => {
   const cluster = await clusterOf(1);
   const full = cluster.first;

@@ -5,6 +5,7 @@
 import { ErrorCode, replicaIdOf, type DbOptions, type VgId } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
 import { ARBITRATOR } from '@tdnode/sync';
+import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -217,6 +218,17 @@ test('an idle group adds an arbitrator that is set while it runs', async () => {
   await cluster.advance(2 * LONG_MS);
   cluster.startArbitrator();
   cluster.hasArbitrator = true;
+  await cluster.advance(LONG_MS);
+  cluster.kill(leader.id);
+  await cluster.advance(LONG_MS);
+  expect(await roleOf(cluster, other)).toBe('master');
+});
+
+test('an arbitrator that is replaced by an empty one learns the in-sync set', async () => {
+  const { cluster, leader, other } = await withArbitrator(1);
+  await cluster.advance(LONG_MS);
+  cluster.kill(ARBITRATOR);
+  cluster.startArbitrator(new MemoryFileSystem());
   await cluster.advance(LONG_MS);
   cluster.kill(leader.id);
   await cluster.advance(LONG_MS);
