@@ -18,7 +18,11 @@ export class RedirectError extends TaosError {
   readonly where: readonly string[];
 
   constructor(where: readonly string[], detail?: string) {
+    // A failover raises thousands of these, and their stacks would be most of their cost.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
     super(ErrorCode.RPC_REDIRECT, undefined, detail === undefined ? {} : { detail });
+    Error.stackTraceLimit = stackTraceLimit;
     this.where = where;
   }
 }

@@ -26,6 +26,9 @@ import type { StartPlan } from './startup/start-context.ts';
 /** Interval at which an unchanged warning is logged again. */
 const REPEAT_WARNING_MS = 60_000;
 
+/** A report lists every replica, so in a failover of many, reports must not follow back to back. */
+const ANNOUNCE_PAUSE_MS_PER_REPLICA = 2;
+
 type Welcome = Extract<StatusResponse, { readonly kind: 'welcome' }>;
 
 /** The part of a status report that is constant while the dnode runs. */
@@ -105,6 +108,8 @@ export class Membership {
   #timer: NodeJS.Timeout | undefined;
   /** Whether changes are reported immediately instead of at the next `statusInterval`. */
   #isAnnouncing = false;
+  #announcesFrom = 0;
+  #announceTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
   #isOnline = false;
   #reports = 0;
@@ -207,11 +212,15 @@ export class Membership {
   }
 
   /**
-   * Reports immediately, because a local replica has changed its role or the local mnode was
+   * Reports soon, because a local replica has changed its role or the local mnode was
    * created or removed. Does nothing before `start` and after `stopAnnouncing`.
    */
   announce(): void {
-    if (this.#isAnnouncing) void this.heartbeat();
+    if (!this.#isAnnouncing) return;
+    const waitMs = this.#announcesFrom - this.#options.clock.monotonic();
+    clearTimeout(this.#announceTimer);
+    if (waitMs > 0) this.#announceTimer = setTimeout(() => this.announce(), waitMs).unref();
+    else void this.heartbeat();
   }
 
   /**
@@ -254,7 +263,7 @@ export class Membership {
   }
 
   async #report(): Promise<void> {
-    const { localMnode, finder, hasSecret, self } = this.#options;
+    const { localMnode, finder, hasSecret, self, clock } = this.#options;
     this.#reports++;
     this.#options.files.saveAgain();
     try {
@@ -265,6 +274,8 @@ export class Membership {
         return;
       }
       const report = await this.#buildReport();
+      this.#announcesFrom =
+        clock.monotonic() + report.vnodes.length * ANNOUNCE_PAUSE_MS_PER_REPLICA;
       const mnode = localMnode();
       const answer =
         mnode === undefined ? await finder.call(status, report) : await mnode.onStatus(report);

@@ -47,6 +47,7 @@ test.each<[string, RetryDecision, Partial<FailedAttempt>]>([
   ['a redirect', 'redirect', { error: redirect, redirectTo: 2 }],
   ['a redirect at the deadline', 'timeout', { error: redirect, redirectTo: 2, isExpired: true }],
   ['a redirect to a dnode that has failed', 'next', { error: redirect, redirectTo: 2, failed: new Set([2]) }],
+  ['a redirect to a dnode that has died', 'next', { error: redirect, redirectTo: 2, mayBeReachable: (id) => id !== 2 }],
   ['a redirect without a leader', 'next', { error: redirect }],
   ['damage with other replicas', 'next', { error: damaged }],
   ['damage of the only replica', 'fail', { error: damaged, replicas: [1] }],

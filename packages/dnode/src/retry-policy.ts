@@ -86,7 +86,9 @@ export function decideRetry(attempt: FailedAttempt): RetryDecision {
   if (attempt.isOnlyDnode) return isMissing ? 'lost' : 'fail';
   if (attempt.isClosed || !isRetryable(attempt)) return 'fail';
   if (attempt.isExpired) return 'timeout';
-  if (redirectTo !== undefined && !failed.has(redirectTo)) return 'redirect';
+  // Until the election, followers still name a leader that has died.
+  if (redirectTo !== undefined && !failed.has(redirectTo) && attempt.mayBeReachable(redirectTo))
+    return 'redirect';
   if (isMissing) {
     if (placement === 'cached') return 'refresh';
     if (replicas === undefined) return 'fail';

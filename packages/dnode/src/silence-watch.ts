@@ -5,6 +5,9 @@ import type { Survey } from './replica-survey.ts';
 /** The interval of checks, and the least time by which an examined call is overdue. */
 const CHECK_MS = 500;
 
+/** Calls are mostly overdue because dnodes are busy, and a survey of every vgroup would add to that. */
+const SAMPLED_VGROUPS = 8;
+
 interface PendingCall {
   readonly id: number;
   readonly vgId: VgId;
@@ -51,24 +54,33 @@ export class SilenceWatch {
   }
 
   async #check(): Promise<void> {
-    const vgIds = new Set<VgId>();
-    for (const call of this.#pending.values()) {
-      if (call.remainingMs <= 0) vgIds.add(call.vgId);
-      call.remainingMs -= CHECK_MS;
-    }
-    await Promise.all(Array.from(vgIds, (vgId) => this.#examine(vgId)));
+    const calls = [...this.#pending.values()];
+    const overdue = calls.filter((call) => call.remainingMs <= 0);
+    overdue.sort((a, b) => a.remainingMs - b.remainingMs);
+    for (const call of calls) call.remainingMs -= CHECK_MS;
+    const vgIds = [...new Set(overdue.map(({ vgId }) => vgId))];
+    const sample = vgIds.splice(0, SAMPLED_VGROUPS);
+    // These go to the back of the queue for the next sample.
+    for (const call of overdue) if (sample.includes(call.vgId)) call.remainingMs = 0;
+    const areSilent = await Promise.all(sample.map((vgId) => this.#examine(vgId)));
+    // A thread that hangs has other vgroups too.
+    if (areSilent.includes(true)) await Promise.all(vgIds.map((vgId) => this.#examine(vgId)));
     this.#timer = undefined;
     if (this.#pending.size > 0) this.#scheduleCheck();
   }
 
-  async #examine(vgId: VgId): Promise<void> {
+  /** Returns whether it has abandoned a call. */
+  async #examine(vgId: VgId): Promise<boolean> {
     const { answers, leader } = await this.#survey(vgId);
-    if (leader === undefined) return; // no other replica could serve the calls
+    if (leader === undefined) return false; // no other replica could serve the calls
+    let isSilent = false;
     for (const call of this.#pending.values()) {
       if (call.vgId !== vgId || answers.has(call.dnodeId)) continue;
       this.#pending.take(call.id);
       const why = `the replica of vgroup ${vgId} on dnode ${call.dnodeId} does not answer`;
       call.reject(new NetworkError(ErrorCode.RPC_TOO_SLOW, true, why));
+      isSilent = true;
     }
+    return isSilent;
   }
 }

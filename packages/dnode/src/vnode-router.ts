@@ -277,7 +277,6 @@ export class VnodeRouter {
     }
     switch (decision) {
       case 'redirect':
-        return;
       case 'next':
         return void failed.add(dnodeId);
       case 'backoff':
