@@ -155,12 +155,21 @@ fi
 # --- user and service -----------------------------------------------------------------------------------------------
 # Checksums of the unmodified units that older releases put in /etc, where they would override the new ones.
 SHIPPED_IN_ETC='badb16f7b9d9ff2f 82ae9893d6005f2e'
-# Prints a line of the unit for each data folder. The service runs in /, and systemd does not follow links to find a mount.
+# Prints the unit's lines for the data folders. The service runs in /, and systemd does not follow links to find a mount.
 required_mounts() {
   local folder
-  while IFS= read -r folder; do
-    folder=$(realpath -m -- "/$folder" | sed -e 's/["\\]/\\&/g' -e 's/%/%%/g')
+  if [[ $data_folders != *$'\n'* ]]; then
+    folder=$(realpath -m -- "/$data_folders" | sed -e 's/["\\]/\\&/g' -e 's/%/%%/g')
     echo "RequiresMountsFor=\"$folder\""
+    return
+  fi
+  # A dnode with several disks runs without a secondary one, so their mounts are awaited but not required.
+  while IFS= read -r folder; do
+    folder=$(realpath -m -- "/$folder")
+    while [ "$folder" != / ]; do
+      echo "After=$(systemd-escape --path --suffix=mount "$folder")"
+      folder=$(dirname "$folder")
+    done
   done <<<"$data_folders"
 }
 install_units() {

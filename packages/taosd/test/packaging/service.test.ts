@@ -94,8 +94,10 @@ onHost('the service waits for the mounts of its data folders', () => {
   run('cp /etc/taos/taos.cfg /root/taos.cfg');
   run(`echo 'dataDir "/mnt/50%h disk"' >>/etc/taos/taos.cfg`);
   run('scripts/install.sh -y');
-  expect(mounts()).toContain('/var/lib/taos');
-  expect(mounts()).toContain('/mnt/50%h disk');
+  expect(mounts()).not.toContain('/mnt');
+  const awaited = run('systemctl show --property After taosd').replaceAll('\\', '');
+  expect(awaited).toContain('var-lib-taos.mount');
+  expect(awaited).toContain('mnt-50x25hx20disk.mount');
   run('cp /root/taos.cfg /etc/taos/taos.cfg');
 });
 
