@@ -1,7 +1,7 @@
 import { silentLogger, systemClock, timeZone } from '@tdnode/common';
 import { BUILD_LEVEL, type MnodeService, type VnodeService } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import { Audit } from './audit.ts';
+import { Audit } from './access/audit.ts';
 import { Coordinator } from './coordinator.ts';
 
 function coordinatorOf(mnode: Partial<MnodeService>, audit?: Audit): Coordinator {

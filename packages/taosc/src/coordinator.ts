@@ -48,13 +48,13 @@ import {
   type Subscribe,
 } from '@tdnode/sql';
 import { planAlert, type AlertRows } from './alerts/plan-alert.ts';
-import type { Audit } from './audit.ts';
-import { awaitJob } from './await-job.ts';
-import { CatalogCache } from './catalog-cache.ts';
-import { Catalog } from './catalog.ts';
-import { createStream } from './create-stream.ts';
+import type { Audit } from './access/audit.ts';
+import { awaitJob } from './statements/await-job.ts';
+import { CatalogCache } from './catalog/catalog-cache.ts';
+import { Catalog } from './catalog/catalog.ts';
+import { createStream } from './statements/create-stream.ts';
 import type { DataService, QueryResult, ResultShape, WriteContext } from './data-service.ts';
-import { StatementQuarantine } from './statement-quarantine.ts';
+import { StatementQuarantine } from './sessions/statement-quarantine.ts';
 import { joinGroup } from './feed/consumer.ts';
 import { planSource } from './feed/feed-source.ts';
 import type {
@@ -65,24 +65,39 @@ import type {
 } from './feed/feed-types.ts';
 import { executeSubscribe } from './feed/live-result.ts';
 import { openSubscription, type SubscriptionStart } from './feed/subscription.ts';
-import { Inserter } from './insert.ts';
-import { killable } from './killable.ts';
-import { requireLoginLength } from './login-length.ts';
-import { executeLongStatement, type LongStatement, type PipeCheck } from './long-statements.ts';
+import { Inserter } from './write/insert.ts';
+import { killable } from './sessions/killable.ts';
+import { requireLoginLength } from './access/login-length.ts';
+import {
+  executeLongStatement,
+  type LongStatement,
+  type PipeCheck,
+} from './statements/long-statements.ts';
 import type { MergeThreads } from './merge/merge-threads.ts';
 import { FairSemaphore } from './merge/fair-semaphore.ts';
-import { withTdengine3Names } from './tdengine3-names.ts';
-import { ObservedStatement, codeOf, type StatementObserver } from './observe.ts';
-import { readSupertables, type SupertableRead } from './read-supertables.ts';
-import { mayRead, requirePassword, requireRights, requireWriteTo, writeCheckOf } from './rights.ts';
-import { RunningWork, type Client, type RunningQuery } from './running-work.ts';
-import { executeExplain, executeSelect, planOnly, type SelectEnvironment } from './select.ts';
+import { withTdengine3Names } from './statements/tdengine3-names.ts';
+import { ObservedStatement, codeOf, type StatementObserver } from './sessions/observe.ts';
+import { readSupertables, type SupertableRead } from './select/read-supertables.ts';
+import {
+  mayRead,
+  requirePassword,
+  requireRights,
+  requireWriteTo,
+  writeCheckOf,
+} from './access/rights.ts';
+import { RunningWork, type Client, type RunningQuery } from './sessions/running-work.ts';
+import {
+  executeExplain,
+  executeSelect,
+  planOnly,
+  type SelectEnvironment,
+} from './select/select.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
-import { statementKind } from './statement-kind.ts';
+import { statementKind } from './statements/statement-kind.ts';
 import { tagsSelect } from './system/show-tags.ts';
 import { isSystemDatabase } from './system/system-databases.ts';
 import { checkNewView, describeView } from './views/view-statements.ts';
-import { CurrentDatabases } from './current-databases.ts';
+import { CurrentDatabases } from './sessions/current-databases.ts';
 import { listViews } from './views/list-views.ts';
 import type { PointOptions } from './write/points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';

@@ -13,7 +13,7 @@ import type {
 } from '@tdnode/contracts';
 import type { QueryMemory } from '@tdnode/query';
 import type { SelectStatement, Statement } from '@tdnode/sql';
-import type { Catalog } from './catalog.ts';
+import type { Catalog } from './catalog/catalog.ts';
 import type {
   Consumer,
   ConsumerOptions,
@@ -21,7 +21,7 @@ import type {
   SubscriptionSource,
 } from './feed/feed-types.ts';
 import type { SubscriptionStart } from './feed/subscription.ts';
-import type { SupertableRead } from './read-supertables.ts';
+import type { SupertableRead } from './select/read-supertables.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult, SqlService } from './sql-service.ts';
 import type { PointOptions } from './write/points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';

@@ -8,17 +8,17 @@ export type {
 export { Coordinator } from './coordinator.ts';
 export type { CoordinatorOptions } from './coordinator.ts';
 export type { DataService, QueryResult } from './data-service.ts';
-export { firstColumnStrings } from './first-column-strings.ts';
-export { Audit } from './audit.ts';
-export { recordedText } from './recorded-text.ts';
+export { firstColumnStrings } from './select/first-column-strings.ts';
+export { Audit } from './access/audit.ts';
+export { recordedText } from './access/recorded-text.ts';
 export { MergeService } from './merge/merge-service.ts';
 export { MergeThreads } from './merge/merge-threads.ts';
-export { RunningWork } from './running-work.ts';
-export { CurrentDatabases } from './current-databases.ts';
-export type { DatabaseChoice } from './current-databases.ts';
-export type { StatementEvent } from './observe.ts';
-export { statementKinds } from './statement-kind.ts';
-export type { StatementKind } from './statement-kind.ts';
+export { RunningWork } from './sessions/running-work.ts';
+export { CurrentDatabases } from './sessions/current-databases.ts';
+export type { DatabaseChoice } from './sessions/current-databases.ts';
+export type { StatementEvent } from './sessions/observe.ts';
+export { statementKinds } from './statements/statement-kind.ts';
+export type { StatementKind } from './statements/statement-kind.ts';
 export { SERIES_KEY_MAX, PointBatch } from './write/points/point-batch.ts';
 export type { ReadKey, Refusal } from './write/points/point-batch.ts';
 export { POINT_DATABASE_KEEP, POINT_DATABASE_OPTIONS } from './write/points/point-catalog.ts';
@@ -39,19 +39,19 @@ export { TimeLimits } from './write/rows/check-rows.ts';
 export { literalOfValue, type Source } from './copy/convert-values.ts';
 export { ResultMapping, TABLES_PER_WRITE } from './copy/result-mapping.ts';
 export { isPermanent } from './write/write-errors.ts';
-export { applyTdengine3Names } from './tdengine3-names.ts';
+export { applyTdengine3Names } from './statements/tdengine3-names.ts';
 export type * from './feed/feed-types.ts';
 export type { SubscriptionStart } from './feed/subscription.ts';
 export type { AlertRows } from './alerts/plan-alert.ts';
 
 // For the packages `streams` and `pipes`, which read and write like a coordinator.
-export { announceDelete } from './announce-delete.ts';
+export { announceDelete } from './tables/announce-delete.ts';
 export { pipeSource } from './feed/feed-source.ts';
 export { TopicReader } from './feed/topic-reader.ts';
 export { Waker } from './feed/waker.ts';
-export { tabulate, type TabulatedColumn } from './tabulate.ts';
-export { framesOf } from './read-supertables.ts';
-export { StatementQuarantine } from './statement-quarantine.ts';
+export { tabulate, type TabulatedColumn } from './select/tabulate.ts';
+export { framesOf } from './select/read-supertables.ts';
+export { StatementQuarantine } from './sessions/statement-quarantine.ts';
 export {
   boundsOf,
   fetchFeedHeader,
@@ -60,10 +60,10 @@ export {
   startOffsets,
 } from './feed/feed-requests.ts';
 export { NOT_READ, endOffsets, vgroupsOf } from './feed/table-offsets.ts';
-export { scalarSelect, readScalarTime, storedTime } from './scalar-query.ts';
-export { pickRows } from './pick-rows.ts';
-export { requireStreamRights } from './rights.ts';
-export { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select.ts';
+export { scalarSelect, readScalarTime, storedTime } from './select/scalar-query.ts';
+export { pickRows } from './select/pick-rows.ts';
+export { requireStreamRights } from './access/rights.ts';
+export { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select/select.ts';
 export { convertTag } from './write/rows/conversion.ts';
 export { listViews } from './views/list-views.ts';
 export { findCatalogTable } from './system/postgres/pg-catalog.ts';

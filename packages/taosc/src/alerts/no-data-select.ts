@@ -12,8 +12,8 @@ import {
   type NoDataSource,
   type SelectStatement,
 } from '@tdnode/sql';
-import { requireTable } from '../require-table.ts';
-import { requireRights } from '../rights.ts';
+import { requireTable } from '../catalog/require-table.ts';
+import { requireRights } from '../access/rights.ts';
 
 /**
  * Returns a select of `tbname`, all tags and `last_seen`, with a row for each table that is empty

@@ -7,8 +7,8 @@ import type { Session } from '@tdnode/contracts';
 import { planIdentity, planSelect, type ColumnIdentity } from '@tdnode/query';
 import type { AlertSource, SelectStatement } from '@tdnode/sql';
 import type { QueryResult } from '../data-service.ts';
-import { requireRights } from '../rights.ts';
-import { resolveSelect, type SelectEnvironment } from '../select.ts';
+import { requireRights } from '../access/rights.ts';
+import { resolveSelect, type SelectEnvironment } from '../select/select.ts';
 import { noDataSelect } from './no-data-select.ts';
 
 /** The role of one result column in an alert. */

@@ -2,7 +2,7 @@
 import { ErrorCode, SqlType, TaosError } from '@tdnode/common';
 import type { MnodeService, ReplicaDigest } from '@tdnode/contracts';
 import type { SqlResult } from '../sql-service.ts';
-import { tabulate, type TabulatedColumn } from '../tabulate.ts';
+import { tabulate, type TabulatedColumn } from '../select/tabulate.ts';
 import { compareReplicas, type CompareEnvironment, type ReplicaCheck } from './compare-replicas.ts';
 
 /** Vgroups that are scanned at the same time. */

@@ -20,11 +20,11 @@ import {
 import type { MnodeService, RowSet, Session, TableMeta } from '@tdnode/contracts';
 import { QueryMemory } from '@tdnode/query';
 import { type InsertSelect } from '@tdnode/sql';
-import { killable } from '../killable.ts';
-import { afterProgress } from '../partial-failure.ts';
-import { refuseView } from '../require-table.ts';
-import { lookUpSelect, type LookedUpSelect } from '../select-metadata.ts';
-import { executeSelect, type SelectEnvironment } from '../select.ts';
+import { killable } from '../sessions/killable.ts';
+import { afterProgress } from '../statements/partial-failure.ts';
+import { refuseView } from '../catalog/require-table.ts';
+import { lookUpSelect, type LookedUpSelect } from '../select/select-metadata.ts';
+import { executeSelect, type SelectEnvironment } from '../select/select.ts';
 import type { RowWriter } from '../write/tables/row-writer.ts';
 import { ResultMapping, TABLES_PER_WRITE } from './result-mapping.ts';
 

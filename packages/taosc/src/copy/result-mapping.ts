@@ -11,7 +11,7 @@ import {
 } from '@tdnode/common';
 import type { RowSet, RowSetTable, TableMeta } from '@tdnode/contracts';
 import { isValidQuotedName, type ValueContext } from '@tdnode/sql';
-import { pickRows } from '../pick-rows.ts';
+import { pickRows } from '../select/pick-rows.ts';
 import { convertValue, convertVector, needsNoConversion, type Source } from './convert-values.ts';
 
 /** Pairs the result column at position `at` with the column or tag that gets its values. */

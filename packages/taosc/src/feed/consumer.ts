@@ -13,7 +13,7 @@ import {
   type Logger,
 } from '@tdnode/common';
 import type { ConsumerReport } from '@tdnode/contracts';
-import type { SelectEnvironment } from '../select.ts';
+import type { SelectEnvironment } from '../select/select.ts';
 import type { RequestContext } from '../sql-service.ts';
 import { isTransient } from './feed-requests.ts';
 import type { Consumer, ConsumerOptions, FeedMessage, VgroupAssignment } from './feed-types.ts';

@@ -42,8 +42,8 @@ import {
   type SelectStatement,
   type TopicSource,
 } from '@tdnode/sql';
-import { refuseView } from '../require-table.ts';
-import { planEnvironmentOf, type SelectEnvironment } from '../select.ts';
+import { refuseView } from '../catalog/require-table.ts';
+import { planEnvironmentOf, type SelectEnvironment } from '../select/select.ts';
 import type { FeedRows, Subscription } from './feed-types.ts';
 
 /** An unplanned source, with the context that it was written in. */

@@ -8,7 +8,7 @@ import {
   type TopicAssignment,
   type TopicDefinition,
 } from '@tdnode/contracts';
-import type { SelectEnvironment } from '../select.ts';
+import type { SelectEnvironment } from '../select/select.ts';
 import { boundsOf, positionIn, startOffsets } from './feed-requests.ts';
 import { planSource, textOfTopic } from './feed-source.ts';
 import type { ConsumerOptions, VgroupAssignment } from './feed-types.ts';

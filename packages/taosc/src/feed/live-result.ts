@@ -13,7 +13,7 @@ import {
 } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import type { Subscribe } from '@tdnode/sql';
-import type { SelectEnvironment, SelectResult } from '../select.ts';
+import type { SelectEnvironment, SelectResult } from '../select/select.ts';
 import type { SqlResultColumn } from '../sql-service.ts';
 import type { Subscription } from './feed-types.ts';
 import { openSubscription } from './subscription.ts';

@@ -3,7 +3,7 @@
  * periodic background work.
  */
 import { ErrorCode, TaosError, requireAccess, requireAccessTo, type Account } from '@tdnode/common';
-import type { SelectEnvironment } from '../select.ts';
+import type { SelectEnvironment } from '../select/select.ts';
 import { isTransient } from './feed-requests.ts';
 import type { FeedMessage } from './feed-types.ts';
 import type { TopicReader } from './topic-reader.ts';

@@ -8,7 +8,7 @@ import {
 } from '@tdnode/contracts';
 import { subscribedTable } from '@tdnode/query';
 import type { Subscribe } from '@tdnode/sql';
-import type { SelectEnvironment } from '../select.ts';
+import type { SelectEnvironment } from '../select/select.ts';
 import { startOffsets } from './feed-requests.ts';
 import { planSource, textOfTopic, type SourceText } from './feed-source.ts';
 import type { FeedStart, Subscription } from './feed-types.ts';

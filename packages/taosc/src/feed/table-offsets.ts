@@ -1,6 +1,6 @@
 /** Which vgroups' feeds have the rows of a table, and where these feeds end. */
 import type { FeedLayout, FeedOffsets, TableMeta } from '@tdnode/contracts';
-import type { SelectEnvironment } from '../select.ts';
+import type { SelectEnvironment } from '../select/select.ts';
 import { startOffsets } from './feed-requests.ts';
 
 /**

@@ -13,7 +13,7 @@ import {
   type FeedSplit,
   type FeedVgroup,
 } from '@tdnode/contracts';
-import type { SelectEnvironment } from '../select.ts';
+import type { SelectEnvironment } from '../select/select.ts';
 import { rowsLost, splitsOf } from './feed-requests.ts';
 import { planSource, type FeedSource, type SourceText } from './feed-source.ts';
 import type { FeedMessage } from './feed-types.ts';

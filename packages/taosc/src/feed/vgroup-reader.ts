@@ -8,8 +8,8 @@ import {
   type FeedSplit,
   type ResponseStream,
 } from '@tdnode/contracts';
-import { codeOf } from '../observe.ts';
-import type { SelectEnvironment } from '../select.ts';
+import { codeOf } from '../sessions/observe.ts';
+import type { SelectEnvironment } from '../select/select.ts';
 import { isTransient, openResponse, positionIn, rowsLost } from './feed-requests.ts';
 import type { FeedSource } from './feed-source.ts';
 import type { FeedRows } from './feed-types.ts';

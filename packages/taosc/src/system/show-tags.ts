@@ -9,7 +9,7 @@ import {
   type SelectStatement,
   type ShowTags,
 } from '@tdnode/sql';
-import { requireTable } from '../require-table.ts';
+import { requireTable } from '../catalog/require-table.ts';
 
 /** Returns the select with the statement's result. Throws TaosError if the table has no such tags. */
 export async function tagsSelect(

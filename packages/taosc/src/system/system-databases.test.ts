@@ -2,7 +2,7 @@ import { Account, SqlType } from '@tdnode/common';
 import { Level, type AdminResult, type Session } from '@tdnode/contracts';
 import { stringVector } from '@tdnode/query';
 import { expect, test } from 'vitest';
-import { parseSelect } from '../parse-select.ts';
+import { parseSelect } from '../select/parse-select.ts';
 import { readListing, type ListingEnvironment } from './system-databases.ts';
 
 const TABLES = 20_000;

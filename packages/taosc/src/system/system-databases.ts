@@ -6,7 +6,7 @@ import type { Account } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import { QueryMemory, type Listing } from '@tdnode/query';
 import { namesIn, printStatement, soleCondition, type SelectStatement } from '@tdnode/sql';
-import { afterProgress } from '../partial-failure.ts';
+import { afterProgress } from '../statements/partial-failure.ts';
 import { catalogTables } from './catalog-tables.ts';
 import { clusterTables, performanceTables } from './cluster-tables.ts';
 import { Narrowing } from './narrowing.ts';

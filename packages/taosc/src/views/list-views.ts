@@ -2,7 +2,7 @@ import { ErrorCode, TaosError, type Account, type SqlDialect } from '@tdnode/com
 import { Level, type Session } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
 import { parseView, printName } from '@tdnode/sql';
-import type { SelectEnvironment } from '../select.ts';
+import type { SelectEnvironment } from '../select/select.ts';
 import { shown, type ListedView } from '../system/system-table.ts';
 import { viewColumns } from './view-columns.ts';
 

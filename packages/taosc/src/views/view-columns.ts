@@ -3,10 +3,10 @@ import type { Session } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
 import { printTableName } from '@tdnode/sql';
 import { planInSlices } from '../merge/planning.ts';
-import { codeOf } from '../observe.ts';
-import { parseSelect } from '../parse-select.ts';
-import type { PlacedView } from '../select-metadata.ts';
-import { planOnly, resolveSelect, type SelectEnvironment } from '../select.ts';
+import { codeOf } from '../sessions/observe.ts';
+import { parseSelect } from '../select/parse-select.ts';
+import type { PlacedView } from '../select/select-metadata.ts';
+import { planOnly, resolveSelect, type SelectEnvironment } from '../select/select.ts';
 
 /**
  * Plans a view, which need not be stored yet, and returns its columns. Throws TaosError if it is

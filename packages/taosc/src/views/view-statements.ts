@@ -9,13 +9,13 @@ import {
   type CreateView,
   type Describe,
 } from '@tdnode/sql';
-import { codeOf } from '../observe.ts';
-import { parseSelect } from '../parse-select.ts';
-import { requireRights } from '../rights.ts';
-import { lookUp, lookUpSelect, type PlacedView } from '../select-metadata.ts';
-import type { SelectEnvironment } from '../select.ts';
+import { codeOf } from '../sessions/observe.ts';
+import { parseSelect } from '../select/parse-select.ts';
+import { requireRights } from '../access/rights.ts';
+import { lookUp, lookUpSelect, type PlacedView } from '../select/select-metadata.ts';
+import type { SelectEnvironment } from '../select/select.ts';
 import type { SqlResult } from '../sql-service.ts';
-import { tabulate, type TabulatedColumn } from '../tabulate.ts';
+import { tabulate, type TabulatedColumn } from '../select/tabulate.ts';
 import { viewColumns } from './view-columns.ts';
 
 /** Throws TaosError unless the user may create the view and could then read it. */

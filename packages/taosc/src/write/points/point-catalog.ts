@@ -8,7 +8,7 @@ import {
   type TableMeta,
 } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
-import type { CacheInvalidator } from '../../cache-invalidator.ts';
+import type { CacheInvalidator } from '../../catalog/cache-invalidator.ts';
 import { isPermanent } from '../write-errors.ts';
 import type { KnownSeries } from './known-series.ts';
 import type { PointDatabase } from './point-database.ts';

@@ -1,7 +1,7 @@
 /** Schemaless writes: points whose database, supertables, columns and child tables are created as they are needed. */
 import { Account, newOwner, type Clock, type Logger, type ResourcePool } from '@tdnode/common';
 import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/contracts';
-import { CacheInvalidator } from '../../cache-invalidator.ts';
+import { CacheInvalidator } from '../../catalog/cache-invalidator.ts';
 import type { Payloads } from '../rows/payloads.ts';
 import { runWrite } from '../run-write.ts';
 import { PointCatalog, type PointEnvironment, type PointOptions } from './point-catalog.ts';

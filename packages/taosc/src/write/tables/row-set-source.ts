@@ -20,8 +20,8 @@ import {
   type RowsWritten,
 } from '@tdnode/contracts';
 import type { ChildTable, InsertName, InsertNeeds, TableSchema } from '@tdnode/sql';
-import type { CatalogCache } from '../../catalog-cache.ts';
-import type { TableLoader } from '../../table-loader.ts';
+import type { CatalogCache } from '../../catalog/catalog-cache.ts';
+import type { TableLoader } from '../../catalog/table-loader.ts';
 import { EXPIRED, RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
 import { MeasurementRows } from '../rows/measurement-rows.ts';
 import type { Payloads } from '../rows/payloads.ts';

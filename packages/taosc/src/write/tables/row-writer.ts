@@ -9,9 +9,9 @@ import {
   type StopSignal,
 } from '@tdnode/common';
 import type { RowWrite, RowsWritten, Session } from '@tdnode/contracts';
-import type { InsertEnvironment } from '../../insert.ts';
-import { requireWriteTo } from '../../rights.ts';
-import { TableLoader } from '../../table-loader.ts';
+import type { InsertEnvironment } from '../insert.ts';
+import { requireWriteTo } from '../../access/rights.ts';
+import { TableLoader } from '../../catalog/table-loader.ts';
 import type { Payloads } from '../rows/payloads.ts';
 import { runWrite } from '../run-write.ts';
 import type { TagInput } from './bind-columns.ts';

@@ -28,7 +28,7 @@ import {
   type SelectStatement,
   type Statement,
 } from '@tdnode/sql';
-import { isSystemDatabase } from './system/system-databases.ts';
+import { isSystemDatabase } from '../system/system-databases.ts';
 
 /**
  * Read access to all databases. Most users have it, so their selects skip the per-database check.

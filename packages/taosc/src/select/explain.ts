@@ -5,8 +5,8 @@
 import type { Account, Batch, Clock } from '@tdnode/common';
 import type { ResultColumn, VnodeService } from '@tdnode/contracts';
 import { decodeCounts, explainPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
-import type { MergeThreads } from './merge/merge-threads.ts';
-import { runMerge } from './merge/run-merge.ts';
+import type { MergeThreads } from '../merge/merge-threads.ts';
+import { runMerge } from '../merge/run-merge.ts';
 import { QueryFragments } from './query-fragments.ts';
 
 /** The maximum length of a line, in bytes. */

@@ -1,5 +1,5 @@
 import { Level, type Deletion } from '@tdnode/contracts';
-import type { SelectEnvironment } from './select.ts';
+import type { SelectEnvironment } from '../select/select.ts';
 
 /**
  * Runs `work`, which deletes rows, and has the pipes that copy deletes repeat it. The mnode is told

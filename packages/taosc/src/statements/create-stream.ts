@@ -13,8 +13,8 @@ import {
 import { checkStoredLength, type AdminResult, type Session } from '@tdnode/contracts';
 import { planStream, type PlanColumn } from '@tdnode/query';
 import { printStreamHead, tablesOf, type CreateStream } from '@tdnode/sql';
-import { endOffsets } from './feed/table-offsets.ts';
-import { planEnvironmentOf, type SelectEnvironment } from './select.ts';
+import { endOffsets } from '../feed/table-offsets.ts';
+import { planEnvironmentOf, type SelectEnvironment } from '../select/select.ts';
 
 /** Creates the query and its table; `text` is what the client wrote. Throws TaosError. */
 export async function createStream(

@@ -21,12 +21,12 @@ import {
   type QueryPlan,
 } from '@tdnode/query';
 import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
-import { emptyIfDropped } from './dropped-vgroups.ts';
+import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
 import { EXPLAIN_COLUMNS, explain, explainAnalyze } from './explain.ts';
-import type { MergeThreads } from './merge/merge-threads.ts';
-import { planInSlices, planRequestOf, type RunForPlanner } from './merge/planning.ts';
-import { runMerge } from './merge/run-merge.ts';
-import { placedVnodes, type PlacedVnodes } from './placed-vnodes.ts';
+import type { MergeThreads } from '../merge/merge-threads.ts';
+import { planInSlices, planRequestOf, type RunForPlanner } from '../merge/planning.ts';
+import { runMerge } from '../merge/run-merge.ts';
+import { placedVnodes, type PlacedVnodes } from '../catalog/placed-vnodes.ts';
 import { readForPlanner } from './planner-rows.ts';
 import { QueryFragments } from './query-fragments.ts';
 import {
@@ -37,9 +37,9 @@ import {
   type MetadataSource,
   type SelectMetadata,
 } from './select-metadata.ts';
-import type { SqlResult } from './sql-service.ts';
-import { readListing } from './system/system-databases.ts';
-import type { ListedView } from './system/system-table.ts';
+import type { SqlResult } from '../sql-service.ts';
+import { readListing } from '../system/system-databases.ts';
+import type { ListedView } from '../system/system-table.ts';
 
 /** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment extends MetadataSource {

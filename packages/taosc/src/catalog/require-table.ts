@@ -1,7 +1,7 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { MnodeService, Session, TableMeta } from '@tdnode/contracts';
 import { printTableName, type TableName } from '@tdnode/sql';
-import { failureOf } from './write/write-errors.ts';
+import { failureOf } from '../write/write-errors.ts';
 
 /** Looks up a table that a statement names. Throws TaosError if there is none, or no database is selected. */
 export async function requireTable(

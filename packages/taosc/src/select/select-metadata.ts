@@ -18,8 +18,8 @@ import {
 } from '@tdnode/contracts';
 import type { Listing, PlanEnvironment, PlanTable } from '@tdnode/query';
 import { expandViews, tablesOf, type SelectStatement } from '@tdnode/sql';
-import { namedTables } from './named-tables.ts';
-import { requireRights } from './rights.ts';
+import { namedTables } from '../catalog/named-tables.ts';
+import { requireRights } from '../access/rights.ts';
 
 /** The databases and tables that one SELECT names. */
 export interface SelectMetadata {

@@ -28,7 +28,7 @@ import type {
   VnodeService,
 } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import { CatalogCache } from './catalog-cache.ts';
+import { CatalogCache } from '../catalog/catalog-cache.ts';
 import { Inserter, type InsertSession } from './insert.ts';
 
 type Row = (TagValue | string)[];

@@ -10,13 +10,13 @@ import type {
   FlushDatabase,
   InsertSelect,
 } from '@tdnode/sql';
-import { checkDatabase } from './check/check-database.ts';
-import { executeInsertSelect, type CopyEnvironment } from './copy/insert-select.ts';
-import { executeDelete } from './delete.ts';
-import { flushReplicas } from './flush/flush-replicas.ts';
-import { vgroupsById, vgroupsOfDatabase } from './flush/named-vgroups.ts';
-import type { SelectEnvironment } from './select.ts';
-import type { SqlResult } from './sql-service.ts';
+import { checkDatabase } from '../check/check-database.ts';
+import { executeInsertSelect, type CopyEnvironment } from '../copy/insert-select.ts';
+import { executeDelete } from '../correct/delete.ts';
+import { flushReplicas } from '../flush/flush-replicas.ts';
+import { vgroupsById, vgroupsOfDatabase } from '../flush/named-vgroups.ts';
+import type { SelectEnvironment } from '../select/select.ts';
+import type { SqlResult } from '../sql-service.ts';
 
 /** A statement that `executeLongStatement` runs. */
 export type LongStatement =

@@ -15,14 +15,14 @@ import {
   type Delete,
   type Expression,
 } from '@tdnode/sql';
-import { announceDelete } from './announce-delete.ts';
+import { announceDelete } from '../tables/announce-delete.ts';
 import { splitDeleteCondition, withoutNumbersForStrings } from './delete-condition.ts';
-import { readScalarNumber } from './scalar-query.ts';
-import { parseSelect } from './parse-select.ts';
-import { afterProgress } from './partial-failure.ts';
-import type { PlacedVnodes } from './placed-vnodes.ts';
-import { requireRights } from './rights.ts';
-import { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select.ts';
+import { readScalarNumber } from '../select/scalar-query.ts';
+import { parseSelect } from '../select/parse-select.ts';
+import { afterProgress } from '../statements/partial-failure.ts';
+import type { PlacedVnodes } from '../catalog/placed-vnodes.ts';
+import { requireRights } from '../access/rights.ts';
+import { executeSelect, planEnvironmentOf, type SelectEnvironment } from '../select/select.ts';
 
 /**
  * The maximum number of tables per WAL record, because the engine applies a record without

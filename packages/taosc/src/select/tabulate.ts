@@ -2,7 +2,7 @@
 import { MAX_BATCH_ROWS, SqlType, f64Vector, type Batch, type Vector } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
 import { stringVector } from '@tdnode/query';
-import type { SqlResult } from './sql-service.ts';
+import type { SqlResult } from '../sql-service.ts';
 
 /** A BINARY or numeric column, and its value in each row; undefined is NULL. */
 export interface TabulatedColumn<Row> extends ResultColumn {

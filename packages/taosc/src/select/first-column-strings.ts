@@ -1,6 +1,6 @@
 /** Reads the names that a statement such as `show databases` lists. */
 import { vectorValue } from '@tdnode/common';
-import type { QueryResult } from './data-service.ts';
+import type { QueryResult } from '../data-service.ts';
 
 /** The strings in the first column of a result, without NULLs. */
 export async function firstColumnStrings({ batches }: QueryResult): Promise<string[]> {

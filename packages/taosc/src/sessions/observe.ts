@@ -1,8 +1,8 @@
 /** Reports finished statements, for counters, latencies and the slow query log. */
 import type { Batch, Clock } from '@tdnode/common';
 import { TaosError } from '@tdnode/common';
-import type { SqlResult } from './sql-service.ts';
-import type { StatementKind } from './statement-kind.ts';
+import type { SqlResult } from '../sql-service.ts';
+import type { StatementKind } from '../statements/statement-kind.ts';
 
 /** A finished statement. */
 export interface StatementEvent {

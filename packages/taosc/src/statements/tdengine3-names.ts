@@ -3,7 +3,7 @@
  * names differently.
  */
 import { printStatement, type Statement } from '@tdnode/sql';
-import type { SqlResult } from './sql-service.ts';
+import type { SqlResult } from '../sql-service.ts';
 
 /** Adds `tdengine3Names` to a statement's result if the names differ. */
 export function withTdengine3Names(statement: Statement, result: SqlResult): SqlResult {

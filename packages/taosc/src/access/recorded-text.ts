@@ -2,7 +2,12 @@
  * Redacts statements for logs. A statement is quoted only if its first words are on an allowlist of
  * those that take no password. A denylist would miss misspelt statements.
  */
-import { afterWord, firstWord, statementKind, type StatementKind } from './statement-kind.ts';
+import {
+  afterWord,
+  firstWord,
+  statementKind,
+  type StatementKind,
+} from '../statements/statement-kind.ts';
 
 const HARMLESS: ReadonlySet<StatementKind> = new Set<StatementKind>([
   'insert',

@@ -12,8 +12,8 @@ import {
   type TimeRange,
 } from '@tdnode/contracts';
 import { sameRowsEnd, sliceBatch } from '@tdnode/query';
-import { emptyIfDropped } from './dropped-vgroups.ts';
-import { placedVnodes } from './placed-vnodes.ts';
+import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
+import { placedVnodes } from '../catalog/placed-vnodes.ts';
 import type { SelectEnvironment } from './select.ts';
 
 /** A read of many supertables of one database. */

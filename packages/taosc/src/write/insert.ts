@@ -5,11 +5,11 @@
 import type { Clock, TaosError, TimeZone } from '@tdnode/common';
 import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import { InsertParser, type InsertContext } from '@tdnode/sql';
-import type { CatalogCache } from './catalog-cache.ts';
-import { TableLoader } from './table-loader.ts';
-import { runWrite, type Progress, type WriteSource } from './write/run-write.ts';
-import type { VgroupSubmit } from './write/submission.ts';
-import { isStale } from './write/write-errors.ts';
+import type { CatalogCache } from '../catalog/catalog-cache.ts';
+import { TableLoader } from '../catalog/table-loader.ts';
+import { runWrite, type Progress, type WriteSource } from './run-write.ts';
+import type { VgroupSubmit } from './submission.ts';
+import { isStale } from './write-errors.ts';
 
 /** The dependencies of inserts. */
 export interface InsertEnvironment {
