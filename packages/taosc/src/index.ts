@@ -6,7 +6,7 @@ export type {
   SqlService,
 } from './sql-service.ts';
 export { Coordinator } from './coordinator.ts';
-export type { CoordinatorOptions } from './coordinator.ts';
+export type { CoordinatorOptions } from './coordinator-options.ts';
 export type { DataService, QueryResult } from './data-service.ts';
 export { firstColumnStrings } from './select/first-column-strings.ts';
 export { Audit } from './access/audit.ts';

@@ -1,0 +1,56 @@
+import { ErrorCode } from '@tdnode/common';
+import type {
+  LoginClient,
+  ScramChallenge,
+  ScramLogin,
+  ScramProof,
+  UserMeta,
+} from '@tdnode/contracts';
+import { Level } from '@tdnode/contracts';
+import { requireLoginLength } from './login-length.ts';
+import { codeOf } from '../sessions/observe.ts';
+import type { CoordinatorOptions } from '../coordinator-options.ts';
+
+type LoginOptions = Pick<CoordinatorOptions, 'mnode' | 'featureLevel' | 'audit'>;
+
+/** Checks credentials with the mnode, and records refusals in the audit log. */
+export class Logins {
+  readonly #options: LoginOptions;
+
+  constructor(options: LoginOptions) {
+    this.#options = options;
+  }
+
+  authenticate(user: string, password: string, client: LoginClient): Promise<UserMeta> {
+    const { mnode } = this.#options;
+    return this.#logIn(user, password, client, () => mnode.authenticate(user, password, client));
+  }
+
+  async scramChallenge(user: string, client: LoginClient): Promise<ScramChallenge | undefined> {
+    const { mnode, featureLevel } = this.#options;
+    if (featureLevel() < Level.scram) return undefined;
+    return this.#logIn(user, '', client, () => mnode.scramChallenge(user));
+  }
+
+  authenticateScram(proof: ScramProof, client: LoginClient): Promise<ScramLogin> {
+    const { mnode } = this.#options;
+    return this.#logIn(proof.user, '', client, () => mnode.authenticateScram(proof, client));
+  }
+
+  /** Runs a step of a login, and records a refusal. */
+  async #logIn<T>(
+    user: string,
+    password: string,
+    client: LoginClient,
+    step: () => Promise<T>,
+  ): Promise<T> {
+    try {
+      requireLoginLength(user, password);
+      return await step();
+    } catch (error) {
+      if (codeOf(error) === ErrorCode.RPC_AUTH_FAILURE)
+        this.#options.audit?.recordRefusedLogin(user, client.address);
+      throw error;
+    }
+  }
+}

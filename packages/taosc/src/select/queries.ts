@@ -1,0 +1,113 @@
+import { requireAccess } from '@tdnode/common';
+import type { Explain, SelectStatement, Subscribe } from '@tdnode/sql';
+import type { ResultShape } from '../data-service.ts';
+import { StatementQuarantine } from '../sessions/statement-quarantine.ts';
+import { executeSubscribe } from '../feed/live-result.ts';
+import { killable } from '../sessions/killable.ts';
+import { ObservedStatement, codeOf } from '../sessions/observe.ts';
+import { readSupertables, type SupertableRead } from './read-supertables.ts';
+import { requireRights } from '../access/rights.ts';
+import type { RunningWork, RunningQuery } from '../sessions/running-work.ts';
+import { executeExplain, executeSelect, planOnly, type SelectEnvironment } from './select.ts';
+import type { RequestContext, SqlResult } from '../sql-service.ts';
+import type { CoordinatorOptions } from '../coordinator-options.ts';
+import { clientOf, type ZonedSession } from '../sessions/sessions.ts';
+
+/** The memory that a parsed statement takes per character. */
+const SYNTAX_BYTES = 20;
+
+/** Runs queries, each with an account, a timeout and a row in `show queries`. */
+export class Queries {
+  readonly #options: CoordinatorOptions;
+  readonly #environment: SelectEnvironment;
+  readonly #work: RunningWork;
+  readonly #quarantine: StatementQuarantine;
+
+  constructor(options: CoordinatorOptions, environment: SelectEnvironment, work: RunningWork) {
+    this.#options = options;
+    this.#environment = environment;
+    this.#work = work;
+    this.#quarantine = new StatementQuarantine(options.clock);
+  }
+
+  /** Runs a query whose rights have been checked. It is cancelled if its client disconnects. */
+  async execute(
+    statement: SelectStatement | Explain | Subscribe,
+    text: string,
+    session: ZonedSession,
+    context: RequestContext,
+  ): Promise<SqlResult> {
+    this.#quarantine.check(text);
+    const { clock } = this.#options;
+    const startedAt = clock.monotonic();
+    const query = this.begin(text, context, statement.kind !== 'subscribe');
+    const { account } = query;
+    try {
+      const result =
+        statement.kind === 'select'
+          ? await executeSelect(statement, session, this.#environment, account)
+          : statement.kind === 'explain'
+            ? await executeExplain(statement, session, this.#environment, account)
+            : await executeSubscribe(statement, session, this.#environment, account);
+      const { batches } = result;
+      if (!(Symbol.asyncIterator in batches)) {
+        query.end();
+        return result;
+      }
+      const onEnd = (): void => query.finish();
+      const onError = (error: unknown): void =>
+        this.#quarantine.recordFailure(text, error, clock.monotonic() - startedAt);
+      return { ...result, batches: killable(batches, { signal: account, onEnd, onError }) };
+    } catch (error) {
+      query.finish();
+      throw error;
+    }
+  }
+
+  async describe(
+    select: SelectStatement,
+    text: string,
+    session: ZonedSession,
+    context: RequestContext,
+  ): Promise<ResultShape> {
+    await requireRights(select, session, this.#options.mnode);
+    const query = this.begin(text, context, true);
+    try {
+      return await planOnly(select, session, this.#environment, query.account);
+    } finally {
+      query.finish();
+    }
+  }
+
+  async readSupertables(read: SupertableRead, context: RequestContext): Promise<void> {
+    const { user } = context;
+    const observed = new ObservedStatement('select', user, Buffer.from(read.text), this.#options);
+    let query: RunningQuery | undefined;
+    try {
+      const rights = await this.#options.mnode.user(user);
+      requireAccess(rights, [{ db: read.database.name, right: 'read' }]);
+      query = this.begin(read.text, context, true);
+      observed.report(0, await readSupertables(read, this.#environment, query.account));
+    } catch (error) {
+      observed.report(codeOf(error), 0);
+      throw error;
+    } finally {
+      query?.finish();
+    }
+  }
+
+  /** Lists a statement, and charges its syntax tree. With `isTimed`, the shorter timeout applies. */
+  begin(text: string, context: RequestContext, isTimed: boolean): RunningQuery {
+    const { signal, timeoutSeconds = 0 } = context;
+    const { queryTimeout = 0 } = this.#options;
+    const isOwn = timeoutSeconds > 0 && (queryTimeout === 0 || timeoutSeconds < queryTimeout);
+    const seconds = isOwn ? timeoutSeconds : queryTimeout;
+    const setting = isOwn ? 'query_timeout' : 'queryTimeout';
+    const timeout = isTimed && seconds > 0 ? { seconds, setting } : undefined;
+    const query = this.#work.begin(clientOf(context), text, { signal, timeout });
+    const refusal = query.account.add('buffers', text.length * SYNTAX_BYTES);
+    if (refusal === undefined) return query;
+    query.end();
+    throw refusal;
+  }
+}

@@ -1,0 +1,73 @@
+import { timeZone, type SqlDialect, type TimeZone } from '@tdnode/common';
+import type { Session, SqlCaller, UserMeta } from '@tdnode/contracts';
+import type { Client } from './running-work.ts';
+import type { RequestContext } from '../sql-service.ts';
+import { CurrentDatabases } from './current-databases.ts';
+import type { CoordinatorOptions } from '../coordinator-options.ts';
+
+/** A session whose time zone has been looked up. */
+export type ZonedSession = Session & { readonly zone: TimeZone };
+
+type SessionOptions = Pick<CoordinatorOptions, 'mnode' | 'clock' | 'zone' | 'dialect' | 'use'>;
+
+/** Decides the database, dialect and time zone in which a request runs. */
+export class Sessions {
+  readonly #options: SessionOptions;
+  readonly #currentDatabases: CurrentDatabases;
+
+  constructor(options: SessionOptions) {
+    this.#options = options;
+    this.#currentDatabases = options.use ?? new CurrentDatabases(options.clock);
+  }
+
+  open(context: RequestContext, dialect: SqlDialect): ZonedSession {
+    const zone = context.timezone === undefined ? this.#options.zone() : timeZone(context.timezone);
+    const { user, password, pathDb, connection, socket } = context;
+    return {
+      user,
+      db:
+        pathDb ??
+        (connection === undefined ? this.#currentDatabases.get(user, password, socket) : undefined),
+      timezone: context.timezone ?? zone.name,
+      zone,
+      dialect,
+    };
+  }
+
+  async dialectOf({
+    user,
+    dialect,
+  }: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect> {
+    return dialect ?? this.dialectOfUser(await this.#options.mnode.user(user));
+  }
+
+  dialectOfUser({ dialect }: UserMeta): SqlDialect {
+    return dialect ?? this.#options.dialect;
+  }
+
+  /** Selects the database for the client's later requests. */
+  async use(db: string, { user, password, socket }: RequestContext): Promise<void> {
+    await this.#currentDatabases.set({ user, password, db }, socket);
+  }
+
+  /**
+   * The database that a URL (`/rest/sql/{db}`) names. A name with capital letters is used as written
+   * if that database exists (schemaless writes and backquotes can create one), and is otherwise
+   * lower-cased, as in TDengine 2.1.2.
+   */
+  async databaseNamed(db: string): Promise<string> {
+    return (await this.#options.mnode.database(db)) === undefined ? db.toLowerCase() : db;
+  }
+}
+
+/** A spread alone would lose the properties that an HTTP request computes on demand. */
+export function withPathDb(context: RequestContext, pathDb: string | undefined): RequestContext {
+  const { signal, timeoutSeconds, clientAddress, socket } = context;
+  return { ...context, pathDb, signal, timeoutSeconds, clientAddress, socket };
+}
+
+/** The caller, as `show connections` lists it. */
+export function clientOf({ user, clientAddress, connection }: SqlCaller): Client {
+  const { token, program, pid } = connection ?? {};
+  return { user, address: clientAddress, token, program, pid };
+}

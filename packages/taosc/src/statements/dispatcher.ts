@@ -1,0 +1,214 @@
+import { syntaxError } from '@tdnode/common';
+import type { MnodeService, Session } from '@tdnode/contracts';
+import type { Statement } from '@tdnode/sql';
+import { planAlert } from '../alerts/plan-alert.ts';
+import { awaitJob } from './await-job.ts';
+import { createStream } from './create-stream.ts';
+import { planSource } from '../feed/feed-source.ts';
+import { executeLongStatement, type LongStatement } from './long-statements.ts';
+import { requirePassword, requireRights } from '../access/rights.ts';
+import type { RunningWork } from '../sessions/running-work.ts';
+import type { SelectEnvironment } from '../select/select.ts';
+import type { RequestContext, SqlResult } from '../sql-service.ts';
+import { tagsSelect } from '../system/show-tags.ts';
+import { isSystemDatabase } from '../system/system-databases.ts';
+import { checkNewView, describeView } from '../views/view-statements.ts';
+import type { CoordinatorOptions } from '../coordinator-options.ts';
+import type { Queries } from '../select/queries.ts';
+import { type Sessions, clientOf, type ZonedSession } from '../sessions/sessions.ts';
+import type { Writes } from '../write/writes.ts';
+
+/** The parts of a coordinator that statements use. */
+export interface StatementParts {
+  readonly environment: SelectEnvironment;
+  readonly sessions: Sessions;
+  readonly queries: Queries;
+  readonly writes: Writes;
+  readonly work: RunningWork;
+}
+
+/** Checks the rights for a parsed statement, and runs it here or forwards it to the mnode. */
+export class Dispatcher {
+  readonly #options: CoordinatorOptions;
+  readonly #parts: StatementParts;
+
+  constructor(options: CoordinatorOptions, parts: StatementParts) {
+    this.#options = options;
+    this.#parts = parts;
+  }
+
+  // oxlint-disable-next-line max-lines-per-function -- one case for each statement
+  async execute(
+    statement: Statement,
+    text: string,
+    session: ZonedSession,
+    context: RequestContext,
+  ): Promise<SqlResult> {
+    const { mnode } = this.#options;
+    const { environment, queries, sessions } = this.#parts;
+    switch (statement.kind) {
+      case 'select':
+      case 'explain':
+      case 'subscribe':
+        await requireRights(statement, session, mnode);
+        return queries.execute(statement, text, session, context);
+      case 'showTags': {
+        await requireRights(statement, session, mnode);
+        const select = await tagsSelect(statement, session, mnode);
+        return queries.execute(select, text, session, context);
+      }
+      case 'insert':
+        throw syntaxError(
+          'insert must be the first word of its statement, without a byte order mark before it',
+          statement.start,
+        );
+      case 'insertSelect':
+      case 'delete':
+      case 'flushDatabase':
+      case 'compactDatabase':
+      case 'compactVnodes':
+      case 'checkDatabase':
+      case 'checkPipe':
+        await requireRights(statement, session, mnode);
+        return this.#runListed(statement, text, session, context);
+      case 'createStream':
+        await requireRights(statement, session, mnode);
+        return adminResult(await createStream(statement, text, session, environment));
+      case 'createTopic':
+        await requireRights(statement, session, mnode);
+        await planSource(
+          { source: statement.source, session, now: this.#options.clock.now() },
+          environment,
+        );
+        return this.#executeOnMnode(statement, text, session, context);
+      case 'createAlert':
+        await planAlert(statement.source, text, session, environment);
+        return this.#executeOnMnode(statement, text, session, context);
+      case 'createView':
+        await checkNewView(statement, text, session, environment);
+        return this.#executeOnMnode(statement, text, session, context);
+      case 'describe':
+        return this.#executeOnMnode(statement, text, session, context).catch((error: unknown) =>
+          describeView(statement, error, session, environment),
+        );
+      case 'use': {
+        const result = await this.#useDatabase(statement.name, text, session);
+        if (context.connection !== undefined && result.kind === 'affected')
+          return { ...result, db: statement.name };
+        await sessions.use(statement.name, context);
+        return result;
+      }
+      case 'alterLocal': {
+        const result = await mnode.execute(text, session);
+        this.#options.setVariable?.(statement.name, statement.value?.text);
+        return adminResult(result);
+      }
+      case 'alterAccount':
+      case 'alterDatabase':
+      case 'alterCluster':
+      case 'alterDnode':
+      case 'alterTable':
+      case 'alterToken':
+      case 'alterTransfer':
+      case 'alterUser':
+      case 'backup':
+      case 'balanceDatabase':
+      case 'createAccount':
+      case 'createChildTables':
+      case 'createDatabase':
+      case 'createDnode':
+      case 'createStable':
+      case 'createTable':
+      case 'createPipe':
+      case 'createSource':
+      case 'createToken':
+      case 'createUser':
+      case 'dropAccount':
+      case 'dropAlert':
+      case 'dropConsumerGroup':
+      case 'dropDatabase':
+      case 'dropDnode':
+      case 'dropStream':
+      case 'dropTable':
+      case 'dropToken':
+      case 'dropTopic':
+      case 'dropTransfer':
+      case 'dropUser':
+      case 'dropVgroup':
+      case 'dropView':
+      case 'explainBalance':
+      case 'grant':
+      case 'kill':
+      case 'purge':
+      case 'resetQueryCache':
+      case 'restore':
+      case 'revoke':
+      case 'show':
+      case 'showCreateDatabase':
+      case 'showCreateTable':
+      case 'showCreateUser':
+      case 'showCreateView':
+      case 'splitVgroup':
+      case 'syncDatabase':
+      case 'undrop':
+      case 'verifyBackup':
+        return this.#executeOnMnode(statement, text, session, context);
+    }
+  }
+
+  async #executeOnMnode(
+    statement: Statement,
+    text: string,
+    session: Session,
+    context: RequestContext,
+  ): Promise<SqlResult> {
+    const { mnode } = this.#options;
+    requirePassword(statement, context.password);
+    this.#parts.work.recordActivity(clientOf(context));
+    const result = await mnode.execute(text, session, statement);
+    const splitsVgroups = statement.kind === 'alterDatabase' && statement.vgroups !== undefined;
+    const waitsForJob = 'isAsync' in statement ? !statement.isAsync : splitsVgroups;
+    if (!waitsForJob) return adminResult(result);
+    const finished = await awaitJob(result, { mnode, session, signal: context.signal });
+    return splitsVgroups ? { kind: 'affected', rows: 0 } : adminResult(finished);
+  }
+
+  /** Runs `use`. It also accepts a system database, which the mnode does not have. */
+  async #useDatabase(name: string, text: string, session: Session): Promise<SqlResult> {
+    const { mnode } = this.#options;
+    if (isSystemDatabase(name) && (await mnode.database(name)) === undefined)
+      return { kind: 'affected', rows: 0 };
+    return adminResult(await mnode.execute(text, session));
+  }
+
+  /**
+   * Runs a long-running statement. Like a query, it is listed by `show queries`, and is cancelled
+   * if it is killed or its client disconnects.
+   */
+  async #runListed(
+    statement: LongStatement,
+    text: string,
+    session: ZonedSession,
+    context: RequestContext,
+  ): Promise<SqlResult> {
+    const isTimed = statement.kind === 'insertSelect' || statement.kind === 'delete';
+    const query = this.#parts.queries.begin(text, context, isTimed);
+    try {
+      const { account } = query;
+      const { checkPipe } = this.#options;
+      const environment = {
+        select: this.#parts.environment,
+        writer: this.#parts.writes.rows,
+        account,
+        checkPipe,
+      };
+      return await executeLongStatement(statement, session, environment);
+    } finally {
+      query.finish();
+    }
+  }
+}
+
+function adminResult(result: Awaited<ReturnType<MnodeService['execute']>>): SqlResult {
+  return result.kind === 'affected' ? result : { precision: 'ms', ...result };
+}

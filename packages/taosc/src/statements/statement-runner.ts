@@ -1,0 +1,178 @@
+import {
+  StopController,
+  ErrorCode,
+  LONG_STATEMENT_BYTES,
+  SHORT_STATEMENT_ITERATIONS,
+  TaosError,
+  yieldToEventLoop,
+  syntaxError,
+  threadWatch,
+} from '@tdnode/common';
+import type { Session } from '@tdnode/contracts';
+import {
+  ParseCache,
+  isInsertSelect,
+  parseStatement,
+  type SelectStatement,
+  type Statement,
+} from '@tdnode/sql';
+import type { Subscription, SubscriptionSource } from '../feed/feed-types.ts';
+import { openSubscription, type SubscriptionStart } from '../feed/subscription.ts';
+import { FairSemaphore } from '../merge/fair-semaphore.ts';
+import { withTdengine3Names } from './tdengine3-names.ts';
+import { ObservedStatement, codeOf } from '../sessions/observe.ts';
+import { mayRead, writeCheckOf } from '../access/rights.ts';
+import type { RequestContext, SqlResult } from '../sql-service.ts';
+import { statementKind } from './statement-kind.ts';
+import type { CoordinatorOptions } from '../coordinator-options.ts';
+import { clientOf, withPathDb } from '../sessions/sessions.ts';
+import { Dispatcher, type StatementParts } from './dispatcher.ts';
+
+/**
+ * The maximum number of statements of at least `LONG_STATEMENT_BYTES` that run at once, not
+ * counting `insert … values`.
+ */
+const MAX_LARGE_STATEMENTS = 4;
+
+const decoder = new TextDecoder();
+
+/** Takes a statement from its text to its result: limits, parsing, the audit log and metrics. */
+export class StatementRunner {
+  readonly #options: CoordinatorOptions;
+  readonly #parts: StatementParts;
+  readonly #dispatcher: Dispatcher;
+  readonly #parseCache = new ParseCache();
+  /** Limits concurrent statements whose text is large. */
+  readonly #largeStatements = new FairSemaphore(MAX_LARGE_STATEMENTS);
+
+  constructor(options: CoordinatorOptions, parts: StatementParts) {
+    this.#options = options;
+    this.#parts = parts;
+    this.#dispatcher = new Dispatcher(options, parts);
+  }
+
+  execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
+    const { pathDb } = context;
+    const isLowerCase = pathDb === undefined || pathDb === pathDb.toLowerCase();
+    return isLowerCase
+      ? this.#execute(sql, context)
+      : this.#executeWithPathDb(pathDb, sql, context);
+  }
+
+  executeParsed(statement: Statement, text: string, context: RequestContext): Promise<SqlResult> {
+    const sql = Buffer.from(text);
+    const observed = new ObservedStatement(statementKind(sql), context.user, sql, this.#options);
+    return this.#parseAndExecute(sql, context, observed, statement);
+  }
+
+  async subscribe(
+    source: SubscriptionSource,
+    start: SubscriptionStart,
+    context: RequestContext,
+  ): Promise<Subscription> {
+    const { sessions, queries, environment } = this.#parts;
+    const pathDb = context.pathDb && (await sessions.databaseNamed(context.pathDb));
+    const session = sessions.open(withPathDb(context, pathDb), await sessions.dialectOf(context));
+    const text = `subscribe ${'topic' in source ? `topic ${source.topic}` : source.sql}`;
+    const what = 'topic' in source ? source : { select: this.#parseSelect(source.sql, session) };
+    const query = queries.begin(text, context, false);
+    try {
+      const owner = { account: query.account, onClose: () => query.end() };
+      return await openSubscription(what, start, session, environment, owner);
+    } catch (error) {
+      query.end();
+      throw error;
+    }
+  }
+
+  #parseSelect(sql: string, { dialect }: Session): SelectStatement {
+    this.#checkLength(Buffer.from(sql));
+    const select = parseStatement(sql, { dialect });
+    if (select.kind !== 'select') throw syntaxError('a subscription needs a select', select.start);
+    return select;
+  }
+
+  async #executeWithPathDb(
+    db: string,
+    sql: Uint8Array,
+    context: RequestContext,
+  ): Promise<SqlResult> {
+    return this.#execute(sql, withPathDb(context, await this.#parts.sessions.databaseNamed(db)));
+  }
+
+  #execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
+    const kind = statementKind(sql);
+    const observed = new ObservedStatement(kind, context.user, sql, this.#options);
+    return kind === 'insert' && !isInsertSelect(sql)
+      ? this.#insert(sql, context, observed)
+      : this.#parseAndExecute(sql, context, observed);
+  }
+
+  async #insert(
+    sql: Uint8Array,
+    context: RequestContext,
+    observed: ObservedStatement,
+  ): Promise<SqlResult> {
+    const { sessions, writes, work } = this.#parts;
+    threadWatch.begin(sql, observed.startedAt);
+    try {
+      this.#checkLength(sql);
+      if (context.connection !== undefined) work.recordActivity(clientOf(context));
+      const { mnode } = this.#options;
+      const user = mnode.peekUser?.(context.user) ?? (await mnode.user(context.user));
+      const session = sessions.open(context, context.dialect ?? sessions.dialectOfUser(user));
+      const rows = await writes.inserter.execute(sql, session, writeCheckOf(user));
+      return observed.reportResult({ kind: 'affected', rows });
+    } catch (error) {
+      observed.report(codeOf(error), 0);
+      throw error;
+    }
+  }
+
+  async #parseAndExecute(
+    sql: Uint8Array,
+    context: RequestContext,
+    observed: ObservedStatement,
+    parsed?: Statement,
+  ): Promise<SqlResult> {
+    const { mnode, clock, audit } = this.#options;
+    const { sessions, queries } = this.#parts;
+    const isLarge = sql.length >= LONG_STATEMENT_BYTES;
+    let release: (() => void) | undefined;
+    try {
+      this.#checkLength(sql);
+      if (isLarge) {
+        const signal = context.signal ?? new StopController();
+        release = await this.#largeStatements.acquire(context.user, signal);
+        await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
+      }
+      const user = mnode.peekUser?.(context.user);
+      const dialect =
+        context.dialect ?? sessions.dialectOfUser(user ?? (await mnode.user(context.user)));
+      const session = sessions.open(context, dialect);
+      const text = decoder.decode(sql);
+      threadWatch.begin(text, clock.monotonic());
+      const statement = parsed ?? this.#parseCache.parse(text, { dialect });
+      if (isLarge) await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
+      const executed = await (statement.kind === 'select' && mayRead(user, statement, session.db)
+        ? queries.execute(statement, text, session, context)
+        : this.#dispatcher.execute(statement, text, session, context));
+      audit?.recordStatement(statement, text, context);
+      const result = withTdengine3Names(statement, executed);
+      const hasDialect = result.kind !== 'rows' || (result.dialect ?? 2) === dialect;
+      return observed.reportResult(hasDialect ? result : { ...result, dialect });
+    } catch (error) {
+      observed.report(codeOf(error), 0);
+      throw error;
+    } finally {
+      release?.();
+    }
+  }
+
+  #checkLength(sql: Uint8Array): void {
+    const { maxSqlLength } = this.#options;
+    if (sql.length <= maxSqlLength) return;
+    const detail = `the statement has ${sql.length} bytes, maxSQLLength is ${maxSqlLength}`;
+    throw new TaosError(ErrorCode.TSC_EXCEED_SQL_LIMIT, undefined, { detail });
+  }
+}
