@@ -194,4 +194,6 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   compactDatabase: refuse,
   compactVnodes: refuse,
   checkDatabase: refuse,
+  renameTable: refuse,
+  renameDatabase: refuse,
 };

@@ -275,7 +275,7 @@ describe('rename', () => {
     ['alter table m rename column nosuch h', 'not a column of m'],
     ['alter table m rename tag v h', 'not a tag'],
     ['alter table a rename column v w', 'super table'],
-    ['alter table a rename to c', 'tables cannot be renamed'],
+    ['rename table a to c', 'alter table t rename to u'],
     ["insert into a using m tags (1) comment 'x' values (now, 1, 1, '')", 'no table options'],
   ])('%s is refused', async (statement, why) => {
     expect(await refusal(statement)).toContain(why);

@@ -60,6 +60,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'createStable':
     case 'createTable':
     case 'alterTable':
+    case 'renameTable':
     case 'dropView':
       return to('write', statement.table);
     case 'dropTable':
@@ -98,6 +99,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
       return LISTS_OF_DATABASE.has(statement.what) ? to('any', statement) : [];
     case 'createDatabase':
     case 'alterDatabase':
+    case 'renameDatabase':
     case 'dropDatabase':
     case 'syncDatabase':
     case 'checkDatabase':

@@ -1,11 +1,27 @@
-/** Statements that undo drops, back up and restore data, and redistribute it. None of them is in 2.1.2. */
-import type { Literal } from './name.ts';
+/** Statements that rename, undo drops, back up and restore data, and redistribute it. None of them is in 2.1.2. */
+import type { Literal, TableName } from './name.ts';
 import type { Span } from './span.ts';
 
 /** A database, or a table or supertable in one. */
 export type DataObject =
   | { readonly what: 'database'; readonly name: string }
   | { readonly what: 'table' | 'stable'; readonly db: string | undefined; readonly name: string };
+
+/** `alter table d.t rename to u`, `alter stable …`. */
+export interface RenameTable extends Span {
+  readonly kind: 'renameTable';
+  readonly isSupertable: boolean;
+  readonly table: TableName;
+  /** Without a database, it has that of `table`. */
+  readonly newName: TableName;
+}
+
+/** `alter database d rename to e`. */
+export interface RenameDatabase extends Span {
+  readonly kind: 'renameDatabase';
+  readonly name: string;
+  readonly newName: string;
+}
 
 /** `undrop database d [as e]`, `undrop table d.t [as u]`, `undrop stable …`. */
 export interface Undrop extends Span {
@@ -72,4 +88,10 @@ export interface ExplainBalance extends Span {
 export type JobStatement = Backup | VerifyBackup | Restore | SplitVgroup | BalanceDatabase;
 
 /** Any of these statements. */
-export type OperationStatement = JobStatement | Undrop | Purge | ExplainBalance;
+export type OperationStatement =
+  | JobStatement
+  | RenameTable
+  | RenameDatabase
+  | Undrop
+  | Purge
+  | ExplainBalance;

@@ -1,6 +1,7 @@
 /** Productions for `alter table` and `alter stable`. */
 import type * as ast from '../ast/table.ts';
 import type { ColumnDefinition } from '../ast/name.ts';
+import type { RenameTable } from '../ast/operations.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
@@ -9,19 +10,27 @@ import {
   parseColumn,
   parseHints,
   parseName,
+  parseNewTableName,
   parseTableName,
   parseTag,
 } from './name.ts';
 import { parseTableOptions } from './table-options.ts';
 
-/** alterTable ::= tableName action */
+/** alterTable ::= tableName ('rename' 'to' tableName | rename | action) */
 export function parseAlterTable(
   cursor: Cursor,
   start: number,
   supertable: boolean,
-): ast.AlterTable {
+): ast.AlterTable | RenameTable {
   const table = parseTableName(cursor);
-  const action = parseAction(cursor);
+  const actionStart = cursor.start;
+  const isRename = cursor.optionalWord('rename');
+  if (isRename && cursor.optionalWord('to')) {
+    const newName = parseNewTableName(cursor);
+    const end = cursor.previousEnd;
+    return { kind: 'renameTable', isSupertable: supertable, table, newName, start, end };
+  }
+  const action = isRename ? parseRename(cursor, actionStart) : parseAction(cursor);
   return {
     kind: 'alterTable',
     isSupertable: supertable,
@@ -32,7 +41,7 @@ export function parseAlterTable(
   };
 }
 
-/** action ::= add | drop | modify | hint | change | rename | set | options */
+/** action ::= add | drop | modify | hint | change | set | options */
 function parseAction(cursor: Cursor): ast.AlterTableAction {
   const start = cursor.start;
   switch (cursor.kind) {
@@ -50,7 +59,6 @@ function parseAction(cursor: Cursor): ast.AlterTableAction {
     case Keyword.set:
       return parseSet(cursor, start);
     default: {
-      if (cursor.atWord('rename')) return parseRename(cursor, start);
       const options = parseTableOptions(cursor);
       if (cursor.start === start)
         cursor.fail('add, drop, modify, change, rename, set, keep or comment');
@@ -122,8 +130,8 @@ function parseChange(cursor: Cursor, start: number): ast.RenameTag {
 
 /** rename ::= 'rename' ('column' | 'tag') name 'to'? name — a `to` at the end is the new name */
 function parseRename(cursor: Cursor, start: number): ast.RenameColumn | ast.RenameTag {
-  cursor.next();
-  if (cursor.atWord('to')) cursor.fail('column or tag (tables cannot be renamed)');
+  if (cursor.kind !== Keyword.column && cursor.kind !== Keyword.tag)
+    cursor.fail('to, column or tag');
   const isColumn = parseColumnOrTag(cursor) === 0;
   const name = parseName(cursor, 'the name to change');
   const hasTo = cursor.atWord('to');

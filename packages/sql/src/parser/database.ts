@@ -1,6 +1,7 @@
 /** Productions for databases and topics. */
 import { syntaxError } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
+import type { RenameDatabase } from '../ast/operations.ts';
 import type { Literal, Option } from '../ast/name.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import type { KeywordName } from '../lexer/keyword.ts';
@@ -63,13 +64,18 @@ export function parseLegacyTopic(
   return { kind: 'createDatabase', topic: true, ...head, options, end: cursor.previousEnd };
 }
 
-/** alterDatabase ::= name option* */
+/** alterDatabase ::= name ('rename' 'to' name | option*) */
 export function parseAlterDatabase(
   cursor: Cursor,
   start: number,
   topic: boolean,
-): ast.AlterDatabase {
+): ast.AlterDatabase | RenameDatabase {
   const name = parseName(cursor, 'a database name');
+  if (!topic && cursor.optionalWord('rename')) {
+    cursor.expectWord('to');
+    const newName = parseName(cursor, 'the new database name');
+    return { kind: 'renameDatabase', name, newName, start, end: cursor.previousEnd };
+  }
   const options = parseOptions(cursor, topic ? alterTopicOptions : alterOptions);
   const count = options.findLast((option) => option.name === 'vgroups')?.values[0];
   const vgroups = count === undefined ? {} : { vgroups: Number(count.text) };

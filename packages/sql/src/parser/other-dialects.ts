@@ -4,7 +4,7 @@
 const HINTS: ReadonlyMap<string, string> = new Map([
   ['begin', 'transactions are not supported'],
   ['commit', 'transactions are not supported'],
-  ['rename', 'tables cannot be renamed'],
+  ['rename', 'alter table t rename to u renames a table'],
   ['replace', 'in a database with update 1, insert overwrites the row with the same timestamp'],
   ['rollback', 'transactions are not supported'],
   ['set', 'alter dnode and alter local change settings'],

@@ -1,10 +1,16 @@
-/** Undrop, backup, restore, split and balance as SQL. */
+/** Rename, undrop, backup, restore, split and balance as SQL. */
 import type * as ast from '../ast/operations.ts';
 import { printLiteral, printName, printTableName } from './name.ts';
 
 /** SQL of one of these statements. */
 export function printOperation(statement: ast.OperationStatement): string {
   switch (statement.kind) {
+    case 'renameTable': {
+      const { isSupertable, table, newName } = statement;
+      return `alter ${isSupertable ? 'stable' : 'table'} ${printTableName(table)} rename to ${printTableName(newName)}`;
+    }
+    case 'renameDatabase':
+      return `alter database ${printName(statement.name)} rename to ${printName(statement.newName)}`;
     case 'undrop': {
       const { object, newName } = statement;
       return `undrop ${printObject(object)}${newName === undefined ? '' : ` as ${printName(newName)}`}`;

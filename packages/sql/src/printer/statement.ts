@@ -46,6 +46,8 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'compactDatabase':
     case 'checkDatabase':
       return printDatabaseStatement(statement);
+    case 'renameDatabase':
+    case 'renameTable':
     case 'undrop':
     case 'purge':
     case 'backup':

@@ -88,6 +88,8 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'createPipe':
     case 'alterTransfer':
     case 'dropTransfer':
+    case 'renameDatabase':
+    case 'renameTable':
     case 'undrop':
     case 'purge':
     case 'backup':

@@ -140,6 +140,8 @@ export class Dispatcher {
       case 'grant':
       case 'kill':
       case 'purge':
+      case 'renameDatabase':
+      case 'renameTable':
       case 'resetQueryCache':
       case 'restore':
       case 'revoke':
