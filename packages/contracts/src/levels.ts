@@ -91,6 +91,8 @@ export const Level = {
   dnodeMarks: 37,
   /** The database option `vgroups`. */
   vgroupsOption: 37,
+  /** A column's stored rows may have a narrower number type than its schema. */
+  widenedColumns: 37,
   /** The mnode stores the cluster's settings. */
   clusterSettings: 37,
 } as const;

@@ -36,3 +36,4 @@ export {
 export { MAX_TIME, MIN_TIME } from './types/all-time.ts';
 export { withTicks } from './exec/result-ticks.ts';
 export { hasAggregate } from './bind/syntax.ts';
+export { storedColumns } from './scalar/program.ts';

@@ -14,6 +14,8 @@ import {
   ticksOfStored,
   timeArithmetic,
   timeZone,
+  isSqlType,
+  widensExactly,
   type DbOptions,
   type Precision,
   type SubmitGroup,
@@ -41,12 +43,16 @@ export function checkGroup(meta: Meta, group: SubmitGroup): Uint32Array {
 
 /**
  * Accepts rows written under an older schema as long as their columns still exist with the same
- * types.
+ * types. The writer must convert its values again for a widened column, since it may have rounded them.
  */
 function checkColumns(schema: MetaSchema, group: SubmitGroup): void {
   for (const { colId, type } of group.columns) {
-    if (schema.typeOf[colId] === type) continue;
-    throw new TaosError(ErrorCode.TDB_IVD_TB_SCHEMA_VERSION, undefined, {
+    const own = schema.typeOf[colId] ?? 0;
+    if (own === type) continue;
+    // The widening is on its way to this vnode, so the writer waits as it does during a split.
+    const isEarly = isSqlType(own) && widensExactly(own, type);
+    const code = isEarly ? ErrorCode.TDB_TABLE_RECONFIGURE : ErrorCode.TDB_IVD_TB_SCHEMA_VERSION;
+    throw new TaosError(code, undefined, {
       detail: `rows under schema version ${group.schemaVersion} of ${schema.name}, which has version ${schema.schema.version}`,
     });
   }

@@ -2,24 +2,27 @@
  * The read path of a vnode: the streaming calls, and the `Scan` through which query fragments read
  * its tables and store.
  */
-import type { SqlType, TagValue } from '@tdnode/common';
-import type {
-  BlockCursor,
-  RunBatch,
-  RunFragment,
-  Scan,
-  ScanSpec,
-  ScanTable,
-  TagTest,
+import { ErrorCode, TaosError, typeName, type SqlType, type TagValue } from '@tdnode/common';
+import type { RunnableFragment } from '@tdnode/contracts';
+import {
+  storedColumns,
+  type BlockCursor,
+  type RunBatch,
+  type RunFragment,
+  type Scan,
+  type ScanSpec,
+  type ScanTable,
+  type TagTest,
 } from '@tdnode/query';
 import type { CursorSpec } from '@tdnode/tsdb';
 import { runDigest } from './digest/run-digest.ts';
 import type { EngineRead, PackedQuery } from './engine/engine-calls.ts';
 import { readFeed } from './feed/read-feed.ts';
 import { childTids } from './meta/child-tids.ts';
-import type { MetaSchema } from './meta/meta.ts';
+import type { Meta, MetaSchema } from './meta/meta.ts';
 import { scannedTypes } from './meta/scanned-types.ts';
 import { outdatedPlacement } from './meta/table-marks.ts';
+import { findWidenedColumn } from './meta/widened-column.ts';
 import { unpackFragment } from './packed-fragment.ts';
 import type { Vnode } from './vnode.ts';
 
@@ -66,11 +69,31 @@ function* readRows(
 ): Generator<Uint8Array | undefined> {
   const { marks } = vnode.meta;
   if (marks.lastSplit < lastSplit && vnode.replica.role !== 'master') throw vnode.redirect();
-  for (const batch of runFragment(unpackFragment(fragment), new VnodeScan(vnode, lastSplit))) {
+  const unpacked = unpackFragment(fragment);
+  requirePlannedTypes(vnode.meta, unpacked);
+  for (const batch of runFragment(unpacked, new VnodeScan(vnode, lastSplit))) {
     if (marks.purgedSplit > lastSplit) break;
     yield batch;
+    requirePlannedTypes(vnode.meta, unpacked);
   }
   if (marks.purgedSplit > lastSplit) throw outdatedPlacement(marks.purgedSplit);
+}
+
+/** Throws if a scanned column was widened after planning, because the plan would cut its new values. */
+function requirePlannedTypes(meta: Meta, fragment: RunnableFragment): void {
+  if (!('scan' in fragment)) return;
+  const { tables, scan } = fragment;
+  const schema =
+    tables.kind === 'one'
+      ? meta.schemaOf(meta.tables.find(tables.uid))
+      : meta.schema(tables.stableUid);
+  if (schema === undefined) return;
+  const isComputed = scan.columns.some(({ program }) => program !== undefined);
+  const column = findWidenedColumn(schema, isComputed ? storedColumns(scan.columns) : scan.columns);
+  if (column === undefined) return;
+  throw new TaosError(ErrorCode.TDB_IVD_TB_SCHEMA_VERSION, undefined, {
+    detail: `${column.name} of ${schema.name} became ${typeName(column.type)} during this query; run it again`,
+  });
 }
 
 class VnodeTable implements ScanTable {

@@ -173,3 +173,18 @@ export function isWideType(type: SqlType): boolean {
   const { width, family } = sqlTypes[type];
   return width === 8 && family !== 'float';
 }
+
+/** Whether values are integers or floating point numbers. BOOL and TIMESTAMP are neither. */
+export function isNumberType(type: SqlType): boolean {
+  const { family } = sqlTypes[type];
+  return family === 'signed' || family === 'unsigned' || family === 'float';
+}
+
+/** Whether both are number types, and `to` is another one that holds every value of `from` exactly. */
+export function widensExactly(from: SqlType, to: SqlType): boolean {
+  if (!isNumberType(from) || !isNumberType(to)) return false;
+  // More bytes are also enough for FLOAT and DOUBLE, whose 24 and 53 bits exceed half their width.
+  if (typeWidth(to) <= typeWidth(from)) return false;
+  if (isFloatType(from)) return isFloatType(to);
+  return isUnsignedType(from) || !isUnsignedType(to);
+}

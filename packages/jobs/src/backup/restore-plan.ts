@@ -2,7 +2,14 @@
  * Pure planning of what a restore adds to the catalog: which tables of a restore point, under which
  * names and uids.
  */
-import { ErrorCode, TaosError, exactText, invalidOperation, type Column } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  exactText,
+  invalidOperation,
+  widensExactly,
+  type Column,
+} from '@tdnode/common';
 import {
   checkTableName,
   childName,
@@ -131,7 +138,8 @@ function requireCompatible(old: SchemaState, live: SchemaState): void {
       const same = was.find(({ colId }) => colId === column.colId);
       if (same === undefined)
         return column.colId >= nextId && was.every(({ name }) => name !== column.name);
-      return same.name === column.name && same.type === column.type && same.bytes <= column.bytes;
+      const holdsValues = same.type === column.type || widensExactly(same.type, column.type);
+      return same.name === column.name && holdsValues && same.bytes <= column.bytes;
     });
   const fitsColumns = fits(old.schema.columns, live.schema.columns, old.nextColId);
   if (isLater && fitsColumns && fits(old.schema.tags, live.schema.tags, old.nextTagId)) return;

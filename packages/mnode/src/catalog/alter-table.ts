@@ -7,7 +7,6 @@ import {
   SqlType,
   TAGS_MAX,
   TaosError,
-  hasLength,
   invalidOperation,
   rowBytes,
   widthInRow,
@@ -43,8 +42,6 @@ import {
   defineTag,
   isColumnName,
   refuseTagHints,
-  typeOf,
-  unknownType,
 } from './column.ts';
 import { checkHints } from './column-hints.ts';
 import { done } from './databases.ts';
@@ -52,6 +49,7 @@ import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
 import { checkTableOptions, checkTimestampTags, setComment } from './table-options.ts';
 import { requireTable, awaitDelivery } from './tables.ts';
 import { tagConverter, type TagConverter } from './tag-literal.ts';
+import { lengthened, widened } from './widen-column.ts';
 
 /** The altered schema, and the columns of the statement's result. */
 interface SchemaChange {
@@ -82,7 +80,7 @@ export async function alterTable(
   if (action.kind === 'hintColumn') return hintColumn(table, action);
   if (action.kind === 'addTag') checkTimestampTags(context, action.columns, session);
   const entry = db.schemaByUid.get(table.schemaUid)!;
-  const change = changeSchema(action, entry);
+  const change = changeSchema(context, action, entry);
   if ('name' in action) protectStored(context, table, action, session);
   await replaceSchema(context, db, entry, change);
   return {
@@ -171,6 +169,7 @@ async function replaceSchema(
 }
 
 function changeSchema(
+  context: Context,
   action: Exclude<AlterTableAction, SetTag | SetOptions | HintColumn>,
   entry: SchemaState,
 ): SchemaChange {
@@ -180,7 +179,7 @@ function changeSchema(
     case 'dropColumn':
       return dropColumn(action.name, entry);
     case 'modifyColumn':
-      return modifyColumn(action.columns, entry);
+      return modifyColumn(context, action.columns, entry);
     case 'addTag':
       return addTag(action.columns, entry);
     case 'dropTag':
@@ -250,12 +249,16 @@ function intResultColumn(name: string): Column {
   return { name, type: SqlType.INT, bytes: 4, colId: 0 };
 }
 
-function modifyColumn(definitions: readonly ColumnDefinition[], entry: SchemaState): SchemaChange {
+function modifyColumn(
+  context: Context,
+  definitions: readonly ColumnDefinition[],
+  entry: SchemaState,
+): SchemaChange {
   if (definitions.length !== 1) throw invalidOperation('only support one column');
   const { columns } = entry.schema;
   const index = columns.findIndex((column) => column.name === definitions[0]!.name);
   if (index < 0) throw invalidOperation('invalid column name', definitions[0]!.name);
-  const column = widened(columns[index]!, definitions[0]!);
+  const column = widened(context, columns[index]!, definitions[0]!);
   checkHints(column, definitions[0]!.hints);
   const after = columns.with(index, column);
   if (rowBytes(after) > ROW_BYTES_MAX)
@@ -268,26 +271,11 @@ function modifyTag(definitions: readonly ColumnDefinition[], entry: SchemaState)
   const { tags } = entry.schema;
   const index = tags.findIndex((tag) => tag.name === definitions[0]!.name);
   if (index < 0) throw invalidOperation('invalid column name', definitions[0]!.name);
-  const tag = widened(tags[index]!, definitions[0]!);
+  const tag = lengthened(tags[index]!, definitions[0]!);
   refuseTagHints(definitions[0]!);
   const after = tags.with(index, tag);
   if (rowBytes(after) > ROW_BYTES_MAX) throw invalidOperation('tag length too long', tag.name);
   return { ...unchanged(entry), tags: after, resultColumns: [tag] };
-}
-
-/** Only BINARY, NCHAR and VARBINARY columns can be modified, and only to a greater length. */
-function widened(column: Column, definition: ColumnDefinition): Column {
-  const type = typeOf(definition);
-  if (!hasLength(column.type) || type === undefined || !hasLength(type)) {
-    const detail = type === undefined ? unknownType(definition) : column.name;
-    throw invalidOperation('only binary/nchar column length could be modified', detail);
-  }
-  if (type !== column.type)
-    throw invalidOperation('only column length coulbe be modified', column.name);
-  const bytes = declaredLength(definition, type);
-  if (bytes <= column.bytes)
-    throw invalidOperation('new column length should be bigger than old one', column.name);
-  return { ...column, bytes };
 }
 
 function addTag(definitions: readonly ColumnDefinition[], entry: SchemaState): SchemaChange {

@@ -15,7 +15,7 @@ import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { ScratchPool } from '../cursor/scratch.ts';
 import type { SegmentEntry, TimeRange } from '../manifest/manifest.ts';
 import type { IndexedFile } from '../manifest/segment-file.ts';
-import { columnKinds, type ColumnKind } from '../segment/layouts.ts';
+import type { ColumnKind } from '../segment/layouts.ts';
 import type { RowSource } from '../segment/segment-types.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
 import { allRuns, rowSourceOf, type StoredRun } from '../segment/table-runs.ts';
@@ -205,9 +205,7 @@ class Merge {
   }
 }
 
-/** Whether none of a block's columns was dropped. */
+/** Whether none of a block's columns was dropped. A widened one keeps its type in a copy. */
 function hasOnly({ layout }: StoredBlock, columns: readonly ColumnKind[]): boolean {
-  return columnKinds(layout).every((stored) =>
-    columns.some(({ colId, type }) => colId === stored.colId && type === stored.type),
-  );
+  return layout.colIds.every((stored) => columns.some(({ colId }) => colId === stored));
 }

@@ -4,7 +4,6 @@
  * sequence of runs (`run-list.ts`).
  */
 import {
-  ColumnForm,
   SqlType,
   f64Vector,
   isStringType,
@@ -17,7 +16,7 @@ import {
 } from '@tdnode/common';
 import type { ColumnScratch } from '../codec/column-scratch.ts';
 import { nullBits } from '../cursor/vectors.ts';
-import type { BufferViews, GroupPool } from './group-pool.ts';
+import { arrayType, type BufferViews, type GroupPool } from './group-pool.ts';
 import type { RunRange } from './run-list.ts';
 import {
   copyFloat64,
@@ -72,11 +71,11 @@ export function gatherColumn(
   if (isStringType(column.type)) return gatherStrings(pool, range, column, rows, scratch);
   const target = scratch.f64(rows);
   const { runBegin, runLast } = range;
-  const width = typeWidth(column.type);
   let to = 0;
   let layout = -1;
   let index = -1;
-  let isDoubles = false;
+  let type: SqlType = SqlType.DOUBLE;
+  let width = 0;
   for (let run = runBegin; run <= runLast; run++) {
     const group = range.group[run]!;
     const from = run === runBegin ? range.rowBegin : range.from[run]!;
@@ -84,25 +83,16 @@ export function gatherColumn(
     if (pool.layoutId(group) !== layout) {
       layout = pool.layoutId(group);
       index = column.indexOf[layout]!;
-      isDoubles = index >= 0 && pool.layout(layout).forms[index] === ColumnForm.WIDE_AS_DOUBLE;
-      if (index >= 0 && !isDoubles && isWideType(column.type)) {
-        return gatherWide(pool, range, column, rows, scratch);
-      }
+      if (index >= 0) type = arrayType(pool.layout(layout), index);
+      if (isWideType(type)) return gatherWide(pool, range, column, rows, scratch);
+      width = typeWidth(type);
     }
     if (index < 0) {
       target.fill(NaN, to, to + count);
       to += count;
-    } else if (isDoubles) {
-      to = copyFloat64(
-        pool.views(group).f64,
-        pool.columnAt(group, index) / 8 + from,
-        count,
-        target,
-        to,
-      );
     } else {
       const at = pool.columnAt(group, index) / width + from;
-      to = widen(column.type, pool.views(group), at, count, target, to);
+      to = widen(type, pool.views(group), at, count, target, to);
     }
   }
   return f64Vector(target);
@@ -117,15 +107,14 @@ const single = new Float64Array(1);
 export function numberAt(
   pool: GroupPool,
   { group, row }: { readonly group: number; readonly row: number },
-  { type, indexOf }: GatherColumn,
+  column: GatherColumn,
 ): number | undefined {
-  if (isStringType(type)) return undefined;
+  if (isStringType(column.type)) return undefined;
   const layout = pool.layoutId(group);
-  const index = indexOf[layout]!;
+  const index = column.indexOf[layout]!;
   if (index < 0) return NaN;
   const at = pool.columnAt(group, index);
-  if (pool.layout(layout).forms[index] === ColumnForm.WIDE_AS_DOUBLE)
-    return pool.views(group).f64[at / 8 + row];
+  const type = arrayType(pool.layout(layout), index);
   if (isWideType(type)) return undefined;
   widen(type, pool.views(group), at / typeWidth(type) + row, 1, single, 0);
   return single[0];
@@ -193,16 +182,18 @@ function gatherWide(
     const count = rowTo(range, run) - from;
     const layout = pool.layoutId(group);
     const index = column.indexOf[layout]!;
-    if (index < 0) {
+    const type = index < 0 ? undefined : arrayType(pool.layout(layout), index);
+    if (type === undefined) {
       data.fill(missing, to, to + count);
-    } else if (pool.layout(layout).forms[index] === ColumnForm.NATIVE) {
+    } else if (isWideType(type)) {
       const at = pool.columnAt(group, index) / 8 + from;
       data.set(pool.views(group).i64.subarray(at, at + count), to);
     } else {
-      const source = pool.views(group).f64;
-      const at = pool.columnAt(group, index) / 8 + from;
+      const doubles = scratch.f64(rows);
+      const at = pool.columnAt(group, index) / typeWidth(type) + from;
+      widen(type, pool.views(group), at, count, doubles, 0);
       for (let i = 0; i < count; i++) {
-        const value = source[at + i]!;
+        const value = doubles[i]!;
         data[to + i] = value !== value ? missing : BigInt(value);
       }
     }

@@ -1,4 +1,4 @@
-import type { ColumnForm, SqlType, SubmitGroup } from '@tdnode/common';
+import { ColumnForm, SqlType, type SubmitGroup } from '@tdnode/common';
 import type { Measure } from '../codec/measure.ts';
 import { grownInt32, grownUint32 } from './grow.ts';
 
@@ -11,6 +11,14 @@ export interface Layout {
   readonly colIds: readonly number[];
   readonly types: readonly SqlType[];
   readonly forms: readonly ColumnForm[];
+}
+
+/**
+ * The element type of a numeric column's array. Readers must use it instead of the schema's type,
+ * because the column may have been widened since the group was written.
+ */
+export function arrayType({ types, forms }: Layout, index: number): SqlType {
+  return forms[index] === ColumnForm.WIDE_AS_DOUBLE ? SqlType.DOUBLE : types[index]!;
 }
 
 /** Typed views of one buffer, created on first use. */

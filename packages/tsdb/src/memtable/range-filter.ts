@@ -4,11 +4,11 @@
  * One function per type is generated on first use, as in `codec/unpackers.ts`, because a loop that
  * has seen several array types is three times slower.
  */
-import { ColumnForm, SqlType, isStringType, isWideType, typeWidth, sqlTypes } from '@tdnode/common';
+import { SqlType, isStringType, isWideType, typeWidth, sqlTypes } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import { compileFunction } from '../codec/unpackers.ts';
 import type { GatherColumn } from './gather.ts';
-import type { BufferViews, GroupPool } from './group-pool.ts';
+import { arrayType, type BufferViews, type GroupPool } from './group-pool.ts';
 import type { RunRange } from './run-list.ts';
 
 /** Tests `count` values from `source[at]` on against `[low, high]`, and writes the bits of the rows from `row` on. */
@@ -45,9 +45,8 @@ export function testRuns(
     const layout = pool.layoutId(group);
     const index = column.indexOf[layout]!;
     if (index < 0) return false;
-    const isDoubles = pool.layout(layout).forms[index] === ColumnForm.WIDE_AS_DOUBLE;
-    if (isWideType(column.type) && !isDoubles) return false;
-    const type = isDoubles ? SqlType.DOUBLE : column.type;
+    const type = arrayType(pool.layout(layout), index);
+    if (isWideType(type)) return false;
     const test = (testers[type] ??= makeTester());
     const at = pool.columnAt(group, index) / typeWidth(type) + from;
     test(arrayOf(type, pool.views(group)), at, count, row, withoutNull(type, values), bits);

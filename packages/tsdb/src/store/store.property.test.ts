@@ -7,7 +7,7 @@
  * the model. They run for every `update` mode, with and without an owner that rolls back versions
  * as a replica does.
  */
-import { SqlType, vectorValue, type Column } from '@tdnode/common';
+import { SqlType, vectorValue, widensExactly, type Column } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -100,6 +100,7 @@ const operation = fc.oneof(
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('resume' as const) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('settle' as const) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('reopen' as const) }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant('widen' as const), choice: fc.nat(99) }) },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant('final' as const) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('undo' as const) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('format' as const) }) },
@@ -323,6 +324,15 @@ function keepingLimit(model: StoreModel, reopen: () => void): void {
   model.store.flushPermittedVersion = flushPermittedVersion;
 }
 
+/** Applies one of the possible widenings, if any is left. */
+function widenOne(model: StoreModel, choice: number): void {
+  const { columns } = model;
+  const schemas = columns.flatMap(({ colId, type }, at) =>
+    TYPES.filter((to) => widensExactly(type, to)).map((to) => columns.with(at, column(colId, to))),
+  );
+  model.columns = schemas[choice % schemas.length] ?? columns;
+}
+
 function run(model: StoreModel, op: Operation, held: Reading[]): void {
   const { store, clock } = model;
   switch (op.kind) {
@@ -382,6 +392,8 @@ function run(model: StoreModel, op: Operation, held: Reading[]): void {
       model.columns = [...kept, fresh].slice(0, 8);
       return;
     }
+    case 'widen':
+      return widenOne(model, op.choice);
     case 'read': {
       const reading = startRead(model, op);
       if (op.isHeld) held.push(reading);

@@ -2,9 +2,10 @@
  * Builds the table metadata of a new vnode for a restore or a split. Schemas, names and uids come
  * from the mnode; tids and tags come from the image, the copy of the source vnode.
  */
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, typeName } from '@tdnode/common';
 import { decodeChanges, type SeedEnd } from '@tdnode/contracts';
 import { Meta, type MetaSchema } from '../meta/meta.ts';
+import { findWidenedColumn } from '../meta/widened-column.ts';
 
 const encoder = new TextEncoder();
 
@@ -56,6 +57,7 @@ export function selectTables(
       else kept.set(tid, { schema, uid, name });
     }
   }
+  for (const [tid, { schema }] of kept) requireWideEnough(schema, image.schemaOf(tid)!);
   const droppedTids: number[] = [];
   for (let tid = 1; tid < image.tables.end; tid++) {
     const table = kept.get(tid);
@@ -68,6 +70,16 @@ export function selectTables(
       meta.apply({ kind: 'createTables', schemaUid: uid, tables: [{ uid, name, tags: [] }] });
   const missing = absent.flatMap(({ schema, uid }) => (schema.isSupertable ? [uid] : []));
   return { meta, droppedTids, missing };
+}
+
+/** A vgroup whose clock was behind the mnode's may have a widening that the restored catalog lacks. */
+function requireWideEnough(wanted: MetaSchema, copied: MetaSchema): void {
+  const column = findWidenedColumn(copied, wanted.schema.columns);
+  if (column === undefined) return;
+  throw invalidOperation(
+    'restore failed',
+    `${column.name} of ${copied.name} became ${typeName(column.type)} at about that time; choose an earlier or later one`,
+  );
 }
 
 function add(meta: Meta, { schema, uid, name }: KeptTable, tags: Uint8Array, tid: number): void {
