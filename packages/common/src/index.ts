@@ -40,14 +40,10 @@ export {
 export type { Batch, F64Vector, I64Vector, StrVector, Vector } from './block/vector.ts';
 export { decodeBatch, decodeOwnBatch, encodeBatch } from './block/batch-codec.ts';
 export { ValueHash } from './block/value-hash.ts';
-export {
-  ColumnForm,
-  copiedFromOf,
-  markAsCopy,
-  readSubmit,
-  summarizeSubmit,
-} from './block/submit.ts';
+export { ColumnForm, readSubmit, summarizeSubmit } from './block/submit.ts';
 export type { SubmitColumn, SubmitGroup, SubmitSummary } from './block/submit.ts';
+export { SUBMIT_MARK_BYTES, isMarkAt, markSubmit, readMark } from './block/submit-mark.ts';
+export type { SubmitMark, SubmitMode } from './block/submit-mark.ts';
 export { SubmitWriter, encodeSubmit } from './block/submit-writer.ts';
 export type { SubmitColumnSource } from './block/submit-writer.ts';
 export { mergedOrder, orderByTime, type EarlierRows } from './block/time-order.ts';

@@ -87,6 +87,8 @@ export const Level = {
   monitorReplicas: 37,
   /** Deletes and tag changes have an id, so that a retry runs once. */
   changeIds: 37,
+  /** Submits that replace or erase stored rows. */
+  corrections: 37,
   /** Zones, drained dnodes, chosen leaders, and the time that counts towards a repair. */
   dnodeMarks: 37,
   /** The database option `vgroups`. */

@@ -3,8 +3,9 @@ import {
   TaosError,
   assert,
   backoffMs,
-  leaderSearchMs,
   errorMessageOf,
+  leaderSearchMs,
+  readMark,
   sleep,
   systemRandom,
   type Backoff,
@@ -151,10 +152,13 @@ export class VnodeRouter {
     const send = (bytes: Uint8Array, isIdempotent: boolean): Promise<WriteResult> =>
       this.#call(vgId, isIdempotent, (vnode) => vnode.write(vgId, kind, bytes));
     switch (kind) {
-      case 'submit':
-        // If a database updates rows with an existing timestamp, a repeated write could overwrite
-        // newer values.
-        return send(own, this.#options.placements.keepsFirst(vgId));
+      case 'submit': {
+        // A vnode recognizes the retry of a write with a sender. Any other could overwrite newer
+        // values, unless the first row with a timestamp stays.
+        const { mode, sender } = readMark(own);
+        const keepsFirst = mode === 'insert' && this.#options.placements.keepsFirst(vgId);
+        return send(own, sender !== 0 || keepsFirst);
+      }
       case 'change':
         return this.#changes.run(vgId, own, send);
       case 'digest':

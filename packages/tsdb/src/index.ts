@@ -18,3 +18,4 @@ export { isManifestRebuildable, repairStore } from './integrity/repair.ts';
 export type { KnownDelete } from './integrity/deletes.ts';
 export { WrittenRows, type WrittenCursor } from './memtable/written-rows.ts';
 export { cursorBytes } from './cursor/scratch.ts';
+export { findRows } from './cursor/find-rows.ts';

@@ -2,25 +2,7 @@
  * Test support: a reference model of the store (rows in a map by timestamp), a log that is replayed
  * after a reopen, and an encoder of submit payloads.
  */
-import {
-  ColumnForm,
-  NULL_BIGINT,
-  SqlType,
-  isStringType,
-  isUnsignedType,
-  isWideType,
-  readSubmit,
-  silentLogger,
-  typeWidth,
-  vectorValue,
-  encodeSubmit,
-  type Clock,
-  type Column,
-  type DbOptions,
-  type FileSystem,
-  type Logger,
-  type SubmitColumnSource,
-} from '@tdnode/common';
+import { ColumnForm, NULL_BIGINT, SqlType, encodeSubmit, isStringType, isUnsignedType, isWideType, markSubmit, readSubmit, silentLogger, typeWidth, vectorValue, type Clock, type Column, type DbOptions, type FileSystem, type Logger, type SubmitColumnSource, type SubmitMode } from '@tdnode/common';
 import {
   PageCache,
   Store,
@@ -58,6 +40,7 @@ export interface WriteSegment {
 }
 
 export interface Write {
+  readonly mode?: SubmitMode;
   readonly columns: readonly Column[];
   readonly segments: readonly WriteSegment[];
 }
@@ -99,7 +82,7 @@ export function encodeWrite(write: Write): Uint8Array {
     segments: write.segments.length,
     columns,
   };
-  return encodeSubmit(source);
+  return markSubmit(encodeSubmit(source), { mode: write.mode ?? 'insert' });
 }
 
 function encodeColumn({ colId, type }: Column, values: readonly Value[]): SubmitColumnSource {
@@ -289,11 +272,13 @@ export class StoreModel {
         if (ts >= record.from && ts <= record.to) table!.delete(ts);
       return;
     }
-    const { columns, segments } = record.write;
+    const { columns, segments, mode = 'insert' } = record.write;
     for (const { tid, rows } of segments) {
       let table = this.tables.get(tid);
       if (table === undefined) this.tables.set(tid, (table = new Map()));
       for (const { ts, values } of rows) {
+        if (mode !== 'insert') table.delete(ts);
+        if (mode === 'erase') continue;
         if (this.options.update === 0 && table.has(ts)) continue;
         const row = new Map(columns.map(({ colId }, i) => [colId, values[i]!]));
         if (this.options.update === 2) fillFrom(row, table.get(ts));

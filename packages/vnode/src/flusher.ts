@@ -66,7 +66,7 @@ export class Flusher {
 
   /**
    * Derived from the store's versions instead of being kept here, because the store itself returns
-   * a flush to `waiting` when a delete or a drop raises its `flushRequiredVersion`.
+   * a flush to `waiting` when a drop or an expiry raises its `flushRequiredVersion`.
    */
   get state(): FlushState {
     if (this.#version === 0) return 'idle';

@@ -2,8 +2,8 @@
  * Applies WAL records to a running vnode, or to one that is being built for a restore or a split
  * (`Seed`).
  */
-import { readSubmit, type SubmitGroup } from '@tdnode/common';
-import { decodeChanges } from '@tdnode/contracts';
+import { readMark, readSubmit, type SubmitGroup } from '@tdnode/common';
+import { decodeChanges, encodeChanges } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { deleteRows } from './delete-rows.ts';
@@ -37,6 +37,9 @@ export function replayWrite(
     return;
   }
   if (type !== RecordType.submit) throw unknownRecord(version, type);
+  const { sender, number } = readMark(payload);
+  if (sender !== 0 && !target.meta.senders.hasPassed({ sender, number }))
+    target.metaStore.apply(version, encodeChanges([{ kind: 'once', sender, number }]));
   for (const group of readSubmit(payload))
     target.append(version, group, tidsOfGroup(target.meta, group));
 }

@@ -16,15 +16,18 @@ import {
   CorruptionError,
   ErrorCode,
   TaosError,
-  copiedFromOf,
+  isMarkAt,
+  readMark,
   readSubmit,
   type SubmitGroup,
 } from '@tdnode/common';
 import { Level, changeList, decodeChanges, encodeChanges, type Change } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
+import { checkCorrection } from './correction.ts';
 import { deleteRows } from './delete-rows.ts';
 import type { Meta } from './meta/meta.ts';
 import { RecordType } from './record-type.ts';
+import { replayWrite } from './replay-record.ts';
 import { checkGroup, checkTimes, type TimeBounds } from './submit-check.ts';
 import type { VnodeWrite } from './vnode-write.ts';
 import type { Vnode } from './vnode.ts';
@@ -56,11 +59,12 @@ export function runWrites(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   }
   const before = vnode.appliedVersion;
   for (let from = 0; from < writes.length;) {
-    const { kind } = writes[from]!;
+    const kind = kindOf(writes[from]!);
     let to = from + 1;
-    while (to < writes.length && writes[to]!.kind === kind) to++;
+    while (to < writes.length && kindOf(writes[to]!) === kind) to++;
     const run = writes.slice(from, to);
     if (kind === 'submit') runSubmits(vnode, run);
+    else if (kind === 'correction') runCorrections(vnode, run);
     else if (kind === 'digest') runDigests(vnode, run);
     else runChanges(vnode, run);
     from = to;
@@ -68,6 +72,11 @@ export function runWrites(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   if (vnode.appliedVersion === before) return;
   vnode.lastWriteVersion = vnode.appliedVersion;
   persistBatch(vnode);
+}
+
+function kindOf(write: VnodeWrite): VnodeWrite['kind'] | 'correction' {
+  const isMarked = write.kind === 'submit' && isMarkAt(write.bytes, write.at + RECORD_HEADER_BYTES);
+  return isMarked && readMark(payloadOf(write)).sender !== 0 ? 'correction' : write.kind;
 }
 
 /**
@@ -100,6 +109,25 @@ function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     for (let i = 0; i < groups.length; i++) vnode.append(write.version, groups[i]!, tids[i]!);
     vnode.appliedVersion = write.version;
     if (isCopy) awaitFinal(vnode, write);
+  }
+}
+
+/** Runs corrections one at a time, since each is compared with the rows that the others leave. */
+function runCorrections(vnode: Vnode, writes: readonly VnodeWrite[]): void {
+  for (const write of writes) {
+    try {
+      const mark = readMark(payloadOf(write));
+      write.length = checkCorrection(vnode, payloadOf(write), mark);
+      // Deleting is the way to free a full disk.
+      if (mark.mode !== 'erase') write.error = vnode.replica.spaceRefusal();
+    } catch (error) {
+      write.error = error;
+    }
+    if (write.error !== undefined || !logAll(vnode, [write], RecordType.submit)) continue;
+    // With a copy, the memtable does not keep the part that was not logged.
+    const payload = payloadOf(write).slice();
+    replayWrite(vnode, { version: write.version, type: RecordType.submit, payload });
+    vnode.appliedVersion = write.version;
   }
 }
 
@@ -187,7 +215,7 @@ function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): Checked
       tids.push(checkGroup(meta, group));
       checkTimes(group, bounds);
     }
-    return { write, groups, tids, isCopy: copiedFromOf(payload) !== 0 };
+    return { write, groups, tids, isCopy: readMark(payload).copiedFrom !== 0 };
   } catch (error) {
     write.error = error;
     return undefined;

@@ -24,6 +24,7 @@
  */
 import { assert } from '../errors/assert.ts';
 import type { SqlType } from '../types/sql-type.ts';
+import { SUBMIT_MARK_BYTES, isMarkAt, readMark, type SubmitMode } from './submit-mark.ts';
 
 /**
  * The size of a group's fixed header, which precedes the uids of its segments. In this file, a
@@ -54,6 +55,8 @@ export interface SubmitColumn {
 /** A group as views into the payload's buffer; nothing is copied. */
 export interface SubmitGroup {
   readonly buffer: ArrayBufferLike;
+  /** That of the payload's mark. */
+  readonly mode: SubmitMode;
   readonly rows: number;
   readonly segments: number;
   readonly schemaUid: number;
@@ -93,32 +96,13 @@ export function readSubmit(payload: Uint8Array): SubmitGroup[] {
   assert(payload.byteOffset % 8 === 0, 'a submit payload starts at a multiple of 8');
   const groups: SubmitGroup[] = [];
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
-  for (let at = isCopy(payload) ? SUBMIT_GROUP_HEADER_BYTES : 0; at < payload.length;) {
-    const group = readGroup(view, payload, at);
+  const { mode } = readMark(payload);
+  for (let at = isMarkAt(payload, 0) ? SUBMIT_MARK_BYTES : 0; at < payload.length;) {
+    const group = readGroup(view, payload, at, mode);
     groups.push(group);
     at += group.byteLength;
   }
   return groups;
-}
-
-/** Returns the payload after a mark, a header without columns, that names the database which a pipe has copied it from. */
-export function markAsCopy(payload: Uint8Array, copiedFrom: number): Uint8Array {
-  const marked = new Uint8Array(SUBMIT_GROUP_HEADER_BYTES + payload.length);
-  const view = new DataView(marked.buffer);
-  view.setUint32(0, SUBMIT_GROUP_HEADER_BYTES, true);
-  view.setFloat64(16, copiedFrom, true);
-  marked.set(payload, SUBMIT_GROUP_HEADER_BYTES);
-  return marked;
-}
-
-/** Returns the id that `markAsCopy` has put into a payload, or 0. */
-export function copiedFromOf(payload: Uint8Array): number {
-  if (!isCopy(payload)) return 0;
-  return new DataView(payload.buffer, payload.byteOffset).getFloat64(16, true);
-}
-
-function isCopy(payload: Uint8Array): boolean {
-  return payload.length > SUBMIT_GROUP_HEADER_BYTES && payload[12] === 0 && payload[13] === 0;
 }
 
 /** The number of rows in a payload and the tables that they belong to. */
@@ -144,7 +128,7 @@ export function summarizeSubmit(payload: Uint8Array): SubmitSummary {
   return { rows, uids };
 }
 
-function readGroup(view: DataView, payload: Uint8Array, at: number): SubmitGroup {
+function readGroup(view: DataView, payload: Uint8Array, at: number, mode: SubmitMode): SubmitGroup {
   const byteLength = view.getUint32(at, true);
   assert(
     byteLength >= SUBMIT_GROUP_HEADER_BYTES && at + byteLength <= payload.length,
@@ -170,6 +154,7 @@ function readGroup(view: DataView, payload: Uint8Array, at: number): SubmitGroup
   }
   return {
     buffer: payload.buffer,
+    mode,
     rows,
     segments,
     schemaVersion: view.getUint16(at + 14, true),

@@ -104,7 +104,12 @@ const frameContent = union({
     events: advisory(Level.feedEvents, list(feedEvent)),
   }),
   /** The supertable or normal table of the batches that follow. */
-  schema: variant(1, { name: string, columns: resultColumns }),
+  schema: variant(1, {
+    name: string,
+    columns: resultColumns,
+    /** For `withEvents`: what the rows do to stored ones, unless they are plain inserts. */
+    mode: advisory(Level.corrections, oneOf('replace', 'erase')),
+  }),
 });
 type FrameContent = TypeOf<typeof frameContent>;
 export type FeedHead = Member<FrameContent, 'head'>;

@@ -10,7 +10,13 @@ import {
   type Shape,
   type TypeOf,
 } from '@tdnode/codec';
-import { COLUMNS_MAX, TAGS_MAX, type SqlType, type TagValue } from '@tdnode/common';
+import {
+  COLUMNS_MAX,
+  TAGS_MAX,
+  type SqlType,
+  type SubmitMode,
+  type TagValue,
+} from '@tdnode/common';
 import { MAX_ROW_WRITE_BYTES } from '../limits.ts';
 import { batchOf, name, precision, tagValue } from '../values.ts';
 
@@ -89,6 +95,8 @@ export interface RowWrite<Tag = TagValue> extends Omit<TypeOf<typeof rowWrite>, 
   readonly sets: readonly RowSet<Tag>[];
   /** For a pipe, the id of the database that the rows come from. The write ends once they are final. */
   readonly copiedFrom?: number;
+  /** Default: `insert`. For any other, the caller must have checked `Level.corrections`. */
+  readonly mode?: SubmitMode;
 }
 
 /** A row that was not stored. */

@@ -216,8 +216,15 @@ async function* databaseRows(
     if (frame?.kind === 'schema') schema = frame;
     if (frame !== undefined) continue;
     assert(schema !== undefined, 'a schema precedes its rows');
-    const { columns, name } = schema;
-    yield { columns, precision, source: name, frame: bytes, ...withTables(decodeOwnBatch(bytes)) };
+    const { columns, name, mode = 'insert' } = schema;
+    yield {
+      columns,
+      precision,
+      source: name,
+      mode,
+      frame: bytes,
+      ...withTables(decodeOwnBatch(bytes)),
+    };
   }
 }
 

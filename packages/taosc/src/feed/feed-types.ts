@@ -1,5 +1,5 @@
 /** The change feed's interface for protocol adapters (docs/protocol/feed.md). */
-import type { Batch, Precision, StrVector } from '@tdnode/common';
+import type { Batch, Precision, StrVector, SubmitMode } from '@tdnode/common';
 import type { FeedEvent } from '@tdnode/contracts';
 import type { SqlResultColumn } from '../sql-service.ts';
 
@@ -18,6 +18,8 @@ export interface FeedRows {
   readonly tables: StrVector | undefined;
   /** In the feed of a database, the buffer of `batch` and `tables`, which the reader may free. */
   readonly frame?: Uint8Array;
+  /** For a pipe: what the rows do to stored ones. Erased rows have only their timestamps. */
+  readonly mode?: SubmitMode;
   /** Only for a pipe: the events before the next rows. The batch is then empty. */
   readonly events?: readonly FeedEvent[];
 }

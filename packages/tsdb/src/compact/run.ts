@@ -19,10 +19,13 @@ import type { ColumnKind } from '../segment/layouts.ts';
 import type { RowSource } from '../segment/segment-types.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
 import { allRuns, rowSourceOf, type StoredRun } from '../segment/table-runs.ts';
+import { clipRanges, firstReaching } from '../time-ranges.ts';
 
 /** Rows to process between yields. Each table counts as `TABLE_ROWS` extra rows. */
 const STEP_ROWS = 2048;
 const TABLE_ROWS = 4;
+
+const NO_RANGES: readonly TimeRange[] = [];
 
 /** The input files and settings of a compaction. */
 export interface CompactionInput {
@@ -61,13 +64,13 @@ class Merge {
   readonly #heads: (StoredRun | void)[];
   /** Decoded blocks that still have runs of later tables. */
   readonly #sources = new Map<StoredBlock, RowSource>();
-  /**
-   * The current table's runs (oldest file first), their row count, and whether it is certain that
-   * none of their rows is deleted.
-   */
+  /** The current table's runs (oldest file first), and their row count. */
   readonly #runs: StoredRun[] = [];
   #rows = 0;
-  #isVisible = true;
+  /** Those of the runs that may have deleted rows. */
+  readonly #withDeletes = new Set<StoredRun>();
+  /** By file, the ranges in which the table's rows are not deleted. */
+  readonly #visible: (readonly TimeRange[])[] = [];
 
   constructor(input: CompactionInput, output: SegmentOutput) {
     this.#input = input;
@@ -100,16 +103,18 @@ class Merge {
     let tid = Infinity;
     for (const head of heads) if (head !== undefined && head.tid < tid) tid = head.tid;
     this.#runs.length = this.#rows = 0;
-    this.#isVisible = true;
+    if (this.#withDeletes.size > 0) this.#withDeletes.clear();
     for (let i = 0; i < heads.length; i++) {
       let head = heads[i];
+      this.#visible[i] = NO_RANGES;
       if (head === undefined || head.tid !== tid) continue;
-      const [visible] = this.#input.visible(this.#input.files[i]!.entry, tid);
+      const visible = this.#input.visible(this.#input.files[i]!.entry, tid);
+      this.#visible[i] = visible;
       for (; head !== undefined && head.tid === tid; head = this.#walks[i]!.next().value) {
         this.#runs.push(head);
         this.#rows += head.rows;
-        if (visible === undefined || visible.from > head.tsFirst || visible.to < head.tsLast)
-          this.#isVisible = false;
+        const range = visible[firstReaching(visible, head.tsLast)];
+        if (range === undefined || range.from > head.tsFirst) this.#withDeletes.add(head);
       }
       heads[i] = head;
     }
@@ -122,7 +127,7 @@ class Merge {
    */
   #writeDirectly(tid: number, columns: readonly ColumnKind[]): boolean {
     const runs = this.#runs;
-    if (!this.#isVisible) return false;
+    if (this.#withDeletes.size > 0) return false;
     if (this.#rows >= this.#output.sizes.shortRows) {
       const { block } = runs[0]!;
       if (runs.length > 1 || block.isShared || !hasOnly(block, columns)) return false;
@@ -145,14 +150,15 @@ class Merge {
    */
   *#copyOrMerge(tid: number, columns: readonly ColumnKind[]): Generator<void, void> {
     const { blockRows, shortRows } = this.#output.sizes;
-    const minRows = this.#isVisible ? Math.max(shortRows, blockRows / 2) : Infinity;
+    const minRows = Math.max(shortRows, blockRows / 2);
     const runs = this.#runs.toSorted((a, b) => a.tsFirst - b.tsFirst);
     /** The runs from `next` on are not written yet. Those before the current one end at `to`. */
     let next = 0;
     let to = -Infinity;
     for (const [i, { block, rows, tsFirst, tsLast }] of runs.entries()) {
       const isAlone = tsFirst > to && tsLast < (runs[i + 1]?.tsFirst ?? Infinity);
-      if (rows < minRows || !isAlone || block.isShared || !hasOnly(block, columns)) {
+      const isIntact = !this.#withDeletes.has(runs[i]!) && hasOnly(block, columns);
+      if (rows < minRows || !isAlone || block.isShared || !isIntact) {
         to = Math.max(to, tsLast);
         continue;
       }
@@ -171,25 +177,16 @@ class Merge {
     runs: readonly StoredRun[],
     end: number,
   ): Generator<void, void> {
-    const { files, visible, duplicates, scratches } = this.#input;
+    const { files, duplicates, scratches } = this.#input;
     const { blockRows } = this.#output.sizes;
     const { kinds, colIds, types } = valueColumns(columns);
     const layouts = [...new Set(runs.map(({ block }) => block.layout))];
     const schemaVersion = Math.max(...layouts.map((layout) => layout.schemaVersion));
     const isStored = colIds.map((colId) => layouts.some((layout) => layout.colIds.includes(colId)));
-    const lanes = files.flatMap((file) =>
-      visible(file.entry, tid).map(
-        ({ from, to }) =>
-          new FileLane([file], tid, {
-            colIds,
-            types,
-            from: Math.max(from, runs[0]!.tsFirst),
-            to: Math.min(to, end),
-            descending: false,
-          }),
-      ),
+    const spec = { colIds, types, from: runs[0]!.tsFirst, to: end, descending: false };
+    const lanes = files.map(
+      (file, i) => new FileLane([file], tid, spec, () => clipRanges(this.#visible[i]!, spec)),
     );
-    const spec = { colIds, types, from: -Infinity, to: Infinity, descending: false };
     const options = { duplicates, blockRows, coalesceBelow: blockRows / 2, scratches };
     const cursor = new MergeCursor(lanes, spec, { ...options, onClose: () => {} });
     try {

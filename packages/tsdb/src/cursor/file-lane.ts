@@ -1,8 +1,12 @@
+import type { SegmentEntry, TimeRange } from '../manifest/manifest.ts';
 import type { IndexedFile } from '../manifest/segment-file.ts';
 import { TableRuns } from '../segment/table-runs.ts';
 import { BlockPiece, SharedRunPiece } from './file-pieces.ts';
 import type { Lane, Piece } from './piece.ts';
 import type { CursorSpec } from './scan.ts';
+
+/** Returns the ranges of a cursor's time range in which a file's rows are not deleted. */
+type VisibleRanges = (file: SegmentEntry) => readonly TimeRange[];
 
 /**
  * Iterates over one table's rows in segment files, as one input (lane) of a merge. It returns one
@@ -16,12 +20,17 @@ export class FileLane implements Lane {
   /** The index of the next file in scan direction. */
   #file: number;
   #runs: TableRuns | undefined;
-
-  readonly range: { readonly from: number; readonly to: number };
+  readonly #visibleIn: VisibleRanges | undefined;
+  visible: readonly TimeRange[] | undefined;
 
   /** `files` must ascend by partition. */
-  constructor(files: readonly IndexedFile[], tid: number, spec: CursorSpec) {
-    this.range = { from: spec.from, to: spec.to };
+  constructor(
+    files: readonly IndexedFile[],
+    tid: number,
+    spec: CursorSpec,
+    visibleIn?: VisibleRanges,
+  ) {
+    this.#visibleIn = visibleIn;
     this.#files = files;
     this.#tid = tid;
     this.#spec = spec;
@@ -37,9 +46,18 @@ export class FileLane implements Lane {
       const file = this.#files[this.#file];
       if (file === undefined) return undefined;
       this.#file += spec.descending ? -1 : 1;
-      this.#runs = file.mayHold(this.#tid, spec.from, spec.to)
-        ? new TableRuns(file.reader(), this.#tid, spec)
-        : undefined;
+      this.#runs = this.#open(file);
     }
+  }
+
+  #open(file: IndexedFile): TableRuns | undefined {
+    const spec = this.#spec;
+    if (!file.mayHold(this.#tid, spec.from, spec.to)) return undefined;
+    if (this.#visibleIn === undefined) return new TableRuns(file.reader(), this.#tid, spec);
+    const visible = this.#visibleIn(file.entry);
+    this.visible = visible;
+    if (visible.length === 0) return undefined;
+    const span = { ...spec, from: visible[0]!.from, to: visible.at(-1)!.to };
+    return new TableRuns(file.reader(), this.#tid, span);
   }
 }

@@ -8,7 +8,9 @@ import type { ValueRange } from '../codec/column-range.ts';
 import type { StringPredicate } from '../codec/string-filter.ts';
 import type { RowRanges } from '../codec/column-sums.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
+import { clipRanges } from '../time-ranges.ts';
 import type { Lane, Piece } from './piece.ts';
+import type { CursorSpec } from './scan.ts';
 import type { BlockScratch, ScratchPool } from './scratch.ts';
 import { lowerBound } from './search.ts';
 
@@ -99,8 +101,10 @@ export class OpenPiece {
  */
 export class LaneHead {
   readonly #lane: Lane;
-  readonly #range: TimeRange;
+  readonly #spec: CursorSpec;
   readonly #pool: ScratchPool;
+  /** The ranges that remain to be read of a piece with deleted rows, the next one last. */
+  #parts: TimeRange[] | undefined;
   /** The current piece; meaningless once `isDone`. */
   current!: OpenPiece;
   /** Rows [begin, end) of the piece remain. */
@@ -111,10 +115,9 @@ export class LaneHead {
   tsLast = 0;
   isDone = false;
 
-  /** `range` is the time range to read from the lane. */
-  constructor(lane: Lane, range: TimeRange, pool: ScratchPool) {
+  constructor(lane: Lane, spec: CursorSpec, pool: ScratchPool) {
     this.#lane = lane;
-    this.#range = range;
+    this.#spec = spec;
     this.#pool = pool;
     this.load();
   }
@@ -124,24 +127,37 @@ export class LaneHead {
     return this.begin === 0 && this.end === this.current.piece.rows;
   }
 
-  /** Advances to the lane's next piece that has rows in range. */
+  /** Advances to the lane's next visible rows, which may be in the same piece. */
   load(): void {
-    const { from, to } = this.#range;
+    if (this.#clipToNextPart()) return;
     for (let piece = this.#lane.next(); piece !== undefined; piece = this.#lane.next()) {
-      const current = new OpenPiece(piece, this.#pool);
-      this.current = current;
-      this.begin = 0;
-      this.end = piece.rows;
-      this.tsFirst = piece.tsFirst;
-      this.tsLast = piece.tsLast;
-      if (piece.tsFirst < from) this.cutBefore(current.firstAt(from, 0, this.end));
-      if (piece.tsLast > to && this.begin < this.end) {
-        this.cutAfter(current.firstAfter(to, this.begin, this.end));
-      }
-      if (this.begin < this.end) return;
-      current.release();
+      this.current = new OpenPiece(piece, this.#pool);
+      const { visible } = this.#lane;
+      this.#parts = visible && partsOf(piece, visible, this.#spec.descending);
+      if (visible === undefined ? this.#clip(this.#spec) : this.#clipToNextPart()) return;
+      this.current.release();
     }
     this.isDone = true;
+  }
+
+  #clipToNextPart(): boolean {
+    for (let part = this.#parts?.pop(); part !== undefined; part = this.#parts?.pop())
+      if (this.#clip(part)) return true;
+    return false;
+  }
+
+  /** Selects the current piece's rows in a range, and returns whether there are any. */
+  #clip({ from, to }: TimeRange): boolean {
+    const { current } = this;
+    const { piece } = current;
+    this.begin = 0;
+    this.end = piece.rows;
+    this.tsFirst = piece.tsFirst;
+    this.tsLast = piece.tsLast;
+    if (piece.tsFirst < from) this.cutBefore(current.firstAt(from, 0, this.end));
+    if (piece.tsLast > to && this.begin < this.end)
+      this.cutAfter(current.firstAfter(to, this.begin, this.end));
+    return this.begin < this.end;
   }
 
   /** Consumes the rows before `row`. */
@@ -155,4 +171,10 @@ export class LaneHead {
     this.end = row;
     if (row > this.begin) this.tsLast = this.current.timeAt(row - 1);
   }
+}
+
+/** The ranges that overlap a piece, against the direction of the scan. */
+function partsOf(piece: Piece, visible: readonly TimeRange[], descending: boolean): TimeRange[] {
+  const parts = clipRanges(visible, { from: piece.tsFirst, to: piece.tsLast });
+  return descending ? parts : parts.toReversed();
 }

@@ -62,7 +62,7 @@ export class MergeCursor implements BlockCursor {
     this.#options = options;
     this.#heads = [];
     for (const lane of lanes) {
-      const head = new LaneHead(lane, lane.range ?? spec, options.scratches);
+      const head = new LaneHead(lane, spec, options.scratches);
       if (!head.isDone) this.#heads.push(head);
     }
   }
@@ -219,8 +219,9 @@ export class MergeCursor implements BlockCursor {
   }
 
   #advance(head: LaneHead): void {
-    this.#consumed.push(head.current);
+    const { current } = head;
     head.load();
+    if (head.isDone || head.current !== current) this.#consumed.push(current);
     if (head.isDone) this.#heads = this.#heads.filter((other) => other !== head);
   }
 

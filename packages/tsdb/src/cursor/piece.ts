@@ -11,6 +11,7 @@ import type { BlockScratch } from './scratch.ts';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { StringPredicate } from '../codec/string-filter.ts';
 import type { RowRanges } from '../codec/column-sums.ts';
+import type { TimeRange } from '../manifest/manifest.ts';
 import type { ColumnStats } from './scan.ts';
 
 /**
@@ -63,8 +64,11 @@ export abstract class DecodedPiece {
 
 /** An iterator over pieces that do not overlap in time. */
 export interface Lane {
-  /** The time range to read from this lane, if it differs from the cursor's. */
-  readonly range?: { readonly from: number; readonly to: number };
+  /**
+   * The ascending ranges to read of the piece that `next` has returned last. They lie within the
+   * cursor's time range, which is the default.
+   */
+  readonly visible?: readonly TimeRange[] | undefined;
   /**
    * The next piece that overlaps the cursor's time range, or undefined at the end. The piece is not
    * clipped.

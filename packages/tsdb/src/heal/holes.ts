@@ -2,8 +2,9 @@
  * Geometry and encoding of holes: ranges of tables and times whose rows a store has lost to
  * corruption. Pure.
  */
-import { nextTime, type ByteReader, type ByteWriter } from '@tdnode/common';
+import { type ByteReader, type ByteWriter } from '@tdnode/common';
 import type { Hole, SegmentEntry, TimeRange } from '../manifest/manifest.ts';
+import { unite } from '../time-ranges.ts';
 import type { CorruptPart } from '../segment/verify.ts';
 
 /** A range of tids and a time range, both inclusive. */
@@ -92,33 +93,10 @@ function covers(outer: Hole, inner: Hole): boolean {
   return contains(outer, inner) && outer.version >= inner.version;
 }
 
-/** The parts of ascending, disjoint `ranges` that lie in none of `cuts`. */
-export function subtractRanges(
-  ranges: readonly TimeRange[],
-  cuts: readonly TimeRange[],
-): readonly TimeRange[] {
-  let left = ranges;
-  for (const cut of cuts) {
-    left = left
-      .flatMap(({ from, to }) => [
-        { from, to: Math.min(to, nextTime(cut.from, -1)) },
-        { from: Math.max(from, nextTime(cut.to, 1)), to },
-      ])
-      .filter(({ from, to }) => from <= to);
-  }
-  return left;
-}
-
 /** The time ranges that the regions cover for one table, ascending and disjoint. */
 export function rangesOf(regions: readonly Region[], tid: number): TimeRange[] {
   const own = regions.filter(({ tidFirst, tidLast }) => tid >= tidFirst && tid <= tidLast);
-  const ranges: { from: number; to: number }[] = [];
-  for (const { from, to } of own.toSorted((a, b) => a.from - b.from)) {
-    const last = ranges.at(-1);
-    if (last !== undefined && from <= last.to) last.to = Math.max(last.to, to);
-    else ranges.push({ from, to });
-  }
-  return ranges;
+  return unite(own);
 }
 
 /** Appends a `u32` count and the holes. */

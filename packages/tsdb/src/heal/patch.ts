@@ -9,8 +9,8 @@ import { runCompaction } from '../compact/run.ts';
 import type { FileSet } from '../manifest/file-set.ts';
 import { EMPTY_MANIFEST, type Hole, type Manifest } from '../manifest/manifest.ts';
 import type { JobContext } from '../store/jobs.ts';
-import { Tombstones } from '../store/tombstones.ts';
-import { commonHoles, overlaps, rangesOf, regionOf, subtractRanges } from './holes.ts';
+import { subtractRanges } from '../time-ranges.ts';
+import { commonHoles, overlaps, rangesOf, regionOf } from './holes.ts';
 import { storedColumns } from './stored-columns.ts';
 
 /** The source files and the destination of a patch. */
@@ -32,7 +32,6 @@ export function* writePatch(
 ): Generator<void, Manifest> {
   const { fs, dir, files, duplicates, sizes, format, scratches } = source;
   const { flushedVersion, droppedTids, holes = [] } = files.manifest;
-  const tombstones = new Tombstones(files.manifest.tombstones);
   const dropped = new Set(droppedTids);
   // The receiver orders the patch among its segments by this version. With `update 0` the first
   // write wins, so the patch must rank as the oldest.
@@ -55,8 +54,10 @@ export function* writePatch(
           ...input,
           columnsOf: (tid, runs) => (isWanted(tid) ? storedColumns(runs) : undefined),
           visible: (entry, tid) =>
-            subtractRanges(rangesOf(regions, tid), rangesOf(holes, tid)).flatMap((range) =>
-              tombstones.visible(entry, tid, range),
+            files.tombstones.visible(
+              entry,
+              tid,
+              subtractRanges(rangesOf(regions, tid), rangesOf(holes, tid)),
             ),
         },
         output,

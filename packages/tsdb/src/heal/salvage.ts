@@ -6,7 +6,8 @@ import type { CorruptionError } from '@tdnode/common';
 import type { IndexedFile, SegmentFile } from '../manifest/segment-file.ts';
 import type { Job } from '../store/background.ts';
 import { compactionJob, type JobContext } from '../store/jobs.ts';
-import { holesOf, rangesOf, subtractRanges } from './holes.ts';
+import { subtractRanges } from '../time-ranges.ts';
+import { holesOf, rangesOf } from './holes.ts';
 import { storedColumns } from './stored-columns.ts';
 import { verifySegment, type Verdict } from './verify.ts';
 

@@ -9,7 +9,7 @@
  * flushed, and so lacks the deleted rows.
  */
 import type { SegmentEntry, TimeRange, Tombstone } from '../manifest/manifest.ts';
-import { overlapsFile, mayHideRows } from '../store/tombstones.ts';
+import { neededTombstones, overlapsFile } from '../manifest/tombstones.ts';
 
 /** A delete that is known from outside the manifest. */
 export interface KnownDelete extends TimeRange {
@@ -30,13 +30,13 @@ export function tombstonesOf(
   },
 ): Tombstone[] {
   const { flushedVersion, nextSeq, segments } = manifest;
-  return deletes
+  const tombstones = deletes
     .filter(({ version }) => version <= flushedVersion)
     .map(({ tid, from, to, version }) => {
       const younger = segments.filter(({ info }) => info.maxVersion >= version);
       return { tid, from, to, beforeSeq: Math.min(nextSeq, ...younger.map(({ seq }) => seq)) };
-    })
-    .filter((tombstone) => segments.some((file) => mayHideRows(tombstone, file)));
+    });
+  return neededTombstones(tombstones, segments);
 }
 
 /**

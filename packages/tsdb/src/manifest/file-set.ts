@@ -4,6 +4,7 @@ import { TableRuns } from '../segment/table-runs.ts';
 import { segmentName, type Manifest, type SegmentEntry, type TimeRange } from './manifest.ts';
 import type { OpenFiles } from './open-files.ts';
 import { SegmentFile } from './segment-file.ts';
+import { FlushedTombstones } from './tombstones.ts';
 
 /** A store's folder, and the shared limits on open files and cached pages. */
 export interface FileEnvironment {
@@ -23,6 +24,7 @@ const INDEX_IDLE_MS = 60_000;
  */
 export class FileSet {
   readonly manifest: Manifest;
+  readonly tombstones: FlushedTombstones;
   /** The files that are visible to readers, in manifest order. */
   readonly files: readonly SegmentFile[];
   /** All files in the manifest, including those of expired partitions. */
@@ -41,6 +43,7 @@ export class FileSet {
     isVisible: (entry: SegmentEntry) => boolean,
   ) {
     this.manifest = manifest;
+    this.tombstones = new FlushedTombstones(manifest.tombstones);
     this.allFiles = allFiles;
     const files = allFiles.filter(({ entry }) => isVisible(entry));
     this.files = files;

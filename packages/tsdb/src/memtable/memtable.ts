@@ -1,7 +1,9 @@
 import { assert, nextTime, type SubmitGroup } from '@tdnode/common';
 import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
+import { PendingTombstones } from '../manifest/tombstones.ts';
 import type { PartitionSpan } from '../partition.ts';
+import { firstReaching } from '../time-ranges.ts';
 import { GroupPool } from './group-pool.ts';
 import { grownFloat64, grownInt32, grownUint8 } from './grow.ts';
 import { RunList, clipRuns } from './run-list.ts';
@@ -28,7 +30,7 @@ export interface RowLocation {
 }
 
 /** What a cursor reads of a memtable. */
-export type MemTableView = Pick<MemTable, 'pool' | 'mayHave' | 'runs'>;
+export type MemTableView = Pick<MemTable, 'pool' | 'tombstones' | 'mayHave' | 'runs'>;
 
 interface CachedRuns {
   readonly list: RunList;
@@ -48,6 +50,8 @@ interface CachedRuns {
  */
 export class MemTable {
   readonly pool = new GroupPool();
+  /** What was deleted from older sources while this memtable was active. */
+  readonly tombstones = new PendingTombstones();
   readonly #span: PartitionSpan;
   readonly #cachedRuns = new Map<number, CachedRuns>();
   /** Partitions that rows fall into. */
@@ -112,7 +116,7 @@ export class MemTable {
   /** Removes all rows of a partition, whose time range is `[from, to]`. */
   deletePartition(partition: number, from: number, to: number): void {
     if (!this.#partitions.has(partition)) return;
-    for (let tid = 1; tid < this.#tidEnd; tid++) this.deleteRange(tid, from, to);
+    for (let tid = 1; tid < this.#tidEnd; tid++) this.deleteRanges(tid, [{ from, to }]);
     this.#partitions.delete(partition);
   }
 
@@ -156,19 +160,22 @@ export class MemTable {
     this.#cachedRuns.delete(tid);
   }
 
-  /** Removes a table's rows in `[from, to]`. Existing readers still see them. */
-  deleteRange(tid: number, from: number, to: number): void {
-    if (!this.mayHave(tid, { from, to })) return;
+  /** Removes a table's rows in some ascending ranges. Existing readers still see them. */
+  deleteRanges(tid: number, ranges: readonly TimeRange[]): void {
+    if (!ranges.some((range) => this.mayHave(tid, range))) return;
     const kept: [group: number, from: number, to: number][] = [];
     for (let segment = this.#first[tid]!; segment !== 0; segment = this.#next[segment]!) {
       const group = this.#group[segment]!;
-      const begin = this.#from[segment]!;
       const end = this.#to[segment]!;
-      const low = this.#rowAt(group, from, begin, end);
-      const high = this.#rowAt(group, nextTime(to, 1), low, end);
-      if (low > begin) kept.push([group, begin, low]);
-      if (high < end) kept.push([group, high, end]);
+      for (let begin = this.#from[segment]!; begin < end;) {
+        const range = ranges[firstReaching(ranges, this.pool.ts(group, begin))];
+        const low = range === undefined ? end : this.#rowAt(group, range.from, begin, end);
+        if (low > begin) kept.push([group, begin, low]);
+        begin = low === end ? end : this.#rowAt(group, nextTime(range!.to, 1), low, end);
+      }
     }
+    // The old chain stays in the arrays, for its readers.
+    this.#bytes += kept.length * SEGMENT_BYTES;
     this.drop(tid);
     if (this.#segments + kept.length > this.#group.length)
       this.#growSegments(this.#segments + kept.length);
@@ -293,7 +300,12 @@ export class MemTable {
       this.#appendRuns(list, first[tid] ?? 0, last[tid]);
       return unordered[tid] === 1 ? sortRuns(this.pool, list, duplicates) : list;
     };
-    return { pool: this.pool, mayHave: (tid) => (first[tid] ?? 0) !== 0, runs };
+    return {
+      pool: this.pool,
+      tombstones: this.tombstones.copy(),
+      mayHave: (tid) => (first[tid] ?? 0) !== 0,
+      runs,
+    };
   }
 
   /** Finds a table's newest row without sorting. Returns undefined if it has no rows. */

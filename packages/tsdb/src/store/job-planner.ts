@@ -146,15 +146,14 @@ export class JobPlanner {
   }
 
   #plan(): SegmentEntry[][] {
-    const { tombstones, files, sizes } = this.#host.context;
-    const { flushedVersion } = files.manifest;
+    const { files, sizes } = this.#host.context;
     const entries = files.files
       .map(({ entry }) => entry)
       .filter(({ partition }) => !this.#uncompactable.has(partition));
     const mergeable = this.#mergeable();
     return [
       ...this.#planRequested(),
-      ...tombstones.affectedFiles(entries, flushedVersion).map((one) => [one]),
+      ...entries.filter((entry) => files.tombstones.affects(entry)).map((one) => [one]),
       ...planCompactions(mergeable, sizes),
       ...mergeable.filter(({ seq }) => this.#oldFormat.has(seq)).map((one) => [one]),
     ];

@@ -10,13 +10,13 @@ import type { Hole, SegmentEntry, TimeRange, Tombstone } from '../manifest/manif
 import type { RetentionClockState } from '../retention/retention-clock.ts';
 import { runChecksum } from '../manifest/pinned-segments.ts';
 import type { IndexedFile, SegmentFile } from '../manifest/segment-file.ts';
+import { neededTombstones } from '../manifest/tombstones.ts';
 import type { MemTable } from '../memtable/memtable.ts';
 import type { PartitionSpan } from '../partition.ts';
 import type { SegmentFormat } from '../segment/segment-types.ts';
 import type { BlockSizes } from '../segment/segment-writer.ts';
 import type { Job } from './background.ts';
 import type { DroppedTables } from './dropped-tables.ts';
-import type { Tombstones } from './tombstones.ts';
 
 /** A memtable that accepts no more writes. */
 export interface FrozenMemtable {
@@ -29,7 +29,6 @@ export interface FrozenMemtable {
 export interface JobContext {
   readonly span: PartitionSpan;
   readonly dropped: DroppedTables;
-  readonly tombstones: Tombstones;
   /** The retention clock's state, to be saved in the manifest. */
   readonly time: RetentionClockState | undefined;
   readonly scratches: ScratchPool;
@@ -67,7 +66,9 @@ export interface RewriteRules {
 /** Writes a frozen memtable to segment files. */
 export function flushJob(context: JobContext, { memtable, upTo }: FrozenMemtable): Job {
   const partitions = memtable.partitions();
-  const steps = planFlush(partitions, context.allocateSeqs(partitions.length), context.span);
+  // No compaction starts during a flush, so all files with older rows have lower numbers.
+  const firstSeq = context.allocateSeqs(partitions.length);
+  const steps = planFlush(partitions, firstSeq, context.span);
   const { columnsOf, duplicates } = context;
   const scratch = new BlockScratch();
   return {
@@ -76,7 +77,10 @@ export function flushJob(context: JobContext, { memtable, upTo }: FrozenMemtable
     edit: (added) => ({
       flushedVersion: upTo,
       droppedTids: context.dropped.upTo(upTo),
-      tombstones: context.tombstones.upTo(upTo, context.files.manifest.segments),
+      tombstones: neededTombstones(
+        context.files.manifest.tombstones.concat(memtable.tombstones.entries(firstSeq)),
+        context.files.manifest.segments,
+      ),
       time: context.time,
       deleteVersion: Math.min(upTo, context.deleteVersion),
       holes: context.holesAt(upTo),
@@ -100,11 +104,9 @@ export function compactionJob(
     narrow: (ranges) => ranges,
   },
 ): Job {
-  const { duplicates, scratches, tombstones } = context;
+  const { duplicates, scratches } = context;
+  const { tombstones } = context.files;
   const removed = sources.map((file) => file.entry.seq);
-  // Unflushed deletes may be rolled back, so their rows must be kept.
-  const { flushedVersion } = context.files.manifest;
-  const unapplied = context.tombstones.after(flushedVersion);
   const seq = context.allocateSeqs(1);
   const input = {
     files: sources,
@@ -113,26 +115,18 @@ export function compactionJob(
     duplicates,
     scratches,
     visible: (file: SegmentEntry, tid: number) =>
-      narrow(
-        tombstones.has(tid)
-          ? tombstones.visible(file, tid, ALL_TIMES, flushedVersion)
-          : NOTHING_HIDDEN,
-        tid,
-      ),
+      narrow(tombstones.visible(file, tid, NOTHING_HIDDEN), tid),
   };
   return {
     kind: 'compaction',
     run: (output) => runCompaction(input, output),
-    edit: (added) => {
-      context.tombstones.extendTo(unapplied, seq);
-      return {
-        droppedTids: droppedLeft(context, new Set(removed)),
-        tombstones: tombstonesLeft(context, removed, added),
-        nextSeq: context.nextSeq,
-        removed,
-        added,
-      };
-    },
+    edit: (added) => ({
+      droppedTids: droppedLeft(context, new Set(removed)),
+      tombstones: tombstonesLeft(context, removed, added),
+      nextSeq: context.nextSeq,
+      removed,
+      added,
+    }),
     onCorruption,
   };
 }
@@ -185,15 +179,15 @@ const NOTHING_HIDDEN = [ALL_TIMES];
 
 /**
  * The flushed tombstones that still hide rows after the edit. Added files count too, because a
- * delete may have arrived while they were being written.
+ * delete may have been flushed while they were being written.
  */
 function tombstonesLeft(
-  { files: { manifest }, tombstones }: JobContext,
+  { files: { manifest } }: JobContext,
   removed: readonly number[],
   added: readonly SegmentEntry[],
 ): Tombstone[] {
   const others = manifest.segments.filter((entry) => !removed.includes(entry.seq));
-  return tombstones.upTo(manifest.flushedVersion, [...others, ...added]);
+  return neededTombstones(manifest.tombstones, [...others, ...added]);
 }
 
 /**

@@ -230,20 +230,25 @@ function frozen(steps: number): { model: StoreModel; version: number } {
   return { model, version };
 }
 
-const removals = {
-  delete: (model: StoreModel, version: number) =>
-    model.store.deleteRows(version, [1], { from: BASE, to: BASE }),
-  drop: (model: StoreModel, version: number) => model.store.dropTables(version, [1]),
-};
+test('a delete that may be rolled back leaves a running flush its rows', () => {
+  for (let steps = 0; steps < 4; steps++) {
+    const { model, version } = frozen(steps);
+    const rows = () => readAll(model.store.cursor(1, model.spec([], BASE, BASE, false)), []).length;
+    model.deleteRows(1, BASE, BASE);
+    expect(rows()).toBe(0);
+    while (model.store.runSlice(Infinity) === 'more');
+    expect([model.store.flushedVersion, rows()]).toEqual([version, 0]);
+    model.undoTo(version);
+    expect(rows()).toBe(1);
+  }
+});
 
-test.each(['delete', 'drop'] as const)(
-  'a %s that may be rolled back blocks a flush that would omit its rows',
-  (kind) => {
+test('a drop that may be rolled back blocks a flush that would omit its rows', () => {
     let waited = 0;
     for (let steps = 0; steps < 4; steps++) {
       const { model, version } = frozen(steps);
       if (model.store.flushedVersion === version) break;
-      removals[kind](model, version + 1);
+      model.store.dropTables(version + 1, [1]);
       while (model.store.runSlice(Infinity) === 'more');
       expect(model.store.flushRequiredVersion).toBe(version + 1);
       expect(model.store.flushedVersion, `${steps} steps`).toBe(0);

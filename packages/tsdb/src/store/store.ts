@@ -6,7 +6,6 @@ import {
   type Trash,
 } from '@tdnode/common';
 import { BatchScan, hasShortRuns } from '../cursor/batch-scan.ts';
-import { FileLane } from '../cursor/file-lane.ts';
 import { MergeCursor } from '../cursor/merge-cursor.ts';
 import type { Lane } from '../cursor/piece.ts';
 import { duplicatePolicyOf, type DuplicatePolicy } from '../cursor/duplicates.ts';
@@ -32,18 +31,18 @@ import type { RetentionClockState } from '../retention/retention-clock.ts';
 import { ExpiredPartitions } from '../retention/expired-partitions.ts';
 import { planRetention } from '../retention/plan.ts';
 import { removedFiles } from '../retention/removed-files.ts';
-import { memLane } from '../memtable/mem-lane.ts';
-import { MemTable, type MemTableView } from '../memtable/memtable.ts';
+import { MemTable } from '../memtable/memtable.ts';
 import { PartitionSpan } from '../partition.ts';
 import { PageCache } from '../segment/page-cache.ts';
 import type { SegmentFormat } from '../segment/segment-types.ts';
 import { blockSizes } from '../segment/segment-writer.ts';
 import { Background, type JobKind } from './background.ts';
 import { countRows } from './count-rows.ts';
+import { coveringRanges } from './covering-ranges.ts';
 import { DroppedTables } from './dropped-tables.ts';
-import { Tombstones } from './tombstones.ts';
 import { JobPlanner, type PlannerHost } from './job-planner.ts';
 import type { FrozenMemtable, JobContext } from './jobs.ts';
+import { fileLanes, hasTombstones, memtableLanes, type CursorSources } from './lanes.ts';
 import { LastRowCache, findLastRow } from './last-row.ts';
 import { openManifest } from './open-manifest.ts';
 import type { StoreOptions, StoreStats } from './options.ts';
@@ -55,6 +54,15 @@ const MEMORY_SHARE = 1 / 3;
  * quiet vnode.
  */
 const FLUSH_INTERVAL_MS = 10 * 60_000;
+/**
+ * Tombstones slow scans down until they are flushed and compacted. So a flush is also due once
+ * corrections have left `SOME_TOMBSTONES` and paused for `CORRECTION_PAUSE_MS`, and at `MANY_TOMBSTONES`.
+ */
+const SOME_TOMBSTONES = 100;
+const CORRECTION_PAUSE_MS = 2000;
+const MANY_TOMBSTONES = 50_000;
+/** See `hasTooManyTombstones`. */
+const MAX_TOMBSTONES = 200_000;
 
 /** Shared by the stores of a thread, so that an idle vnode holds no decoding buffers. */
 const scratches = new ScratchPool();
@@ -67,13 +75,6 @@ export interface StoreView {
   /** As `Store.cursor`, for a table that existed at that moment. */
   cursor(tid: number, spec: CursorSpec): BlockCursor;
   close(): void;
-}
-
-/** The files, tombstones and memtables that a cursor reads. */
-interface CursorSources {
-  readonly files: FileSet;
-  readonly tombstones: Tombstones;
-  readonly memtables: readonly MemTableView[];
 }
 
 /**
@@ -96,7 +97,6 @@ export class Store {
   readonly #background: Background;
   readonly #planner: JobPlanner;
   readonly #dropped: DroppedTables;
-  readonly #tombstones: Tombstones;
   readonly #expired = new ExpiredPartitions();
   readonly #trash: Trash;
   readonly #lastRows: LastRowCache;
@@ -123,6 +123,8 @@ export class Store {
    * -Infinity, to make a flush due at once.
    */
   #unflushedSince: number | undefined;
+  /** The monotonic time at which rows were last replaced or erased; Infinity if not since a flush began. */
+  #correctedAt = Infinity;
 
   private constructor(options: StoreOptions, manifest: Manifest) {
     this.#options = options;
@@ -139,7 +141,6 @@ export class Store {
     this.#deleteVersion = manifest.deleteVersion ?? manifest.flushedVersion;
     this.#nextSeq = manifest.nextSeq;
     this.#dropped = new DroppedTables(manifest.droppedTids);
-    this.#tombstones = new Tombstones(manifest.tombstones);
     this.healer = new StoreHealer({
       fs: options.fs,
       dir: options.dir,
@@ -200,7 +201,7 @@ export class Store {
 
   /**
    * The version that `flushPermittedVersion` must reach before the current flush can finish, or 0 if there is
-   * no flush. It is the flush's last version, or that of a later delete, drop or expiry: these
+   * no flush. It is the flush's last version, or that of a later drop or expiry: these
    * remove rows from the frozen memtable, so the flush would make them permanent.
    */
   get flushRequiredVersion(): number {
@@ -233,7 +234,22 @@ export class Store {
   append(version: number, group: SubmitGroup, tids: Uint32Array): void {
     if (version <= this.flushedVersion) return;
     this.#recordWrite(version);
-    this.#active.append(group, tids);
+    if (group.mode !== 'insert') this.#deleteTimes(version, group, tids);
+    if (group.mode !== 'erase') this.#active.append(group, tids);
+  }
+
+  /** Deletes the stored rows that have the timestamps of a group's rows. */
+  #deleteTimes(version: number, { ts, rowFrom }: SubmitGroup, tids: Uint32Array): void {
+    this.#correctedAt = this.#options.clock.monotonic();
+    for (const [i, tid] of tids.entries()) {
+      if (tid === 0) continue;
+      const times = ts.subarray(rowFrom[i], rowFrom[i + 1]);
+      this.#deleteRanges(
+        version,
+        tid,
+        coveringRanges(times, (spec) => this.cursor(tid, spec)),
+      );
+    }
   }
 
   /** Drops tables. Their rows leave the memtables now, and the files at their next compaction. */
@@ -250,21 +266,27 @@ export class Store {
     }
   }
 
-  /**
-   * Deletes the tables' rows in `[from, to]`. They leave the memtables now. In files, tombstones
-   * hide them until a compaction after the next flush removes them.
-   */
+  /** Deletes the tables' rows in `[from, to]`. */
   deleteRows(version: number, tids: Iterable<number>, { from, to }: TimeRange): void {
     if (version <= this.flushedVersion) return;
-    this.#recordRemoval(version);
+    this.#recordWrite(version);
+    for (const tid of tids) this.#deleteRanges(version, tid, [{ from, to }]);
+  }
+
+  #deleteRanges(version: number, tid: number, ranges: readonly TimeRange[]): void {
+    if (ranges.length === 0) return;
     this.#deleteVersion = version;
-    for (const tid of tids) {
-      if (this.mayHave(tid, { from, to }))
-        this.#tombstones.add({ tid, from, to, beforeSeq: this.#nextSeq }, version);
-      this.#removeFromHoles(version, tid, { from, to });
-      this.#active.deleteRange(tid, from, to);
-      this.#frozen?.memtable.deleteRange(tid, from, to);
-    }
+    const span = { from: ranges[0]!.from, to: ranges.at(-1)!.to };
+    if (this.#frozen?.memtable.mayHave(tid, span) === true || this.#files.mayHave(tid, span))
+      this.#active.tombstones.add(tid, ranges);
+    for (const range of ranges) this.#removeFromHoles(version, tid, range);
+    this.#active.deleteRanges(tid, ranges);
+  }
+
+  /** Whether corrections should wait for a compaction, which bounds the memory of tombstones. */
+  get hasTooManyTombstones(): boolean {
+    const pending = this.#memtables().reduce((sum, { tombstones }) => sum + tombstones.count, 0);
+    return this.#files.tombstones.count + pending > MAX_TOMBSTONES;
   }
 
   #removeFromHoles(version: number, tid: number, { from, to }: TimeRange): void {
@@ -349,14 +371,18 @@ export class Store {
 
   /**
    * Whether a flush is due: none is in progress, and the active memtable exceeds a third of `cache`
-   * × `blocks`, its oldest write is too old, or a partition has expired.
+   * × `blocks`, its oldest write is too old, a partition has expired, or tombstones are due.
    */
   wantsFlush(): boolean {
     if (this.#frozen !== undefined) return false;
     const limit = this.#db.cache * this.#db.blocks * 1024 * 1024 * MEMORY_SHARE;
     if (this.#active.bytes > limit) return true;
-    const since = this.#unflushedSince;
-    return since !== undefined && this.#options.clock.monotonic() - since > FLUSH_INTERVAL_MS;
+    if (this.#unflushedSince === undefined) return false;
+    const now = this.#options.clock.monotonic();
+    const hasPaused = now - this.#correctedAt > CORRECTION_PAUSE_MS;
+    if (this.#active.tombstones.count >= (hasPaused ? SOME_TOMBSTONES : MANY_TOMBSTONES))
+      return true;
+    return now - this.#unflushedSince > FLUSH_INTERVAL_MS;
   }
 
   /**
@@ -372,6 +398,7 @@ export class Store {
     this.#flushRequiredVersion = this.#version;
     this.#active = new MemTable(this.#span);
     this.#unflushedSince = undefined;
+    this.#correctedAt = Infinity;
     return true;
   }
 
@@ -426,11 +453,7 @@ export class Store {
    */
   cursor(tid: number, spec: CursorSpec): BlockCursor {
     this.healer.requireComplete(tid, spec);
-    const sources = {
-      files: this.#files,
-      tombstones: this.#tombstones,
-      memtables: this.#memtables(),
-    };
+    const sources = { files: this.#files, memtables: this.#memtables() };
     return this.#merge(
       sources,
       this.#dropped.has(tid) ? [] : fileLanes(sources, tid, spec),
@@ -470,14 +493,18 @@ export class Store {
 
   /** Whether the table is dropped, has tombstones, or has a hole in the range. */
   #needsCursor(tid: number, range: TimeRange): boolean {
-    return this.#dropped.has(tid) || this.#tombstones.has(tid) || this.healer.hasHole(tid, range);
+    return this.#dropped.has(tid) || this.#hasTombstones(tid) || this.healer.hasHole(tid, range);
+  }
+
+  #hasTombstones(tid: number): boolean {
+    return hasTombstones({ files: this.#files, memtables: this.#memtables() }, tid);
   }
 
   /** A snapshot of all tables, which stays readable during writes, flushes and compactions. */
   view(): StoreView {
     const files = this.#files;
     const memtables = this.#memtables().map((memtable) => memtable.view());
-    const sources = { files, tombstones: this.#tombstones.copy(), memtables };
+    const sources = { files, memtables };
     const { holes } = this.healer;
     files.retain();
     return {
@@ -492,17 +519,10 @@ export class Store {
   /**
    * A cursor that merges the files' lanes (see `fileLanes`) with the table's rows in the memtables.
    */
-  #merge(
-    { files, memtables }: CursorSources,
-    lanes: Lane[],
-    tid: number,
-    spec: CursorSpec,
-  ): BlockCursor {
-    const size = { rows: blockSizes(this.#db).blockRows, keepsRuns: true };
-    for (const memtable of memtables) {
-      if (!memtable.mayHave(tid, spec)) continue;
-      lanes.push(memLane(memtable.pool, memtable.runs(tid, this.#duplicates), spec, size));
-    }
+  #merge(sources: CursorSources, lanes: Lane[], tid: number, spec: CursorSpec): BlockCursor {
+    const { files } = sources;
+    const options = { duplicates: this.#duplicates, rows: blockSizes(this.#db).blockRows };
+    lanes.push(...memtableLanes(sources, tid, spec, options));
     files.retain();
     const onClose = (): void => this.#releaseFiles(files);
     try {
@@ -525,7 +545,7 @@ export class Store {
    */
   lastRow(tid: number, colIds: readonly number[]): LastRow | null | undefined {
     if (this.#dropped.has(tid)) return null;
-    if (this.#tombstones.has(tid) || this.healer.hasHole(tid, ALL_TIMES)) return undefined;
+    if (this.#hasTombstones(tid) || this.healer.hasHole(tid, ALL_TIMES)) return undefined;
     const sources = {
       files: this.#files,
       memtables: this.#memtables(),
@@ -596,7 +616,6 @@ export class Store {
     return {
       span: this.#span,
       dropped: this.#dropped,
-      tombstones: this.#tombstones,
       get time() {
         return store.time;
       },
@@ -657,7 +676,7 @@ export class Store {
   }
 
   /**
-   * Records a delete, drop or expiry. It also changes the frozen memtable and may be rolled back,
+   * Records a drop or expiry. It also changes the frozen memtable and may be rolled back,
    * so the current flush must wait until this version is final.
    */
   #recordRemoval(version: number): void {
@@ -681,7 +700,6 @@ export class Store {
     this.#expired.forget(manifest.flushedVersion);
     this.#publishFiles(manifest);
     this.#dropped.retainListed(manifest.droppedTids, manifest.flushedVersion);
-    this.#tombstones.retainListed(manifest.tombstones, manifest.flushedVersion);
     this.#planner.filesChanged();
     if (kind === 'salvage') this.#planner.onSalvaged();
     if (kind === 'flush') {
@@ -714,18 +732,4 @@ export class Store {
       );
     }
   }
-}
-
-/**
- * A table's files as the inputs (lanes) of a merge, oldest first. If the table has tombstones, each
- * undeleted time range of each file is a lane.
- */
-function fileLanes({ files, tombstones }: CursorSources, tid: number, spec: CursorSpec): Lane[] {
-  if (!tombstones.has(tid))
-    return files.lanesOf(tid, spec).map((lane) => new FileLane(lane, tid, spec));
-  return files.files.flatMap((file) =>
-    tombstones
-      .visible(file.entry, tid, spec)
-      .map((range) => new FileLane([file], tid, { ...spec, ...range })),
-  );
 }

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import {
   ErrorCode,
   dnodeOf,
-  markAsCopy,
+  markSubmit,
   replicaIdOf,
   type DbOptions,
   type VgId,
@@ -151,7 +151,9 @@ test('rows that a pipe has copied need a majority even at quorum 1', async () =>
   const cluster = await group([1, 2, 3], { quorum: 1 });
   const first = await withTable(cluster);
   const copy = (value: number) =>
-    cluster.wait(first.client.vnodes.write(two, 'submit', markAsCopy(row(cluster, value), 7)));
+    cluster.wait(
+      first.client.vnodes.write(two, 'submit', markSubmit(row(cluster, value), { copiedFrom: 7 })),
+    );
   await copy(1);
   expect(await cluster.values(first, two)).toEqual([1]);
   for (const id of [1, 2, 3]) if (id !== first.id) cluster.cut(first.id, id);

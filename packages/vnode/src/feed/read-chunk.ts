@@ -1,5 +1,5 @@
 /** Reads a bounded run of final WAL records for the change feed. */
-import { copiedFromOf, readSubmit, type SubmitGroup } from '@tdnode/common';
+import { readMark, readSubmit, type SubmitGroup } from '@tdnode/common';
 import { decodeChanges } from '@tdnode/contracts';
 import { verifiedRecordsIn, type CopiedRecord } from '@tdnode/wal';
 import { RecordType } from '../record-type.ts';
@@ -52,7 +52,7 @@ export function readChunk(
 
 /** The id of the database that a pipe has copied a record from, or 0. */
 function originOf({ type, payload }: CopiedRecord): number {
-  if (type === RecordType.submit) return copiedFromOf(payload);
+  if (type === RecordType.submit) return readMark(payload).copiedFrom;
   const [first] = type === RecordType.change ? decodeChanges(payload) : [];
   return first?.kind === 'copy' ? first.copiedFrom : 0;
 }

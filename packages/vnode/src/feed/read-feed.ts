@@ -3,7 +3,7 @@
  * WAL version. See docs/protocol/feed.md.
  */
 import { encode } from '@tdnode/codec';
-import { ErrorCode, TaosError, type SubmitGroup } from '@tdnode/common';
+import { ErrorCode, TaosError, type SubmitGroup, type SubmitMode } from '@tdnode/common';
 import {
   OLDEST_OFFSET,
   feedFrame,
@@ -131,10 +131,28 @@ function* readRows(read: Read, selection: RowSelection): Frames {
 
 type TableTest = (uid: number, schemaUid: number) => boolean;
 
+/** Only a reader of a database's events is told the modes of rows, and gets the erased ones. */
 function* rowsOf(
-  { vnode: { meta }, runFragment, supertable }: Read,
+  read: Read,
   selection: RowSelection,
   groups: readonly SubmitGroup[],
+  isWanted: TableTest,
+): Frames {
+  if (selection.kind === 'rows' || read.withEvents !== true) {
+    const written = groups.filter(({ mode }) => mode !== 'erase');
+    return yield* rowsInMode(read, selection, { mode: 'insert', groups: written }, isWanted);
+  }
+  for (let from = 0, to = 0; from < groups.length; from = to) {
+    const { mode } = groups[from]!;
+    while (groups[to]?.mode === mode) to++;
+    yield* rowsInMode(read, selection, { mode, groups: groups.slice(from, to) }, isWanted);
+  }
+}
+
+function* rowsInMode(
+  { vnode: { meta }, runFragment, supertable }: Read,
+  selection: RowSelection,
+  { mode, groups }: { readonly mode: SubmitMode; readonly groups: readonly SubmitGroup[] },
   isWanted: TableTest,
 ): Frames {
   const bySchema = new Map<number, WrittenRows>();
@@ -159,7 +177,12 @@ function* rowsOf(
       type: one.type,
       bytes: one.bytes,
     }));
-    yield encode(feedFrame, { kind: 'schema', name, columns });
+    yield encode(feedFrame, {
+      kind: 'schema',
+      name,
+      columns,
+      ...(mode === 'insert' ? {} : { mode }),
+    });
     yield* runFragment(wholeRowsFragment(schemaUid, schema), scan);
   }
 }

@@ -208,7 +208,9 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     this.#result = tally(groups.values(), targets);
     payloads.begin();
     for (const [schema, rows] of groups) {
-      payloads.add(rows, targets, schema, stored);
+      // A row also replaces an earlier one of the same write.
+      const options = this.#write.mode === 'replace' ? { ...schema, update: 1 } : schema;
+      payloads.add(rows, targets, options, stored);
       freeBuffers([rows.seconds, ...rows.fields.map(({ numbers }) => numbers)]);
     }
     return payloads.take();

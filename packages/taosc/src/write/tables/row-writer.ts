@@ -2,7 +2,7 @@
 import {
   Account,
   freeBuffers,
-  markAsCopy,
+  markSubmit,
   newOwner,
   timeZone,
   type ResourcePool,
@@ -53,12 +53,12 @@ export class RowWriter {
       zone: timeZone(session.timezone),
       signal,
     });
-    const { copiedFrom } = write;
+    const { copiedFrom = 0, mode = 'insert' } = write;
     try {
-      if (copiedFrom === undefined) return await runWrite(source, vnodes);
+      if (copiedFrom === 0 && mode === 'insert') return await runWrite(source, vnodes);
       return await runWrite(source, {
         write: (vgId, kind, payload) => {
-          const marked = markAsCopy(payload, copiedFrom);
+          const marked = markSubmit(payload, { copiedFrom, mode });
           return vnodes.write(vgId, kind, marked).finally(() => freeBuffers([marked]));
         },
       });
