@@ -2,7 +2,27 @@
  * Test support: a reference model of the store (rows in a map by timestamp), a log that is replayed
  * after a reopen, and an encoder of submit payloads.
  */
-import { ColumnForm, NULL_BIGINT, SqlType, encodeSubmit, isStringType, isUnsignedType, isWideType, markSubmit, readSubmit, silentLogger, typeWidth, vectorValue, type Clock, type Column, type DbOptions, type FileSystem, type Logger, type SubmitColumnSource, type SubmitMode } from '@tdnode/common';
+import {
+  ColumnForm,
+  NULL_BIGINT,
+  SqlType,
+  encodeSubmit,
+  isStringType,
+  isUnsignedType,
+  isWideType,
+  markSubmit,
+  readSubmit,
+  silentLogger,
+  typeWidth,
+  vectorValue,
+  type Clock,
+  type Column,
+  type DbOptions,
+  type FileSystem,
+  type Logger,
+  type SubmitColumnSource,
+  type SubmitMode,
+} from '@tdnode/common';
 import {
   PageCache,
   Store,

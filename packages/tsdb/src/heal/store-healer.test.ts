@@ -86,10 +86,11 @@ function mutate(replicas: readonly Replica[], random: Random, steps: number): vo
       values: [value(), value()],
     }));
     const isDelete = below(12) === 0;
+    const mode = (['replace', 'erase'] as const)[below(16)] ?? 'insert';
     for (const replica of replicas) {
       const { model } = replica;
       if (isDelete) model.deleteRows(tid, rows[0]!.ts, rows.at(-1)!.ts);
-      else model.write({ columns: values, segments: [{ tid, rows }] });
+      else model.write({ mode, columns: values, segments: [{ tid, rows }] });
       if (below(5) === 0) model.store.flush();
       if (below(3) === 0) replica.work();
     }

@@ -7,7 +7,7 @@
  * the model. They run for every `update` mode, with and without an owner that rolls back versions
  * as a replica does.
  */
-import { SqlType, vectorValue, widensExactly, type Column } from '@tdnode/common';
+import { SqlType, vectorValue, widensExactly, type Column, type SubmitMode } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -65,6 +65,7 @@ function valueOf(type: SqlType, seed: number): Value {
 
 interface Append {
   readonly kind: 'append';
+  readonly mode: SubmitMode;
   readonly tids: readonly number[];
   /** The time steps between rows. The rows are assigned to the tables round-robin. */
   readonly start: number;
@@ -75,6 +76,7 @@ interface Append {
 
 const append: fc.Arbitrary<Append> = fc.record({
   kind: fc.constant('append' as const),
+  mode: fc.constantFrom('insert', 'insert', 'insert', 'insert', 'replace', 'erase'),
   tids: fc.uniqueArray(fc.integer({ min: 1, max: TIDS }), { minLength: 1, maxLength: 3 }),
   start: fc.oneof(fc.integer({ min: 0, max: 60 }), fc.integer({ min: 0, max: 6 })),
   steps: fc.array(fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 9 })), {
@@ -338,7 +340,7 @@ function run(model: StoreModel, op: Operation, held: Reading[]): void {
   switch (op.kind) {
     case 'append': {
       const write = toWrite(model, op);
-      if (write !== undefined) model.write(write);
+      if (write !== undefined) model.write({ ...write, mode: op.mode });
       return;
     }
     case 'begin':

@@ -244,23 +244,22 @@ test('a delete that may be rolled back leaves a running flush its rows', () => {
 });
 
 test('a drop that may be rolled back blocks a flush that would omit its rows', () => {
-    let waited = 0;
-    for (let steps = 0; steps < 4; steps++) {
-      const { model, version } = frozen(steps);
-      if (model.store.flushedVersion === version) break;
-      model.store.dropTables(version + 1, [1]);
-      while (model.store.runSlice(Infinity) === 'more');
-      expect(model.store.flushRequiredVersion).toBe(version + 1);
-      expect(model.store.flushedVersion, `${steps} steps`).toBe(0);
-      model.store.flushPermittedVersion = version + 1;
-      while (model.store.runSlice(Infinity) === 'more');
-      expect(model.store.flushedVersion).toBe(version);
-      expect(model.store.flushRequiredVersion).toBe(0);
-      waited++;
-    }
-    expect(waited).toBeGreaterThan(1);
-  },
-);
+  let waited = 0;
+  for (let steps = 0; steps < 4; steps++) {
+    const { model, version } = frozen(steps);
+    if (model.store.flushedVersion === version) break;
+    model.store.dropTables(version + 1, [1]);
+    while (model.store.runSlice(Infinity) === 'more');
+    expect(model.store.flushRequiredVersion).toBe(version + 1);
+    expect(model.store.flushedVersion, `${steps} steps`).toBe(0);
+    model.store.flushPermittedVersion = version + 1;
+    while (model.store.runSlice(Infinity) === 'more');
+    expect(model.store.flushedVersion).toBe(version);
+    expect(model.store.flushRequiredVersion).toBe(0);
+    waited++;
+  }
+  expect(waited).toBeGreaterThan(1);
+});
 
 test('a drop that may be rolled back abandons the running compaction and prevents new ones', () => {
   let abandoned = 0;
