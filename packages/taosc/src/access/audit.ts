@@ -7,6 +7,11 @@ import { recordedText } from './recorded-text.ts';
 /** The maximum number of bytes of a statement in the log. */
 const TEXT_BYTES = 1024;
 
+interface AuditedClient {
+  readonly user: string;
+  readonly clientAddress: string;
+}
+
 /**
  * Writes the audit trail to the log: administrative statements, such as changes to users,
  * databases, dnodes and settings, statements that remove data, and refused logins. Any client can cause a refusal, so all are
@@ -35,15 +40,15 @@ export class Audit {
   }
 
   /** Logs a successful statement if it is administrative and came from a client. */
-  recordStatement(
-    statement: Statement,
-    text: string,
-    { user, clientAddress }: { readonly user: string; readonly clientAddress: string },
-  ): void {
-    const isInternal = clientAddress === ''; // issued by the server itself
+  recordStatement(statement: Statement, text: string, client: AuditedClient): void {
+    const isInternal = client.clientAddress === ''; // issued by the server itself
     const auditText = isInternal ? undefined : auditTextOf(statement, text);
-    if (auditText === undefined) return;
-    this.#logger.info('DND', `user ${user} at ${clientAddress}: ${auditText}`);
+    if (auditText !== undefined) this.record(auditText, client);
+  }
+
+  /** Logs what a client has done. */
+  record(text: string, { user, clientAddress }: AuditedClient): void {
+    this.#logger.info('DND', `user ${user} at ${clientAddress}: ${text}`);
   }
 }
 

@@ -6,7 +6,7 @@
  */
 import { retryAfterSplit } from '@tdnode/client';
 import { vectorValue, type Account, type Batch, type TimeZone, type VgId } from '@tdnode/common';
-import { encodeChanges, type Change, type Session } from '@tdnode/contracts';
+import type { Session } from '@tdnode/contracts';
 import { planDelete, type DeletePlan, type PlanTable } from '@tdnode/query';
 import {
   printExpression,
@@ -15,20 +15,14 @@ import {
   type Delete,
   type Expression,
 } from '@tdnode/sql';
-import { announceDelete } from '../tables/announce-delete.ts';
+import type { TableRef } from '../tables/send-changes.ts';
+import { TableAccess } from '../tables/table-access.ts';
 import { splitDeleteCondition, withoutNumbersForStrings } from './delete-condition.ts';
 import { readScalarNumber } from '../select/scalar-query.ts';
 import { parseSelect } from '../select/parse-select.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
-import type { PlacedVnodes } from '../catalog/placed-vnodes.ts';
 import { requireRights } from '../access/rights.ts';
 import { executeSelect, planEnvironmentOf, type SelectEnvironment } from '../select/select.ts';
-
-/**
- * The maximum number of tables per WAL record, because the engine applies a record without
- * yielding.
- */
-const TABLES_PER_CHANGE = 1024;
 
 type TimeRange = Pick<DeletePlan, 'from' | 'to'>;
 
@@ -40,18 +34,11 @@ interface Deletion {
   readonly session: Session & { readonly zone: TimeZone };
   readonly environment: SelectEnvironment;
   readonly account: Account;
-  readonly vnodes: PlacedVnodes;
-  /** The largest row count of any attempt, shared by all attempts. */
-  readonly counted: { rows: number };
-  /** Where an earlier attempt has succeeded. Deleting there again could remove newer rows. */
-  readonly done: { readonly vgIds: Set<number>; readonly uids: Set<number> };
 }
 
 /** A child table and the number of its rows in the range. */
 interface Target {
-  readonly name: string;
-  readonly uid: number;
-  readonly vgId: VgId;
+  readonly table: TableRef;
   rows: number;
 }
 
@@ -65,21 +52,10 @@ export async function executeDelete(
   const nowMs = shared.clock.now();
   const clock = { now: () => nowMs, monotonic: () => shared.clock.monotonic() };
   const environment = { ...shared, clock };
-  // A split in progress can fail the delete in one vgroup after the others have deleted their rows.
-  // The retry then counts fewer rows, so keep the largest count.
-  const counted = { rows: 0 };
-  const done = { vgIds: new Set<number>(), uids: new Set<number>() };
-  return retryAfterSplit(() =>
-    deleteOnce({ statement, session, environment, account, counted, done }),
-  );
-}
-
-async function deleteOnce(attempt: Omit<Deletion, 'vnodes'>): Promise<number> {
-  const { statement, session, environment } = attempt;
+  const deletion = { statement, session, environment, account };
   const { table: name, where } = statement;
   const all = parseSelect(`select * from ${printTableName(name)}`);
   const planEnvironment = await planEnvironmentOf(all, session, environment);
-  const deletion = { ...attempt, vnodes: planEnvironment.vnodes };
   const table = planEnvironment.table(name.db, name.name);
   const { time, tables } =
     table === undefined ? { time: where, tables: undefined } : splitDeleteCondition(where, table);
@@ -88,42 +64,28 @@ async function deleteOnce(attempt: Omit<Deletion, 'vnodes'>): Promise<number> {
   const chosen = planEnvironment.dialect === 3 ? withoutNumbersForStrings(tables, table) : tables;
   const range =
     time === undefined ? ALL_TIMES : planDelete({ ...statement, where: time }, planEnvironment);
-  const targets = await findTargets(table, chosen, deletion);
-  const { from, to } = range;
-  if (from > to) return 0;
-  const names = targets.map((target) => target.name);
-  return announceDelete(
-    environment,
-    { db: table.db, schemaUid: table.uid, tables: names, from, to },
-    () => deleteFromTables(targets, range, deletion),
-  );
+  const targets = await retryAfterSplit(() => findTargets(table, chosen, deletion));
+  return range.from > range.to ? 0 : deleteFromTables(table.db, targets, range, deletion);
 }
 
-/** Deletes a time range with one change per vgroup. */
-async function deleteRange(
-  { table, from, to, vgIds }: DeletePlan,
-  deletion: Deletion,
-): Promise<number> {
+/** Deletes a time range from a table, or from all child tables of a supertable. */
+async function deleteRange({ table, from, to }: DeletePlan, deletion: Deletion): Promise<number> {
   if (from > to) return 0;
-  const { statement, vnodes, account, counted, done } = deletion;
-  const rows = (await readScalarNumber(query('count(*)', statement.where, '', deletion))) ?? 0;
-  counted.rows = Math.max(counted.rows, rows);
-  account.throwIfAborted();
-  const isSupertable = table.kind === 'stable';
-  const payload = encodeChanges([
-    { kind: 'deleteRows', uid: table.uid, isStable: isSupertable, from, to },
-  ]);
-  const { db, schemaUid = table.uid, name } = table;
-  const tables = isSupertable ? undefined : [name];
-  const deleteIn = async (vgId: number): Promise<void> => {
-    if (done.vgIds.has(vgId)) return;
-    await vnodes.write(vgId as VgId, 'change', payload);
-    done.vgIds.add(vgId);
-  };
-  await announceDelete(deletion.environment, { db, schemaUid, tables, from, to }, () =>
-    allSettled(vgIds.map(deleteIn)),
+  const rows = await retryAfterSplit(() =>
+    readScalarNumber(query('count(*)', deletion.statement.where, '', deletion)),
   );
-  return counted.rows;
+  const access = await openTables(table.db, deletion);
+  if (table.kind === 'stable') await access.deleteFromSupertable(table, { from, to });
+  else {
+    const { name, uid, schemaUid = uid } = table;
+    const vgId = table.vgId as VgId;
+    await access.deleteRanges([{ table: { name, uid, schemaUid, vgId }, ranges: [{ from, to }] }]);
+  }
+  return rows ?? 0;
+}
+
+function openTables(db: string, { session, account, environment }: Deletion): Promise<TableAccess> {
+  return TableAccess.open(db, { user: session.user, account }, environment);
 }
 
 /**
@@ -139,56 +101,34 @@ async function findTargets(
   const targets = new Map<string, Target>();
   for await (const batch of query('distinct tbname', condition, '', deletion))
     for (const meta of await environment.mnode.tables(supertable.db, namesOf(batch)))
-      if (meta?.schemaUid === supertable.uid)
-        targets.set(meta.name, { name: meta.name, uid: meta.uid, vgId: meta.vgId, rows: 0 });
+      if (meta?.schemaUid === supertable.uid) targets.set(meta.name, { table: meta, rows: 0 });
   const counts = query('tbname, count(*)', statement.where, 'partition by tbname', deletion);
   for await (const batch of counts)
     namesOf(batch).forEach((name, row) => {
       const target = targets.get(name);
       if (target !== undefined) target.rows = Number(vectorValue(batch.columns[1]!, row));
     });
-  return [...targets.values()].filter(({ uid, rows }) => rows > 0 && !deletion.done.uids.has(uid));
+  return [...targets.values()].filter(({ rows }) => rows > 0);
 }
 
 async function deleteFromTables(
+  db: string,
   targets: readonly Target[],
-  { from, to }: TimeRange,
-  { vnodes, account, counted, done }: Deletion,
+  range: TimeRange,
+  deletion: Deletion,
 ): Promise<number> {
-  counted.rows = Math.max(
-    counted.rows,
-    targets.reduce((sum, { rows }) => sum + rows, 0),
-  );
-  const byVgroup = new Map<VgId, Target[]>();
-  for (const target of targets) {
-    if (!byVgroup.has(target.vgId)) byVgroup.set(target.vgId, []);
-    byVgroup.get(target.vgId)!.push(target);
-  }
+  const access = await openTables(db, deletion);
+  const ranges = [range];
+  const edits = targets.map((target) => ({ ...target, ranges }));
   let deleted = 0;
-  const deleteIn = async ([vgId, own]: [VgId, Target[]]): Promise<void> => {
-    for (let at = 0; at < own.length; at += TABLES_PER_CHANGE) {
-      account.throwIfAborted();
-      const some = own.slice(at, at + TABLES_PER_CHANGE);
-      const changes = some.map(({ uid }): Change => ({
-        kind: 'deleteRows',
-        uid,
-        isStable: false,
-        from,
-        to,
-      }));
-      await vnodes.write(vgId, 'change', encodeChanges(changes));
-      for (const { uid, rows } of some) {
-        done.uids.add(uid);
-        deleted += rows;
-      }
-    }
-  };
   try {
-    await allSettled([...byVgroup].map(deleteIn));
+    await access.deleteRanges(edits, (applied) => {
+      for (const { rows } of applied) deleted += rows;
+    });
   } catch (error) {
     throw afterProgress(error, `${deleted} rows were deleted before the error`);
   }
-  return counted.rows;
+  return deleted;
 }
 
 /**
@@ -214,10 +154,4 @@ function namesOf({ rows, columns }: Batch): string[] {
   return Array.from({ length: rows }, (_, row) =>
     Buffer.from(vectorValue(columns[0]!, row) as Uint8Array).toString(),
   );
-}
-
-/** Waits for all, and then throws the first error. */
-async function allSettled(work: readonly Promise<unknown>[]): Promise<void> {
-  for (const outcome of await Promise.allSettled(work))
-    if (outcome.status === 'rejected') throw outcome.reason;
 }

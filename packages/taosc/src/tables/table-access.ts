@@ -1,0 +1,107 @@
+import { Account, requireAccess, type TagValue } from '@tdnode/common';
+import { taggedSupertable, type Change, type TableMeta, type TimeRange } from '@tdnode/contracts';
+import type { Audit } from '../access/audit.ts';
+import type { SelectEnvironment } from '../select/select.ts';
+import { deleteFromSupertable, deleteRanges, dropTables, type TableRanges } from './remove.ts';
+import { sendToTables, type OnApplied, type TableEdit, type TableRef } from './send-changes.ts';
+import type { TableScope } from './table-scope.ts';
+
+/** The user who changes tables. */
+export interface TableCaller {
+  readonly user: string;
+  /** Pays for reads, and cancels changes that are not yet sent. Default: no limit. */
+  readonly account?: Account;
+  /**
+   * Has deletes and drops audited. A statement leaves it out, since its text is audited, and so
+   * does the server's own work.
+   */
+  readonly clientAddress?: string;
+}
+
+/** Values of the tags' own types, by tag id. */
+export type TagValues = ReadonlyMap<number, TagValue>;
+
+/** The tags to set in one child table. */
+export interface TableTags extends TableEdit {
+  readonly tags: TagValues;
+}
+
+/**
+ * Changes the tables of one database for a user who may write to it. The changes to one table are
+ * atomic, and wait for a split; those to several tables may fail in part. Its methods throw TaosError.
+ */
+export class TableAccess {
+  readonly #scope: TableScope;
+
+  /** Throws MND_NO_RIGHTS. The rights are not checked again. */
+  static async open(
+    db: string,
+    { user, account = new Account(), clientAddress }: TableCaller,
+    environment: SelectEnvironment,
+    auditLog?: Audit,
+  ): Promise<TableAccess> {
+    const rights = await environment.mnode.user(user);
+    requireAccess(rights, [{ db, right: 'write' }]);
+    // Dialect 2 refuses TIMESTAMP tags.
+    const session = { user, db, timezone: 'UTC', dialect: 3 } as const;
+    const audit =
+      clientAddress === undefined
+        ? undefined
+        : (text: string): void => auditLog?.record(text, { user, clientAddress });
+    return new TableAccess({ environment, db, session, account, copiedFrom: undefined, audit });
+  }
+
+  private constructor(scope: TableScope) {
+    this.#scope = scope;
+  }
+
+  /** The same access for a pipe, whose changes are marked as copies of the database with this id. */
+  forPipe(pipe: string, copiedFrom: number): TableAccess {
+    const audit = (text: string): void => this.#scope.audit?.(`pipe ${pipe}: ${text}`);
+    return new TableAccess({ ...this.#scope, copiedFrom, audit });
+  }
+
+  /** Creates those of the named child tables that do not exist. A tag without a value is NULL. */
+  async ensureChildTables(
+    supertable: TableMeta,
+    wanted: ReadonlyMap<string, TagValues>,
+  ): Promise<void> {
+    if (wanted.size === 0) return;
+    const { environment, db, session } = this.#scope;
+    const tagged = taggedSupertable(supertable.name, supertable.uid, supertable.schema);
+    const tables = Array.from(wanted, ([name, tags]) => ({
+      name,
+      tags: tagged.tagIds.map((id) => tags.get(id) ?? null),
+    }));
+    await environment.mnode.ensureChildTables(db, tagged, tables, session);
+  }
+
+  setTags<Edit extends TableTags>(
+    edits: readonly Edit[],
+    onApplied?: OnApplied<Edit>,
+  ): Promise<void> {
+    return sendToTables(this.#scope, edits, tagChanges, onApplied);
+  }
+
+  deleteRanges<Edit extends TableRanges>(
+    edits: readonly Edit[],
+    onApplied?: OnApplied<Edit>,
+  ): Promise<void> {
+    return deleteRanges(this.#scope, edits, onApplied);
+  }
+
+  deleteFromSupertable(
+    supertable: Pick<TableRef, 'name' | 'uid'>,
+    range: TimeRange,
+  ): Promise<void> {
+    return deleteFromSupertable(this.#scope, supertable, range);
+  }
+
+  drop(tables: readonly TableMeta[]): Promise<void> {
+    return dropTables(this.#scope, tables);
+  }
+}
+
+function tagChanges({ table: { uid }, tags }: TableTags): Change[] {
+  return Array.from(tags, ([colId, value]) => ({ kind: 'setTag', uid, colId, value }));
+}
