@@ -89,7 +89,7 @@ export const change = withOwnLevel(
     sequence: variant(SEQUENCE_TAG, { after: f64, last: f64 }),
     /**
      * Hides dropped tables or supertables, which keep their rows for `undrop`. With `isComplete`,
-     * the list replaces the hidden set.
+     * the list replaces the hidden set, and no table stays sealed.
      */
     hide: variant(9, { isComplete: bool, uids }),
     /** Restores a hidden table or supertable. A table gets the given `name`. */
@@ -104,6 +104,8 @@ export const change = withOwnLevel(
     purgeMoved: variant(12, { upTo: u32 }),
     /** The deletes of this payload were planned after the vgroup's split to `lastSplit`. */
     placement: variant(13, { lastSplit: u32 }),
+    /** Replaces the set of tables whose writes wait while the mnode decides whether they have expired. */
+    seal: variant(21, { uids }, { since: Level.tableExpiry }),
     /** First in a payload that a pipe has copied from the database with this id. */
     copy: variant(14, { copiedFrom: f64 }, { since: Level.pipes }),
     /** Last in a payload that may be sent again. The vnode applies each number of a sender once. */
@@ -112,8 +114,11 @@ export const change = withOwnLevel(
 );
 export type Change = TypeOf<typeof change>;
 
-/** The changes of undrop and split, which mark tables instead of altering them. */
-export type MarkChange = Member<Change, 'hide' | 'reveal' | 'release' | 'purgeMoved' | 'placement'>;
+/** The changes of undrop, split and expiry, which mark tables instead of altering them. */
+export type MarkChange = Member<
+  Change,
+  'hide' | 'reveal' | 'release' | 'purgeMoved' | 'placement' | 'seal'
+>;
 
 /** The shape of a change payload. */
 export const changeList = list(change);

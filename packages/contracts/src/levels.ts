@@ -95,6 +95,8 @@ export const Level = {
   vgroupsOption: 37,
   /** A column's stored rows may have a narrower number type than its schema. */
   widenedColumns: 37,
+  /** The database option `expire_tables`, and the table option `ttl`. */
+  tableExpiry: 37,
   /** The mnode stores the cluster's settings. */
   clusterSettings: 37,
 } as const;

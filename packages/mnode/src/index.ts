@@ -65,6 +65,8 @@ export {
   databaseRecords,
   fillRecord,
   commentRecords,
+  expiryRecords,
+  ttlRecords,
   schemaRecords,
   streamRecords,
   userRecords,

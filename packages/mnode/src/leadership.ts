@@ -3,6 +3,7 @@ import { AlertStore } from './alerts/alert-store.ts';
 import type { Context } from './context.ts';
 import { Cleanup } from './dropped/cleanup.ts';
 import { drainDropped, purgeDue } from './dropped/purge.ts';
+import { TableExpiry } from './expiry/table-expiry.ts';
 import { Feeds } from './feed/feeds.ts';
 import type { JobService, OpenJobs } from './job-service.ts';
 import { notReady } from './sdb/refusals.ts';
@@ -18,6 +19,7 @@ export class Leadership {
   readonly #context: Context;
   readonly #stop = new AbortController();
   readonly #cleanup: Cleanup;
+  readonly #expiry: TableExpiry;
   /** Wall time minus monotonic time at the start of this term. */
   readonly #wallClockOffsetMs: number;
   /** The last undrop or purge. Never rejects. */
@@ -30,6 +32,7 @@ export class Leadership {
     const { clock } = context;
     this.#context = context;
     this.#cleanup = new Cleanup(context);
+    this.#expiry = new TableExpiry(context, this.#stop.signal);
     this.#wallClockOffsetMs = clock.now() - clock.monotonic();
     this.alerts = new AlertStore(context, this.#stop.signal);
     this.feeds = new Feeds(context);
@@ -43,14 +46,15 @@ export class Leadership {
     this.feeds.expireSessions();
     this.#inBackground('giving up a split', () => this.jobs.abandonSplits());
     if (cluster.isAwaitingReports) return;
-    // A wall clock that jumps ahead must not purge anything early, so the time is capped by what
+    // A wall clock that jumps ahead must not remove anything early, so the time is capped by what
     // the monotonic clock has measured in this term.
-    const cutoff =
-      Math.min(clock.now(), this.#wallClockOffsetMs + clock.monotonic()) - config.dropGraceMs;
+    const now = Math.min(clock.now(), this.#wallClockOffsetMs + clock.monotonic());
+    const cutoff = now - config.dropGraceMs;
     this.#inBackground('purging', () => this.serializeDropWork(() => purgeDue(context, cutoff)));
     this.#inBackground('moving dropped databases', () =>
       this.serializeDropWork(() => drainDropped(context)),
     );
+    this.#inBackground('expiring tables', () => this.#expiry.step(now));
     this.#inBackground('freeing space', () => this.#cleanup.step());
     this.#inBackground('keeping the WAL for subscribers', () => this.feeds.updateHolds());
     this.#inBackground('copying retained WAL', () => this.feeds.fillAll());

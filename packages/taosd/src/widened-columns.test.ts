@@ -1,9 +1,9 @@
 /** The oracle of a widened column is a table that had the wide type from the start. */
 import { ErrorCode, SqlType, assert } from '@tdnode/common';
 import { encodeChanges, type VnodeService } from '@tdnode/contracts';
-import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
+import { ManualClock } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { Server, openCurrentServer, openServer, rowsOf } from '../test/stream-server.ts';
+import { Server, copyFiles, openCurrentServer, openServer, rowsOf } from '../test/stream-server.ts';
 
 /** The extremes of each type, and values that need all its precision. */
 const VALUES = {
@@ -98,9 +98,7 @@ test('every widening reads right from memtables, the WAL, files and compacted fi
     await server.sql(`alter stable widened modify column c${i} ${to}`);
   await expectSame(server);
   await insert(server, 'to', 2);
-  assert(fs instanceof MemoryFileSystem, 'the server runs in memory');
-  fs.syncAll();
-  const replayed = await Server.open(fs.crash({ data: 'drop', names: 'drop' }), clock);
+  const replayed = await Server.open(copyFiles(fs), clock);
   onTestFinished(() => replayed.close());
   await expectSame(replayed);
   await server.sql('flush database d');

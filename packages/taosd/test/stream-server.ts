@@ -160,6 +160,11 @@ export class Server {
     }
   }
 
+  /** Starts the mnode's background work that is due. */
+  tickMnode(): Promise<void> {
+    return this.#mnode.tick();
+  }
+
   /** Makes the mnode enable this build's feature level. Must precede the first vgroup. */
   async enableBuildLevel(): Promise<void> {
     const response = await this.#mnode.onStatus({
@@ -194,6 +199,11 @@ export class Server {
 /** Closes the server, and returns a copy of its files. */
 export async function closeAndCopy(server: Server, fs: FileSystem): Promise<MemoryFileSystem> {
   await server.close();
+  return copyFiles(fs);
+}
+
+/** Returns a copy of a server's files, as a kill would leave them. */
+export function copyFiles(fs: FileSystem): MemoryFileSystem {
   assert(fs instanceof MemoryFileSystem, 'the server runs in memory');
   fs.syncAll();
   return fs.crash({ data: 'drop', names: 'drop' });

@@ -20,7 +20,7 @@ import {
 import { SqlType, type DbOptions, type Schema } from '@tdnode/common';
 import { createPayload } from '../changes.ts';
 import { Level } from '../levels.ts';
-import { schema } from '../values.ts';
+import { schema, uids } from '../values.ts';
 
 const PRECISIONS = ['ms', 'us', 'ns'] as const;
 /** Set in the precision byte when the options end with `future`. */
@@ -120,6 +120,16 @@ export const databaseRecords = {
     { db: string, uid: f64, comment: string },
     { since: Level.tableComments },
   ),
+  /** Sets `expire_tables`. `setAt` is the time at which it or `keep` was last set. */
+  setTableExpiry: variant(98, { db: string, isOn: bool, setAt: f64 }, { since: Level.tableExpiry }),
+  /** Sets the `ttl` of a child or normal table, which counts from `setAt`. 0 days remove it. */
+  setTtl: variant(
+    99,
+    { db: string, uid: f64, days: u32, setAt: f64 },
+    { since: Level.tableExpiry },
+  ),
+  /** Replaces the sealed tables of a vgroup; see the change `seal`. */
+  setSealed: variant(100, { db: string, vgId: u32, uids }, { since: Level.tableExpiry }),
   /** Registers tables that their vnodes already have. */
   putTables: variant(40, { db: string, rows: bytes }),
 };

@@ -144,6 +144,16 @@ export const vnodeCalls = service('vnode', {
     response: flushProgress,
     isIdempotent: true,
   }),
+  /**
+   * The uids of those tables that have no row from their `keptFromMs` on. Fails if the vgroup's
+   * retention clock has not reached `nowMs`.
+   */
+  expiredTables: call({
+    since: Level.tableExpiry,
+    request: struct({ vgId, nowMs: f64, uids: f64Array, keptFromMs: f64Array, onlySealed: bool }),
+    response: f64Array,
+    isIdempotent: true,
+  }),
   /** The tid of each table; 0 if the vnode has no such table. */
   tids: call({
     request: struct({ vgId, uids: f64Array }),
@@ -168,6 +178,7 @@ export const vnodeCalls = service('vnode', {
   }),
 });
 
+export type ExpiryRequest = RequestOf<typeof vnodeCalls.expiredTables>;
 export type QueryRequest = RequestOf<typeof vnodeCalls.query>;
 export type FeedRequest = RequestOf<typeof vnodeCalls.feed>;
 export type DigestRequest = RequestOf<typeof vnodeCalls.digest>;

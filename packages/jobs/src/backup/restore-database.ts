@@ -14,6 +14,7 @@ import { Level, type SdbRecord, type SupertableKeep, type VgroupMarks } from '@t
 import {
   emptyFeed,
   encodeTableRows,
+  expiryRecords,
   feedRecords,
   fillRecord,
   hasDiskSpace,
@@ -29,6 +30,7 @@ import {
   movedViewRecord,
   streamRecords,
   supertableKeepsOf,
+  ttlRecords,
   vnodeConfig,
   type Context,
   type DbState,
@@ -282,6 +284,22 @@ export class DatabaseRestore {
     return [];
   }
 
+  /** The options count from now, or else the tables of an old backup would be dropped at once. */
+  #expiryRecords(setAt: number): SdbRecord[] {
+    const { point, selection, name, target } = this.#order;
+    const uids = selection.tables.map(({ uid }) => uid);
+    const ttls = ttlRecords(name, point.db, uids)
+      .map((record) => ({ ...record, uid: this.#uids.get(record.uid)! }))
+      .filter(({ uid }) => !this.#missing.has(uid));
+    const records = [...ttls, ...expiryRecords(name, target ?? point.db)];
+    if (this.#level >= Level.tableExpiry || records.length === 0)
+      return records.map((record) => ({ ...record, setAt }));
+    this.remarks.push(
+      `ttl and expire_tables are left out, because they need feature level ${Level.tableExpiry}`,
+    );
+    return [];
+  }
+
   #renumbered(table: RestoredTable): RestoredTable {
     const schema = this.#schemas.get(table.schema) ?? table.schema;
     const { vgId } = this.#vgroups.get(table.vgId)!;
@@ -392,6 +410,7 @@ export class DatabaseRestore {
       ),
       { kind: 'putTables', db, rows },
       ...this.#commentRecords(),
+      ...this.#expiryRecords(created),
       ...(target === undefined ? feedRecords(db, this.#feed) : []),
       ...this.#statementRecords(),
     ];

@@ -46,7 +46,7 @@ import {
 import { checkHints } from './column-hints.ts';
 import { done } from './databases.ts';
 import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
-import { checkTableOptions, checkTimestampTags, setComment } from './table-options.ts';
+import { checkTableOptions, checkTimestampTags, optionRecords } from './table-options.ts';
 import { requireTable, awaitDelivery } from './tables.ts';
 import { tagConverter, type TagConverter } from './tag-literal.ts';
 import { lengthened, widened } from './widen-column.ts';
@@ -118,11 +118,14 @@ async function setOptions(
   { uid, name, kind, schema }: TableMeta,
   options: SetOptions,
 ): Promise<AdminResult> {
-  const { keep: days, comment } = options;
+  const { keep: days } = options;
   checkTableOptions(context, options, { name, isSupertable: kind === 'stable', ...schema });
   if (days !== undefined) checkSupertableKeep(db, days);
   const kept = days === undefined ? undefined : supertableKeep(context, db, { uid, days });
-  const records = [...(kept === undefined ? [] : [kept.record]), ...setComment(db, uid, comment)];
+  const records = [
+    ...(kept === undefined ? [] : [kept.record]),
+    ...optionRecords(context, db, uid, options),
+  ];
   if (records.length > 0) await commit(context, records, kept?.commands);
   return done;
 }

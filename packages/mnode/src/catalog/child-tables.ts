@@ -23,7 +23,7 @@ import { commit, noSuchTable, requireDb, stateOf, type Context } from '../contex
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
 import { vgroupsFullError, placeTables } from './place.ts';
-import { checkTableOptions, setComment } from './table-options.ts';
+import { checkTableOptions, optionRecords, type StoredOptions } from './table-options.ts';
 import {
   tableExistsError,
   checkTableName,
@@ -34,7 +34,7 @@ import {
 import { tagConverter } from './tag-literal.ts';
 
 /** A child table to create. */
-export interface NewChild {
+export interface NewChild extends StoredOptions {
   readonly name: string;
   readonly supertable: SchemaState;
   /**
@@ -43,7 +43,6 @@ export interface NewChild {
    */
   readonly schema: Schema;
   readonly tags: readonly TagValue[];
-  readonly comment?: string | undefined;
 }
 
 export async function createChildTables(
@@ -76,6 +75,7 @@ export async function createChildTables(
     children.push({
       name,
       comment: entry.comment,
+      ttl: entry.ttl,
       supertable,
       schema: supertable.schema,
       tags: tagsOf(entry, supertable, sql, (literal, tag) => convert(literal, tag, db)),
@@ -140,11 +140,11 @@ export async function addChildren(
   if (runs.length > 0) {
     const created = context.clock.now();
     const record = { kind: 'putChildren' as const, db: db.name, created, fill: places.fill, runs };
-    const comments = children
+    const options = children
       .slice(0, at)
-      .flatMap(({ comment }, i) => setComment(db, firstUid + i, comment));
+      .flatMap((child, i) => optionRecords(context, db, firstUid + i, child));
     try {
-      reasons = await commit(context, [...places.records, record, ...comments], [], rowsFollow);
+      reasons = await commit(context, [...places.records, record, ...options], [], rowsFollow);
     } finally {
       if (places.changesVgroups) context.notify({ db: db.name, table: undefined });
     }

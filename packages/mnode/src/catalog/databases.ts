@@ -13,6 +13,7 @@ import {
 import { vnodeConfig } from '../cluster/cluster-context.ts';
 import { holdersOf, maxReplicas } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
+import { expiryChange, withoutExpiry } from '../expiry/expiry-option.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { emptyFeed } from '../sdb/feed-state.ts';
 import { notReady } from '../sdb/refusals.ts';
@@ -50,6 +51,7 @@ export async function createDatabase(
   await commit(context, [
     { kind: 'putDb', name, created: context.clock.now(), options },
     ...records,
+    ...expiryChange(context, statement, options.keep[2]),
   ]);
   context.notify({ db: name, table: undefined });
   return done;
@@ -68,6 +70,7 @@ export async function alterDatabase(
   const db = dbByName(context, name);
   const options = change(db.options, maxReplicas(context.cluster));
   const { records, feed } = retentionChange(name, db.feed, statement.options);
+  const expiry = expiryChange(context, statement, options.keep[2]);
   const after = { name, options, supertables: db.supertables, feed };
   const commands = db.vgroups.map(({ vgId, replicas }) => ({
     kind: 'alter' as const,
@@ -76,7 +79,7 @@ export async function alterDatabase(
   try {
     await commit(
       context,
-      [{ kind: 'putDb', name, created: db.created, options }, ...records],
+      [{ kind: 'putDb', name, created: db.created, options }, ...records, ...expiry],
       commands,
     );
   } finally {
@@ -88,7 +91,7 @@ export async function alterDatabase(
 
 /** The options that go into the database's record. */
 function storedOptions(context: Context, statement: CreateDatabase | AlterDatabase): Option[] {
-  const options = withoutRetention(statement.options);
+  const options = withoutExpiry(withoutRetention(statement.options));
   const older = options.filter(({ name }) => name !== 'vgroups');
   const { featureLevel } = stateOf(context);
   if (older.length === options.length || featureLevel >= Level.vgroupsOption) return options;

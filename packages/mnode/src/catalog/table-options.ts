@@ -6,6 +6,9 @@ import { requireLevel, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { typeOf } from './column.ts';
 
+/** As in TDengine 3. */
+const TTL_DAYS_MAX = 2 ** 31 - 1;
+
 /** What options apply to. */
 interface OptionTarget {
   readonly name: string;
@@ -16,11 +19,12 @@ interface OptionTarget {
 /** Throws TSC_INVALID_OPERATION for options that the table cannot have. `checkSupertableKeep` checks the days. */
 export function checkTableOptions(
   context: Context,
-  { keep, comment = '', sma = [] }: TableOptions,
+  { keep, ttl = 0, comment = '', sma = [] }: TableOptions,
   { name, isSupertable, columns }: OptionTarget,
 ): void {
   if (keep !== undefined && !isSupertable)
     throw invalidOperation('table is not super table', `${name} inherits keep from its database`);
+  if (ttl !== 0) checkTtl(context, ttl, { name, isSupertable });
   const unknown = sma.find((listed) => !columns.some((column) => column.name === listed));
   if (unknown !== undefined)
     throw invalidOperation('invalid column name', `sma: ${name} has no column ${unknown}`);
@@ -32,6 +36,21 @@ export function checkTableOptions(
       `the comment of ${name} has ${bytes} bytes, the limit is ${TABLE_COMMENT_MAX}`,
     );
   requireLevel(context, Level.tableComments, 'a table comment');
+}
+
+function checkTtl(
+  context: Context,
+  days: number,
+  { name, isSupertable }: Omit<OptionTarget, 'columns'>,
+): void {
+  if (isSupertable)
+    throw invalidOperation(
+      'invalid ttl',
+      `${name} is a supertable: give it a keep, and its database expire_tables 1`,
+    );
+  if (!Number.isInteger(days) || days < 0 || days > TTL_DAYS_MAX)
+    throw invalidOperation('invalid ttl', `${days}: 0 to ${TTL_DAYS_MAX} days, 0 never expires`);
+  requireLevel(context, Level.tableExpiry, 'ttl');
 }
 
 /** Throws TSC_INVALID_OPERATION for a new TIMESTAMP tag in dialect 2, or while a dnode may be unable to write it. */
@@ -50,9 +69,29 @@ export function checkTimestampTags(
   requireLevel(context, Level.timestampTags, 'a TIMESTAMP tag');
 }
 
-/** Returns the record that sets a comment, or none if it is not given or stays the same. */
-export function setComment(db: DbState, uid: number, comment: string | undefined): SdbRecord[] {
-  if (comment === undefined || comment === (db.comments.get(uid) ?? '')) return [];
+/** The options that the mnode stores by a table's uid. */
+export interface StoredOptions {
+  readonly comment?: string | undefined;
+  readonly ttl?: number | undefined;
+}
+
+/** Returns the records for the options that are given and change something. Setting a `ttl` restarts it. */
+export function optionRecords(
+  { clock }: Context,
+  db: DbState,
+  uid: number,
+  { comment, ttl }: StoredOptions,
+): SdbRecord[] {
+  const records: SdbRecord[] = [];
   // A copy, because a slice of the statement would keep all of it in memory.
-  return [{ kind: 'setComment', db: db.name, uid, comment: Buffer.from(comment).toString() }];
+  if (comment !== undefined && comment !== (db.comments.get(uid) ?? ''))
+    records.push({
+      kind: 'setComment',
+      db: db.name,
+      uid,
+      comment: Buffer.from(comment).toString(),
+    });
+  if (ttl !== undefined && (ttl > 0 || db.ttls.has(uid)))
+    records.push({ kind: 'setTtl', db: db.name, uid, days: ttl, setAt: clock.now() });
+  return records;
 }

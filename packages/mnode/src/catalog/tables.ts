@@ -24,7 +24,7 @@ import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
 import { vgroupsFullError, placeTables } from './place.ts';
 import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
-import { checkTableOptions, checkTimestampTags, setComment } from './table-options.ts';
+import { checkTableOptions, checkTimestampTags, optionRecords } from './table-options.ts';
 
 /** The longest name of a table. */
 export const NAME_BYTES_MAX = 192;
@@ -75,7 +75,7 @@ export async function createSupertable(
   const records = [
     record,
     ...(kept === undefined ? [] : [kept.record]),
-    ...setComment(db, uid, statement.comment),
+    ...optionRecords(context, db, uid, statement),
     ...extraRecords(db, uid),
   ];
   await commit(context, records, kept?.commands);
@@ -108,7 +108,7 @@ export async function createTable(
     ...places.records,
     record,
     table,
-    ...setComment(db, uid, statement.comment),
+    ...optionRecords(context, db, uid, statement),
     ...extraRecords(db, uid),
   ]);
   context.notify({ db: db.name, table: places.changesVgroups ? undefined : name });

@@ -101,7 +101,7 @@ export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCata
 }
 
 /**
- * Returns the changes that restate which tables are hidden (dropped but not purged) or were moved
+ * Returns the changes that restate which tables are sealed, hidden (dropped but not purged) or were moved
  * by a split. The tables of an unfinished split are not released for writes, because the split may
  * still finish.
  */
@@ -110,6 +110,7 @@ function markChanges({ db, vgroup }: VgroupPlace, queue: readonly Change[]): Cha
   const uids = [...db.dropped.keys()].filter((id) => id > 0);
   const changes: Change[] = queue.filter(({ kind }) => kind === 'reveal'); // They carry the new names of undropped tables.
   changes.push({ kind: 'hide', uids, isComplete: true });
+  if (vgroup.sealed.length > 0) changes.push({ kind: 'seal', uids: vgroup.sealed });
   if (openSplit === 0)
     changes.push({ kind: 'release', after: lastSplit, target: lastSplit, uids: [] });
   if (lastSplit > 0) changes.push({ kind: 'purgeMoved', upTo: lastSplit });

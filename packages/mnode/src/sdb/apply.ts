@@ -119,6 +119,12 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     if (comment === '') comments.delete(uid);
     else comments.set(uid, comment);
   }),
+  setTtl: inDb(({ ttls }, { uid, days, setAt }) => {
+    if (days === 0) ttls.delete(uid);
+    else ttls.set(uid, { days, setAt });
+  }),
+  setTableExpiry: inDb((db, { isOn, setAt }) => void (db.expirySetAt = isOn ? setAt : undefined)),
+  setSealed: inDb((db, { vgId, uids }) => void (vgroupOf(db, vgId).sealed = uids)),
   putTables: operation,
 
   addVgroup: inDb((db, record, state) => addVgroup(state, db, record)),
@@ -236,6 +242,7 @@ function addVgroup(state: SdbState, db: DbState, { vgId, replicas }: RecordOf<'a
     tables: 0,
     hidesWhenEmpty: false,
     marks: NO_MARKS,
+    sealed: [],
   };
   db.vgroups.push(vgroup);
   state.vgroups.add(db, vgroup);
@@ -340,7 +347,7 @@ function dropTable(db: DbState, name: string): void {
   const schema = schemaOfTable(db, ordinal);
   schema.tables--;
   vgroupOf(db, db.tables.vgId(ordinal)).tables--;
-  db.comments.delete(db.tables.uid(ordinal));
+  forgetOptions(db, db.tables.uid(ordinal));
   db.tables.remove(bytes);
   if (!schema.isStable) forgetSchema(db, schema);
 }
@@ -360,7 +367,7 @@ function dropTablesOf(db: DbState, vgId: number): void {
     if (db.tables.vgId(ordinal) !== vgId) return false;
     const schema = schemaOfTable(db, ordinal);
     schema.tables--;
-    db.comments.delete(db.tables.uid(ordinal));
+    forgetOptions(db, db.tables.uid(ordinal));
     if (!schema.isStable) forgetSchema(db, schema);
     return true;
   });
@@ -374,13 +381,18 @@ function dropSupertable(db: DbState, uid: number): void {
     db.tables.removeWhere((ordinal) => {
       if (db.tables.schema(ordinal) !== supertable.ordinal) return false;
       vgroups.get(db.tables.vgId(ordinal))!.tables--;
-      db.comments.delete(db.tables.uid(ordinal));
+      forgetOptions(db, db.tables.uid(ordinal));
       return true;
     });
   }
   db.supertables.delete(supertable.name);
   db.comments.delete(uid);
   forgetSchema(db, supertable);
+}
+
+function forgetOptions(db: DbState, uid: number): void {
+  db.comments.delete(uid);
+  db.ttls.delete(uid);
 }
 
 function forgetSchema(db: DbState, schema: SchemaState): void {

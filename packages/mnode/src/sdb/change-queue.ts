@@ -74,6 +74,8 @@ export function queueChanges(state: SdbState, record: SdbRecord): void {
     case 'queueChange':
       vgroupOf(db, record.vgId).changes.payloads.push(new Uint8Array(record.payload));
       return;
+    case 'setSealed':
+      return append([vgroupOf(db, record.vgId)], [{ kind: 'seal', uids: record.uids }]);
     case 'dropTables':
       for (const { uid, vgId } of record.tables)
         append([vgroupOf(db, vgId)], [{ kind: 'dropTables', uids: [uid] }]);

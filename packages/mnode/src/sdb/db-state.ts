@@ -67,6 +67,8 @@ export interface VgroupState {
   /** Set when its last table is dropped; see `isHidden`. */
   hidesWhenEmpty: boolean;
   marks: VgroupMarks;
+  /** The uids of the tables whose writes wait for `TableExpiry`. */
+  sealed: readonly number[];
 }
 
 /** The marks (split, compaction and balancing state) of a new vgroup. */
@@ -102,6 +104,10 @@ export interface DbState {
   readonly tables: TableIndex;
   /** By the uid of the table or supertable. */
   readonly comments: Map<number, string>;
+  /** By the uid of the table. The days count from `setAt`. */
+  readonly ttls: Map<number, { readonly days: number; readonly setAt: number }>;
+  /** With `expire_tables 1`, the time at which that or `keep` was last set. */
+  expirySetAt: number | undefined;
   /** By the uid of the table that they write. */
   readonly streams: Map<number, StreamState>;
   readonly feed: FeedState;
@@ -142,6 +148,8 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     schemaByUid: new Map(),
     tables: new TableIndex(),
     comments: new Map(),
+    ttls: new Map(),
+    expirySetAt: undefined,
     streams: new Map(),
     feed: emptyFeed(),
     alerts: new Map(),

@@ -24,6 +24,8 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
     ...db.vgroups.flatMap((vgroup) => vgroupRecords(name, vgroup)),
     ...[...db.schemaByUid.values()].flatMap((entry) => schemaRecords(name, entry)),
     ...commentRecords(name, db, db.comments.keys()),
+    ...ttlRecords(name, db, db.ttls.keys()),
+    ...expiryRecords(name, db),
     ...[...db.streams.values()].flatMap((stream) => streamRecords(name, stream)),
     ...feedRecords(name, db.feed),
     ...Array.from(db.alerts.values(), (rule) => ({ kind: 'putAlert' as const, db: name, rule })),
@@ -95,6 +97,28 @@ export function commentRecords(
   return records;
 }
 
+/** Returns the records that recreate the `ttl` of those tables that have one. */
+export function ttlRecords(
+  db: string,
+  { ttls }: Pick<DbState, 'ttls'>,
+  uids: Iterable<number>,
+): RecordOf<'setTtl'>[] {
+  const records: RecordOf<'setTtl'>[] = [];
+  for (const uid of uids) {
+    const ttl = ttls.get(uid);
+    if (ttl !== undefined) records.push({ kind: 'setTtl', db, uid, ...ttl });
+  }
+  return records;
+}
+
+/** Returns the record that recreates `expire_tables 1`, if the database has that. */
+export function expiryRecords(
+  db: string,
+  { expirySetAt: setAt }: Pick<DbState, 'expirySetAt'>,
+): RecordOf<'setTableExpiry'>[] {
+  return setAt === undefined ? [] : [{ kind: 'setTableExpiry', db, isOn: true, setAt }];
+}
+
 /** Returns the records that recreate a vgroup with its change queue. */
 export function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
   const { vgId, replicas, membersVersion, move, lastIncarnation, hasBegun, changes, owed, marks } =
@@ -107,6 +131,7 @@ export function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
   if (owed.length > 0) records.push({ kind: 'owe', db, vgId, records: owed });
   if (vgroup.hidesWhenEmpty) records.push({ kind: 'hideVgroup', db, vgId });
   if (marks !== NO_MARKS) records.push({ kind: 'setMarks', db, vgId, marks });
+  if (vgroup.sealed.length > 0) records.push({ kind: 'setSealed', db, vgId, uids: vgroup.sealed });
   const { isNumbered, trimmed, payloads } = changes;
   if (isNumbered) records.push({ kind: 'setChanges', db, vgId, trimmed, payloads });
   return records;

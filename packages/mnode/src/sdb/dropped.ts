@@ -26,6 +26,7 @@ import {
   databaseRecords,
   schemaRecords,
   streamRecords,
+  ttlRecords,
   vgroupRecords,
 } from './definitions.ts';
 import { findAlert, findTopic, findTransfer, type SdbState } from './state.ts';
@@ -96,6 +97,7 @@ function dropSupertable(
     ...definitionOf(db, supertable),
     { kind: 'putTables', db: '', rows },
     ...commentRecords('', db, uids),
+    ...ttlRecords('', db, uids),
   ]);
   const what = { id, what: 'stable', name, droppedAt, stableUid: 0 } as const;
   db.dropped.set(id, { ...what, tables: supertable.tables, vgIds: [...vgIds], records });
@@ -113,6 +115,7 @@ function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): 
     ...(schema.isStable ? [] : definitionOf(db, schema)),
     { kind: 'putTables', db: '', rows: encodeTableRows((add) => add(table)) },
     ...commentRecords('', db, [uid]),
+    ...ttlRecords('', db, [uid]),
   ]).slice(); // Copied to shed the encoder's padding, because there may be very many dropped tables.
   const supertableUid = schema.isStable ? schema.uid : 0;
   const common = { droppedAt, vgIds: [vgId] };

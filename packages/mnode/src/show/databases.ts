@@ -5,6 +5,7 @@ import type { AdminResult, ResultColumn, Session } from '@tdnode/contracts';
 import { printName, type ShowCreateDatabase } from '@tdnode/sql';
 import { printRetention } from '../catalog/feed-retention.ts';
 import { requireUser, stateOf, type Context } from '../context.ts';
+import { printExpiry } from '../expiry/expiry-option.ts';
 import { shownVgroups, type DbState } from '../sdb/db-state.ts';
 import { int, rowsResult, smallint, text, time, tinyint, type Cell } from './rows.ts';
 
@@ -73,7 +74,7 @@ export function showCreateDatabase(
   const ahead = future === undefined ? '' : ` FUTURE ${future}`;
   const spread = vgroups === undefined ? '' : ` VGROUPS ${vgroups}`;
   const others = dialect === 3 ? otherOptionsSql(db.options) : '';
-  const sql = `CREATE DATABASE ${printName(db.name)} REPLICA ${replica} QUORUM ${quorum} DAYS ${days} BLOCKS ${blocks}${ahead}${spread}${others}${printRetention(db.feed)}`;
+  const sql = `CREATE DATABASE ${printName(db.name)} REPLICA ${replica} QUORUM ${quorum} DAYS ${days} BLOCKS ${blocks}${ahead}${spread}${others}${printRetention(db.feed)}${printExpiry(db)}`;
   return rowsResult(
     [text('Database', 32), text('Create Database', Buffer.byteLength(sql))],
     [[db.name, sql]],

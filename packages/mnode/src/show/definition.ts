@@ -42,10 +42,12 @@ export async function showCreateTable(
     });
   }
   const comment = db.comments.get(table.uid);
+  const ttl = db.ttls.get(table.uid);
   const keep = db.schemaByUid.get(table.uid)?.keep;
   const sql =
     (table.kind === 'child' ? await childSql(context, table) : tableSql(table)) +
     (comment === undefined ? '' : ` COMMENT ${printLiteral({ form: 'string', text: comment })}`) +
+    (ttl === undefined ? '' : ` TTL ${ttl.days}`) +
     (keep === undefined ? '' : ` KEEP ${keep}`);
   return rowsResult(
     [text('Table', 64), text('Create Table', Buffer.byteLength(sql))],

@@ -17,7 +17,7 @@ import { showClusterMaintenance, showClusterZones } from './outages.ts';
 import { showPrivileges } from './privileges.ts';
 import { showClusterStreams, showStreams } from './streams.ts';
 import { showTables } from './table-list.ts';
-import { showComments, showSupertables, showVgroups } from './tables.ts';
+import { showComments, showSupertables, showTtls, showVgroups } from './tables.ts';
 import { showTokens } from './tokens.ts';
 import * as cluster from './cluster.ts';
 
@@ -48,6 +48,7 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   'child tables': showTables,
   stables: showSupertables,
   comments: showComments,
+  ttls: showTtls,
   vgroups: showVgroups,
   dropped: forUser(showDropped),
   views: showViews,

@@ -1,4 +1,4 @@
-/** `show stables`, `show comments` and `show vgroups`. */
+/** `show stables`, `show comments`, `show ttls` and `show vgroups`. */
 import { TABLE_COMMENT_MAX, exactText } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
@@ -41,6 +41,18 @@ export function showComments(context: Context, statement: Show, session: Session
       if (comment !== undefined) rows.push([exactText(name), comment]);
     });
   return rowsResult([text('table_name', 193), text('comment', TABLE_COMMENT_MAX)], rows);
+}
+
+/** One row per table that has a `ttl`. */
+export function showTtls(context: Context, statement: Show, session: Session): AdminResult {
+  const { ttls, tables } = requireShownDb(context, statement.db, session);
+  const rows: Cell[][] = [];
+  if (ttls.size > 0)
+    tables.forEach((name, ordinal) => {
+      const ttl = ttls.get(tables.uid(ordinal));
+      if (ttl !== undefined) rows.push([exactText(name), ttl.days, Math.floor(ttl.setAt)]);
+    });
+  return rowsResult([text('table_name', 193), int('ttl'), time('set_time')], rows);
 }
 
 /**

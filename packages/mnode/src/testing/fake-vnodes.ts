@@ -144,6 +144,10 @@ export class FakeVnodes implements VnodeService {
     return { kind: 'done' };
   }
 
+  async expiredTables(): Promise<Float64Array> {
+    return new Float64Array(0);
+  }
+
   async catalog({ vgId }: { readonly vgId: VgId }): Promise<VnodeCatalog> {
     this.#mayServe();
     const { lastChange, tables, schemas } = this.#vnode(vgId);
@@ -233,6 +237,7 @@ function apply(vnode: FakeVnode, change: Change): void {
       return; // these decide which tables queries see; tests read them from `log`
     case 'deleteRows':
     case 'copy':
+    case 'seal':
     case 'once':
       throw new Error(`the mnode sends no ${change.kind}`);
   }

@@ -1,21 +1,8 @@
 /** Predicates for the column types that functions accept. */
-import { SqlType, sqlTypes } from '@tdnode/common';
+import { SqlType, isNumberType, sqlTypes } from '@tdnode/common';
 
 /** Integers, FLOAT and DOUBLE: the types that can be summed. */
-export function isNumeric(type: SqlType): boolean {
-  switch (sqlTypes[type].family) {
-    case 'signed':
-    case 'unsigned':
-    case 'float':
-      return true;
-    case 'bool':
-    case 'string':
-    case 'bytes':
-    case 'json':
-    case 'timestamp':
-      return false;
-  }
-}
+export const isNumeric: (type: SqlType) => boolean = isNumberType;
 
 /** Signed and unsigned integers. */
 export function isIntegral(type: SqlType): boolean {

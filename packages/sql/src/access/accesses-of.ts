@@ -14,6 +14,7 @@ const LISTS_OF_DATABASE: ReadonlySet<ShowWhat> = new Set<ShowWhat>([
   'child tables',
   'stables',
   'comments',
+  'ttls',
   'vgroups',
 ]);
 

@@ -81,6 +81,7 @@ export type ShowWhat =
   | 'cluster vnodes'
   | 'cluster zones'
   | 'comments'
+  | 'ttls'
   | 'connections'
   | 'consumers'
   | 'databases'

@@ -4,10 +4,12 @@ import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 import type { Storable } from './stored.ts';
 
-/** The options after a table's definition. `ttl 0`, the only `ttl` that parses, leaves no trace. */
+/** The options after a table's definition. */
 export interface TableOptions {
   /** A supertable's retention in days. Default: that of the database. */
   readonly keep?: number;
+  /** The days after which an idle table is dropped; 0 for never. */
+  readonly ttl?: number;
   /** An empty comment is no comment. */
   readonly comment?: string;
   /** The columns for which TDengine 3 would keep block statistics. Only a hint. */
@@ -182,7 +184,7 @@ export interface HintColumn extends Span {
   readonly hints: ColumnHints;
 }
 
-/** `keep 30`, `comment '…'`, `ttl 0`. */
+/** `keep 30`, `comment '…'`, `ttl 7`. */
 export interface SetOptions extends Span, TableOptions {
   readonly kind: 'setOptions';
 }

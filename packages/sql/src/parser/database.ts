@@ -143,6 +143,19 @@ export function parseOptions(cursor: Cursor, names: OptionNames): Option[] {
       options.push({ kind: 'option', name: 'future', values, start, end: cursor.previousEnd });
       continue;
     }
+    if (isOfDatabase && cursor.optionalWord('expire_tables')) {
+      const values = [
+        cursor.kind === TokenKind.INTEGER ? parseLiteral(cursor) : cursor.fail('0 or 1'),
+      ];
+      options.push({
+        kind: 'option',
+        name: 'expire_tables',
+        values,
+        start,
+        end: cursor.previousEnd,
+      });
+      continue;
+    }
     const tdengine3Option = isOfDatabase ? parseTdengine3Option(cursor) : undefined;
     if (tdengine3Option === 'idle') continue;
     if (tdengine3Option !== undefined) {

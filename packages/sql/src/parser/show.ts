@@ -35,6 +35,7 @@ const unreserved = [
   'alerts',
   'backups',
   'comments',
+  'ttls',
   'consumers',
   'dropped',
   'jobs',
@@ -55,7 +56,7 @@ type ShowStatement =
   | ast.ShowCreateTable
   | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | user | tags | (name '.')? 'comments' | 'cluster' ('alive' | 'disks' | 'dnodes' | 'maintenance' word? | 'streams' | 'vnodes' | 'zones')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | 'sources' | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
+/** show ::= 'show' (create | user | tags | (name '.')? ('comments' | 'ttls') | 'cluster' ('alive' | 'disks' | 'dnodes' | 'maintenance' word? | 'streams' | 'vnodes' | 'zones')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | 'sources' | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');
@@ -91,6 +92,7 @@ export function parseShow(cursor: Cursor): ShowStatement {
     cursor.next();
     return { ...plainShow(cursor, start, 'comments'), db };
   }
+  if (cursor.optionalWord('ttls')) return { ...plainShow(cursor, start, 'ttls'), db };
   const what = showByKind.get(cursor.kind);
   if (what === undefined) return cursor.fail(LISTS);
   if (db !== undefined && !belongsToDatabase(what)) cursor.fail('tables, stables or vgroups');

@@ -1,5 +1,4 @@
 /** Productions for the options that follow a table's definition. */
-import { syntaxError } from '@tdnode/common';
 import type { TableOptions } from '../ast/table.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
@@ -7,14 +6,13 @@ import { parseName, parseSigned } from './name.ts';
 import { atDuration, parseKeep } from './option-durations.ts';
 
 /**
- * options ::= ('keep' (signed | DURATION | STRING) | 'comment' STRING | 'ttl' '0' | 'sma' '(' name (',' name)* ')')*
+ * options ::= ('keep' (signed | DURATION | STRING) | 'comment' STRING | 'ttl' signed | 'sma' '(' name (',' name)* ')')*
  *
  * Only `keep` is reserved: the other words may name the next table of a `create table`.
  */
 export function parseTableOptions(cursor: Cursor): TableOptions {
   const options: { -readonly [Name in keyof TableOptions]: TableOptions[Name] } = {};
   for (;;) {
-    const { start } = cursor;
     if (cursor.optionalKeyword('keep')) {
       options.keep = atDuration(cursor) ? Number(parseKeep(cursor).text) : parseSigned(cursor);
     } else if (optionalOption(cursor, 'comment')) {
@@ -24,12 +22,7 @@ export function parseTableOptions(cursor: Cursor): TableOptions {
     } else if (optionalOption(cursor, 'sma')) {
       options.sma = cursor.listInParens((at) => parseName(at, 'a column name'));
     } else if (optionalOption(cursor, 'ttl')) {
-      const days = parseSigned(cursor);
-      if (days !== 0)
-        throw syntaxError(
-          `ttl ${days} is not supported, because tables do not expire; the keep of a database or supertable makes rows expire`,
-          start,
-        );
+      options.ttl = parseSigned(cursor);
     } else {
       return options;
     }

@@ -67,9 +67,10 @@ function printNew({ ifNotExists, table }: NewTable): string {
 }
 
 /** Each option with a leading space. */
-function printTableOptions({ keep, comment, sma }: ast.TableOptions): string {
+function printTableOptions({ keep, ttl, comment, sma }: ast.TableOptions): string {
   return [
     keep === undefined ? '' : ` keep ${keep}`,
+    ttl === undefined ? '' : ` ttl ${ttl}`,
     comment === undefined ? '' : ` comment ${printLiteral({ form: 'string', text: comment })}`,
     sma === undefined ? '' : ` sma(${sma.map(printName).join(', ')})`,
   ].join('');
@@ -103,7 +104,7 @@ function printAction(action: ast.AlterTableAction): string {
     case 'hintColumn':
       return `modify column ${printName(action.name)}${printHints(action.hints)}`;
     case 'setOptions':
-      return printTableOptions(action).trimStart() || 'ttl 0';
+      return printTableOptions(action).trimStart();
     case 'setTag':
       return `set tag ${action.values.map(({ name, value }) => `${printName(name)} = ${printLiteral(value)}`).join(', ')}`;
   }

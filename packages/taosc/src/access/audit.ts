@@ -107,10 +107,10 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'kill':
       return recordedText(Buffer.from(text), TEXT_BYTES);
     case 'alterTable': {
-      // A shorter `keep` deletes rows.
+      // A shorter `keep` or `ttl` deletes rows.
       const { action } = statement;
-      const setsKeep = action.kind === 'setOptions' && action.keep !== undefined;
-      return setsKeep ? recordedText(Buffer.from(text), TEXT_BYTES) : undefined;
+      const setsExpiry = action.kind === 'setOptions' && (action.keep ?? action.ttl) !== undefined;
+      return setsExpiry ? recordedText(Buffer.from(text), TEXT_BYTES) : undefined;
     }
     case 'select':
     case 'explain':

@@ -1,4 +1,4 @@
-/** Comments and TIMESTAMP tags across restarts, drops, backups and dumps. Their SQL is in testdata. */
+/** Comments, expiry and TIMESTAMP tags across restarts, drops, backups and dumps. Their SQL is in testdata. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -45,12 +45,12 @@ async function run(sql: string, server = taosd): Promise<unknown[][]> {
 }
 
 async function fill(db: string): Promise<void> {
-  await run(`create database ${db} precision 'ns'`);
+  await run(`create database ${db} precision 'ns' expire_tables 1`);
   await run(`create stable ${db}.m (ts timestamp, v int) tags (built timestamp) comment '电表'`);
   await run(
-    `create table ${db}.a using ${db}.m tags ('2020-01-01 00:00:00.123456789') comment 'it''s\\ntwo \\\\ lines' ${db}.b using ${db}.m tags (null)`,
+    `create table ${db}.a using ${db}.m tags ('2020-01-01 00:00:00.123456789') comment 'it''s\\ntwo \\\\ lines' ${db}.b using ${db}.m tags (null) ttl 5`,
   );
-  await run(`create table ${db}.n (ts timestamp, v int) comment 'normal'`);
+  await run(`create table ${db}.n (ts timestamp, v int) comment 'normal' ttl 7`);
   await run(`insert into ${db}.a values (now - 1h, 1) ${db}.b values (now - 1h, 2)`);
 }
 
@@ -59,6 +59,9 @@ async function expectFilled(db: string): Promise<void> {
     (await run(`show ${db}.comments`)).toSorted(([a], [b]) => String(a).localeCompare(String(b))),
   ).toEqual(COMMENTS);
   expect(await run(`select tbname, built from ${db}.m order by v`)).toEqual(TAGS);
+  expect(String(await run(`show create database ${db}`))).toContain(' EXPIRE_TABLES 1');
+  expect(String(await run(`show create table ${db}.b`))).toContain(' TTL 5');
+  expect(String(await run(`show create table ${db}.n`))).toContain(' TTL 7');
 }
 
 function tool(name: string, ...words: string[]): ReturnType<typeof runTool> {

@@ -5,7 +5,7 @@ import { DumpError } from '../dump-error.ts';
 import type { ColumnDef } from '../format/cell.ts';
 import type { DatabaseDef, DumpScope, TableSchemaDef } from '../format/manifest.ts';
 import type { CatalogReader, CatalogRow as Row } from './catalog-reader.ts';
-import { readComments } from './comments.ts';
+import { readTableOption } from './table-options.ts';
 
 /**
  * Maps the columns of `show databases` (only root sees them all) to the options of
@@ -80,13 +80,15 @@ async function readDatabase(
   const precision = String(row['precision']) as Precision;
   const options = [...optionsOf(row), ...(await furtherOptions(catalog, name))];
   const names = new Set(schemas.map((schema) => schema.name));
-  const comments = await readComments(catalog, name);
+  const comments = await readTableOption(catalog, name, 'comment');
+  const ttls = await readTableOption(catalog, name, 'ttl');
   if (scope.tables !== undefined) {
     const requested = new Set(scope.tables);
     for (const { table_name: table, stable_name: supertable } of tables)
       if (requested.has(String(table)) || requested.has(String(supertable)))
         names.add(String(table));
-    for (const table of comments.keys()) if (!names.has(table)) comments.delete(table);
+    for (const values of [comments, ttls])
+      for (const table of values.keys()) if (!names.has(table)) values.delete(table);
   }
   return {
     name,
@@ -94,6 +96,7 @@ async function readDatabase(
     options,
     tables: schemas,
     ...(comments.size > 0 && { comments: [...comments] }),
+    ...(ttls.size > 0 && { ttls: [...ttls] }),
   };
 }
 
@@ -183,7 +186,7 @@ export async function keepOf(
 async function furtherOptions(catalog: CatalogReader, db: string): Promise<DatabaseDef['options']> {
   const words = (await definitionOf(catalog, `database ${printName(db)}`)).toLowerCase().split(' ');
   const further = words.slice(words.lastIndexOf('blocks'));
-  return ['future', 'vgroups', 'wal_retention_period', 'wal_retention_size']
+  return ['future', 'vgroups', 'wal_retention_period', 'wal_retention_size', 'expire_tables']
     .filter((option) => further.includes(option))
     .map((option) => [option, Math.ceil(Number(further[further.indexOf(option) + 1]))]);
 }

@@ -36,6 +36,7 @@ export interface DatabaseDef {
   readonly tables: readonly TableSchemaDef[];
   /** Absent if no table has one. */
   readonly comments?: readonly (readonly [table: string, comment: string])[];
+  readonly ttls?: readonly (readonly [table: string, days: string])[];
 }
 
 /** What the user asked to dump. A dump can be resumed only with the same scope. */

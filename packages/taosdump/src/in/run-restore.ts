@@ -1,9 +1,9 @@
 /**
- * A restore: schemas, child tables, rows, comments, users and stored statements. Every step is idempotent.
+ * A restore: schemas, child tables, rows, table options, users and stored statements. Every step is idempotent.
  */
 import type { ClusterClient } from '@tdnode/client';
 import type { RestoreCommand } from '../arguments.ts';
-import { restoreComments } from '../catalog/comments.ts';
+import { restoreTableOption } from '../catalog/table-options.ts';
 import { restoreUsers } from '../catalog/users.ts';
 import { DumpError } from '../dump-error.ts';
 import { Dump } from '../format/dump.ts';
@@ -46,7 +46,8 @@ export async function runRestore(
     );
   const problems = refused > 0 ? [`${refused} row(s) were refused`, ...refusals] : [];
   for (const database of selection.databases)
-    problems.push(...(await restoreComments(client, database)));
+    for (const option of ['comment', 'ttl'] as const)
+      problems.push(...(await restoreTableOption(client, database, option)));
   if (command.databases === undefined && !selection.hasTableList && command.renames.length === 0)
     problems.push(...(await restoreUsers(client, dump.folder)));
   problems.push(...(await restoreStatements(client, selection, output)));

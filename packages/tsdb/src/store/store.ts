@@ -562,6 +562,11 @@ export class Store {
     return countRows(this.#files, this.#memtables(), tid, range);
   }
 
+  /** Whether rows were written to a table since the last flush. */
+  hasUnflushedRows(tid: number): boolean {
+    return this.#memtables().some((memtable) => memtable.rowsOf(tid) > 0);
+  }
+
   /** An upper bound of a table's row count, in which duplicates count separately. */
   rowCount(tid: number): number {
     const rows = this.#memtables().reduce((sum, memtable) => sum + memtable.rowsOf(tid), 0);

@@ -21,6 +21,7 @@ import type { RunFragment } from '@tdnode/query';
 import { OpenFiles, PageCache } from '@tdnode/tsdb';
 import { advanceFlush } from '../flush-request.ts';
 import { shareScrubBytes } from '../heal/scrub.ts';
+import { expiredTables } from '../retention/expired-tables.ts';
 import { runWrites } from '../run-writes.ts';
 import { readVnode } from '../vnode-read.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
@@ -232,6 +233,7 @@ export class Engine {
       statsChanges: () =>
         this.#sentStats.changes(this.#slots.vgIds, (vgId) => this.#wokenVnode(vgId).stats()),
       catalog: ({ vgId, withTables }) => this.#leaderVnode(vgId).meta.catalog(withTables),
+      expiredTables: (request) => expiredTables(this.#leaderVnode(request.vgId), request),
       flush: (request) => this.#flush(request),
       create: ({ config, incarnation }) => this.#create(config, incarnation),
       alter: (config) => this.#alter(config),

@@ -65,6 +65,7 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
     case 'release':
     case 'purgeMoved':
     case 'placement':
+    case 'seal':
     case 'sequence':
     case 'copy':
     case 'once':

@@ -24,3 +24,16 @@ test('a checkpoint keeps the numbers of the most recent senders', () => {
   expect(senders.hasPassed({ sender: 0, number: 1502 })).toBe(false);
   expect(senders.hasPassed({ sender: 2, number: 2 })).toBe(false);
 });
+
+test('a checkpoint keeps the sealed tables, which follow the senders', () => {
+  const fs = new MemoryFileSystem();
+  fs.makeFolder('/meta');
+  const open = () =>
+    MetaStore.open(fs, '/meta', { clock: new ManualClock(), logger: silentLogger });
+  const store = open();
+  store.apply(1, encodeChanges([{ kind: 'seal', uids: [7, 9] }]));
+  store.save(1);
+  expect(store.rewrite()).toBe(true);
+  store.close();
+  expect([...open().meta.marks.sealed]).toEqual([7, 9]);
+});

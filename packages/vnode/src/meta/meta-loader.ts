@@ -1,5 +1,5 @@
 import { ByteReader, CorruptionError } from '@tdnode/common';
-import { decodeChanges, schemaShape, type Change } from '@tdnode/contracts';
+import { decodeChanges, schemaShape, uidList, type Change } from '@tdnode/contracts';
 import type { LogRecord } from '@tdnode/wal';
 import { Meta } from './meta.ts';
 
@@ -112,6 +112,7 @@ export class MetaLoader {
     if (reader.remaining > 0) meta.lastChange = reader.f64();
     if (reader.remaining > 0) meta.marks.read(reader);
     if (reader.remaining > 0) meta.senders.read(reader);
+    if (reader.remaining > 0) meta.marks.apply({ kind: 'seal', uids: uidList.read(reader, 0) });
     this.#check(reader);
     meta.tables.skipTo(end);
     return version;

@@ -5,7 +5,7 @@ import {
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
-import { decodeChanges, schemaShape } from '@tdnode/contracts';
+import { decodeChanges, schemaShape, uidList } from '@tdnode/contracts';
 import { Log, UNFINISHED_SUFFIX, checkLog, type LogOptions, type NewRecord } from '@tdnode/wal';
 import { MetaLoader, MetaRecord } from './meta-loader.ts';
 import type { Meta } from './meta.ts';
@@ -292,7 +292,8 @@ export function versionBeforeMetaLog(fs: FileSystem, folder: string): number {
  *   marks follow;
  * - the `TableMarks`, if used (last piece only): which tables are hidden (dropped but restorable),
  *   and which a split has moved to another vgroup;
- * - the `ChangeSenders`, if there are any (last piece only, and then always after marks).
+ * - the `ChangeSenders`, if there are any (last piece only, and then always after marks);
+ * - the sealed tables, if there are any (likewise, after senders).
  */
 function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
   const { tables } = meta;
@@ -320,11 +321,13 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
     }
     header.varint(count);
     header.bytes(body.view());
-    const hasSenders = tid >= tables.end && !meta.senders.isEmpty;
+    const hasSealed = tid >= tables.end && meta.marks.sealed.size > 0;
+    const hasSenders = hasSealed || (tid >= tables.end && !meta.senders.isEmpty);
     const hasMarks = hasSenders || (tid >= tables.end && meta.marks.isUsed);
     if (meta.lastChange > 0 || hasMarks) header.f64(meta.lastChange);
     if (hasMarks) meta.marks.write(header);
     if (hasSenders) meta.senders.write(header);
+    if (hasSealed) uidList.write(header, [...meta.marks.sealed], 0);
     const type = tid >= tables.end ? MetaRecord.lastPiece : MetaRecord.piece;
     yield { type, payload: header.view() };
   } while (tid < tables.end);

@@ -10,7 +10,7 @@ import type { Change, MarkChange, VnodeCatalog } from '@tdnode/contracts';
 import { TABLE_NAME } from '@tdnode/query';
 import { ChangeSenders } from './change-senders.ts';
 import { TableMap } from './table-map.ts';
-import { TableMarks, outdatedPlacement } from './table-marks.ts';
+import { TableMarks, outdatedPlacement, sealedTable } from './table-marks.ts';
 import { encodeTags, findTag, replaceTag, roundFloats } from './tag-codec.ts';
 import { TagIndex } from './tag-index.ts';
 import { TidList } from './tid-list.ts';
@@ -141,10 +141,11 @@ export class Meta {
     }
   }
 
-  /** Throws if a table or supertable is hidden, or has moved to another vgroup. */
+  /** Throws if a table or supertable is hidden or sealed, or has moved to another vgroup. */
   checkWritable(uid: number): void {
-    const { hidden, moved } = this.marks;
+    const { hidden, moved, sealed } = this.marks;
     if (hidden.has(uid)) throw unknownTable(uid);
+    if (sealed.has(uid)) throw sealedTable(uid);
     const split = moved.get(uid);
     if (split !== undefined) throw outdatedPlacement(split);
   }

@@ -1,13 +1,14 @@
 /**
  * Marks on tables that a vnode still stores but no longer serves in full. A hidden table was
  * dropped and may be restored. A moved table belongs to another vgroup after a split; it accepts no
- * writes, and is read only by queries that were planned before that split.
+ * writes, and is read only by queries that were planned before that split. A sealed table may be
+ * about to expire, so its writes wait.
  */
 import { ErrorCode, TaosError, type ByteReader, type ByteWriter } from '@tdnode/common';
 import { uidList, type MarkChange } from '@tdnode/contracts';
 
 /**
- * The hidden and moved tables, as part of a vnode's replicated state. A split is identified by the
+ * The marked tables, as part of a vnode's replicated state. A split is identified by the
  * id of its new vgroup; those ids ascend.
  */
 export class TableMarks {
@@ -15,6 +16,8 @@ export class TableMarks {
   readonly hidden = new Set<number>();
   /** The split that moved each table, by uid. */
   readonly moved = new Map<number, number>();
+  /** Uids of tables. */
+  sealed: ReadonlySet<number> = new Set();
   /** The last split that has started and was not aborted, or 0. */
   lastSplit = 0;
   /** The moved tables of the splits up to this one have been purged from this vnode. */
@@ -22,14 +25,17 @@ export class TableMarks {
 
   /** Whether no table is marked. */
   get isEmpty(): boolean {
-    return this.hidden.size === 0 && this.moved.size === 0;
+    return this.hidden.size === 0 && this.moved.size === 0 && this.sealed.size === 0;
   }
 
   /** Applies a change; returns the uids of the tables that are to be dropped. */
   apply(change: MarkChange): number[] {
     switch (change.kind) {
       case 'hide':
-        if (change.isComplete) this.hidden.clear();
+        if (change.isComplete) {
+          this.hidden.clear();
+          this.sealed = new Set();
+        }
         for (const uid of change.uids) this.hidden.add(uid);
         return [];
       case 'reveal':
@@ -43,6 +49,9 @@ export class TableMarks {
       case 'purgeMoved':
         this.purgedSplit = Math.max(this.purgedSplit, change.upTo);
         return [...this.moved].flatMap(([uid, split]) => (split <= change.upTo ? [uid] : []));
+      case 'seal':
+        this.sealed = new Set(change.uids);
+        return [];
       case 'placement':
         return [];
     }
@@ -88,5 +97,12 @@ export class TableMarks {
 export function outdatedPlacement(split: number): TaosError {
   return new TaosError(ErrorCode.TDB_TABLE_RECONFIGURE, undefined, {
     detail: `a split has moved tables of this statement to vgroup ${split}; try again`,
+  });
+}
+
+/** The error for a write to a sealed table. The coordinator waits and retries, as during a split. */
+export function sealedTable(uid: number): TaosError {
+  return new TaosError(ErrorCode.TDB_TABLE_RECONFIGURE, undefined, {
+    detail: `the table with uid ${uid} has expired and is being dropped; try again`,
   });
 }

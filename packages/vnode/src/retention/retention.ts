@@ -95,6 +95,12 @@ export class Retention {
     return timeArithmetic(options.precision).fromMs(Math.ceil(clock.now() - days * MS_PER_DAY));
   }
 
+  /** The time in ms by which rows and tables expire. */
+  get nowMs(): number {
+    const { clock } = this.#host;
+    return Math.min(clock.now(), this.#time.now(clock.monotonic()));
+  }
+
   /** Makes the expiry check due, since `keep` may have changed. */
   optionsChanged(): void {
     this.#expiryCheckAt = -Infinity;
@@ -117,7 +123,7 @@ export class Retention {
     let partitions: readonly number[] = [];
     if (isExpiryDue) {
       this.#dueAtCount = undefined;
-      const now = Math.min(wall, this.#time.now(monotonic));
+      const now = this.nowMs;
       partitions = store.partitionsBefore(now - options.keep[2] * MS_PER_DAY);
       for (const keep of this.#host.config.stableKeeps ?? []) this.#trimSupertable(keep, now);
     }

@@ -1,0 +1,24 @@
+import { MS_PER_DAY } from '@tdnode/common';
+import type { DbState } from '../sdb/db-state.ts';
+import type { TableRow } from '../sdb/table-index.ts';
+
+/** The rows that a mistaken `keep` has removed can be restored for a day, but only into their tables. */
+const DELAY_MS = MS_PER_DAY;
+
+/**
+ * Returns the time in ms from which a table must have a row in order to stay, or -Infinity if any
+ * row will do. Returns undefined if the table stays regardless of its rows.
+ */
+export function keptFromMs(db: DbState, table: TableRow, nowMs: number): number | undefined {
+  const ttl = db.ttls.get(table.uid);
+  if (ttl !== undefined) {
+    const from = Math.floor(nowMs - ttl.days * MS_PER_DAY);
+    return ttl.setAt <= from ? from : undefined;
+  }
+  if (db.expirySetAt === undefined || nowMs < db.expirySetAt + DELAY_MS) return undefined;
+  const schema = db.schemas[table.schema];
+  if (schema?.isStable !== true) return undefined;
+  // A younger table may be waiting for its first row.
+  const keepDays = Math.min(db.options.keep[2], schema.keep ?? Infinity);
+  return table.created <= nowMs - keepDays * MS_PER_DAY ? -Infinity : undefined;
+}

@@ -1,0 +1,207 @@
+import { errorMessageOf, exactText, yieldToEventLoop, type VgId } from '@tdnode/common';
+import { NO_STREAM_OWNER, type DroppedTable, type SdbRecord } from '@tdnode/contracts';
+import { isTransferKind } from '@tdnode/sql';
+import { softDropRecord } from '../catalog/soft-drop.ts';
+import { findVgroup, unavailabilityOf, type VgroupPlace } from '../cluster/view.ts';
+import { commit, stateOf, type Context } from '../context.ts';
+import type { DbState, VgroupState } from '../sdb/db-state.ts';
+import { storedStatements } from '../sdb/stored-statements.ts';
+import type { TableList } from '../sdb/table-index.ts';
+import { Needs } from '../stored/needs.ts';
+import { keptFromMs } from './expiry-rule.ts';
+
+/** Vnodes and the mnode handle a batch without a pause. */
+const BATCH_TABLES = 500;
+/** Tables that are listed between two pauses. */
+const STEP_TABLES = 20_000;
+/** Maximum number of tables that a log line names. */
+const NAMED = 10;
+
+/** A table that has expired unless it has a row from `keptFromMs` on. */
+interface Candidate {
+  readonly position: number;
+  readonly uid: number;
+  readonly keptFromMs: number;
+}
+
+/**
+ * Drops the expired tables of one database. A row may arrive just after a vnode has called its table
+ * expired. So such tables are first sealed, which makes their writes wait, and only those are dropped
+ * that the vnode then names again. See docs/format/retention.md.
+ */
+export class Sweep {
+  readonly #context: Context;
+  readonly #db: DbState;
+  readonly #nowMs: number;
+  readonly #signal: AbortSignal;
+  /** The tables at the start. A position is an index of this list. */
+  readonly #list: TableList;
+  #hasDropped = false;
+
+  constructor(context: Context, db: DbState, nowMs: number, signal: AbortSignal) {
+    this.#context = context;
+    this.#db = db;
+    this.#nowMs = nowMs;
+    this.#signal = signal;
+    this.#list = db.tables.list();
+  }
+
+  /** A vgroup that fails is logged, and left to the next sweep. */
+  async run(): Promise<void> {
+    const context = this.#context;
+    for (const [vgroup, positions] of await this.#oldTables()) {
+      try {
+        await this.#sweepVgroup(vgroup, positions);
+      } catch (error) {
+        context.logger.warn(
+          'MND',
+          `vgId:${vgroup.vgId} keeps its expired tables for now: ${errorMessageOf(error)}`,
+        );
+      }
+    }
+    // Once is enough: until then, vnodes refuse the writers that have cached a dropped table.
+    if (this.#hasDropped) context.notify({ db: this.#db.name, table: undefined });
+  }
+
+  /** The positions of the tables that are old enough to expire. */
+  async #oldTables(): Promise<[VgroupState, number[]][]> {
+    const list = this.#list;
+    const vgroups = [...this.#db.vgroups];
+    const byVgId = new Map(vgroups.map(({ vgId }) => [vgId, [] as number[]]));
+    for (let position = 0; position < list.length; position++) {
+      if (position % STEP_TABLES === 0) await yieldToEventLoop();
+      if (list.nameLength(position) < 0) continue;
+      const table = list.row(position);
+      if (keptFromMs(this.#db, table, this.#nowMs) !== undefined)
+        byVgId.get(table.vgId)!.push(position);
+    }
+    return vgroups.map((vgroup) => [vgroup, byVgId.get(vgroup.vgId)!]);
+  }
+
+  async #sweepVgroup(vgroup: VgroupState, positions: readonly number[]): Promise<void> {
+    const expired: Candidate[] = [];
+    for (let at = 0; at < positions.length && this.#mayChange(vgroup); at += BATCH_TABLES) {
+      const candidates = positions
+        .slice(at, at + BATCH_TABLES)
+        .flatMap((position) => this.#candidateAt(position) ?? []);
+      expired.push(...(await this.#askVnode(vgroup, candidates, { onlySealed: false })));
+      if (expired.length >= BATCH_TABLES)
+        await this.#sealAndDrop(vgroup, expired.splice(0, BATCH_TABLES));
+    }
+    await this.#sealAndDrop(vgroup, expired);
+  }
+
+  #candidateAt(position: number): Candidate | undefined {
+    const table = this.#list.row(position);
+    const from = keptFromMs(this.#db, table, this.#nowMs);
+    return from === undefined ? undefined : { position, uid: table.uid, keptFromMs: from };
+  }
+
+  /** Returns the candidates that the vgroup's leader calls expired. */
+  async #askVnode(
+    vgroup: VgroupState,
+    candidates: readonly Candidate[],
+    { onlySealed }: { readonly onlySealed: boolean },
+  ): Promise<Candidate[]> {
+    const { cluster, vnodes } = this.#context;
+    const outage = unavailabilityOf(cluster, { db: this.#db, vgroup });
+    if (outage !== undefined) throw outage;
+    const uids = await vnodes.expiredTables({
+      vgId: vgroup.vgId as VgId,
+      nowMs: this.#nowMs,
+      uids: Float64Array.from(candidates, (one) => one.uid),
+      keptFromMs: Float64Array.from(candidates, (one) => one.keptFromMs),
+      onlySealed,
+    });
+    const expired = new Set(uids);
+    return candidates.filter(({ uid }) => expired.has(uid));
+  }
+
+  async #sealAndDrop(vgroup: VgroupState, expired: readonly Candidate[]): Promise<void> {
+    const context = this.#context;
+    const place = { db: this.#db, vgroup };
+    const uids = this.#droppable(vgroup, expired).map(({ uid }) => uid);
+    if (uids.length === 0) return;
+    try {
+      const [failure] = await commit(context, [sealRecord(place, uids)]);
+      if (failure !== undefined) throw failure;
+      const confirmed = await this.#askVnode(vgroup, expired, { onlySealed: true });
+      await this.#drop(vgroup, this.#droppable(vgroup, confirmed));
+    } finally {
+      if (this.#isCurrent(vgroup)) await releaseSeal(context, place);
+    }
+  }
+
+  /** Checks the candidates against the current catalog. The result is valid until the next pause. */
+  #droppable(vgroup: VgroupState, candidates: readonly Candidate[]): DroppedTable[] {
+    if (candidates.length === 0 || !this.#mayChange(vgroup)) return [];
+    const { tables } = this.#db;
+    const { vgId } = vgroup;
+    const needed = tablesOfStoredStatements(this.#context);
+    return candidates.flatMap(({ position, uid, keptFromMs: from }) => {
+      const name = this.#list.name(position)!;
+      const ordinal = tables.find(name);
+      const isInPlace =
+        ordinal >= 0 && tables.uid(ordinal) === uid && tables.vgId(ordinal) === vgId;
+      const hasSameRule = this.#candidateAt(position)?.keptFromMs === from;
+      return isInPlace && hasSameRule && !needed.has(uid)
+        ? [{ name: exactText(name), uid, vgId }]
+        : [];
+    });
+  }
+
+  /** Pipes do not copy these drops, because their targets may keep rows for longer. */
+  async #drop(vgroup: VgroupState, tables: readonly DroppedTable[]): Promise<void> {
+    if (tables.length === 0) return;
+    const context = this.#context;
+    const { name: db, ttls } = this.#db;
+    const records: SdbRecord[] = [];
+    if (tables.length === vgroup.tables)
+      records.push({ kind: 'hideVgroup', db, vgId: vgroup.vgId });
+    for (const table of tables) {
+      const { uid } = table;
+      // Only a table with a ttl can have rows. It loses the ttl, so that it stays after an undrop.
+      const undoable = ttls.has(uid) ? softDropRecord(context, db, table) : undefined;
+      if (undoable === undefined) records.push({ kind: 'dropTables', db, tables: [table] });
+      else records.push({ kind: 'setTtl', db, uid, days: 0, setAt: 0 }, undoable);
+    }
+    this.#hasDropped = true;
+    await commit(context, records);
+    const names = tables.slice(0, NAMED).map(({ name }) => name);
+    const more = tables.length > NAMED ? ` and ${tables.length - NAMED} more` : '';
+    context.logger.info('MND', `dropped expired tables of ${db}: ${names.join(', ')}${more}`);
+  }
+
+  /** Dropping a table that is about to move would fail a split. */
+  #mayChange(vgroup: VgroupState): boolean {
+    return this.#isCurrent(vgroup) && vgroup.marks.openSplit === 0;
+  }
+
+  #isCurrent(vgroup: VgroupState): boolean {
+    return (
+      !this.#signal.aborted && findVgroup(stateOf(this.#context), vgroup.vgId)?.vgroup === vgroup
+    );
+  }
+}
+
+/** Lets the writes to a vgroup's sealed tables continue. */
+export async function releaseSeal(context: Context, place: VgroupPlace): Promise<void> {
+  await commit(context, [sealRecord(place, [])]);
+}
+
+function sealRecord({ db, vgroup }: VgroupPlace, uids: readonly number[]): SdbRecord {
+  return { kind: 'setSealed', db: db.name, vgId: vgroup.vgId, uids };
+}
+
+/** The uids of the tables that stored statements name, which would fail without them. */
+function tablesOfStoredStatements(context: Context): Set<number> {
+  const state = stateOf(context);
+  const uids = new Set<number>();
+  for (const entry of storedStatements(state)) {
+    if (entry.user === NO_STREAM_OWNER || isTransferKind(entry.kind)) continue;
+    const { sources, target } = new Needs(state, entry);
+    for (const { uid } of sources) uids.add(uid);
+    if (target !== undefined) uids.add(target.uid);
+  }
+  return uids;
+}

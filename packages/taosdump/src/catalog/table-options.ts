@@ -1,0 +1,55 @@
+/** The `comment` and `ttl` of tables. They are in the manifest, because `dbs.sql` has neither child tables nor line breaks. */
+import type { ClusterClient } from '@tdnode/client';
+import { ErrorCode, TaosError } from '@tdnode/common';
+import { printLiteral, printName, printTableName } from '@tdnode/sql';
+import type { SelectedDatabase } from '../selection.ts';
+import { clusterCatalog, type CatalogReader } from './catalog-reader.ts';
+
+/** The plural of each names its `show` statement and its list in the manifest. */
+type TableOption = 'comment' | 'ttl';
+
+/** The values of an option in a database, by the name of the table or supertable. */
+export async function readTableOption(
+  catalog: CatalogReader,
+  db: string,
+  option: TableOption,
+): Promise<Map<string, string>> {
+  try {
+    const rows = catalog.isTdnode ? await catalog.rows(`show ${printName(db)}.${option}s`) : [];
+    return new Map(rows.map((row) => [String(row['table_name']), String(row[option])]));
+  } catch (error) {
+    // An older release has neither the statement nor the option.
+    if (error instanceof TaosError && error.code === ErrorCode.TSC_SQL_SYNTAX_ERROR)
+      return new Map();
+    throw error;
+  }
+}
+
+/** Sets a dumped option of the chosen tables, except where a table has one already. Returns what failed. */
+export async function restoreTableOption(
+  client: ClusterClient,
+  { def, db, schemas }: SelectedDatabase,
+  option: TableOption,
+): Promise<readonly string[]> {
+  const values = def[`${option}s`];
+  if (values === undefined) return [];
+  const present = await readTableOption(clusterCatalog(client), db, option);
+  const names = new Map(
+    schemas.flatMap((one) => [[one.def.name, one.name] as const, ...one.tables]),
+  );
+  for (const [dumped, text] of values) {
+    const name = names.get(dumped);
+    if (name === undefined || present.has(name)) continue;
+    const table = printTableName({ db, name });
+    const value = option === 'ttl' ? Number(text) : printLiteral({ form: 'string', text });
+    try {
+      await client.execute(`alter table ${table} ${option} ${value}`);
+    } catch (error) {
+      if (!(error instanceof TaosError)) throw error;
+      return [
+        `the ${option}s from ${table} on were not restored: ${error.detail ?? error.message}`,
+      ];
+    }
+  }
+  return [];
+}
