@@ -44,6 +44,7 @@ export { ColumnForm, readSubmit, summarizeSubmit } from './block/submit.ts';
 export type { SubmitColumn, SubmitGroup, SubmitSummary } from './block/submit.ts';
 export { SUBMIT_MARK_BYTES, isMarkAt, markSubmit, readMark } from './block/submit-mark.ts';
 export type { SubmitMark, SubmitMode } from './block/submit-mark.ts';
+export { trailerOf, withTagHashes } from './block/submit-trailer.ts';
 export { SubmitWriter, encodeSubmit } from './block/submit-writer.ts';
 export type { SubmitColumnSource } from './block/submit-writer.ts';
 export { mergedOrder, orderByTime, type EarlierRows } from './block/time-order.ts';

@@ -46,9 +46,11 @@ export {
   sqlType as sqlTypeShape,
   schema as schemaShape,
   tagValue,
+  tagValues,
   uids as uidList,
 } from './values.ts';
 export type { StoredJob } from './records/jobs.ts';
 export type { FeedKeep, ResultColumn } from './values.ts';
 export * from './stored-statement.ts';
+export * from './tag-hash.ts';
 export type { StoredSetting, StoredSettings } from './records/settings.ts';

@@ -89,6 +89,8 @@ export const Level = {
   changeIds: 37,
   /** Submits that replace or erase stored rows. */
   corrections: 37,
+  /** A series is found by its current tags, and vnodes check those of a write. */
+  seriesByTags: 37,
   /** Zones, drained dnodes, chosen leaders, and the time that counts towards a repair. */
   dnodeMarks: 37,
   /** The database option `vgroups`. */

@@ -22,6 +22,7 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import {
+  TAGS_MAX,
   decodeBatch,
   encodeBatch,
   isSqlType,
@@ -79,6 +80,9 @@ const ValueTag = { null: 0, number: 1, negative: 2, bytes: 3, unsigned: 4 } as c
 /** A tag's value or a constant: a tag byte, then nothing, an f64, 64 bits, or a length and bytes, which are read as a copy. */
 export const tagValue = leaf<TagValue>('tagValue', writeTagValue, readTagValue);
 
+/** One value per tag of a supertable. */
+export const tagValues = list(tagValue, TAGS_MAX);
+
 /** Like `tagValue`, but skips the value and reads it as NULL. */
 export const skippedTagValue: Shape<TagValue> = {
   ...tagValue,
@@ -116,7 +120,10 @@ function readTagValue(reader: ByteReader): TagValue {
   return null;
 }
 
-const columns = list(structOf<Column>({ colId: u16, type: sqlType, bytes: u16, name: string }));
+/** The columns or the tags of a table. */
+export const columns = list(
+  structOf<Column>({ colId: u16, type: sqlType, bytes: u16, name: string }),
+);
 
 /** The columns and tags of a table. */
 export const schema = structOf<Schema>({ version: u32, columns, tags: columns });

@@ -13,6 +13,8 @@ import {
   type ScramChallenge,
   type ScramLogin,
   type ScramProof,
+  type SeriesRequest,
+  type SeriesTable,
   type Session,
   type TableMeta,
   type TaggedSupertable,
@@ -166,6 +168,14 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
     return this.#withPlacements(db, metas);
   }
 
+  async ensureSeries(request: SeriesRequest, rowsFollow = false): Promise<readonly SeriesTable[]> {
+    const areInOrder = rowsFollow && this.#options.areWritesInOrder();
+    const found = await this.#callLeader((service) => service.ensureSeries(request, areInOrder));
+    const tables = found.filter((one) => one.kind === 'table');
+    await this.#withPlacements(request.db, tables);
+    return found;
+  }
+
   readonly feed: FeedService = routed(feedCalls, (invoke) =>
     this.#callLeader(async (service) => invoke(service.feed)),
   );
@@ -226,7 +236,7 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   /**
    * Returns `tables`, after fetching the database's placements if a table is in an unknown vgroup.
    */
-  async #withPlacements<T extends readonly (TableMeta | undefined)[]>(
+  async #withPlacements<T extends readonly ({ readonly vgId: number } | undefined)[]>(
     db: string,
     tables: T,
   ): Promise<T> {

@@ -35,6 +35,8 @@ import {
   type ScramChallenge,
   type ScramLogin,
   type ScramProof,
+  type SeriesRequest,
+  type SeriesTable,
   type Session,
   type StatusReport,
   type StatusResponse,
@@ -56,6 +58,7 @@ import { isValidToken } from './auth/tokens.ts';
 import { userMetaOf } from './auth/user-meta.ts';
 import { tableMeta, awaitDelivery } from './catalog/tables.ts';
 import { firstUsers } from './catalog/users.ts';
+import { SeriesRounds } from './series/series-rounds.ts';
 import { ChildTableBatcher } from './catalog/child-table-batcher.ts';
 import { vnodeConfig, type DnodeInfo } from './cluster/cluster-context.ts';
 import { ClusterWork, noOperations } from './cluster/cluster-work.ts';
@@ -141,6 +144,7 @@ class LocalMnode implements Mnode {
   readonly #verified: VerifiedCredentials;
   readonly #logins: Logins;
   readonly #childTables: ChildTableBatcher;
+  readonly #series: SeriesRounds;
   readonly #replication: MnodeReplication | undefined;
   readonly #openJobs: OpenJobs;
   #leadership: Leadership;
@@ -211,6 +215,7 @@ class LocalMnode implements Mnode {
     };
     this.#leadership = new Leadership(this.#context, this.#openJobs);
     this.#childTables = new ChildTableBatcher(this.#context);
+    this.#series = new SeriesRounds(this.#context);
   }
 
   get clusterId(): string {
@@ -489,6 +494,14 @@ class LocalMnode implements Mnode {
   ): Promise<TableMeta[]> {
     try {
       return await this.#childTables.ensure({ db, supertable, tables, session, rowsFollow });
+    } catch (error) {
+      throw this.#mayBeDueToMissingReports(error) ? notReady(AWAITING_REPORTS) : error;
+    }
+  }
+
+  async ensureSeries(request: SeriesRequest, rowsFollow = false): Promise<readonly SeriesTable[]> {
+    try {
+      return await this.#series.ensure(request, rowsFollow);
     } catch (error) {
       throw this.#mayBeDueToMissingReports(error) ? notReady(AWAITING_REPORTS) : error;
     }

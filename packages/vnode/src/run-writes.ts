@@ -19,6 +19,7 @@ import {
   isMarkAt,
   readMark,
   readSubmit,
+  trailerOf,
   type SubmitGroup,
 } from '@tdnode/common';
 import { Level, changeList, decodeChanges, encodeChanges, type Change } from '@tdnode/contracts';
@@ -28,7 +29,7 @@ import { deleteRows } from './delete-rows.ts';
 import type { Meta } from './meta/meta.ts';
 import { RecordType } from './record-type.ts';
 import { replayWrite } from './replay-record.ts';
-import { checkGroup, checkTimes, type TimeBounds } from './submit-check.ts';
+import { checkGroup, checkTags, checkTimes, type TimeBounds } from './submit-check.ts';
 import type { VnodeWrite } from './vnode-write.ts';
 import type { Vnode } from './vnode.ts';
 
@@ -208,6 +209,8 @@ function payloadOf({ bytes, at, length }: VnodeWrite): Uint8Array<ArrayBuffer> {
 
 function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): CheckedSubmit | undefined {
   try {
+    const trailer = trailerOf(payloadOf(write));
+    if (trailer !== undefined) write.length = trailer.payloadBytes;
     const payload = payloadOf(write);
     const groups = readSubmit(payload);
     const tids: Uint32Array[] = [];
@@ -215,6 +218,7 @@ function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): Checked
       tids.push(checkGroup(meta, group));
       checkTimes(group, bounds);
     }
+    if (trailer !== undefined) checkTags(meta, tids, trailer.tagHashes);
     return { write, groups, tids, isCopy: readMark(payload).copiedFrom !== 0 };
   } catch (error) {
     write.error = error;

@@ -20,6 +20,7 @@ import {
   type Precision,
   type SubmitGroup,
 } from '@tdnode/common';
+import { NO_TAG_HASH } from '@tdnode/contracts';
 import { unknownTable, type Meta, type MetaSchema } from './meta/meta.ts';
 
 /**
@@ -74,6 +75,21 @@ export function tidsOfGroup(meta: Meta, group: SubmitGroup): Uint32Array {
     tids[i] = tid !== 0 && tables.schema(tid) === number ? tid : 0;
   }
   return tids;
+}
+
+/** Throws unless the tables of each group still have the tags by which they were found. */
+export function checkTags(meta: Meta, groups: readonly Uint32Array[], expected: Int32Array): void {
+  let segment = 0;
+  for (const tids of groups) {
+    const { tags } = meta.schemaOf(tids[0]!)!.schema;
+    for (let i = 0; i < tids.length; i++) {
+      const hash = expected[segment++];
+      if (hash === NO_TAG_HASH || hash === meta.series.hashOf(tids[i]!, tags)) continue;
+      throw new TaosError(ErrorCode.TDB_INVALID_TABLE_ID, undefined, {
+        detail: `the tags of table ${meta.name(tids[i]!)} changed during the write; try again`,
+      });
+    }
+  }
 }
 
 /** The inclusive range of timestamps that may be written. */

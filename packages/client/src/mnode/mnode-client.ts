@@ -15,6 +15,8 @@ import {
   type ScramChallenge,
   type ScramLogin,
   type ScramProof,
+  type SeriesRequest,
+  type SeriesTable,
   type Session,
   type TableMeta,
   type TaggedSupertable,
@@ -129,6 +131,11 @@ export class MnodeClient implements MnodeService {
   ): Promise<TableMeta[]> {
     const request = { db, stable: supertable, tables, session, place: this.#changes.position };
     return [...this.#unwrap(await this.#finder.call(catalogCalls.ensureChildTables, request))];
+  }
+
+  async ensureSeries(wanted: SeriesRequest): Promise<readonly SeriesTable[]> {
+    const request = { ...wanted, place: this.#changes.position };
+    return this.#unwrap(await this.#finder.call(catalogCalls.ensureSeries, request));
   }
 
   /**

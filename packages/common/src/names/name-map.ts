@@ -5,11 +5,6 @@ const TOMBSTONE = 0xffffffff;
 const EXACT = Uint8Array.from({ length: 256 }, (_, byte) => byte);
 const FOLDED = EXACT.map((byte) => (byte >= 65 && byte <= 90 ? byte + 32 : byte));
 
-/** From this name length on, `Buffer.compare` is faster than a loop. */
-const LONG = 64;
-// oxlint-disable-next-line typescript/unbound-method -- invoked with `.call` on plain Uint8Arrays, which it accepts
-const { compare } = Buffer.prototype;
-
 /** A snapshot of a map's entries, in insertion order. Those with a negative value are deleted. */
 export interface NameList {
   readonly count: number;
@@ -84,24 +79,6 @@ export class NameMap {
     const hash = hashName(bytes, from, to, byteMap);
     const slot = this.#slotOf(bytes, from, to, hash, byteMap);
     return slot < 0 ? -1 : this.#values[this.#slots[slot]! - 1]!;
-  }
-
-  /**
-   * If the `nth` inserted name (from 0) occurs in `bytes` at `from`, returns its end offset,
-   * otherwise -1. Valid only for maps without deletions.
-   */
-  matchNthAt(nth: number, bytes: Uint8Array, from: number): number {
-    const length = this.#lengths[nth]!;
-    const end = from + length;
-    if (end > bytes.length) return -1;
-    const arena = this.#arena;
-    const start = this.#starts[nth]!;
-    // Names more often differ at the end than at the start.
-    if (length > 0 && arena[start + length - 1] !== bytes[end - 1]) return -1;
-    if (length >= LONG)
-      return compare.call(arena, bytes, from, end, start, start + length) === 0 ? end : -1;
-    for (let i = 0; i < length; i++) if (arena[start + i] !== bytes[from + i]) return -1;
-    return end;
   }
 
   /** Sets the value (≥ 0) of a name; returns the value it had, or -1. */

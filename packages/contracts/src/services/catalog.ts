@@ -18,6 +18,7 @@ import {
   structOf,
   text,
   trailing,
+  u32,
   union,
   variant,
   type ObjectOf,
@@ -36,6 +37,7 @@ import {
 import { MAX_VIEWS, viewDefinition } from '../records/views.ts';
 import {
   batchOf,
+  columns,
   dbOptions,
   name,
   privilege,
@@ -43,6 +45,7 @@ import {
   schema,
   sqlDialect,
   tagValue,
+  tagValues,
   vgId,
 } from '../values.ts';
 
@@ -165,6 +168,43 @@ export type CatalogUpdate = TypeOf<typeof catalogUpdate>;
 const taggedSupertable = struct({ name, uid: f64, tagIds: list(count, MAX_TAGS) });
 export type TaggedSupertable = TypeOf<typeof taggedSupertable>;
 
+const wantedSeries = struct({
+  /** Names a new table, and chooses among several that have the tags. */
+  name,
+  tags: tagValues,
+  /** With `NO_TAG_HASH`, the series has the table of that name, whatever its tags. */
+  tagHash: u32,
+});
+export type WantedSeries = TypeOf<typeof wantedSeries>;
+
+/** Series of one supertable, with its uid and tags as the writer knows them. */
+const seriesGroup = struct({
+  supertable: name,
+  uid: f64,
+  tags: columns,
+  series: list(wantedSeries, MAX_NAMES),
+});
+export type SeriesGroup = TypeOf<typeof seriesGroup>;
+
+const seriesRequest = {
+  db: name,
+  groups: list(seriesGroup, MAX_NAMES),
+  /** No table is created once the database has this many. */
+  maxTables: optional(count),
+  session,
+};
+export type SeriesRequest = ObjectOf<typeof seriesRequest>;
+
+/** The table of a series, or why it has none. */
+const seriesTable = union({
+  table: variant(0, { uid: f64, vgId: count }),
+  overLimit: variant(1, {}),
+  /** The name of a series without a tag hash belongs to a view, or to a table of another schema. */
+  view: variant(2, {}),
+  otherTable: variant(3, {}),
+});
+export type SeriesTable = TypeOf<typeof seriesTable>;
+
 /** What a client needs to compute its SCRAM proof. */
 const scramChallenge = struct({
   salt: copiedBytes,
@@ -234,6 +274,14 @@ export const catalogCalls = service('mnode', {
       place,
     }),
     response: struct({ value: list(tableMeta, MAX_NAMES), news: catalogUpdate }),
+    isIdempotent: true,
+    maxBytes: MAX_LIST_BYTES,
+    deadlineMs: 120_000,
+  }),
+  ensureSeries: call({
+    since: Level.seriesByTags,
+    request: struct({ ...seriesRequest, place }),
+    response: struct({ value: list(seriesTable, MAX_NAMES), news: catalogUpdate }),
     isIdempotent: true,
     maxBytes: MAX_LIST_BYTES,
     deadlineMs: 120_000,

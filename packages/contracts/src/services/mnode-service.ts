@@ -8,6 +8,8 @@ import type {
   ScramChallenge,
   ScramLogin,
   ScramProof,
+  SeriesRequest,
+  SeriesTable,
   Session,
   TableMeta,
   TaggedSupertable,
@@ -78,6 +80,12 @@ export interface MnodeService {
     session: Session,
     rowsFollow?: boolean,
   ): Promise<TableMeta[]>;
+  /**
+   * Finds each series' table by its current tags, or creates one like `ensureChildTables`. Throws
+   * 1536 if a supertable has been replaced, or a tag dropped or renamed. Needs feature level
+   * `seriesByTags`.
+   */
+  ensureSeries(request: SeriesRequest, rowsFollow?: boolean): Promise<readonly SeriesTable[]>;
   /** Topics, offsets and consumer groups. */
   readonly feed: FeedService;
   /**

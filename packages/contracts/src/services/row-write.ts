@@ -74,6 +74,8 @@ export interface RowSet<Tag = TagValue> extends Omit<TypeOf<typeof rowSet>, 'tab
   readonly tables: readonly RowSetTable<Tag>[];
   /** If set, a table with another supertable or schema fails the write. */
   readonly schemaUid?: number;
+  /** Whether the tables of `supertable` are found by their tags. Names then only name new ones. */
+  readonly isByTags?: boolean;
 }
 
 /** The shape of a `RowWrite`. */

@@ -167,6 +167,25 @@ export const vnodeCalls = service('vnode', {
     response: maybe(list(tagValue, MAX_TAGS)),
     isIdempotent: true,
   }),
+  /** For each series, the uid of a child table that has its tags, or 0. */
+  findSeries: call({
+    since: Level.seriesByTags,
+    request: struct({
+      vgId,
+      /** As for `query`. */
+      lastSplit: count,
+      schemaUids: f64Array,
+      tagHashes: u32Array,
+      /** The table to choose if it is one of several, or 0. */
+      preferredUids: f64Array,
+      /** Where each series' `tagValues` start in `values`. Only those of known hashes are decoded. */
+      offsets: u32Array,
+      values: blob(MAX_LARGE_BYTES * 4),
+    }),
+    response: f64Array,
+    isIdempotent: true,
+    maxBytes: MAX_LARGE_BYTES * 4,
+  }),
   /** Any replica responds. */
   stats: call({ request: struct({ vgId }), response: vnodeStats, isIdempotent: true }),
   /** The lists are empty unless `withTables` is set. */
@@ -182,6 +201,7 @@ export type ExpiryRequest = RequestOf<typeof vnodeCalls.expiredTables>;
 export type QueryRequest = RequestOf<typeof vnodeCalls.query>;
 export type FeedRequest = RequestOf<typeof vnodeCalls.feed>;
 export type DigestRequest = RequestOf<typeof vnodeCalls.digest>;
+export type SeriesSearch = RequestOf<typeof vnodeCalls.findSeries>;
 export type FlushRequest = RequestOf<typeof vnodeCalls.flush>;
 
 const writeKind = oneOf('submit', 'change', 'digest');

@@ -1,4 +1,4 @@
-/** Names the child table for a set of tag values. The name is stored data: importing the same tags again must give the same one. */
+/** Names a new child table. The name must not change between releases: it also chooses among tables with equal tags. */
 
 const MAX_READABLE = 80;
 

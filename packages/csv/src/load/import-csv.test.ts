@@ -220,8 +220,8 @@ test('devices become child tables whose names depend only on the tags', async ()
   expect(result).toMatchObject({ written: 2, repeated: 1 });
   expect(result.statements).toEqual([
     'create table if not exists d.t (ts timestamp, v bigint) tags (sensor binary(16))',
-    `insert into d.${a} using d.t (sensor) tags ('Pump 1') (ts,v) values (${MS},1)(${MS},3)` +
-      ` d.${b} using d.t (sensor) tags ('pump-1') (ts,v) values (${MS},2)`,
+    `insert into /*+ by_tags */ d.${a} using d.t (sensor) tags ('Pump 1') (ts,v) values (${MS},1)(${MS},3)` +
+      ` /*+ by_tags */ d.${b} using d.t (sensor) tags ('pump-1') (ts,v) values (${MS},2)`,
   ]);
 });
 

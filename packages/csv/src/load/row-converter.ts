@@ -163,7 +163,8 @@ export class RowConverter {
       return ` ${table} (${['tbname', ...tagNames, this.#columnList].join(',')}) values `;
     if (tagNames.length === 0) return ` ${table} ${using?.sql ?? ''} (${this.#columnList}) values `;
     const child = qualifiedName({ db, name: this.#derivedName(fields) });
-    return ` ${child} using ${table} (${tagNames.join(',')}) tags (${tags}) (${this.#columnList}) values `;
+    // Only the hint after `into` counts, but any clause may come first. Older servers skip it.
+    return ` /*+ by_tags */ ${child} using ${table} (${tagNames.join(',')}) tags (${tags}) (${this.#columnList}) values `;
   }
 
   #derivedName(fields: CsvRecord['fields']): string {

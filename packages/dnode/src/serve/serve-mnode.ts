@@ -72,6 +72,10 @@ export function serveMnode(server: CallServer, source: MnodeSource): () => void 
       const value = await current().ensureChildTables(db, supertable, tables, session);
       return { value, news: changes.since(place) };
     },
+    ensureSeries: async ({ place, ...request }) => {
+      const value = await current().ensureSeries(request);
+      return { value, news: changes.since(place) };
+    },
     authenticate: ({ user, password, address }, { signal }) => {
       const client = address === '' ? undefined : { address, isGone: () => signal.aborted };
       return current().authenticate(user, password, client);

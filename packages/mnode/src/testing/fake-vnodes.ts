@@ -87,6 +87,10 @@ export class FakeVnodes implements VnodeService {
     return Uint32Array.from(uids, (uid) => tables.get(uid)?.tid ?? 0);
   }
 
+  async findSeries(): Promise<Float64Array> {
+    throw new Error('fake vnodes have no index of tags');
+  }
+
   async tags({
     vgId,
     uid,

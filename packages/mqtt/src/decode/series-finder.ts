@@ -108,10 +108,10 @@ export class SeriesFinder {
     const sorted = seriesKey(measurement, tags);
     if (typeof sorted === 'string')
       throw new MessageError(`${sorted}: ${tags.map(([name]) => name).join(', ')}`);
-    const key = { ...sorted, table: table ?? childTableName(sorted) };
+    const key = table === undefined ? sorted : { ...sorted, table };
     // Not from Buffer's pool, of which each cached key could keep a whole block alive.
     const bytes = new TextEncoder().encode(id);
-    return this.#remember(this.#series, id, { key, bytes, table: key.table });
+    return this.#remember(this.#series, id, { key, bytes, table: childTableName(key) });
   }
 
   #remember<T>(cache: Map<string, T>, key: string, value: T): T {

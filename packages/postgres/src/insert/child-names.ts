@@ -1,4 +1,4 @@
-/** Names child tables by their tags, so that rows reach the same tables as through the CSV importer. */
+/** Groups rows by their tags, under the name that a new table gets, as in the CSV importer. */
 import { SqlType, isStringType, vectorValue, type Column, type Vector } from '@tdnode/common';
 import { childTableName, stringLiteral } from '@tdnode/csv';
 import { stringVector } from '@tdnode/query';

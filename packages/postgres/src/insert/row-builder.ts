@@ -99,6 +99,10 @@ export class RowBuilder {
       columns.push(yield* childNames(name, tags, rows));
     }
     // The values were converted for this table, so one that has replaced it must not get them.
-    return { ...this.#mapping.rowSetOf({ rows, columns }), schemaUid };
+    return {
+      ...this.#mapping.rowSetOf({ rows, columns }),
+      schemaUid,
+      isByTags: this.#derivesNames,
+    };
   }
 }

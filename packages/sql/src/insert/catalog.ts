@@ -51,6 +51,8 @@ export interface InsertNeeds {
   readonly tables: readonly { readonly db: string; readonly name: string }[];
   /** Child tables to create unless they exist. */
   readonly children: readonly ChildTable[];
+  /** Child tables to create unless one has their tags. */
+  readonly series?: readonly ChildTable[];
 }
 
 /** A child table to create. */

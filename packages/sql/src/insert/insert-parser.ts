@@ -6,11 +6,12 @@ import {
   invalidOperation,
   syntaxError,
   type SqlDialect,
+  type TagValue,
   type TimeZone,
 } from '@tdnode/common';
 import { mayBeginStatement } from '../lexer/characters.ts';
 import { invisibleCharacterError } from '../lexer/invisible.ts';
-import type { InsertCatalog, InsertNeeds } from './catalog.ts';
+import type { InsertCatalog, InsertNeeds, TableSchema } from './catalog.ts';
 import { GroupPool, RepeatedTable, type SubmitPart } from './group-pool.ts';
 import { NameToken, decodeName, type InsertName } from './name-token.ts';
 import { NeedList } from './needs.ts';
@@ -19,7 +20,7 @@ import { operationAt, skipComments, skipParentheses, skipSeparators } from './sk
 import { SupertableRows, withoutTbname, type SupertableClause } from './supertable-rows.ts';
 import { TableOrder } from './table-order.ts';
 import { TagReader } from './tag-reader.ts';
-import { endOfName, isDigit, isNameByte, isWord } from './token.ts';
+import { endOfName, isDigit, isNameByte, isWord, skipBlanks } from './token.ts';
 
 /** The session state under which a statement is parsed. */
 export interface InsertContext {
@@ -36,6 +37,10 @@ export interface InsertContext {
   readonly mayWrite?: ((db: string) => void) | undefined;
   /** Uids of tables whose rows are left out, because an earlier attempt has stored them. */
   readonly skippedTables?: ReadonlySet<number> | undefined;
+  /** The ordinal of a series' table, or -1. Without it, the hint `by_tags` is a comment. */
+  readonly findSeries?:
+    | ((supertable: TableSchema, tags: readonly TagValue[]) => number)
+    | undefined;
 }
 
 /** Payloads by vgroup, or what must be looked up before the statement can be parsed again. */
@@ -43,6 +48,7 @@ export type InsertResult =
   | { readonly kind: 'rows'; readonly affectedRows: number; readonly parts: readonly SubmitPart[] }
   | { readonly kind: 'needs'; readonly needs: InsertNeeds };
 
+const BY_TAGS_HINT = '/*+ by_tags */';
 const OPEN = 40;
 const SEMICOLON = 59;
 /** ENOENT, which TDengine passes on as an error code. */
@@ -60,7 +66,8 @@ const MAX_NAME_BYTES = 192;
  *   table  := [name '.'] name        name := word | 'word' | "word" | `any name`
  *   columns := '(' name (',' name)* ')'        row := '(' value (',' value)* [','] ')'
  *
- * A supertable accepts rows if its column list includes `tbname` (supertable-rows.ts).
+ * A supertable accepts rows if its column list includes `tbname` (supertable-rows.ts). With
+ * `BY_TAGS_HINT` after `into`, each clause writes to the table that has the tags of its `using`.
  *
  * A table that is not in the catalog is recorded in `InsertNeeds`. The rest of the statement is
  * then only scanned for further missing names, and the caller parses again after it has fetched or
@@ -94,6 +101,9 @@ export class InsertParser {
   #generation = -1;
   /** Created for a statement's first clause that inserts into a supertable. */
   #supertableRows: SupertableRows | undefined;
+  #isByTags = false;
+  /** With the hint: the table that has the tags of the last `using`, or -1. */
+  #seriesTable = -1;
 
   constructor(catalog: InsertCatalog) {
     this.#catalog = catalog;
@@ -136,6 +146,7 @@ export class InsertParser {
     this.#supertableRows = undefined;
     this.#lastDatabase = -1;
     let pos = this.#readInsertInto();
+    this.#isByTags = this.#hasByTagsHint(pos);
     let clauses = 0;
     for (;;) {
       pos = clauses > 0 ? skipSeparators(this.#sql, pos, this.#end) : this.#skipBlanks(pos);
@@ -145,7 +156,7 @@ export class InsertParser {
         break;
       }
       pos = this.#readClause(pos);
-      if (pos >= 0) pos = this.#readPredictedClauses(pos);
+      if (pos >= 0 && !this.#isByTags) pos = this.#readPredictedClauses(pos);
       clauses++;
       if (pos < 0) break;
     }
@@ -179,6 +190,13 @@ export class InsertParser {
     return pos;
   }
 
+  #hasByTagsHint(pos: number): boolean {
+    const start = skipBlanks(this.#sql, pos, this.#end);
+    for (let i = 0; i < BY_TAGS_HINT.length; i++)
+      if (this.#sql[start + i] !== BY_TAGS_HINT.charCodeAt(i)) return false;
+    return this.#context.findSeries !== undefined;
+  }
+
   /** The position after `word`, or -1 if something else is at `pos`. */
   #keyword(pos: number, word: string): number {
     const sql = this.#sql;
@@ -198,6 +216,7 @@ export class InsertParser {
    */
   #readClause(start: number): number {
     const pos = this.#skipBlanks(this.#readTableName(start));
+    if (this.#isByTags) return this.#readLongClause(-1, pos);
     const table = this.#database < 0 ? -1 : this.#catalog.findTable(this.#database, this.#name);
     if (pos >= this.#end) throw syntaxError('keyword VALUES or FILE is missing', start);
     const values =
@@ -254,13 +273,15 @@ export class InsertParser {
         columns = pos;
         pos = this.#skipBlanks(this.#skipGroup(pos));
       }
+    } else if (this.#isByTags) {
+      throw syntaxError('with the hint by_tags, every table needs USING', pos);
     } else if (table < 0) {
       if (this.#database >= 0)
         this.#needs.addTable(this.#catalog.databaseName(this.#database), name);
     } else if (this.#catalog.isSupertable(table)) {
       return this.#readSupertableRows({ supertable: table, name, list: columns }, pos);
     }
-    return this.#readData(table, columns, pos);
+    return this.#readData(this.#isByTags ? this.#seriesTable : table, columns, pos);
   }
 
   /** Reads `values` and rows that each name their child table. */
@@ -338,7 +359,11 @@ export class InsertParser {
     }
     const known = this.#catalog.schema(supertable);
     const read = this.#tags.read(known, this.#sql, { listed, values: pos, end: this.#end });
-    if (table < 0)
+    if (this.#isByTags) {
+      this.#seriesTable = this.#context.findSeries!(known, read);
+      if (this.#seriesTable < 0)
+        this.#needs.addSeries(db, { table: name, supertable: supertableName }, known, read);
+    } else if (table < 0)
       this.#needs.addChild(db, { table: name, supertable: supertableName }, known, read);
     return this.#skipBlanks(this.#tags.next);
   }

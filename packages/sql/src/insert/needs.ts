@@ -10,6 +10,7 @@ export class NeedList {
   #databases = new Set<string>();
   #tables = new Map<string, { readonly db: string; readonly name: string }>();
   #children = new Map<string, ChildTable>();
+  #series: ChildTable[] = [];
   isEmpty = true;
 
   clear(): void {
@@ -18,6 +19,7 @@ export class NeedList {
     this.#databases = new Set();
     this.#tables = new Map();
     this.#children = new Map();
+    this.#series = [];
   }
 
   addDatabase(name: string): void {
@@ -51,11 +53,23 @@ export class NeedList {
       });
   }
 
+  addSeries(
+    db: string,
+    names: { readonly table: InsertName; readonly supertable: InsertName },
+    supertableSchema: TableSchema,
+    tags: readonly TagValue[],
+  ): void {
+    this.isEmpty = false;
+    const supertable = decodeName(names.supertable);
+    this.#series.push({ db, supertable, supertableSchema, name: decodeName(names.table), tags });
+  }
+
   take(): InsertNeeds {
     return {
       databases: [...this.#databases],
       tables: [...this.#tables.values()],
       children: [...this.#children.values()],
+      ...(this.#series.length > 0 ? { series: this.#series } : {}),
     };
   }
 }

@@ -1,5 +1,11 @@
-import { NameMap, type DbOptions } from '@tdnode/common';
-import type { CatalogChange, DbMeta, MnodeService, TableMeta } from '@tdnode/contracts';
+import { ByteWriter, NameMap, type DbOptions, type TagValue } from '@tdnode/common';
+import {
+  tagValues,
+  type CatalogChange,
+  type DbMeta,
+  type MnodeService,
+  type TableMeta,
+} from '@tdnode/contracts';
 import { decodeName, type InsertCatalog, type InsertName, type TableSchema } from '@tdnode/sql';
 import { CacheInvalidator } from './cache-invalidator.ts';
 
@@ -15,6 +21,7 @@ interface Database {
 }
 
 const encoder = new TextEncoder();
+const keyWriter = new ByteWriter();
 
 /**
  * Caches databases and tables so that an insert can resolve a table from the bytes of its name.
@@ -43,6 +50,9 @@ export class CatalogCache implements InsertCatalog {
   #schemaByUid = new Map<number, number>();
   /** By database, a map from supertable name to schema uid. */
   #uidBySupertable = new Map<string, Map<string, number>>();
+  /** The child tables that were found by their tags, by the encoded values. */
+  readonly #series = new WeakMap<TableSchema, NameMap>();
+  #seriesKeyBytes = 0;
   #generation = 0;
   #isEvicting = false;
   readonly #mnode: MnodeService;
@@ -92,7 +102,8 @@ export class CatalogCache implements InsertCatalog {
     if (names === undefined) return -1;
     if (this.#isEvicting) {
       const bytes = encoder.encode(decodeName(name));
-      names.delete(bytes, 0, bytes.length);
+      const evicted = names.delete(bytes, 0, bytes.length);
+      if (evicted >= 0 && this.isSupertable(evicted)) this.#series.delete(this.schema(evicted));
       return -1;
     }
     const table = find(names, name);
@@ -107,6 +118,32 @@ export class CatalogCache implements InsertCatalog {
   #peek(database: number, name: InsertName): number {
     const meta = this.#mnode.peekTable?.(this.databaseName(database), decodeName(name));
     return meta === undefined ? -1 : this.addTable(meta);
+  }
+
+  /** The child table of a supertable that had these tags when it was cached, or -1. */
+  findSeries(supertable: TableSchema, tags: readonly TagValue[]): number {
+    const key = seriesKeyOf(tags);
+    return this.#series.get(supertable)?.find(key, 0, key.length) ?? -1;
+  }
+
+  /** Caches the table of a series, unless its supertable has been invalidated. */
+  addSeries(
+    supertable: TableSchema,
+    tags: readonly TagValue[],
+    { uid, vgId }: { readonly uid: number; readonly vgId: number },
+  ): void {
+    if (this.#schemas[supertable.ordinal] !== supertable) return;
+    let series = this.#series.get(supertable);
+    if (series === undefined) this.#series.set(supertable, (series = new NameMap()));
+    const table = this.#tables++;
+    if (table === this.#uids.length) this.#grow();
+    const key = seriesKeyOf(tags);
+    series.set(key, 0, key.length, table);
+    this.#seriesKeyBytes += key.length;
+    this.#uids[table] = uid;
+    this.#vgIds[table] = vgId;
+    this.#supertableFlags[table] = 0;
+    this.#schemaOf[table] = supertable.ordinal;
   }
 
   databaseName(database: number): string {
@@ -133,7 +170,7 @@ export class CatalogCache implements InsertCatalog {
     return this.#schemas[this.#schemaOf[table]!]!;
   }
 
-  /** Runs `parse`, evicting every table that it looks up. */
+  /** Runs `parse`, evicting every table that it looks up, and the series of every supertable. */
   withEviction<T>(parse: () => T): T {
     this.#isEvicting = true;
     this.#generation++;
@@ -175,11 +212,13 @@ export class CatalogCache implements InsertCatalog {
    * statements.
    */
   clearIfFull(): void {
-    if (this.#tables < this.#maxTables && this.#schemas.length < MAX_SCHEMAS) return;
+    const tables = this.#tables + this.#seriesKeyBytes / TABLE_BYTES;
+    if (tables < this.#maxTables && this.#schemas.length < MAX_SCHEMAS) return;
     this.#generation++;
     this.#databases = [];
     this.#databaseNames = new NameMap();
     this.#tables = 0;
+    this.#seriesKeyBytes = 0;
     this.#schemas = [];
     this.#schemaByUid = new Map();
     this.#uidBySupertable = new Map();
@@ -265,6 +304,15 @@ export class CatalogCache implements InsertCatalog {
     supertables.set(this.#supertableFlags);
     this.#supertableFlags = supertables;
   }
+}
+
+/** The result is valid until the next call. */
+function seriesKeyOf(tags: readonly TagValue[]): Uint8Array {
+  keyWriter.reset();
+  // Adding zero turns -0 into 0, so that one table has one key.
+  const values = tags.map((value) => (typeof value === 'number' ? value + 0 : value));
+  tagValues.write(keyWriter, values, 0);
+  return keyWriter.view();
 }
 
 /** Looks up a parsed name in a map of stored names. Returns -1 if it is absent. */

@@ -1,11 +1,13 @@
-import { ErrorCode, TaosError, tableKey } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, tableKey } from '@tdnode/common';
 import {
+  tagHashOf,
   taggedSupertable,
   type MnodeService,
   type Session,
   type TableMeta,
 } from '@tdnode/contracts';
 import type { ChildTable, InsertNeeds } from '@tdnode/sql';
+import { ensureSeries, refusalOf, type SeriesEnvironment } from '../tables/series-tables.ts';
 import type { CatalogCache } from './catalog-cache.ts';
 import { refuseView } from './require-table.ts';
 
@@ -14,14 +16,16 @@ import { refuseView } from './require-table.ts';
  * child tables.
  */
 export class TableLoader {
+  readonly #environment: SeriesEnvironment;
   readonly #mnode: MnodeService;
   readonly #cache: CatalogCache;
   readonly #session: Session;
   /** Keys of tables that the mnode does not have. */
   readonly #missing = new Set<string>();
 
-  constructor(mnode: MnodeService, cache: CatalogCache, session: Session) {
-    this.#mnode = mnode;
+  constructor(environment: SeriesEnvironment, cache: CatalogCache, session: Session) {
+    this.#environment = environment;
+    this.#mnode = environment.mnode;
     this.#cache = cache;
     this.#session = session;
   }
@@ -53,7 +57,10 @@ export class TableLoader {
     )) {
       await this.#create(children);
     }
-    let isProgress = needs.databases.length > 0 || needs.children.length > 0;
+    const { series = [] } = needs;
+    for (const group of groupedBy(series, (one) => tableKey(one.db, one.supertable)))
+      await this.#findSeries(group);
+    let isProgress = needs.databases.length + needs.children.length + series.length > 0;
     for (const tables of groupedBy(needs.tables, (table) => table.db)) {
       if (await this.#fetch(tables)) isProgress = true;
     }
@@ -71,6 +78,29 @@ export class TableLoader {
     await this.#loadTables(db, () =>
       this.#mnode.ensureChildTables(db, supertable, children, this.#session, true),
     );
+  }
+
+  /** The result needs no invalidation, because vnodes check the tags in every write. */
+  async #findSeries(children: readonly ChildTable[]): Promise<void> {
+    const { db, supertable, supertableSchema } = children[0]!;
+    const { schemaUid: uid, schema } = supertableSchema;
+    const series = children.map(({ name, tags }) => ({
+      name,
+      tags,
+      tagHash: tagHashOf(schema.tags, tags),
+    }));
+    const groups = [{ supertable, uid, tags: schema.tags, series }];
+    const request = { db, groups, session: this.#session };
+    const tables = await ensureSeries(this.#environment, request);
+    for (const [i, table] of tables.entries()) {
+      const { name, tags } = series[i]!;
+      if (table.kind !== 'table')
+        throw invalidOperation(
+          'invalid table name',
+          refusalOf(table.kind, request, supertable, name),
+        );
+      this.#cache.addSeries(supertableSchema, tags, table);
+    }
   }
 
   /** Returns whether any of the tables was found. */

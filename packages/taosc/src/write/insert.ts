@@ -7,6 +7,7 @@ import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import { InsertParser, type InsertContext } from '@tdnode/sql';
 import type { CatalogCache } from '../catalog/catalog-cache.ts';
 import { TableLoader } from '../catalog/table-loader.ts';
+import { ExpectedTags } from './expected-tags.ts';
 import { runWrite, type Progress, type WriteSource } from './run-write.ts';
 import type { VgroupSubmit } from './submission.ts';
 import { isStale } from './write-errors.ts';
@@ -17,6 +18,7 @@ export interface InsertEnvironment {
   readonly vnodes: VnodeService;
   readonly cache: CatalogCache;
   readonly clock: Clock;
+  readonly featureLevel: () => number;
 }
 
 /** The session of an insert, with the time zone of its time literals. */
@@ -76,13 +78,14 @@ class InsertSource implements WriteSource<number> {
   }
 
   next({ storedTables, storedRows }: Progress): readonly VgroupSubmit[] | Promise<void> {
-    const result = this.#parser.parse(this.#sql, this.#context(storedTables));
+    const expected = new ExpectedTags(this.#environment);
+    const result = this.#parser.parse(this.#sql, this.#context(storedTables, expected));
     if (result.kind === 'rows') {
       this.#rows = storedRows + result.affectedRows;
-      return result.parts;
+      return expected.addTo(result.parts);
     }
-    const { mnode, cache } = this.#environment;
-    this.#loader ??= new TableLoader(mnode, cache, this.#session);
+    const { cache } = this.#environment;
+    this.#loader ??= new TableLoader(this.#environment, cache, this.#session);
     return this.#loader.load(result.needs);
   }
 
@@ -96,7 +99,7 @@ class InsertSource implements WriteSource<number> {
     return this.#rows;
   }
 
-  #context(skippedTables?: InsertContext['skippedTables']): InsertContext {
+  #context(skippedTables?: InsertContext['skippedTables'], expected?: ExpectedTags): InsertContext {
     const { db, zone, dialect } = this.#session;
     const database = db === undefined ? -1 : this.#environment.cache.databaseOrdinal(db);
     const mayWrite = this.#mayWrite;
@@ -108,6 +111,7 @@ class InsertSource implements WriteSource<number> {
       nowMs: this.#nowMs,
       mayWrite,
       skippedTables,
+      findSeries: expected?.findSeries,
     };
   }
 }

@@ -9,16 +9,19 @@ import {
   ErrorCode,
   TaosError,
   summarizeSubmit,
+  withTagHashes,
   type SubmitSummary,
   type VgId,
 } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/contracts';
-import { failureOf, isUnstored } from './write-errors.ts';
+import { failureOf, isStale, isUnstored } from './write-errors.ts';
 
 /** A submit payload and its destination. */
 export interface VgroupSubmit {
   readonly vgId: number;
   readonly payload: Uint8Array;
+  /** If tables were found by their tags: the tag hash of each segment, for the vnode to check. */
+  readonly tagHashes?: readonly number[] | undefined;
 }
 
 interface Failure {
@@ -32,6 +35,8 @@ export class Submission {
   readonly #vnodes: Pick<VnodeService, 'write'>;
   #storedTables: Set<number> | undefined;
   #storedRows = 0;
+  /** After an attempt with outdated tables that stored a part: the series that it left, and its error. */
+  #remainder: { readonly tagSum: number; readonly error: TaosError } | undefined;
 
   constructor(vnodes: Pick<VnodeService, 'write'>) {
     this.#vnodes = vnodes;
@@ -52,6 +57,9 @@ export class Submission {
    * payloads may be overwritten as soon as the call returns.
    */
   send(parts: readonly VgroupSubmit[]): Promise<TaosError | undefined> {
+    // If series have exchanged their tables since, `storedTables` has left out the wrong rows.
+    if (this.#remainder !== undefined && this.#remainder.tagSum !== tagSumOf(parts))
+      return Promise.reject(this.#remainder.error);
     const isAtomic = parts.length === 1 && this.#storedTables === undefined;
     return isAtomic ? failureOf(this.#write(parts[0]!)) : this.#sendAll(parts);
   }
@@ -68,11 +76,15 @@ export class Submission {
         failures.push({ vgId: parts[i]!.vgId, rows: summary.rows, error: outcome.reason });
       else throw outcome.reason;
     });
-    return this.#combine(failures);
+    const error = this.#combine(failures);
+    const tagSum = tagSumOf(parts.filter((_, i) => outcomes[i]!.status === 'rejected'));
+    this.#remainder = isStale(error) && this.#storedRows > 0 ? { tagSum, error } : undefined;
+    return error;
   }
 
-  #write({ vgId, payload }: VgroupSubmit): Promise<unknown> {
-    return this.#vnodes.write(vgId as VgId, 'submit', payload);
+  #write({ vgId, payload, tagHashes }: VgroupSubmit): Promise<unknown> {
+    const sent = tagHashes === undefined ? payload : withTagHashes(payload, tagHashes);
+    return this.#vnodes.write(vgId as VgId, 'submit', sent);
   }
 
   #recordStored({ rows, uids }: SubmitSummary): void {
@@ -99,4 +111,11 @@ export class Submission {
       cause: error,
     });
   }
+}
+
+/** Identifies the set of series in the payloads, whichever tables they have. */
+function tagSumOf(parts: readonly VgroupSubmit[]): number {
+  let sum = 0;
+  for (const hash of new Set(parts.flatMap(({ tagHashes = [] }) => tagHashes))) sum += hash;
+  return sum;
 }

@@ -15,6 +15,13 @@ export function isStale({ code }: TaosError): boolean {
   return STALE.has(code);
 }
 
+/** The error for a write in which two series have one table, so that one of them is outdated. */
+export function tagsChanged(): TaosError {
+  return new TaosError(ErrorCode.TDB_INVALID_TABLE_ID, undefined, {
+    detail: 'the tags of a table changed during the write; try again',
+  });
+}
+
 /** Whether a vgroup that returns this error has certainly stored nothing. */
 export function isUnstored(error: TaosError): boolean {
   return isStale(error) || error.code === ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE;

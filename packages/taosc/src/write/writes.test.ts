@@ -7,6 +7,7 @@ import {
   TaosError,
   f64Vector,
   readSubmit,
+  trailerOf,
   silentLogger,
   timeZone,
 } from '@tdnode/common';
@@ -60,6 +61,10 @@ function cluster() {
       state.hasDatabase ||= sql.startsWith('create database');
       return { kind: 'affected', rows: 0 };
     },
+    ensureSeries: async ({ groups }) => {
+      const metas = await mnode.ensureChildTables('d', supertable, groups[0].series);
+      return metas.map(({ uid, vgId }) => ({ kind: 'table', uid, vgId }));
+    },
     onChange: (listener) => listeners.push(listener),
     ensureChildTables: async (_db, _supertable, wanted) => {
       if (!state.hasDatabase) throw new TaosError(ErrorCode.MND_DB_NOT_SELECTED);
@@ -70,7 +75,9 @@ function cluster() {
   };
   const vnodes = {
     write: async (vgId, _kind, payload) => {
-      const [{ buffer, columns, uids, rows, rowFrom, tsMin }] = readSubmit(payload.slice());
+      const [{ buffer, columns, uids, rows, rowFrom, tsMin }] = readSubmit(
+        payload.slice(0, trailerOf(payload)?.payloadBytes),
+      );
       const known = new Set(Array.from(tables.values(), ({ uid }) => uid));
       if (!uids.every((uid) => known.has(uid))) throw new TaosError(ErrorCode.TDB_INVALID_TABLE_ID);
       if (vgId === 3 && tsMin < state.oldestMs)

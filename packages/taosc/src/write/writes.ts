@@ -18,7 +18,7 @@ const TYPED_WRITE = Buffer.from('insert (typed rows)');
 
 const DEFAULT_POINTS: PointSettings = {
   createsDatabases: false,
-  maxSeries: Infinity,
+  maxSeries: 1_000_000_000,
   logger: silentLogger,
 };
 
@@ -36,13 +36,18 @@ export class Writes {
       mnode,
       vnodes,
       clock,
+      featureLevel: options.featureLevel,
       cache: new CatalogCache(mnode, options.catalogBytes),
       payloads: new Payloads(),
       pool: options.pool,
     };
     this.inserter = new Inserter(writing);
     this.rows = new RowWriter(writing);
-    this.#points = new PointWriter({ ...writing, ...(options.points ?? DEFAULT_POINTS) });
+    this.#points = new PointWriter({
+      ...writing,
+      cacheBytes: options.catalogBytes ?? Infinity,
+      ...(options.points ?? DEFAULT_POINTS),
+    });
   }
 
   /** The points written and refused since startup. */

@@ -5,6 +5,7 @@ import {
   MemoryLedger,
   TaosError,
   systemRandom,
+  yieldToEventLoop,
   type Clock,
   type Random,
   type ResourcePool,
@@ -15,10 +16,12 @@ import {
   optionsHash,
   type FlushProgress,
   type FlushRequest,
+  type SeriesSearch,
   type VnodeConfig,
 } from '@tdnode/contracts';
 import type { RunFragment } from '@tdnode/query';
 import { OpenFiles, PageCache } from '@tdnode/tsdb';
+import { findSeries } from '../find-series.ts';
 import { advanceFlush } from '../flush-request.ts';
 import { shareScrubBytes } from '../heal/scrub.ts';
 import { expiredTables } from '../retention/expired-tables.ts';
@@ -229,6 +232,7 @@ export class Engine {
       tids: ({ vgId, uids }) =>
         Uint32Array.from(uids, (uid) => this.#leaderVnode(vgId).meta.tables.find(uid)),
       tags: ({ vgId, uid }) => this.#readTags(vgId, uid),
+      findSeries: (search) => this.#findSeries(search),
       stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),
       statsChanges: () =>
         this.#sentStats.changes(this.#slots.vgIds, (vgId) => this.#wokenVnode(vgId).stats()),
@@ -536,6 +540,18 @@ export class Engine {
     return new Promise((resolve, reject) =>
       this.#replication.gate.pass(vnode, () => resolve(tags), reject),
     );
+  }
+
+  async #findSeries(search: SeriesSearch): Promise<Float64Array> {
+    for (;;) {
+      const vnode = this.#leaderVnode(search.vgId);
+      const uids = findSeries(vnode.meta, search);
+      if (uids !== undefined)
+        return new Promise((resolve, reject) =>
+          this.#replication.gate.pass(vnode, () => resolve(uids), reject),
+        );
+      await yieldToEventLoop();
+    }
   }
 
   async #flush(request: FlushRequest): Promise<FlushProgress> {

@@ -6,9 +6,10 @@ import {
   type Schema,
   type TagValue,
 } from '@tdnode/common';
-import type { Change, MarkChange, VnodeCatalog } from '@tdnode/contracts';
+import { keepsTags, type Change, type MarkChange, type VnodeCatalog } from '@tdnode/contracts';
 import { TABLE_NAME } from '@tdnode/query';
 import { ChangeSenders } from './change-senders.ts';
+import { SeriesIndex } from './series-index.ts';
 import { TableMap } from './table-map.ts';
 import { TableMarks, outdatedPlacement, sealedTable } from './table-marks.ts';
 import { encodeTags, findTag, replaceTag, roundFloats } from './tag-codec.ts';
@@ -46,6 +47,7 @@ export interface MetaSchema {
  */
 export class Meta {
   readonly tables = new TableMap();
+  readonly series = new SeriesIndex(this.tables);
   readonly marks = new TableMarks();
   readonly senders = new ChangeSenders();
   /** Sequence number of the last applied change from the mnode. */
@@ -216,6 +218,7 @@ export class Meta {
         if (tid === 0) return [];
         this.tables.setTags(tid, replaceTag(this.tables.tags(tid), change.colId, change.value));
         this.schemaOf(tid)?.tagIndexes.delete(change.colId);
+        this.series.invalidate(this.schemaOf(tid)!, [tid]);
         return [];
       }
       default:
@@ -238,6 +241,8 @@ export class Meta {
     const typeOf = typesByColId(schema);
     if (known !== undefined) {
       if (schema.version < known.schema.version) return;
+      if (!keepsTags(known.schema.tags, schema.tags))
+        this.series.invalidate(known, known.tids.all());
       known.name = name;
       known.schema = schema;
       known.typeOf = typeOf;
@@ -292,7 +297,10 @@ export class Meta {
     const schema = this.#byNumber[this.tables.schema(tid)]!;
     this.tables.remove(tid);
     if (!schema.isSupertable) this.#forget(schema);
-    else if (schema.tids.noteRemoved((kept) => this.tables.has(kept))) schema.tagIndexes.clear();
+    else if (schema.tids.noteRemoved((kept) => this.tables.has(kept))) {
+      schema.tagIndexes.clear();
+      this.series.invalidate(schema, []);
+    }
     return [tid];
   }
 

@@ -3,8 +3,13 @@
  * supertable) and series (a measurement with one set of tag values, stored as a child table).
  * Concurrent requests share it, so that a series has the same number in all of them.
  */
-import { SeriesCache } from './series-cache.ts';
+import { CACHED_SERIES_BYTES, SeriesCache } from './series-cache.ts';
 import type { Supertable } from './supertable.ts';
+
+/** The memory of a measurement with a typical supertable. */
+const MEASUREMENT_BYTES = 1024;
+/** Stands for the supertable's uid when the tables of a measurement must be found again. */
+const OUTDATED = -1;
 
 /** Series, and the supertables of their measurements. */
 export class KnownSeries {
@@ -16,6 +21,28 @@ export class KnownSeries {
   /** By measurement number: the uid of the supertable that its series' tables belong to, or 0. */
   readonly #uids: number[] = [];
   readonly #numbers = new Map<string, number>();
+  /** The measurements that have a series whose sender names its table. */
+  readonly withNamedTables = new Set<number>();
+
+  get byteSize(): number {
+    return this.series.size * CACHED_SERIES_BYTES + this.names.length * MEASUREMENT_BYTES;
+  }
+
+  /** Returns a smaller copy. Series have other numbers in it, so running requests keep this one. */
+  afterEviction(): KnownSeries {
+    const kept = new KnownSeries();
+    const numbers = new Int32Array(this.names.length).fill(-1);
+    this.series.copySurvivors(kept.series, (old) => {
+      if (numbers[old]! >= 0) return numbers[old]!;
+      const number = kept.numberOf(this.names[old]!);
+      kept.supertables[number] = this.supertables[old];
+      kept.#uids[number] = this.#uids[old]!;
+      if (this.withNamedTables.has(old)) kept.withNamedTables.add(number);
+      numbers[old] = number;
+      return number;
+    });
+    return kept;
+  }
 
   /** Returns a measurement's number, assigning the next one if it is new. */
   numberOf(measurement: string): number {
@@ -41,10 +68,20 @@ export class KnownSeries {
     this.supertables[number] = supertable;
   }
 
-  /** Invalidates the supertable of one measurement, or of all. */
+  /** Invalidates what depends on one table or supertable, or all supertables. */
   invalidate(measurement?: string): void {
     const number = measurement === undefined ? undefined : this.#numbers.get(measurement);
     if (measurement === undefined) this.supertables.fill(undefined);
     else if (number !== undefined) this.supertables[number] = undefined;
+    else this.#invalidateNamedTables();
+  }
+
+  /** A child table may have been renamed, which no vnode would notice in a write. */
+  #invalidateNamedTables(): void {
+    for (const number of this.withNamedTables) {
+      this.supertables[number] = undefined;
+      this.#uids[number] = OUTDATED;
+    }
+    this.withNamedTables.clear();
   }
 }

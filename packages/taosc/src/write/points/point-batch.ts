@@ -54,7 +54,20 @@ export class PointBatch {
     this.used.length = 0;
     this.refusals.length = 0;
     if (this.newSeries.size > 0) this.newSeries.clear();
+    this.series.digest.release();
     this.memory.release();
+  }
+
+  /**
+   * Forgets the tables of this request's series. Their supertables are invalidated too, so that
+   * every request that relies on those tables is parsed again.
+   */
+  invalidate(): void {
+    const { uids } = this.series;
+    for (const { name, rows, series } of this.used) {
+      for (let row = 0; row < rows; row++) uids[series[row]!] = 0;
+      this.known.invalidate(name);
+    }
   }
 
   /**

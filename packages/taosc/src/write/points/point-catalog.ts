@@ -1,20 +1,26 @@
 /** The lookups and DDL for a write of points: its database, supertables and child tables. */
 import { ErrorCode, TaosError, errorMessageOf, type Logger } from '@tdnode/common';
 import {
-  taggedSupertable,
+  NO_TAG_HASH,
+  tagHashOf,
   type DbMeta,
-  type MnodeService,
+  type SeriesGroup,
   type Session,
-  type TableMeta,
 } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
 import type { CacheInvalidator } from '../../catalog/cache-invalidator.ts';
+import {
+  ensureSeries,
+  findsByTags,
+  refusalOf,
+  type SeriesEnvironment,
+} from '../../tables/series-tables.ts';
+import type { SeriesTables } from '../rows/row-order.ts';
 import { isPermanent } from '../write-errors.ts';
 import type { KnownSeries } from './known-series.ts';
 import type { PointDatabase } from './point-database.ts';
 import type { NewSeries } from './schema-growth.ts';
 import { childTableName } from './series-key.ts';
-import type { SeriesLimit } from './series-limit.ts';
 import { isTableName, supertableOf, type Supertable } from './supertable.ts';
 
 /**
@@ -27,11 +33,10 @@ export const POINT_DATABASE_OPTIONS = "precision 'ns' update 2 future 36500";
 export const POINT_DATABASE_KEEP = 36_500;
 
 /** The dependencies of a `PointCatalog`. */
-export interface PointEnvironment {
-  readonly mnode: MnodeService;
+export interface PointEnvironment extends SeriesEnvironment {
   readonly invalidator: CacheInvalidator;
   readonly logger: Logger;
-  readonly limit: SeriesLimit;
+  readonly maxSeries: number;
   /** Whether a write creates the database that it names. */
   readonly createsDatabases: boolean;
 }
@@ -42,6 +47,13 @@ export interface PointOptions {
   readonly needsDatabase?: boolean;
   /** Changes nothing, and reports the points that the schema or the database's options refuse. */
   readonly isDryRun?: boolean;
+}
+
+/** The series of one measurement that need tables. */
+export interface UnresolvedSeries {
+  readonly name: string;
+  readonly stored: Supertable;
+  readonly series: readonly NewSeries[];
 }
 
 /** The maximum number of names in one call to the mnode. */
@@ -55,8 +67,8 @@ export class PointCatalog {
   seriesOverLimit = 0;
   readonly isDryRun: boolean;
   readonly #createsDatabase: boolean;
-  /** Why a series cannot have a table, by measurement and table name. */
-  readonly #refusedTables = new Map<string, string>();
+  /** Why a series cannot have a table, by its number. */
+  readonly #refusedSeries = new Map<number, string>();
   readonly #environment: PointEnvironment;
   readonly #db: string;
   readonly #session: Session;
@@ -140,81 +152,50 @@ export class PointCatalog {
    * Finds or creates the child tables of series, and records them in `known`. For a series that
    * cannot have a table, `refusalOf` then returns the reason.
    */
-  async createTables(
-    name: string,
-    supertable: Supertable,
-    series: readonly NewSeries[],
-    known: KnownSeries,
-  ): Promise<void> {
-    const tagged = taggedSupertable(name, supertable.schemaUid, supertable.schema);
-    for (let from = 0; from < series.length; from += TABLES_PER_CALL) {
-      const wanted = series
-        .slice(from, from + TABLES_PER_CALL)
-        .map((one) => ({ ...one, name: childTableName(one.key) }));
-      let tables = await this.#withinLimit(wanted);
-      const ensure = (): Promise<TableMeta[]> =>
-        this.#environment.mnode.ensureChildTables(this.#db, tagged, tables, this.#session, true);
-      const metas = await ensure().catch(async (error: unknown) => {
-        if (!(error instanceof TaosError) || error.code !== ErrorCode.MND_INVALID_TABLE_TYPE)
-          throw error;
-        tables = await this.#withoutViews(name, tables);
-        return ensure();
-      });
-      tables.forEach((table, i) => {
-        const meta = metas[i]!;
-        if (meta.kind === 'child' && meta.schemaUid === supertable.schemaUid)
-          known.series.resolve(table.series, meta);
-        else
-          this.#refusedTables.set(
-            tableKeyOf(name, table.name),
-            `table "${table.name}" exists, and is not a child table of "${name}"`,
-          );
+  async findTables(measurements: readonly UnresolvedSeries[], known: KnownSeries): Promise<void> {
+    const groups = measurements.map(groupOf);
+    const maxTables = this.#environment.maxSeries;
+    const request = { db: this.#db, groups, maxTables, session: this.#session };
+    const tables = await ensureSeries(this.#environment, request);
+    let at = 0;
+    for (const [i, { name, series }] of measurements.entries()) {
+      const number = known.numberOf(name);
+      groups[i]!.series.forEach((wanted, nth) => {
+        const table = tables[at++]!;
+        const ordinal = series[nth]!.series;
+        if (table.kind !== 'table') {
+          this.#refusedSeries.set(ordinal, refusalOf(table.kind, request, name, wanted.name));
+          if (table.kind === 'overLimit') this.seriesOverLimit++;
+          return;
+        }
+        known.series.resolve(ordinal, table.uid, table.vgId, wanted.tagHash);
+        if (wanted.tagHash === NO_TAG_HASH) known.withNamedTables.add(number);
       });
     }
   }
 
-  /** Refuses the series whose table names belong to views, and returns the others. */
-  async #withoutViews<T extends { readonly name: string }>(
-    measurement: string,
-    tables: readonly T[],
-  ): Promise<T[]> {
-    const names = tables.map(({ name }) => name);
-    const found = await this.#environment.mnode.lookUp(this.#db, names);
-    const views = new Set(found?.views?.map(({ name }) => name));
-    for (const name of views)
-      this.#refusedTables.set(tableKeyOf(measurement, name), `"${name}" is a view`);
-    return tables.filter(({ name }) => !views.has(name));
-  }
-
-  /** Selects the tables that already exist, and as many new ones as the series limit allows. */
-  async #withinLimit<T extends NewSeries & { readonly name: string }>(
-    wanted: readonly T[],
-  ): Promise<readonly T[]> {
-    const { limit, mnode } = this.#environment;
-    let room = await limit.take(this.#db, wanted.length, this.#session);
-    if (room >= wanted.length) return wanted;
-    const existing = await mnode.tables(
-      this.#db,
-      wanted.map(({ name }) => name),
-    );
-    const reason = `too many series: database "${this.#db}" may have ${limit.max} tables (smlMaxSeries)`;
-    return wanted.filter(({ name, key }, i) => {
-      if (existing[i] !== undefined || room-- > 0) return true;
-      this.#refusedTables.set(tableKeyOf(key.measurement, name), reason);
-      this.seriesOverLimit++;
-      return false;
-    });
+  /** The tables of the cached series, as a payload needs them. */
+  tablesOf({ series: { uids, vgIds, tagHashes } }: KnownSeries): SeriesTables {
+    return { uids, vgIds, tagHashes: findsByTags(this.#environment) ? tagHashes : undefined };
   }
 
   /** The reason why a series cannot have a table, if one is known. */
-  refusalOf(key: NewSeries['key']): string | undefined {
+  refusalOf(series: number, key: NewSeries['key']): string | undefined {
     if (key.table !== undefined && !isTableName(key.table))
       return `"${key.table}" is too long for the name of a table`;
-    if (this.#refusedTables.size === 0) return undefined;
-    return this.#refusedTables.get(tableKeyOf(key.measurement, childTableName(key)));
+    return this.#refusedSeries.get(series);
   }
 }
 
-function tableKeyOf(measurement: string, table: string): string {
-  return JSON.stringify([measurement, table]);
+function groupOf({ name, stored: { schema, schemaUid }, series }: UnresolvedSeries): SeriesGroup {
+  return {
+    supertable: name,
+    uid: schemaUid,
+    tags: schema.tags,
+    series: series.map(({ key, tags }) => ({
+      name: childTableName(key),
+      tags,
+      tagHash: key.table === undefined ? tagHashOf(schema.tags, tags) : NO_TAG_HASH,
+    })),
+  };
 }

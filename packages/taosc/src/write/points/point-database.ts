@@ -30,9 +30,9 @@ export class PointDatabase {
   }
 
   /** Returns an empty batch whose rows the account pays for. The caller must `release` it. */
-  acquire(account: Account): PointBatch {
-    if (this.known.series.isFull) this.forget();
-    const batch = this.#free.pop() ?? new PointBatch(this.known);
+  acquire(known: KnownSeries, account: Account): PointBatch {
+    const free = known === this.known ? this.#free.pop() : undefined;
+    const batch = free ?? new PointBatch(known);
     batch.memory.account = account;
     return batch;
   }
@@ -52,9 +52,9 @@ export class PointDatabase {
       free.push(batch);
   }
 
-  /** Forgets all series and supertables. */
-  forget(): void {
-    this.known = new KnownSeries();
+  /** Forgets at least a quarter of the series. */
+  evict(): void {
+    this.known = this.known.afterEviction();
     this.#free = [];
   }
 }

@@ -11,6 +11,7 @@ import type { Payloads } from '../rows/payloads.ts';
 import type { Progress, WriteSource } from '../run-write.ts';
 import type { VgroupSubmit } from '../submission.ts';
 import { isStale } from '../write-errors.ts';
+import type { KnownSeries } from './known-series.ts';
 import type { PointBatch, PointRows, Refusal } from './point-batch.ts';
 import type { PointCatalog } from './point-catalog.ts';
 import type { PointDatabase } from './point-database.ts';
@@ -27,14 +28,16 @@ export interface PointsWritten {
 }
 
 /**
- * The maximum number of supertables that one request alters, creates or adds child tables to at
- * once. The mnode commits concurrent changes together.
+ * The maximum number of supertables that one request alters or creates at once.
+ * The mnode commits concurrent changes together.
  */
 const CONCURRENT_CHANGES = 1000;
 
 /** One write of points; `end` must be called when it is over. */
 export class PointSource implements WriteSource<PointsWritten> {
   readonly #database: PointDatabase;
+  /** Stays the same during a write, even if an eviction replaces the database's. */
+  readonly #known: KnownSeries;
   readonly #catalog: PointCatalog;
   readonly #payloads: Payloads;
   readonly #read: ReadPoints;
@@ -55,6 +58,7 @@ export class PointSource implements WriteSource<PointsWritten> {
   ) {
     this.#account = account;
     this.#database = database;
+    this.#known = database.known;
     this.#catalog = catalog;
     this.#payloads = payloads;
     this.#read = read;
@@ -95,7 +99,7 @@ export class PointSource implements WriteSource<PointsWritten> {
     const isGone =
       error.code === ErrorCode.MND_DB_NOT_SELECTED ||
       error.code === ErrorCode.MND_INVALID_TABLE_NAME;
-    if (isStale(error) || isGone) this.#database.forget();
+    if (isStale(error) || isGone) this.#currentBatch().invalidate();
     else if (!this.#hasMargin) return false;
     this.#database.meta = undefined;
     return true;
@@ -119,9 +123,9 @@ export class PointSource implements WriteSource<PointsWritten> {
   }
 
   #currentBatch(): PointBatch {
-    if (this.#batch?.known === this.#database.known && this.#batch.isCurrent) return this.#batch;
+    if (this.#batch?.isCurrent === true) return this.#batch;
     this.end();
-    const batch = (this.#batch = this.#database.acquire(this.#account));
+    const batch = (this.#batch = this.#database.acquire(this.#known, this.#account));
     this.#read(batch);
     for (const rows of batch.used) rows.complete();
     return batch;
@@ -155,7 +159,7 @@ export class PointSource implements WriteSource<PointsWritten> {
       table: printTableName({ db: meta.name, name: rows.name }),
       keyOf: (one) => {
         const key = series.uids[one] === 0 ? newSeries.get(one) : undefined;
-        return key && (this.#catalog.refusalOf(key) ?? key);
+        return key && (this.#catalog.refusalOf(one, key) ?? key);
       },
     };
     const growth = planGrowth(rows, context);
@@ -170,17 +174,17 @@ export class PointSource implements WriteSource<PointsWritten> {
     { known }: PointBatch,
   ): Promise<void> {
     const catalog = this.#catalog;
-    for (let from = 0; from < growing.length; from += CONCURRENT_CHANGES) {
-      const work = growing
-        .slice(from, from + CONCURRENT_CHANGES)
-        .map(([{ name, stored }, growth]) =>
-          growth.statements.length > 0
-            ? catalog.runDdl(growth.statements)
-            : catalog.createTables(name, stored!, growth.series, known),
-        );
-      await Promise.all(work);
-    }
     const changed = growing.filter(([, { statements }]) => statements.length > 0);
+    for (let from = 0; from < changed.length; from += CONCURRENT_CHANGES) {
+      const part = changed.slice(from, from + CONCURRENT_CHANGES);
+      await Promise.all(part.map(([, { statements }]) => catalog.runDdl(statements)));
+    }
+    const unresolved = growing.map(([{ name, stored }, { series }]) => ({
+      name,
+      stored: stored!,
+      series,
+    }));
+    await catalog.findTables(unresolved, known);
     if (changed.length > 0)
       await catalog.lookUp(
         changed.map(([{ name }]) => name),
@@ -192,10 +196,16 @@ export class PointSource implements WriteSource<PointsWritten> {
     batch: PointBatch,
     { options }: DbMeta,
     stored: Progress['storedTables'],
-  ): readonly VgroupSubmit[] {
+  ): readonly VgroupSubmit[] | Promise<void> {
+    const tables = this.#catalog.tablesOf(this.#known);
     this.#payloads.begin();
-    for (const rows of batch.used)
-      if (rows.refused.size < rows.rows) this.#payloads.add(rows, batch.series, options, stored);
+    try {
+      for (const rows of batch.used)
+        if (rows.refused.size < rows.rows) this.#payloads.add(rows, tables, options, stored);
+    } catch (error) {
+      // Reject instead of throwing, so that outdated tables are found again.
+      return Promise.reject(error);
+    }
     this.#result = outcomeOf(batch);
     this.end();
     return this.#payloads.take();

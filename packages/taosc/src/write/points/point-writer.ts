@@ -7,7 +7,6 @@ import { runWrite } from '../run-write.ts';
 import { PointCatalog, type PointEnvironment, type PointOptions } from './point-catalog.ts';
 import { PointDatabase } from './point-database.ts';
 import { PointSource, type PointsWritten, type ReadPoints } from './point-source.ts';
-import { SeriesLimit } from './series-limit.ts';
 
 /** The settings of schemaless writes. */
 export interface PointSettings {
@@ -23,6 +22,9 @@ export interface PointWriterOptions extends PointSettings {
   readonly mnode: MnodeService;
   readonly vnodes: VnodeService;
   readonly clock: Clock;
+  readonly featureLevel: () => number;
+  /** The memory for the series of all databases. */
+  readonly cacheBytes: number;
   readonly payloads: Payloads;
   readonly pool: ResourcePool | undefined;
 }
@@ -57,8 +59,7 @@ export class PointWriter {
         database.known.invalidate(table);
       }
     });
-    const limit = new SeriesLimit(options.maxSeries, options.mnode);
-    this.#environment = { ...options, invalidator, limit };
+    this.#environment = { ...options, invalidator };
   }
 
   get counts(): PointCounts {
@@ -79,6 +80,7 @@ export class PointWriter {
     const catalog = new PointCatalog(this.#environment, db, session, options);
     const account = new Account(pool, newOwner(session.user));
     const source = new PointSource(database, catalog, payloads, read, clock.now(), account);
+    const cachedBytes = database.known.byteSize;
     try {
       const written = await runWrite(source, vnodes);
       if (catalog.isDryRun) return written;
@@ -89,12 +91,22 @@ export class PointWriter {
         this.#warn(database, database.meta);
       return written;
     } catch (error) {
-      if (database.meta === undefined) this.#databases.delete(db);
+      // A name that is no database must take no memory, but an outage must not empty the cache.
+      if (database.meta === undefined && database.known.byteSize === 0) this.#databases.delete(db);
       throw error;
     } finally {
       source.end();
       account.close();
+      if (database.known.byteSize > cachedBytes) this.#evictIfFull();
     }
+  }
+
+  /** Every database gives way, so that those which are dropped or idle shrink to nothing. */
+  #evictIfFull(): void {
+    let bytes = 0;
+    for (const { known } of this.#databases.values()) bytes += known.byteSize;
+    if (bytes <= this.#options.cacheBytes) return;
+    for (const database of this.#databases.values()) database.evict();
   }
 
   #warn(database: PointDatabase, { name }: DbMeta): void {

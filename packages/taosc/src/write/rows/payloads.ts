@@ -25,9 +25,11 @@ const KEPT_BYTES = 16 * 1024 * 1024;
 export class Payloads {
   readonly #order = new RowOrder();
   readonly #writers = new Map<number, SubmitWriter>();
+  readonly #tagHashes = new Map<number, number[]>();
 
   /** Forgets the previous write. */
   begin(): void {
+    this.#tagHashes.clear();
     if (this.#writers.size > KEPT_WRITERS) this.#writers.clear();
     for (const writer of this.#writers.values()) writer.clear(KEPT_BYTES / this.#writers.size);
   }
@@ -49,6 +51,10 @@ export class Payloads {
       let writer = this.#writers.get(vgId);
       if (writer === undefined) this.#writers.set(vgId, (writer = new SubmitWriter()));
       writeGroup(writer, rows, order, tableFrom, tableTo);
+      if (series.tagHashes === undefined) continue;
+      let hashes = this.#tagHashes.get(vgId);
+      if (hashes === undefined) this.#tagHashes.set(vgId, (hashes = []));
+      for (let table = tableFrom; table < tableTo; table++) hashes.push(order.tagHashes[table]!);
     }
   }
 
@@ -56,7 +62,8 @@ export class Payloads {
   take(): VgroupSubmit[] {
     const parts: VgroupSubmit[] = [];
     for (const [vgId, writer] of this.#writers)
-      if (writer.position > 0) parts.push({ vgId, payload: writer.view() });
+      if (writer.position > 0)
+        parts.push({ vgId, payload: writer.view(), tagHashes: this.#tagHashes.get(vgId) });
     return parts;
   }
 }

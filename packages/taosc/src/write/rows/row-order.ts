@@ -5,6 +5,8 @@ import {
   type EarlierRows,
   type Precision,
 } from '@tdnode/common';
+import { NO_TAG_HASH } from '@tdnode/contracts';
+import { tagsChanged } from '../write-errors.ts';
 import { grown } from './field-column.ts';
 import type { MeasurementRows } from './measurement-rows.ts';
 
@@ -12,6 +14,8 @@ import type { MeasurementRows } from './measurement-rows.ts';
 export interface SeriesTables {
   readonly uids: ArrayLike<number>;
   readonly vgIds: ArrayLike<number>;
+  /** Set if the vnodes are to check that the tables still have these tags. */
+  readonly tagHashes?: ArrayLike<number> | undefined;
 }
 
 /** The database options that decide how timestamps are stored and how duplicates are resolved. */
@@ -39,10 +43,11 @@ export class RowOrder {
   /** The measurement's row numbers, in output order. */
   order = new Uint32Array(64);
   /**
-   * By output position: the table's uid, and where its rows start in `order`. `rowFrom` has one
-   * more entry for the end.
+   * By output position: the table's uid and tag hash, and where its rows start in `order`.
+   * `rowFrom` has one more entry for the end.
    */
   uids = new Float64Array(16);
+  tagHashes = new Int32Array(16);
   rowFrom = new Uint32Array(17);
   /** The stored timestamps, by row number. */
   times = new Float64Array(64);
@@ -51,10 +56,11 @@ export class RowOrder {
    * rows must be merged.
    */
   earlier: EarlierRows | undefined;
-  /** By table, in order of first appearance: uid, vgroup, row count and output position. */
+  /** By table, in order of first appearance: uid, vgroup, tag hash, row count and output position. */
   #tables = 0;
   #uidOf = new Float64Array(16);
   #vgIdOf = new Int32Array(16);
+  #tagHashOf = new Int32Array(16);
   #rowsOf = new Uint32Array(16);
   #placeOf = new Uint32Array(16);
   /** The table of each row. */
@@ -68,7 +74,7 @@ export class RowOrder {
 
   /**
    * Sorts the rows that are neither refused nor in `skippedTables` (uids). Every series must have
-   * its table.
+   * its table. Throws TaosError if series with different tags have the same one.
    */
   arrange(
     rows: MeasurementRows,
@@ -100,10 +106,11 @@ export class RowOrder {
   /** Finds the table of each row. Two series keys may map to the same table. */
   #readTables(
     { rows, series, refused }: MeasurementRows,
-    { uids, vgIds }: SeriesTables,
+    { uids, vgIds, tagHashes }: SeriesTables,
     skippedTables: ReadonlySet<number> | undefined,
   ): void {
     const tableOf = this.#tableOf;
+    for (let i = 0; i < this.#tables; i++) this.#slots[this.#slotOf[i]!] = 0;
     this.#tables = 0;
     let last = -1;
     let table = 0;
@@ -117,11 +124,17 @@ export class RowOrder {
         last = one;
         const uid = uids[one]!;
         table = skippedTables?.has(uid) === true ? NO_TABLE : this.#tableOfUid(uid, vgIds[one]!);
+        if (tagHashes !== undefined && table !== NO_TABLE) this.#expectTags(table, tagHashes[one]!);
       }
       tableOf[row] = table;
       if (table !== NO_TABLE) this.#rowsOf[table]!++;
     }
-    for (let i = 0; i < this.#tables; i++) this.#slots[this.#slotOf[i]!] = 0;
+  }
+
+  #expectTags(table: number, hash: number): void {
+    const before = this.#tagHashOf[table];
+    if (before === NO_TAG_HASH) this.#tagHashOf[table] = hash;
+    else if (hash !== before && hash !== NO_TAG_HASH) throw tagsChanged();
   }
 
   #tableOfUid(uid: number, vgId: number): number {
@@ -136,6 +149,7 @@ export class RowOrder {
     this.#slotOf[table] = slot;
     this.#uidOf[table] = uid;
     this.#vgIdOf[table] = vgId;
+    this.#tagHashOf[table] = NO_TAG_HASH;
     this.#rowsOf[table] = 0;
     return table;
   }
@@ -157,6 +171,7 @@ export class RowOrder {
         this.#vgIdOf[table] = -1;
         this.#placeOf[table] = place;
         this.uids[place] = this.#uidOf[table]!;
+        this.tagHashes[place] = this.#tagHashOf[table]!;
         this.rowFrom[place++] = from;
         from += this.#rowsOf[table]!;
       }
@@ -190,7 +205,9 @@ export class RowOrder {
   #growTables(): void {
     const size = this.#uidOf.length * 2;
     this.uids = new Float64Array(size);
+    this.tagHashes = new Int32Array(size);
     this.rowFrom = new Uint32Array(size + 1);
+    this.#tagHashOf = grown(this.#tagHashOf, new Int32Array(size));
     this.#uidOf = grown(this.#uidOf, new Float64Array(size));
     this.#vgIdOf = grown(this.#vgIdOf, new Int32Array(size));
     this.#rowsOf = grown(this.#rowsOf, new Uint32Array(size));

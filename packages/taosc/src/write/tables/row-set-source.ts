@@ -16,12 +16,15 @@ import {
 import {
   MAX_ROW_REFUSALS,
   type RowRefusal,
+  type RowSet,
+  type RowSetTable,
   type RowWrite,
   type RowsWritten,
 } from '@tdnode/contracts';
 import type { ChildTable, InsertName, InsertNeeds, TableSchema } from '@tdnode/sql';
 import type { CatalogCache } from '../../catalog/catalog-cache.ts';
 import type { TableLoader } from '../../catalog/table-loader.ts';
+import { ExpectedTags } from '../expected-tags.ts';
 import { EXPIRED, RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
 import { MeasurementRows } from '../rows/measurement-rows.ts';
 import type { Payloads } from '../rows/payloads.ts';
@@ -36,6 +39,7 @@ import { copyColumn } from './copy-rows.ts';
 export interface RowSetEnvironment {
   readonly cache: CatalogCache;
   readonly loader: TableLoader;
+  readonly featureLevel: () => number;
   readonly payloads: Payloads;
   readonly account: Account;
   readonly nowMs: number;
@@ -73,9 +77,10 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     const memory = new WriteMemory();
     memory.account = account;
     try {
-      const found = this.#findTables();
+      const expected = new ExpectedTags(this.#environment);
+      const found = this.#findTables(expected);
       if (!('uids' in found)) return loader.load(found);
-      return this.#encode(this.#copy(found, memory), found, storedTables);
+      return expected.addTo(this.#encode(this.#copy(found, memory), found, storedTables));
     } catch (error) {
       // Reject instead of throwing, so that a mismatch with a cached schema is retried with a fresh
       // one.
@@ -89,7 +94,8 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     this.#hasMargin = this.#write.isPartial && error.code === ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE;
     if (this.#hasMargin) return true;
     if (!isStale(error) && error.code !== ErrorCode.TSC_INVALID_OPERATION) return false;
-    this.#environment.cache.withEviction(() => this.#findTables());
+    const { cache } = this.#environment;
+    cache.withEviction(() => this.#findTables(cache));
     return true;
   }
 
@@ -97,18 +103,19 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     return this.#result;
   }
 
-  #findTables(): Targets | InsertNeeds {
+  #findTables(finder: Pick<CatalogCache, 'findSeries'>): Targets | InsertNeeds {
     const { cache } = this.#environment;
     const targets: Targets = { names: [], uids: [], vgIds: [], schemas: [] };
     const databases = new Set<string>();
     const tables = new Map<string, InsertNeeds['tables'][number]>();
     const children: ChildTable[] = [];
+    const series: ChildTable[] = [];
     for (const set of this.#write.sets) {
-      const { db, supertable } = set;
+      const { db, supertable, isByTags = false } = set;
       const database = cache.databaseOrdinal(db);
       if (database < 0) databases.add(db);
       for (const table of database < 0 ? [] : set.tables) {
-        const found = cache.findTable(database, nameOf(table.name));
+        const found = isByTags ? -1 : cache.findTable(database, nameOf(table.name));
         if (found >= 0) {
           this.#addTarget(targets, found, db, table.name);
           continue;
@@ -117,25 +124,28 @@ export class RowSetSource implements WriteSource<RowsWritten> {
           supertable === undefined ? -1 : cache.findTable(database, nameOf(supertable));
         const name = supertable ?? table.name;
         if (supertableOrdinal < 0) tables.set(tableKey(db, name), { db, name });
-        else if (!cache.isSupertable(supertableOrdinal))
-          throw invalidOperation('invalid table name', `${db}.${name} is not a supertable`);
-        else {
-          const supertableSchema = cache.schema(supertableOrdinal);
-          children.push({
-            db,
-            supertable: name,
-            name: table.name,
-            supertableSchema,
-            tags: bindTags(set, table, supertableSchema.schema, {
-              ...this.#environment,
-              precision: supertableSchema.precision,
-            }),
-          });
-        }
+        else if (isByTags) {
+          const child = this.#childOf(set, table, supertableOrdinal);
+          const known = finder.findSeries(child.supertableSchema, child.tags);
+          if (known < 0) series.push(child);
+          else this.#addTarget(targets, known, db, table.name);
+        } else children.push(this.#childOf(set, table, supertableOrdinal));
       }
     }
-    if (databases.size + tables.size + children.length === 0) return targets;
-    return { databases: [...databases], tables: [...tables.values()], children };
+    if (databases.size + tables.size + children.length + series.length === 0) return targets;
+    return { databases: [...databases], tables: [...tables.values()], children, series };
+  }
+
+  #childOf(set: RowSet<TagInput>, table: RowSetTable<TagInput>, ordinal: number): ChildTable {
+    const { cache, zone, nowMs } = this.#environment;
+    const { db } = set;
+    const supertable = set.supertable!;
+    if (!cache.isSupertable(ordinal))
+      throw invalidOperation('invalid table name', `${db}.${supertable} is not a supertable`);
+    const supertableSchema = cache.schema(ordinal);
+    const { schema, precision } = supertableSchema;
+    const tags = bindTags(set, table, schema, { zone, nowMs, precision });
+    return { db, supertable, name: table.name, supertableSchema, tags };
   }
 
   #addTarget(targets: Targets, table: number, db: string, name: string): void {

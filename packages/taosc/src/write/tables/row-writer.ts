@@ -42,11 +42,12 @@ export class RowWriter {
     await requireWriteTo(new Set(write.sets.map(({ db }) => db)), session, mnode);
     for (const set of write.sets) checkRowSet(set);
     cache.clearIfFull();
-    const loader = new TableLoader(mnode, cache, session);
+    const loader = new TableLoader(this.#options, cache, session);
     const account = new Account(pool, newOwner(session.user));
     const source = new RowSetSource(write, {
       cache,
       loader,
+      featureLevel: this.#options.featureLevel,
       payloads,
       account,
       nowMs: clock.now(),

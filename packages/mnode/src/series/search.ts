@@ -1,0 +1,129 @@
+/** Asks all vgroups of a database which tables have certain tags. Only vnodes know tag values. */
+import { ByteWriter, ErrorCode, TaosError, type VgId } from '@tdnode/common';
+import { tagValues, type SeriesSearch, type WantedSeries } from '@tdnode/contracts';
+import { unavailabilityOf } from '../cluster/view.ts';
+import type { Context } from '../context.ts';
+import type { DbState, SchemaState, VgroupState } from '../sdb/db-state.ts';
+
+/** A series, and its table once that is known. */
+export interface Sought {
+  readonly wanted: WantedSeries;
+  readonly supertable: SchemaState;
+  /** 0 while it has no table. */
+  uid: number;
+  vgId: number;
+  /** Set if a vgroup that did not answer may have its table. */
+  failure: TaosError | undefined;
+}
+
+type Question = Omit<SeriesSearch, 'vgId' | 'lastSplit'>;
+
+/** A name that an interface has derived from tags ends with at least this many hexadecimal digits. */
+const HASH_DIGITS = 16;
+const IS_HEX_DIGIT = Array.from({ length: 256 }, (_, byte) =>
+  '0123456789abcdef'.includes(String.fromCharCode(byte)),
+);
+
+/**
+ * Sets the table of each series that has one. Of several, it takes the one with the name that the
+ * writer would give it, or else the oldest.
+ */
+export async function searchVgroups(
+  context: Context,
+  db: DbState,
+  series: readonly Sought[],
+): Promise<void> {
+  if (series.length === 0) return;
+  const question = questionOf(db, series);
+  const vgroups = db.vgroups.filter(({ tables }) => tables > 0);
+  const answers = await Promise.all(vgroups.map((vgroup) => ask(context, db, vgroup, question)));
+  for (const [i, answer] of answers.entries()) {
+    if (answer instanceof TaosError) continue;
+    series.forEach((one, at) => {
+      if (!isBetter(answer[at]!, one.uid, question.preferredUids[at]!)) return;
+      one.uid = answer[at]!;
+      one.vgId = vgroups[i]!.vgId;
+    });
+  }
+  for (const [i, answer] of answers.entries()) {
+    if (!(answer instanceof TaosError)) continue;
+    // The tables that a split has moved are in a vgroup that was not asked.
+    if (answer.code === ErrorCode.TDB_TABLE_RECONFIGURE) throw answer;
+    for (const one of inDoubt(context, db, vgroups[i]!, series)) one.failure = answer;
+  }
+}
+
+function isBetter(uid: number, best: number, preferred: number): boolean {
+  if (uid === 0) return false;
+  return best === 0 || uid === preferred || (best !== preferred && uid < best);
+}
+
+function questionOf({ tables }: DbState, series: readonly Sought[]): Question {
+  const schemaUids = new Float64Array(series.length);
+  const preferredUids = new Float64Array(series.length);
+  const tagHashes = new Uint32Array(series.length);
+  const offsets = new Uint32Array(series.length);
+  const values = new ByteWriter(256);
+  series.forEach(({ wanted, supertable }, at) => {
+    const named = tables.findText(wanted.name);
+    schemaUids[at] = supertable.uid;
+    preferredUids[at] = named < 0 ? 0 : tables.uid(named);
+    tagHashes[at] = wanted.tagHash;
+    offsets[at] = values.length;
+    tagValues.write(values, wanted.tags, 0);
+  });
+  return { schemaUids, preferredUids, tagHashes, offsets, values: values.view() };
+}
+
+async function ask(
+  context: Context,
+  db: DbState,
+  vgroup: VgroupState,
+  question: Question,
+): Promise<Float64Array | TaosError> {
+  // Read together with the list of vgroups, so that a split hides no table from the search.
+  const { lastSplit } = vgroup.marks;
+  try {
+    // The vnode must have the tables and schemas of all earlier statements.
+    const [reason = outageOf(context, db, vgroup)] = await context.sender.catchUp([vgroup]);
+    if (reason !== undefined) throw reason;
+    return await context.vnodes.findSeries({ ...question, vgId: vgroup.vgId as VgId, lastSplit });
+  } catch (error) {
+    if (error instanceof TaosError) return error;
+    throw error;
+  }
+}
+
+function outageOf({ cluster }: Context, db: DbState, vgroup: VgroupState): TaosError | undefined {
+  return cluster.isAwaitingReports ? undefined : unavailabilityOf(cluster, { db, vgroup });
+}
+
+/**
+ * The series whose table may be in a vgroup that did not answer. An outage may be long and must not
+ * stop all new series, so hashed names then stand in for the vgroup's tags.
+ */
+function inDoubt(
+  context: Context,
+  db: DbState,
+  vgroup: VgroupState,
+  series: readonly Sought[],
+): Sought[] {
+  const { tables } = db;
+  const isOutage = outageOf(context, db, vgroup) !== undefined;
+  const unsearched = new Set<number>();
+  tables.forEach((name, table) => {
+    if (tables.vgId(table) !== vgroup.vgId || unsearched.has(tables.schema(table))) return;
+    if (!isOutage || !endsWithHash(name)) unsearched.add(tables.schema(table));
+  });
+  return series.filter(({ wanted, supertable, uid }) => {
+    const named = tables.findText(wanted.name);
+    if (named >= 0 && tables.vgId(named) === vgroup.vgId) return true;
+    return uid === 0 && unsearched.has(supertable.ordinal);
+  });
+}
+
+function endsWithHash(name: Uint8Array): boolean {
+  for (let at = name.length - HASH_DIGITS; at < name.length; at++)
+    if (IS_HEX_DIGIT[name[at] ?? 0] !== true) return false;
+  return true;
+}
