@@ -92,6 +92,8 @@ export interface Lifetime {
   readonly from: number;
   /** Omitted while the database exists. */
   readonly to?: number;
+  /** Set if it has ended with a rename. */
+  readonly renamedTo?: string;
 }
 
 /** Which databases a cluster had at any time since it began to archive its WAL. */

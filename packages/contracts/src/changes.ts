@@ -73,6 +73,8 @@ export const change = withOwnLevel(
     /** Drops a supertable's schema and all its child tables. */
     dropStable: variant(4, { uid: f64 }),
     setTag: variant(5, { uid: f64, colId: u16, value: tagValue }),
+    /** Renames a table or supertable. */
+    rename: variant(19, { uid: f64, name: string }, { since: Level.renames }),
     /** Deletes the rows in `[from, to]` of a table, or of all child tables of a supertable. */
     deleteRows: variant(6, {
       uid: f64,

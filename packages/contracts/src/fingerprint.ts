@@ -8,7 +8,7 @@ import { failureShape } from './failure.ts';
 import { sdbRecord } from './records/record.ts';
 import { callsWithFallback, untypedCalls } from './release-0.2/fallbacks.ts';
 import { isStream } from './service.ts';
-import { catalogCalls } from './services/catalog.ts';
+import { cacheCalls, catalogCalls } from './services/catalog.ts';
 import { commandCalls } from './services/dnode-commands.ts';
 import { operationCalls } from './services/dnode-operations.ts';
 import { feedCalls } from './services/feed.ts';
@@ -22,6 +22,7 @@ import * as joining from './services/joining.ts';
 /** Every call between dnodes. */
 export const allCalls: readonly AnyCall[] = [
   catalogCalls,
+  cacheCalls,
   commandCalls,
   operationCalls,
   feedCalls,

@@ -91,6 +91,8 @@ export const Level = {
   corrections: 37,
   /** A series is found by its current tags, and vnodes check those of a write. */
   seriesByTags: 37,
+  /** Tables, supertables and databases can be renamed. */
+  renames: 37,
   /** Zones, drained dnodes, chosen leaders, and the time that counts towards a repair. */
   dnodeMarks: 37,
   /** The database option `vgroups`. */

@@ -6,6 +6,7 @@ import {
   type Logger,
 } from '@tdnode/common';
 import {
+  cacheCalls,
   commandCalls,
   entrust,
   greet,
@@ -162,6 +163,7 @@ export class ClusterRpc {
     serve(server, commandCalls, services.commands);
     serve(server, imageCalls, images);
     serve(server, operationCalls, services.operations);
+    serve(server, cacheCalls, { invalidate: (changes) => mnodes.invalidate(changes) });
     serveFallbacks(server, { vnodes, images, feed: feedOf(metadata) });
     this.#stopChanges = serveMnode(server, metadata);
     serveSqlClients(server, services.sql);

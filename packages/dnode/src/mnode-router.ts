@@ -96,6 +96,15 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
     }
   }
 
+  /** Implements `cacheCalls`. */
+  async invalidate(changes: readonly CatalogChange[]): Promise<void> {
+    for (const change of changes) {
+      this.#options.remote.forgetUsers(change);
+      this.#notify(change);
+    }
+    await this.changesDelivered();
+  }
+
   /** Registers a change that another thread has yet to apply. Statements return only when `delivery` has resolved; it must not reject. */
   trackDelivery(delivery: Promise<void>): void {
     this.#deliveries.add(delivery);

@@ -12,6 +12,7 @@ import {
 } from '@tdnode/common';
 import {
   RedirectError,
+  cacheCalls,
   clientOf,
   commandCalls,
   imageCalls,
@@ -621,6 +622,7 @@ export class Dnode {
         images: this.#byDnode(imageCalls, dnodeId, this.#images()),
         pool: this.#options.pool,
         operations: this.#byDnode(operationCalls, dnodeId, this.#options.operations),
+        caches: this.#byDnode(cacheCalls, dnodeId, this.#mnodes),
         streamRuns,
         transferRuns,
       }),

@@ -211,12 +211,13 @@ export class VnodeExecutor {
   }
 
   #reportOf(vgId: number, reading: Reading): VnodeReport {
-    const hash = this.#vnodes.get(vgId)!.optionsHash;
+    const { db, optionsHash: hash } = this.#vnodes.get(vgId)!;
     const known = reading.kind === 'current' ? this.#reports.get(reading.stats) : undefined;
-    if (known !== undefined && known.optionsHash === hash) return known;
+    if (known !== undefined && known.optionsHash === hash && known.db === db) return known;
     const isDiskDown = this.#options.disks.some(({ isDown }) => isDown);
     const state = vnodeReportOf(vgId, reading, isDiskDown);
-    const report = hash === undefined ? state : { ...state, optionsHash: hash };
+    const report =
+      hash === undefined || db === undefined ? state : { ...state, optionsHash: hash, db };
     if (reading.kind === 'current') this.#reports.set(reading.stats, report);
     return report;
   }

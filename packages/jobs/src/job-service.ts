@@ -1,5 +1,5 @@
 /** The statements that start, list and kill jobs, and the automatic backups. */
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { AdminResult, Session, StoredJob } from '@tdnode/contracts';
 import {
   alterDatabase,
@@ -133,8 +133,25 @@ class LeaderJobs implements JobService {
     return this.#backups.archiveNow(db);
   }
 
+  requireIdle(databases: readonly string[]): void {
+    // An earlier leader's jobs are listed only once they are resumed.
+    this.#requireReady();
+    for (const db of databases) {
+      const job = this.#jobs.firstOn(db);
+      if (job !== undefined)
+        throw invalidOperation(
+          'database is in use by a job',
+          `job ${job.id} works on ${db}; wait until show jobs lists it as done, or run: kill job ${job.id}`,
+        );
+    }
+  }
+
+  databaseRenamed(name: string, newName: string): Promise<void> {
+    return this.#backups.databaseRenamed(name, newName);
+  }
+
   needs(place: VgroupPlace): boolean {
-    return this.#jobs.isWorkingOn(place.db.name) || this.#backups.needs(place);
+    return this.#jobs.firstOn(place.db.name) !== undefined || this.#backups.needs(place);
   }
 
   abandonSplits(): Promise<void> {

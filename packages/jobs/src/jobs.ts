@@ -101,9 +101,15 @@ export class Jobs {
     return [...this.#finished, ...unfinished].sort((a, b) => a.id - b.id);
   }
 
-  /** Whether a job on this database is waiting or running. */
-  isWorkingOn(db: string): boolean {
-    return [...this.#unfinished.values()].some(({ databases }) => databases?.includes(db) ?? true);
+  /** The oldest job on this database that is waiting or running. */
+  firstOn(db: string): ListedJob | undefined {
+    return [...this.#unfinished.values()].find(({ databases }) => databases?.includes(db) ?? true)
+      ?.job;
+  }
+
+  /** Resolves once the job is neither waiting nor running. */
+  async ended(id: number): Promise<void> {
+    await this.#unfinished.get(id)?.ended;
   }
 
   /** Cancels a job. Returns false if no such job is waiting or running. */

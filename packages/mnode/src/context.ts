@@ -2,6 +2,7 @@
 import type { VgroupPlace } from './cluster/view.ts';
 import { ErrorCode, TaosError, invalidOperation, type ResourcePool } from '@tdnode/common';
 import type {
+  CacheService,
   DnodeOperations,
   ImageService,
   SdbRecord,
@@ -30,6 +31,7 @@ export interface Context extends ClusterContext {
   /** The connections and queries of all coordinators. */
   readonly work: ClusterWork;
   readonly operations: (dnodeId: number) => DnodeOperations;
+  readonly caches: (dnodeId: number) => CacheService;
   readonly streamRuns: LocalRuns<StreamProgress>;
   readonly transferRuns: LocalRuns<TransferProgress>;
   readonly images: (dnodeId: number) => ImageService;

@@ -15,6 +15,7 @@ import { purgeObjects } from './dropped/purge.ts';
 import { undropObject } from './dropped/undrop.ts';
 import { createTopic, dropConsumerGroup, dropTopic } from './feed/topics.ts';
 import type { Leadership } from './leadership.ts';
+import { renameDatabase, renameTable } from './rename/rename.ts';
 import { showCreateUser } from './show/create-user.ts';
 import { showCreateDatabase } from './show/databases.ts';
 import { describe, showCreateTable } from './show/definition.ts';
@@ -124,6 +125,11 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   createChildTables: withSql(createChildTables),
   dropTable,
   alterTable,
+  renameTable,
+  renameDatabase: (context, statement, session, { leadership }) =>
+    leadership.serializeDropWork(() =>
+      renameDatabase(context, statement, session, leadership.jobs),
+    ),
   undrop: (context, statement, session, { leadership }) =>
     leadership.serializeDropWork(() => undropObject(context, statement, session)),
   purge: (context, statement, session, { leadership }) =>
@@ -194,6 +200,4 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   compactDatabase: refuse,
   compactVnodes: refuse,
   checkDatabase: refuse,
-  renameTable: refuse,
-  renameDatabase: refuse,
 };

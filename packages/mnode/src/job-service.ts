@@ -31,6 +31,10 @@ export interface JobService {
   backupAges(): readonly BackupAge[];
   /** See `Context.archiveNow`. */
   archiveNow(db: string): Promise<void>;
+  /** Throws, naming the job, if one is waiting or running on any of these databases. */
+  requireIdle(databases: readonly string[]): void;
+  /** Continues a database's WAL archive, if it has one, under its new name. Never rejects, and waits only briefly. */
+  databaseRenamed(name: string, newName: string): Promise<void>;
   /** See `Context.jobsNeed`. */
   needs(place: VgroupPlace): boolean;
   /**

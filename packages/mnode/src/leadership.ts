@@ -66,7 +66,7 @@ export class Leadership {
     this.#stop.abort(notReady('the mnode is no longer the master'));
   }
 
-  /** Runs an undrop or purge after all earlier ones have ended. */
+  /** Runs an undrop, a purge or a database's rename after all earlier ones have ended. */
   serializeDropWork<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#lastDropWork.then(work);
     this.#lastDropWork = Promise.allSettled([result]);

@@ -2,6 +2,7 @@
 import type { Clock, FileSystem, Logger, ResourcePool } from '@tdnode/common';
 import type {
   DnodeCommands,
+  CacheService,
   DnodeOperations,
   ImageService,
   JoinResponse,
@@ -61,6 +62,8 @@ export interface MnodeOptions {
    * lists are empty.
    */
   readonly operations?: (dnodeId: number) => DnodeOperations;
+  /** How a rename reaches the catalog caches of other dnodes. If omitted, they have none. */
+  readonly caches?: (dnodeId: number) => CacheService;
   /** Whether replication has a connection to a dnode. Defaults to always true. */
   readonly isConnected?: (dnodeId: number) => boolean;
   /** Asks the endpoint of a silent dnode for its identity. If omitted, dnodes are not probed. */

@@ -205,6 +205,7 @@ class LocalMnode implements Mnode {
       cluster,
       arbitratorSince: options.arbitratorSince ?? (() => undefined),
       operations,
+      caches: options.caches ?? (() => ({ invalidate: async () => undefined })),
       work: new ClusterWork(operations, () => [...sdb.state.dnodes.keys()].filter(isOnline)),
       streamRuns: options.streamRuns ?? new Map(),
       transferRuns: options.transferRuns ?? new Map(),

@@ -29,3 +29,4 @@ export { RpcServer } from './server/rpc-server.ts';
 export { ThreadCalls, type ThreadMessage } from './threads/thread-calls.ts';
 export { FrameKind, type Frame } from './wire/stream-frame.ts';
 export { PROTOCOL_VERSION } from './wire/version.ts';
+export { isConnectionRefused } from './client/network-failure.ts';

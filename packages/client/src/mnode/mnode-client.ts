@@ -46,9 +46,7 @@ export class MnodeClient implements MnodeService {
     this.#finder = new LeaderFinder(options);
     this.#users = new UserCache(options.clock, options.verified);
     this.#changes = new CatalogWatcher(this.#finder, options, {
-      onChange: ({ db, user }) => {
-        if (db === '') this.#users.forget(user);
-      },
+      onChange: (change) => this.forgetUsers(change),
       onUpToDate: () => this.#users.markFresh(),
       onClose: () => this.#users.markStale(),
     });
@@ -152,6 +150,11 @@ export class MnodeClient implements MnodeService {
    */
   applyChanges(news: CatalogUpdate): void {
     this.#changes.apply(news);
+  }
+
+  /** Evicts the cached users that a change covers. */
+  forgetUsers({ db, user }: CatalogChange): void {
+    if (db === '') this.#users.forget(user);
   }
 
   /** Stops following changes. */

@@ -99,6 +99,10 @@ export const databaseRecords = {
   putDb: variant(6, { name: string, created: f64, options }),
   setAutomaticReplica: variant(87, { db: string, replica: u8 }, { since: Level.monitorReplicas }),
   dropDb: variant(7, { name: string, vgIds: list(u32) }),
+  /** The grants on the database follow it. */
+  renameDb: variant(94, { name: string, newName: string }, { since: Level.renames }),
+  /** Renames a table or supertable. */
+  renameTable: variant(95, { db: string, name: string, newName: string }, { since: Level.renames }),
   /** Creates or replaces the schema of a supertable or a normal table. */
   putSchema: variant(9, schemaFields, {
     alternatives: [

@@ -12,6 +12,7 @@ import {
   fixedBytes,
   list,
   maybe,
+  nothing,
   oneOf,
   optional,
   struct,
@@ -35,6 +36,7 @@ import {
   MAX_SMALL_BYTES,
 } from '../limits.ts';
 import { MAX_VIEWS, viewDefinition } from '../records/views.ts';
+import type { Service } from '../service.ts';
 import {
   batchOf,
   columns,
@@ -297,3 +299,17 @@ export const catalogCalls = service('mnode', {
     deadlineMs: CHANGE_WAIT_MS + 5_000,
   }),
 });
+
+/** Served by every dnode, for the changes that cannot wait for its next poll. */
+export const cacheCalls = service('dnode', {
+  /** Responds once the caches of all its threads have applied the changes. */
+  invalidate: call({
+    since: Level.renames,
+    request: list(catalogChange, MAX_CHANGES_KEPT),
+    response: nothing,
+    isIdempotent: true,
+    lane: 'control',
+    deadlineMs: 5_000,
+  }),
+});
+export type CacheService = Service<typeof cacheCalls>;

@@ -13,6 +13,7 @@ import {
 } from '@tdnode/codec';
 import { Level } from '../levels.ts';
 import { MAX_REPLICAS } from '../limits.ts';
+import { name } from '../values.ts';
 
 /** A replica's role, as `show vgroups` and `show mnodes` print it. */
 const role = oneOf('master', 'slave', 'syncing', 'unsynced', 'offline');
@@ -115,5 +116,7 @@ export const vnodeReport = struct({
   retainedLog: advisory(Level.retainedLog, retainedLog),
   /** Whether its engine does not respond. The figures are then the last known ones. */
   isSilent: advisory(Level.diskHealth, bool),
+  /** The database in its configuration, which is outdated if it has missed a rename. */
+  db: advisory(Level.renames, name),
 });
 export type VnodeReport = TypeOf<typeof vnodeReport>;

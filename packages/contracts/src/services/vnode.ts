@@ -59,6 +59,8 @@ const catalog = struct({
   /** The uids of supertables and normal tables, and the schema version of each. */
   schemaUids: f64Array,
   schemaVersions: u32Array,
+  /** The CRC-32 of the name of each table in `tableUids`. */
+  nameHashes: advisory(Level.renames, u32Array),
 });
 export type VnodeCatalog = TypeOf<typeof catalog>;
 

@@ -128,6 +128,8 @@ export class ArchiveStep {
   readonly #context: Context;
   readonly #repository: Repository;
   readonly #db: DbState;
+  /** The name under which the archive is stored. The database may be renamed during the step. */
+  readonly #name: string;
   readonly #archive: Archive;
   readonly #send: (bytes: number) => Promise<void>;
   readonly #chunks: WalChunk[] = [];
@@ -149,6 +151,7 @@ export class ArchiveStep {
     this.#context = context;
     this.#repository = repository;
     this.#db = db;
+    this.#name = db.name;
     this.#archive = archive;
     this.#send = send;
     this.#positions = new Map(archive.positions);
@@ -190,7 +193,7 @@ export class ArchiveStep {
         proofs: Object.fromEntries(this.#proofs),
         drained: Object.fromEntries(drained),
       };
-      await this.#repository.putIndex(this.#db.name, archive.id, sdb.replica.term, index);
+      await this.#repository.putIndex(this.#name, archive.id, sdb.replica.term, index);
       archive.seq++;
       archive.through = index.through;
       archive.drained = drained;
@@ -210,7 +213,7 @@ export class ArchiveStep {
   }
 
   async #copyCatalog(end: number): Promise<void> {
-    const { name } = this.#db;
+    const name = this.#name;
     for (let from = this.#positions.get(MNODE_VGID)! + 1; from <= end;) {
       const copy = this.#context.sdb.replica.copyFinal(from, CATALOG_READ_BYTES);
       if (copy === undefined) throw new ArchiveEnded('the mnode no longer has its records');
@@ -221,7 +224,7 @@ export class ArchiveStep {
         if (version > end) break;
         const records = type < FIRST_INTERNAL_TYPE ? decodeBatch(payload) : [];
         if (records.some((record) => endsDatabase(record, name)))
-          throw new ArchiveEnded('the database was dropped');
+          throw new ArchiveEnded('the database was dropped or renamed');
         for (const record of records) {
           if (record.kind === 'beginVgroup' && record.db === name) this.#begun.add(record.vgId);
           if (record.kind === 'undrop' && record.db === name) this.#hasUndrop = true;
@@ -300,7 +303,7 @@ export class ArchiveStep {
 
   async #store(vgId: number, from: number, to: number, bytes: Uint8Array): Promise<void> {
     if (bytes.length > 0) {
-      const step = this.#repository.stepPrefix(this.#db.name, this.#archive.id, this.#archive.seq);
+      const step = this.#repository.stepPrefix(this.#name, this.#archive.id, this.#archive.seq);
       await this.#send(bytes.length);
       const object = await this.#repository.putBytes(`${step}-${vgId}-${from}-${to}.wal`, bytes);
       this.#chunks.push({ ...object, vgId, from, to });

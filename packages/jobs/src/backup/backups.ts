@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   Repository,
   backupId,
+  databaseId,
   pruneBackups,
   type DatabaseBackup,
   type ObjectStore,
@@ -23,12 +24,14 @@ import { takeBackup } from './take-backup.ts';
 
 /** Delay before failed background work is retried. */
 const RETRY_MS = 30_000;
-/** How long a drop waits for the archive. */
+/** How long a drop or a rename waits for the archive. */
 const ARCHIVE_WAIT_MS = 10_000;
 
 /** What the target contains for this cluster. */
 interface TargetContents {
   readonly newest: Map<string, DatabaseBackup>;
+  /** The ids of the databases that have a backup under any name. */
+  readonly savedIds: Set<DatabaseBackup['dbId']>;
   clusterTakenAt: number;
   readonly archives: Archives | undefined;
 }
@@ -107,7 +110,26 @@ export class Backups {
       return;
     // If the target cannot be listed, `tick` logs that.
     const archived = this.#load().then(({ archives }) => archives?.step(db, true));
-    await Promise.race([Promise.allSettled([archived]), sleep(ARCHIVE_WAIT_MS, 0, { ref: false })]);
+    await waitBriefly(archived);
+  }
+
+  /**
+   * The target keeps backups by name, so the archive of the new name begins with a backup. Waiting
+   * for that leaves no later time uncovered, and lets the next rename find no job.
+   */
+  async databaseRenamed(name: string, newName: string): Promise<void> {
+    const known = this.#known;
+    if (known?.archives === undefined || !known.newest.has(name)) return;
+    known.archives.timeline.noteRename(name, newName);
+    // If it fails, `tick` starts another.
+    await waitBriefly(this.#runAutomatic(newName));
+  }
+
+  async #runAutomatic(db: string): Promise<void> {
+    // An earlier failure under this name is no reason to wait.
+    if (!this.#isRunningAutomatic(db)) this.#automatic.delete(db);
+    this.#startAutomatic(db);
+    await this.#jobs.ended(this.#automatic.get(db)?.job.id ?? 0);
   }
 
   /**
@@ -138,6 +160,7 @@ export class Backups {
           await takeBackup(context, { ...order, db, onPinned, previous: known.newest.get(db) }),
         );
         known.newest.set(db, taken.at(-1)!);
+        known.savedIds.add(taken.at(-1)!.dbId);
       } catch (error) {
         if (job.signal.aborted) throw error;
         if (wanted !== undefined) await this.#prune(repository, db, (key) => wanted!.has(key));
@@ -203,7 +226,7 @@ export class Backups {
     const { intervalMs, walIntervalMs } = config.backup;
     const store = await (this.#target ??= config.backup.openTarget());
     if (store === undefined && intervalMs === 0 && walIntervalMs === 0) return;
-    const { archives, clusterTakenAt, newest } = await this.#load();
+    const { archives, clusterTakenAt, newest, savedIds } = await this.#load();
     if (intervalMs > 0 && clock.now() - clusterTakenAt >= intervalMs)
       this.#startAutomatic(undefined);
     if (archives === undefined || clock.monotonic() < this.#archivedAt + walIntervalMs) return;
@@ -211,9 +234,13 @@ export class Backups {
     await archives.stepAll();
     // With a schedule, a new database need not wait for it. The scheduled backup takes those that exist.
     const isScheduled = intervalMs > 0 && !this.#isRunningAutomatic(undefined);
-    for (const db of shownDatabases(stateOf(this.#context)))
-      if (archives.needsBackup(db) || (isScheduled && !newest.has(db.name)))
+    const state = stateOf(this.#context);
+    for (const db of shownDatabases(state)) {
+      // A renamed database has backups, but none under this name.
+      const isWanted = isScheduled || savedIds.has(databaseId(state.clusterId, db));
+      if (archives.needsBackup(db) || (isWanted && !newest.has(db.name)))
         this.#startAutomatic(db.name);
+    }
   }
 
   #isRunningAutomatic(db: string | undefined): boolean {
@@ -274,8 +301,18 @@ export class Backups {
     };
     const isArchiving = context.config.backup.walIntervalMs > 0;
     const archives = isArchiving ? new Archives(context, services) : undefined;
-    return (this.#known = { newest, clusterTakenAt: clusters.at(-1)?.takenAt ?? 0, archives });
+    const savedIds = new Set(backups.map(({ dbId }) => dbId));
+    return (this.#known = {
+      newest,
+      savedIds,
+      clusterTakenAt: clusters.at(-1)?.takenAt ?? 0,
+      archives,
+    });
   }
+}
+
+async function waitBriefly(work: Promise<unknown>): Promise<void> {
+  await Promise.race([Promise.allSettled([work]), sleep(ARCHIVE_WAIT_MS, 0, { ref: false })]);
 }
 
 function incomplete(saved: readonly string[], failures: ReadonlyMap<string, unknown>): TaosError {

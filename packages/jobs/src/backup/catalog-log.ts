@@ -6,8 +6,8 @@ export function isAbout(record: SdbRecord, db: string): boolean {
   return record.kind === 'putDb' ? record.name === db : 'db' in record && record.db === db;
 }
 
-/** Whether a record drops this database. */
+/** Whether a record drops or renames this database. */
 export function endsDatabase(record: SdbRecord, db: string): boolean {
-  if (record.kind === 'dropDb') return record.name === db;
+  if (record.kind === 'dropDb' || record.kind === 'renameDb') return record.name === db;
   return record.kind === 'softDrop' && record.db === db && record.name === '';
 }

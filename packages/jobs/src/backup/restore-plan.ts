@@ -107,13 +107,19 @@ export function selectOne(
     created: index.created(at),
   };
   const old = schemaOfTable(source, at);
-  const liveSupertable = old.isStable ? target?.supertables.get(old.name) : undefined;
+  const liveSupertable = old.isStable ? target && successorOf(old, target) : undefined;
   if (liveSupertable !== undefined) {
     requireCompatible(old, liveSupertable);
     return { schemas: [], liveSupertable, tables: [{ ...table, schema: liveSupertable }] };
   }
   const schema = old.isStable ? old : { ...old, name: newName };
   return { schemas: [schema], tables: [{ ...table, schema }] };
+}
+
+/** The same supertable, which may have been renamed, or else the one that has its name. */
+function successorOf(old: SchemaState, target: DbState): SchemaState | undefined {
+  const same = target.schemaByUid.get(old.uid);
+  return same?.created === old.created ? same : target.supertables.get(old.name);
 }
 
 /**

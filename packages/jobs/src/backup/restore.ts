@@ -1,6 +1,13 @@
 /** `restore`: finds the restore points, builds all vgroups, and makes everything visible with one batch of records. */
 import { ChainChecker, databaseId, type ClusterBackup, type Repository } from '@tdnode/backup';
-import { ErrorCode, SqlType, TaosError, invalidOperation, timeZone } from '@tdnode/common';
+import {
+  ErrorCode,
+  SqlType,
+  TaosError,
+  invalidOperation,
+  timeZone,
+  type Grant,
+} from '@tdnode/common';
 import type { SdbRecord, Session } from '@tdnode/contracts';
 import {
   MONITOR_DATABASE,
@@ -21,7 +28,7 @@ import { chooseBackup, chooseClusterBackup, type Wanted } from './choose-backup.
 import { DatabaseRestore, type RestoreRequest } from './restore-database.ts';
 import { selectAll, selectOne } from './restore-plan.ts';
 import { RestorePoint, outOfReach } from './restore-point.ts';
-import { databasesAt } from './timeline.ts';
+import { databasesAt, laterName } from './timeline.ts';
 import { restoredSettings } from './restore-settings.ts';
 
 /** The batch must fit into one replication frame. */
@@ -171,7 +178,7 @@ async function findCluster(restoring: Restoring): Promise<RestoreWork> {
   const { context, repository, wanted, remarks } = restoring;
   const { until } = wanted;
   const backup = await chooseClusterBackup(repository, wanted, stateOf(context).clusterId);
-  const { databases: all, dropped } = await databasesOf(restoring, backup);
+  const { databases: all, nameThen } = await databasesOf(restoring, backup);
   const hasMonitor = stateOf(context).dbs.has(MONITOR_DATABASE);
   const names = all.filter((db) => !(hasMonitor && db === MONITOR_DATABASE));
   for (const db of names) requireFreeDbName(context, db);
@@ -194,44 +201,55 @@ async function findCluster(restoring: Restoring): Promise<RestoreWork> {
     if (later !== undefined && typeof until !== 'number')
       remarks.push(`another cluster has a later backup of ${name}: '${later.id}'`);
   }
-  // A drop takes the grants on a database away, also for a later one of its name.
+  // Grants follow a rename. A drop takes them away, also for a later database of its name.
+  const follow = (grant: Grant): Grant[] => {
+    const db = nameThen(grant.db);
+    return db === undefined ? [] : [{ ...grant, db }];
+  };
   const users = decodeBatch(await repository.readAll(backup.users)).map((record) =>
-    record.kind === 'setGrants'
-      ? { ...record, grants: record.grants?.filter(({ db }) => !dropped.includes(db)) }
-      : record,
+    record.kind === 'setGrants' ? { ...record, grants: record.grants?.flatMap(follow) } : record,
   );
   return { orders, users, settings: backup.settings };
 }
 
 /**
  * The databases that the cluster had at the wanted time, except those without a backup by then, and
- * those that it had dropped since the cluster backup.
+ * the name that each database of the cluster backup had then, unless it was dropped.
  */
 async function databasesOf(
   { repository, wanted: { until }, remarks }: Restoring,
   backup: ClusterBackup,
-): Promise<{ readonly databases: readonly string[]; readonly dropped: readonly string[] }> {
-  if (until === undefined) return { databases: backup.databases, dropped: [] };
+): Promise<{
+  readonly databases: readonly string[];
+  readonly nameThen: (db: string) => string | undefined;
+}> {
+  const unchanged = { databases: backup.databases, nameThen: (db: string) => db };
+  if (until === undefined) return unchanged;
   const timeline = await repository.timeline(backup.clusterId);
   if (timeline === undefined || timeline.writtenAt < backup.takenAt) {
     remarks.push(`the databases are those of backup ${backup.id}; later ones are not known`);
-    return { databases: backup.databases, dropped: [] };
+    return unchanged;
   }
   const names: string[] = [];
-  for (const { db, created } of databasesAt(timeline, until)) {
+  for (const { db, created, from } of databasesAt(timeline, until)) {
+    // Before a rename, the backups of this name were those of another database.
+    const earlier = timeline.lifetimes.findLast(
+      (one) => one.created === created && one.to !== undefined && one.from < from,
+    );
+    const namedAt = earlier === undefined || earlier.db === db ? created : from;
     const isSaved = (await repository.databaseBackups(db)).some(
       ({ clusterId, takenAt }) =>
         clusterId === backup.clusterId &&
-        takenAt >= created &&
+        takenAt >= namedAt &&
         (until === 'latest' || takenAt <= until),
     );
     if (isSaved) names.push(db);
-    else remarks.push(`${db} is not restored, because it had no backup yet`);
+    else if (namedAt === created)
+      remarks.push(`${db} is not restored, because it had no backup yet`);
+    else remarks.push(`${db} is not restored, because its backups have the name ${earlier!.db}`);
   }
-  const ended = timeline.lifetimes.filter(
-    ({ to = -Infinity }) => to >= backup.takenAt && (until === 'latest' || to <= until),
-  );
-  return { databases: names, dropped: ended.map(({ db }) => db) };
+  const time = until === 'latest' ? Infinity : until;
+  return { databases: names, nameThen: (db) => laterName(timeline, db, backup.takenAt, time) };
 }
 
 async function restore(

@@ -11,6 +11,22 @@ export function databasesAt({ lifetimes }: Timeline, time: number | 'latest'): L
   return [...new Map(existing.map((one) => [one.db, one])).values()];
 }
 
+/**
+ * Returns the name that the database `db` of the time `from` has at the time `until`, or undefined if
+ * it was dropped in between.
+ */
+export function laterName(
+  { lifetimes }: Timeline,
+  db: string,
+  from: number,
+  until: number,
+): string | undefined {
+  let name: string | undefined = db;
+  const ended = lifetimes.filter(({ to = -Infinity }) => from <= to && to <= until);
+  for (const one of ended.sort((a, b) => a.to! - b.to!)) if (one.db === name) name = one.renamedTo;
+  return name;
+}
+
 /** Keeps the timeline in the target equal to the catalog. */
 export class TimelineWriter {
   readonly #context: Context;
@@ -18,7 +34,8 @@ export class TimelineWriter {
   #lifetimes: readonly Lifetime[] | undefined;
   /** When `#lifetimes` was last compared with the catalog. */
   #checkedAt = 0;
-  #isWritten = true;
+  /** What the target has. */
+  #written: readonly Lifetime[] = [];
   /** Never rejects. */
   #last: Promise<unknown> = Promise.resolve();
 
@@ -32,6 +49,16 @@ export class TimelineWriter {
     return this.#lifetimes !== undefined;
   }
 
+  /** Ends the lifetime of a database's old name. The next update writes that. */
+  noteRename(db: string, renamedTo: string): void {
+    const last = this.#lifetimes?.findLast((one) => one.db === db);
+    if (last === undefined) return;
+    const to = last.to ?? Math.ceil(this.#context.clock.now());
+    this.#lifetimes = this.#lifetimes!.map((one) =>
+      one === last ? { ...one, to, renamedTo } : one,
+    );
+  }
+
   /** Writes the timeline if it has changed, or with `isForced`. */
   update(isForced = false): Promise<void> {
     const result = this.#last.then(() => this.#update(isForced));
@@ -41,21 +68,20 @@ export class TimelineWriter {
 
   async #update(isForced: boolean): Promise<void> {
     const { clock, sdb } = this.#context;
-    const before = this.#lifetimes ?? (await this.#load());
+    const before = this.#lifetimes ?? (this.#written = await this.#load());
     const now = Math.ceil(clock.now());
     const lifetimes = this.#advanced(before, now);
-    this.#isWritten &&=
-      lifetimes.length === before.length && lifetimes.every((one, i) => one === before[i]);
+    const isWritten = lifetimes.every((one, i) => one === this.#written[i]);
     this.#lifetimes = lifetimes;
     this.#checkedAt = now - 1;
-    if (this.#isWritten && !isForced) return;
+    if (isWritten && !isForced) return;
     await sdb.settled();
     await this.#repository.putTimeline({
       clusterId: sdb.state.clusterId,
       writtenAt: now,
       lifetimes,
     });
-    this.#isWritten = true;
+    this.#written = lifetimes;
   }
 
   async #load(): Promise<readonly Lifetime[]> {

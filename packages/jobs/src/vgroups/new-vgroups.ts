@@ -56,7 +56,7 @@ export function seedCatalog(
   const changes: Change[] = Array.from(supertables, schemaChange);
   const children = new Map<number, { uid: number; name: string; tags: [] }[]>();
   for (const { uid, name, schema } of tables) {
-    if (!schema.isStable) changes.push(...normalTableChanges(schema));
+    if (!schema.isStable) changes.push(...normalTableChanges({ ...schema, name }));
     else if (children.has(schema.uid)) children.get(schema.uid)!.push({ uid, name, tags: [] });
     else children.set(schema.uid, [{ uid, name, tags: [] }]);
   }

@@ -193,7 +193,10 @@ async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
     return ordinal >= 0 && db.tables.uid(ordinal) === uid;
   };
   if (vgroup.marks.openSplit !== vgId || !tables.every(isThere))
-    throw invalidOperation('split failed', 'a table that was to move was dropped meanwhile');
+    throw invalidOperation(
+      'split failed',
+      'a table that was to move was dropped or renamed meanwhile',
+    );
   const normals = [...schemas].filter(({ isStable: isSupertable }) => !isSupertable);
   const current = normals.map(({ uid }) => db.schemaByUid.get(uid)!);
   const pinnedAt = order.replicas === undefined ? 0 : stateOf(context).nextDnodeId;

@@ -78,7 +78,7 @@ export function repairCommands(
       if (wasHere && !mayBeLostVgroup(view.state, vgId)) commands.push({ kind: 'drop', vgId });
     } else if (!holdersOf(place.vgroup).includes(dnodeId)) {
       if (isOutside(view, place.vgroup, dnodeId)) commands.push({ kind: 'drop', vgId });
-    } else if (needsConfig(vnode, hashOf(place))) {
+    } else if (needsConfig(vnode, place.db.name, hashOf(place))) {
       commands.push({ kind: 'alter', config: configOf(place) });
     }
   }
@@ -92,10 +92,15 @@ export function repairCommands(
 }
 
 /**
- * Whether a vnode has outdated options, or is out of service because of damage and cannot read its
- * stored options.
+ * Whether a vnode has outdated options or has missed a rename, or is out of service because of
+ * damage and cannot read its stored options.
  */
-function needsConfig(vnode: Pick<VnodeReport, 'optionsHash' | 'damage'>, hash: number): boolean {
+function needsConfig(
+  vnode: Pick<VnodeReport, 'optionsHash' | 'damage' | 'db'>,
+  db: string,
+  hash: number,
+): boolean {
+  if (vnode.db !== undefined && vnode.db !== db) return true;
   return vnode.optionsHash === undefined ? vnode.damage !== undefined : vnode.optionsHash !== hash;
 }
 

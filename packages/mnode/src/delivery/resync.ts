@@ -2,13 +2,14 @@
  * Pure planning of a resync: the changes that bring a vnode's catalog in line with the mnode's when
  * replaying the vgroup's queue of numbered changes cannot.
  */
+import { crc32 } from 'node:zlib';
 import { exactText } from '@tdnode/common';
-import { decodeChanges, type Change, type VnodeCatalog } from '@tdnode/contracts';
+import { Level, decodeChanges, type Change, type VnodeCatalog } from '@tdnode/contracts';
 import { normalTableChanges, schemaChange, type SchemaDefinition } from '../sdb/change-queue.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { recordsOf } from '../sdb/dropped.ts';
 import { isSkippedUid } from '../sdb/skipped-ids.ts';
-import type { SdbState } from '../sdb/state.ts';
+import { levelInForce, type SdbState } from '../sdb/state.ts';
 import { entryOf, visitTableRows, type TableEntry } from '../sdb/table-rows.ts';
 import type { VgroupPlace } from '../sdb/vgroup-index.ts';
 
@@ -70,16 +71,25 @@ export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCata
   const changes = [...schemas.values()]
     .filter(({ isStable: isSupertable }) => isSupertable)
     .map(schemaChange);
-  const surplus = new Set(found.tableUids);
+  // The vnode's tables that have not been visited yet, each with the hash of its name.
+  const surplus = new Map(Array.from(found.tableUids, (uid, i) => [uid, found.nameHashes?.[i]]));
+  const mayRename = levelInForce(state) >= Level.renames;
+  const renames: Change[] = [];
   const versions = new Map(
     Array.from(found.schemaUids, (uid, i) => [uid, found.schemaVersions[i]!]),
   );
   const queue = vgroup.changes.payloads.flatMap((payload) => decodeChanges(payload));
   const queued = queuedChildren(queue);
+  // Their queued creations and undrops, which are sent again, have earlier names.
+  const renamed = new Set(queue.flatMap((change) => (change.kind === 'rename' ? change.uid : [])));
   const untagged: string[] = [];
   visitTables(({ name: nameBytes, uid, vgId, schemaUid }) => {
     const entry = schemas.get(schemaUid);
     if (vgId !== vgroup.vgId || entry === undefined) return;
+    const hash = surplus.get(uid);
+    const mayBeMisnamed = renamed.has(uid) || (hash !== undefined && hash !== crc32(nameBytes));
+    if (mayRename && mayBeMisnamed)
+      renames.push({ kind: 'rename', uid, name: exactText(nameBytes) });
     const isThere = surplus.delete(uid);
     if (!entry.isStable) {
       if (!isThere || versions.get(uid) !== entry.schema.version)
@@ -92,12 +102,14 @@ export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCata
       changes.push({ kind: 'createTables', schemaUid, tables: [{ uid, name, tags: [] }] });
     }
   });
-  const uids = [...surplus].filter((uid) => wasIssued(state, uid));
+  for (const { uid, name, isStable: isSupertable } of schemas.values())
+    if (isSupertable && renamed.has(uid)) renames.push({ kind: 'rename', uid, name });
+  const uids = [...surplus.keys()].filter((uid) => wasIssued(state, uid));
   if (uids.length > 0) changes.push({ kind: 'dropTables', uids });
   for (const uid of found.schemaUids)
     if (!schemas.has(uid) && wasIssued(state, uid)) changes.push({ kind: 'dropStable', uid });
   const marks = markChanges(place, queue);
-  return { changes: changes.concat(marks), dropped: uids.length, untagged };
+  return { changes: changes.concat(marks, renames), dropped: uids.length, untagged };
 }
 
 /**

@@ -40,6 +40,16 @@ export function removeGrants(state: SdbState, name: string): void {
   }
 }
 
+/** Moves the grants on a renamed database. Any that its new name had were not meant for it. */
+export function moveGrants(state: SdbState, name: string, newName: string): void {
+  removeGrants(state, newName);
+  for (const user of state.users.values()) {
+    if (user.grants?.some(({ db }) => db === name) !== true) continue;
+    const grants = user.grants.map((one) => (one.db === name ? { ...one, db: newName } : one));
+    put(state, { ...user, grants });
+  }
+}
+
 type Parts = 'grants' | 'tokens' | 'dialect';
 
 /** Stores a user, omitting the undefined parts. */

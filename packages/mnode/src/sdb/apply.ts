@@ -14,6 +14,7 @@ import {
 import { applyAlertRecord } from './apply-alerts.ts';
 import { applyFeedRecord } from './apply-feed.ts';
 import { applyOperation } from './apply-operations.ts';
+import { applyRenameDb, applyRenameTable } from './apply-renames.ts';
 import { revokeDropped } from './dropped-grants.ts';
 import { applyToUsers, removeGrants } from './apply-users.ts';
 import {
@@ -103,6 +104,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     state.dbs.delete(name);
     removeGrants(state, name);
   },
+  renameDb: applyRenameDb,
+  renameTable: inDb(applyRenameTable),
   putSchema: inDb((db, record, state) => putSchema(state, db, record)),
   dropStable: inDb((db, { uid }) => dropSupertable(db, uid)),
   putNormal: inDb(putNormal),

@@ -18,7 +18,7 @@ export interface SchemaState {
   /** Index in `DbState.schemas`; it may change across a restart. */
   readonly ordinal: number;
   readonly uid: number;
-  readonly name: string;
+  name: string;
   readonly isStable: boolean;
   readonly created: number;
   schema: Schema;
@@ -83,7 +83,7 @@ export const NO_MARKS: VgroupMarks = {
 };
 
 export interface DbState {
-  readonly name: string;
+  name: string;
   readonly created: number;
   /** The id of the database that it was restored from under the same name. */
   inheritedId: string | undefined;

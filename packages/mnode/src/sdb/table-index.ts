@@ -114,6 +114,15 @@ export class TableIndex {
     });
   }
 
+  /** Gives an existing table an unused name. It keeps its ordinal, which is returned. */
+  rename(name: string, newName: string): number {
+    const ordinal = this.#names.delete(nameBytes, 0, encodeName(name));
+    assert(ordinal >= 0, 'a renamed table must exist');
+    const before = this.#names.set(nameBytes, 0, encodeName(newName), ordinal);
+    assert(before < 0, 'a table name must not be added twice');
+    return ordinal;
+  }
+
   /** Puts the tables with these uids into another vgroup. */
   move(uids: ReadonlySet<number>, vgId: number): void {
     for (let ordinal = 0; ordinal < this.#rows; ordinal++)

@@ -16,7 +16,11 @@ import type { SdbState } from '../sdb/state.ts';
 import type { StoredEntry } from '../sdb/stored-statements.ts';
 
 /** Their tables are the coordinator's, and are not in the catalog. */
-const SYSTEM_DATABASES = ['information_schema', 'performance_schema', 'pg_catalog'];
+export const SYSTEM_DATABASES: readonly string[] = [
+  'information_schema',
+  'performance_schema',
+  'pg_catalog',
+];
 
 /** A column or tag that a stored statement needs. */
 export interface Need {

@@ -35,7 +35,6 @@ export function protectStored(
   session: Session,
 ): void {
   const state = stateOf(context);
-  const user = requireUser(context, session.user);
   const all = storedStatements(state)
     .filter((entry) => entry.user !== NO_STREAM_OWNER && !isTransferKind(entry.kind))
     .map((entry) => new Needs(state, entry));
@@ -44,7 +43,23 @@ export function protectStored(
     const reason = tables.map((one) => conflictOf(needs, one, removal)).find(Boolean);
     return reason === undefined ? [] : [{ needs, reason }];
   });
+  refuseConflicts(context, conflicts, session);
+}
+
+/** A stored statement that prevents a change. In a message, `reason` follows its name. */
+export interface Conflict {
+  readonly needs: Needs;
+  readonly reason: string;
+}
+
+/** Throws if there are conflicts, naming the statements that the user may see. */
+export function refuseConflicts(
+  context: Context,
+  conflicts: readonly Conflict[],
+  session: Session,
+): void {
   if (conflicts.length === 0) return;
+  const user = requireUser(context, session.user);
   const reasons = conflicts.map(({ needs, reason }) =>
     mayList(user, needs.entry)
       ? `${describeStored(needs.entry)} ${reason} (${dropStatementOf(needs)})`
@@ -55,7 +70,7 @@ export function protectStored(
   const kind = KIND_NAMES[entry.kind] ?? `a ${entry.kind}`;
   throw invalidOperation(
     `name is used by ${kind}${mayList(user, entry) ? `: ${entry.name}` : ''}`,
-    `${reasons.join('; ')}. Copy the text from show statements, drop the statement, alter the table, and create it again`,
+    `${reasons.join('; ')}. Copy the text from show statements, drop the statement, make the change, and create it again`,
   );
 }
 

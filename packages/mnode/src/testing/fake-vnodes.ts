@@ -2,6 +2,7 @@
  * A VnodeService for tests that applies changes to plain maps and can be made to fail. Like real
  * vnodes, it refuses gaps in the change sequence.
  */
+import { crc32 } from 'node:zlib';
 import { ErrorCode, TaosError, type Schema, type TagValue, type VgId } from '@tdnode/common';
 import {
   decodeChanges,
@@ -158,6 +159,7 @@ export class FakeVnodes implements VnodeService {
     return {
       lastChange,
       tableUids: Float64Array.from(tables.keys()),
+      nameHashes: Uint32Array.from(tables.values(), ({ name }) => crc32(name)),
       schemaUids: Float64Array.from(schemas.keys()),
       schemaVersions: Uint32Array.from(schemas.values(), ({ version }) => version),
     };
@@ -198,6 +200,8 @@ export function noJobs(): JobService {
     showBackups: refuse,
     backupAges: () => [],
     archiveNow: async () => {},
+    requireIdle: () => {},
+    databaseRenamed: async () => {},
     needs: () => false,
     abandonSplits: async () => {},
     tick: () => {},
@@ -233,6 +237,11 @@ function apply(vnode: FakeVnode, change: Change): void {
     case 'setTag':
       vnode.tables.get(change.uid)!.tags.set(change.colId, change.value);
       return;
+    case 'rename': {
+      const table = vnode.tables.get(change.uid);
+      if (table !== undefined) vnode.tables.set(change.uid, { ...table, name: change.name });
+      return;
+    }
     case 'hide':
     case 'reveal':
     case 'release':

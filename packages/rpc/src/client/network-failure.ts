@@ -35,6 +35,11 @@ export function networkFailure(endPoint: string, cause: unknown): NetworkError {
   );
 }
 
+/** Whether a request has failed because its host is up, but nothing listens on the port. */
+export function isConnectionRefused(error: unknown): boolean {
+  return error instanceof NetworkError && codeOf(error.cause) === 'ECONNREFUSED';
+}
+
 /** An established connection also reports ETIMEDOUT or EHOSTUNREACH, when its link is cut. */
 function isFromOpenSocket(cause: unknown): boolean {
   const syscall = (cause as { syscall?: unknown } | undefined)?.syscall;

@@ -23,8 +23,12 @@ export function renameStored(stored: StoredText, rename: Renamer): string {
     return printStatement({ ...statement, source: { what: 'database', db } });
   }
   if (statement.kind === 'createPipe') return renamePipe(statement, stored, rename);
-  const nodes = [...objectsIn(statement)].filter(isNaming);
+  const objects = [...objectsIn(statement)];
+  const nodes = objects.filter(isNaming);
   const qualifiers = new Set(nodes.map((node) => ('table' in node ? node.table : undefined)));
+  const inUse = new Set(nodes.map((node) => (node.kind === 'table' ? node.name : undefined)));
+  for (const object of objects)
+    if ('alias' in object) inUse.add(object.alias as string | undefined);
   const hasFrom = nodes.some(({ kind }) => kind === 'table');
   const moved = (db: string | undefined, name: string): string | undefined => {
     const own = db ?? stored.sessionDb ?? '';
@@ -35,8 +39,10 @@ export function renameStored(stored: StoredText, rename: Renamer): string {
     if (node.kind === 'tableName') return moved(node.db, node.name);
     if (node.kind === 'table') {
       const name = moved(node.db, node.name);
-      // The old name becomes an alias, so that qualified columns keep their text.
-      const alias = node.alias ?? (qualifiers.has(node.name) ? node.name : undefined);
+      // The old name becomes an alias, so that qualified columns keep their text and their table.
+      const newName = rename(node.db ?? stored.sessionDb ?? '', node.name);
+      const needsAlias = qualifiers.has(node.name) || (newName !== node.name && inUse.has(newName));
+      const alias = node.alias ?? (needsAlias ? node.name : undefined);
       return name && alias !== undefined ? `${name} as ${printName(alias)}` : name;
     }
     if (node.table === undefined) return undefined;

@@ -61,6 +61,9 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
       return change.uids.map((uid) => ({ kind: 'purged', ...table(uid) }));
     case 'dropStable':
       return [{ kind: 'purged', ...table(change.uid) }];
+    // Rows and events have their table's name at the time of reading.
+    case 'rename':
+      return [];
     // A split changes where rows are, not whether they are visible.
     case 'release':
     case 'purgeMoved':

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import {
   ErrorCode,
   TaosError,
@@ -105,11 +106,15 @@ export class Meta {
     const { tables, lastChange } = this;
     const schemas = withTables ? [...this.schemas()] : [];
     const tableUids = new Float64Array(withTables ? tables.size : 0);
-    for (let tid = 1, at = 0; at < tableUids.length; tid++)
-      if (tables.has(tid)) tableUids[at++] = tables.uid(tid);
+    const nameHashes = new Uint32Array(tableUids.length);
+    for (let tid = 1, at = 0; at < tableUids.length; tid++) {
+      if (!tables.has(tid)) continue;
+      tableUids[at] = tables.uid(tid);
+      nameHashes[at++] = crc32(tables.name(tid));
+    }
     const schemaUids = Float64Array.from(schemas, ({ uid }) => uid);
     const schemaVersions = Uint32Array.from(schemas, ({ schema }) => schema.version);
-    return { lastChange, tableUids, schemaUids, schemaVersions };
+    return { lastChange, tableUids, schemaUids, schemaVersions, nameHashes };
   }
 
   /**
@@ -205,6 +210,9 @@ export class Meta {
       case 'createTables':
         this.#createTables(change);
         return [];
+      case 'rename':
+        this.#rename(change);
+        return [];
       case 'dropTables':
         return change.uids.flatMap((uid) => this.#dropTable(uid));
       case 'dropStable':
@@ -226,12 +234,18 @@ export class Meta {
     }
   }
 
+  /** A normal table has its name twice: as a table and as a schema. */
+  #rename({ uid, name }: { readonly uid: number; readonly name: string }): void {
+    const schema = this.#schemas.get(uid);
+    if (schema !== undefined) schema.name = name;
+    const tid = this.tables.find(uid);
+    if (tid === 0) return;
+    this.tables.setName(tid, encoder.encode(name));
+    this.schemaOf(tid)?.tagIndexes.delete(TABLE_NAME);
+  }
+
   #applyMarkChange(change: MarkChange): number[] {
-    const tid = change.kind === 'reveal' ? this.tables.find(change.uid) : 0;
-    if (change.kind === 'reveal' && tid !== 0) {
-      this.tables.setName(tid, encoder.encode(change.name));
-      this.schemaOf(tid)?.tagIndexes.delete(TABLE_NAME);
-    }
+    if (change.kind === 'reveal') this.#rename(change);
     return this.marks.apply(change).flatMap((uid) => this.#dropTable(uid));
   }
 

@@ -1,0 +1,67 @@
+/**
+ * Makes a rename known to every dnode before it returns. Other changes need not wait for that,
+ * because a vnode refuses rows for a dropped table or column. A renamed table keeps its uid, so its
+ * vnode would accept rows that an outdated cache sends under the old name.
+ */
+import { ErrorCode, TaosError, errorMessageOf, invalidOperation } from '@tdnode/common';
+import { MAX_CHANGES_KEPT, type CatalogChange } from '@tdnode/contracts';
+import { isConnectionRefused } from '@tdnode/rpc';
+import { stateOf, type Context } from '../context.ts';
+
+/** A dnode that stops during a call breaks the connection, and refuses the next one. */
+const ATTEMPTS = 2;
+const EVERYTHING: CatalogChange = { db: '', table: undefined };
+
+/** Throws unless each dnode responds or is known not to run. */
+export async function requireReachableCaches(context: Context): Promise<void> {
+  const failures = await sendToOthers(context, []);
+  if (failures.length === 0) return;
+  throw invalidOperation(
+    'a dnode does not respond',
+    `nothing was renamed, because a dnode might go on writing under the old name; try again when it is back or dropped. ${failures.join('; ')}`,
+  );
+}
+
+/** Called after a rename is committed. Throws if a dnode that may be running has not confirmed. */
+export async function invalidateCaches(
+  context: Context,
+  changes: readonly CatalogChange[],
+): Promise<void> {
+  const failures = await sendToOthers(
+    context,
+    changes.length > MAX_CHANGES_KEPT ? [EVERYTHING] : changes,
+  );
+  if (failures.length === 0) return;
+  throw new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
+    detail: `the rename is done, but a dnode may accept writes under the old name until it reaches the mnode again. ${failures.join('; ')}`,
+  });
+}
+
+/** Returns a reason for each dnode that has not confirmed. */
+async function sendToOthers(
+  context: Context,
+  changes: readonly CatalogChange[],
+): Promise<string[]> {
+  const others = [...stateOf(context).dnodes.values()].filter(
+    ({ id, hasJoined }) => hasJoined && id !== context.dnode.id,
+  );
+  const failures = await Promise.all(others.map(({ id }) => send(context, id, changes)));
+  return failures.filter((failure) => failure !== undefined);
+}
+
+async function send(
+  context: Context,
+  dnodeId: number,
+  changes: readonly CatalogChange[],
+): Promise<string | undefined> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await context.caches(dnodeId).invalidate(changes);
+      return undefined;
+    } catch (error) {
+      // A dnode that is not running has no caches.
+      if (isConnectionRefused(error)) return undefined;
+      if (attempt === ATTEMPTS) return `Dnode ${dnodeId}: ${errorMessageOf(error)}`;
+    }
+  }
+}

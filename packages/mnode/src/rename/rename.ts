@@ -1,0 +1,144 @@
+/** `alter table`, `alter stable` and `alter database … rename to`. No uid or row changes. */
+import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
+import {
+  Level,
+  type AdminResult,
+  type CatalogChange,
+  type SdbRecord,
+  type Session,
+} from '@tdnode/contracts';
+import { printTableName, type RenameDatabase, type RenameTable } from '@tdnode/sql';
+import { dbByName, done, requireFreeDbName } from '../catalog/databases.ts';
+import { checkTableName, nameTaken, requireTable, tableExistsError } from '../catalog/tables.ts';
+import { vnodeConfig } from '../cluster/cluster-context.ts';
+import { MONITOR_DATABASE } from '../cluster/monitor-replicas.ts';
+import { commit, requireDb, requireLevel, stateOf, type Context } from '../context.ts';
+import type { VgroupCommand } from '../delivery/vnode-commands.ts';
+import type { JobService } from '../job-service.ts';
+import { SYSTEM_DATABASES } from '../stored/needs.ts';
+import { invalidateCaches, requireReachableCaches } from './caches.ts';
+import { protectDatabaseName, protectTableName } from './protect-names.ts';
+import { viewsAfterDatabaseRename, viewsAfterTableRename } from './views.ts';
+
+/** The server writes or computes the databases of these names. */
+const RESERVED_NAMES: readonly string[] = [MONITOR_DATABASE, ...SYSTEM_DATABASES];
+
+/** What a rename does. It is valid only in the event loop iteration in which it was made. */
+interface RenamePlan {
+  readonly records: readonly SdbRecord[];
+  readonly commands: readonly VgroupCommand[];
+  readonly changes: readonly CatalogChange[];
+}
+
+/** Renames a table or supertable within its database. */
+export async function renameTable(
+  context: Context,
+  statement: RenameTable,
+  session: Session,
+): Promise<AdminResult> {
+  requireLevel(context, Level.renames, 'a rename');
+  await requireReachableCaches(context);
+  await execute(context, planTableRename(context, statement, session));
+  return done;
+}
+
+/** Renames a database. No undrop or purge may run meanwhile. */
+export async function renameDatabase(
+  context: Context,
+  statement: RenameDatabase,
+  session: Session,
+  jobs: JobService,
+): Promise<AdminResult> {
+  const { name, newName } = statement;
+  requireLevel(context, Level.renames, 'a rename');
+  await requireReachableCaches(context);
+  // The archive of the old name ends here, as with a drop.
+  await context.archiveNow(name);
+  const plan = planDatabaseRename(context, statement, session);
+  // A job finds its database by name.
+  jobs.requireIdle([name, newName]);
+  await execute(context, plan);
+  await jobs.databaseRenamed(name, newName);
+  return done;
+}
+
+async function execute(
+  context: Context,
+  { records, commands, changes }: RenamePlan,
+): Promise<void> {
+  try {
+    await commit(context, records, commands);
+  } finally {
+    for (const change of changes) context.notify(change);
+  }
+  await invalidateCaches(context, changes);
+}
+
+function planTableRename(context: Context, statement: RenameTable, session: Session): RenamePlan {
+  const db = requireDb(context, statement.table.db, session);
+  const table = requireTable(db, statement.table.name);
+  const { db: newDb = db.name, name: newName } = statement.newName;
+  if (statement.isSupertable && table.kind !== 'stable')
+    throw invalidOperation(
+      'table is not super table',
+      `${table.name} is not a supertable; use alter table`,
+    );
+  if (newDb !== db.name)
+    throw invalidOperation(
+      'a table cannot move to another database',
+      `${printTableName(table)} is not in ${newDb}; copy its rows with insert … select`,
+    );
+  checkTableName(newName);
+  if (nameTaken(db, newName)) throw tableExistsError(`${newName} exists; rename or drop it first`);
+  protectTableName(context, table, newName, session);
+  return {
+    records: [
+      { kind: 'renameTable', db: db.name, name: table.name, newName },
+      ...viewsAfterTableRename(stateOf(context), table, newName),
+    ],
+    commands: [],
+    changes: [table.name, newName].map((name) => ({ db: db.name, table: name })),
+  };
+}
+
+function planDatabaseRename(
+  context: Context,
+  { name, newName }: RenameDatabase,
+  session: Session,
+): RenamePlan {
+  const state = stateOf(context);
+  const db = dbByName(context, name);
+  if (name === MONITOR_DATABASE) throw reservedName(name);
+  if (RESERVED_NAMES.includes(newName)) throw reservedName(newName);
+  if (state.dbs.has(newName))
+    throw new TaosError(ErrorCode.MND_DB_ALREADY_EXIST, undefined, {
+      detail: `database ${newName} exists; rename or drop it first`,
+    });
+  requireFreeDbName(context, newName);
+  protectDatabaseName(context, name, session);
+  const names = [name, newName];
+  const granted = [...state.users.values()].filter(({ grants = [] }) =>
+    grants.some((grant) => names.includes(grant.db)),
+  );
+  return {
+    records: [
+      { kind: 'renameDb', name, newName },
+      ...viewsAfterDatabaseRename(state, name, newName),
+    ],
+    commands: db.vgroups.map(({ vgId, replicas }) => ({
+      kind: 'alter',
+      config: vnodeConfig(context, { ...db, name: newName }, vgId, replicas),
+    })),
+    changes: [
+      ...names.map((one) => ({ db: one, table: undefined })),
+      ...granted.map((user) => ({ db: '', table: undefined, user: user.name })),
+    ],
+  };
+}
+
+function reservedName(name: string): TaosError {
+  return invalidOperation(
+    'invalid db name',
+    `${name} is reserved, so no rename can give it or take it away`,
+  );
+}

@@ -1,0 +1,183 @@
+/** Renames beside the caches of other dnodes, grants, restarts and backups. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { until } from '@tdnode/testkit';
+import { Client } from 'pg';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { TestCluster, refusal, sql } from '../cluster-harness.ts';
+import { WITH_POSTGRES, isFull, startTaosd, type Taosd } from '../harness.ts';
+import { waitForLog } from '../logs.ts';
+
+const folder = mkdtempSync(`${tmpdir()}/tdnode-renames-`);
+const backupTarget = `file://${folder}`;
+/** Concurrent requests open enough connections to reach every HTTP thread. */
+const CONNECTIONS = [0, 1, 2, 3];
+
+let cluster: TestCluster;
+let first: Taosd;
+let second: Taosd;
+let lastTime = Date.now() - 60_000;
+
+beforeAll(async () => {
+  const settings = { backupTarget, backupWal: 1, numOfMnodes: 1, httpWorkers: 2 };
+  cluster = new TestCluster({ ...WITH_POSTGRES, ...settings });
+  first = await cluster.join();
+  second = await cluster.join();
+});
+
+afterAll(async () => {
+  await cluster.dispose();
+  rmSync(folder, { recursive: true });
+});
+
+async function run(...statements: readonly string[]): Promise<void> {
+  for (const statement of statements) await sql(first, statement);
+}
+
+function swap(what: string, prefix: string, a: string, b: string): Promise<void> {
+  const steps = [
+    [a, 'spare'],
+    [b, a],
+    ['spare', b],
+  ];
+  return run(...steps.map(([from, to]) => `alter ${what} ${prefix}${from} rename to ${to}`));
+}
+
+/** Writes `value` through every thread of both dnodes. */
+async function writeEverywhere(table: string, value: number): Promise<void> {
+  const insert = (dnode: Taosd) =>
+    sql(dnode, `insert into ${table} values (${++lastTime}, ${value})`);
+  await Promise.all([second, first].flatMap((dnode) => CONNECTIONS.map(() => insert(dnode))));
+}
+
+async function valuesOf(table: string, dnode = second): Promise<unknown[]> {
+  return (await sql(dnode, `select distinct v from ${table} order by v`)).flat();
+}
+
+/** Returns a time after all statements so far, and before all later ones. */
+async function moment(): Promise<number> {
+  const time = Date.now() + 1;
+  await until(() => Date.now() > time + 1);
+  return time;
+}
+
+test('every thread writes to the table that has the name now', async () => {
+  await run(
+    'create database d',
+    'create table d.m (ts timestamp, v int) tags (g int)',
+    'create table d.a using d.m tags (1)',
+    'create table d.b (ts timestamp, v int)',
+  );
+  for (let round = 0; round < 4; round++) {
+    await writeEverywhere('d.a', round);
+    await swap('table', 'd.', 'a', 'b');
+  }
+  expect([await valuesOf('d.a'), await valuesOf('d.b')]).toEqual([
+    [0, 2],
+    [1, 3],
+  ]);
+  await waitForLog(first, /user root at .*: alter table d.spare rename to b/);
+});
+
+test("a prepared insert of PostgreSQL's protocol goes to a new table of the old name", async () => {
+  const client = new Client(second.postgresUrl('d'));
+  await client.connect();
+  onTestFinished(() => client.end());
+  const insert = { name: 'one', text: 'insert into p values (now(), $1)' };
+  await client.query('create table p (ts timestamp, v int)');
+  await client.query({ ...insert, values: [1] });
+  expect((await client.query('alter table public.p rename to "P 1"')).command).toBe('ALTER');
+  await expect(client.query({ ...insert, values: [2] })).rejects.toMatchObject({ code: '42P01' });
+  await client.query('create table p (ts timestamp, v int)');
+  await client.query({ ...insert, values: [3] });
+  expect([await valuesOf('d.`P 1`'), await valuesOf('d.p')]).toEqual([[1], [3]]);
+});
+
+test('swapped databases take their grants along, and are restored under the names of the time', async () => {
+  for (const [value, db] of ['blue', 'green'].entries()) {
+    await run(`create database ${db}`, `create table ${db}.t (ts timestamp, v int)`);
+    await writeEverywhere(`${db}.t`, value);
+  }
+  await run("create user ann pass 'Secret_123'", 'grant read on blue.* to ann', 'backup cluster');
+  const readable = async (dnode: Taosd): Promise<string[]> => {
+    const headers = { authorization: `Basic ${btoa('ann:Secret_123')}` };
+    const names: string[] = [];
+    for (const db of ['blue', 'green']) {
+      const body = `select v from ${db}.t`;
+      const response = await fetch(`${dnode.rest}/rest/sql`, { method: 'POST', headers, body });
+      if ((await response.text()).includes('"succ"')) names.push(db);
+    }
+    return names;
+  };
+  expect(await readable(second)).toEqual(['blue']);
+  await writeEverywhere('blue.t', 2);
+  const before = await moment();
+  await swap('database', '', 'blue', 'green');
+  await writeEverywhere('blue.t', 3);
+  const after = await moment();
+  expect(await readable(second)).toEqual(['green']);
+  await run(
+    `restore database blue as earlier until ${before}`,
+    `restore database blue as later until ${after}`,
+  );
+  expect([await valuesOf('earlier.t'), await valuesOf('later.t')]).toEqual([
+    [0, 2],
+    [1, 3],
+  ]);
+
+  const other = await startTaosd({ backupTarget });
+  onTestFinished(() => other.dispose());
+  await sql(other, "restore cluster until 'latest'");
+  expect([await valuesOf('green.t', other), await valuesOf('blue.t', other)]).toEqual([
+    [0, 2],
+    [1, 3],
+  ]);
+  expect(await readable(other)).toEqual(['green']);
+});
+
+test('a restored or undropped child table joins its renamed supertable', async () => {
+  await run(
+    'backup database d',
+    'drop table d.a',
+    'alter stable d.m rename to n',
+    'restore table d.a',
+  );
+  expect(await valuesOf('d.n')).toEqual([0, 2]);
+  await run('undrop table d.a as again');
+  expect(await sql(second, 'select tbname from d.n order by tbname')).toEqual([['a'], ['again']]);
+});
+
+test.runIf(isFull)('a dnode that hangs prevents a rename', async () => {
+  process.kill(second.pid, 'SIGSTOP');
+  onTestFinished(() => void process.kill(second.pid, 'SIGCONT'));
+  expect(await refusal(first, 'alter table d.b rename to c')).toMatch(
+    /nothing was renamed.*Dnode 2/,
+  );
+});
+
+test('a stopped dnode learns of renames when it is back', async () => {
+  await cluster.untilReady(second);
+  await run(
+    'create database e vgroups 2',
+    'create table e.m (ts timestamp, v int) tags (g int)',
+    'create table e.a using e.m tags (1) e.b using e.m tags (2)',
+  );
+  await second.stop('SIGKILL');
+  await until(async () => (await cluster.stateOf(second))?.status === 'offline');
+  await run(
+    'alter table e.a rename to x',
+    'alter table e.b rename to a',
+    'alter database e rename to f',
+  );
+  await second.start();
+  await until(async () => {
+    const { data } = await second.sql('select tbname, g from f.m order by g');
+    expect(data).toEqual([
+      ['x', 1],
+      ['a', 2],
+    ]);
+    const labels = Object.keys(await second.metrics()).join();
+    expect(labels).toContain('db="f"');
+    expect(labels).not.toContain('db="e"');
+  });
+});
