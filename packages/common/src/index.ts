@@ -47,6 +47,16 @@ export type { SubmitMark, SubmitMode } from './block/submit-mark.ts';
 export { trailerOf, withTagHashes } from './block/submit-trailer.ts';
 export { SubmitWriter, encodeSubmit } from './block/submit-writer.ts';
 export type { SubmitColumnSource } from './block/submit-writer.ts';
+export { cellAt, cellBytes, writeCells, type Cell } from './block/cells.ts';
+export {
+  DISCARDED_HEADER,
+  MAX_COMBINED_BYTES,
+  duplicateRuleOf,
+  updateWithin,
+  type DuplicateOptions,
+  type DuplicateRule,
+} from './block/duplicate-rule.ts';
+export { OmittedValues, type OrderedRows } from './block/omitted-values.ts';
 export { mergedOrder, orderByTime, type EarlierRows } from './block/time-order.ts';
 export { firstRegularRow } from './block/regular-times.ts';
 export { nativeValues } from './block/native-values.ts';
@@ -125,7 +135,7 @@ export {
   daysFromCivil,
 } from './time/civil.ts';
 export { DEFAULT_PASSWORD, ROOT_USER } from './types/root-account.ts';
-export { daysAhead, type DbOptions } from './types/db-options.ts';
+export { daysAhead, updateOf, type DbOptions } from './types/db-options.ts';
 export {
   COLUMNS_MAX,
   COLUMN_NAME_MAX,

@@ -97,6 +97,8 @@ export const Level = {
   dnodeMarks: 37,
   /** The database option `vgroups`. */
   vgroupsOption: 37,
+  /** Rules for duplicate timestamps in a write, counts of discarded rows, and an altered `update`. */
+  duplicateRules: 37,
   /** A column's stored rows may have a narrower number type than its schema. */
   widenedColumns: 37,
   /** The database option `expire_tables`, and the table option `ttl`. */

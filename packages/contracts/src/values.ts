@@ -9,6 +9,7 @@ import {
   mapped,
   oneOf,
   optional,
+  since,
   string,
   struct,
   structOf,
@@ -38,6 +39,7 @@ import {
   type TagValue,
   type VgId,
 } from '@tdnode/common';
+import { Level } from './levels.ts';
 
 const MAX_RESULT_COLUMNS = 4_500;
 
@@ -159,6 +161,7 @@ export const dbOptions = structOf<DbOptions>({
   precision,
   future: optional(count),
   vgroups: transient<number>(),
+  alteredUpdate: since(Level.duplicateRules, count),
 });
 
 /** A column of a result, as `column_meta` prints it. */

@@ -39,6 +39,8 @@ export interface ImportOptions {
   /** Column name to SQL type. */
   readonly types?: ReadonlyMap<string, string>;
   readonly ignore?: readonly string[];
+  /** Whether a row replaces the values of a stored one with its time. Default: as `update` says. */
+  readonly overwrite?: boolean;
   readonly max_errors?: number;
 }
 
@@ -88,6 +90,7 @@ const parsers: Parsers = {
   tbname: (text) => text.trim(),
   types: (text) => new Map(list(text).map(nameAndType)),
   ignore: list,
+  overwrite: yesOrNo,
   max_errors: count,
 };
 

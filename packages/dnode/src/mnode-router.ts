@@ -1,5 +1,5 @@
 import { isLeaderChangeError, isRepeatable, type MnodeClient } from '@tdnode/client';
-import { ErrorCode, TaosError, type TagValue } from '@tdnode/common';
+import { ErrorCode, TaosError, updateOf, type TagValue } from '@tdnode/common';
 import {
   feedCalls,
   routed,
@@ -260,7 +260,7 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   #recordPlacements(db: string, meta: DbMeta | undefined): void {
     for (const [vgId, placement] of this.#placements)
       if (placement.db === db) this.#placements.delete(vgId);
-    const keepsFirst = meta?.options.update === 0;
+    const keepsFirst = meta !== undefined && updateOf(meta.options) === 0;
     for (const { vgId, replicas } of [...(meta?.vgroups ?? []), ...(meta?.hidden ?? [])])
       this.#placements.set(vgId, { db, keepsFirst, replicas });
   }

@@ -155,8 +155,9 @@ export class VnodeRouter {
       case 'submit': {
         // A vnode recognizes the retry of a write with a sender. Any other could overwrite newer
         // values, unless the first row with a timestamp stays.
-        const { mode, sender } = readMark(own);
-        const keepsFirst = mode === 'insert' && this.#options.placements.keepsFirst(vgId);
+        const { mode, rule, sender } = readMark(own);
+        const keepsFirst =
+          mode === 'insert' && rule !== 'overwrite' && this.#options.placements.keepsFirst(vgId);
         return send(own, sender !== 0 || keepsFirst);
       }
       case 'change':

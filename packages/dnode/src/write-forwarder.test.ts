@@ -143,8 +143,8 @@ test('frames round-trip, and truncated ones are ignored or rejected', () => {
       expect(read).toMatchObject({ kind: 'write', request, vgId: VG, type: 'change' });
       if (read?.kind === 'write') expect([...read.payload]).toEqual([...payload]);
       expect(readWriteFrame(write.subarray(0, Math.min(cut, 15)))).toBeUndefined();
-      const written = writtenFrame(request, 7);
-      expect(readWriteFrame(written)).toEqual({ kind: 'written', request, version: 7 });
+      const written = writtenFrame(request, { version: 7 });
+      expect(readWriteFrame(written)).toEqual({ kind: 'written', request, result: { version: 7 } });
       if (cut < 24) expect(readWriteFrame(written.subarray(0, cut))).toBeUndefined();
     }),
     { seed: 1 },

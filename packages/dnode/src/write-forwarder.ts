@@ -93,7 +93,7 @@ export class WriteForwarder {
     }
     const inFlight = this.#inFlight.get(from);
     const write = inFlight?.take(frame.request);
-    if (frame.kind === 'written') write?.resolve({ version: frame.version });
+    if (frame.kind === 'written') write?.resolve(frame.result);
     else write?.reject(frame.error);
   }
 
@@ -132,7 +132,7 @@ export class WriteForwarder {
       if (--this.#running === 0) this.#onIdle?.();
     };
     write().then(
-      ({ version }) => finish(writtenFrame(request, version)),
+      (result) => finish(writtenFrame(request, result)),
       (error: unknown) => finish(failedFrame(request, error)),
     );
   }

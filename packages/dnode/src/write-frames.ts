@@ -5,7 +5,13 @@
  */
 import { decode, encode } from '@tdnode/codec';
 import { ByteReader, ByteWriter, type VgId } from '@tdnode/common';
-import { errorOf, failureOf, failureShape, type WriteKind } from '@tdnode/contracts';
+import {
+  errorOf,
+  failureOf,
+  failureShape,
+  type WriteKind,
+  type WriteResult,
+} from '@tdnode/contracts';
 
 /** The vgroup id of frames that are addressed to the dnode itself. */
 export const NO_VGROUP = 0;
@@ -26,7 +32,7 @@ export type WriteFrame =
       /** A view into the frame. */
       readonly payload: Uint8Array;
     }
-  | { readonly kind: 'written'; readonly request: number; readonly version: number }
+  | { readonly kind: 'written'; readonly request: number; readonly result: WriteResult }
   | { readonly kind: 'failed'; readonly request: number; readonly error: Error };
 
 /** Encodes the header that precedes a write's payload. */
@@ -41,12 +47,13 @@ export function writeFrameHeader(request: number, vgId: VgId, type: WriteKind): 
 }
 
 /** Encodes the response to a successful write. */
-export function writtenFrame(request: number, version: number): Uint8Array {
+export function writtenFrame(request: number, { version, discarded }: WriteResult): Uint8Array {
   const writer = new ByteWriter(24);
   writer.u8(FrameKind.written);
   writer.align(8);
   writer.f64(request);
   writer.f64(version);
+  if (discarded !== undefined) writer.f64(discarded);
   return writer.view();
 }
 
@@ -78,7 +85,8 @@ export function readWriteFrame(frame: Uint8Array): WriteFrame | undefined {
       return { kind: 'write', request, vgId, type, payload: frame.subarray(WRITE_HEADER_BYTES) };
     case FrameKind.written: {
       const version = reader.f64();
-      return reader.error === undefined ? { kind: 'written', request, version } : undefined;
+      const result = reader.remaining > 0 ? { version, discarded: reader.f64() } : { version };
+      return reader.error === undefined ? { kind: 'written', request, result } : undefined;
     }
     case FrameKind.failed: {
       const failure = decode(failureShape, reader.bytes(reader.remaining));

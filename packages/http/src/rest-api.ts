@@ -3,6 +3,7 @@
  * further segments of a path are ignored.
  */
 import {
+  DISCARDED_HEADER,
   ErrorCode,
   TaosError,
   loginAs,
@@ -112,11 +113,12 @@ export class RestApi {
     const executed = await service.execute(sql, context);
     const result = responseFormat === 3 ? applyTdengine3Names(executed) : executed;
     if (result.kind === 'affected') {
-      const { rows, columns } = result;
+      const { rows, columns, discarded } = result;
       sendText(
         response,
         200,
         responseFormat === 3 ? affectedResponse3(rows) : affectedResponse(rows, columns),
+        discarded === undefined ? [] : [DISCARDED_HEADER, String(discarded)],
       );
       return undefined;
     }

@@ -12,8 +12,9 @@ import {
   ROOT_USER,
   SHORT_STATEMENT_ITERATIONS,
   TaosError,
-  yieldToEventLoop,
   tokenOwner,
+  updateOf,
+  yieldToEventLoop,
   type TagValue,
   type VgId,
 } from '@tdnode/common';
@@ -525,7 +526,8 @@ class LocalMnode implements Mnode {
   }
 
   keepsFirst(vgId: number): boolean {
-    return findVgroup(this.#context.sdb.state, vgId)?.db.options.update === 0;
+    const found = findVgroup(this.#context.sdb.state, vgId);
+    return found !== undefined && updateOf(found.db.options) === 0;
   }
 
   /** Returns whether the error may only mean that dnodes have not reported to this leader yet. */

@@ -33,6 +33,16 @@ const statsGauges: readonly VnodeGauge<VnodeStats>[] = [
     ({ replication }) => replication.commit,
   ],
   ['term', 'Current Raft term', ({ replication }) => replication.term],
+  [
+    'discarded_rows',
+    'Rows discarded since startup because a stored row had their timestamp',
+    ({ duplicates }) => duplicates?.discarded,
+  ],
+  [
+    'unchecked_rows',
+    'Out-of-order rows since startup that tdnode_vnode_discarded_rows has not examined',
+    ({ duplicates }) => duplicates?.unchecked,
+  ],
   ['repairs', 'Repairs from another replica since startup', ({ repairs }) => repairs ?? 0],
 ];
 

@@ -71,3 +71,4 @@ export { TokenKind } from './lexer/token-kind.ts';
 export { Cursor } from './parser/cursor.ts';
 export { parseExpression } from './parser/expression.ts';
 export { parseName, parseTableName } from './parser/name.ts';
+export { parseDuplicateRule } from './parser/duplicate-rule.ts';

@@ -2,7 +2,7 @@
  * The table that a continuous query writes, or the supertable with one child table per source
  * table. Rows are keyed by their window, so writes are idempotent.
  */
-import { TaosError, type Batch } from '@tdnode/common';
+import { TaosError, updateOf, type Batch } from '@tdnode/common';
 import { Level, encodeChanges, type RowSet, type TableMeta } from '@tdnode/contracts';
 import { announceDelete, isPermanent, pickRows, type DataService } from '@tdnode/taosc';
 import {
@@ -111,7 +111,8 @@ export class ResultTable {
    */
   async replace({ batch, partitions }: Results, stored: StoredRows): Promise<TableFailures> {
     const { meta, columns } = this.layout;
-    const update = (await this.#host.environment.mnode.database(meta.db))?.options.update;
+    const database = await this.#host.environment.mnode.database(meta.db);
+    const update = database && updateOf(database.options);
     const blocked = new Set<number>();
     const changed = partitions.flatMap((partition) => {
       const rows = partition.rows.filter((row) => {

@@ -64,6 +64,8 @@ export type SqlResult =
   | {
       readonly kind: 'affected';
       readonly rows: number;
+      /** See `Inserted`. */
+      readonly discarded?: number;
       /**
        * Replaces `affected_rows` as the count's column name. `alter … column` returns the altered
        * column's name.

@@ -63,6 +63,7 @@ export interface RestoreCommand extends Common, Choice {
   readonly schemaOnly: boolean;
   readonly rowsPerStatement: number;
   readonly maxSqlBytes: number;
+  readonly overwrites: boolean;
   readonly replacesTags: boolean;
   /** Default: next to the dump. */
   readonly stateFile: string | undefined;
@@ -105,6 +106,7 @@ export function parseArguments(args: readonly string[]): Command {
   if (given.has('tables') || given.has('rename') || given.has('replaceTags')) {
     throw new UsageError('--tables, --rename and --replace-tags need a dump folder: -i <folder>');
   }
+  if (given.has('overwrite')) throw new UsageError('--overwrite needs a dump folder: -i <folder>');
   return dumpCommand(given);
 }
 
@@ -163,6 +165,7 @@ function restoreCommand(given: Given, folder: string): RestoreCommand | VerifyCo
     schemaOnly: given.has('schemaOnly'),
     rowsPerStatement: given.get('rowsPerStatement'),
     maxSqlBytes: given.get('maxSqlBytes'),
+    overwrites: given.has('overwrite'),
     replacesTags: given.has('replaceTags'),
     stateFile: given.get('stateFile'),
   };

@@ -82,6 +82,10 @@ export const program = {
       flags: '-W, --rename <old=new>',
       help: 'use another name for a database (db=copy) or table (db.t=copy); may be repeated',
     },
+    overwrite: {
+      flags: '--overwrite',
+      help: "give existing rows the dump's values (default: as the database's update option says)",
+    },
     replaceTags: {
       flags: '--replace-tags',
       help: "give existing child tables the dump's tag values (default: only replace NULL)",

@@ -19,3 +19,6 @@ export type { KnownDelete } from './integrity/deletes.ts';
 export { WrittenRows, type WrittenCursor } from './memtable/written-rows.ts';
 export { cursorBytes } from './cursor/scratch.ts';
 export { findRows } from './cursor/find-rows.ts';
+export { duplicatePolicyOf, resolveValue, type DuplicatePolicy } from './cursor/duplicates.ts';
+export type { FoundRows, WantedValues } from './store/row-search.ts';
+export { isIoError } from './manifest/file-set.ts';

@@ -22,7 +22,7 @@ import type { Vnode } from './vnode.ts';
  * changed, and VND_IS_FLOWCTRL if the sender must wait.
  */
 export function checkCorrection(vnode: Vnode, payload: Uint8Array, mark: SubmitMark): number {
-  const { meta, store } = vnode;
+  const { meta } = vnode;
   // A retry is logged without rows. Its acknowledgement proves that the original has its quorum.
   if (meta.senders.hasPassed(mark)) return SUBMIT_MARK_BYTES;
   const expected = readSubmit(payload).at(-1)!;
@@ -33,10 +33,7 @@ export function checkCorrection(vnode: Vnode, payload: Uint8Array, mark: SubmitM
     throw new TaosError(ErrorCode.TDB_IVD_TB_SCHEMA_VERSION, undefined, {
       detail: `a column was added to ${name} during the statement`,
     });
-  if (store.hasTooManyTombstones)
-    throw new TaosError(ErrorCode.VND_IS_FLOWCTRL, undefined, {
-      detail: `vgroup ${vnode.config.vgId} must first compact the files with earlier deletes`,
-    });
+  requireRoomForTombstones(vnode);
   if (countStored(vnode, expected, tids) < expected.rows)
     throw new TaosError(ErrorCode.VND_ACTION_NEED_REPROCESSED, undefined, {
       detail: `other writes change the same rows of ${name}`,
@@ -76,4 +73,12 @@ function isSameValue(left: Vector, leftRow: number, right: Vector, rightRow: num
     return Buffer.compare(a as Uint8Array, b as Uint8Array) === 0;
   // The same integer is a number in one vector and a bigint in another.
   return a <= b && a >= b;
+}
+
+/** Throws while replacing or erasing rows has to wait for a compaction. */
+export function requireRoomForTombstones(vnode: Vnode): void {
+  if (vnode.store.hasTooManyTombstones)
+    throw new TaosError(ErrorCode.VND_IS_FLOWCTRL, undefined, {
+      detail: `vgroup ${vnode.config.vgId} must first compact the files with earlier deletes`,
+    });
 }

@@ -5,7 +5,8 @@
  *
  * - A write is validated before it is logged, so every WAL record can be applied.
  * - Versions follow arrival order.
- * - Consecutive submits are appended with one WAL write. Each change is appended and applied on its
+ * - Consecutive submits are appended with one WAL write, up to one that must be compared with
+ *   stored rows (duplicates/duplicates.ts). Each change is appended and applied on its
  *   own, because later writes are validated against it.
  * - With `walLevel 2` and `fsync 0`, one sync for all writes precedes the first acknowledgement.
  *   Otherwise a sync follows within `fsync` ms.
@@ -20,7 +21,6 @@ import {
   readMark,
   readSubmit,
   trailerOf,
-  type SubmitGroup,
 } from '@tdnode/common';
 import { Level, changeList, decodeChanges, encodeChanges, type Change } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
@@ -30,7 +30,7 @@ import type { Meta } from './meta/meta.ts';
 import { RecordType } from './record-type.ts';
 import { replayWrite } from './replay-record.ts';
 import { checkGroup, checkTags, checkTimes, type TimeBounds } from './submit-check.ts';
-import type { VnodeWrite } from './vnode-write.ts';
+import { payloadOf, type CheckedSubmit, type VnodeWrite } from './vnode-write.ts';
 import type { Vnode } from './vnode.ts';
 
 /** See `awaitFinal`. */
@@ -39,14 +39,6 @@ const ACKNOWLEDGED_WHEN_FINAL: ReadonlySet<Change['kind']> = new Set([
   'setTag',
   'copy',
 ]);
-
-/** A submit that passed the checks. */
-interface CheckedSubmit {
-  readonly write: VnodeWrite;
-  readonly groups: readonly SubmitGroup[];
-  readonly tids: readonly Uint32Array[];
-  readonly isCopy: boolean;
-}
 
 /**
  * Executes the writes in order. Failures are stored in each write's `error` instead of being
@@ -100,16 +92,30 @@ function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   }
   const bounds = vnode.retention.bounds();
   const checked: CheckedSubmit[] = [];
+  const applyChecked = (): void => applySubmits(vnode, checked.splice(0));
   for (const write of writes) {
-    const submit = checkSubmit(vnode.meta, write, bounds);
-    if (submit !== undefined) checked.push(submit);
+    const sent = checkSubmit(vnode.meta, write, bounds);
+    if (sent === undefined) continue;
+    // This submit may repeat timestamps of the previous one, which is not in the store yet.
+    const previous = checked.at(-1);
+    previous?.groups.forEach((group, i) => vnode.store.newest.cover(group, previous.tids[i]!));
+    try {
+      checked.push(vnode.duplicates.resolve(sent, applyChecked));
+    } catch (error) {
+      write.error = error;
+    }
   }
+  applySubmits(vnode, checked);
+}
+
+function applySubmits(vnode: Vnode, checked: readonly CheckedSubmit[]): void {
+  if (checked.length === 0) return;
   const logged = checked.map((submit) => submit.write);
   if (!logAll(vnode, logged, RecordType.submit)) return;
-  for (const { write, groups, tids, isCopy } of checked) {
+  for (const { write, groups, tids, mark } of checked) {
     for (let i = 0; i < groups.length; i++) vnode.append(write.version, groups[i]!, tids[i]!);
     vnode.appliedVersion = write.version;
-    if (isCopy) awaitFinal(vnode, write);
+    if (mark.copiedFrom !== 0) awaitFinal(vnode, write);
   }
 }
 
@@ -203,10 +209,6 @@ function logAll(vnode: Vnode, writes: readonly VnodeWrite[], type: number): bool
   }
 }
 
-function payloadOf({ bytes, at, length }: VnodeWrite): Uint8Array<ArrayBuffer> {
-  return bytes.subarray(at + RECORD_HEADER_BYTES, at + RECORD_HEADER_BYTES + length);
-}
-
 function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): CheckedSubmit | undefined {
   try {
     const trailer = trailerOf(payloadOf(write));
@@ -219,7 +221,7 @@ function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): Checked
       checkTimes(group, bounds);
     }
     if (trailer !== undefined) checkTags(meta, tids, trailer.tagHashes);
-    return { write, groups, tids, isCopy: readMark(payload).copiedFrom !== 0 };
+    return { write, groups, tids, mark: readMark(payload) };
   } catch (error) {
     write.error = error;
     return undefined;

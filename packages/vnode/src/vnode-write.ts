@@ -1,3 +1,5 @@
+import type { SubmitGroup, SubmitMark } from '@tdnode/common';
+import { RECORD_HEADER_BYTES } from '@tdnode/wal';
 import type { WriteKind } from '@tdnode/contracts';
 
 /**
@@ -8,14 +10,16 @@ export interface VnodeWrite {
   readonly kind: WriteKind;
   /**
    * The buffer that holds the payload, preceded by `RECORD_HEADER_BYTES` for the header and padded
-   * to 8 bytes.
+   * to 8 bytes. It is exchanged if the leader logs other rows than were sent.
    */
-  readonly bytes: Uint8Array<ArrayBuffer>;
+  bytes: Uint8Array<ArrayBuffer>;
   /** Offset of the header. */
-  readonly at: number;
+  at: number;
   /** Bytes of the payload. */
   length: number;
   version: number;
+  /** See `WriteResult`. */
+  discarded?: number;
   error: unknown;
   /**
    * Whether the write is logged and waits for other replicas, or is not logged yet and waits for
@@ -30,4 +34,17 @@ export interface VnodeWrite {
   /** The batch that it came in. `index` is its position there. */
   batchId: number;
   index: number;
+}
+
+/** A submit that passed the checks. */
+export interface CheckedSubmit {
+  readonly write: VnodeWrite;
+  readonly groups: readonly SubmitGroup[];
+  readonly tids: readonly Uint32Array[];
+  readonly mark: SubmitMark;
+}
+
+/** A view of a write's payload. */
+export function payloadOf({ bytes, at, length }: VnodeWrite): Uint8Array<ArrayBuffer> {
+  return bytes.subarray(at + RECORD_HEADER_BYTES, at + RECORD_HEADER_BYTES + length);
 }

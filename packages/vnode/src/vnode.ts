@@ -13,6 +13,7 @@ import type { Replica, Role } from '@tdnode/sync';
 import type { OpenFiles, PageCache, Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { ReadViews } from './digest/read-views.ts';
+import { Duplicates } from './duplicates/duplicates.ts';
 import { RecordProofs } from './feed/record-proofs.ts';
 import { RetainedLog } from './feed/retained-log.ts';
 import { WrittenTimesCache } from './feed/written-times.ts';
@@ -108,6 +109,7 @@ export class Vnode {
   readonly writtenTimes = new WrittenTimesCache();
   /** Issues and checks the proofs of the feed's positions. */
   readonly proofs: RecordProofs = new RecordProofs(this);
+  readonly duplicates: Duplicates = new Duplicates(this);
   readonly #services: VnodeServices;
   readonly #folder: string;
   #config: VnodeConfig;
@@ -430,6 +432,7 @@ export class Vnode {
       lastChange: this.meta.lastChange,
       logRecords: this.replica.lastVersion - this.replica.firstVersion + 1,
       commits: stats.flushes,
+      duplicates: this.duplicates.counts,
       compactionBacklog: stats.compactionBacklog,
       ...(stats.lastFlushMs === undefined ? {} : { lastCommitMs: stats.lastFlushMs }),
       replication: replicationStats(this.replica),

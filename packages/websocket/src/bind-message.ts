@@ -95,7 +95,7 @@ function readColumn(block: Uint8Array, view: DataView, at: number): BoundColumn 
   const ends = new Uint32Array(rows);
   let textEnd = 0;
   for (let row = 0; row < rows; row++) {
-    if (nulls[row] !== 1) textEnd += view.getUint32(lengthsAt + row * 4, true);
+    if (nulls[row] === 0) textEnd += view.getUint32(lengthsAt + row * 4, true);
     if (textEnd > data.length) throw malformed('a string is truncated');
     ends[row] = textEnd;
   }
@@ -105,7 +105,7 @@ function readColumn(block: Uint8Array, view: DataView, at: number): BoundColumn 
 /** Checks the size of fixed-width data. Connectors may omit it if all values are NULL. */
 function fixedWidthData(data: Uint8Array, bytes: number, nulls: Uint8Array): Uint8Array {
   if (data.length === bytes) return data;
-  if (data.length === 0 && nulls.every((one) => one === 1)) return new Uint8Array(bytes);
+  if (data.length === 0 && nulls.every((one) => one !== 0)) return new Uint8Array(bytes);
   throw malformed(`${data.length} bytes of values where ${bytes} are expected`);
 }
 

@@ -35,7 +35,7 @@ export interface StatementHost {
   readonly data: DataService;
   /** Pays for the statements and their bound values. */
   readonly account: () => Account;
-  readonly login: () => InsertLogin;
+  readonly login: () => Omit<InsertLogin, 'dialect'>;
   /** The dialect of the connection's statements. */
   readonly dialect: () => Promise<SqlDialect>;
   /** Runs a statement and returns the members of its response, including the result's `id`. */
@@ -223,9 +223,10 @@ export class PreparedStatements {
       statement.inserter = undefined;
       return { is_insert: true, fields: [], fields_count: 0 };
     }
+    const dialect = await this.#host.dialect();
     statement.inserter = new PreparedInserter(
-      parsePreparedInsert(sql, { dialect: await this.#host.dialect() }),
-      { ...this.#host.login() },
+      parsePreparedInsert(sql, { dialect }),
+      { ...this.#host.login(), dialect },
       this.#host.data,
     );
     if (args['get_fields'] !== true) return { is_insert: true, fields: null, fields_count: 0 };

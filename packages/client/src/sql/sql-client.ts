@@ -1,8 +1,16 @@
 import { randomBytes } from 'node:crypto';
 import { decode, encode, malformed } from '@tdnode/codec';
-import { ErrorCode, TaosError, decodeBatch, type Batch, type SqlDialect } from '@tdnode/common';
+import {
+  DISCARDED_HEADER,
+  ErrorCode,
+  TaosError,
+  decodeBatch,
+  type Batch,
+  type SqlDialect,
+} from '@tdnode/common';
 import {
   NetworkError,
+  ROW_OVERWRITE_PATH,
   ROW_WRITE_PATH,
   SQL_HELLO_PATH,
   SQL_PATH,
@@ -151,16 +159,17 @@ export class SqlClient {
    */
   async writeRows(write: RowWrite, signal?: AbortSignal): Promise<RowsWritten> {
     const request = encode(rowWrite, write);
+    const path = write.rule === 'overwrite' ? ROW_OVERWRITE_PATH : ROW_WRITE_PATH;
     return this.#withFailover(false, async (endPoint) => {
       const cancellation = new RequestCancellation(endPoint, signal);
       try {
-        const body = await this.#post(endPoint, ROW_WRITE_PATH, {
+        const { body, counts } = await this.#post(endPoint, path, {
           request,
           signal: cancellation.signal,
         });
         const written = decode(rowsWritten, new Uint8Array(await body.arrayBuffer()));
         cancellation.done();
-        return written;
+        return { ...written, ...counts };
       } catch (error) {
         throw cancellation.failure(error);
       }
@@ -209,7 +218,7 @@ export class SqlClient {
       const signal = AbortSignal.timeout(HELLO_DEADLINE_MS);
       const request = encode(sqlHello, { connection: this.#connection, isLeaving });
       try {
-        const body = await this.#post(endPoint, SQL_HELLO_PATH, { request, signal });
+        const { body } = await this.#post(endPoint, SQL_HELLO_PATH, { request, signal });
         const welcome = decode(sqlWelcome, new Uint8Array(await body.arrayBuffer()));
         this.#endPoints = [...new Set([endPoint, ...welcome.endPoints])];
         return welcome;
@@ -236,7 +245,10 @@ export class SqlClient {
       ...(dialect === undefined ? {} : { dialect }),
     });
     try {
-      const body = await this.#post(endPoint, SQL_PATH, { request, signal: cancellation.signal });
+      const { body, counts } = await this.#post(endPoint, SQL_PATH, {
+        request,
+        signal: cancellation.signal,
+      });
       const frames = framesOf(body);
       const first = await frames.next();
       if (first.done === true || first.value.kind !== FrameKind.head)
@@ -245,28 +257,29 @@ export class SqlClient {
       if (head.kind === 'rows') return { ...head, batches: batchesOf(frames, cancellation) };
       await frames.next();
       cancellation.done();
-      return head;
+      return { ...head, ...counts };
     } catch (error) {
       throw cancellation.failure(error);
     }
   }
 
-  /** Returns the body of a successful response; throws the server's error otherwise. */
+  /** Returns a successful response; throws the server's error otherwise. */
   async #post(
     endPoint: string,
     path: string,
     { request, signal }: { readonly request: Uint8Array; readonly signal: AbortSignal },
-  ): Promise<Body> {
+  ): Promise<{ readonly body: Body; readonly counts: Pick<RowsWritten, 'discarded'> }> {
     const { user, password } = this.#options;
     const token = Buffer.from(`${user}:${password}`).toString('base64');
-    const { statusCode, body } = await this.#connections.request(endPoint, 'data', {
+    const { statusCode, headers, body } = await this.#connections.request(endPoint, 'data', {
       path,
       method: 'POST',
       headers: { authorization: `Basic ${token}`, 'content-type': 'application/octet-stream' },
       body: request,
       signal,
     });
-    if (statusCode === 200) return body;
+    const discarded = Number(headers[DISCARDED_HEADER] ?? 0);
+    if (statusCode === 200) return { body, counts: discarded > 0 ? { discarded } : {} };
     throw errorOf(decode(failureShape, new Uint8Array(await body.arrayBuffer())));
   }
 }

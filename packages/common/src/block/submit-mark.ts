@@ -2,15 +2,19 @@
  * The mark that may begin a submit payload: a group header without columns, which says how the
  * payload's rows are to be applied (docs/format/submit.md).
  */
+import { DUPLICATE_RULES, type DuplicateRule } from './duplicate-rule.ts';
 
 /** The size of a mark, which is that of a group's header. */
 export const SUBMIT_MARK_BYTES = 40;
 
 /** A mode is stored as its position. */
 const MODES = ['insert', 'replace', 'erase'] as const;
+/** So is a rule. */
+const RULES = [undefined, ...DUPLICATE_RULES] as const;
 
 const COLUMNS_AT = 12;
 const MODE_AT = 14;
+const RULE_AT = 15;
 const COPIED_FROM_AT = 16;
 const SENDER_AT = 24;
 const NUMBER_AT = 32;
@@ -24,6 +28,8 @@ export type SubmitMode = (typeof MODES)[number];
 /** The contents of a mark. */
 export interface SubmitMark {
   readonly mode: SubmitMode;
+  /** Overrides `update` for an `insert`. Only the leader acts on it, before it logs the rows. */
+  readonly rule: DuplicateRule | undefined;
   /** The id of the database that a pipe has copied the rows from, or 0. */
   readonly copiedFrom: number;
   /** Unless `sender` is 0, a vnode applies each `number` of it once, like those of changes. */
@@ -31,7 +37,13 @@ export interface SubmitMark {
   readonly number: number;
 }
 
-const UNMARKED: SubmitMark = { mode: 'insert', copiedFrom: 0, sender: 0, number: 0 };
+const UNMARKED: SubmitMark = {
+  mode: 'insert',
+  rule: undefined,
+  copiedFrom: 0,
+  sender: 0,
+  number: 0,
+};
 
 /** Whether the header at this offset is a mark. */
 export function isMarkAt(payload: Uint8Array, at: number): boolean {
@@ -43,7 +55,8 @@ export function readMark(payload: Uint8Array): SubmitMark {
   if (!isMarkAt(payload, 0)) return UNMARKED;
   const view = new DataView(payload.buffer, payload.byteOffset);
   return {
-    mode: MODES[view.getUint16(MODE_AT, true)]!,
+    mode: MODES[payload[MODE_AT]!]!,
+    rule: RULES[payload[RULE_AT]!],
     copiedFrom: view.getFloat64(COPIED_FROM_AT, true),
     sender: view.getFloat64(SENDER_AT, true),
     number: view.getFloat64(NUMBER_AT, true),
@@ -53,12 +66,13 @@ export function readMark(payload: Uint8Array): SubmitMark {
 /** Returns a copy of an unmarked payload after a mark. */
 export function markSubmit(
   payload: Uint8Array,
-  { mode = 'insert', copiedFrom = 0, sender = 0, number = 0 }: Partial<SubmitMark>,
+  { mode = 'insert', rule, copiedFrom = 0, sender = 0, number = 0 }: Partial<SubmitMark>,
 ): Uint8Array<ArrayBuffer> {
   const marked = new Uint8Array(SUBMIT_MARK_BYTES + payload.length);
   const view = new DataView(marked.buffer);
   view.setUint32(0, SUBMIT_MARK_BYTES, true);
-  view.setUint16(MODE_AT, MODES.indexOf(mode), true);
+  marked[MODE_AT] = MODES.indexOf(mode);
+  marked[RULE_AT] = RULES.indexOf(rule);
   view.setFloat64(COPIED_FROM_AT, copiedFrom, true);
   view.setFloat64(SENDER_AT, sender, true);
   view.setFloat64(NUMBER_AT, number, true);

@@ -10,6 +10,8 @@ import {
   SUBMIT_GROUP_HEADER_BYTES,
   submitPrefixBytes,
 } from './submit.ts';
+import type { DuplicateRule } from './duplicate-rule.ts';
+import { markSubmit } from './submit-mark.ts';
 
 /**
  * The table of each run (a range of consecutive output rows): table `uids[i]` has the positions
@@ -32,6 +34,11 @@ export type ColumnId = Pick<Column, 'colId' | 'type'>;
 /** Up to this many elements, a loop copies faster than `set`. */
 const SMALL_COPY = 48;
 const INITIAL_BYTES = 4096;
+
+const MARKS: Readonly<Record<DuplicateRule, Uint8Array>> = {
+  ignore: markSubmit(new Uint8Array(0), { rule: 'ignore' }),
+  overwrite: markSubmit(new Uint8Array(0), { rule: 'overwrite' }),
+};
 
 /**
  * Appends groups (rows that share a schema and a set of columns; see submit.ts) to one reused
@@ -72,6 +79,14 @@ export class SubmitWriter {
   /** Returns a view of the bytes written since byte offset `from`. */
   view(from = 0): Uint8Array<ArrayBuffer> {
     return new Uint8Array(this.#u8.buffer, from, this.#end - from);
+  }
+
+  /** Begins a payload with a mark that has this rule. */
+  mark(rule: DuplicateRule): void {
+    const mark = MARKS[rule];
+    const at = this.#reserve(mark.length);
+    this.#u8.set(mark, at);
+    this.#end += mark.length;
   }
 
   /** Opens a group of `columns` columns for the runs `[first, end)` of the given `TableRuns`. */

@@ -29,9 +29,12 @@ export interface DbOptions {
   readonly fsync: number;
   /**
    * Handling of duplicate timestamps. 0: the first row stays; 1: the last one replaces it; 2: their
-   * non-NULL values are merged.
+   * non-NULL values are merged. It is the value at creation, by which stores resolve their rows for
+   * good. Writers use `updateOf`.
    */
   readonly update: number;
+  /** What `alter database` has set `update` to. Absent while the two are equal. */
+  readonly alteredUpdate?: number;
   readonly cacheLast: number;
   readonly precision: Precision;
   /**
@@ -46,4 +49,9 @@ export interface DbOptions {
 /** How many days ahead of the clock a database accepts rows. */
 export function daysAhead({ days, future = 0 }: Pick<DbOptions, 'days' | 'future'>): number {
   return Math.max(days, future);
+}
+
+/** The `update` that applies to new writes, and that users see. */
+export function updateOf(options: Pick<DbOptions, 'update' | 'alteredUpdate'>): number {
+  return options.alteredUpdate ?? options.update;
 }

@@ -1,5 +1,5 @@
 /** Runs statements over REST. Aborting the request cancels the statement on the server. */
-import type { SqlDialect } from '@tdnode/common';
+import { DISCARDED_HEADER, type SqlDialect } from '@tdnode/common';
 import { ResultReader } from '../model/result-reader.ts';
 import type { Row, Table } from '../model/table.ts';
 import { serverErrorOf } from './server-error.ts';
@@ -7,7 +7,12 @@ import type { Session } from './session.ts';
 
 /** The result of a statement. */
 export type StatementResult =
-  | { readonly kind: 'affected'; readonly rows: number; readonly elapsedMs: number }
+  | {
+      readonly kind: 'affected';
+      readonly rows: number;
+      readonly discarded?: number;
+      readonly elapsedMs: number;
+    }
   | {
       readonly kind: 'rows';
       readonly sql: string;
@@ -49,7 +54,12 @@ export async function postSql(
     dialect,
     signal,
     accept,
-  }: Pick<RunOptions, 'db' | 'dialect'> & { readonly signal: AbortSignal; readonly accept: string },
+    onHeaders,
+  }: Pick<RunOptions, 'db' | 'dialect'> & {
+    readonly signal: AbortSignal;
+    readonly accept: string;
+    readonly onHeaders?: (headers: Headers) => void;
+  },
 ): Promise<AsyncIterable<string>> {
   const path = db === undefined ? '/rest/sqlutc' : `/rest/sqlutc/${encodeURIComponent(db)}`;
   const query = new URLSearchParams({ tz: session.zone.name, response_format: '2' });
@@ -65,6 +75,7 @@ export async function postSql(
     signal,
   });
   if (!response.ok || response.body === null) throw await serverErrorOf(response);
+  onHeaders?.(response.headers);
   return response.body.pipeThrough(new TextDecoderStream());
 }
 
@@ -78,7 +89,17 @@ export async function runSql(
   const limitAbort = new AbortController();
   const either =
     signal === undefined ? limitAbort.signal : AbortSignal.any([signal, limitAbort.signal]);
-  const body = await postSql(session, sql, { db, dialect, signal: either, accept: '*/*' });
+  let discarded = 0;
+  const onHeaders = (headers: Headers): void => {
+    discarded = Number(headers.get(DISCARDED_HEADER));
+  };
+  const body = await postSql(session, sql, {
+    db,
+    dialect,
+    signal: either,
+    accept: '*/*',
+    onHeaders,
+  });
   const reader = new ResultReader(session.zone);
   let truncatedBy: 'server' | 'page' | undefined;
   for await (const piece of body) {
@@ -95,7 +116,7 @@ export async function runSql(
   const { table } = reader;
   const first = table.columns[0];
   if (first?.name === 'affected_rows' && table.columns.length === 1)
-    return { kind: 'affected', rows: first.numbers[0] ?? 0, elapsedMs };
+    return { kind: 'affected', rows: first.numbers[0] ?? 0, discarded, elapsedMs };
   return { kind: 'rows', sql, session, dialect, table, elapsedMs, truncatedBy };
 }
 

@@ -183,6 +183,8 @@ export const en = {
     hint: 'Ctrl + Enter runs the statement under the cursor, or all that are selected.',
     running: 'Running …',
     rows: (count: string) => counted(count, 'row'),
+    discarded: (count: string) =>
+      ` ${counted(count, 'row')} discarded because the timestamp exists; “insert or replace” overwrites.`,
     changed: (count: string) => `Done. ${counted(count, 'row')} affected.`,
     cancelled: 'Cancelled; the server has stopped too.',
     databases: 'Databases',

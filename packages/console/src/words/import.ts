@@ -38,6 +38,8 @@ export const importEn = {
   partial: (rows: string) => `Of the first ${rows} rows, `,
   found: (rows: string, bad: string) =>
     `${rows} rows can be written.${bad === '0' ? '' : ` Lines that cannot: ${bad}.`}`,
+  discarded: (rows: string) =>
+    `${rows} rows were discarded because the table has their times already. To replace the stored values, set the option overwrite to yes and write again.`,
   repeated: (rows: string) =>
     `${rows} rows have the same time as an earlier row, and a table keeps only one. If the file has several devices, import it into a new table and mark the columns that identify them as tags.`,
   line: (line: number, reason: string) => `Line ${line}: ${reason}`,
@@ -91,6 +93,8 @@ export const importZh: typeof importEn = {
   sampled: (rows) => `仅检查了前 ${rows} 行。`,
   partial: (rows) => `前 ${rows} 行中，`,
   found: (rows, bad) => `可写入 ${rows} 行。${bad === '0' ? '' : `无法写入：${bad} 行。`}`,
+  discarded: (rows) =>
+    `${rows} 行因表中已有相同时间而被丢弃。要替换已存的值，请把选项 overwrite 设为 yes 后重新写入。`,
   repeated: (rows) =>
     `有 ${rows} 行与前面的行时间相同，而一张表对每个时间只保留一行。如果文件包含多台设备，请导入新表，并把区分设备的列设为标签。`,
   line: (line, reason) => `第 ${line} 行：${reason}`,

@@ -159,6 +159,7 @@ export const zh: Words = {
     hint: 'Ctrl + Enter 执行光标处的语句或选中的所有语句。',
     running: '执行中……',
     rows: (count) => `${count} 行`,
+    discarded: (count) => `${count} 行因时间戳已存在而被丢弃；用 insert or replace 可以覆盖。`,
     changed: (count) => `完成，影响 ${count} 行。`,
     cancelled: '已取消，服务器也已停止执行。',
     databases: '数据库',

@@ -45,6 +45,7 @@ const options = mapped(
     maxRows: u32,
     fsync: u32,
     vgroups: since(Level.vgroupsOption, u16),
+    alteredUpdate: since(Level.duplicateRules, u8),
     future: trailing(u32),
   }),
   ({ precision, ...rest }: DbOptions) => ({

@@ -6,6 +6,7 @@ import {
   optional,
   struct,
   text,
+  transient,
   u8,
   type Shape,
   type TypeOf,
@@ -13,6 +14,7 @@ import {
 import {
   COLUMNS_MAX,
   TAGS_MAX,
+  type DuplicateOptions,
   type SqlType,
   type SubmitMode,
   type TagValue,
@@ -25,6 +27,8 @@ import { batchOf, name, precision, tagValue } from '../values.ts';
  * statement.
  */
 export const ROW_WRITE_PATH = '/rpc/sql/write';
+/** The same with the rule `overwrite`. Releases before 0.4.0 do not serve it. */
+export const ROW_OVERWRITE_PATH = '/rpc/sql/overwrite';
 
 /** Maximum number of rejected rows that a result lists. */
 export const MAX_ROW_REFUSALS = 100;
@@ -76,6 +80,8 @@ export interface RowSet<Tag = TagValue> extends Omit<TypeOf<typeof rowSet>, 'tab
   readonly schemaUid?: number;
   /** Whether the tables of `supertable` are found by their tags. Names then only name new ones. */
   readonly isByTags?: boolean;
+  /** Whether a NULL of the batch stands for an omitted value, which erases nothing. Default: none does. */
+  readonly isOmitted?: (column: number, row: number) => boolean;
 }
 
 /** The shape of a `RowWrite`. */
@@ -93,7 +99,8 @@ export const rowWrite = struct({
  * and between timestamp precisions must be lossless, except for rounding to FLOAT. A missing table
  * or column, a column of an incompatible type, or an invalid tag fails the whole write.
  */
-export interface RowWrite<Tag = TagValue> extends Omit<TypeOf<typeof rowWrite>, 'sets'> {
+export interface RowWrite<Tag = TagValue>
+  extends Omit<TypeOf<typeof rowWrite>, 'sets'>, DuplicateOptions {
   readonly sets: readonly RowSet<Tag>[];
   /** For a pipe, the id of the database that the rows come from. The write ends once they are final. */
   readonly copiedFrom?: number;
@@ -120,5 +127,7 @@ export const rowsWritten = struct({
   refused: count,
   /** The first few of the rejected rows. */
   refusals: list(refusal, MAX_ROW_REFUSALS),
+  /** Those of `rows` that the rule `ignore` has discarded, if any. Sent as `DISCARDED_HEADER`. */
+  discarded: transient<number>(),
 });
 export type RowsWritten = TypeOf<typeof rowsWritten>;

@@ -80,7 +80,7 @@ export type SqlHead = TypeOf<typeof sqlHead>;
 
 /** A statement's result. */
 export type SqlCallResult =
-  | Member<SqlHead, 'affected'>
+  | (Member<SqlHead, 'affected'> & { readonly discarded?: number })
   | (Member<SqlHead, 'rows'> & { readonly batches: AsyncIterable<Batch> | Iterable<Batch> });
 
 /** The client of a statement. */

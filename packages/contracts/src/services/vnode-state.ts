@@ -87,6 +87,8 @@ export const vnodeStats = struct({
   /** Bytes of segment files that wait to be compacted. */
   compactionBacklog: advisory(Level.compactionBacklog, count),
   retainedLog: advisory(Level.retainedLog, retainedLog),
+  /** Rows that it discarded as the leader since it was opened, and those that it did not look up. */
+  duplicates: advisory(Level.duplicateRules, struct({ discarded: count, unchecked: count })),
 });
 export type VnodeStats = TypeOf<typeof vnodeStats>;
 

@@ -209,8 +209,12 @@ export type FlushRequest = RequestOf<typeof vnodeCalls.flush>;
 const writeKind = oneOf('submit', 'change', 'digest');
 export type WriteKind = TypeOf<typeof writeKind>;
 
-/** The version that was assigned to a write in its vgroup. */
-const writeResult = struct({ version: count });
+const writeResult = struct({
+  /** The version that was assigned to the write in its vgroup. */
+  version: count,
+  /** The rows that the rule `ignore` has discarded; omitted if there are none. */
+  discarded: advisory(Level.duplicateRules, count),
+});
 export type WriteResult = TypeOf<typeof writeResult>;
 
 /**

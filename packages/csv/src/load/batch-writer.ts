@@ -4,8 +4,13 @@ import { errorCodeOf, type Database } from '../plan/table-schema.ts';
 import { utf8Length } from '../values/column-profile.ts';
 import type { Destination, Row } from './row-converter.ts';
 import type { Tally } from './tally.ts';
+import type { ImportJob } from '../plan/import-plan.ts';
+import { ImportError } from '../import-error.ts';
 
-const HEAD = 'insert into';
+const PLAIN = 'insert into';
+/** Unlike a plain insert, it leaves discarded rows out of its count. */
+const IGNORE = 'insert or ignore into';
+const REPLACE = 'insert or replace into';
 /** Errors that one row can cause. Any other ends the import. */
 const ROW_ERRORS: ReadonlySet<unknown> = new Set([
   ErrorCode.TSC_SQL_SYNTAX_ERROR,
@@ -13,6 +18,8 @@ const ROW_ERRORS: ReadonlySet<unknown> = new Set([
   ErrorCode.TSC_INVALID_TABLE_ID_LENGTH,
   ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE,
 ]);
+/** Begins the detail of an error of some vgroups only. */
+const STORED_IN_PART = /^(\d+) of \d+ rows are stored/;
 
 /** Keeps the order of the rows, so that the database's `update` option decides among repeated timestamps. */
 export class BatchWriter {
@@ -23,13 +30,26 @@ export class BatchWriter {
   readonly #tally: Tally;
   #rows: Row[] = [];
   readonly #destinations = new Set<Destination>();
-  #bytes = HEAD.length;
+  #bytes = 0;
+  #head: string;
+  /** Whether a plain insert stores the same rows as `#head`. */
+  readonly #mayBePlain: boolean;
+  /** Rows that a refused statement has stored. The server discards them when they are sent again. */
+  #storedEarly = 0;
   /** The statement in flight; resolves with its failure, if any. */
   #sending: Promise<{ readonly error: unknown } | void> = Promise.resolve();
 
-  constructor(database: Database, maxBytes: number, tally: Tally) {
+  /** `keepsFirst`: whether the database has `update 0`. */
+  constructor(
+    { database, maxSqlBytes, options: { overwrite } }: ImportJob,
+    keepsFirst: boolean,
+    tally: Tally,
+  ) {
     this.#database = database;
-    this.#maxBytes = maxBytes;
+    if (overwrite === true) this.#head = REPLACE;
+    else this.#head = keepsFirst || overwrite === false ? IGNORE : PLAIN;
+    this.#mayBePlain = keepsFirst && overwrite !== true;
+    this.#maxBytes = maxSqlBytes - this.#head.length;
     this.#tally = tally;
   }
 
@@ -54,7 +74,7 @@ export class BatchWriter {
     const rows = this.#rows;
     this.#rows = [];
     this.#destinations.clear();
-    this.#bytes = HEAD.length;
+    this.#bytes = 0;
     if (next !== undefined) this.add(next);
     if (rows.length > 0) this.#sending = this.#send(rows).catch((error: unknown) => ({ error }));
   }
@@ -68,15 +88,10 @@ export class BatchWriter {
   /** A refused statement is halved until its bad rows stand alone. Rows that it stored in part are harmless to send again. */
   async #send(rows: readonly Row[]): Promise<void> {
     try {
-      const affected = await this.#database.execute(statementOf(rows));
-      const known = rows.reduce((count, row) => count + (row.isRepeat ? 1 : 0), 0);
-      this.#tally.accept(
-        rows.length,
-        Math.max(known, rows.length - affected),
-        rows.find((row) => row.isRepeat)?.line,
-      );
+      this.#accept(rows, await this.#insert(clausesOf(rows)));
     } catch (error) {
       if (!ROW_ERRORS.has(errorCodeOf(error))) throw error;
+      this.#storedEarly += Number(STORED_IN_PART.exec(detailOf(error))?.[1] ?? 0);
       if (rows.length > 1) {
         await this.#send(rows.slice(0, rows.length >> 1));
         return this.#send(rows.slice(rows.length >> 1));
@@ -85,9 +100,50 @@ export class BatchWriter {
     }
     this.doneLine = rows.at(-1)!.doneLine;
   }
+
+  async #insert(clauses: string): Promise<number> {
+    try {
+      return await this.#database.execute(this.#head + clauses);
+    } catch (cause) {
+      if (this.#head === PLAIN || !isOlderServer(cause)) throw cause;
+      if (!this.#mayBePlain)
+        throw new ImportError('the option overwrite needs release 0.4.0 on all dnodes', { cause });
+      // Only the count is lost, so an upgrade need not stop imports.
+      this.#head = PLAIN;
+      this.#tally.isUncounted = true;
+      return this.#insert(clauses);
+    }
+  }
+
+  #accept(rows: readonly Row[], affected: number): void {
+    const repeats = rows.filter((row) => row.isRepeat);
+    const missing = Math.max(0, rows.length - repeats.length - affected);
+    if (this.#head !== IGNORE) {
+      // These counts leave out only what a statement itself repeats.
+      this.#tally.accept(rows.length, repeats.length + missing, repeats[0]?.line);
+      return;
+    }
+    const sentTwice = Math.min(missing, this.#storedEarly);
+    const discarded = missing - sentTwice;
+    this.#storedEarly -= sentTwice;
+    this.#tally.discarded += discarded;
+    this.#tally.accept(rows.length - discarded, repeats.length, repeats[0]?.line);
+  }
 }
 
-function statementOf(rows: readonly Row[]): string {
+/** Whether the server, or another dnode of its cluster, does not know `insert or …`. */
+function isOlderServer(error: unknown): boolean {
+  return (
+    errorCodeOf(error) === ErrorCode.COM_OPS_NOT_SUPPORT ||
+    detailOf(error).startsWith('expected INSERT INTO')
+  );
+}
+
+function detailOf(error: unknown): string {
+  return (error as { readonly detail?: string }).detail ?? '';
+}
+
+function clausesOf(rows: readonly Row[]): string {
   const byTable = new Map<Destination, string[]>();
   for (const { destination, time, values } of rows) {
     const text = destination.rowStart + time + values;
@@ -95,7 +151,7 @@ function statementOf(rows: readonly Row[]): string {
     if (parts === undefined) byTable.set(destination, [destination.clause, text]);
     else parts.push(text);
   }
-  return HEAD + Array.from(byTable.values(), (parts) => parts.join('')).join('');
+  return Array.from(byTable.values(), (parts) => parts.join('')).join('');
 }
 
 function reasonOf({ message, detail }: Error & { readonly detail?: string }): string {

@@ -8,11 +8,14 @@ import { literalOf, type Row } from './row-converter.ts';
 import { RowSequencer } from './row-sequencer.ts';
 import { Tally, type RefusedRow } from './tally.ts';
 import { timeSummaryOf, timeText, type TimeSummary } from './time-summary.ts';
+import { optionsOf } from '../plan/table-schema.ts';
 
-/** The outcome of an import. Unless it stopped early, read = written + repeated + refused. */
+/** The outcome of an import. Unless it stopped early, read = written + discarded + repeated + refused. */
 export interface ImportSummary {
   readonly read: number;
   readonly written: number;
+  /** Rows whose timestamps the table had before, and kept. A preview does not find them. */
+  readonly discarded: number;
   /** Rows with the table and timestamp of an earlier row; the database's `update` option decides which one stays. */
   readonly repeated: number;
   readonly firstRepeatedLine: number | undefined;
@@ -50,7 +53,8 @@ export async function importCsv(job: ImportJob): Promise<ImportSummary> {
     if (plan.columns.length === 0) return summaryOf(job, plan, tally);
     for (const sql of plan.statements) await job.database.execute(sql);
     const sequencer = new RowSequencer(plan, job, tally);
-    const writer = new BatchWriter(job.database, job.maxSqlBytes, tally);
+    const keepsFirst = (await optionsOf(job.database, job.target.db))?.update === 0;
+    const writer = new BatchWriter(job, keepsFirst, tally);
     const failure = await writeRows(job, plan, sequencer, writer, tally);
     const summary = summaryOf(job, plan, tally, sequencer);
     return failure === undefined
@@ -144,7 +148,7 @@ function summaryOf(
   tally: Tally,
   sequencer?: RowSequencer,
 ): ImportSummary {
-  const { read, written, repeated, refused, refusedRows, firstRepeatedLine } = tally;
+  const { read, written, discarded, repeated, refused, refusedRows, firstRepeatedLine } = tally;
   const notes = [...plan.notes, ...(sequencer?.notes ?? [])];
   for (const {
     name,
@@ -164,6 +168,8 @@ function summaryOf(
         : 'rounded to integers';
     if (reduced > 0) notes.push(`column ${name}: ${reduced} value(s) were ${change}`);
   }
+  if (tally.isUncounted)
+    notes.push('until the server is upgraded, rows that update 0 discards are counted as written');
   const { reader } = plan.file;
   if (reader.unescapedFormulas > 0)
     notes.push(
@@ -175,5 +181,15 @@ function summaryOf(
       `the single quotes around ${reader.singleQuoted} value(s) were removed; quote='"' keeps them`,
     );
   const time = sequencer && timeSummaryOf(plan, sequencer, job.zone);
-  return { read, written, repeated, firstRepeatedLine, refused, refusedRows, time, notes };
+  return {
+    read,
+    written,
+    discarded,
+    repeated,
+    firstRepeatedLine,
+    refused,
+    refusedRows,
+    time,
+    notes,
+  };
 }

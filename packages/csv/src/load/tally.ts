@@ -9,10 +9,14 @@ export interface RefusedRow {
 
 const LISTED_ROWS = 10;
 
-/** For a finished import, read = written + repeated + refused. */
+/** For a finished import, read = written + discarded + repeated + refused. */
 export class Tally {
   read = 0;
   written = 0;
+  /** Rows whose timestamps the table had before, and kept. */
+  discarded = 0;
+  /** Set if the server may have discarded rows without counting them. */
+  isUncounted = false;
   /** Rows with the table and timestamp of an earlier row of the file. */
   repeated = 0;
   refused = 0;

@@ -13,7 +13,7 @@ import { createStatement, deriveColumns, precisionFor } from './new-table.ts';
 import {
   describeTable,
   isMissingTable,
-  precisionOf,
+  optionsOf,
   quoteName,
   type Database,
   type TableName,
@@ -70,7 +70,7 @@ const KEEP_DAYS = 36_500;
 /** Throws ImportError or the server's error. A new table is derived from the first `maxRows` rows. */
 export async function planImport(job: ImportJob, maxRows = Infinity): Promise<ImportPlan> {
   const { target, options } = job;
-  const dbPrecision = await precisionOf(job.database, target.db);
+  const dbPrecision = (await optionsOf(job.database, target.db))?.precision;
   const schema = await findSchema(job, dbPrecision !== undefined);
   const width =
     schema === undefined

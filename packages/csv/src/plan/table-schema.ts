@@ -1,5 +1,5 @@
 /** The importer's interface to a server, and reading of table schemas. */
-import { ErrorCode, type Precision } from '@tdnode/common';
+import { ErrorCode, type DbOptions, type Precision } from '@tdnode/common';
 
 /** A connection. Errors have TDengine's `code` and may have a `detail`. */
 export interface Database {
@@ -43,10 +43,14 @@ export function errorCodeOf(error: unknown): unknown {
   return (error as { readonly code?: unknown } | undefined)?.code;
 }
 
-/** The precision of a database; undefined if the user sees none of that name. */
-export async function precisionOf(database: Database, db: string): Promise<Precision | undefined> {
+/** The options of a database; undefined if the user sees none of that name. */
+export async function optionsOf(
+  database: Database,
+  db: string,
+): Promise<Pick<DbOptions, 'precision' | 'update'> | undefined> {
   const rows = await database.query('show databases');
-  return rows.find((row) => row['name'] === db)?.['precision'] as Precision | undefined;
+  const found = rows.find((row) => row['name'] === db);
+  return found && { precision: found['precision'] as Precision, update: Number(found['update']) };
 }
 
 /** Throws the server's error if the table does not exist. A child table is described without its tags. */

@@ -1,9 +1,17 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { decode, encode } from '@tdnode/codec';
-import { ErrorCode, TaosError, encodeBatch, type Batch, type SqlDialect } from '@tdnode/common';
+import {
+  DISCARDED_HEADER,
+  ErrorCode,
+  TaosError,
+  encodeBatch,
+  type Batch,
+  type SqlDialect,
+} from '@tdnode/common';
 import {
   MAX_ROW_WRITE_BYTES,
   MAX_SQL_REQUEST_BYTES,
+  ROW_OVERWRITE_PATH,
   ROW_WRITE_PATH,
   SQL_HELLO_PATH,
   SQL_PATH,
@@ -67,9 +75,10 @@ export function serveSqlClients(server: RpcServer, service: SqlBackend): void {
   server.handleRaw(SQL_PATH, (request, response) =>
     guarded(request, response, () => serveSql(request, response, service)),
   );
-  server.handleRaw(ROW_WRITE_PATH, (request, response) =>
-    guarded(request, response, () => serveWrite(request, response, service)),
-  );
+  for (const path of [ROW_WRITE_PATH, ROW_OVERWRITE_PATH])
+    server.handleRaw(path, (request, response) =>
+      guarded(request, response, () => serveWrite(request, response, service)),
+    );
   server.handleRaw(SQL_HELLO_PATH, (request, response) =>
     guarded(request, response, () => serveHello(request, response, service)),
   );
@@ -97,7 +106,7 @@ async function serveSql(
     signal: gone.signal,
   });
   if (response.destroyed) return;
-  response.writeHead(200, BINARY);
+  response.writeHead(200, answer.kind === 'affected' ? headersOf(answer) : BINARY);
   await sendResult(
     response,
     answer.kind === 'affected'
@@ -139,9 +148,18 @@ async function serveWrite(
   const { user, password } = credentials(request);
   await service.authenticate(user, password, loginOf(request));
   const write = decode(rowWrite, await readBody(request, MAX_ROW_WRITE_BYTES));
-  const body = encode(rowsWritten, await service.writeRows(write, { user, signal: gone.signal }));
-  response.writeHead(200, { ...BINARY, 'content-length': body.length });
+  const rule = request.url === ROW_OVERWRITE_PATH ? 'overwrite' : undefined;
+  const written = await service.writeRows(
+    { ...write, rule, countsDiscarded: true },
+    { user, signal: gone.signal },
+  );
+  const body = encode(rowsWritten, written);
+  response.writeHead(200, { ...headersOf(written), 'content-length': body.length });
   response.end(body);
+}
+
+function headersOf({ discarded }: { readonly discarded?: number }): OutgoingHttpHeaders {
+  return discarded === undefined ? BINARY : { ...BINARY, [DISCARDED_HEADER]: discarded };
 }
 
 async function serveHello(

@@ -81,7 +81,7 @@ export function selectOne(
     if (target !== undefined && target.options[option] !== source.options[option])
       throw invalidOperation(
         'restore failed',
-        `${target.name} has ${option} ${target.options[option]}, and the backup ${source.options[option]}; restore into a new database`,
+        `${target.name} was created with ${option} ${target.options[option]}, and the backup with ${source.options[option]}; restore into a new database`,
       );
   const supertable = source.supertables.get(name);
   if (supertable !== undefined) {

@@ -9,6 +9,7 @@ import {
   TaosError,
   invalidOperation,
   syntaxError,
+  updateOf,
   type DbOptions,
   type Precision,
   type SqlDialect,
@@ -106,9 +107,10 @@ export function changeOptions(
       changes.keep = [changes.keep[0], changes.keep[0], changes.keep[0]];
     if (changes.replica !== undefined)
       changes.quorum ??= impliedQuorum(changes.replica, before, defaults);
-    const after = changed(before, changes);
+    // Stored duplicates are resolved when they are read, so the stores' `update` must stay.
+    const alteredUpdate = changes.update ?? updateOf(before);
+    const after = changed(before, { ...changes, update: before.update, alteredUpdate });
     checkKeep(after);
-    if (after.update !== before.update) throw invalidOption('update cannot be changed');
     if (after.quorum > after.replica)
       throw invalidOption(`quorum ${after.quorum} with replica ${after.replica}`);
     if (after.replica > Math.max(dnodes, before.replica)) {
@@ -135,6 +137,7 @@ function impliedQuorum(
 
 function changed(before: DbOptions, changes: Changes): DbOptions {
   const after: Mutable<DbOptions> = { ...before, ...changes };
+  if (after.alteredUpdate === after.update) delete after.alteredUpdate;
   if (after.future === 0) delete after.future;
   if (after.vgroups === 0) delete after.vgroups;
   return after;

@@ -1,6 +1,13 @@
 /** `show databases`, `show create database`. */
 import { shownDatabases } from '../sdb/stranded.ts';
-import { ErrorCode, ROOT_USER, TaosError, mayAccess, type DbOptions } from '@tdnode/common';
+import {
+  ErrorCode,
+  ROOT_USER,
+  TaosError,
+  mayAccess,
+  updateOf,
+  type DbOptions,
+} from '@tdnode/common';
 import type { AdminResult, ResultColumn, Session } from '@tdnode/contracts';
 import { printName, type ShowCreateDatabase } from '@tdnode/sql';
 import { printRetention } from '../catalog/feed-retention.ts';
@@ -38,7 +45,7 @@ const columns: readonly DbColumn[] = [
   { column: tinyint('comp'), rootOnly: true, cell: (db) => db.options.comp },
   { column: tinyint('cachelast'), rootOnly: true, cell: (db) => db.options.cacheLast },
   { column: text('precision', 3), rootOnly: false, cell: (db) => db.options.precision },
-  { column: tinyint('update'), rootOnly: false, cell: (db) => db.options.update },
+  { column: tinyint('update'), rootOnly: false, cell: (db) => updateOf(db.options) },
   { column: text('status', 10), rootOnly: false, cell: () => 'ready' },
 ];
 
@@ -82,10 +89,9 @@ export function showCreateDatabase(
 }
 
 function otherOptionsSql(options: DbOptions): string {
-  const { keep, cache, minRows, maxRows, walLevel, fsync, comp, cacheLast, precision, update } =
-    options;
+  const { keep, cache, minRows, maxRows, walLevel, fsync, comp, cacheLast, precision } = options;
   return (
     ` KEEP ${keep[2]} CACHE ${cache} MINROWS ${minRows} MAXROWS ${maxRows} WAL ${walLevel} FSYNC ${fsync}` +
-    ` COMP ${comp} CACHELAST ${cacheLast} PRECISION '${precision}' UPDATE ${update}`
+    ` COMP ${comp} CACHELAST ${cacheLast} PRECISION '${precision}' UPDATE ${updateOf(options)}`
   );
 }

@@ -129,7 +129,7 @@ export class Pipe {
       if (options[option] !== this.status[option])
         throw pipeError(
           'Databases differ',
-          `${this.source.name} has ${option} ${options[option]}, but the target's ${this.#targetDb} has ${this.status[option]}, and a pipe needs them to be equal`,
+          `${this.source.name} was created with ${option} ${options[option]}, but the target's ${this.#targetDb} with ${this.status[option]}, and a pipe needs them to be equal`,
         );
     this.outflow = outflow;
     this.scope = scopeOf(

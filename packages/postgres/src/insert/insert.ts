@@ -1,5 +1,12 @@
 /** `insert … values`, as one typed write. Every value is checked before any is stored. */
-import { syntaxError, systemClock, timeZone, type Claim, type TagValue } from '@tdnode/common';
+import {
+  syntaxError,
+  systemClock,
+  timeZone,
+  vectorValue,
+  type Claim,
+  type TagValue,
+} from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import type { Expression } from '@tdnode/sql';
 import { prepareOrdinary } from '../statements/ordinary.ts';
@@ -7,7 +14,7 @@ import type { PreparedStatement, StatementHost } from '../statements/statement.t
 import { ColumnInput, type Computed } from './column-input.ts';
 import { computeValues, type ByPrecision, type Execution } from './computed-values.ts';
 import { directValue } from './direct-values.ts';
-import { insertsQuery, parseInsert, type InsertClause } from './parse-insert.ts';
+import { insertsQuery, isDefault, parseInsert, ruleOf, type InsertClause } from './parse-insert.ts';
 import { RowBuilder, type Moment } from './row-builder.ts';
 import { inSlices, reworded } from './steps.ts';
 import { Targets, columnsOf, pickColumns } from './target.ts';
@@ -64,7 +71,9 @@ async function insert(execution: Execution): Promise<number> {
   const computed = await computeValues(toCompute, execution);
   const sets: RowSet[] = [];
   for (const clause of bound) sets.push(await run(rowSetOf(clause, computed, memory)));
-  return (await host.service.writeRows({ sets, isPartial: false }, { user, signal })).rows;
+  const write = { sets, isPartial: false, nullErases: true, ...ruleOf(text) };
+  const { rows, discarded = 0 } = await host.service.writeRows(write, { user, signal });
+  return rows - discarded;
 }
 
 /** Matches the values with columns, and finds those that need a query. */
@@ -133,12 +142,24 @@ function* rowSetOf(
     memory.set(otherBytes + builder.byteSize);
     yield;
   }
-  const set = yield* builder.finish();
+  const defaulted = builder.inputs.filter((_, i) => rows.some((row) => isDefault(row[i]!)));
+  const set = withOmissions(yield* builder.finish(), defaulted);
   if (using === undefined) return set;
   return {
     ...set,
     supertable: using.supertable.name,
     tagNames: tags.map(({ column }) => column.name),
     tables: [{ name: table.name, rows: rows.length, tags: tagValues }],
+  };
+}
+
+/** Treats the NULLs of these columns as omitted. Single rows cannot be named, as a set may reorder them. */
+function withOmissions(set: RowSet, inputs: readonly ColumnInput[]): RowSet {
+  if (inputs.length === 0) return set;
+  const isListed = set.columns.map(({ name }) => inputs.some(({ column }) => column.name === name));
+  return {
+    ...set,
+    isOmitted: (column, row) =>
+      isListed[column]! && vectorValue(set.batch.columns[column]!, row) === null,
   };
 }

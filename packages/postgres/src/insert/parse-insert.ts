@@ -5,10 +5,12 @@
  *   clause ::= table ('using' table names? 'tags' row)? names? 'values' row (','? row)*
  *   row    ::= '(' (expression | 'default'), … ')'
  */
+import type { DuplicateRule } from '@tdnode/common';
 import {
   Cursor,
   TokenKind,
   atSubquery,
+  parseDuplicateRule,
   parseExpression,
   parseName,
   parseTableName,
@@ -43,6 +45,18 @@ export function insertsQuery(text: string): boolean {
   );
 }
 
+/** The rule after `insert`, as a field to spread. */
+export function ruleOf(text: string): { readonly rule?: DuplicateRule } {
+  const cursor = new Cursor(text, { postgres: { parameters: [] } });
+  cursor.next();
+  return parseDuplicateRule(cursor);
+}
+
+/** Whether a value was written as `default`. It is NULL, but erases no stored value. */
+export function isDefault(value: Expression): boolean {
+  return 'isDefault' in value;
+}
+
 /** Parses the statement, and yields after each row so that the caller can pause. Throws TaosError. */
 export function* parseInsert(
   text: string,
@@ -66,11 +80,7 @@ export function* parseInsert(
     if (cursor.atWord('returning'))
       throw unsupported(cursor, 'returning', 'an insert returns only its number of rows');
     if (cursor.atWord('on'))
-      throw unsupported(
-        cursor,
-        'on conflict',
-        "the database's option update decides whether a row replaces one with the same timestamp",
-      );
+      throw unsupported(cursor, 'on conflict', 'use insert or ignore, or insert or replace');
   } while (cursor.kind !== TokenKind.END);
   return clauses;
 }
@@ -95,6 +105,7 @@ export function unsupported(
 function cursorAtTable(text: string, parameters: readonly Parameter[]): Cursor {
   const cursor = new Cursor(text, { postgres: { parameters } });
   if (!cursor.optionalKeyword('import')) cursor.expectKeyword('insert');
+  parseDuplicateRule(cursor);
   cursor.expectKeyword('into');
   return cursor;
 }
@@ -108,7 +119,10 @@ function parseUsing(cursor: Cursor): UsingClause {
 
 function parseValue(cursor: Cursor): Expression {
   const { start, end } = cursor;
-  if (cursor.optionalWord('default')) return { kind: 'null', start, end };
+  if (cursor.optionalWord('default')) {
+    const value = { kind: 'null', isDefault: true, start, end } as const;
+    return value;
+  }
   // The limits of a statement apply to each value, because they are never planned all together.
   cursor.operations = cursor.conditions = 0;
   return parseExpression(cursor);

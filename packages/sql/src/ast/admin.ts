@@ -1,5 +1,5 @@
 /** Statements that administer databases, users, accounts, dnodes and running queries. */
-import type { Right, SqlDialect } from '@tdnode/common';
+import type { DuplicateRule, Right, SqlDialect } from '@tdnode/common';
 import type { Literal, Option, TableName, Word } from './name.ts';
 import type { Expression } from './query.ts';
 import type { SelectStatement } from './query.ts';
@@ -317,6 +317,7 @@ export interface Delete extends Span {
 /** `insert into t [(columns)] select …`; not in 2.1.2. */
 export interface InsertSelect extends Span {
   readonly kind: 'insertSelect';
+  readonly rule?: DuplicateRule;
   readonly table: TableName;
   /**
    * Undefined means all columns in schema order. For a supertable it may also list `tbname` and

@@ -62,6 +62,8 @@ export class ColumnBuffer {
   words = none.i32;
   /** The values are in `i64`. */
   isBig = false;
+  /** Whether the statement names a NULL. */
+  hasNull = false;
   /** The NULL bitmap of a string column. */
   nulls = none.u8;
   /** The concatenated bytes of a string column. */
@@ -84,6 +86,7 @@ export class ColumnBuffer {
   reset(): void {
     if (this.isBig) this.#setActiveArray(this.f64);
     this.isBig = false;
+    this.hasNull = false;
     if (isStringType(this.type)) this.nulls.fill(0);
   }
 
@@ -187,6 +190,12 @@ export class ColumnBuffer {
   }
 
   setNull(row: number): void {
+    this.hasNull = true;
+    this.omit(row);
+  }
+
+  /** Stores the NULL of a row whose column list lacks this column. */
+  omit(row: number): void {
     if (isStringType(this.type)) {
       this.u32[row + 1] = this.u32[row]!;
       this.nulls[row >> 3]! |= 1 << (row & 7);

@@ -106,12 +106,13 @@ export class GroupPool {
     const { used } = this;
     const done = new Set<number>();
     for (let i = 0; i < used.length; i++) {
-      const { vgId } = used[i]!;
+      const { vgId, rule } = used[i]!;
       if (used.length > 1) {
         if (done.has(vgId)) continue;
         done.add(vgId);
       }
       const from = writer.position;
+      if (rule !== undefined) writer.mark(rule);
       for (let j = i; j < used.length; j++) if (used[j]!.vgId === vgId) used[j]!.write(writer);
       parts.push({ vgId, payload: writer.view(from) });
     }

@@ -5,6 +5,7 @@ import {
   exactText,
   invalidOperation,
   syntaxError,
+  type DuplicateRule,
   type SqlDialect,
   type TagValue,
   type TimeZone,
@@ -21,6 +22,7 @@ import { SupertableRows, withoutTbname, type SupertableClause } from './supertab
 import { TableOrder } from './table-order.ts';
 import { TagReader } from './tag-reader.ts';
 import { endOfName, isDigit, isNameByte, isWord, skipBlanks } from './token.ts';
+import { readRule } from './insert-select.ts';
 
 /** The session state under which a statement is parsed. */
 export interface InsertContext {
@@ -31,6 +33,8 @@ export interface InsertContext {
   readonly zone: TimeZone;
   /** Decides the escapes in strings. Default 2. */
   readonly dialect?: SqlDialect;
+  /** See `DuplicateOptions`. */
+  readonly nullErases?: boolean;
   /** The value of `now`. */
   readonly nowMs: number;
   /** Throws if the user may not write to the database. Undefined if the user may write to all. */
@@ -60,7 +64,7 @@ const MAX_NAME_BYTES = 192;
  * Parses INSERT statements from the request's bytes to submit payloads, one at a time, reusing its
  * memory.
  *
- *   insert := ('insert' | 'import') 'into' clause ([','] clause)* [','] ';'*
+ *   insert := ('insert' | 'import') ['or' ('ignore' | 'replace')] 'into' clause ([','] clause)* [','] ';'*
  *   clause := table [columns] [using] [columns] ('values' row ([','] row)* | 'file' string)
  *   using  := 'using' table [columns] 'tags' '(' value (',' value)* ')'
  *   table  := [name '.'] name        name := word | 'word' | "word" | `any name`
@@ -75,6 +79,8 @@ const MAX_NAME_BYTES = 192;
  * their tables.
  */
 export class InsertParser {
+  /** The rule that the last statement names. */
+  rule: DuplicateRule | undefined;
   readonly #catalog: InsertCatalog;
   readonly #rows = new RowReader();
   readonly #tags: TagReader;
@@ -185,8 +191,12 @@ export class InsertParser {
     const verb = endOfName(this.#sql, start, this.#end);
     const isInsert =
       isWord(this.#sql, start, verb, 'insert') || isWord(this.#sql, start, verb, 'import');
-    const pos = this.#keyword(this.#skipBlanks(verb), 'into');
-    if (!isInsert || pos < 0) throw syntaxError('expected INSERT INTO', start);
+    const afterVerb = this.#skipBlanks(verb);
+    const named = readRule(this.#sql, afterVerb);
+    this.rule = named?.rule;
+    const pos = this.#keyword(named?.next ?? afterVerb, 'into');
+    if (!isInsert || pos < 0)
+      throw syntaxError('expected INSERT [OR IGNORE | OR REPLACE] INTO', start);
     return pos;
   }
 
@@ -466,9 +476,14 @@ export class InsertParser {
 
   #finish(): InsertResult {
     const groups = this.#groups.used;
+    // Without a NULL, merging has the same result, and the vnode need not look for stored rows.
+    const nullErases =
+      this.#context.nullErases === true &&
+      groups.some(({ columns }) => columns.some(({ hasNull }) => hasNull));
+    const options = { rule: this.rule, nullErases };
     let affectedRows = 0;
     for (let i = 0; i < groups.length; i++) {
-      groups[i]!.normalize();
+      groups[i]!.normalize(options);
       affectedRows += groups[i]!.rows;
     }
     return { kind: 'rows', affectedRows, parts: this.#groups.writeParts(this.#writer) };

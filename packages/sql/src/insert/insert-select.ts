@@ -2,6 +2,7 @@
  * Distinguishes `insert … select`, which the statement parser reads, from `insert … values`, by the
  * bytes before the first row.
  */
+import type { DuplicateRule } from '@tdnode/common';
 import { endOfQuoted, skipComments, skipParentheses } from './skip.ts';
 import { endOfName, isWord } from './token.ts';
 
@@ -13,7 +14,8 @@ const DOT = 46;
 /** Whether the query follows the table's name or a column list; undefined if this is no `insert … select`. */
 export function insertSelectForm(sql: Uint8Array): 'allColumns' | 'listedColumns' | undefined {
   const end = sql.length;
-  const into = afterWord(sql, skipComments(sql, 0, end), 'insert');
+  const afterVerb = afterWord(sql, skipComments(sql, 0, end), 'insert');
+  const into = afterVerb < 0 ? -1 : (readRule(sql, afterVerb)?.next ?? afterVerb);
   const table = into < 0 ? -1 : afterWord(sql, into, 'into');
   if (table < 0) return undefined;
   let at = afterName(sql, table);
@@ -29,6 +31,19 @@ export function insertSelectForm(sql: Uint8Array): 'allColumns' | 'listedColumns
 /** Whether the statement is an `insert … select`. */
 export function isInsertSelect(sql: Uint8Array | string): boolean {
   return insertSelectForm(typeof sql === 'string' ? encoder.encode(sql) : sql) !== undefined;
+}
+
+/** Reads `or ignore` or `or replace`, if that is at `at`. `next` is the start of the next token. */
+export function readRule(
+  sql: Uint8Array,
+  at: number,
+): { rule: DuplicateRule; next: number } | undefined {
+  const word = afterWord(sql, at, 'or');
+  if (word < 0) return undefined;
+  const afterIgnore = afterWord(sql, word, 'ignore');
+  if (afterIgnore >= 0) return { rule: 'ignore', next: afterIgnore };
+  const afterReplace = afterWord(sql, word, 'replace');
+  return afterReplace < 0 ? undefined : { rule: 'overwrite', next: afterReplace };
 }
 
 const encoder = new TextEncoder();

@@ -1,9 +1,15 @@
 import {
+  OmittedValues,
+  duplicateRuleOf,
   invalidOperation,
   isStringType,
   mergedOrder,
   orderByTime,
+  updateWithin,
+  type DuplicateOptions,
+  type DuplicateRule,
   type EarlierRows,
+  type OrderedRows,
   type SubmitWriter,
 } from '@tdnode/common';
 import type { TableSchema } from './catalog.ts';
@@ -52,6 +58,12 @@ export class RowGroup {
   rowFrom = new Uint32Array(9);
   /** The rows in payload order; undefined if that is their arrival order. */
   order: Uint32Array | undefined;
+  /** Set by `normalize`. */
+  rule: DuplicateRule | undefined;
+  /** The values of `unbound` columns, if a rule may need them. */
+  #omitted: OmittedValues | undefined;
+  /** The first row of the clause that is being read. */
+  #clauseFrom = 0;
   #countedBytes = 0;
   #earlier: EarlierRows | undefined;
   /** A segment is out of order, or a table has several segments. */
@@ -91,6 +103,7 @@ export class RowGroup {
     this.segments = 0;
     this.order = undefined;
     this.#earlier = undefined;
+    this.#omitted = undefined;
     this.#needsSort = false;
     for (const column of this.columns) column.reset();
     if (this.unbound.length > 0) this.bind(this.layout.bound);
@@ -113,6 +126,7 @@ export class RowGroup {
   /** Begins a segment, or continues the last one if it is for the same table. */
   openSegment(uid: number): void {
     const last = this.segments - 1;
+    this.#clauseFrom = this.rows;
     this.#unchecked = this.rows;
     if (last >= 0 && this.uids[last] === uid) return;
     this.#unchecked++;
@@ -133,6 +147,7 @@ export class RowGroup {
   closeSegment(): void {
     const { rows } = this;
     this.rowFrom[this.segments] = rows;
+    if (this.unbound.length > 0) this.#recordOmitted();
     if (this.#needsSort) return;
     const times = this.time.f64;
     for (let row = this.#unchecked; row < rows; row++) {
@@ -143,29 +158,53 @@ export class RowGroup {
     }
   }
 
+  #recordOmitted(): void {
+    this.#omitted ??= new OmittedValues();
+    for (const { column } of this.unbound)
+      this.#omitted.add(column.colId, this.#clauseFrom, this.rows);
+  }
+
   /** Records that a table has appeared earlier in the statement. */
   noteRepeat(): void {
     this.#needsSort = true;
   }
 
   /** Puts the rows in payload order. */
-  normalize(): void {
-    if (this.#needsSort) this.#sort();
+  normalize(options: DuplicateOptions): void {
+    this.rule = duplicateRuleOf(options, this.layout.schema.update);
+    if (this.rule !== 'overwrite') this.#omitted = undefined;
+    if (this.#needsSort || this.#omitted !== undefined) this.#sort();
   }
 
   /** Appends the rows to a payload. Call `normalize` first. */
   write(writer: SubmitWriter): void {
-    const { columns, order } = this;
+    if (this.#omitted === undefined)
+      return this.#writeGroup(writer, this, this.segments, this.columns);
+    const all = { uids: this.uids, rowFrom: this.rowFrom, order: this.order! };
+    for (const part of this.#omitted.divide(all, 0, this.segments, this.#earlier)) {
+      const named = this.columns.filter(({ column }) => !part.omittedColIds.includes(column.colId));
+      this.#writeGroup(writer, part, part.uids.length, named);
+    }
+  }
+
+  #writeGroup(
+    writer: SubmitWriter,
+    runs: OrderedRows | RowGroup,
+    tables: number,
+    columns: readonly ColumnBuffer[],
+  ): void {
+    const { order } = runs;
     const { schemaUid, schema } = this.layout.schema;
-    writer.beginGroup(schemaUid, schema.version, columns.length, this, 0, this.segments);
+    writer.beginGroup(schemaUid, schema.version, columns.length, runs, 0, tables);
     writer.times(this.time.column, this.time.f64, order);
     for (let i = 1; i < columns.length; i++) {
       const values = columns[i]!;
       const { column } = values;
+      const gaps = this.#omitted?.columnOf(column.colId) ?? values;
       const rows =
         this.#earlier === undefined
           ? order
-          : mergedOrder(order!, 0, this.rows, this.#earlier, values);
+          : mergedOrder(order!, 0, runs.rowFrom[tables]!, this.#earlier, gaps);
       if (isStringType(column.type))
         writer.strings(column, values.u32, values.nulls, values.text, rows);
       else writer.fixed(column, values.form, values.bytes, values.words, rows);
@@ -174,7 +213,7 @@ export class RowGroup {
 
   #sort(): void {
     const order = this.#mergeSegments();
-    const { update } = this.layout.schema;
+    const update = updateWithin(this.rule, this.layout.schema.update, this.#omitted !== undefined);
     this.#earlier = orderByTime(order, this.rowFrom, this.segments, this.time.f64, update);
     this.rows = this.rowFrom[this.segments]!;
     this.order = order;

@@ -66,7 +66,7 @@ export class RowReader {
       pos = this.#readValue(group, numbers.index++, sql, pos, end);
       if (numbers.index < targets.length) pos = numbers.read(targets, rows, pos);
     }
-    for (let i = 0; i < unbound.length; i++) unbound[i]!.setNull(rows);
+    for (let i = 0; i < unbound.length; i++) unbound[i]!.omit(rows);
     return pos;
   }
 

@@ -28,6 +28,7 @@ import * as token from './token.ts';
 import * as transfer from './transfer.ts';
 import * as user from './user.ts';
 import { parseCreateView, parseDropView } from './view.ts';
+import { parseDuplicateRule } from './duplicate-rule.ts';
 
 /**
  * Parses one statement. A second statement after `;` is rejected, since it would not be executed.
@@ -281,10 +282,11 @@ function parseDelete(cursor: Cursor): Delete {
   return { kind: 'delete', table: name, where, start, end: cursor.previousEnd };
 }
 
-/** insertSelect ::= 'insert' 'into' tableName ('(' name (',' name)* ')')? union */
+/** insertSelect ::= 'insert' rule 'into' tableName ('(' name (',' name)* ')')? union */
 function parseInsertSelect(cursor: Cursor, hasColumns: boolean): InsertSelect {
   const start = cursor.start;
   cursor.next();
+  const rule = parseDuplicateRule(cursor);
   cursor.expectKeyword('into');
   const name = parseTableName(cursor);
   const isListed = cursor.postgres
@@ -294,5 +296,13 @@ function parseInsertSelect(cursor: Cursor, hasColumns: boolean): InsertSelect {
     ? cursor.listInParens((one) => parseName(one, 'a column name'))
     : undefined;
   const select = parseSelectStatement(cursor);
-  return { kind: 'insertSelect', table: name, columns, select, start, end: cursor.previousEnd };
+  return {
+    kind: 'insertSelect',
+    ...rule,
+    table: name,
+    columns,
+    select,
+    start,
+    end: cursor.previousEnd,
+  };
 }

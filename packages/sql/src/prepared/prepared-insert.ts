@@ -1,7 +1,7 @@
 /**
  * A prepared INSERT, whose values are bound separately from its text:
  *
- *   prepared ::= ('insert' | 'import') 'into' ('?' | table) using? columns? 'values' '(' '?' (',' '?')* ')' ';'?
+ *   prepared ::= ('insert' | 'import') rule 'into' ('?' | table) using? columns? 'values' '(' '?' (',' '?')* ')' ';'?
  *   using    ::= 'using' stable columns? 'tags' '(' tag (',' tag)* ')'
  *   tag      ::= '?' | literal | keyword
  *   columns  ::= '(' name (',' name)* ')'
@@ -9,15 +9,18 @@
  * `insert into <supertable> (tbname, ts, …) values (?, ?, …)` binds the child table's name as a
  * value.
  */
+import type { DuplicateRule } from '@tdnode/common';
 import type { Literal, TableName } from '../ast/name.ts';
 import { isInsertSelect } from '../insert/insert-select.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import { Cursor, type ParseOptions } from '../parser/cursor.ts';
 import { parseName, parseTableName, parseTag } from '../parser/name.ts';
+import { parseDuplicateRule } from '../parser/duplicate-rule.ts';
 
 /** The tables and columns that a prepared INSERT names. */
 export interface PreparedInsert {
+  readonly rule?: DuplicateRule;
   /** Undefined for a `?`. */
   readonly table: TableName | undefined;
   readonly using:
@@ -45,6 +48,7 @@ export function isPreparedInsert(sql: string): boolean {
 export function parsePreparedInsert(sql: string, options?: ParseOptions): PreparedInsert {
   const cursor = new Cursor(sql, options);
   if (!cursor.optionalKeyword('import')) cursor.expectKeyword('insert');
+  const rule = parseDuplicateRule(cursor);
   cursor.expectKeyword('into');
   const table = takePlaceholder(cursor) ? undefined : parseTableName(cursor);
   const using = cursor.optionalKeyword('using') ? parseUsing(cursor) : undefined;
@@ -55,7 +59,7 @@ export function parsePreparedInsert(sql: string, options?: ParseOptions): Prepar
   }).length;
   cursor.optional(TokenKind.SEMICOLON);
   if (cursor.kind !== TokenKind.END) cursor.fail('one row of ? and nothing after it');
-  return { table, using, columns, values };
+  return { ...rule, table, using, columns, values };
 }
 
 function parseUsing(cursor: Cursor): PreparedInsert['using'] {

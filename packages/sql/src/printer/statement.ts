@@ -22,9 +22,10 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'explain':
       return `explain ${statement.analyze ? 'analyze ' : ''}${printSelect(statement.select)}`;
     case 'insertSelect': {
-      const { table, columns, select } = statement;
+      const { rule, table, columns, select } = statement;
+      const or = rule === undefined ? '' : ` or ${rule === 'ignore' ? 'ignore' : 'replace'}`;
       const list = columns === undefined ? '' : ` (${columns.map(printName).join(', ')})`;
-      return `insert into ${printTableName(table)}${list} ${printSelect(select)}`;
+      return `insert${or} into ${printTableName(table)}${list} ${printSelect(select)}`;
     }
     case 'delete':
       return `delete from ${printTableName(statement.table)} where ${printExpression(statement.where)}`;

@@ -62,13 +62,19 @@ export function timeReport(file: string, time: TimeSummary): string {
 
 /** The counts and the reasons; empty if every row was written. */
 export function lossReport(file: string, summary: ImportSummary, isDryRun: boolean): string {
-  const { read, written, repeated, refused, refusedRows, firstRepeatedLine, stopped } = summary;
-  if (repeated === 0 && refused === 0 && stopped === undefined) return '';
+  const { read, written, discarded, repeated, refused, refusedRows, firstRepeatedLine, stopped } =
+    summary;
+  if (discarded + repeated + refused === 0 && stopped === undefined) return '';
+  const lost = discarded === 0 ? '' : `, ${discarded} discarded`;
   const lines = [
-    `${file}: ${read} row(s) read, ${written} ${isDryRun ? 'to write' : 'written'}, ${repeated} repeated, ${refused} refused`,
+    `${file}: ${read} row(s) read, ${written} ${isDryRun ? 'to write' : 'written'}${lost}, ${repeated} repeated, ${refused} refused`,
   ];
   for (const { line, reason } of refusedRows) lines.push(`  line ${line}: ${reason}`);
   if (refused > refusedRows.length) lines.push(`  and ${refused - refusedRows.length} more`);
+  if (discarded > 0)
+    lines.push(
+      "  Discarded rows have the time of a stored row, which stays. To replace it: with (overwrite='yes')",
+    );
   if (repeated > 0) {
     const first = firstRepeatedLine === undefined ? '' : `, first in line ${firstRepeatedLine}`;
     lines.push(

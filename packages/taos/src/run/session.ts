@@ -188,8 +188,12 @@ export class Session {
     const { server, screen, clock, isInteractive } = this.#options;
     const result = await server.execute(sql, { dialect: this.#dialect, signal });
     if (result.kind === 'affected') {
-      const { rows } = result;
-      const message = `Query OK, ${rows} of ${rows} row(s) in database (${elapsed(clock, startedMs)}s)`;
+      const { rows, discarded = 0 } = result;
+      if (discarded > 0)
+        screen.warn(
+          `${discarded} row(s) were discarded because their timestamps exist already; insert or replace overwrites them\n`,
+        );
+      const message = `Query OK, ${rows} of ${rows + discarded} row(s) in database (${elapsed(clock, startedMs)}s)`;
       await screen.write(`${isUse ? 'Database changed.' : message}\n\n`);
       return 'ok';
     }

@@ -125,8 +125,10 @@ function forServer({ text, mask }: Masked): Statement {
  * clause.
  */
 function fileImport({ text, mask }: Masked): Statement | undefined {
-  const into = /^\s*(?:insert|import)\s+into\s+/i.exec(mask);
+  const into = /^\s*(?:insert|import)\s+(?:or\s+(ignore|replace)\s+)?into\s+/i.exec(mask);
   if (into === null || /\bvalues\b/i.test(mask) || isInsertSelect(text)) return undefined;
+  const rule = into[1]?.toLowerCase();
+  const implied = rule === undefined ? {} : { overwrite: rule === 'replace' ? 'yes' : 'no' };
   const sources: FileSource[] = [];
   let from = into[0].length;
   // Backtracking: all after the path is optional, and a list ends at the next parenthesis.
@@ -141,7 +143,11 @@ function fileImport({ text, mask }: Masked): Statement | undefined {
     const listed = list === undefined ? '' : text.slice(...list);
     const options = fileOptions(listed);
     if (options === undefined) return badOptions(listed);
-    sources.push({ target, path: unquoted(text.slice(...path!)), options });
+    sources.push({
+      target,
+      path: unquoted(text.slice(...path!)),
+      options: { ...implied, ...options },
+    });
     from = found.index + found[0].length;
   }
   if (sources.length === 0) return undefined;

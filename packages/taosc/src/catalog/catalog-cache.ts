@@ -1,4 +1,4 @@
-import { ByteWriter, NameMap, type DbOptions, type TagValue } from '@tdnode/common';
+import { ByteWriter, NameMap, updateOf, type DbOptions, type TagValue } from '@tdnode/common';
 import {
   tagValues,
   type CatalogChange,
@@ -241,7 +241,8 @@ export class CatalogCache implements InsertCatalog {
     }
     const ordinal = this.#schemas.length;
     const { schema } = meta;
-    const { precision, update } = options;
+    const { precision } = options;
+    const update = updateOf(options);
     this.#schemas.push({ ordinal, schemaUid: uid, schema, precision, update, database });
     this.#schemaByUid.set(uid, ordinal);
     return ordinal;

@@ -7,18 +7,21 @@
 import {
   BATCH_BYTES,
   ErrorCode,
+  MAX_COMBINED_BYTES,
   TaosError,
+  cellBytes,
   decodeOwnBatch,
   encodeBatch,
   invalidOperation,
+  rowBytes,
   type Account,
-  type StopSignal,
   type Batch,
   type Precision,
+  type StopSignal,
   type TimeZone,
 } from '@tdnode/common';
 import type { MnodeService, RowSet, Session, TableMeta } from '@tdnode/contracts';
-import { QueryMemory } from '@tdnode/query';
+import { QueryMemory, sliceBatch } from '@tdnode/query';
 import { type InsertSelect } from '@tdnode/sql';
 import { killable } from '../sessions/killable.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
@@ -27,6 +30,7 @@ import { lookUpSelect, type LookedUpSelect } from '../select/select-metadata.ts'
 import { executeSelect, type SelectEnvironment } from '../select/select.ts';
 import type { RowWriter } from '../write/tables/row-writer.ts';
 import { ResultMapping, TABLES_PER_WRITE } from './result-mapping.ts';
+import { inserted, type Inserted } from '../write/inserted.ts';
 
 /** A batch's memory overhead per column. */
 const COLUMN_OVERHEAD_BYTES = 128;
@@ -39,12 +43,12 @@ export interface CopyEnvironment {
   readonly account: Account;
 }
 
-/** Runs the statement, whose rights have been checked, and returns the number of rows written. Throws TaosError. */
+/** Runs the statement, whose rights have been checked. Throws TaosError. */
 export async function executeInsertSelect(
   statement: InsertSelect,
   session: Session & { readonly zone: TimeZone },
   environment: CopyEnvironment,
-): Promise<number> {
+): Promise<Inserted> {
   const { select, account } = environment;
   const { table, precision } = await findTarget(statement, session, select.mnode);
   const query = await lookUpSelect(statement.select, session, select);
@@ -56,44 +60,73 @@ export async function executeInsertSelect(
   }));
   const context = { zone: session.zone, precision, nowMs: select.clock.now() };
   const mapping = new ResultMapping(table, statement.columns, sources, context);
-  const writes = new PendingWrites(table, session, environment);
+  const writes = new PendingWrites(statement, table, session, environment);
   const memory = new QueryMemory(select.memoryBudgetBytes, account);
   try {
-    const copies = copiesOf(result.batches, account);
+    const copies = copiesOf(result.batches, writes.maxRows, account);
     for await (const copy of mustBuffer ? await bufferAll(copies, memory, table) : copies) {
       writes.add(mapping.rowSetOf(copy.batch), copy.bytes);
       if (writes.isFull) await writes.send();
     }
     await writes.send();
-    return writes.storedRows;
+    return writes.result;
   } catch (error) {
-    throw afterProgress(error, `${writes.storedRows} rows were stored before the step that failed`);
+    throw afterProgress(
+      error,
+      `${writes.result.rows} rows were stored before the step that failed`,
+    );
   }
 }
 
 /** The row sets (batches with their table names and tags) that wait for the next write. */
 class PendingWrites {
-  storedRows = 0;
+  /**
+   * The rows that fill a write, and the most of one batch. Twice as many still fit a WAL record
+   * when the vnode adds the stored values of their other columns.
+   */
+  readonly maxRows: number;
+  readonly #statement: InsertSelect;
   readonly #table: TableMeta;
   readonly #session: Session;
   readonly #environment: CopyEnvironment;
   readonly #names = new Set<string>();
   #sets: RowSet[] = [];
   #bytes = 0;
+  #rows = 0;
+  #acceptedRows = 0;
+  #discardedRows = 0;
 
-  constructor(table: TableMeta, session: Session, environment: CopyEnvironment) {
+  constructor(
+    statement: InsertSelect,
+    table: TableMeta,
+    session: Session,
+    environment: CopyEnvironment,
+  ) {
+    const { columns } = table.schema;
+    const widestRow = rowBytes(columns) + columns.length * cellBytes(null);
+    this.maxRows = Math.floor(MAX_COMBINED_BYTES / 3 / widestRow);
+    this.#statement = statement;
     this.#table = table;
     this.#session = session;
     this.#environment = environment;
   }
 
+  get result(): Inserted {
+    return inserted(this.#acceptedRows, this.#discardedRows);
+  }
+
   get isFull(): boolean {
-    return this.#bytes >= BATCH_BYTES || this.#names.size >= TABLES_PER_WRITE;
+    return (
+      this.#rows >= this.maxRows ||
+      this.#bytes >= BATCH_BYTES ||
+      this.#names.size >= TABLES_PER_WRITE
+    );
   }
 
   add(set: RowSet, bytes: number): void {
     this.#sets.push(set);
     this.#bytes += bytes;
+    this.#rows += set.batch.rows;
     for (const { name } of set.tables) this.#names.add(name);
   }
 
@@ -101,12 +134,21 @@ class PendingWrites {
     if (this.#sets.length === 0) return;
     if (this.#table.kind === 'stable') await this.#requireChildTables();
     const { writer, account } = this.#environment;
+    const { rule } = this.#statement;
     const written = await writer.write(
-      { sets: this.#sets, isPartial: false },
+      {
+        sets: this.#sets,
+        isPartial: false,
+        countsDiscarded: true,
+        nullErases: this.#session.dialect === 3,
+        rule,
+      },
       this.#session,
       account,
     );
-    this.storedRows += written.rows;
+    this.#acceptedRows += written.rows;
+    this.#discardedRows += written.discarded ?? 0;
+    this.#rows = 0;
     this.#sets = [];
     this.#bytes = 0;
     this.#names.clear();
@@ -134,15 +176,17 @@ interface Copy {
 
 async function* copiesOf(
   batches: AsyncGenerator<Batch> | readonly Batch[],
+  maxRows: number,
   signal: StopSignal,
 ): AsyncGenerator<Copy> {
   const source =
     Symbol.asyncIterator in batches ? killable(batches, { signal, onEnd: () => {} }) : batches;
   for await (const batch of source) {
-    if (batch.rows === 0) continue;
-    const encoded = encodeBatch(batch);
-    const bytes = encoded.length + batch.columns.length * COLUMN_OVERHEAD_BYTES;
-    yield { batch: decodeOwnBatch(encoded), bytes };
+    for (let from = 0; from < batch.rows; from += maxRows) {
+      const encoded = encodeBatch(sliceBatch(batch, from, Math.min(batch.rows, from + maxRows)));
+      const bytes = encoded.length + batch.columns.length * COLUMN_OVERHEAD_BYTES;
+      yield { batch: decodeOwnBatch(encoded), bytes };
+    }
   }
 }
 

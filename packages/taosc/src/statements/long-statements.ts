@@ -45,7 +45,7 @@ export async function executeLongStatement(
   const { mnode, vnodes, clock } = select;
   switch (statement.kind) {
     case 'insertSelect':
-      return { kind: 'affected', rows: await executeInsertSelect(statement, session, environment) };
+      return executeInsertSelect(statement, session, environment);
     case 'delete':
       return { kind: 'affected', rows: await executeDelete(statement, session, select, account) };
     case 'flushDatabase':

@@ -121,8 +121,8 @@ export class StatementRunner {
       const { mnode } = this.#options;
       const user = mnode.peekUser?.(context.user) ?? (await mnode.user(context.user));
       const session = sessions.open(context, context.dialect ?? sessions.dialectOfUser(user));
-      const rows = await writes.inserter.execute(sql, session, writeCheckOf(user));
-      return observed.reportResult({ kind: 'affected', rows });
+      const result = await writes.inserter.execute(sql, session, writeCheckOf(user));
+      return observed.reportResult(result);
     } catch (error) {
       observed.report(codeOf(error), 0);
       throw error;

@@ -20,12 +20,13 @@ import {
   type TagValue,
   type VgId,
 } from '@tdnode/common';
-import type {
-  CatalogChange,
-  DbMeta,
-  MnodeService,
-  TableMeta,
-  VnodeService,
+import {
+  BUILD_LEVEL,
+  type CatalogChange,
+  type DbMeta,
+  type MnodeService,
+  type TableMeta,
+  type VnodeService,
 } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { CatalogCache } from '../catalog/catalog-cache.ts';
@@ -285,7 +286,7 @@ function wideOf(group: SubmitGroup, column: SubmitColumn, row: number): number |
 
 const corpus = path.resolve(
   path.dirname(fileURLToPath(import.meta.url)),
-  '../../../conformance/corpus',
+  '../../../../conformance/corpus',
 );
 const areas = [
   'insert-basic',
@@ -316,6 +317,7 @@ async function replay(area: string): Promise<number> {
     vnodes: world.vnodes,
     cache,
     clock: world.clock,
+    featureLevel: () => BUILD_LEVEL,
   });
   const session = {
     user: 'root',
@@ -336,7 +338,7 @@ async function replay(area: string): Promise<number> {
     if (/^(insert|import)/i.test(sql)) {
       const answer = await inserter
         .execute(new TextEncoder().encode(sql), session as InsertSession)
-        .then((rows) => ({ status: 'succ', data: [[rows]] as unknown[][] }))
+        .then(({ rows }) => ({ status: 'succ', data: [[rows]] as unknown[][] }))
         .catch((error: unknown) => {
           if (!(error instanceof TaosError)) throw error;
           return { status: 'error', code: error.code, desc: error.message };
@@ -417,11 +419,16 @@ function bench(): Bench {
     vnodes: world.vnodes,
     cache,
     clock: world.clock,
+    featureLevel: () => BUILD_LEVEL,
   });
   const session = { user: 'root', db: 'd', timezone: 'UTC', dialect: 2, zone: timeZone('UTC') };
   world.createDb('d', 'ms', 1);
   world.create('d', 'st', 'ts timestamp, a int, b int', 'g int');
-  return { world, insert: (sql) => inserter.execute(new TextEncoder().encode(sql), session) };
+  return {
+    world,
+    insert: (sql) =>
+      inserter.execute(new TextEncoder().encode(sql), session).then(({ rows }) => rows),
+  };
 }
 
 test('a table is looked up once, and again after a change', async () => {
@@ -447,15 +454,18 @@ test('the session’s database applies only to unqualified names', async () => {
     vnodes: world.vnodes,
     cache,
     clock: world.clock,
+    featureLevel: () => BUILD_LEVEL,
   });
   const insert = (sql: string, db: string | undefined): Promise<number> =>
-    inserter.execute(new TextEncoder().encode(sql), {
-      user: 'root',
-      db,
-      timezone: 'UTC',
-      dialect: 2,
-      zone: timeZone('UTC'),
-    });
+    inserter
+      .execute(new TextEncoder().encode(sql), {
+        user: 'root',
+        db,
+        timezone: 'UTC',
+        dialect: 2,
+        zone: timeZone('UTC'),
+      })
+      .then(({ rows }) => rows);
   world.createDb('d', 'ms', 0);
   world.create('d', 't', 'ts timestamp, a int', undefined);
   expect(await insert('insert into d.t values (1600000000000, 1)', 'dropped')).toBe(1);

@@ -2,8 +2,9 @@
  * Runs INSERT: the statement is parsed, and parsed again after the tables that the catalog cache lacks have been fetched or created.
  * It is atomic in each vgroup, not across them: when one fails, the error says how many rows are stored.
  */
+import { levelNotReached } from '@tdnode/codec';
 import type { Clock, TaosError, TimeZone } from '@tdnode/common';
-import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
+import { Level, type MnodeService, type Session, type VnodeService } from '@tdnode/contracts';
 import { InsertParser, type InsertContext } from '@tdnode/sql';
 import type { CatalogCache } from '../catalog/catalog-cache.ts';
 import { TableLoader } from '../catalog/table-loader.ts';
@@ -11,6 +12,7 @@ import { ExpectedTags } from './expected-tags.ts';
 import { runWrite, type Progress, type WriteSource } from './run-write.ts';
 import type { VgroupSubmit } from './submission.ts';
 import { isStale } from './write-errors.ts';
+import { inserted, type Inserted } from './inserted.ts';
 
 /** The dependencies of inserts. */
 export interface InsertEnvironment {
@@ -43,7 +45,7 @@ export class Inserter {
     sql: Uint8Array,
     session: InsertSession,
     mayWrite?: InsertContext['mayWrite'],
-  ): Promise<number> {
+  ): Promise<Inserted> {
     const environment = this.#environment;
     environment.cache.clearIfFull();
     const source = new InsertSource(environment, this.#parser, sql, session, mayWrite);
@@ -51,7 +53,7 @@ export class Inserter {
   }
 }
 
-class InsertSource implements WriteSource<number> {
+class InsertSource implements WriteSource<Inserted> {
   readonly #environment: InsertEnvironment;
   readonly #parser: InsertParser;
   readonly #sql: Uint8Array;
@@ -80,6 +82,8 @@ class InsertSource implements WriteSource<number> {
   next({ storedTables, storedRows }: Progress): readonly VgroupSubmit[] | Promise<void> {
     const expected = new ExpectedTags(this.#environment);
     const result = this.#parser.parse(this.#sql, this.#context(storedTables, expected));
+    if (this.#parser.rule !== undefined && !this.#hasRules)
+      throw levelNotReached(Level.duplicateRules);
     if (result.kind === 'rows') {
       this.#rows = storedRows + result.affectedRows;
       return expected.addTo(result.parts);
@@ -95,8 +99,12 @@ class InsertSource implements WriteSource<number> {
     return true;
   }
 
-  result(): number {
-    return this.#rows;
+  result({ discardedRows }: Progress): Inserted {
+    return inserted(this.#rows, discardedRows);
+  }
+
+  get #hasRules(): boolean {
+    return this.#environment.featureLevel() >= Level.duplicateRules;
   }
 
   #context(skippedTables?: InsertContext['skippedTables'], expected?: ExpectedTags): InsertContext {
@@ -108,6 +116,7 @@ class InsertSource implements WriteSource<number> {
       database,
       zone,
       dialect,
+      nullErases: dialect === 3 && this.#hasRules,
       nowMs: this.#nowMs,
       mayWrite,
       skippedTables,

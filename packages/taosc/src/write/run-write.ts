@@ -9,7 +9,7 @@ import { Submission, type VgroupSubmit } from './submission.ts';
 import { failureOf } from './write-errors.ts';
 
 /** The tables and rows that earlier attempts of a write have stored. */
-export type Progress = Pick<Submission, 'storedTables' | 'storedRows'>;
+export type Progress = Pick<Submission, 'storedTables' | 'storedRows' | 'discardedRows'>;
 
 /** The rows of one write. */
 export interface WriteSource<Result> {
@@ -26,7 +26,7 @@ export interface WriteSource<Result> {
    */
   recover(error: TaosError): boolean;
   /** The outcome, once the payloads returned last are stored. */
-  result(): Result;
+  result(progress: Progress): Result;
 }
 
 /**
@@ -51,7 +51,7 @@ export async function runWrite<Result>(
       if (failure === undefined) continue;
     } else {
       failure = await submission.send(step);
-      if (failure === undefined) return source.result();
+      if (failure === undefined) return source.result(submission);
     }
     if (await pausedForSplit(failure, pauses++)) {
       source.recover(failure);

@@ -8,12 +8,13 @@
 import {
   ErrorCode,
   TaosError,
+  readMark,
   summarizeSubmit,
   withTagHashes,
   type SubmitSummary,
   type VgId,
 } from '@tdnode/common';
-import type { VnodeService } from '@tdnode/contracts';
+import type { VnodeService, WriteResult } from '@tdnode/contracts';
 import { failureOf, isStale, isUnstored } from './write-errors.ts';
 
 /** A submit payload and its destination. */
@@ -37,6 +38,7 @@ export class Submission {
   #storedRows = 0;
   /** After an attempt with outdated tables that stored a part: the series that it left, and its error. */
   #remainder: { readonly tagSum: number; readonly error: TaosError } | undefined;
+  #discardedRows = 0;
 
   constructor(vnodes: Pick<VnodeService, 'write'>) {
     this.#vnodes = vnodes;
@@ -50,6 +52,11 @@ export class Submission {
   /** Rows that failed attempts have stored. */
   get storedRows(): number {
     return this.#storedRows;
+  }
+
+  /** Rows that vgroups have accepted, but discarded by the rule `ignore`. */
+  get discardedRows(): number {
+    return this.#discardedRows;
   }
 
   /**
@@ -84,7 +91,13 @@ export class Submission {
 
   #write({ vgId, payload, tagHashes }: VgroupSubmit): Promise<unknown> {
     const sent = tagHashes === undefined ? payload : withTagHashes(payload, tagHashes);
-    return this.#vnodes.write(vgId as VgId, 'submit', sent);
+    const isCounted = readMark(payload).rule === 'ignore';
+    const writing = this.#vnodes.write(vgId as VgId, 'submit', sent);
+    return isCounted ? writing.then((result) => this.#recordDiscarded(result)) : writing;
+  }
+
+  #recordDiscarded({ discarded = 0 }: WriteResult): void {
+    this.#discardedRows += discarded;
   }
 
   #recordStored({ rows, uids }: SubmitSummary): void {
@@ -105,7 +118,7 @@ export class Submission {
       failures[0]!;
     const total = failures.reduce((sum, { rows }) => sum + rows, this.#storedRows);
     const vgroups = failures.map(({ vgId }) => vgId).join(', ');
-    const count = `${this.#storedRows} of ${total} rows are stored; those for vgroup ${vgroups} are not`;
+    const count = `${this.#storedRows - this.#discardedRows} of ${total} rows are stored; those for vgroup ${vgroups} are not`;
     return new TaosError(error.code, error.message, {
       detail: error.detail === undefined ? count : `${count}: ${error.detail}`,
       cause: error,

@@ -132,7 +132,7 @@ describe('insert', () => {
     ['empty (ts, x) values (now, 1)', '42703', '"x"'],
     ['empty (ts) values (now) nosuch values (now)', '42P01', 'nosuch'],
     ['empty (ts) values (now) returning ts', '0A000', 'returning'],
-    ['empty (ts) values (now) on conflict do nothing', '0A000', 'option update'],
+    ['empty (ts) values (now) on conflict do nothing', '0A000', 'insert or ignore'],
     ['st (ts, v) values (now, 1)', '23502', 'supertable'],
     ["st (tbname, ts) values ('empty', now)", '42000', 'another supertable'],
   ])('refuses %s', async (text, code, message) => {

@@ -443,7 +443,7 @@ describe.concurrent('a pipe', () => {
     );
     await sql(centre, 'create database why update 1 keep 30');
     expect(await refusal(plant, 'check pipe centre')).toContain(
-      "why has update 0, but the target's why has 1",
+      "why was created with update 0, but the target's why with 1",
     );
     await run(
       centre,

@@ -51,7 +51,8 @@ export async function restoreRows(
   const limits = { rows: command.rowsPerStatement, bytes: command.maxSqlBytes };
   const senders = Array.from({ length: command.threads }, (_, dnodeIndex) => {
     const write = async (rows: RowWrite): Promise<RowsWritten> => {
-      const written = await client.writeRows(rows, { dnodeIndex });
+      const ruled: RowWrite = command.overwrites ? { ...rows, rule: 'overwrite' } : rows;
+      const written = await client.writeRows(ruled, { dnodeIndex });
       progress.addRows(written.rows);
       return written;
     };

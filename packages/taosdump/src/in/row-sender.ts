@@ -10,9 +10,10 @@ const REFUSALS_KEPT = 15;
 /** Approximate overhead of a column's name and header in a write. */
 const COLUMN_BYTES = 32;
 
-/** Counts of the written, expired and refused rows of a restore. */
+/** Counts of the written, discarded, expired and refused rows of a restore. */
 export class RowTally {
   rows = 0;
+  discarded = 0;
   expired = 0;
   refused = 0;
   /** The first refused rows, each with table, row and reason. */
@@ -149,9 +150,16 @@ export class RowSender {
 
   async #deliver({ sets, pieces, finishedFiles }: Draft): Promise<void> {
     if (sets.length > 0) {
-      const { rows, expired, refused, refusals } = await this.#write({ sets, isPartial: true });
+      const {
+        rows,
+        discarded = 0,
+        expired,
+        refused,
+        refusals,
+      } = await this.#write({ sets, isPartial: true });
       const tally = this.#tally;
-      tally.rows += rows;
+      tally.rows += rows - discarded;
+      tally.discarded += discarded;
       tally.expired += expired;
       tally.refused += refused;
       for (const refusal of refusals.slice(0, REFUSALS_KEPT - tally.refusals.length))

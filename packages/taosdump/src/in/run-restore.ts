@@ -36,10 +36,14 @@ export async function runRestore(
   const restore = { client, command, selection, output };
   const plans = await restoreSchema({ client, selection, script, schemaOnly }, output.print);
   await restoreChildren(plans, restore);
-  const { rows, expired, refused, refusals } = schemaOnly
+  const { rows, discarded, expired, refused, refusals } = schemaOnly
     ? new RowTally()
     : await restoreRows(plans, restore);
   for (const warning of dump.warnings) output.warn(warning);
+  if (discarded > 0)
+    output.warn(
+      `discarded ${discarded} row(s) whose timestamps exist already; --overwrite replaces the stored values`,
+    );
   if (expired > 0)
     output.warn(
       `skipped ${expired} row(s) older than keep; raise keep and restore again to get them`,

@@ -5,7 +5,7 @@
  * Merging works column by column. The rows of all sources are concatenated in time order,
  * duplicates oldest first, and each group of duplicates is folded into one row in place.
  */
-import { f64Vector, isNullString, type StrVector, type Vector } from '@tdnode/common';
+import { f64Vector, isNullString, type Cell, type StrVector, type Vector } from '@tdnode/common';
 import { nullBits } from './vectors.ts';
 
 /** How rows with the same timestamp are resolved. */
@@ -15,6 +15,12 @@ export type DuplicatePolicy = 'first' | 'last' | 'merged';
 export function duplicatePolicyOf(update: number): DuplicatePolicy {
   if (update === 0) return 'first';
   return update === 1 ? 'last' : 'merged';
+}
+
+/** The value of one column after two rows with the same timestamp. */
+export function resolveValue(policy: DuplicatePolicy, older: Cell, newer: Cell): Cell {
+  if (policy === 'first') return older;
+  return policy === 'last' ? newer : (newer ?? older);
 }
 
 /**

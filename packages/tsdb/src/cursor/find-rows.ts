@@ -1,5 +1,5 @@
 import type { BlockCursor, ScanBlock } from './scan.ts';
-import { lowerBound } from './search.ts';
+import { lowerBound, seek } from './search.ts';
 
 /**
  * Receives the row of `block` whose timestamp is `times[at]`. `position` is the number of rows that
@@ -19,7 +19,7 @@ export function findRows(cursor: BlockCursor, times: Float64Array, visit: RowVis
       at = lowerBound(times, block.tsFirst, at, times.length);
       for (let row = 0; at < times.length && times[at]! <= block.tsLast; at++) {
         const stored = block.ts();
-        row = lowerBound(stored, times[at]!, row, block.rows);
+        row = seek(stored, times[at]!, row, block.rows);
         if (stored[row] === times[at]) visit(at, block, row, passed + row);
       }
       passed += block.rows;

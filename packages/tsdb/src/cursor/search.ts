@@ -11,3 +11,12 @@ export function lowerBound(ts: Float64Array, time: number, begin: number, end: n
   }
   return low;
 }
+
+/** As `lowerBound`, but faster if the row is near `begin`. */
+export function seek(ts: Float64Array, time: number, begin: number, end: number): number {
+  const near = Math.min(end, begin + NEAR_ROWS);
+  for (let row = begin; row < near; row++) if (ts[row]! >= time) return row;
+  return lowerBound(ts, time, near, end);
+}
+
+const NEAR_ROWS = 8;

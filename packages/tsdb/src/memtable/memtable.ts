@@ -8,6 +8,7 @@ import { GroupPool } from './group-pool.ts';
 import { grownFloat64, grownInt32, grownUint8 } from './grow.ts';
 import { RunList, clipRuns } from './run-list.ts';
 import { sortRuns } from './sort-runs.ts';
+import { SegmentSpans } from './segment-spans.ts';
 
 /** Bytes of one segment in the chains' arrays. */
 const SEGMENT_BYTES = 16;
@@ -54,6 +55,7 @@ export class MemTable {
   readonly tombstones = new PendingTombstones();
   readonly #span: PartitionSpan;
   readonly #cachedRuns = new Map<number, CachedRuns>();
+  readonly #cachedSpans = new Map<number, SegmentSpans>();
   /** Partitions that rows fall into. */
   readonly #partitions = new Set<number>();
   #partitionFrom = Infinity;
@@ -158,6 +160,7 @@ export class MemTable {
     this.#rows[tid] = 0;
     this.#unordered[tid] = 0;
     this.#cachedRuns.delete(tid);
+    this.#cachedSpans.delete(tid);
   }
 
   /** Removes a table's rows in some ascending ranges. Existing readers still see them. */
@@ -306,6 +309,29 @@ export class MemTable {
       mayHave: (tid) => (first[tid] ?? 0) !== 0,
       runs,
     };
+  }
+
+  /** A view of only the rows that have one of the ascending `times`, valid until the next write. */
+  narrowedTo(times: Float64Array): MemTableView {
+    const { pool, tombstones } = this;
+    return {
+      pool,
+      tombstones,
+      mayHave: (tid, range) => this.mayHave(tid, range),
+      runs: (tid, duplicates) => {
+        const found = this.#spansOf(tid).runsAt(pool, times);
+        return found.count > 1 ? sortRuns(pool, found, duplicates) : found;
+      },
+    };
+  }
+
+  #spansOf(tid: number): SegmentSpans {
+    const spans = this.#cachedSpans.get(tid) ?? new SegmentSpans();
+    const { lastSegment, segments } = spans;
+    this.#appendRuns(segments, lastSegment === 0 ? this.#first[tid]! : this.#next[lastSegment]!);
+    spans.lastSegment = this.#last[tid]!;
+    if (segments.count >= MIN_CACHED_RUNS) this.#cachedSpans.set(tid, spans);
+    return spans;
   }
 
   /** Finds a table's newest row without sorting. Returns undefined if it has no rows. */

@@ -1,5 +1,6 @@
 import {
   MAX_BATCH_ROWS,
+  nextTime,
   timeArithmetic,
   type DbOptions,
   type SubmitGroup,
@@ -46,6 +47,8 @@ import { fileLanes, hasTombstones, memtableLanes, type CursorSources } from './l
 import { LastRowCache, findLastRow } from './last-row.ts';
 import { openManifest } from './open-manifest.ts';
 import type { StoreOptions, StoreStats } from './options.ts';
+import { NewestTimes } from './newest-times.ts';
+import { RowSearch, type FoundRows, type WantedValues } from './row-search.ts';
 
 /** A flush is due when the active memtable exceeds this share of `cache` × `blocks`. */
 const MEMORY_SHARE = 1 / 3;
@@ -91,6 +94,7 @@ export interface StoreView {
  */
 export class Store {
   readonly healer: StoreHealer;
+  readonly newest: NewestTimes;
   readonly #options: StoreOptions;
   readonly #fileEnvironment: FileEnvironment;
   readonly #span: PartitionSpan;
@@ -149,6 +153,8 @@ export class Store {
       runNow: (job) => this.#background.runNow(job),
       release: (files) => this.#releaseFiles(files),
     });
+    // The rows of a hole may come back at any time.
+    this.newest = new NewestTimes(this.healer.holes.length > 0 ? Infinity : this.#newestInFiles);
     this.#planner = new JobPlanner(this.#plannerHost());
     this.#background = new Background(
       {
@@ -220,7 +226,7 @@ export class Store {
     return knownSegments(this.#files);
   }
 
-  /** Applies new options from `alter database`. `days` and `precision` never change. */
+  /** Applies new options from `alter database`. `days`, `precision` and `update` never change. */
   setOptions(options: DbOptions): void {
     this.#db = options;
   }
@@ -234,6 +240,7 @@ export class Store {
   append(version: number, group: SubmitGroup, tids: Uint32Array): void {
     if (version <= this.flushedVersion) return;
     this.#recordWrite(version);
+    this.newest.cover(group, tids);
     if (group.mode !== 'insert') this.#deleteTimes(version, group, tids);
     if (group.mode !== 'erase') this.#active.append(group, tids);
   }
@@ -302,10 +309,13 @@ export class Store {
 
   /** The newest timestamp in the files, in milliseconds, or undefined if there are no files. */
   get newestMs(): number | undefined {
+    const newest = this.#newestInFiles;
+    return newest === -Infinity ? undefined : timeArithmetic(this.#db.precision).toMs(newest);
+  }
+
+  get #newestInFiles(): number {
     const { segments } = this.#files.manifest;
-    if (segments.length === 0) return undefined;
-    const newest = segments.reduce((latest, { info }) => Math.max(latest, info.tsLast), -Infinity);
-    return timeArithmetic(this.#db.precision).toMs(newest);
+    return segments.reduce((latest, { info }) => Math.max(latest, info.tsLast), -Infinity);
   }
 
   /**
@@ -460,6 +470,34 @@ export class Store {
       tid,
       spec,
     );
+  }
+
+  /** Finds a table's rows with the ascending `times`. Throws like `cursor`. */
+  rowsAt(tid: number, times: Float64Array, wanted: WantedValues): FoundRows {
+    const duplicates = this.#duplicates;
+    const search = new RowSearch(times, wanted, duplicates);
+    const { spec } = search;
+    if (this.newest.isInitial(tid) && !this.mayHave(tid, { from: spec.from, to: Infinity })) {
+      // The table is behind the others, so its next rows need no search either.
+      this.newest.set(tid, nextTime(spec.from, -1));
+      return search.found;
+    }
+    this.healer.requireComplete(tid, spec);
+    const memtables = this.#memtables().map((memtable) => memtable.narrowedTo(times));
+    const sources = { files: this.#files, memtables };
+    const lanes = fileLanes(sources, tid, spec);
+    lanes.push(
+      ...memtableLanes(sources, tid, spec, { duplicates, rows: blockSizes(this.#db).blockRows }),
+    );
+    const options = {
+      duplicates,
+      blockRows: MAX_BATCH_ROWS,
+      coalesceBelow: 0,
+      scratches,
+      onClose: () => {},
+    };
+    for (const lane of lanes) search.read(new MergeCursor([lane], spec, options));
+    return search.found;
   }
 
   /**

@@ -31,6 +31,7 @@ const NOTHING_SENT: SentWrites = { waiting: [], bytes: 0 };
 
 function settleWrite(write: PendingWrite, outcome: WriteOutcome): void {
   if (typeof outcome === 'number') write.resolve({ version: outcome });
+  else if ('version' in outcome) write.resolve(outcome);
   else write.reject(fromWire(outcome));
 }
 

@@ -15,7 +15,7 @@ import {
   type LogEntry,
   type VgId,
 } from '@tdnode/common';
-import { RedirectError } from '@tdnode/contracts';
+import { RedirectError, type WriteResult } from '@tdnode/contracts';
 import type { Role, SendLane } from '@tdnode/sync';
 import type { EngineMethod, EngineRead, EngineRequest } from './engine-calls.ts';
 import type { WireError } from './wire-error.ts';
@@ -144,8 +144,8 @@ export type FromEngine =
 /** Stands in for a write's version when the result follows in a `LateResponse`. */
 export const LATER = -1;
 
-/** The version of a write, or why it failed. */
-export type WriteOutcome = number | WireError;
+/** The version of a write, its whole result if that has more, or why it failed. */
+export type WriteOutcome = number | WriteResult | WireError;
 
 /**
  * The outcomes of a batch's writes, in order of chunks and writes. An outcome is `LATER` if the

@@ -51,8 +51,9 @@ export class WriteBatch {
 }
 
 /** The outcome of a write that no longer waits. */
-export function outcomeOf({ version, error }: VnodeWrite): WriteOutcome {
-  return error === undefined ? version : toWire(error);
+export function outcomeOf({ version, discarded, error }: VnodeWrite): WriteOutcome {
+  if (error !== undefined) return toWire(error);
+  return discarded === undefined ? version : { version, discarded };
 }
 
 function readChunk(chunk: ArrayBuffer, take: (write: VnodeWrite) => void): void {

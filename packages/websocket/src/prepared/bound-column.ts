@@ -14,11 +14,14 @@ import {
 } from '@tdnode/common';
 import type { Literal } from '@tdnode/sql';
 
+/** TDengine 3's mark of an omitted value. Unlike NULL, it does not erase a stored one. */
+export const NONE = 2;
+
 /** The values bound to one placeholder, one per row, as the client sent them (little endian). */
 export interface BoundColumn {
   readonly type: SqlType;
   readonly rows: number;
-  /** One byte per row; 1 means NULL. */
+  /** One byte per row: 0 for a value, 1 for NULL, or `NONE`. */
   readonly nulls: Uint8Array;
   /**
    * For fixed-width types, one value per row, including NULL rows. For strings, concatenated UTF-8.
@@ -100,14 +103,14 @@ export function vectorOf(column: BoundColumn): Vector {
     const offsets = new Uint32Array(rows + 1);
     offsets.set(ends!, 1);
     const bitmap = new Uint8Array((rows + 7) >> 3);
-    for (let row = 0; row < rows; row++) if (nulls[row] === 1) bitmap[row >> 3]! |= 1 << (row & 7);
+    for (let row = 0; row < rows; row++) if (nulls[row] !== 0) bitmap[row >> 3]! |= 1 << (row & 7);
     return { kind: 'str', offsets, bytes: data, nulls: bitmap, nullCount: -1 };
   }
   const view = viewOf(column);
   const numbers = new Float64Array(rows);
   let isExact = true;
   for (let row = 0; row < rows; row++) {
-    numbers[row] = nulls[row] === 1 ? NaN : numberAt(view, type, row);
+    numbers[row] = nulls[row] !== 0 ? NaN : numberAt(view, type, row);
     if (Math.abs(numbers[row]!) > Number.MAX_SAFE_INTEGER) isExact = false;
   }
   return isExact || !isWideType(type) ? f64Vector(numbers) : wideVector(column);
@@ -118,12 +121,12 @@ function wideVector({ type, rows, nulls, data }: BoundColumn): Vector {
   const reserved = unsigned ? -1n : -(2n ** 63n);
   const values = new BigInt64Array(new Uint8Array(data).buffer, 0, rows);
   for (let row = values.indexOf(reserved); row >= 0; row = values.indexOf(reserved, row + 1))
-    if (nulls[row] !== 1)
+    if (nulls[row] === 0)
       throw invalidOperation(
         'invalid value',
         `row ${row + 1}: ${unsigned ? 2n ** 64n - 1n : reserved} is outside the range of ${typeName(type)}`,
       );
-  for (let row = 0; row < rows; row++) if (nulls[row] === 1) values[row] = reserved;
+  for (let row = 0; row < rows; row++) if (nulls[row] !== 0) values[row] = reserved;
   return { kind: 'i64', data: values, unsigned, nullCount: -1 };
 }
 
@@ -139,7 +142,7 @@ export function tagValueOf(column: BoundColumn): ReturnType<typeof vectorValue> 
  */
 export function literalAt(column: BoundColumn, row: number): Pick<Literal, 'form' | 'text'> {
   const { type, nulls, data, ends } = column;
-  if (nulls[row] === 1) return { form: 'null', text: 'null' };
+  if (nulls[row] !== 0) return { form: 'null', text: 'null' };
   if (isStringType(type)) {
     const bytes = data.subarray(row === 0 ? 0 : ends![row - 1], ends![row]);
     // Bound JSON has not been validated yet.

@@ -1,15 +1,22 @@
 /** Executes a prepared INSERT as a typed write. Bound values never become SQL text. */
-import { ErrorCode, TaosError, invalidOperation, type Precision } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  invalidOperation,
+  type Precision,
+  type SqlDialect,
+} from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import { boundTableName, type PreparedInsert } from '@tdnode/sql';
 import type { DataService, TagInput } from '@tdnode/taosc';
 import { TABLE_NAME, bindFieldsOf, type BindFields } from './bind-fields.ts';
-import { tagValueOf, vectorOf, type BoundTable } from './bound-column.ts';
+import { NONE, tagValueOf, vectorOf, type BoundTable } from './bound-column.ts';
 
-/** The user and the current database at the time the statement was prepared. */
+/** The user, the current database and the dialect at the time the statement was prepared. */
 export interface InsertLogin {
   readonly user: string;
   readonly db: string | undefined;
+  readonly dialect: SqlDialect;
 }
 
 /** Which of the statement's names are tags and which are columns; undefined: all, in their order. */
@@ -60,8 +67,16 @@ export class PreparedInserter {
     const names = (this.#names ??= await this.#boundNames());
     try {
       const sets = bound.map((table) => this.#rowSet(table, names));
-      return (await this.#data.writeRows({ sets, isPartial: false }, { user: this.#login.user }))
-        .rows;
+      const { user, dialect } = this.#login;
+      const { rule } = this.#insert;
+      const write = {
+        sets,
+        isPartial: false,
+        nullErases: dialect === 3,
+        rule,
+      };
+      const { rows, discarded = 0 } = await this.#data.writeRows(write, { user });
+      return rows - discarded;
     } catch (error) {
       this.#names = undefined; // a column may have become a tag
       throw error;
@@ -117,6 +132,9 @@ export class PreparedInserter {
       ),
       tables: [{ name: target.name, rows, tags: allTags }],
       batch: { rows, columns: columns.map(vectorOf) },
+      ...(columns.some(({ nulls }) => nulls.includes(NONE))
+        ? { isOmitted: (column, row) => columns[column]!.nulls[row] === NONE }
+        : {}),
     };
   }
 

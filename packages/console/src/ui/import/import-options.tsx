@@ -25,6 +25,7 @@ const SUGGESTIONS: Readonly<Record<string, readonly string[]>> = {
   quote: ['"'],
   escape: ['none', 'backslash'],
   formulas: ['keep', 'unescape'],
+  overwrite: ['yes', 'no'],
   max_errors: [],
 };
 

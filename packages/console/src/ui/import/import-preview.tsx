@@ -46,6 +46,9 @@ export function ImportFindings({
           scope={isWhole ? '' : words.sampled(countText(summary.read))}
         />
       )}
+      {summary.discarded > 0 && (
+        <p class="trouble">{words.discarded(countText(summary.discarded))}</p>
+      )}
       {summary.repeated > 0 && <p class="trouble">{words.repeated(countText(summary.repeated))}</p>}
       {summary.refusedRows.map(({ line, reason }) => (
         <p key={line} class="trouble">

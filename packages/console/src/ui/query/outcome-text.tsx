@@ -10,7 +10,9 @@ export function summaryOf(query: Words['query'], result: StatementResult): strin
     result.kind === 'affected'
       ? query.changed(countText(result.rows))
       : query.rows(countText(result.table.rows));
-  return `${text} · ${durationText(result.elapsedMs)}`;
+  const discarded = result.kind === 'affected' ? (result.discarded ?? 0) : 0;
+  const loss = discarded === 0 ? '' : query.discarded(countText(discarded));
+  return `${text}${loss} · ${durationText(result.elapsedMs)}`;
 }
 
 /** The status of a statement in one line: its progress, its rows and time, or its error. */

@@ -1,5 +1,12 @@
 /** Schemaless writes: points whose database, supertables, columns and child tables are created as they are needed. */
-import { Account, newOwner, type Clock, type Logger, type ResourcePool } from '@tdnode/common';
+import {
+  Account,
+  newOwner,
+  updateOf,
+  type Clock,
+  type Logger,
+  type ResourcePool,
+} from '@tdnode/common';
 import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import { CacheInvalidator } from '../../catalog/cache-invalidator.ts';
 import type { Payloads } from '../rows/payloads.ts';
@@ -87,7 +94,7 @@ export class PointWriter {
       this.#counts.points += written.rows;
       this.#counts.refusedPoints += written.refusals.length;
       this.#counts.refusedSeries += catalog.seriesOverLimit;
-      if (written.rows > 0 && database.meta?.options.update === 0)
+      if (written.rows > 0 && database.meta !== undefined && updateOf(database.meta.options) === 0)
         this.#warn(database, database.meta);
       return written;
     } catch (error) {
@@ -116,7 +123,7 @@ export class PointWriter {
     this.#warnedAt.set(database, now);
     logger.warn(
       'DND',
-      `points are written to database ${name}, which has update 0: a point is ignored if its series already has one with that timestamp. To merge their fields, use a database created with update 2`,
+      `points are written to database ${name}, which has update 0: a point is ignored if its series already has one with that timestamp. To merge their fields, run: alter database ${name} update 2`,
     );
   }
 }

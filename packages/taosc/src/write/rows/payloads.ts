@@ -8,6 +8,8 @@ import {
   isWideType,
   mergedOrder,
   type Column,
+  type OmittedValues,
+  type OrderedRows,
 } from '@tdnode/common';
 import type { VgroupSubmit } from '../submission.ts';
 import type { FieldColumn } from './field-column.ts';
@@ -50,12 +52,19 @@ export class Payloads {
       const { vgId, tableFrom, tableTo } = order.partList[part]!;
       let writer = this.#writers.get(vgId);
       if (writer === undefined) this.#writers.set(vgId, (writer = new SubmitWriter()));
-      writeGroup(writer, rows, order, tableFrom, tableTo);
+      if (options.rule !== undefined && writer.position === 0) writer.mark(options.rule);
+      if (options.omitted === undefined) writeGroup(writer, rows, order, tableFrom, tableTo);
+      else writeDivided(writer, rows, order, { tableFrom, tableTo }, options.omitted);
       if (series.tagHashes === undefined) continue;
       let hashes = this.#tagHashes.get(vgId);
       if (hashes === undefined) this.#tagHashes.set(vgId, (hashes = []));
       for (let table = tableFrom; table < tableTo; table++) hashes.push(order.tagHashes[table]!);
     }
+  }
+
+  /** As `RowOrder.countRepeats`, for the rows of the last `add`. */
+  countRepeats(byUid: Map<number, number>): void {
+    this.#order.countRepeats(byUid);
   }
 
   /** Returns the payloads, which are valid until the next `begin`. */
@@ -68,10 +77,34 @@ export class Payloads {
   }
 }
 
-function writeGroup(
+/** The rows of a group, in payload order. */
+type GroupRows = OrderedRows & Pick<RowOrder, 'times' | 'earlier'> & Pick<TimeOptions, 'omitted'>;
+
+/** Writes one group for each set of columns that rows name. */
+function writeDivided(
   writer: SubmitWriter,
   { fields, stored }: MeasurementRows,
   rows: RowOrder,
+  { tableFrom, tableTo }: { readonly tableFrom: number; readonly tableTo: number },
+  omitted: OmittedValues,
+): void {
+  const { times, earlier } = rows;
+  for (const part of omitted.divide(rows, tableFrom, tableTo, earlier)) {
+    const named = fields.filter(({ column }) => !part.omittedColIds.includes(column!.colId));
+    writeGroup(
+      writer,
+      { fields: named, stored },
+      { ...part, times, earlier, omitted },
+      0,
+      part.uids.length,
+    );
+  }
+}
+
+function writeGroup(
+  writer: SubmitWriter,
+  { fields, stored }: Pick<MeasurementRows, 'fields' | 'stored'>,
+  rows: GroupRows,
   first: number,
   end: number,
 ): void {
@@ -87,8 +120,9 @@ function writeGroup(
     const field = fields[i]!;
     if (!isSent(field)) continue;
     const column = field.column!;
+    const gaps = rows.omitted?.columnOf(column.colId) ?? field;
     const order =
-      earlier === undefined ? rows.order : mergedOrder(rows.order, from, to, earlier, field);
+      earlier === undefined ? rows.order : mergedOrder(rows.order, from, to, earlier, gaps);
     if (field.kind === 'string')
       writer.strings(column, field.offsets, field.nulls, field.text, order);
     else if (field.exact.size === 0 || !isWideType(column.type))

@@ -1,8 +1,12 @@
 import {
   orderByTime,
   storedSecond,
+  updateOf,
+  updateWithin,
   type DbOptions,
+  type DuplicateRule,
   type EarlierRows,
+  type OmittedValues,
   type Precision,
 } from '@tdnode/common';
 import { NO_TAG_HASH } from '@tdnode/contracts';
@@ -18,8 +22,12 @@ export interface SeriesTables {
   readonly tagHashes?: ArrayLike<number> | undefined;
 }
 
-/** The database options that decide how timestamps are stored and how duplicates are resolved. */
-export type TimeOptions = Pick<DbOptions, 'precision' | 'update'>;
+/** The options that decide how timestamps are stored and how duplicates are resolved. */
+export interface TimeOptions extends Pick<DbOptions, 'precision' | 'update' | 'alteredUpdate'> {
+  readonly rule?: DuplicateRule | undefined;
+  /** Only with the rule `overwrite`. */
+  readonly omitted?: OmittedValues | undefined;
+}
 
 /** The table number of an excluded row. */
 const NO_TABLE = 0xffffffff;
@@ -79,15 +87,25 @@ export class RowOrder {
   arrange(
     rows: MeasurementRows,
     series: SeriesTables,
-    { precision, update }: TimeOptions,
+    options: TimeOptions,
     skippedTables?: ReadonlySet<number>,
   ): void {
     if (rows.rows > this.order.length) this.#growRows(rows.series.length);
-    this.#readTimes(rows, precision);
+    this.#readTimes(rows, options.precision);
     this.#readTables(rows, series, skippedTables);
     this.#placeTables();
     this.#placeRows(rows.rows);
+    const update = updateWithin(options.rule, updateOf(options), options.omitted !== undefined);
     this.earlier = orderByTime(this.order, this.rowFrom, this.#tables, this.times, update);
+  }
+
+  /** Sets the number of rows that were dropped as duplicates, for each table that has some. */
+  countRepeats(byUid: Map<number, number>): void {
+    for (let table = 0; table < this.#tables; table++) {
+      const place = this.#placeOf[table]!;
+      const repeats = this.#rowsOf[table]! - (this.rowFrom[place + 1]! - this.rowFrom[place]!);
+      if (repeats > 0) byUid.set(this.#uidOf[table]!, repeats);
+    }
   }
 
   #readTimes({ rows, seconds, nanoseconds }: MeasurementRows, precision: Precision): void {
@@ -186,7 +204,7 @@ export class RowOrder {
       for (let row = 0; row < rows; row++) order[row] = row;
       return;
     }
-    const next = this.#rowsOf; // reused as each table's next output index
+    const next = this.#slotOf; // reused as each table's next output index
     for (let table = 0; table < this.#tables; table++)
       next[table] = rowFrom[this.#placeOf[table]!]!;
     const tableOf = this.#tableOf;

@@ -5,11 +5,13 @@
 import {
   ErrorCode,
   TaosError,
+  duplicateRuleOf,
   freeBuffers,
   invalidOperation,
   tableKey,
   type Account,
   type Column,
+  type DuplicateOptions,
   type StopSignal,
   type TimeZone,
 } from '@tdnode/common';
@@ -34,6 +36,8 @@ import type { VgroupSubmit } from '../submission.ts';
 import { isStale } from '../write-errors.ts';
 import { bindColumns, bindTags, type TagInput } from './bind-columns.ts';
 import { copyColumn } from './copy-rows.ts';
+import { hasNull, omittedValuesOf, sendNullColumns, type CopiedRange } from './named-values.ts';
+import type { TimeOptions } from '../rows/row-order.ts';
 
 /** The dependencies of a `RowSetSource`. */
 export interface RowSetEnvironment {
@@ -43,6 +47,8 @@ export interface RowSetEnvironment {
   readonly payloads: Payloads;
   readonly account: Account;
   readonly nowMs: number;
+  /** Those of the write, or none below their feature level. */
+  readonly duplicates: DuplicateOptions;
   /** For times in tags that are given as text. */
   readonly zone: TimeZone;
   /** Stops the write before its rows are sent. */
@@ -64,6 +70,9 @@ export class RowSetSource implements WriteSource<RowsWritten> {
   readonly #write: RowWrite<TagInput>;
   readonly #environment: RowSetEnvironment;
   #hasMargin = false;
+  readonly #ranges = new WeakMap<MeasurementRows, CopiedRange[]>();
+  /** By table uid: the rows that `ignore` discards because the write itself repeats their timestamps. */
+  readonly #repeats = new Map<number, number>();
   #result: RowsWritten = { rows: 0, expired: 0, refused: 0, refusals: [] };
 
   constructor(write: RowWrite<TagInput>, environment: RowSetEnvironment) {
@@ -99,8 +108,10 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     return true;
   }
 
-  result(): RowsWritten {
-    return this.#result;
+  result({ discardedRows }: Progress): RowsWritten {
+    let discarded = discardedRows;
+    for (const rows of this.#repeats.values()) discarded += rows;
+    return discarded === 0 ? this.#result : { ...this.#result, discarded };
   }
 
   #findTables(finder: Pick<CatalogCache, 'findSeries'>): Targets | InsertNeeds {
@@ -183,11 +194,14 @@ export class RowSetSource implements WriteSource<RowsWritten> {
         if (at + 1 < set.tables.length && schemas[series] === schema) continue;
         const range = { from, first: rows.rows - count, count };
         const precisions = { sent: set.precision ?? schema.precision, stored: schema.precision };
-        bindings
-          .get(schema)!
-          .forEach((column, i) =>
-            copyColumn(rows, column, set.batch.columns[i]!, range, precisions),
-          );
+        const columns = bindings.get(schema)!;
+        if (!this.#ranges.has(rows)) this.#ranges.set(rows, []);
+        this.#ranges
+          .get(rows)!
+          .push({ from, first: range.first, count, columns, isOmitted: set.isOmitted });
+        columns.forEach((column, i) =>
+          copyColumn(rows, column, set.batch.columns[i]!, range, precisions),
+        );
         [from, count] = [from + count, 0];
       }
     }
@@ -199,7 +213,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     targets: Targets,
     stored: Progress['storedTables'],
   ): readonly VgroupSubmit[] {
-    const { cache, payloads, nowMs } = this.#environment;
+    const { cache, payloads, nowMs, duplicates } = this.#environment;
     for (const [{ database }, rows] of groups) {
       const marginOf = (row: number): number =>
         stored?.has(targets.uids[rows.series[row]!]!) === true ? 0 : RETRY_MARGIN_SECONDS;
@@ -216,14 +230,33 @@ export class RowSetSource implements WriteSource<RowsWritten> {
         requireNoRefusal(rows, targets, ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE);
     }
     this.#result = tally(groups.values(), targets);
+    // Without a NULL, merging has the same result, and the vnode need not look for stored rows.
+    const nullErases = duplicates.nullErases === true && [...groups.values()].some(hasNull);
     payloads.begin();
     for (const [schema, rows] of groups) {
-      // A row also replaces an earlier one of the same write.
-      const options = this.#write.mode === 'replace' ? { ...schema, update: 1 } : schema;
+      const options = this.#optionsOf(schema, rows, { ...duplicates, nullErases });
+      if (options.rule === 'overwrite') sendNullColumns(rows);
       payloads.add(rows, targets, options, stored);
+      if (options.rule === 'ignore') payloads.countRepeats(this.#repeats);
       freeBuffers([rows.seconds, ...rows.fields.map(({ numbers }) => numbers)]);
     }
     return payloads.take();
+  }
+
+  #optionsOf(
+    { precision, update, database }: TableSchema,
+    rows: MeasurementRows,
+    duplicates: DuplicateOptions,
+  ): TimeOptions {
+    const { mode, copiedFrom } = this.#write;
+    // A row also replaces an earlier one of the same write.
+    if (mode === 'replace') return { precision, update: 1 };
+    // A pipe sends its source's WAL, whose rows are meant for `update` as it was created.
+    if (copiedFrom !== undefined)
+      return { precision, update: this.#environment.cache.databaseOptions(database).update };
+    const rule = duplicateRuleOf(duplicates, update);
+    if (rule !== 'overwrite') return { precision, update, rule };
+    return { precision, update, rule, omitted: omittedValuesOf(rows, this.#ranges.get(rows)!) };
   }
 }
 

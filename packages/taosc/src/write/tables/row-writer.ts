@@ -1,4 +1,5 @@
 /** Writes of typed rows, from prepared statements and tools. */
+import { levelNotReached } from '@tdnode/codec';
 import {
   Account,
   freeBuffers,
@@ -8,7 +9,7 @@ import {
   type ResourcePool,
   type StopSignal,
 } from '@tdnode/common';
-import type { RowWrite, RowsWritten, Session } from '@tdnode/contracts';
+import { Level, type RowWrite, type RowsWritten, type Session } from '@tdnode/contracts';
 import type { InsertEnvironment } from '../insert.ts';
 import { requireWriteTo } from '../../access/rights.ts';
 import { TableLoader } from '../../catalog/table-loader.ts';
@@ -41,6 +42,8 @@ export class RowWriter {
     const { mnode, vnodes, cache, clock, payloads, pool } = this.#options;
     await requireWriteTo(new Set(write.sets.map(({ db }) => db)), session, mnode);
     for (const set of write.sets) checkRowSet(set);
+    const hasRules = this.#options.featureLevel() >= Level.duplicateRules;
+    if (write.rule !== undefined && !hasRules) throw levelNotReached(Level.duplicateRules);
     cache.clearIfFull();
     const loader = new TableLoader(this.#options, cache, session);
     const account = new Account(pool, newOwner(session.user));
@@ -50,6 +53,7 @@ export class RowWriter {
       featureLevel: this.#options.featureLevel,
       payloads,
       account,
+      duplicates: hasRules ? write : {},
       nowMs: clock.now(),
       zone: timeZone(session.timezone),
       signal,

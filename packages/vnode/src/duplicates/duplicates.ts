@@ -1,0 +1,109 @@
+import { CorruptionError, markSubmit, readSubmit, updateOf } from '@tdnode/common';
+import { duplicatePolicyOf, isIoError } from '@tdnode/tsdb';
+import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
+import { tidsOfGroup } from '../submit-check.ts';
+import { payloadOf, type CheckedSubmit } from '../vnode-write.ts';
+import type { Vnode } from '../vnode.ts';
+import { CountingBudget } from './counting-budget.ts';
+import { resolveDuplicates, type Outcome, type Resolution } from './resolve.ts';
+import { SentGroup } from './sent-group.ts';
+import { requireRoomForTombstones } from '../correction.ts';
+
+/** Decides which submits a leader compares with its store before it logs them, and counts the discarded rows. */
+export class Duplicates {
+  readonly #vnode: Vnode;
+  #discarded = 0;
+  #unchecked = 0;
+
+  constructor(vnode: Vnode) {
+    this.#vnode = vnode;
+  }
+
+  get counts(): { readonly discarded: number; readonly unchecked: number } {
+    return { discarded: this.#discarded, unchecked: this.#unchecked };
+  }
+
+  /**
+   * Returns the submit to log. `applyEarlier` must put all earlier submits into the store, whose
+   * `newest` must cover them already. Throws if the outcome cannot be worked out.
+   */
+  resolve(submit: CheckedSubmit, applyEarlier: () => void): CheckedSubmit {
+    const { store, options, clock } = this.#vnode;
+    const { groups, tids, mark } = submit;
+    if (mark.mode !== 'insert') return submit;
+    const wanted = this.#wantedOutcome(submit);
+    const isStorePolicy = wanted === duplicatePolicyOf(options.update);
+    if (isStorePolicy && wanted !== 'first') return submit;
+    let lateRows = 0;
+    for (let i = 0; i < groups.length; i++) lateRows += store.newest.lateRows(groups[i]!, tids[i]!);
+    if (lateRows === 0) return submit;
+    if (!isStorePolicy) {
+      applyEarlier();
+      return this.#rewrite(submit, this.#compare(submit, wanted));
+    }
+    const count = (): void => {
+      applyEarlier();
+      this.#count(submit, lateRows);
+    };
+    if (mark.rule === 'ignore') count();
+    else if (!CountingBudget.of(clock).run(count)) this.#unchecked += lateRows;
+    return submit;
+  }
+
+  #wantedOutcome({ mark }: CheckedSubmit): Outcome {
+    const { options } = this.#vnode;
+    if (mark.rule !== undefined) return mark.rule === 'ignore' ? 'first' : 'named';
+    // A pipe sends its source's WAL, whose rows are meant for a store of the same policy.
+    return duplicatePolicyOf(mark.copiedFrom === 0 ? updateOf(options) : options.update);
+  }
+
+  /** Counts the rows that the store will discard by itself. */
+  #count(submit: CheckedSubmit, lateRows: number): void {
+    try {
+      this.#compare(submit, 'first');
+    } catch (error) {
+      if (!isUnreadable(error)) throw error;
+      // The rows are stored correctly without the count, and may be the repair of that file.
+      this.#unchecked += lateRows;
+    }
+  }
+
+  #compare({ write, groups, tids, mark }: CheckedSubmit, wanted: Outcome): Resolution {
+    const { store, meta, options } = this.#vnode;
+    const resolution = resolveDuplicates({
+      groups: groups.map(
+        (one, i) => new SentGroup(one, tids[i]!, meta.schema(one.schemaUid)!.schema),
+      ),
+      payloadBytes: write.length,
+      store,
+      policy: duplicatePolicyOf(options.update),
+      wanted,
+    });
+    const { discarded } = resolution;
+    this.#discarded += discarded;
+    if (mark.rule === 'ignore' && discarded > 0) write.discarded = discarded;
+    return resolution;
+  }
+
+  /**
+   * A submit that has no rows left is still logged, because its acknowledgement proves that the
+   * rows which it met have reached their quorum.
+   */
+  #rewrite(submit: CheckedSubmit, { rewritten }: Resolution): CheckedSubmit {
+    if (rewritten === undefined) return submit;
+    if (rewritten.mode === 'replace') requireRoomForTombstones(this.#vnode);
+    const { write } = submit;
+    const mark = { ...submit.mark, mode: rewritten.mode, rule: undefined };
+    const payload = markSubmit(rewritten.payload, mark);
+    write.bytes = new Uint8Array(recordBytes(payload.length));
+    write.bytes.set(payload, RECORD_HEADER_BYTES);
+    write.at = 0;
+    write.length = payload.length;
+    const groups = readSubmit(payloadOf(write));
+    return { write, groups, tids: groups.map((one) => tidsOfGroup(this.#vnode.meta, one)), mark };
+  }
+}
+
+function isUnreadable(error: unknown): boolean {
+  return error instanceof CorruptionError || isIoError(error);
+}
