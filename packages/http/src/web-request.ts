@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { assert, freeBuffers, type SqlDialect } from '@tdnode/common';
-import type { Login } from '@tdnode/rpc';
+import { hostOf, type Login } from '@tdnode/rpc';
 import type { RequestContext } from '@tdnode/taosc';
 import { SMALL_BODY_BYTES, type BodyLimit } from './body-limit.ts';
 import type { BodyPool } from './body-pool.ts';
@@ -72,6 +72,10 @@ export class WebRequest {
   /** Aborted if the client disconnects before the response is complete. */
   get signal(): AbortSignal {
     return (this.#signal ??= disconnectSignal(this.response));
+  }
+
+  get clientAddress(): string {
+    return hostOf(this.raw.socket);
   }
 
   /** The authenticated user. */

@@ -31,6 +31,7 @@ export { printStreamHead } from './printer/table.ts';
 export { millisecondsOf } from './lexer/duration.ts';
 export { printExpression } from './printer/expression.ts';
 export { printLiteral, printName, printTableName } from './printer/name.ts';
+export * from './schema-growth.ts';
 export { InsertParser } from './insert/insert-parser.ts';
 export type { InsertContext } from './insert/insert-parser.ts';
 export { isInsertSelect } from './insert/insert-select.ts';

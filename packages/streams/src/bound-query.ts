@@ -83,8 +83,9 @@ export class BoundQuery {
     // The owner's right to write there has been checked above.
     const root = { ...session, user: 'root', dialect: GENERATED_DIALECT };
     const links = previous?.source.uid === source.uid ? previous.table.layout.links : undefined;
-    const layout = await fitResultTable(definition, plan, links, { mnode, session: root });
-    const table = await ResultTable.open(layout, { ...host, session: root }, signal);
+    const tables = await host.writer.openTables(definition.db, root);
+    const layout = await fitResultTable(definition, plan, links, { mnode, tables });
+    const table = await ResultTable.open(layout, { ...host, tables, session: root }, signal);
     const parts = { definition, host, select, reader, source, planEnvironment, plan, table };
     return new BoundQuery(parts);
   }
@@ -216,13 +217,22 @@ export class BoundQuery {
     const select = plan.selectOf(piece.from, piece.rowsEnd);
     for await (const batch of readBatches(select, reader, signal)) {
       onProgress();
-      if (batch.columns.length !== expected)
+      if (batch.columns.length !== expected || (await this.#hasNewTypes()))
         throw new TaosError(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
           detail: 'the columns of the source changed during the run',
         });
       const partitions = partitionsOf(batch, width, piece);
       if (partitions.length > 0) yield { batch, partitions };
     }
+  }
+
+  /** Whether a source column was widened since the plan, whose types may then not hold the results. */
+  async #hasNewTypes(): Promise<boolean> {
+    const { definition, select, host, source } = this.parts;
+    const { schema } = await sourceOf(definition, select, host.environment);
+    if (schema.version === source.schema.version) return false;
+    const types = new Map(source.schema.columns.map(({ name, type }) => [name, type]));
+    return schema.columns.some(({ name, type }) => type !== (types.get(name) ?? type));
   }
 }
 

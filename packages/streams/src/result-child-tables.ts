@@ -3,8 +3,8 @@
  * which follow the source's.
  */
 import { createHash } from 'node:crypto';
-import { encodeChanges, type TableMeta } from '@tdnode/contracts';
-import { convertTag } from '@tdnode/taosc';
+import type { TableMeta } from '@tdnode/contracts';
+import { convertTag, type TableAccess } from '@tdnode/taosc';
 import { fingerprint, type TaggedTable } from './result-batch.ts';
 import type { ResultLayout } from './result-layout.ts';
 import { readTags, type Reader } from './stream-reads.ts';
@@ -21,28 +21,33 @@ export interface Target<Source> extends TaggedTable {
   readonly meta: TableMeta | undefined;
 }
 
+/** How the child tables are read and changed. */
+export interface TableHost extends Reader {
+  readonly tables: TableAccess;
+}
+
 /** Caches the child tables' tag values, so that only changes are written. */
 export class ResultChildTables {
   readonly #layout: ResultLayout;
-  readonly #reader: Reader;
+  readonly #host: TableHost;
   /** Fingerprints by child table name. */
   readonly #tags = new Map<string, string>();
 
   static async open(
     layout: ResultLayout,
-    reader: Reader,
+    host: TableHost,
     signal: AbortSignal,
   ): Promise<ResultChildTables> {
-    const childTables = new ResultChildTables(layout, reader);
+    const childTables = new ResultChildTables(layout, host);
     const tags = layout.links.map(({ result }) => result);
-    for await (const tables of readTags(layout.meta, tags, reader, signal))
+    for await (const tables of readTags(layout.meta, tags, host, signal))
       childTables.remember(tables);
     return childTables;
   }
 
-  private constructor(layout: ResultLayout, reader: Reader) {
+  private constructor(layout: ResultLayout, host: TableHost) {
     this.#layout = layout;
-    this.#reader = reader;
+    this.#host = host;
   }
 
   get count(): number {
@@ -71,7 +76,7 @@ export class ResultChildTables {
   ): Promise<Target<Source>[]> {
     if (sources.length === 0) return [];
     const wanted = sources.map((source) => this.#childTableOf(source));
-    const metas = await this.#reader.environment.mnode.tables(
+    const metas = await this.#host.environment.mnode.tables(
       this.#layout.meta.db,
       wanted.map(({ name }) => name),
     );
@@ -121,24 +126,15 @@ export class ResultChildTables {
     return undefined;
   }
 
-  async #setTags(targets: readonly Target<unknown>[]): Promise<void> {
-    const byVgroup = new Map<TableMeta['vgId'], Target<unknown>[]>();
-    for (const target of targets) {
-      if (target.meta === undefined || !this.#differs(target)) continue;
-      if (!byVgroup.has(target.meta.vgId)) byVgroup.set(target.meta.vgId, []);
-      byVgroup.get(target.meta.vgId)!.push(target);
-    }
-    for (const [vgId, changed] of byVgroup) {
-      const changes = changed.flatMap(({ meta, tags }) =>
-        this.#layout.links.map(({ result: { colId } }, at) => ({
-          kind: 'setTag' as const,
-          uid: meta!.uid,
-          colId,
-          value: tags[at]!,
-        })),
-      );
-      await this.#reader.environment.vnodes.write(vgId, 'change', encodeChanges(changes));
-      this.remember(changed);
-    }
+  #setTags(targets: readonly Target<unknown>[]): Promise<void> {
+    const { links } = this.#layout;
+    const edits = targets.flatMap((target) => {
+      if (target.meta === undefined || !this.#differs(target)) return [];
+      const tags = new Map(links.map(({ result }, at) => [result.colId, target.tags[at]!]));
+      return [{ table: target.meta, tags, target }];
+    });
+    return this.#host.tables.setTags(edits, (applied) =>
+      this.remember(applied.map(({ target }) => target)),
+    );
   }
 }

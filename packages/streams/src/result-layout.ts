@@ -3,9 +3,10 @@
  * its column.
  */
 import { ErrorCode, TaosError, invalidOperation, typeName, type Column } from '@tdnode/common';
-import type { MnodeService, Session, StreamDefinition, TableMeta } from '@tdnode/contracts';
+import type { MnodeService, StreamDefinition, TableMeta } from '@tdnode/contracts';
 import type { StreamPlan } from '@tdnode/query';
-import { printTableName } from '@tdnode/sql';
+import { holdsType, printTableName } from '@tdnode/sql';
+import type { TableAccess } from '@tdnode/taosc';
 import {
   columnActions,
   hasResultNames,
@@ -18,8 +19,8 @@ import {
 /** How the results of one plan map to the result table. */
 export interface ResultLayout {
   readonly meta: TableMeta;
-  /** One per result, the timestamp first. */
-  readonly columns: readonly Column[];
+  /** One per result, the timestamp first: its column's name, and its own type, which may be narrower. */
+  readonly columns: readonly Pick<Column, 'name' | 'type'>[];
   readonly links: readonly TagLink[];
   /** The position of each link's tag among the tags that the query returns. */
   readonly tagPositions: readonly number[];
@@ -41,13 +42,13 @@ export async function resultMeta(
 
 /**
  * Alters the result table to fit the plan and returns the layout. `known` is the previous layout's
- * links. Throws 512 if a result has no column of its type.
+ * links. Throws 512 if a result has no column that holds its type.
  */
 export async function fitResultTable(
   definition: StreamDefinition,
   { columns: results, tags = [], hasStar, hasInnerStar }: StreamPlan,
   known: readonly TagLink[] | undefined,
-  { mnode, session }: { readonly mnode: MnodeService; readonly session: Session },
+  { mnode, tables }: { readonly mnode: MnodeService; readonly tables: TableAccess },
 ): Promise<ResultLayout> {
   const before = await resultMeta(definition, mnode);
   const own = before.schema.columns;
@@ -60,21 +61,11 @@ export async function fitResultTable(
     ...tagActions(tags, before.schema.tags, known),
     ...columnActions(results, before.schema.columns, hasStar),
   ];
-  let problem: string | undefined;
-  for (const action of actions) {
-    const sql = `alter table ${printTableName(before)} ${action}`;
-    try {
-      await mnode.execute(sql, { ...session, dialect: 3 }); // for TIMESTAMP tags
-    } catch (error) {
-      if (!(error instanceof TaosError) || error.code !== ErrorCode.TSC_INVALID_OPERATION)
-        throw error;
-      problem ??= `cannot ${sql}: ${error.detail ?? error.message}`;
-    }
-  }
+  const problem = await tables.alter(before.name, actions);
   const meta = actions.length === 0 ? before : await resultMeta(definition, mnode);
   const columns = matchColumns(results, meta.schema.columns, hasStar).map((column, at) => {
     const { name, type } = results[at]!;
-    if (column?.type === type) return column;
+    if (column !== undefined && holdsType(column.type, type)) return { name: column.name, type };
     throw invalidOperation(
       'invalid column name',
       problem ?? `table ${meta.db}.${meta.name} has no column ${name} of type ${typeName(type)}`,

@@ -2,11 +2,8 @@
  * Matches the results and source tags of a continuous query with the schema of its result table, and lists the `alter table`
  * actions that make them fit. Pure.
  */
-import { SqlType, declaredType, isStringType, type Column } from '@tdnode/common';
-import { printName } from '@tdnode/sql';
-
-/** A result or a tag, as a table would declare it. */
-export type Field = Pick<Column, 'name' | 'type' | 'bytes'>;
+import { SqlType, type Column } from '@tdnode/common';
+import { growthAction, printName, type ColumnShape } from '@tdnode/sql';
 
 /**
  * The column for each result; undefined if there is none. It is the one with the result's name, or else the one at its position,
@@ -15,7 +12,7 @@ export type Field = Pick<Column, 'name' | 'type' | 'bytes'>;
  * `hasStar`: the results are those of `last(*)` or the like, so they come and go with the columns of the source.
  */
 export function matchColumns(
-  results: readonly Field[],
+  results: readonly ColumnShape[],
   columns: readonly Column[],
   hasStar: boolean,
 ): (Column | undefined)[] {
@@ -33,7 +30,10 @@ export function matchColumns(
  * Whether the columns for a `*` are named after its results, and not by the user. The result for the
  * source's time decides, because it cannot have been added later.
  */
-export function hasResultNames(results: readonly Field[], columns: readonly Column[]): boolean {
+export function hasResultNames(
+  results: readonly ColumnShape[],
+  columns: readonly Column[],
+): boolean {
   const values = results.slice(1);
   const time = values.find(({ type }) => type === SqlType.TIMESTAMP);
   return (time ? [time] : values).some(({ name }) => columns.some((own) => own.name === name));
@@ -41,16 +41,13 @@ export function hasResultNames(results: readonly Field[], columns: readonly Colu
 
 /** Widens the columns that are narrower than their results, and adds those that a `*` has gained. */
 export function columnActions(
-  results: readonly Field[],
+  results: readonly ColumnShape[],
   columns: readonly Column[],
   hasStar: boolean,
 ): string[] {
   return matchColumns(results, columns, hasStar).flatMap((column, at) => {
-    const result = results[at]!;
-    if (column === undefined) return hasStar ? [`add column ${declared(result)}`] : [];
-    return isNarrower(column, result)
-      ? [`modify column ${declared({ ...result, name: column.name })}`]
-      : [];
+    if (column === undefined && !hasStar) return [];
+    return growthAction('column', column, results[at]!) ?? [];
   });
 }
 
@@ -132,22 +129,12 @@ export function tagActions(
     moved.includes(tag) ? `replaced_tag_${tag.colId}` : printName(tag.name);
   return [
     ...dropped.map((tag) => `drop tag ${nameOf(tag)}`),
-    ...links
-      .filter(({ source, result }) => isNarrower(result, source))
-      .map(({ source, result }) => `modify tag ${declared({ ...source, name: result.name })}`),
+    ...links.flatMap(({ source, result }) => growthAction('tag', result, source) ?? []),
     ...moved.map((tag) => `change tag ${printName(tag.name)} ${nameOf(tag)}`),
     ...renamed.map(
       ({ source, result }) => `change tag ${nameOf(result)} ${printName(source.name)}`,
     ),
-    ...added.map((tag) => `add tag ${declared(tag)}`),
+    ...added.flatMap((tag) => growthAction('tag', undefined, tag) ?? []),
     ...last.map((tag) => `drop tag ${nameOf(tag)}`),
   ];
-}
-
-function isNarrower(field: Field, than: Field): boolean {
-  return field.type === than.type && isStringType(field.type) && field.bytes < than.bytes;
-}
-
-function declared({ name, type, bytes }: Field): string {
-  return `${printName(name)} ${declaredType({ type, bytes }).toLowerCase()}`;
 }

@@ -3,8 +3,8 @@
  * table. Rows are keyed by their window, so writes are idempotent.
  */
 import { TaosError, updateOf, type Batch } from '@tdnode/common';
-import { Level, encodeChanges, type RowSet, type TableMeta } from '@tdnode/contracts';
-import { announceDelete, isPermanent, pickRows, type DataService } from '@tdnode/taosc';
+import type { RowSet, TableMeta } from '@tdnode/contracts';
+import { isPermanent, pickRows, type DataService } from '@tdnode/taosc';
 import {
   nullsIn,
   partitionsOf,
@@ -15,14 +15,19 @@ import {
   type WindowRange,
 } from './result-batch.ts';
 import type { ResultLayout } from './result-layout.ts';
-import { ResultChildTables, type TableFailures, type Target } from './result-child-tables.ts';
-import { firstTimeBetween, readGenerated, rowsBetween, type Reader } from './stream-reads.ts';
+import {
+  ResultChildTables,
+  type TableFailures,
+  type TableHost,
+  type Target,
+} from './result-child-tables.ts';
+import { firstTimeBetween, readGenerated, rowsBetween } from './stream-reads.ts';
 
-/** The coordinator's typed write. */
-export type ResultWriter = Pick<DataService, 'writeRows'>;
+/** The coordinator's calls that store results. */
+export type ResultWriter = Pick<DataService, 'writeRows' | 'openTables'>;
 
 /** How a result table is read and written. */
-export interface ResultHost extends Reader {
+export interface ResultHost extends TableHost {
   readonly writer: ResultWriter;
 }
 
@@ -150,7 +155,7 @@ export class ResultTable {
     leavesNulls: boolean,
   ): Promise<void> {
     const { meta } = this.layout;
-    const { mnode, featureLevel } = this.#host.environment;
+    const { mnode } = this.#host.environment;
     const child = this.childTables?.nameOf(source);
     const stale = windows.filter((window) => {
       const key = keyOf(window, child);
@@ -158,26 +163,18 @@ export class ResultTable {
     });
     if (stale.length === 0) return;
     const [table] = await mnode.tables(meta.db, [child ?? meta.name]);
-    await this.#delete(table, stale, featureLevel() >= Level.retractions);
+    await this.#delete(table, stale, { isRetraction: true });
     if (leavesNulls) await this.write(undefined, stale);
   }
 
   async #delete(
     table: TableMeta | undefined,
     windows: readonly number[],
-    isRetraction = false,
+    { isRetraction = false } = {},
   ): Promise<void> {
-    if (table === undefined || windows.length === 0) return;
-    const rows = { kind: 'deleteRows', uid: table.uid, isStable: false } as const;
-    const mark = isRetraction ? { isRetraction } : {};
-    const changes = windows.map((from) => ({ ...rows, from, to: from, ...mark }));
-    const { environment } = this.#host;
-    const { db, schemaUid, name, vgId } = table;
-    const sorted = Float64Array.from(windows).sort();
-    const deletion = { db, schemaUid, tables: [name], from: sorted[0]!, to: sorted.at(-1)! };
-    await announceDelete(environment, deletion, () =>
-      environment.vnodes.write(vgId, 'change', encodeChanges(changes)),
-    );
+    if (table === undefined) return;
+    const ranges = windows.map((window) => ({ from: window, to: window }));
+    await this.#host.tables.deleteRanges([{ table, ranges, isRetraction }]);
   }
 
   async #targetsOf(

@@ -36,6 +36,7 @@ import { RunningWork } from './sessions/running-work.ts';
 import type { SelectEnvironment } from './select/select.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
 import { listViews } from './views/list-views.ts';
+import { TableAccess, type TableCaller } from './tables/table-access.ts';
 import type { PointOptions } from './write/points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 import type { PointCounts } from './write/points/point-writer.ts';
@@ -88,11 +89,6 @@ export class Coordinator implements DataService {
     this.#statements = new StatementRunner(options, this.#parts);
   }
 
-  /** For pipes, which read like a coordinator. It checks no rights. */
-  get environment(): SelectEnvironment {
-    return this.#parts.environment;
-  }
-
   isKnown(user: string, password: string): boolean {
     return this.#options.mnode.peekUser?.(user, password) !== undefined;
   }
@@ -138,6 +134,10 @@ export class Coordinator implements DataService {
 
   writeRows(write: RowWrite<TagInput>, context: WriteContext): Promise<RowsWritten> {
     return this.#parts.writes.writeRows(write, context);
+  }
+
+  openTables(db: string, caller: TableCaller): Promise<TableAccess> {
+    return TableAccess.open(db, caller, this.#parts.environment, this.#options.audit);
   }
 
   execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
@@ -200,8 +200,8 @@ export class Coordinator implements DataService {
     return new Catalog(this.#options.mnode, user);
   }
 
-  openAccount(user: string): Account {
-    return new Account(this.#options.pool, newOwner(user));
+  openAccount(user: string, signal?: StopSignal): Account {
+    return new Account(this.#options.pool, newOwner(user), signal);
   }
 
   resultMemory(account: Account): QueryMemory {

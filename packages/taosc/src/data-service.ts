@@ -1,5 +1,5 @@
 /** The coordinator as protocol adapters see it: their only route to data and metadata. */
-import type { Account, SqlDialect } from '@tdnode/common';
+import type { Account, SqlDialect, StopSignal } from '@tdnode/common';
 import type {
   LoginClient,
   RowWrite,
@@ -23,6 +23,7 @@ import type {
 import type { SubscriptionStart } from './feed/subscription.ts';
 import type { SupertableRead } from './select/read-supertables.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult, SqlService } from './sql-service.ts';
+import type { TableAccess, TableCaller } from './tables/table-access.ts';
 import type { PointOptions } from './write/points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 import type { TagInput } from './write/tables/bind-columns.ts';
@@ -55,6 +56,8 @@ export interface DataService extends SqlService {
   ): Promise<PointsWritten>;
   /** Writes typed rows to named tables. */
   writeRows(write: RowWrite<TagInput>, context: WriteContext): Promise<RowsWritten>;
+  /** Opens a database for changes other than new rows: schemas, child tables, tags, deletes and drops. */
+  openTables(db: string, caller: TableCaller): Promise<TableAccess>;
   /** Runs a statement that returns rows. */
   query(sql: string, context: GeneratedSqlContext): Promise<QueryResult>;
   /**
@@ -88,7 +91,7 @@ export interface DataService extends SqlService {
   /** The databases and tables that a user may see. */
   catalog(user: string): Catalog;
   /** Opens an account for what a session or request holds outside its queries. The caller closes it. */
-  openAccount(user: string): Account;
+  openAccount(user: string, signal?: StopSignal): Account;
   /** Returns a budget within `queryBufferSize`, for results that the caller buffers itself. */
   resultMemory(account: Account): QueryMemory;
 }

@@ -43,9 +43,11 @@ export { applyTdengine3Names } from './statements/tdengine3-names.ts';
 export type * from './feed/feed-types.ts';
 export type { SubscriptionStart } from './feed/subscription.ts';
 export type { AlertRows } from './alerts/plan-alert.ts';
+export type { TableAccess, TableTags, TagValues } from './tables/table-access.ts';
+export { permanentReason, type SchemaState, type WantedTable } from './tables/ensure-schema.ts';
 
-// For the packages `streams` and `pipes`, which read and write like a coordinator.
-export { announceDelete } from './tables/announce-delete.ts';
+// For the packages `streams` and `pipes`, which read like a coordinator.
+export * from './tables/table-reader.ts';
 export { pipeSource } from './feed/feed-source.ts';
 export { TopicReader } from './feed/topic-reader.ts';
 export { Waker } from './feed/waker.ts';

@@ -2,7 +2,7 @@
 import { seededRandom } from '@tdnode/common';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { Server, openServer } from '../test/stream-server.ts';
+import { Server, openCurrentServer, openServer } from '../test/stream-server.ts';
 
 const DAY = 86_400_000;
 
@@ -210,6 +210,32 @@ test('a tag that the result table cannot take is reported, and the query goes on
   expect(await server.sql('select total, site from r order by total')).toEqual([
     [1, 'n'],
     [2, 's'],
+  ]);
+  await server.close();
+});
+
+test('result columns follow widened numbers, but an integer sum cannot become a DOUBLE', async () => {
+  const { server } = await openCurrentServer(new ManualClock());
+  const run = async (...texts: string[]): Promise<void> => {
+    for (const text of texts) await server.sql(text);
+    await settle(server);
+  };
+  await run(
+    'create table n (ts timestamp, v smallint, w int)',
+    'insert into n values (now, 1, 1)',
+    'create table r as select max(v) as v, sum(v) as total, max(w) as w from n interval(1s)',
+  );
+  await run(
+    'alter table n modify column v int',
+    'alter table r modify column w bigint',
+    'insert into n values (now, 70000, 2)',
+  );
+  expect(await fields(server, 'r', '')).toContain('v INT 4');
+  await run('alter table n modify column v double', 'insert into n values (now, 0.5, 3)');
+  expect((await stateOf(server))['error']).toContain('no column total of type DOUBLE');
+  expect(await server.sql('select v, total, w from r')).toEqual([
+    [1, 1, 1],
+    [70_000, 70_000, 2],
   ]);
   await server.close();
 });

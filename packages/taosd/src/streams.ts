@@ -3,11 +3,30 @@ import { systemClock, type Config, type Logger, type ResourcePool } from '@tdnod
 import type { StreamProgress } from '@tdnode/contracts';
 import type { Dnode } from '@tdnode/dnode';
 import { StreamRunner, type TransferRunner } from '@tdnode/streams';
-import type { DataService, MergeThreads } from '@tdnode/taosc';
+import type { DataService, MergeThreads, SelectEnvironment } from '@tdnode/taosc';
 import { queryMemoryBytes } from './memory-limit.ts';
 
 /** The session that removes a finished query from the mnode. */
 const ROOT = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 } as const;
+
+/** What continuous queries and pipes read with. */
+export function backgroundEnvironment(
+  config: Config,
+  dnode: Dnode,
+  { pool, merges }: { readonly pool: ResourcePool; readonly merges: MergeThreads },
+): SelectEnvironment {
+  return {
+    mnode: dnode.mnode,
+    vnodes: dnode.vnodes,
+    featureLevel: dnode.features.current,
+    version: config.version,
+    keepColumnName: config.keepColumnName === 1,
+    memoryBudgetBytes: queryMemoryBytes(config),
+    clock: systemClock,
+    pool,
+    merges,
+  };
+}
 
 /**
  * Starts the runner. The delays in `config` are read once, while `isOn` can pause and resume it at
@@ -21,27 +40,16 @@ export function startStreams(
     readonly isOn: () => boolean;
     /** Read by `show streams`. */
     readonly progress: Map<number, StreamProgress>;
-    readonly pool: ResourcePool;
-    readonly merges: MergeThreads;
+    readonly environment: SelectEnvironment;
     /** The coordinator, which writes the results. */
     readonly service: DataService;
     /** Shares the runner's tick, whatever `isOn` returns. */
     readonly transfers: TransferRunner;
   },
 ): StreamRunner {
-  const { logger, isOn, progress, pool, merges, service } = parts;
+  const { logger, isOn, progress, environment, service } = parts;
   const runner = new StreamRunner({
-    environment: {
-      mnode: dnode.mnode,
-      vnodes: dnode.vnodes,
-      featureLevel: dnode.features.current,
-      version: config.version,
-      keepColumnName: config.keepColumnName === 1,
-      memoryBudgetBytes: queryMemoryBytes(config),
-      clock: systemClock,
-      pool,
-      merges,
-    },
+    environment,
     writer: service,
     clock: systemClock,
     logger,

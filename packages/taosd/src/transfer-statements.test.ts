@@ -21,7 +21,7 @@ async function start(isUpgraded = true) {
   return {
     sql,
     clock,
-    mnode: () => server.coordinator.environment.mnode,
+    mnode: () => server.environment.mnode,
     run: async (...texts: string[]) => {
       for (const text of texts) await sql(text);
     },

@@ -4,7 +4,6 @@ import {
   type Logger,
   type ReloadableRemotes,
   type RemoteChange,
-  type ResourcePool,
 } from '@tdnode/common';
 import type { TransferDefinition, TransferProgress } from '@tdnode/contracts';
 import type { Dnode } from '@tdnode/dnode';
@@ -12,14 +11,14 @@ import { sourceRunner } from '@tdnode/mqtt';
 import { runPipe } from '@tdnode/pipes';
 import { parseStored } from '@tdnode/sql';
 import { TransferRunner } from '@tdnode/streams';
-import type { Coordinator } from '@tdnode/taosc';
+import type { Coordinator, SelectEnvironment } from '@tdnode/taosc';
 
 /** The services that sources and pipes use. */
 export interface TransferParts {
   readonly remotes: ReloadableRemotes;
   readonly dnode: Dnode;
   readonly service: Coordinator;
-  readonly pool: ResourcePool;
+  readonly environment: SelectEnvironment;
   readonly logger: Logger;
   /** Read by `show sources`, `show pipes` and `/metrics`. */
   readonly transferRuns: Map<number, TransferProgress>;
@@ -40,7 +39,7 @@ export function newTransfers(parts: TransferParts): TransferRunner {
       }),
       pipe: (run) =>
         runPipe(run, {
-          environment: parts.service.environment,
+          environment: parts.environment,
           targets: parts.remotes.of('pipeTarget'),
         }),
     },

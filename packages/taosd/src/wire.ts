@@ -38,7 +38,7 @@ import { startRest, type RestParts } from './rest.ts';
 import { coordinatorSettings } from './serving.ts';
 import { Settings } from './settings.ts';
 import { portError } from './startup-error.ts';
-import { startStreams } from './streams.ts';
+import { backgroundEnvironment, startStreams } from './streams.ts';
 import { newTransfers } from './transfers.ts';
 import { WatchedDisks } from './watchdog/watched-disks.ts';
 
@@ -118,8 +118,9 @@ export async function startServices(
     startMonitor(monitor, service, { dnode, settings }, points);
     if (isOpenToNetwork) void warnOfDefaultPassword(dnode.mnode, logger);
     const isOn = (): boolean => settings.config.stream === 1;
-    const transfers = newTransfers({ remotes, dnode, service, pool, logger, transferRuns });
-    streams = startStreams(config, dnode, { ...own, logger, isOn, progress, service, transfers });
+    const shared = { service, logger, environment: backgroundEnvironment(config, dnode, own) };
+    const transfers = newTransfers({ ...shared, remotes, dnode, transferRuns });
+    streams = startStreams(config, dnode, { ...shared, isOn, progress, transfers });
     const alerts = startAlerts(config, remotes, dnode, service, logger);
     const front = [certificates, passwordReset, console, rest, postgres, protocols];
     const back = [transfers, alerts, monitor, streams, merges, dnode, disks];

@@ -20,7 +20,7 @@ import { defaultMnodeConfig, openMnode, type Mnode } from '@tdnode/mnode';
 import { LineParser, timeUnitOf } from '@tdnode/protocols';
 import { runFragment } from '@tdnode/query';
 import { StreamRunner } from '@tdnode/streams';
-import { Coordinator, type CoordinatorOptions } from '@tdnode/taosc';
+import { Coordinator, type CoordinatorOptions, type SelectEnvironment } from '@tdnode/taosc';
 import { MemoryFileSystem, type ManualClock } from '@tdnode/testkit';
 import { nodeScheduler, startLocalEngine, type EngineClient } from '@tdnode/vnode';
 
@@ -33,6 +33,7 @@ export class Server {
   readonly coordinator: Coordinator;
   readonly #clock: ManualClock;
   readonly #engine: EngineClient;
+  readonly environment: SelectEnvironment;
   readonly #mnode: Mnode;
   readonly #runner: StreamRunner;
 
@@ -80,16 +81,17 @@ export class Server {
     this.#engine = engine;
     this.#mnode = mnode;
     this.coordinator = this.newCoordinator();
+    this.environment = {
+      mnode,
+      vnodes: engine.vnodes,
+      featureLevel: () => BUILD_LEVEL,
+      version: VERSION,
+      keepColumnName: false,
+      memoryBudgetBytes: 64 << 20,
+      clock,
+    };
     this.#runner = new StreamRunner({
-      environment: {
-        mnode,
-        vnodes: engine.vnodes,
-        featureLevel: () => BUILD_LEVEL,
-        version: VERSION,
-        keepColumnName: false,
-        memoryBudgetBytes: 64 << 20,
-        clock,
-      },
+      environment: this.environment,
       writer: this.coordinator,
       clock,
       logger: silentLogger,

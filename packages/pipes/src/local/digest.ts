@@ -1,8 +1,9 @@
 /** Counts and hashes the rows of time spans. */
 import { ValueHash, type Batch, type F64Vector } from '@tdnode/common';
 import { sliceBatch, takeBatch } from '@tdnode/query';
+import { holdsType } from '@tdnode/sql';
+import type { TableReader } from '@tdnode/taosc';
 import type { Layout, Span, SpanDigest } from '../protocol/calls.ts';
-import type { LocalDatabase } from './local-database.ts';
 
 /** The stored times of a batch. */
 export function timesOf({ rows, columns }: Batch): Float64Array {
@@ -38,7 +39,7 @@ type Entry = Span & { -readonly [K in keyof SpanDigest]: SpanDigest[K] };
 
 /** Returns a digest per span. A table that lacks any of the layout's columns counts as empty. */
 export async function digestSpans(
-  database: LocalDatabase,
+  database: TableReader,
   layout: Layout,
   spans: readonly Span[],
 ): Promise<SpanDigest[]> {
@@ -58,7 +59,11 @@ export async function digestSpans(
   let open: Entry | undefined;
   for await (const group of database.groups([...byTable.keys()])) {
     const own = new Map(group.layout.columns.map((column) => [column.name, column]));
-    if (layout.columns.some(({ name, type }) => own.get(name)?.type !== type)) continue;
+    // A number has the same hash in a wider column.
+    const hasAll = layout.columns.every(
+      ({ name, type }) => own.has(name) && holdsType(own.get(name)!.type, type),
+    );
+    if (!hasAll) continue;
     const columns = layout.columns.map(({ name }) => own.get(name)!);
     for await (const { table, batch } of database.rows(group, columns, range))
       for (const [entry, rows] of partsOf(batch, byTable.get(table)!)) {

@@ -31,6 +31,7 @@ import {
   type Call,
   type Service,
 } from '@tdnode/contracts';
+import { GROUP_TABLES } from '@tdnode/taosc';
 import { readColumn, writeColumn } from './columns.ts';
 
 /** Followed by a call's name. */
@@ -38,8 +39,6 @@ export const PATH_PREFIX = '/pipe/1/';
 /** The type of all bodies. */
 export const CONTENT_TYPE = 'application/vnd.tdnode.pipe';
 
-/** The tables that are looked up, defined or compared together. */
-export const GROUP_TABLES = 256;
 /** The rows of a span, the unit that is compared by a hash. */
 export const SPAN_ROWS = 512;
 /** The limits of one write. */

@@ -1,9 +1,14 @@
 /** `check pipe`: compares the schemas, tags and rows of both ends, and changes nothing. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SqlType, type Account } from '@tdnode/common';
-import { startOffsets, tabulate, type SqlResult, type TabulatedColumn } from '@tdnode/taosc';
+import {
+  startOffsets,
+  tabulate,
+  type SqlResult,
+  type TabulatedColumn,
+  type Group,
+} from '@tdnode/taosc';
 import { digestSpans } from '../local/digest.ts';
-import type { Group } from '../local/local-database.ts';
 import { differencesOf, type Difference } from './differences.ts';
 import { pagesOf, type Page } from './pages.ts';
 import { Pipe, type PipeHost } from './pipe.ts';
@@ -76,7 +81,7 @@ class Check {
 
   constructor(pipe: Pipe) {
     this.#pipe = pipe;
-    this.#position = pipe.source.environment.clock.now();
+    this.#position = pipe.environment.clock.now();
   }
 
   async run(): Promise<Tally[]> {
@@ -106,7 +111,7 @@ class Check {
       record(tally, 'differs', `${conflict.name}: ${conflict.reason}`);
     tally.tables += group.tables.length;
     const names = group.tables.map((table) => table.name);
-    for await (const page of pagesOf(pipe.source, names, pipe.kept(name, 'both')))
+    for await (const page of pagesOf(pipe, names, pipe.kept(name, 'both')))
       await this.#checkPage(page, tally);
   }
 
@@ -140,7 +145,7 @@ class Check {
   /** Waits until the pipe has sent all that was written and deleted so far, unless it is not running. */
   async #awaitPipe(): Promise<void> {
     const pipe = this.#pipe;
-    const { name: db, environment } = pipe.source;
+    const { db, environment } = pipe;
     const { mnode, vnodes, clock } = environment;
     if (this.#isStalled) return;
     await pipe.refresh();

@@ -3,8 +3,8 @@ import { ErrorCode, TaosError, errorMessageOf, freeBatch } from '@tdnode/common'
 import type { FeedEvent, Removal, TimeRange } from '@tdnode/contracts';
 import { concatBatches, takeBatch } from '@tdnode/query';
 import type { TransferRun } from '@tdnode/streams';
+import { inGroups, layoutOf, type Group } from '@tdnode/taosc';
 import { timesOf } from '../local/digest.ts';
-import { inGroups, layoutOf, type Group } from '../local/local-database.ts';
 import { filterBlock, writesOf } from '../protocol/blocks.ts';
 import type { Block, Conflict, Written } from '../protocol/calls.ts';
 import { differencesOf } from './differences.ts';
@@ -37,7 +37,7 @@ export class Copier {
       const ready = await this.#define(group);
       const kept = pipe.kept(group.layout.name, 'target', range);
       try {
-        for await (const page of pagesOf(pipe.source, ready, kept)) {
+        for await (const page of pagesOf(pipe, ready, kept)) {
           const block = await this.#lacking(page);
           this.#stop(await this.#write([block]));
           freeBatch(block.batch);

@@ -5,9 +5,10 @@
 import { batchBytes, freeBatch, nextTime, type Batch } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import { concatBatches, sliceBatch } from '@tdnode/query';
+import type { Group, TableReader, TableBatch } from '@tdnode/taosc';
 import { timesOf } from '../local/digest.ts';
-import type { Group, LocalDatabase, TableBatch } from '../local/local-database.ts';
 import { SPAN_ROWS, type Layout } from '../protocol/calls.ts';
+import type { Pipe } from './pipe.ts';
 
 const PAGE_BYTES = 4 * 1024 * 1024;
 /** Of the dnode's buffers, so that the query which fills a page has room too. */
@@ -30,16 +31,16 @@ interface Read extends TimeRange {
 
 /** Yields spans that cover the whole range of each table. A page is valid until the next is asked for, which is read meanwhile. */
 export async function* pagesOf(
-  database: LocalDatabase,
+  { source, environment }: Pipe,
   names: readonly string[],
   range: TimeRange,
 ): AsyncGenerator<Page> {
-  const { account, environment } = database;
+  const { account } = source;
   const share = (environment.pool?.limitBytes('buffers') ?? Infinity) * PAGE_SHARE;
   const bytes = Math.min(account.hasSpareMemory ? PAGE_BYTES : PAGE_BYTES / 16, Math.ceil(share));
   const memory = account.claim();
   memory.set(PAGES_HELD * bytes);
-  const pages = readPages(database, [{ names, ...range }], bytes);
+  const pages = readPages(source, [{ names, ...range }], bytes);
   try {
     for (let next = pages.next(); ;) {
       const { done, value } = await next;
@@ -56,7 +57,7 @@ export async function* pagesOf(
 }
 
 async function* readPages(
-  database: LocalDatabase,
+  database: TableReader,
   reads: Read[],
   maxBytes: number,
 ): AsyncGenerator<Page & { readonly held: ReadonlySet<Batch> }> {
@@ -81,7 +82,7 @@ async function* readPages(
 
 /** If the page fills, `unfinished` is the table that was being read. */
 async function readSome(
-  database: LocalDatabase,
+  database: TableReader,
   group: Group,
   range: TimeRange,
   maxBytes: number,

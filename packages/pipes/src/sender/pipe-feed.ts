@@ -14,8 +14,7 @@ import {
   type FeedOffsets,
 } from '@tdnode/contracts';
 import { concatColumn, takeRows } from '@tdnode/query';
-import { TopicReader, Waker, pipeSource, type FeedRows } from '@tdnode/taosc';
-import { tableRuns } from '../local/local-database.ts';
+import { TopicReader, Waker, pipeSource, type FeedRows, tableRuns } from '@tdnode/taosc';
 import type { Block, PipeColumn } from '../protocol/calls.ts';
 import type { Pipe } from './pipe.ts';
 
@@ -95,8 +94,11 @@ export class PipeFeed {
   readonly #reader: TopicReader;
   readonly #waker = new Waker();
 
-  constructor({ source, outflow, status, supertable }: Pipe, offsets: FeedOffsets) {
-    const { name: db, environment, account } = source;
+  constructor(
+    { db, environment, source, outflow, status, supertable }: Pipe,
+    offsets: FeedOffsets,
+  ) {
+    const { account } = source;
     const { definition } = outflow;
     const options = { exceptFrom: status.id, ...(supertable === undefined ? {} : { supertable }) };
     this.#reader = new TopicReader({

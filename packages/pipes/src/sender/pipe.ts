@@ -8,9 +8,9 @@ import {
   type PipeTarget,
 } from '@tdnode/common';
 import type { Outflow, TableCursor, TimeRange } from '@tdnode/contracts';
+import { MAX_TIME, MIN_TIME } from '@tdnode/query';
 import { parseStored, prefixOfPipe, printName } from '@tdnode/sql';
-import type { SelectEnvironment } from '@tdnode/taosc';
-import { ALL_TIMES, LocalDatabase, inGroups, type Group } from '../local/local-database.ts';
+import { type SelectEnvironment, TableReader, inGroups, type Group } from '@tdnode/taosc';
 import type { Conflict, Definition, TargetService, TargetStatus } from '../protocol/calls.ts';
 import { pipeError } from '../protocol/pipe-error.ts';
 import { Link } from './link.ts';
@@ -24,6 +24,8 @@ const WRITE_BYTES_MIN = 64 * 1024;
 const WRITE_SECONDS = 4;
 /** Rows that expire this soon are not compared, since the clusters' clocks differ. */
 const EXPIRY_MARGIN_MS = 60_000;
+
+const ALL_TIMES: TimeRange = { from: MIN_TIME, to: MAX_TIME };
 
 /** What a pipe needs of its dnode. */
 export interface PipeHost {
@@ -42,7 +44,9 @@ export interface ListedTables {
 
 /** Its methods throw TaosError, and it must then be closed. */
 export class Pipe {
-  readonly source: LocalDatabase;
+  readonly db: string;
+  readonly environment: SelectEnvironment;
+  readonly source: TableReader;
   readonly target: TargetService;
   readonly supertable: string | undefined;
   readonly writeBytes: number;
@@ -83,7 +87,9 @@ export class Pipe {
       WRITE_BYTES,
       Math.max(WRITE_BYTES_MIN, bytesPerSecond * WRITE_SECONDS || Infinity),
     );
-    this.source = new LocalDatabase(definition.db, environment, account);
+    this.db = definition.db;
+    this.environment = environment;
+    this.source = new TableReader(definition.db, environment, account);
     this.#link = new Link({
       target,
       db,
@@ -121,7 +127,7 @@ export class Pipe {
   /** Reads `outflow` again. The scope then applies to all tables that were read or listed before. */
   async refresh(): Promise<void> {
     const { name, uid, created: pipeCreated } = this.outflow.definition;
-    const outflow = await this.source.environment.mnode.feed.outflow({ name });
+    const outflow = await this.environment.mnode.feed.outflow({ name });
     if (outflow.definition.uid !== uid)
       throw pipeError('Pipe does not exist', `pipe ${name} was dropped`);
     const { id, options } = outflow.source;
@@ -148,7 +154,7 @@ export class Pipe {
 
   /** Lists the tables of one schema, or by default of all that the pipe copies. */
   async *list(schema = this.supertable, after = FIRST_TABLE): AsyncGenerator<ListedTables> {
-    const { name: db, environment } = this.source;
+    const { db, environment } = this;
     for (let cursor = after, remaining = 1; remaining > 0;) {
       const page = await environment.mnode.feed.listTables({ db, schema, after: cursor });
       await this.refresh();
@@ -199,7 +205,7 @@ export class Pipe {
       Math.min(end.keepDays, end.keeps.find(({ name }) => name === schema)?.days ?? Infinity),
     );
     const oldestMs =
-      this.source.environment.clock.now() - Math.min(...days) * MS_PER_DAY + EXPIRY_MARGIN_MS;
+      this.environment.clock.now() - Math.min(...days) * MS_PER_DAY + EXPIRY_MARGIN_MS;
     return {
       from: Math.max(from, timeArithmetic(options.precision).fromMs(Math.ceil(oldestMs))),
       to,

@@ -101,7 +101,7 @@ class PipeRun {
   }
 
   async #startAnew(): Promise<void> {
-    const { name: db, environment } = this.#pipe.source;
+    const { db, environment } = this.#pipe;
     const { mnode, vnodes } = environment;
     this.#offsets = await startOffsets(vnodes, await mnode.feed.layout({ db }), 'latest');
     this.#cursor = FIRST_TABLE;
@@ -139,7 +139,7 @@ class PipeRun {
   }
 
   async #send(part: FeedPart, feed: PipeFeed): Promise<void> {
-    const { clock } = this.#pipe.source.environment;
+    const { clock } = this.#pipe.environment;
     this.#report.setLag(this.#caughtUpAt);
     try {
       await this.#pipe.refresh();
@@ -161,7 +161,7 @@ class PipeRun {
   }
 
   async #retry(): Promise<void> {
-    const { clock } = this.#pipe.source.environment;
+    const { clock } = this.#pipe.environment;
     const began = clock.monotonic();
     const triesAll = began >= this.#dueAt.retry;
     const due = [...this.#copier.pending].filter(([, reason]) => triesAll || reason === undefined);
@@ -175,7 +175,7 @@ class PipeRun {
    */
   async #pursueGoal(layout: FeedLayout): Promise<void> {
     const pipe = this.#pipe;
-    const { name: db, environment } = pipe.source;
+    const { db, environment } = pipe;
     if (this.#goal !== undefined) {
       const { at, offsets, removals } = this.#goal;
       if (offsets === undefined) return;
@@ -199,7 +199,7 @@ class PipeRun {
 
   /** Runs in the background, so that a vgroup without a leader does not hold up the others. */
   async #findOffsets(goal: Goal): Promise<void> {
-    const { name: db, environment } = this.#pipe.source;
+    const { db, environment } = this.#pipe;
     try {
       goal.offsets = await startOffsets(
         environment.vnodes,
@@ -231,10 +231,10 @@ class PipeRun {
 
   /** Stores the lag, and lets vnodes remove the WAL before these offsets. */
   saveAtSource(offsets: FeedOffsets): Promise<void> {
-    const { outflow, source } = this.#pipe;
+    const { outflow, environment } = this.#pipe;
     const { db, uid } = outflow.definition;
     const progress = { offsets, completeBefore: this.#caughtUpAt };
-    return source.environment.mnode.feed.saveStream({ db, uid, isFirst: false, ...progress });
+    return environment.mnode.feed.saveStream({ db, uid, isFirst: false, ...progress });
   }
 
   #reportProblem(): void {
@@ -248,7 +248,7 @@ class PipeRun {
   }
 
   #isDue(task: 'round' | 'save' | 'release', intervalMs: number): boolean {
-    const now = this.#pipe.source.environment.clock.monotonic();
+    const now = this.#pipe.environment.clock.monotonic();
     if (now < this.#dueAt[task]) return false;
     this.#dueAt[task] = now + intervalMs;
     return true;

@@ -1,24 +1,12 @@
 /** The tables of the target that are copies of one sender's. */
-import {
-  ErrorCode,
-  TABLE_NAME_MAX,
-  TaosError,
-  errorMessageOf,
-  exactText,
-  type TagValue,
-} from '@tdnode/common';
-import { encodeChanges, type Change, type Session, type TableMeta } from '@tdnode/contracts';
-import { printTableName } from '@tdnode/sql';
-import { isPermanent } from '@tdnode/taosc';
-import type { LocalDatabase } from '../local/local-database.ts';
+import { ErrorCode, TABLE_NAME_MAX, TaosError, exactText, type TagValue } from '@tdnode/common';
+import type { TableMeta } from '@tdnode/contracts';
+import type { SchemaState, TableAccess, WantedTable, TableReader } from '@tdnode/taosc';
 import type { Conflict, Layout, Sender } from '../protocol/calls.ts';
-import { planSchema, withPipeTag, type SchemaPlan } from './schema-plan.ts';
+import { withPipeTag } from './pipe-tag.ts';
 
 /** The reason for a table that is yet to be created. */
 export const MISSING = 'the target does not have it';
-
-/** Other senders may be altering the same supertable. */
-const ALTER_ATTEMPTS = 4;
 
 /** An existing copy of a table. */
 export interface Copy {
@@ -27,16 +15,16 @@ export interface Copy {
   readonly tags: readonly TagValue[];
 }
 
-/** Finds and changes copies during one request. Its methods take and return the sender's names. */
+/** Finds and grows copies during one request. Its methods take and return the sender's names. */
 export class Copies {
-  readonly database: LocalDatabase;
+  readonly database: TableReader;
   readonly sender: Sender;
-  readonly session: Session;
+  readonly tables: TableAccess;
 
-  constructor(database: LocalDatabase, sender: Sender, user: string) {
+  constructor(tables: TableAccess, database: TableReader, sender: Sender) {
+    this.tables = tables.forPipe(sender.pipe, sender.id);
     this.database = database;
     this.sender = sender;
-    this.session = { user, db: database.name, timezone: 'UTC', dialect: 3 };
   }
 
   /** The name of a child table or normal table here. */
@@ -50,36 +38,13 @@ export class Copies {
   }
 
   /** Finds the supertable or normal table of a layout, and what it lacks. */
-  async plan(
-    layout: Layout,
-  ): Promise<{ readonly meta?: TableMeta | undefined; readonly plan: SchemaPlan }> {
-    const { name: db, environment } = this.database;
-    if (!layout.isSupertable && !this.fits(layout.name)) return { plan: this.#tooLong() };
-    const name = layout.isSupertable ? layout.name : this.nameOf(layout.name);
-    const [meta] = await environment.mnode.tables(db, [name]);
-    const wanted = withPipeTag(layout, this.sender.tag, meta);
-    return { meta, plan: planSchema(printTableName({ db, name }), wanted, meta) };
+  async compare(layout: Layout): Promise<SchemaState> {
+    return this.#nameConflict(layout) ?? this.tables.compareSchema(this.#wanted(layout));
   }
 
-  /** Returns the supertable or normal table once it can take rows of this layout, or why it cannot. */
-  async grow(
-    layout: Layout,
-    { creates }: { readonly creates: boolean },
-  ): Promise<TableMeta | string> {
-    const { mnode } = this.database.environment;
-    let failure = 'its schema keeps changing at the target';
-    for (let attempt = 0; ; attempt++) {
-      const { meta, plan } = await this.plan(layout);
-      if (typeof plan === 'string') return plan;
-      if (plan.length === 0) return meta!;
-      if (meta === undefined && !creates) return MISSING;
-      if (attempt === ALTER_ATTEMPTS) return failure;
-      try {
-        for (const statement of plan) await mnode.execute(statement, this.session);
-      } catch (error) {
-        failure = refusalOf(error);
-      }
-    }
+  /** Makes the supertable or normal table take rows of this layout. */
+  async grow(layout: Layout, options: { readonly creates: boolean }): Promise<SchemaState> {
+    return this.#nameConflict(layout) ?? this.tables.ensureSchema(this.#wanted(layout), options);
   }
 
   /** Returns the copies that exist, and the names that cannot be this sender's tables of `schema`. */
@@ -118,13 +83,18 @@ export class Copies {
     return { found, conflicts };
   }
 
-  /** Writes changes to the vgroups of their tables, marked as copies. */
-  async change(changes: readonly (readonly [TableMeta, Change])[]): Promise<void> {
-    const mark: Change = { kind: 'copy', copiedFrom: this.sender.id };
-    for (const vgId of new Set(changes.map(([meta]) => meta.vgId))) {
-      const own = changes.flatMap(([meta, change]) => (meta.vgId === vgId ? [change] : []));
-      await this.database.environment.vnodes.write(vgId, 'change', encodeChanges([mark, ...own]));
-    }
+  #wanted(layout: Layout): WantedTable {
+    const { name, isSupertable } = layout;
+    return {
+      name: isSupertable ? name : this.nameOf(name),
+      isSupertable,
+      shape: (existing) => withPipeTag(layout, this.sender.tag, existing),
+    };
+  }
+
+  #nameConflict({ name, isSupertable }: Layout): SchemaState | undefined {
+    if (isSupertable || this.fits(name)) return undefined;
+    return { kind: 'conflict', meta: undefined, reason: this.#tooLong() };
   }
 
   #otherOwner({ meta, tags }: Copy): string | undefined {
@@ -139,9 +109,12 @@ export class Copies {
   }
 }
 
-/** Describes an error that the request itself causes. Any other error is thrown again. */
-export function refusalOf(error: unknown): string {
-  if (!(error instanceof TaosError) || !isPermanent(error)) throw error;
-  const detail = error.detail === undefined ? '' : `: ${errorMessageOf(error)}`;
-  return `the target refuses it: ${error.message}${detail}`;
+/** Why the table of a layout cannot take rows. */
+export function schemaConflict(
+  { name }: Layout,
+  state: Exclude<SchemaState, { kind: 'fits' }>,
+): Conflict {
+  if (state.kind === 'conflict') return { name, reason: state.reason };
+  if (state.meta === undefined) return { name, reason: MISSING };
+  return { name, reason: `the target lacks the effect of ${state.statements[0]}` };
 }

@@ -1,29 +1,27 @@
 /** The call `define`. */
 import { exactText, type Column, type TagValue } from '@tdnode/common';
-import { taggedSupertable, type Change, type TableMeta } from '@tdnode/contracts';
-import { convertTag } from '@tdnode/taosc';
+import type { TableMeta } from '@tdnode/contracts';
+import { convertTag, permanentReason, type TableTags, type TagValues } from '@tdnode/taosc';
 import type { Conflict, Definition, Layout, Sender } from '../protocol/calls.ts';
-import { MISSING, refusalOf, type Copies, type Copy } from './copies.ts';
-
-/** Tag values by the id of the target's tag. */
-type Tags = ReadonlyMap<number, TagValue>;
+import { MISSING, schemaConflict, type Copies, type Copy } from './copies.ts';
 
 /** Returns the tables that were left unchanged because of a conflict. */
 export async function define(
   copies: Copies,
   { layout, tables, mode }: Definition,
 ): Promise<Conflict[]> {
-  const schema = await (mode === 'check'
-    ? grownAlready(copies, layout)
+  const state = await (mode === 'check'
+    ? copies.compare(layout)
     : copies.grow(layout, { creates: true }));
-  if (typeof schema === 'string') return [{ name: layout.name, reason: schema }];
+  if (state.kind !== 'fits') return [schemaConflict(layout, state)];
+  const schema = state.meta;
   const { found, conflicts } = await copies.find(
     schema,
     tables.map(({ name }) => name),
   );
   const taken = new Set(conflicts.map(({ name }) => name));
-  const missing = new Map<string, Tags>();
-  const changes: [TableMeta, Change][] = [];
+  const missing = new Map<string, TagValues>();
+  const changes: TableTags[] = [];
   for (const { name, tags: values } of tables) {
     if (taken.has(name)) continue;
     const tags = tagsOf(layout, values, copies.sender.tag, schema);
@@ -34,22 +32,14 @@ export async function define(
       if (copy === undefined) conflicts.push({ name, reason: MISSING });
       else if (other !== undefined) conflicts.push({ name, reason: `tag ${other.name} differs` });
     } else if (copy === undefined) missing.set(name, tags);
-    else
-      for (const { colId } of differingTags(copy, tags, mode))
-        changes.push([
-          copy.meta,
-          { kind: 'setTag', uid: copy.meta.uid, colId, value: tags.get(colId)! },
-        ]);
+    else {
+      const ids = differingTags(copy, tags, mode).map(({ colId }) => colId);
+      if (ids.length > 0)
+        changes.push({ table: copy.meta, tags: new Map(ids.map((id) => [id, tags.get(id)!])) });
+    }
   }
-  await copies.change(changes);
+  await copies.tables.setTags(changes);
   return [...conflicts, ...(await create(copies, schema, missing))];
-}
-
-async function grownAlready(copies: Copies, layout: Layout): Promise<TableMeta | string> {
-  const { meta, plan } = await copies.plan(layout);
-  if (typeof plan === 'string') return plan;
-  if (meta === undefined) return MISSING;
-  return plan.length === 0 ? meta : `the target lacks the effect of ${plan[0]}`;
 }
 
 /** Returns the values that a copy must have, or why it cannot have them. */
@@ -58,7 +48,7 @@ function tagsOf(
   values: readonly TagValue[],
   pipeTag: Sender['tag'],
   { schema }: TableMeta,
-): Tags | string {
+): TagValues | string {
   const byName = new Map<string, TagValue | string>(
     layout.tags.map(({ name }, i) => [name, values[i] ?? null]),
   );
@@ -79,7 +69,11 @@ function tagsOf(
   return tags;
 }
 
-function differingTags({ meta, tags }: Copy, wanted: Tags, mode: Definition['mode']): Column[] {
+function differingTags(
+  { meta, tags }: Copy,
+  wanted: TagValues,
+  mode: Definition['mode'],
+): Column[] {
   return meta.schema.tags.filter(({ colId }, i) => {
     const [own, value] = [tags[i]!, wanted.get(colId)];
     if (value === undefined || (mode === 'fill' && own !== null)) return false;
@@ -91,21 +85,15 @@ function differingTags({ meta, tags }: Copy, wanted: Tags, mode: Definition['mod
 
 async function create(
   copies: Copies,
-  { name, uid, schema }: TableMeta,
-  missing: ReadonlyMap<string, Tags>,
+  supertable: TableMeta,
+  missing: ReadonlyMap<string, TagValues>,
 ): Promise<Conflict[]> {
-  if (missing.size === 0) return [];
-  const { database, session } = copies;
-  const supertable = taggedSupertable(name, uid, schema);
-  const tables = Array.from(missing, ([table, tags]) => ({
-    name: copies.nameOf(table),
-    tags: supertable.tagIds.map((id) => tags.get(id) ?? null),
-  }));
+  const named = new Map(Array.from(missing, ([name, tags]) => [copies.nameOf(name), tags]));
   try {
-    await database.environment.mnode.ensureChildTables(database.name, supertable, tables, session);
+    await copies.tables.ensureChildTables(supertable, named);
     return [];
   } catch (error) {
-    const reason = refusalOf(error);
+    const reason = `the target refuses it: ${permanentReason(error)}`;
     return Array.from(missing.keys(), (table) => ({ name: table, reason }));
   }
 }

@@ -2,11 +2,10 @@
 import { promisify } from 'node:util';
 import { gzip, gzipSync } from 'node:zlib';
 import { decode, encode, levelNotReached } from '@tdnode/codec';
-import { Account, ErrorCode, TaosError, newOwner, requireAccess } from '@tdnode/common';
+import { ErrorCode, TaosError } from '@tdnode/common';
 import { Level, failureOf, failureShape, type Call } from '@tdnode/contracts';
 import type { WebRequest, WebResponse, WebRoute } from '@tdnode/http';
-import { isTransient, type Coordinator } from '@tdnode/taosc';
-import { LocalDatabase } from '../local/local-database.ts';
+import { isTransient, type DataService } from '@tdnode/taosc';
 import { CONTENT_TYPE, PATH_PREFIX, requestShape, targetCalls } from '../protocol/calls.ts';
 import { Copies } from './copies.ts';
 import { targetService } from './target-service.ts';
@@ -19,7 +18,7 @@ const HEADERS = { 'content-type': CONTENT_TYPE, 'content-encoding': 'gzip' };
 type CallName = keyof typeof targetCalls;
 
 /** A route per call. The database is the URL's `db`, so that rights are checked before the body is read. */
-export function pipeRoutes(coordinator: Coordinator): WebRoute[] {
+export function pipeRoutes(coordinator: DataService): WebRoute[] {
   return (Object.keys(targetCalls) as CallName[]).map((name) => ({
     methods: ['POST'],
     paths: [PATH_PREFIX + name],
@@ -39,25 +38,22 @@ export function pipeRoutes(coordinator: Coordinator): WebRoute[] {
 async function serve(
   name: CallName,
   web: WebRequest,
-  coordinator: Coordinator,
+  coordinator: DataService,
 ): Promise<WebResponse> {
-  const { environment } = coordinator;
-  const { user } = web;
+  const { user, clientAddress, signal } = web;
   const db = web.query.get('db') ?? '';
-  // Digests reveal values, so writing is not enough.
-  requireAccess(await environment.mnode.user(user), [
-    { db, right: 'write' },
-    { db, right: 'read' },
-  ]);
-  if (environment.featureLevel() < Level.pipes) throw levelNotReached(Level.pipes);
-  const body = await web.body();
-  const account = new Account(environment.pool, newOwner(user), web.signal);
+  const account = coordinator.openAccount(user, signal);
   try {
+    const tables = await coordinator.openTables(db, { user, clientAddress, account });
+    // Digests reveal values, so writing is not enough.
+    const reader = tables.reader();
+    if (tables.featureLevel < Level.pipes) throw levelNotReached(Level.pipes);
+    const body = await web.body();
     account.claim().set(body.length * DECODED_BYTES);
     account.resume();
     const call = targetCalls[name] as Call<unknown, unknown>;
     const { sender, request } = decode(requestShape(call.request), body);
-    const copies = new Copies(new LocalDatabase(db, environment, account), sender, user);
+    const copies = new Copies(tables, reader, sender);
     const response = await targetService(copies, coordinator)[name](request as never);
     return {
       status: 200,

@@ -17,9 +17,9 @@ async function writeDuring(before: number, after: number, update: number): Promi
     return { rows: 0, expired: 0, refused: 0, refusals: [] };
   };
   const copies = new Copies(
-    { name: 'd', environment: { mnode: { feed } } },
+    { forPipe: () => ({ inflows: feed }) },
+    { name: 'd' },
     { id: 7, pipe: 'p', prefix: '', run: 1 },
-    'u',
   );
   await targetService(copies, { writeRows })
     .write([])

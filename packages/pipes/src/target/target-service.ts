@@ -17,7 +17,7 @@ export function targetService(
   writer: Pick<DataService, 'writeRows'>,
 ): TargetService {
   const { database, sender } = copies;
-  const { mnode } = database.environment;
+  const { inflows } = copies.tables;
   const { id, pipe, prefix, run } = sender;
   const key = { db: database.name, key: JSON.stringify([id, pipe, prefix]) };
 
@@ -31,21 +31,22 @@ export function targetService(
     change: (options: DbOptions) => Promise<T>,
     overwrites = (_options: DbOptions): boolean => true,
   ): Promise<T> {
-    const { options } = current(await mnode.feed.inflow(key)).target;
+    const { options } = current(await inflows.inflow(key)).target;
     try {
       return await retryAfterSplit(() => change(options));
     } finally {
       // It may have undone changes of the new run, so the sender must compare everything.
-      if (overwrites(options) && (await mnode.feed.inflow(key)).run !== run)
-        await mnode.feed.openInflow({ ...key, resets: true });
+      if (overwrites(options) && (await inflows.inflow(key)).run !== run)
+        await inflows.openInflow({ ...key, resets: true });
     }
   }
 
   return {
-    status: async () => (await mnode.database(key.db)) && statusOf(await mnode.feed.inflow(key)),
-    open: async () => statusOf(await mnode.feed.openInflow({ ...key, resets: false })),
+    status: async () =>
+      (await database.hasDatabase()) ? statusOf(await inflows.inflow(key)) : undefined,
+    open: async () => statusOf(await inflows.openInflow({ ...key, resets: false })),
     save: async (content) =>
-      statusOf(current(await mnode.feed.saveInflow({ ...key, run, ...content }))),
+      statusOf(current(await inflows.saveInflow({ ...key, run, ...content }))),
     define: (request) =>
       request.mode === 'check' ? define(copies, request) : inOrder(() => define(copies, request)),
     write: (blocks) =>

@@ -1,11 +1,11 @@
 /** The call `write`. */
-import type { DbOptions } from '@tdnode/common';
+import { TaosError, type DbOptions } from '@tdnode/common';
 import type { RowSet, TableMeta } from '@tdnode/contracts';
 import { withTicks } from '@tdnode/query';
-import type { DataService } from '@tdnode/taosc';
+import { isPermanent, type DataService } from '@tdnode/taosc';
 import { filterBlock } from '../protocol/blocks.ts';
 import type { Block, Conflict, Written } from '../protocol/calls.ts';
-import { MISSING, refusalOf, type Copies } from './copies.ts';
+import { MISSING, schemaConflict, type Copies } from './copies.ts';
 
 /** Stores the rows of all tables that are ready for them, and returns the others as conflicts. */
 export async function write(
@@ -14,13 +14,13 @@ export async function write(
   writer: Pick<DataService, 'writeRows'>,
   { precision, keep }: DbOptions,
 ): Promise<Written> {
-  const { database, sender, session } = copies;
+  const { database, sender } = copies;
   const conflicts: Conflict[] = [];
   const ready: { readonly schema: TableMeta; block: Block }[] = [];
   for (const block of blocks) {
-    const schema = await copies.grow(block.layout, { creates: false });
-    if (typeof schema === 'string') conflicts.push({ name: block.layout.name, reason: schema });
-    else ready.push({ schema, block });
+    const state = await copies.grow(block.layout, { creates: false });
+    if (state.kind === 'fits') ready.push({ schema: state.meta, block });
+    else conflicts.push(schemaConflict(block.layout, state));
   }
   const store = async (): Promise<Written> => {
     const sets = ready.map(({ schema, block: { layout, tables, batch } }): RowSet => ({
@@ -37,7 +37,7 @@ export async function write(
       refusals: [first],
     } = await writer.writeRows(
       { sets, isPartial: true, copiedFrom: sender.id },
-      { user: session.user, signal: database.account },
+      { user: copies.tables.user, signal: database.account },
     );
     const tooOld = expired === 0 ? '' : `they are older than its keep ${keep[2]}`;
     const reason = first === undefined ? tooOld : `${first.table}: ${first.reason}`;
@@ -46,7 +46,7 @@ export async function write(
   try {
     return await store();
   } catch (error) {
-    refusalOf(error);
+    if (!(error instanceof TaosError) || !isPermanent(error)) throw error;
   }
   // A table was dropped or replaced here. That is rare, so the tables are looked up only now.
   for (const entry of ready) {

@@ -1,9 +1,24 @@
-import { Account, requireAccess, type TagValue } from '@tdnode/common';
-import { taggedSupertable, type Change, type TableMeta, type TimeRange } from '@tdnode/contracts';
+import { Account, requireAccess, type TagValue, type UserRights } from '@tdnode/common';
+import {
+  taggedSupertable,
+  type Change,
+  type MnodeService,
+  type TableMeta,
+  type TimeRange,
+} from '@tdnode/contracts';
+import { printName, printTableName } from '@tdnode/sql';
 import type { Audit } from '../access/audit.ts';
 import type { SelectEnvironment } from '../select/select.ts';
 import { deleteFromSupertable, deleteRanges, dropTables, type TableRanges } from './remove.ts';
 import { sendToTables, type OnApplied, type TableEdit, type TableRef } from './send-changes.ts';
+import {
+  compareSchema,
+  ensureSchema,
+  tryDdl,
+  type SchemaState,
+  type WantedTable,
+} from './ensure-schema.ts';
+import { TableReader } from './table-reader.ts';
 import type { TableScope } from './table-scope.ts';
 
 /** The user who changes tables. */
@@ -32,6 +47,7 @@ export interface TableTags extends TableEdit {
  */
 export class TableAccess {
   readonly #scope: TableScope;
+  readonly #rights: UserRights;
 
   /** Throws MND_NO_RIGHTS. The rights are not checked again. */
   static async open(
@@ -48,17 +64,61 @@ export class TableAccess {
       clientAddress === undefined
         ? undefined
         : (text: string): void => auditLog?.record(text, { user, clientAddress });
-    return new TableAccess({ environment, db, session, account, copiedFrom: undefined, audit });
+    return new TableAccess(
+      { environment, db, session, account, copiedFrom: undefined, audit },
+      rights,
+    );
   }
 
-  private constructor(scope: TableScope) {
+  private constructor(scope: TableScope, rights: UserRights) {
+    this.#rights = rights;
     this.#scope = scope;
   }
 
   /** The same access for a pipe, whose changes are marked as copies of the database with this id. */
   forPipe(pipe: string, copiedFrom: number): TableAccess {
-    const audit = (text: string): void => this.#scope.audit?.(`pipe ${pipe}: ${text}`);
-    return new TableAccess({ ...this.#scope, copiedFrom, audit });
+    const audit = (text: string): void => this.#scope.audit?.(`pipe ${printName(pipe)}: ${text}`);
+    return new TableAccess({ ...this.#scope, copiedFrom, audit }, this.#rights);
+  }
+
+  get user(): string {
+    return this.#scope.session.user;
+  }
+
+  get featureLevel(): number {
+    return this.#scope.environment.featureLevel();
+  }
+
+  /** The calls that keep the positions of pipes into the database. */
+  get inflows(): Pick<MnodeService['feed'], 'inflow' | 'openInflow' | 'saveInflow'> {
+    return this.#scope.environment.mnode.feed;
+  }
+
+  /** Throws MND_NO_RIGHTS unless the user may also read the database. */
+  reader(): TableReader {
+    const { db, environment, account } = this.#scope;
+    requireAccess(this.#rights, [{ db, right: 'read' }]);
+    return new TableReader(db, environment, account);
+  }
+
+  compareSchema(wanted: WantedTable): Promise<SchemaState> {
+    return compareSchema(this.#scope, wanted);
+  }
+
+  ensureSchema(wanted: WantedTable, options: { readonly creates: boolean }): Promise<SchemaState> {
+    return ensureSchema(this.#scope, wanted, options);
+  }
+
+  /** Runs all the actions of `alter table` that the mnode accepts, and describes the first that it refuses. */
+  async alter(name: string, actions: readonly string[]): Promise<string | undefined> {
+    const { environment, db, session } = this.#scope;
+    let problem: string | undefined;
+    for (const action of actions) {
+      const statement = `alter table ${printTableName({ db, name })} ${action}`;
+      const refusal = await tryDdl(statement, session, environment.mnode);
+      if (refusal !== undefined) problem ??= `cannot ${statement}: ${refusal}`;
+    }
+    return problem;
   }
 
   /** Creates those of the named child tables that do not exist. A tag without a value is NULL. */

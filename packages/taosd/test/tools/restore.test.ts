@@ -94,7 +94,7 @@ test('what would change a value is refused before anything changes', async () =>
   await run(
     'drop database b',
     'create database b',
-    'create table b.n (ts timestamp, i tinyint, d float)',
+    'create table b.n (ts timestamp, i bool, d bigint)',
     'create table b.s (ts timestamp, v binary(9)) tags (w int)',
     'create table b.k (ts timestamp, v int) tags (g int)',
     'create table b.child (ts timestamp, v int)',
@@ -104,8 +104,8 @@ test('what would change a value is refused before anything changes', async () =>
   expect(err.trim().split('\n  ').toSorted()).toEqual([
     'b.child is a normal table, not a child table of parent; --rename restores into another table or database',
     'b.k: it is a supertable, and a normal table in the dump',
-    'b.n, row 2, column d: FLOAT cannot hold 0.1 exactly',
-    'b.n, row 2, column i: TINYINT cannot hold 300 exactly',
+    'b.n, row 1, column d: BIGINT cannot hold 0.5 exactly (and 1 more values)',
+    'b.n, row 2, column i: BOOL cannot hold 300 exactly',
     `b.n, row 2, column ts: precision 'ms' cannot hold the timestamp ${T}001 (us)`,
     'b.s: column v is BINARY, and INT in the dump',
     'b.s: column w of the dump is a tag there',
@@ -114,6 +114,19 @@ test('what would change a value is refused before anything changes', async () =>
   expect(await run('select * from b.n')).toEqual([]);
   expect(await schemaOf('b.n')).toHaveLength(3);
   expect(await run('show b.stables')).toHaveLength(2);
+});
+
+test('a numeric column is widened if its values need that', async () => {
+  await run(
+    'create database wide',
+    'create table wide.n (ts timestamp, i bigint, d double, small bigint)',
+    `insert into wide.n values (${T}, 5000000000, 0.1, 1)`,
+  );
+  await dump('-o wide wide');
+  await run('drop table wide.n', 'create table wide.n (ts timestamp, i int, d float, small int)');
+  expect((await dump('-i wide')).out).toContain('alter table wide.n modify column i bigint');
+  expect((await schemaOf('wide.n')).slice(1)).toEqual(['i BIGINT 8', 'd DOUBLE 8', 'small INT 4']);
+  expect(await run('select i, d, small from wide.n')).toEqual([[5_000_000_000, 0.1, 1]]);
 });
 
 test('infinities, both zeros, arbitrary bytes, nanoseconds and the option future are restored', async () => {

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '../awkward-values.ts';
 import { clusterOf, refusal, sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
+import { waitForLog } from '../logs.ts';
 import { Cable, linesOf, objectsOf, pipeToken, untilPipe } from './pipe-harness.ts';
 
 const DAY = 86_400_000;
@@ -325,6 +326,51 @@ describe.concurrent('a pipe', () => {
     await has(centre, counts, [['s_d1', 's', 3]]);
   });
 
+  test("has its deletes and drops in the target's audit log", async () => {
+    await databases('seen');
+    await run(
+      plant,
+      'seen',
+      rows('a', range(3)),
+      rows('b', [0]),
+      'create pipe seen from database seen to centre with deletes',
+    );
+    await same('select tbname, * from seen.m', 4);
+    for (const [statement, line] of [
+      [`delete from a where ts > ${T}`, `delete from seen.a where _c0 >= ${T + 1}`],
+      ['drop table b', 'drop table seen.b'],
+      ['drop stable m', 'drop stable seen.m'],
+    ]) {
+      await run(plant, 'seen', statement);
+      await waitForLog(centre, `user plant at 127.0.0.1: pipe seen: ${line}`);
+    }
+  });
+
+  test('follows widened columns, and fills those that are wider at the target', async () => {
+    await databases('grown');
+    await sql(centre, 'create table grown.n (ts timestamp, i bigint, f double)');
+    await run(
+      plant,
+      'grown',
+      'create table n (ts timestamp, i int, f float)',
+      `insert into n values (${T}, -1, 0.1) (${T + 1}, null, null)`,
+      rows('a', [0]),
+      'create pipe grown from database grown to centre',
+    );
+    await same('select * from grown.m', 1);
+    await run(
+      plant,
+      'grown',
+      rows('a', [1]),
+      'alter table m modify column v bigint',
+      rows('a', [2], () => 2 ** 40),
+      `insert into n values (${T + 2}, 7, 0.3)`,
+    );
+    await same('select * from grown.m', 3);
+    await same('select ts, i, f * 1 from grown.n', 3);
+    expect(await verdicts('grown')).toEqual({ m: 'equal', n: 'equal' });
+  });
+
   test('and one in the other direction do not echo', async () => {
     await databases('ring', 'update 1');
     await run(plant, 'ring', rows('a', range(5)), 'create pipe ring from database ring to centre');
@@ -348,6 +394,8 @@ describe.concurrent('a pipe', () => {
       );
       await run(centre, 'ring', rows('a', [10 + i]));
     }
+    // A check waits only for its own pipe, and the other one may still be overwriting rows.
+    await same('select tbname, * from ring.m', 27);
     for (const server of [centre, plant, centre])
       expect(await verdicts('ring', server)).toEqual({ m: 'equal' });
     await same('select tbname, * from ring.m', 27);

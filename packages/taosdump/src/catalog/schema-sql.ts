@@ -2,9 +2,7 @@
  * Generates `dbs.sql`: the DDL for databases, supertables and normal tables, one statement per
  * line, which the shell can also run.
  */
-import { declaredType } from '@tdnode/common';
-import { printName, printTableName } from '@tdnode/sql';
-import type { ColumnDef } from '../format/cell.ts';
+import { printName, printNewTable, printTableName } from '@tdnode/sql';
 import type { DatabaseDef, TableSchemaDef } from '../format/manifest.ts';
 
 /** All statements for a dump's databases. */
@@ -36,14 +34,6 @@ export function createTable(
   db: string,
   { name, columns, tags, kind, keep }: TableSchemaDef,
 ): string {
-  const kept = keep === undefined ? '' : ` keep ${keep}`;
-  const tail = kind === 'stable' ? ` tags (${declared(tags)})${kept}` : '';
-  return `create table if not exists ${printTableName({ db, name })} (${declared(columns)})${tail}`;
-}
-
-/** Definitions of columns or tags, separated by commas. */
-export function declared(columns: readonly ColumnDef[]): string {
-  return columns
-    .map((column) => `${printName(column.name)} ${declaredType(column).toLowerCase()}`)
-    .join(', ');
+  const kept = kind === 'stable' && keep !== undefined ? ` keep ${keep}` : '';
+  return printNewTable(printTableName({ db, name }), { columns, tags }) + kept;
 }

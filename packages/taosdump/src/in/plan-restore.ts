@@ -3,18 +3,9 @@
  * value. It changes nothing in the cluster.
  */
 import type { ClusterClient } from '@tdnode/client';
-import {
-  COLUMNS_MAX,
-  ROW_BYTES_MAX,
-  TAGS_MAX,
-  isStringType,
-  rowBytes,
-  type Precision,
-} from '@tdnode/common';
-import { printName, printTableName } from '@tdnode/sql';
-import { declared } from '../catalog/schema-sql.ts';
+import { ROW_BYTES_MAX, isStringType, rowBytes, type Precision } from '@tdnode/common';
+import { planSchemaGrowth, printName, printTableName } from '@tdnode/sql';
 import type { ColumnDef } from '../format/cell.ts';
-import type { TableSchemaDef } from '../format/manifest.ts';
 import { Progress } from '../report/progress.ts';
 import type { SelectedDatabase, SelectedSchema, Selection } from '../selection.ts';
 import { matchSchema, type ColumnMatch, type SchemaMatch } from '../target/match-schema.ts';
@@ -109,21 +100,29 @@ async function planSchema(
     schema: context.schemaOnly ? { ...schema, rowFiles: [] } : schema,
     kind: 'rows',
     matches: match.columns,
+    // A type that the user has chosen in dbs.sql stays.
+    widensNumbers: !script.hasEditedTables && !script.hasOtherStatements,
   });
-  const tags = await scanValues({ ...scan, kind: 'tags', matches: match.tags });
+  const tags = await scanValues({
+    ...scan,
+    kind: 'tags',
+    matches: match.tags,
+    widensNumbers: false,
+  });
   const grown = {
-    columns: grow(table.columns, match.columns, rows.widths),
-    tags: grow(table.tags, match.tags, tags.widths),
+    columns: grow(table.columns, match.columns, rows.needed),
+    tags: grow(table.tags, match.tags, tags.needed),
   };
   conflicts.push(...rows.misfits, ...tags.misfits);
-  conflicts.push(...exceededLimits(grown).map((limit) => `${name}: with the dump's ${limit}`));
+  const growth = planSchemaGrowth(table, grown);
+  if ('conflict' in growth) {
+    conflicts.push(`${name}: ${growth.conflict}`);
+    return undefined;
+  }
   return {
     schema,
-    match,
-    alterations: [
-      ...alterations(name, 'column', table.columns, grown.columns),
-      ...alterations(name, 'tag', table.tags, grown.tags),
-    ],
+    match: matchSchema(dumped, { ...table, ...grown }),
+    alterations: growth.actions.map((action) => `alter table ${name} ${action}`),
     hasChildren:
       dumped.kind === 'stable' &&
       [...schema.tables.values()].some((child) => target?.tables.has(child) === true),
@@ -158,42 +157,18 @@ function takenNames(schema: SelectedSchema, target: TargetDatabase | undefined):
 function grow(
   present: readonly ColumnDef[],
   matches: readonly ColumnMatch[],
-  widths: readonly number[],
+  needed: readonly ColumnDef[],
 ): readonly ColumnDef[] {
   const withWidths = (isDeclared: boolean): ColumnDef[] => {
     const columns = [...present];
-    matches.forEach(({ dumped, target, at }, i) => {
+    matches.forEach(({ dumped, at }, i) => {
+      const target = needed[i]!;
       const wanted = isDeclared && isStringType(target.type) ? dumped.bytes : 0;
-      const column = { ...target, bytes: Math.max(target.bytes, widths[i]!, wanted) };
+      const column = { ...target, bytes: Math.max(target.bytes, wanted) };
       columns[at < 0 ? columns.length : at] = column;
     });
     return columns;
   };
   const generous = withWidths(true);
   return rowBytes(generous) <= ROW_BYTES_MAX ? generous : withWidths(false);
-}
-
-function exceededLimits({ columns, tags }: Pick<TableSchemaDef, 'columns' | 'tags'>): string[] {
-  const limits = [
-    ['columns and tags it would have', columns.length + tags.length, COLUMNS_MAX],
-    ['tags it would have', tags.length, TAGS_MAX],
-    ['columns its bytes per row would be', rowBytes(columns), ROW_BYTES_MAX],
-    ['tags their bytes would be', rowBytes(tags), ROW_BYTES_MAX],
-  ] as const;
-  return limits
-    .filter(([, value, most]) => value > most)
-    .map(([what, value, most]) => `${what} ${value}, and the limit is ${most}`);
-}
-
-function alterations(
-  table: string,
-  noun: 'column' | 'tag',
-  before: readonly ColumnDef[],
-  after: readonly ColumnDef[],
-): string[] {
-  return after.flatMap((column, i) => {
-    if (before[i]?.bytes === column.bytes) return [];
-    const action = i < before.length ? 'modify' : 'add';
-    return [`alter table ${table} ${action} ${noun} ${declared([column])}`];
-  });
 }

@@ -2,9 +2,9 @@
  * Scans a dump's values before a restore, where the types alone do not show that they fit the
  * table.
  */
-import { SqlType, isStringType, type Precision } from '@tdnode/common';
+import { SqlType, isStringType, widensExactly, type Precision } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
-import type { Cell, Cells } from '../format/cell.ts';
+import type { Cell, Cells, ColumnDef } from '../format/cell.ts';
 import { checkedGroups } from '../format/checked-groups.ts';
 import { converterOf, misfitOf, type CellConverter } from '../format/convert-cell.ts';
 import type { Dump } from '../format/dump.ts';
@@ -21,13 +21,15 @@ export interface Scan {
   readonly matches: readonly ColumnMatch[];
   /** The precision of the target database. */
   readonly precision: Precision;
+  /** Whether a column that cannot hold some numbers may get the dump's type. */
+  readonly widensNumbers: boolean;
   readonly progress: Progress;
 }
 
 /** What a scan has found. */
 export interface ScanResult {
-  /** For each match, the width that its longest string needs; 0 if it is certain to fit. */
-  readonly widths: readonly number[];
+  /** Each match's target, widened as far as the values need. */
+  readonly needed: readonly ColumnDef[];
   /** For each column with values that do not fit: the first, and their number. */
   readonly misfits: readonly string[];
 }
@@ -59,10 +61,18 @@ export async function scanValues(scan: Scan): Promise<ScanResult> {
       if (kind === 'rows') progress.addRows(group.rows);
     }
   }
-  return {
-    widths: checks.map(({ width }) => width),
-    misfits: checks.flatMap((check) => messagesOf(check, scan)),
-  };
+  const needed: ColumnDef[] = [];
+  const misfits: string[] = [];
+  for (const check of checks) {
+    const { dumped, target } = check.match;
+    if (check.misfits > 0 && scan.widensNumbers && widensExactly(target.type, dumped.type))
+      needed.push(dumped);
+    else {
+      needed.push({ ...target, bytes: Math.max(target.bytes, check.width) });
+      misfits.push(...messagesOf(check, scan));
+    }
+  }
+  return { needed, misfits };
 }
 
 function checkOf(match: ColumnMatch, { schema, kind, precision }: Scan): Check {

@@ -1,5 +1,5 @@
 /** Pairs the columns and tags of a dump with those of a table in the cluster, by name. Pure. */
-import { typeName, SqlType } from '@tdnode/common';
+import { typeName } from '@tdnode/common';
 import { printName } from '@tdnode/sql';
 import type { ColumnDef } from '../format/cell.ts';
 import { isConvertible } from '../format/convert-cell.ts';
@@ -43,8 +43,6 @@ export function matchSchema(dump: TableSchemaDef, table: TableSchemaDef): Schema
       conflicts.push(`${what} of the dump is a ${noun === 'tag' ? 'column' : 'tag'} there`);
     else if (noun === 'column' && named >= 0 && isTime !== (named === 0))
       conflicts.push(`${what} is the first column ${isTime ? 'in the dump' : 'there'} only`);
-    else if (noun === 'tag' && at < 0 && [dumped, ...own].some(({ type }) => type === SqlType.JSON))
-      conflicts.push(`${what} cannot be added, because a JSON tag must be the only tag`);
     else if (!isConvertible(dumped.type, target.type))
       conflicts.push(
         `${what} is ${typeName(target.type)}, and ${typeName(dumped.type)} in the dump`,

@@ -124,6 +124,14 @@ test('the write path from parser to disk uses no JSON', () => {
   expect(wrong.map((file) => file.path)).toEqual([]);
 });
 
+test('pipes and continuous queries change tables only through the coordinator', () => {
+  const direct = /\b(encodeChanges|vnodes\.write|mnode\.(execute|ensure\w+)|dropCopies)\b/;
+  const wrong = productive.filter(
+    (file) => ['pipes', 'streams'].includes(file.package) && direct.test(file.text),
+  );
+  expect(wrong.map((file) => file.path)).toEqual([]);
+});
+
 test('every file has a header comment or a documented export', () => {
   const described = /^(#!.*\n)?\/[*/]|\*\/\nexport /;
   const wrong = productive.filter(

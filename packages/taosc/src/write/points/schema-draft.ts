@@ -1,34 +1,35 @@
 /** A supertable's schema while it grows to hold a request, kept within the limits that the mnode enforces. Pure. */
 import {
-  COLUMNS_MAX,
   COLUMN_NAME_MAX,
   ROW_BYTES_MAX,
   SqlType,
-  TAGS_MAX,
   isPseudoColumn,
   isStringType,
   rowBytes,
   widthInRow,
-  declaredType,
-  type Column,
 } from '@tdnode/common';
-import { printName } from '@tdnode/sql';
-import { columnLimitMessage } from '../rows/measurement-rows.ts';
+import {
+  exceededLimit,
+  growthAction,
+  printNewTable,
+  schemaSize,
+  type ColumnShape,
+  type SchemaSize,
+} from '@tdnode/sql';
 import { PLACEHOLDER_TAG, qualifiedName, sentName, type Role } from './stored-names.ts';
 import type { Supertable } from './supertable.ts';
 
 /** A field or tag that one point needs added or widened, under the name that it was sent with. */
-export interface Need extends Pick<Column, 'name' | 'type' | 'bytes'> {
+export interface Need extends ColumnShape {
   readonly role: Role;
-}
-
-/** A column or tag that is added or widened. */
-interface Change extends Pick<Column, 'name' | 'type' | 'bytes'> {
-  readonly isNew: boolean;
 }
 
 /** The maximum length of a string, in its type's unit: characters for NCHAR, otherwise bytes. */
 const LONGEST = { field: 16_000, tag: 4000 } as const;
+
+/** A new supertable has this column, and this tag unless it gets others. */
+const TIME: ColumnShape = { name: 'ts', type: SqlType.TIMESTAMP, bytes: 8 };
+const PLACEHOLDER: ColumnShape = { name: PLACEHOLDER_TAG, type: SqlType.NCHAR, bytes: 1 };
 
 /**
  * Collects the schema changes of points one at a time (`admit`), then generates the DDL that all of
@@ -38,23 +39,23 @@ export class SchemaDraft {
   readonly #measurement: string;
   readonly #stored: Supertable;
   /** By the names that points use. */
-  readonly #changes = { field: new Map<string, Change>(), tag: new Map<string, Change>() };
+  readonly #changes = {
+    field: new Map<string, ColumnShape>(),
+    tag: new Map<string, ColumnShape>(),
+  };
   readonly #names: Set<string>;
-  #counts: Record<Role, number>;
-  #bytes: Record<Role, number>;
+  #size: SchemaSize;
 
   constructor(measurement: string, stored: Supertable) {
     const { columns, tags } = stored.schema;
     this.#measurement = measurement;
     this.#stored = stored;
     this.#names = new Set([PLACEHOLDER_TAG, ...[...columns, ...tags].map(({ name }) => name)]);
-    // A new supertable has its timestamp column.
-    this.#counts = { field: Math.max(columns.length, 1), tag: tags.length };
-    this.#bytes = { field: Math.max(rowBytes(columns), 8), tag: rowBytes(tags) };
+    this.#size = schemaSize({ columns: columns.length === 0 ? [TIME] : columns, tags });
   }
 
   /** The column or tag that a name goes into, as planned so far. */
-  find(name: string, role: Role): Pick<Column, 'name' | 'type' | 'bytes'> | undefined {
+  find(name: string, role: Role): ColumnShape | undefined {
     const stored = role === 'field' ? this.#stored.fields : this.#stored.tags;
     return this.#changes[role].get(name) ?? stored.get(name);
   }
@@ -64,26 +65,25 @@ export class SchemaDraft {
    * reason.
    */
   admit(needs: readonly Need[]): string | undefined {
-    const counts = { ...this.#counts };
-    const bytes = { ...this.#bytes };
+    const size = { ...this.#size };
     const names = new Set<string>();
-    const changes: Change[] = [];
+    const changes: ColumnShape[] = [];
     for (const need of needs) {
       const { role, type } = need;
       const before = this.find(need.name, role);
       const name = before?.name ?? this.#freeName(need, names);
-      if (before === undefined) counts[role]++;
-      bytes[role] += widthInRow(type, need.bytes) - (before ? widthInRow(type, before.bytes) : 0);
-      const problem = this.#brokenLimit(need, name, counts, bytes[role]);
+      const noun = role === 'field' ? 'column' : 'tag';
+      if (before === undefined) size[`${noun}s`]++;
+      size[`${noun}Bytes`] +=
+        widthInRow(type, need.bytes) - (before ? widthInRow(type, before.bytes) : 0);
+      const problem = this.#brokenLimit(need, name, size);
       if (problem !== undefined) return problem;
-      const isNew = before === undefined || this.#changes[role].get(need.name)?.isNew === true;
       names.add(name);
-      changes.push({ name, type, bytes: need.bytes, isNew });
+      changes.push({ name, type, bytes: need.bytes });
     }
     needs.forEach(({ name, role }, i) => this.#changes[role].set(name, changes[i]!));
     for (const name of names) this.#names.add(name);
-    this.#counts = counts;
-    this.#bytes = bytes;
+    this.#size = size;
     return undefined;
   }
 
@@ -92,19 +92,25 @@ export class SchemaDraft {
     const columns = this.#padded('field');
     const tags = this.#padded('tag');
     if (this.#stored.schemaUid !== 0) {
-      const alter = (change: Change, what: string): string =>
-        `alter table ${table} ${change.isNew ? 'add' : 'modify'} ${what} ${definitionOf(change)}`;
-      return [
-        ...columns.map((one) => alter(one, 'column')),
-        ...tags.map((one) => alter(one, 'tag')),
+      const { fields: ownColumns, tags: ownTags } = this.#stored;
+      const actions = [
+        ...columns.map((one) =>
+          growthAction('column', ownColumns.get(sentName(one.name, 'field')), one),
+        ),
+        ...tags.map((one) => growthAction('tag', ownTags.get(sentName(one.name, 'tag')), one)),
       ];
+      return actions
+        .filter((action) => action !== undefined)
+        .map((action) => `alter table ${table} ${action}`);
     }
     if (columns.length === 0) return [];
     let time = ['ts', '_ts', '_time'].find((name) => !this.#names.has(name)) ?? '__time';
     while (this.#names.has(time)) time = `_${time}`;
-    const columnList = [`${printName(time)} timestamp`, ...columns.map(definitionOf)].join(', ');
-    const tagList = tags.map(definitionOf).join(', ') || `${PLACEHOLDER_TAG} nchar(1)`;
-    return [`create table if not exists ${table} (${columnList}) tags (${tagList})`];
+    const shape = {
+      columns: [{ ...TIME, name: time }, ...columns],
+      tags: tags.length === 0 ? [PLACEHOLDER] : tags,
+    };
+    return [printNewTable(table, shape)];
   }
 
   #freeName({ name, role }: Need, planned: ReadonlySet<string>): string {
@@ -112,12 +118,7 @@ export class SchemaDraft {
     return isTaken || sentName(name, role) !== name ? qualifiedName(name, role) : name;
   }
 
-  #brokenLimit(
-    need: Need,
-    name: string,
-    counts: Record<Role, number>,
-    bytes: number,
-  ): string | undefined {
+  #brokenLimit(need: Need, name: string, size: SchemaSize): string | undefined {
     const { role } = need;
     const what = `${role} "${need.name}"`;
     if (name === '') return `missing ${role} key`;
@@ -128,28 +129,23 @@ export class SchemaDraft {
       return `the name of ${role} ${JSON.stringify(name)} has a control character`;
     if (need.bytes > LONGEST[role])
       return `${what} is longer than ${LONGEST[role]} ${need.type === SqlType.NCHAR ? 'characters' : 'bytes'}`;
-    if (role === 'tag' && this.#stored.schema.tags[0]?.type === SqlType.JSON)
-      return `"${this.#measurement}" has no room for ${what}: a JSON tag must be the only tag`;
-    if (counts.tag > TAGS_MAX)
-      return `"${this.#measurement}" has no room for ${what}: at most ${TAGS_MAX} tags`;
-    if (counts.field + Math.max(counts.tag, 1) > COLUMNS_MAX)
-      return columnLimitMessage(this.#measurement, what);
-    if (bytes <= ROW_BYTES_MAX) return undefined;
-    return `"${this.#measurement}" has no room for ${what}: its ${role}s would take ${bytes} bytes, and ${ROW_BYTES_MAX} are allowed`;
+    const limit = exceededLimit({ ...size, tags: Math.max(size.tags, 1) });
+    return limit && `"${this.#measurement}" has no room for ${what}: ${limit}`;
   }
 
   /**
    * The changes, with strings widened beyond need so that the schema seldom changes, as far as the
    * row size limit allows.
    */
-  #padded(role: Role): Change[] {
+  #padded(role: Role): ColumnShape[] {
     const exact = [...this.#changes[role].values()];
     const padded = exact.map((change) =>
       isStringType(change.type)
         ? { ...change, bytes: Math.min(paddedLength(change.bytes), LONGEST[role]) }
         : change,
     );
-    return this.#bytes[role] + rowBytes(padded) - rowBytes(exact) <= ROW_BYTES_MAX ? padded : exact;
+    const bytes = role === 'field' ? this.#size.columnBytes : this.#size.tagBytes;
+    return bytes + rowBytes(padded) - rowBytes(exact) <= ROW_BYTES_MAX ? padded : exact;
   }
 }
 
@@ -162,8 +158,4 @@ function paddedLength(length: number): number {
   let padded = 16;
   while (padded < length) padded *= 2;
   return padded;
-}
-
-function definitionOf({ name, type, bytes }: Change): string {
-  return `${printName(name)} ${declaredType({ type, bytes }).toLowerCase()}`;
 }

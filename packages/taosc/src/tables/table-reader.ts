@@ -1,4 +1,4 @@
-/** Reads tables by name from a database of this cluster, at either end of a pipe. */
+/** Reads tables by name from a database of this cluster. */
 import {
   ErrorCode,
   TaosError,
@@ -13,18 +13,18 @@ import {
   type TagValue,
 } from '@tdnode/common';
 import type { DbMeta, Fragment, TableMeta, TimeRange } from '@tdnode/contracts';
-import { MAX_TIME, MIN_TIME, sameRowsEnd, sliceBatch, wholeRowsFragment } from '@tdnode/query';
-import { framesOf, type SelectEnvironment } from '@tdnode/taosc';
-import { GROUP_TABLES, type Layout } from '../protocol/calls.ts';
+import { sameRowsEnd, sliceBatch, wholeRowsFragment } from '@tdnode/query';
+import { framesOf } from '../select/read-supertables.ts';
+import type { SelectEnvironment } from '../select/select.ts';
 
-/** Includes every row. */
-export const ALL_TIMES: TimeRange = { from: MIN_TIME, to: MAX_TIME };
+/** The most tables in a group. Pipes send a group in one call, so their protocol has this limit. */
+export const GROUP_TABLES = 256;
 
 /** A normal table, or a supertable and some of its child tables. */
 export interface Group {
   readonly database: DbMeta;
   readonly schemaUid: number;
-  readonly layout: Schema & Pick<Layout, 'name' | 'isSupertable'>;
+  readonly layout: Schema & { readonly name: string; readonly isSupertable: boolean };
   readonly tables: TableMeta[];
 }
 
@@ -57,22 +57,26 @@ export function* tableRuns(
 }
 
 /** It checks no rights, and reads from the vgroups' leaders. */
-export class LocalDatabase {
+export class TableReader {
   readonly name: string;
-  readonly environment: SelectEnvironment;
+  readonly #environment: SelectEnvironment;
   readonly account: Account;
 
   constructor(name: string, environment: SelectEnvironment, account: Account) {
     this.name = name;
-    this.environment = environment;
+    this.#environment = environment;
     this.account = account;
+  }
+
+  async hasDatabase(): Promise<boolean> {
+    return (await this.#environment.mnode.database(this.name)) !== undefined;
   }
 
   /** Yields those of the tables and supertables that exist. */
   async *groups(names: readonly string[]): AsyncGenerator<Group> {
     for (const some of inGroups(names)) {
       this.account.throwIfAborted();
-      const found = await this.environment.mnode.lookUp(this.name, some);
+      const found = await this.#environment.mnode.lookUp(this.name, some);
       if (found === undefined)
         throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
           detail: `there is no database ${this.name}`,
@@ -143,7 +147,7 @@ export class LocalDatabase {
     layout,
     tables,
   }: Group): Pick<Fragment, 'tables' | 'filter' | 'memoryBudgetBytes'> {
-    const { memoryBudgetBytes } = this.environment;
+    const { memoryBudgetBytes } = this.#environment;
     if (!layout.isSupertable)
       return { tables: { kind: 'one', uid: schemaUid }, filter: undefined, memoryBudgetBytes };
     const test = { kind: 'names', names: tables.map(({ name }) => name) } as const;
@@ -162,7 +166,7 @@ export class LocalDatabase {
         throw new TaosError(ErrorCode.VND_INVALID_VGROUP_ID, undefined, {
           detail: `vgroup ${vgId} was created during the read`,
         });
-      const frames = framesOf(fragment, { ...database, vgroups }, this.environment, this.account);
+      const frames = framesOf(fragment, { ...database, vgroups }, this.#environment, this.account);
       for await (const frame of frames) yield decodeOwnBatch(frame);
     }
   }
