@@ -112,6 +112,8 @@ export const change = withOwnLevel(
     copy: variant(14, { copiedFrom: f64 }, { since: Level.pipes }),
     /** Last in a payload that may be sent again. The vnode applies each number of a sender once. */
     once: variant(15, { sender: f64, number: f64 }, { since: Level.changeIds }),
+    /** Only in the meta log: a submit has replaced or erased rows, which that log does not list. */
+    corrected: variant(16, {}, { since: Level.corrections }),
   }),
 );
 export type Change = TypeOf<typeof change>;

@@ -196,6 +196,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   insert: refuse,
   insertSelect: refuse,
   delete: refuse,
+  update: refuse,
   flushDatabase: refuse,
   compactDatabase: refuse,
   compactVnodes: refuse,

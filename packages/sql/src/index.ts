@@ -4,6 +4,7 @@ export type * from './ast/query.ts';
 export type * from './ast/table.ts';
 export type * from './ast/admin.ts';
 export type * from './ast/alert.ts';
+export type * from './ast/correction.ts';
 export type * from './ast/feed.ts';
 export type * from './ast/operations.ts';
 export type * from './ast/source.ts';

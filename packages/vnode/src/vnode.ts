@@ -8,7 +8,13 @@ import {
   type Logger,
   type SubmitGroup,
 } from '@tdnode/common';
-import { BUILD_LEVEL, RedirectError, type VnodeConfig, type VnodeStats } from '@tdnode/contracts';
+import {
+  BUILD_LEVEL,
+  RedirectError,
+  encodeChanges,
+  type VnodeConfig,
+  type VnodeStats,
+} from '@tdnode/contracts';
 import type { Replica, Role } from '@tdnode/sync';
 import type { OpenFiles, PageCache, Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
@@ -220,6 +226,8 @@ export class Vnode {
    * table was dropped.
    */
   append(version: number, group: SubmitGroup, tids: Uint32Array): void {
+    if (group.mode !== 'insert' && !this.meta.hasCorrections)
+      this.metaStore.apply(version, encodeChanges([{ kind: 'corrected' }]));
     this.store.append(version, group, tids);
   }
 

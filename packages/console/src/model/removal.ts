@@ -1,4 +1,4 @@
-/** Recognizes statements that remove something, and writes the statements that undo a drop or make it final. Pure. */
+/** Recognizes statements that remove or overwrite something, and writes the statements that undo a drop or make it final. Pure. */
 import type { AlterDatabase, AlterTable, Statement } from '@tdnode/sql';
 import { verbOf } from './first-tokens.ts';
 import { tryParse } from './parse.ts';
@@ -19,13 +19,20 @@ export type Removal =
   | { readonly kind: 'purge'; readonly object: DataObject | undefined }
   /** `source` is the statement's text after `from`. */
   | { readonly kind: 'delete'; readonly object: DataObject; readonly source: string }
+  /** `source` is as for `delete`. `name` is the first column or tag that is set. */
+  | {
+      readonly kind: 'update';
+      readonly object: DataObject;
+      readonly source: string;
+      readonly name: string;
+    }
   | { readonly kind: 'dropColumn' | 'dropTag'; readonly object: DataObject; readonly name: string }
   | { readonly kind: 'keep'; readonly object: DataObject; readonly days: number }
   /** `other` removes no rows, or could not be parsed. */
   | { readonly kind: 'dropVgroup' | 'dropDnode' | 'split' | 'other' };
 
 /** Any statement with one of these verbs is confirmed, even if this version does not know it. */
-const REMOVING_VERBS: ReadonlySet<string> = new Set(['drop', 'purge', 'delete']);
+const REMOVING_VERBS: ReadonlySet<string> = new Set(['drop', 'purge', 'delete', 'update']);
 
 /** Undefined if the statement needs no confirmation. `db` is the database of unqualified names. */
 export function removalOf(sql: string, db?: string): Removal | undefined {
@@ -59,6 +66,11 @@ function removalOfParsed(statement: Statement, sql: string, db?: string): Remova
   if (kind === 'delete') {
     const { table, end } = statement;
     return { kind, object: objectOf('table', table, db), source: sql.slice(table.start, end) };
+  }
+  if (kind === 'update') {
+    const { table, assignments, whereAt, end } = statement;
+    const source = `${sql.slice(table.start, table.end)} ${sql.slice(whereAt, end)}`;
+    return { kind, object: objectOf('table', table, db), source, name: assignments[0]!.name };
   }
   if (kind === 'alterTable') return removalInTable(statement, db);
   if (kind === 'alterDatabase') return removalInDatabase(statement);

@@ -12,6 +12,8 @@ export interface RemovedCount {
   readonly count: number;
   /** Whether only the first `MAX_SOURCES` were counted. */
   readonly isPartial: boolean;
+  /** Whether an `update` sets tags. */
+  readonly isOfTags?: boolean;
 }
 
 /** Each supertable and normal table takes a query. */
@@ -79,6 +81,18 @@ export async function countRemoved(
       return countRows(session, [removal.object], ` where _c0 < now - ${removal.days}d`, options);
     case 'delete':
       return whole(await countOf(session, `select count(*) from ${removal.source}`, options));
+    case 'update': {
+      const { object, name, source } = removal;
+      const fields = await queryRows(session, `describe ${quotedName(object)}`, options);
+      const isOfTags = fields
+        .map(Object.values)
+        .some(([field, , , note]) => field === name && note === 'TAG');
+      const counted = isOfTags ? `(select tags tbname from ${source})` : source;
+      return {
+        ...whole(await countOf(session, `select count(*) from ${counted}`, options)),
+        isOfTags,
+      };
+    }
     case 'dropColumn':
     case 'dropTag': {
       // Dialect 2 counts a tag once per table.

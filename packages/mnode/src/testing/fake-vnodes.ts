@@ -252,6 +252,7 @@ function apply(vnode: FakeVnode, change: Change): void {
     case 'copy':
     case 'seal':
     case 'once':
+    case 'corrected':
       throw new Error(`the mnode sends no ${change.kind}`);
   }
 }

@@ -22,6 +22,7 @@ const RUN_AS_TREES: ReadonlySet<Statement['kind']> = new Set([
   'select',
   'explain',
   'delete',
+  'update',
   'insertSelect',
 ]);
 /** The statements that have effects and return rows, whose columns only running them can tell. */
@@ -167,7 +168,7 @@ class OrdinaryStatement implements PreparedStatement {
     if (parameters.length > 0 && !RUN_AS_TREES.has(written.kind))
       throw invalidOperation(
         'invalid parameters',
-        'only queries, insert and delete take parameters',
+        'only queries, insert, update and delete take parameters',
       );
     const translated = await this.#translate(written);
     if (translated.kind !== 'select') return { written, statement: translated };
@@ -199,8 +200,9 @@ class OrdinaryStatement implements PreparedStatement {
   #run(statement: Statement, signal: StopSignal): Promise<SqlResult> {
     const { service } = this.#host;
     const context = this.#host.context(signal);
-    // The audit log must show the values of a delete.
-    const text = statement.kind === 'delete' ? printed(statement) : this.#text;
+    // The audit log must show the values of a delete or update.
+    const text =
+      statement.kind === 'delete' || statement.kind === 'update' ? printed(statement) : this.#text;
     if (RUN_AS_TREES.has(statement.kind)) return service.executeParsed(statement, text, context);
     return service.execute(Buffer.from(printed(statement)), context).catch(withoutPosition);
   }
@@ -236,6 +238,7 @@ function withArrays<T extends ResultShape>(shape: T, written: Statement): T {
 function tagOf(statement: Statement, rows: number): string {
   if (statement.kind === 'insertSelect') return `INSERT 0 ${rows}`;
   if (statement.kind === 'delete') return `DELETE ${rows}`;
+  if (statement.kind === 'update') return `UPDATE ${rows}`;
   const [, verb, object] = /^(\w+)(?: or replace)?( \w+)?/.exec(printed(statement))!;
   return (/^(?:create|alter|drop)$/.test(verb!) ? verb! + object! : verb!).toUpperCase();
 }

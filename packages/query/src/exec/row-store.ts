@@ -24,17 +24,19 @@ export function claimOrSpill(
   return true;
 }
 
+type StoreHost = Pick<RunningHost, 'memory' | 'newFile' | 'expect' | 'isDue' | 'pause'>;
+
 /** Batches that can be read several times. They move to a scratch file when they outgrow their memory. */
 export class RowStore {
   readonly #maxBytes: number;
-  readonly #host: RunningHost;
+  readonly #host: StoreHost;
   readonly #claim: Claim;
   #held: Batch[] = [];
   #file: ScratchFile | undefined;
   readonly #written: { readonly position: number; readonly length: number }[] = [];
 
   /** If the host has no `newFile`, it holds as much as the query may, whatever `maxBytes` is. */
-  constructor(maxBytes: number, host: RunningHost) {
+  constructor(maxBytes: number, host: StoreHost) {
     this.#maxBytes = maxBytes;
     this.#host = host;
     this.#claim = host.memory.claim();

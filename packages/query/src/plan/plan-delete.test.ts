@@ -1,9 +1,9 @@
-/** The table, vgroups and time range of a delete, and the rejection of any other condition. */
-import { SqlType, TaosError } from '@tdnode/common';
+/** The time range of a delete. */
+import { SqlType } from '@tdnode/common';
 import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
 import { NOW, column, environmentOf } from '../../test/world.ts';
-import { planDelete, type DeletePlan } from './plan-delete.ts';
+import { deletedRange } from './plan-delete.ts';
 
 const environment = environmentOf({
   columns: [column('ts', SqlType.TIMESTAMP, 1), column('v', SqlType.INT, 2, 4)],
@@ -15,10 +15,10 @@ const environment = environmentOf({
   options: { blockRows: 10, hasStats: true, hasNewestRow: false },
 });
 
-function plan(sql: string): DeletePlan {
+function plan(sql: string) {
   const statement = parseStatement(sql);
   if (statement.kind !== 'delete') throw new Error('a delete is wanted');
-  return planDelete(statement, environment);
+  return deletedRange(statement.table, statement.where, environment);
 }
 
 test.each<[string, number, number]>([
@@ -31,23 +31,17 @@ test.each<[string, number, number]>([
   ["ts = '2021-01-01 00:00:00'", 1_609_459_200_000, 1_609_459_200_000],
   ['_c0 > 3 and (ts < 9)', 4, 8],
 ])('where %s', (where, from, to) => {
-  expect(plan(`delete from t where ${where}`)).toMatchObject({ from, to, vgIds: [3] });
+  expect(plan(`delete from t where ${where}`)).toMatchObject({ from, to });
 });
 
 test('an empty range is not an error', () => {
-  const { from, to } = plan('delete from t where ts > 9 and ts < 5');
+  const { from, to } = plan('delete from t where ts > 9 and ts < 5')!;
   expect(from).toBeGreaterThan(to);
 });
 
 test('an open range extends to the largest time', () => {
-  const { from, to } = plan('delete from t where ts >= 5');
+  const { from, to } = plan('delete from t where ts >= 5')!;
   expect([from, to]).toEqual([5, Number.MAX_SAFE_INTEGER]);
-});
-
-test('a supertable involves every vgroup of its database, a table only its own', () => {
-  expect(plan('delete from st where ts > 1')).toMatchObject({ table: { kind: 'stable' } });
-  expect(plan('delete from st where ts > 1').vgIds).toEqual([2, 3, 4]);
-  expect(plan('delete from u where ts > 1').vgIds).toEqual([4]);
 });
 
 test.each([
@@ -63,23 +57,13 @@ test.each([
   'ts in (1, 2)',
   'ts',
   'ts > v',
-])('refuses where %s', (where) => {
-  for (const table of ['t', 'st']) {
-    let thrown: unknown;
-    try {
-      plan(`delete from ${table} where ${where}`);
-    } catch (error) {
-      thrown = error;
-    }
-    expect(thrown, table).toBeInstanceOf(TaosError);
-    expect((thrown as TaosError).code, table).toBe(512);
-  }
+])('where %s is no range', (where) => {
+  expect(plan(`delete from st where ${where}`)).toBeUndefined();
 });
 
 test('refuses an unknown table and an invalid time', () => {
   expect(() => plan('delete from nosuch where ts > 1')).toThrow('Table does not exist');
   expect(() => plan("delete from t where ts > 'yesterday'")).toThrow('invalid timestamp');
-  expect(() => plan('delete from t where nosuch > 1')).toThrow(TaosError);
 });
 
 test('a delete without where does not parse', () => {

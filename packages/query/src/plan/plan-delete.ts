@@ -1,7 +1,6 @@
 /** The table and time range of `delete from t where ts …`. */
-import { invalidOperation } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
-import type { Delete, Expression } from '@tdnode/sql';
+import { someExpression, type Expression, type TableName } from '@tdnode/sql';
 import { plainSite } from '../bind/context.ts';
 import { bindConjuncts } from '../bind/expression.ts';
 import { bindTable, type Relation } from '../bind/from.ts';
@@ -10,37 +9,29 @@ import { DIALECTS } from '../dialect/dialects.ts';
 import { splitByTime, type TimeSplit } from '../logical/time-range.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 
-export interface DeletePlan extends TimeRange {
-  readonly table: PlanTable;
-  /** The vgroups that hold rows of the table. */
-  readonly vgIds: readonly number[];
+/** Returns the table that a statement changes. Throws TaosError if it is missing. */
+export function storedTable(name: TableName, environment: PlanEnvironment): PlanTable {
+  return bindTable({ alias: undefined, ...name }, environment).node.table;
 }
 
-/** Plans a DELETE. Throws TaosError for conditions on anything but the timestamp. */
-export function planDelete(
-  { table: name, where }: Delete,
+/** Returns the range of timestamps that a condition selects, or undefined if it tests anything else. */
+export function deletedRange(
+  name: Pick<TableName, 'db' | 'name'>,
+  where: Expression,
   environment: PlanEnvironment,
-): DeletePlan {
-  const relation = bindTable({ alias: undefined, ...name }, environment);
+): TimeRange | undefined {
+  const relation = bindTable(
+    { alias: undefined, start: 0, db: name.db, name: name.name },
+    environment,
+  );
+  if (!isOfTime(where, relation)) return undefined;
   const { from, to, rest } = timeRangeOf(where, relation, environment);
-  if (rest.length > 0 || !isOfTime(where, relation))
-    throw invalidOperation(
-      'delete takes =, <, <=, >, >= and between on the timestamp, joined by and',
-    );
-  const { table } = relation.node;
-  return {
-    table,
-    from,
-    to,
-    vgIds: table.kind === 'stable' ? environment.vgroups(table.db) : [table.vgId],
-  };
+  return rest.length === 0 ? { from, to } : undefined;
 }
 
-/**
- * Whether every conjunct tests the timestamp. An always-true condition such as `1 = 1` leaves no
- * trace in the range, but must not delete everything.
- */
+/** Whether every conjunct compares the timestamp. Subqueries are left to the planner of selects. */
 function isOfTime(where: Expression, relation: Relation): boolean {
+  if (someExpression(where, (part) => 'select' in part)) return false;
   const isTime = (part: Expression): boolean => relation.scope.find(part)?.role === 'time';
   if (where.kind === 'between') return isTime(where.operand);
   if (where.kind !== 'binary') return false;

@@ -58,6 +58,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'explain':
       return reads(statement.select);
     case 'delete':
+    case 'update':
     case 'createStable':
     case 'createTable':
     case 'alterTable':

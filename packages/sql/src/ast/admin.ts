@@ -1,7 +1,6 @@
 /** Statements that administer databases, users, accounts, dnodes and running queries. */
 import type { DuplicateRule, Right, SqlDialect } from '@tdnode/common';
 import type { Literal, Option, TableName, Word } from './name.ts';
-import type { Expression } from './query.ts';
 import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 
@@ -305,13 +304,6 @@ export interface Explain extends Span {
   readonly kind: 'explain';
   readonly analyze: boolean;
   readonly select: SelectStatement;
-}
-
-/** `delete from t where …`; not in 2.1.2. Without `where` it does not parse. */
-export interface Delete extends Span {
-  readonly kind: 'delete';
-  readonly table: TableName;
-  readonly where: Expression;
 }
 
 /** `insert into t [(columns)] select …`; not in 2.1.2. */

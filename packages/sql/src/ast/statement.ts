@@ -1,5 +1,6 @@
 import type * as admin from './admin.ts';
 import type { AlertStatement } from './alert.ts';
+import type { Delete, Update } from './correction.ts';
 import type { FeedStatement } from './feed.ts';
 import type { OperationStatement } from './operations.ts';
 import type { SelectStatement } from './query.ts';
@@ -25,7 +26,8 @@ export type Statement =
   | ViewStatement
   | admin.Explain
   | admin.InsertSelect
-  | admin.Delete;
+  | Delete
+  | Update;
 
 /** Statements on tables and supertables. */
 export type TableStatement =

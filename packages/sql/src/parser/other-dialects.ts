@@ -9,7 +9,6 @@ const HINTS: ReadonlyMap<string, string> = new Map([
   ['rollback', 'transactions are not supported'],
   ['set', 'alter dnode and alter local change settings'],
   ['truncate', 'delete from t where ts <= now removes rows'],
-  ['update', 'in a database with update 1, insert overwrites the row with the same timestamp'],
 ]);
 
 /**

@@ -1,5 +1,5 @@
 /** The entry point of the grammar. */
-import type { Delete, Explain, InsertSelect } from '../ast/admin.ts';
+import type { Explain, InsertSelect } from '../ast/admin.ts';
 import type { ExplainBalance } from '../ast/operations.ts';
 import type { CreateStored, Statement } from '../ast/statement.ts';
 import { insertSelectForm } from '../insert/insert-select.ts';
@@ -10,10 +10,10 @@ import { TokenKind } from '../lexer/token-kind.ts';
 import { parseCreateAlert, parseDropAlert } from './alert.ts';
 import { parseAlterTable } from './alter-table.ts';
 import * as cluster from './cluster.ts';
+import { parseDelete, parseUpdate } from './correction.ts';
 import { Cursor } from './cursor.ts';
 import type { ParseOptions } from './cursor.ts';
 import * as database from './database.ts';
-import { parseExpression } from './expression.ts';
 import * as feed from './feed.ts';
 import { atSubquery } from './lookahead.ts';
 import { integerOf, parseName, parseTableName } from './name.ts';
@@ -105,6 +105,7 @@ function parseOne(cursor: Cursor): Statement {
       if (cursor.atWord('flush')) return database.parseFlushDatabase(cursor);
       if (cursor.atWord('compact')) return cluster.parseCompact(cursor);
       if (cursor.atWord('delete')) return parseDelete(cursor);
+      if (cursor.atKeyword('update')) return parseUpdate(cursor);
       if (cursor.atWord('grant')) return parseGrant(cursor);
       if (cursor.atWord('revoke')) return parseRevoke(cursor);
       if (cursor.atWord('subscribe')) return feed.parseSubscribe(cursor);
@@ -269,17 +270,6 @@ function parseExplain(cursor: Cursor): Explain | ExplainBalance {
   if (analyze) cursor.next();
   const select = parseSelectStatement(cursor);
   return { kind: 'explain', analyze, select, start, end: cursor.previousEnd };
-}
-
-/** delete ::= 'delete' 'from' tableName 'where' expression */
-function parseDelete(cursor: Cursor): Delete {
-  const start = cursor.start;
-  cursor.next();
-  cursor.expectKeyword('from');
-  const name = parseTableName(cursor);
-  cursor.expectKeyword('where');
-  const where = parseExpression(cursor);
-  return { kind: 'delete', table: name, where, start, end: cursor.previousEnd };
 }
 
 /** insertSelect ::= 'insert' rule 'into' tableName ('(' name (',' name)* ')')? union */

@@ -29,6 +29,13 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     }
     case 'delete':
       return `delete from ${printTableName(statement.table)} where ${printExpression(statement.where)}`;
+    case 'update': {
+      const { table, assignments, where } = statement;
+      const list = assignments.map(
+        ({ name, expression }) => `${printName(name)} = ${printExpression(expression)}`,
+      );
+      return `update ${printTableName(table)} set ${list.join(', ')} where ${printExpression(where)}`;
+    }
     case 'createStable':
     case 'createTable':
     case 'createChildTables':

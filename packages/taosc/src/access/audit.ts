@@ -75,6 +75,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'dropDatabase':
     case 'dropTable':
     case 'delete':
+    case 'update':
     case 'createDnode':
     case 'alterCluster':
     case 'alterDnode':

@@ -17,6 +17,7 @@ const HARMLESS: ReadonlySet<StatementKind> = new Set<StatementKind>([
   'use',
   'drop',
   'delete',
+  'update',
   'explain',
   'kill',
 ]);

@@ -3,7 +3,13 @@
  * load TypeScript.
  */
 import { Worker } from 'node:worker_threads';
-import { threadEntry, type PoolHandle, type ResourcePool } from '@tdnode/common';
+import {
+  ScratchDisk,
+  nodeFileSystem,
+  threadEntry,
+  type PoolHandle,
+  type ResourcePool,
+} from '@tdnode/common';
 import type { FromMerge, ToMerge } from './protocol.ts';
 
 /** The folder that sorts spill to. */
@@ -61,4 +67,11 @@ export function startMergeThread(pool: ResourcePool, spill: SpillFolder): MergeP
       void worker.terminate();
     },
   };
+}
+
+/** Returns the disk of temporary files, or undefined if `maxTmpDirGB` allows none. */
+export function spillDisk(pool: ResourcePool, spill: SpillFolder): ScratchDisk | undefined {
+  return pool.capBytes('disk') === 0
+    ? undefined
+    : new ScratchDisk({ fs: nodeFileSystem, ...spill });
 }

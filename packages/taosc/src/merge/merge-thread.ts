@@ -1,14 +1,8 @@
 /** The entry point of a merge thread: connects a `MergeService` to the parent port. */
 import { setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
-import {
-  ResourcePool,
-  ScratchDisk,
-  assert,
-  collectWhenTight,
-  nodeFileSystem,
-} from '@tdnode/common';
-import type { MergeThreadData } from './merge-port.ts';
+import { ResourcePool, assert, collectWhenTight } from '@tdnode/common';
+import { spillDisk, type MergeThreadData } from './merge-port.ts';
 import { MergeService } from './merge-service.ts';
 import type { ToMerge } from './protocol.ts';
 
@@ -23,11 +17,11 @@ assert(port !== null, 'merge-thread is the entry of a worker thread');
 if (process.platform === 'linux') setPriority(0, NICENESS);
 const { handle, spill } = workerData as MergeThreadData;
 const pool = new ResourcePool(handle);
-const disk = new ScratchDisk({ fs: nodeFileSystem, ...spill });
+const disk = spillDisk(pool, spill);
 const service = new MergeService({
   post: (message, transfer) => port.postMessage(message, transfer as ArrayBuffer[]),
   pool,
-  ...(pool.capBytes('disk') === 0 ? {} : { newFile: (account) => disk.newFile(account) }),
+  ...(disk === undefined ? {} : { newFile: (account) => disk.newFile(account) }),
 });
 port.on('message', (message: ToMerge) => service.receive(message));
 collectWhenTight(pool);

@@ -3,16 +3,17 @@ import {
   ErrorCode,
   TaosError,
   decodeOwnBatch,
+  type Account,
   type Batch,
   type Logger,
-  type Account,
   type ResourcePool,
+  type ScratchDisk,
 } from '@tdnode/common';
 import { errorOf } from '@tdnode/contracts';
 import type { QueryPlan } from '@tdnode/query';
 import { BatchQueue } from './batch-queue.ts';
 import { InputForwarder } from './input-forwarder.ts';
-import { startMergeThread, type MergePort, type SpillFolder } from './merge-port.ts';
+import { spillDisk, startMergeThread, type MergePort, type SpillFolder } from './merge-port.ts';
 import { FairSemaphore } from './fair-semaphore.ts';
 import type { PlanInputs } from './plan-inputs.ts';
 import type { PlanRequest } from './planning.ts';
@@ -53,6 +54,8 @@ type Job = PlanRequest | { readonly plan: QueryPlan; readonly inputs: PlanInputs
  * not block the computation of other queries.
  */
 export class MergeThreads {
+  /** The threads' temporary folder, for this thread. Undefined if nothing may go to disk. */
+  readonly disk: ScratchDisk | undefined;
   readonly #logger: Logger;
   readonly #start: () => MergePort;
   readonly #idle: Thread[] = [];
@@ -66,7 +69,13 @@ export class MergeThreads {
   readonly #memory: { readonly isTight: boolean };
   #threadsInUse = 0;
 
-  constructor(logger: Logger, start: () => MergePort, memory = { isTight: false }) {
+  constructor(
+    logger: Logger,
+    start: () => MergePort,
+    memory = { isTight: false },
+    disk?: ScratchDisk,
+  ) {
+    this.disk = disk;
     this.#memory = memory;
     this.#logger = logger;
     this.#start = start;
@@ -74,7 +83,12 @@ export class MergeThreads {
 
   /** Creates worker threads whose queries draw on `pool`. */
   static over(pool: ResourcePool, spill: SpillFolder, logger: Logger): MergeThreads {
-    return new MergeThreads(logger, () => startMergeThread(pool, spill), pool);
+    return new MergeThreads(
+      logger,
+      () => startMergeThread(pool, spill),
+      pool,
+      spillDisk(pool, spill),
+    );
   }
 
   /**

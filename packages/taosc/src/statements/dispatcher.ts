@@ -3,6 +3,7 @@ import type { MnodeService, Session } from '@tdnode/contracts';
 import type { Statement } from '@tdnode/sql';
 import { planAlert } from '../alerts/plan-alert.ts';
 import { awaitJob } from './await-job.ts';
+import { PartialFailure } from './partial-failure.ts';
 import { createStream } from './create-stream.ts';
 import { planSource } from '../feed/feed-source.ts';
 import { executeLongStatement, type LongStatement } from './long-statements.ts';
@@ -64,6 +65,7 @@ export class Dispatcher {
         );
       case 'insertSelect':
       case 'delete':
+      case 'update':
       case 'flushDatabase':
       case 'compactDatabase':
       case 'compactVnodes':
@@ -193,7 +195,8 @@ export class Dispatcher {
     session: ZonedSession,
     context: RequestContext,
   ): Promise<SqlResult> {
-    const isTimed = statement.kind === 'insertSelect' || statement.kind === 'delete';
+    const isCorrection = statement.kind === 'delete' || statement.kind === 'update';
+    const isTimed = isCorrection || statement.kind === 'insertSelect';
     const query = this.#parts.queries.begin(text, context, isTimed);
     try {
       const { account } = query;
@@ -205,6 +208,10 @@ export class Dispatcher {
         checkPipe,
       };
       return await executeLongStatement(statement, session, environment);
+    } catch (error) {
+      if (isCorrection && error instanceof PartialFailure)
+        this.#options.audit?.recordStatement(statement, `stopped part-way: ${text}`, context);
+      throw error;
     } finally {
       query.finish();
     }

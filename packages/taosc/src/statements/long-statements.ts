@@ -9,10 +9,13 @@ import type {
   Delete,
   FlushDatabase,
   InsertSelect,
+  Update,
 } from '@tdnode/sql';
 import { checkDatabase } from '../check/check-database.ts';
 import { executeInsertSelect, type CopyEnvironment } from '../copy/insert-select.ts';
+import { openCorrection } from '../correct/correction.ts';
 import { executeDelete } from '../correct/delete.ts';
+import { executeUpdate } from '../correct/update.ts';
 import { flushReplicas } from '../flush/flush-replicas.ts';
 import { vgroupsById, vgroupsOfDatabase } from '../flush/named-vgroups.ts';
 import type { SelectEnvironment } from '../select/select.ts';
@@ -22,6 +25,7 @@ import type { SqlResult } from '../sql-service.ts';
 export type LongStatement =
   | InsertSelect
   | Delete
+  | Update
   | FlushDatabase
   | CompactDatabase
   | CompactVnodes
@@ -47,7 +51,14 @@ export async function executeLongStatement(
     case 'insertSelect':
       return executeInsertSelect(statement, session, environment);
     case 'delete':
-      return { kind: 'affected', rows: await executeDelete(statement, session, select, account) };
+    case 'update': {
+      const correction = await openCorrection(statement, session, select, account);
+      const rows =
+        statement.kind === 'delete'
+          ? await executeDelete(correction)
+          : await executeUpdate(statement, correction);
+      return { kind: 'affected', rows };
+    }
     case 'flushDatabase':
     case 'compactDatabase':
     case 'compactVnodes': {

@@ -14,6 +14,7 @@ export const statementKinds = [
   'alter',
   'drop',
   'delete',
+  'update',
   'explain',
   'kill',
   'other',

@@ -134,7 +134,8 @@ async function allSettled(work: readonly Promise<unknown>[]): Promise<void> {
   if (refusal !== undefined) throw refusal;
 }
 
-function tableGone(db: string, name: string): TaosError {
+/** The error for a table that a running change has looked up before. */
+export function tableGone(db: string, name: string): TaosError {
   return new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
     detail: `table ${db}.${name} was dropped or renamed meanwhile`,
   });

@@ -296,11 +296,14 @@ test('selected statements run in order, and each removal is counted and confirme
     create table s (ts timestamp, v int, w int) tags (g int, h int); create table n (ts timestamp, v int);
     insert into t using s tags (1, 1) values (now - 99d, 1, 1) (now - 2h, 2, 2) (now - 1h, 3, 3) n values (now - 99d, 1);
     select v from t;
+    update t set v = 0 where (v > 2); update s set h = 2 where g = 1;
     delete from s where g = 1 and ts >= $from;
     alter table s drop column w; alter table s drop tag h;
     alter database script keep 30; drop table t; -- the end`);
   const dialog = page.getByRole('dialog');
   for (const [title, count] of [
+    ['Overwrite values in script.t', '1 row will be updated.'],
+    ['Overwrite values in script.s', 'The tags of 1 table will be updated.'],
     ['Delete rows of script.s', '2 rows will be deleted.'],
     ['Drop column w of script.s', '1 row will lose a value.'],
     ['Drop tag h of script.s', '1 table will lose a value.'],

@@ -72,6 +72,7 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
     case 'sequence':
     case 'copy':
     case 'once':
+    case 'corrected':
       return [];
   }
 }

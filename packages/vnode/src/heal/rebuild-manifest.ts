@@ -22,8 +22,8 @@ export function deletesIn({ meta, deletes }: MetaLoader): KnownDelete[] {
 /**
  * Returns a function that rebuilds the manifest as of version `logStart`; the WAL must have every
  * later version. Returns undefined if a segment may be missing, or if deleted rows could reappear
- * because the meta log lacks some deletes: it has a checkpoint, which keeps none, or it ends before
- * `logStart`.
+ * because the meta log lacks some deletes: it has a checkpoint, which keeps none, it ends before
+ * `logStart`, or rows were corrected.
  */
 export function planRebuild(
   fs: FileSystem,
@@ -33,7 +33,8 @@ export function planRebuild(
   const dir = `${folder}/tsdb`;
   const loader = new MetaLoader(`${folder}/meta`);
   visitIntactRecords(fs, `${folder}/meta`, (record) => loader.add(record));
-  const hasAllDeletes = loader.checkpointBytes === 0 && loader.version >= logStart;
+  const hasAllDeletes =
+    loader.checkpointBytes === 0 && loader.version >= logStart && !loader.meta.hasCorrections;
   if (!hasAllDeletes || !isManifestRebuildable(fs, dir)) return undefined;
   const known = { logFirstVersion: logStart + 1, deletes: () => deletesIn(loader) };
   return () => void repairStore(fs, dir, { ...known, hasPeers: true, acceptsLoss: false });

@@ -53,6 +53,8 @@ export class Meta {
   readonly senders = new ChangeSenders();
   /** Sequence number of the last applied change from the mnode. */
   lastChange = 0;
+  /** Whether the change `corrected` was applied. A checkpoint keeps it no more than deletes. */
+  hasCorrections = false;
   readonly #schemas = new Map<number, MetaSchema>();
   #byNumber: (MetaSchema | undefined)[] = [undefined];
   #servedTables: number | undefined;
@@ -200,6 +202,9 @@ export class Meta {
     switch (change.kind) {
       case 'sequence':
         this.lastChange = change.last;
+        return [];
+      case 'corrected':
+        this.hasCorrections = true;
         return [];
       case 'once':
         this.senders.record(change);

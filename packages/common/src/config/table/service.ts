@@ -54,7 +54,7 @@ export const serviceParameters = {
     0,
     2000000,
     'server',
-    'How long a select, `insert … select` or delete may take, including the time for its client to read the result. 0: no limit. A request can set a shorter limit with the URL parameter `query_timeout`.',
+    'How long a select, `insert … select`, update or delete may take, including the time for its client to read the result. 0: no limit. A request can set a shorter limit with the URL parameter `query_timeout`.',
     's',
   ),
   userMemoryLimit: int32(

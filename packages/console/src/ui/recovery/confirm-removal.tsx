@@ -45,6 +45,7 @@ function explanationOf(
         ? { title: recovery.purgeAll, help: recovery.purgeAllHelp }
         : { title: recovery.titles.purge(nameOf(removal.object)), help: recovery.purgeHelp };
     case 'delete':
+    case 'update':
     case 'keep':
       return { title: words[removal.kind](fullName(removal.object)), help: words.onlyBackup };
     case 'dropColumn':

@@ -21,9 +21,9 @@ export function RemovedCount({ session, sql, dialect }: Props) {
     [session, sql, dialect],
   );
   const sentences: Readonly<Record<string, (count: string) => string>> = words.counts;
-  const sentence = removal && sentences[removal.kind];
-  if (sentence === undefined) return null;
   const counted = rows?.[0];
+  const sentence = removal && sentences[counted?.isOfTags === true ? 'updateTags' : removal.kind];
+  if (sentence === undefined) return null;
   if (errorMessage !== '') return <p class="trouble">{words.countFailed(errorMessage)}</p>;
   if (counted === undefined) return <p role="status">{words.counting}</p>;
   return (

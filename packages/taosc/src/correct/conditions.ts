@@ -1,46 +1,49 @@
-/** Splits the condition of a `delete` into a time range and a filter on child tables. Pure. */
-import { invalidOperation, isTextType } from '@tdnode/common';
+/** Examines the conditions of `update` and `delete`. Pure. */
+import { invalidOperation, isTextType, type Column } from '@tdnode/common';
 import type { PlanTable } from '@tdnode/query';
-import { conjunctsOf, mapParts, partsOf, printExpression, type Expression } from '@tdnode/sql';
+import {
+  conjunctsOf,
+  mapParts,
+  partsOf,
+  printExpression,
+  someExpression,
+  type Expression,
+} from '@tdnode/sql';
 
 /** Both parts must hold. An undefined part is always true. */
-export interface DeleteCondition {
-  readonly time: Expression | undefined;
+export interface SplitCondition {
+  /** The operands of `and` that read only tags, if the table is a supertable. */
   readonly tables: Expression | undefined;
+  readonly rows: Expression | undefined;
 }
 
-/**
- * Throws TSC_INVALID_OPERATION for an operand of `and` that reads an ordinary column, mixes the
- * timestamp with tags, or tests tags when `table` is not a supertable. Unknown names are otherwise
- * left to the planner.
- */
-export function splitDeleteCondition(where: Expression, table: PlanTable): DeleteCondition {
-  const { columns, tags } = table.schema;
-  const isTag = (name: string): boolean =>
-    name === 'tbname' || tags.some((tag) => tag.name === name);
-  const time: Expression[] = [];
+/** Separates the choice of child tables from the choice of their rows. */
+export function splitCondition(where: Expression, table: PlanTable): SplitCondition {
   const tables: Expression[] = [];
+  const rows: Expression[] = [];
   for (const part of conjunctsOf(where)) {
-    const names = columnsIn(part);
-    const column = columns.slice(1).find(({ name }) => names.includes(name));
-    if (column !== undefined)
-      throw refused(`${column.name} is a column; only the timestamp, tags and tbname choose rows`);
-    const tag = names.find(isTag);
-    const other = names.find((name) => !isTag(name));
-    if (tag !== undefined && table.kind !== 'stable')
-      throw refused(`a condition on ${tag} requires a supertable, and ${table.name} is not one`);
-    if (tag !== undefined && other !== undefined)
-      throw refused(
-        `${printExpression(part)} mixes ${tag} and ${other}; they can be joined only by and`,
-      );
-    (tag === undefined ? time : tables).push(part);
+    const names = namesIn(part);
+    const hasOnlyTags = names.length > 0 && names.every((name) => isTagName(name, table));
+    (hasOnlyTags && table.kind === 'stable' ? tables : rows).push(part);
   }
-  return { time: allOf(time), tables: allOf(tables) };
+  return { tables: allOf(tables), rows: allOf(rows) };
+}
+
+/** Whether a name has one value for a whole table. */
+export function isTagName(name: string, { schema }: PlanTable): boolean {
+  return name === 'tbname' || schema.tags.some((tag) => tag.name === name);
+}
+
+/** The columns besides the timestamp that a condition may read. A subquery may read any. */
+export function columnsRead(condition: Expression, { schema }: PlanTable): readonly Column[] {
+  const hasSubquery = someExpression(condition, (part) => 'select' in part);
+  const names = new Set(namesIn(condition));
+  return schema.columns.slice(1).filter(({ name }) => hasSubquery || names.has(name));
 }
 
 /**
- * The condition with the numbers that a string tag must equal as strings. Throws if it compares a
- * string tag with a number in another way. Dialect 3 would compare numbers, so that `site = 0` would
+ * The condition with the numbers that a string column or tag must equal as strings. Throws if it
+ * compares one with a number in another way. Dialect 3 would compare numbers, so that `site = 0` would
  * delete from every site whose name is a word.
  */
 export function withoutNumbersForStrings(condition: Expression, table: PlanTable): Expression {
@@ -48,7 +51,9 @@ export function withoutNumbersForStrings(condition: Expression, table: PlanTable
   const isString = (part: Expression): boolean =>
     part.kind === 'column' &&
     (part.name === 'tbname' ||
-      table.schema.tags.some(({ name, type }) => name === part.name && isTextType(type)));
+      [table.schema.tags, table.schema.columns].some((list) =>
+        list.some(({ name, type }) => name === part.name && isTextType(type)),
+      ));
   const isNumber = (part: Expression): boolean =>
     part.kind === 'number' || (part.kind === 'unary' && isNumber(part.operand));
   const isComparison =
@@ -80,7 +85,8 @@ function allOf(parts: readonly Expression[]): Expression | undefined {
   return { kind: 'binary', op: 'and', left, right, start: left.start, end: right.end };
 }
 
-function columnsIn(expression: Expression): string[] {
+/** The columns and tags that an expression names outside its subqueries. */
+export function namesIn(expression: Expression): string[] {
   const names: string[] = [];
   const visit = (part: Expression): Expression => {
     if (part.kind === 'column') names.push(part.name);
@@ -91,5 +97,5 @@ function columnsIn(expression: Expression): string[] {
 }
 
 function refused(detail: string): Error {
-  return invalidOperation('invalid condition in delete', detail);
+  return invalidOperation('invalid condition in delete or update', detail);
 }

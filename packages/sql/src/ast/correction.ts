@@ -1,0 +1,27 @@
+/** The statements that change stored rows; not in 2.1.2. Without `where` they do not parse. */
+import type { TableName } from './name.ts';
+import type { Expression } from './query.ts';
+import type { Span } from './span.ts';
+
+/** `delete from t where …` */
+export interface Delete extends Span {
+  readonly kind: 'delete';
+  readonly table: TableName;
+  readonly where: Expression;
+}
+
+/** `update t set a = …, b = … where …` */
+export interface Update extends Span {
+  readonly kind: 'update';
+  readonly table: TableName;
+  readonly assignments: readonly Assignment[];
+  /** The position of the keyword `where`. */
+  readonly whereAt: number;
+  readonly where: Expression;
+}
+
+/** The new value of a column or tag. */
+export interface Assignment {
+  readonly name: string;
+  readonly expression: Expression;
+}

@@ -1,0 +1,40 @@
+/** The grammar of `delete` and `update`. */
+import type { Assignment, Delete, Update } from '../ast/correction.ts';
+import { Keyword } from '../lexer/keyword.ts';
+import { TokenKind } from '../lexer/token-kind.ts';
+import type { Cursor } from './cursor.ts';
+import { parseExpression } from './expression.ts';
+import { parseName, parseTableName } from './name.ts';
+
+const EXPECTED_WHERE = 'where (write "where true" for all rows)';
+
+/** delete ::= 'delete' 'from' tableName 'where' expression */
+export function parseDelete(cursor: Cursor): Delete {
+  const start = cursor.start;
+  cursor.next();
+  cursor.expectKeyword('from');
+  const table = parseTableName(cursor);
+  cursor.expectKeyword('where');
+  const where = parseExpression(cursor);
+  return { kind: 'delete', table, where, start, end: cursor.previousEnd };
+}
+
+/** update ::= 'update' tableName 'set' assignment (',' assignment)* 'where' expression */
+export function parseUpdate(cursor: Cursor): Update {
+  const start = cursor.start;
+  cursor.next();
+  const table = parseTableName(cursor);
+  cursor.expectKeyword('set');
+  const assignments = cursor.list(parseAssignment);
+  const whereAt = cursor.start;
+  cursor.expect(Keyword.where, EXPECTED_WHERE);
+  const where = parseExpression(cursor);
+  return { kind: 'update', table, assignments, whereAt, where, start, end: cursor.previousEnd };
+}
+
+/** assignment ::= name '=' expression */
+function parseAssignment(cursor: Cursor): Assignment {
+  const name = parseName(cursor, 'a column or tag name');
+  cursor.expect(TokenKind.EQUAL, '=');
+  return { name, expression: parseExpression(cursor) };
+}

@@ -1,0 +1,62 @@
+/** What `update` and `delete` share: their table, one value of `now`, and the selects that they run. */
+import type { Account } from '@tdnode/common';
+import { storedTable, type PlanEnvironment, type PlanTable } from '@tdnode/query';
+import {
+  printExpression,
+  printTableName,
+  type Delete,
+  type Expression,
+  type SelectStatement,
+  type Update,
+} from '@tdnode/sql';
+import { parseSelect } from '../select/parse-select.ts';
+import { planEnvironmentOf, type SelectEnvironment } from '../select/select.ts';
+import type { ZonedSession } from '../sessions/sessions.ts';
+import { TableAccess } from '../tables/table-access.ts';
+import { withoutNumbersForStrings } from './conditions.ts';
+
+/** One running `update` or `delete`. */
+export interface Correction {
+  readonly table: PlanTable;
+  readonly where: Expression;
+  readonly session: ZonedSession;
+  /** Its clock stands still, so that all selects of the statement agree on `now`. */
+  readonly environment: SelectEnvironment;
+  readonly planEnvironment: PlanEnvironment;
+  readonly account: Account;
+  readonly access: TableAccess;
+}
+
+/** Looks up the statement's table. Throws TaosError if it is missing, or is no stored table. */
+export async function openCorrection(
+  { table: name, where }: Delete | Update,
+  session: ZonedSession,
+  shared: SelectEnvironment,
+  account: Account,
+): Promise<Correction> {
+  const nowMs = shared.clock.now();
+  const clock = { now: () => nowMs, monotonic: () => shared.clock.monotonic() };
+  const environment = { ...shared, clock };
+  const all = parseSelect(`select * from ${printTableName(name)}`);
+  const planEnvironment = await planEnvironmentOf(all, session, environment);
+  const table = storedTable(name, planEnvironment);
+  return {
+    table,
+    where: session.dialect === 3 ? withoutNumbersForStrings(where, table) : where,
+    session,
+    environment,
+    planEnvironment,
+    account,
+    access: await TableAccess.open(table.db, { user: session.user, account }, environment),
+  };
+}
+
+/** A select on the statement's table. `rest` follows the condition. */
+export function selectFrom(
+  { table, where }: Pick<Correction, 'table' | 'where'>,
+  items: string,
+  rest = '',
+): SelectStatement {
+  const from = printTableName(table);
+  return parseSelect(`select ${items} from ${from} where (${printExpression(where)}) ${rest}`);
+}

@@ -1,0 +1,111 @@
+/** `update t set … where …`, of columns or of tags. */
+import {
+  ErrorCode,
+  invalidOperation,
+  vectorValue,
+  type Column,
+  type TagValue,
+} from '@tdnode/common';
+import { printExpression, someExpression, type Expression, type Update } from '@tdnode/sql';
+import { planOnly } from '../select/select.ts';
+import { convertTag } from '../write/rows/conversion.ts';
+import { failureOf } from '../write/write-errors.ts';
+import { isTagName, namesIn } from './conditions.ts';
+import { correctRows } from './correct-rows.ts';
+import { selectFrom, type Correction } from './correction.ts';
+import { MatchColumn, applyToMatches, matchedTable } from './matches.ts';
+
+type NewValues = ReadonlyMap<Column, Expression>;
+
+/** Returns the number of updated rows or, for tags, tables. Throws TaosError. */
+export async function executeUpdate(statement: Update, correction: Correction): Promise<number> {
+  const { columns, tags } = correction.table.schema;
+  const values = bindAssignments(statement, correction);
+  const tag = tags.find((one) => values.has(one));
+  const column = columns.find((one) => values.has(one));
+  if (tag !== undefined && column !== undefined)
+    throw refused(
+      `${tag.name} is a tag and ${column.name} is a column; set them in two statements`,
+    );
+  await requireValuesOfOneRow(values, correction);
+  if (tag !== undefined) return updateTags(values, correction);
+  return correctRows(correction, columns.slice(1), values);
+}
+
+function bindAssignments({ assignments }: Update, { table }: Correction): NewValues {
+  const { columns, tags } = table.schema;
+  const byName = new Map([...columns, ...tags].map((one) => [one.name, one]));
+  const values = new Map<Column, Expression>();
+  for (const { name, expression } of assignments) {
+    const target = byName.get(name);
+    if (name === 'tbname') throw refused('tbname cannot be set; use alter table … rename to');
+    if (target === undefined)
+      throw invalidOperation('invalid column name', `${table.name} has no column or tag "${name}"`);
+    if (target === columns[0])
+      throw refused(
+        `${name} identifies a row; copy rows with insert … select, then delete the old ones`,
+      );
+    if (values.has(target))
+      throw invalidOperation('duplicated column name', `"${name}" is set twice`);
+    values.set(target, expression);
+  }
+  return values;
+}
+
+/**
+ * A select list would accept `max(v)`, `diff(v)` or `*`, which change its rows or columns. A condition
+ * does not, so each such value is also planned as one.
+ */
+async function requireValuesOfOneRow(values: NewValues, correction: Correction): Promise<void> {
+  const { table, session, environment, account } = correction;
+  for (const [{ name }, operand] of values) {
+    if (!someExpression(operand, ({ kind }) => kind === 'call' || kind === 'star')) continue;
+    const where = { kind: 'isNull', operand, negated: false, start: 0, end: 0 } as const;
+    const select = selectFrom({ table, where }, 'count(*)');
+    const error = await failureOf(planOnly(select, session, environment, account));
+    if (error === undefined) continue;
+    if (error.code !== ErrorCode.TSC_INVALID_OPERATION) throw error;
+    throw refused(
+      `${name} = ${printExpression(operand)} cannot be computed from one row: ${error.detail ?? error.message}`,
+    );
+  }
+}
+
+function updateTags(values: NewValues, correction: Correction): Promise<number> {
+  const { table, where, access } = correction;
+  const other = [where, ...values.values()]
+    .flatMap(namesIn)
+    .find((name) => !isTagName(name, table));
+  if (other !== undefined)
+    throw refused(
+      `a tag belongs to a whole table, so it cannot depend on ${other}, which is no tag`,
+    );
+  const assigned = [...values.keys()];
+  const computed = Array.from(values.values(), (value) => printExpression(value));
+  const select = selectFrom(correction, `tags tbname, ${computed.join(', ')}`);
+  return applyToMatches(
+    correction,
+    { select, assigned },
+    'tables were updated',
+    (matches, onChanged) => {
+      const vectors = matches.columns.slice(MatchColumn.values);
+      const edits = Array.from({ length: matches.rows }, (_, row) => ({
+        table: matchedTable(correction, matches, row),
+        tags: new Map(
+          assigned.map((tag, i) => [tag.colId, storedTag(vectorValue(vectors[i]!, row), tag)]),
+        ),
+      }));
+      return access.setTags(edits, (applied) => onChanged(applied.length));
+    },
+  );
+}
+
+function storedTag(value: TagValue, tag: Column): TagValue {
+  const converted = convertTag(value, tag);
+  if ('reason' in converted) throw invalidOperation('invalid tag value', converted.reason);
+  return converted.value;
+}
+
+function refused(detail: string): Error {
+  return invalidOperation('invalid update', detail);
+}

@@ -1,0 +1,116 @@
+// Deletes scattered rows by value, beside the select that finds them, and times scans before and after.
+//   node scripts/bench/corrections.mjs [--rows 50000000] [--tables 100] [--port 22000]
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { DB, OwnServer } from './own-server.mjs';
+
+const { values: options } = parseArgs({
+  options: {
+    rows: { type: 'string', default: '50000000' },
+    tables: { type: 'string', default: '100' },
+    port: { type: 'string', default: '22000' },
+  },
+});
+const ROWS = Number(options.rows);
+const TABLES = Number(options.tables);
+const ROWS_PER_TABLE = ROWS / TABLES;
+const ROWS_PER_INSERT = 20_000;
+/** Each round deletes the `WRONG_ROWS` rows that have its own value, from `WRONG_VALUE` on. */
+const ROUNDS = 5;
+const WRONG_ROWS = 1000;
+const WRONG_VALUE = 9000;
+/** Time for the flush and the compaction that follow a correction. */
+const SETTLE_MS = 15_000;
+const START = Date.now() - ROWS_PER_TABLE * 1000;
+const SCANS = [
+  'select stddev(f) from m',
+  'select count(*) from m where f > 50',
+  'select avg(v), max(f) from m',
+];
+
+const home = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
+const root = path.resolve(import.meta.dirname, '../..');
+const own = new OwnServer(
+  root,
+  path.join(home, 'own'),
+  Number(options.port),
+  'maxSQLLength 1048576\n',
+);
+
+function valuesOf(table, row) {
+  const spacing = ROWS / WRONG_ROWS / ROUNDS;
+  const place = table * ROWS_PER_TABLE + row;
+  const v =
+    place % spacing === 7
+      ? WRONG_VALUE + (Math.floor(place / spacing) % ROUNDS)
+      : (row * 31) % 1000;
+  return `(${START + row * 1000},${v},${((row * 7919) % 10_000) / 100})`;
+}
+
+async function fill() {
+  await own.sql(`create database ${DB}`);
+  await own.server.rows('create table m (ts timestamp, v int, f double) tags (g int)');
+  for (let table = 0; table < TABLES; table++)
+    for (let from = 0; from < ROWS_PER_TABLE; from += ROWS_PER_INSERT) {
+      const length = Math.min(ROWS_PER_INSERT, ROWS_PER_TABLE - from);
+      const rows = Array.from({ length }, (_, i) => valuesOf(table, from + i));
+      await own.server.rows(
+        `insert into t${table} using m tags (${table}) values ${rows.join('')}`,
+      );
+    }
+  await own.sql(`compact database ${DB}`);
+}
+
+async function timed(sql) {
+  const startedAt = performance.now();
+  const rows = await own.server.rows(sql);
+  return { ms: performance.now() - startedAt, rows };
+}
+
+async function bestMs(sql, runs) {
+  let best = Infinity;
+  for (let run = 0; run < runs; run++) best = Math.min(best, (await timed(sql)).ms);
+  return best;
+}
+
+async function scanTimes(runs) {
+  const times = [];
+  for (const sql of SCANS) times.push(await bestMs(sql, runs));
+  return times;
+}
+
+try {
+  await own.connect();
+  await fill();
+  const before = await scanTimes(10);
+  const speeds = (times) => times.map((ms, i) => (before[i] / ms).toFixed(2)).join(' ');
+  SCANS.forEach((sql, i) => console.log(`${sql}: ${before[i].toFixed(0)} ms`));
+  for (let round = 0; round < ROUNDS; round++) {
+    const source = `from m where v = ${WRONG_VALUE + round}`;
+    const selectMs = await bestMs(`select tbname, ts, v ${source}`, 3);
+    const { ms, rows } = await timed(`delete ${source}`);
+    assert.deepEqual(rows, [[WRONG_ROWS]]);
+    const atOnce = speeds(await scanTimes(2));
+    await pause(SETTLE_MS);
+    const settled = speeds(await scanTimes(10));
+    console.log(
+      `select ${selectMs.toFixed(0)} ms, delete ${ms.toFixed(0)} ms: ${(ms / selectMs).toFixed(1)} times`,
+    );
+    console.log(`  speed of the scans at once: ${atOnce}; settled: ${settled}`);
+  }
+  for (const sql of [
+    'update m set f = f + 1 where g < 10',
+    'delete from m where g < 4 and v % 2 = 0',
+  ]) {
+    const { ms, rows } = await timed(sql);
+    console.log(`${sql}: ${rows[0][0]} rows in ${ms.toFixed(0)} ms`);
+  }
+} finally {
+  await own.server.close();
+  await own.stop();
+  rmSync(home, { recursive: true });
+}
