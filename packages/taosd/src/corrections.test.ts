@@ -171,7 +171,8 @@ test('a statement that is refused changes nothing', async () => {
   await expect(
     runner(server.newCoordinator({ featureLevel: () => 36 }))('delete from m where v = 1'),
   ).rejects.toMatchObject({ detail: expect.stringContaining('37') });
-  await run("create user w pass 'secret' privilege none");
+  await run("create user w pass 'secret'");
+  await run('revoke all on *.* from w');
   await run('grant write on d.* to w');
   for (const text of ['delete from m where v = 1', 'update m set v = 1 where true'])
     await expect(runner(server.coordinator, 2, 'w')(text)).rejects.toMatchObject({
@@ -191,6 +192,7 @@ test.each([2, 3] as const)(
     ).toBe(2);
     expect(await run('update b set site = null where true')).toBe(1);
     expect(await run('update a set g = 0 where g = 1')).toBe(0);
+    expect(await run('delete from a where g = 1')).toBe(0);
     expect(await run('select tags tbname, g, site from m order by g')).toEqual([
       ['a', 2, 'at a'],
       ['b', 3, null],
@@ -238,6 +240,19 @@ test.each([
   });
   expect(await correct(text)).toBe(2);
   expect(await run('select v, f from a')).toEqual(expected);
+});
+
+test('the rows of a table that is renamed before they are read again are not skipped', async () => {
+  const { run, server } = await open('update 1');
+  await run(`insert into a (ts, v) values (${T}, 0)`);
+  const correct = intercepted(server, async (send) => {
+    await run(`insert into a (ts, v) values (${T}, 1)`);
+    await run('alter table a rename to c');
+    return send();
+  });
+  await expect(correct('delete from m where v < 9')).rejects.toMatchObject({
+    detail: expect.stringContaining('d.a was dropped or renamed'),
+  });
 });
 
 test('a step that is sent again, after other writes and a restart, runs once', async () => {

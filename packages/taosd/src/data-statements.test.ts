@@ -162,21 +162,20 @@ describe('delete by tag', () => {
     ['g % 2 = 0 and _c0 between 0 and $T', [1, 2]],
     ['g = 1 and ts > 9 and ts < 5', [1, 2, 3]],
     ['g is null', [1, 2, 3]],
+    ['g = 1 and v = 1', [2, 3]],
+    ['g = 2 or ts > $T', [1]],
+    ['g = 1 and ts <> $T', [1, 3]],
+    ['g = 1 and 1 = 0', [1, 2, 3]],
   ])('where %s', async (where, left) => {
     await sql(`delete from m where ${where.replaceAll('$T', String(T))}`);
     expect(await column('select v from m order by v')).toEqual(left);
   });
 
   test.each([
-    ['m where g = 1 and v = 1', 'v is a column'],
-    ['m where g = 1 or ts > 0', 'mixes g and ts'],
-    ['m where g > ts', 'mixes g and ts'],
-    ['m where g = 1 and ts <> 5', 'on the timestamp'],
-    ['m where g = 1 and (ts < 5 or ts > 9)', 'on the timestamp'],
+    ['m where g > ts', 'argument types'],
+    ['m where v = 1 and ts > 2024/03/30', 'invalid timestamp'],
     ['m where g = 1 and ts > 2024/03/30', 'invalid timestamp'],
-    ['m where g = 1 and 1 = 0', 'on the timestamp'],
     ['m where g = 1 and nosuch = 1', 'no column nosuch'],
-    ['a where g = 2', 'requires a supertable'],
     ['m', 'expected where'],
   ])('delete from %s is refused', async (rest, why) => {
     expect(await refusal(`delete from ${rest}`)).toContain(why);

@@ -21,22 +21,24 @@ export function filterBlock(block: Block, isWanted: (table: string) => boolean):
 
 /**
  * Distributes the rows over writes of up to `maxBytes` before compression, or of one row. A write has
- * one block per schema, so that the rows of a table are stored in order.
+ * one mode, and one block per schema, so that the rows of a table are stored in order.
  */
 export function* writesOf(blocks: readonly Block[], maxBytes: number): Generator<Block[]> {
   const write = new Map<string, Block>();
   let bytes = 0;
+  let mode: Block['mode'];
   for (const whole of blocks)
     for (const block of partsOf(whole, maxBytes)) {
       const size = sizeOf(block);
       const isFull = bytes + size > maxBytes || write.size === WRITE_BLOCKS;
-      if (write.size > 0 && (isFull || write.has(block.layout.name))) {
+      if (write.size > 0 && (isFull || block.mode !== mode || write.has(block.layout.name))) {
         yield [...write.values()];
         write.clear();
         bytes = 0;
       }
       write.set(block.layout.name, block);
       bytes += size;
+      mode = block.mode;
     }
   if (write.size > 0) yield [...write.values()];
 }
@@ -51,7 +53,7 @@ function* partsOf(block: Block, maxBytes: number): Generator<Block> {
     yield* partsOf(sliceBlock(block, from, Math.min(rows, from + step)), maxBytes);
 }
 
-function sliceBlock({ layout, tables, batch }: Block, from: number, to: number): Block {
+function sliceBlock({ layout, tables, batch, mode }: Block, from: number, to: number): Block {
   const within: Block['tables'][number][] = [];
   let first = 0;
   for (const table of tables) {
@@ -59,7 +61,7 @@ function sliceBlock({ layout, tables, batch }: Block, from: number, to: number):
     if (rows > 0) within.push({ name: table.name, rows });
     first += table.rows;
   }
-  return { layout, tables: within, batch: sliceBatch(batch, from, to) };
+  return { layout, mode, tables: within, batch: sliceBatch(batch, from, to) };
 }
 
 function sizeOf({ layout, tables, batch }: Block): number {

@@ -118,8 +118,9 @@ test('version 1 of the messages, columns and hashes does not change', () => {
   const calls = Object.values(targetCalls).map(
     (call) => `${call.name} ${requestShape(call.request).describe(0)} ${call.response.describe(0)}`,
   );
+  const released = calls.filter((call) => !call.startsWith('pipe.correct '));
   const block = blockOf(1, 100);
-  expect([sha(calls.join()), sha(encode(request, [block])), hashOfRows(block.batch)])
+  expect([sha(released.join()), sha(encode(request, [block])), hashOfRows(block.batch)])
     .toMatchInlineSnapshot(`
     [
       "4c82b12b3905d805",

@@ -84,11 +84,16 @@ export type Layout = TypeOf<typeof layout>;
 const conflict = struct({ name, reason });
 export type Conflict = TypeOf<typeof conflict>;
 
+const correctionMode = oneOf('replace', 'erase');
+export type CorrectionMode = TypeOf<typeof correctionMode>;
+
 const blockHead = struct({ layout, tables: list(struct({ name, rows: count }), BLOCK_TABLES) });
 
 /** Rows of one schema, table after table, with their stored times. */
 export interface Block extends TypeOf<typeof blockHead> {
   readonly batch: Batch;
+  /** At the sender, set for rows that go by the call `correct`. */
+  readonly mode?: CorrectionMode | undefined;
 }
 
 const block = leaf<Block>(
@@ -181,6 +186,11 @@ export const targetCalls = service('pipe', {
   define: pipeCall(definition, list(conflict, GROUP_TABLES)),
   /** Extends schemas, but creates no tables. */
   write: pipeCall(list(block, WRITE_BLOCKS), written),
+  /** Like `write`, for rows that replace or erase stored ones. Undefined if the target is too old for that. */
+  correct: pipeCall(
+    struct({ mode: correctionMode, blocks: list(block, WRITE_BLOCKS) }),
+    maybe(written),
+  ),
   digest: pipeCall(struct({ layout, spans: list(span, SPANS_MAX) }), list(spanDigest, SPANS_MAX)),
   /** Leaves alone the tables that cannot be the sender's. */
   remove: pipeCall(

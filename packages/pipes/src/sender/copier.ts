@@ -6,7 +6,7 @@ import type { TransferRun } from '@tdnode/streams';
 import { inGroups, layoutOf, type Group } from '@tdnode/taosc';
 import { timesOf } from '../local/digest.ts';
 import { filterBlock, writesOf } from '../protocol/blocks.ts';
-import type { Block, Conflict, Written } from '../protocol/calls.ts';
+import type { Block, Conflict, CorrectionMode, Written } from '../protocol/calls.ts';
 import { differencesOf } from './differences.ts';
 import { pagesOf, type Page } from './pages.ts';
 import type { Pipe } from './pipe.ts';
@@ -182,6 +182,13 @@ export class Copier {
     let previous: Promise<void> | undefined;
     for (const write of writesOf(blocks, writeBytes)) {
       await source.account.pause();
+      const { mode } = write[0]!;
+      if (mode !== undefined) {
+        // Nothing is sent meanwhile, since it could overtake a second attempt.
+        await previous;
+        note(await this.#correct(mode, write));
+        continue;
+      }
       const next = target.write(write).then(note);
       next.catch(() => undefined); // thrown below, unless an earlier failure is
       await previous;
@@ -189,6 +196,17 @@ export class Copier {
     }
     await previous;
     return conflicts;
+  }
+
+  async #correct(mode: CorrectionMode, blocks: readonly Block[]): Promise<Written> {
+    const { target } = this.#pipe;
+    const written = await target.correct({ mode, blocks });
+    if (written !== undefined) return written;
+    this.#run.noteError(
+      `the target is older than release 0.4.0, so it may keep rows of ${blocks[0]!.layout.name} that were overwritten or deleted by value`,
+    );
+    // Replacing rows may be new to the target, and stopping would hold up all others.
+    return target.write(mode === 'replace' ? blocks : []);
   }
 
   #stop(conflicts: readonly Conflict[]): void {

@@ -125,7 +125,10 @@ export class Link {
       headersTimeout:
         name === 'digest' ? DIGEST_MS : SILENCE_MS + Math.ceil(body.length / SLOWEST_BYTES_PER_MS),
     });
-    return this.#contentOf(response);
+    if (name !== 'correct' || response.statusCode !== 404) return this.#contentOf(response);
+    // Release 0.3.0 lacks this call.
+    await response.body.dump();
+    return encode(targetCalls.correct.response, undefined);
   }
 
   async #contentOf({ statusCode, headers, body }: Dispatcher.ResponseData): Promise<Uint8Array> {

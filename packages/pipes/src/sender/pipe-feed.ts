@@ -38,10 +38,11 @@ export function isGap(error: unknown): boolean {
   return error instanceof TaosError && error.code === ErrorCode.WAL_SIZE_LIMIT;
 }
 
-/** The rows of one version of a schema. */
+/** The rows of one version of a schema, in one mode. */
 class Gathered {
   readonly signature: string;
   readonly #name: string;
+  readonly #mode: Block['mode'];
   readonly #columns: readonly PipeColumn[];
   readonly #batches: Batch[] = [];
   readonly #frames: Uint8Array[] = [];
@@ -49,7 +50,8 @@ class Gathered {
   readonly #runs = new Map<string, number[]>();
   #rows = 0;
 
-  constructor({ source, columns }: FeedRows, signature: string) {
+  constructor({ source, columns }: FeedRows, signature: string, mode: Block['mode']) {
+    this.#mode = mode;
     this.signature = signature;
     this.#name = source;
     this.#columns = columns;
@@ -84,7 +86,7 @@ class Gathered {
       return ordered;
     });
     freeBuffers(this.#frames);
-    return { layout, tables, batch: { rows: count, columns: vectors } };
+    return { layout, tables, mode: this.#mode, batch: { rows: count, columns: vectors } };
   }
 }
 
@@ -92,12 +94,16 @@ class Gathered {
 export class PipeFeed {
   layout: FeedLayout = { created: 0, vgroups: [], closed: [] };
   readonly #reader: TopicReader;
+  readonly #withDeletes: boolean;
+  readonly #update: number;
   readonly #waker = new Waker();
 
   constructor(
-    { db, environment, source, outflow, status, supertable }: Pipe,
+    { db, environment, source, outflow, status, supertable, withDeletes }: Pipe,
     offsets: FeedOffsets,
   ) {
+    this.#withDeletes = withDeletes;
+    this.#update = status.update;
     const { account } = source;
     const { definition } = outflow;
     const options = { exceptFrom: status.id, ...(supertable === undefined ? {} : { supertable }) };
@@ -168,9 +174,11 @@ export class PipeFeed {
         memory.set(2 * bytes);
         for (const event of rows.events ?? []) events.push(event);
         if (rows.batch.rows === 0) continue;
-        const signature = JSON.stringify(rows.columns);
+        const mode = this.#modeOf(rows);
+        if (mode === 'erase' && !this.#withDeletes) continue;
+        const signature = JSON.stringify([rows.columns, mode]);
         if (latest.get(rows.source)?.signature !== signature) {
-          all.push(new Gathered(rows, signature));
+          all.push(new Gathered(rows, signature, mode));
           latest.set(rows.source, all.at(-1)!);
         }
         latest.get(rows.source)!.add(rows);
@@ -189,6 +197,11 @@ export class PipeFeed {
 
   close(): void {
     this.#reader.close();
+  }
+
+  /** With `update 1`, a plain write replaces rows too, and any release takes it. */
+  #modeOf({ mode }: FeedRows): Block['mode'] {
+    return mode === 'insert' || (mode === 'replace' && this.#update === 1) ? undefined : mode;
   }
 
   /** Without those of vgroups that are gone for good. */

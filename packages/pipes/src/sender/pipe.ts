@@ -58,7 +58,7 @@ export class Pipe {
   onRefresh = async (): Promise<void> => {};
   readonly #link: Link;
   readonly #prefix: string;
-  readonly #withDeletes: boolean;
+  readonly withDeletes: boolean;
   readonly #targetDb: string;
   #run = 0;
 
@@ -80,7 +80,7 @@ export class Pipe {
       );
     const bytesPerSecond = rateKiB * 1024;
     const prefix = (this.#prefix = prefixOfPipe(statement));
-    this.#withDeletes = statement.withDeletes;
+    this.withDeletes = statement.withDeletes;
     this.#targetDb = db;
     this.supertable = statement.source.what === 'stable' ? statement.source.table.name : undefined;
     this.writeBytes = Math.min(
@@ -144,7 +144,7 @@ export class Pipe {
         prefix: this.#prefix,
         supertable: this.supertable,
         pipeCreated,
-        withDeletes: this.#withDeletes,
+        withDeletes: this.withDeletes,
       },
       this.status,
       outflow.upstream,

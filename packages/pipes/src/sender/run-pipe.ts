@@ -94,7 +94,7 @@ class PipeRun {
         if (!isGap(error)) throw error;
       }
       this.#report.noteError(
-        'the feed lacks changes that were not sent (after feedKeep or feedMaxSize, a restore or a repair), so all tables are compared',
+        'the feed lacks changes that were not sent (after feedKeep or feedMaxSize, a restore or a repair), so all tables are compared; check pipe finds corrections that the target has missed',
       );
       await this.#startAnew();
     }

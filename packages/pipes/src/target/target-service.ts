@@ -1,7 +1,7 @@
 /** The handlers of `targetCalls`. */
 import { retryAfterSplit } from '@tdnode/client';
 import { freeBatch, type DbOptions } from '@tdnode/common';
-import type { InflowStatus } from '@tdnode/contracts';
+import { Level, type InflowStatus } from '@tdnode/contracts';
 import type { DataService } from '@tdnode/taosc';
 import { digestSpans } from '../local/digest.ts';
 import type { TargetService, TargetStatus } from '../protocol/calls.ts';
@@ -51,9 +51,13 @@ export function targetService(
       request.mode === 'check' ? define(copies, request) : inOrder(() => define(copies, request)),
     write: (blocks) =>
       inOrder(
-        (options) => write(copies, blocks, writer, options),
+        (options) => write(copies, { mode: 'insert', blocks }, writer, options),
         ({ update }) => update !== 0,
       ).finally(() => blocks.forEach(({ batch }) => freeBatch(batch))),
+    correct: async (request) =>
+      copies.tables.featureLevel < Level.corrections
+        ? undefined
+        : inOrder((options) => write(copies, request, writer, options)),
     digest: ({ layout, spans }) =>
       digestSpans(
         database,

@@ -1,7 +1,8 @@
-/** The call `write`. */
-import { TaosError, type DbOptions } from '@tdnode/common';
+/** The calls `write` and `correct`. */
+import { TaosError, type DbOptions, type SubmitMode } from '@tdnode/common';
 import type { RowSet, TableMeta } from '@tdnode/contracts';
 import { withTicks } from '@tdnode/query';
+import { printTableName } from '@tdnode/sql';
 import { isPermanent, type DataService } from '@tdnode/taosc';
 import { filterBlock } from '../protocol/blocks.ts';
 import type { Block, Conflict, Written } from '../protocol/calls.ts';
@@ -10,7 +11,7 @@ import { MISSING, schemaConflict, type Copies } from './copies.ts';
 /** Stores the rows of all tables that are ready for them, and returns the others as conflicts. */
 export async function write(
   copies: Copies,
-  blocks: readonly Block[],
+  { mode, blocks }: { readonly mode: SubmitMode; readonly blocks: readonly Block[] },
   writer: Pick<DataService, 'writeRows'>,
   { precision, keep }: DbOptions,
 ): Promise<Written> {
@@ -36,9 +37,12 @@ export async function write(
       refused,
       refusals: [first],
     } = await writer.writeRows(
-      { sets, isPartial: true, copiedFrom: sender.id },
+      { sets, mode, isPartial: true, copiedFrom: sender.id },
       { user: copies.tables.user, signal: database.account },
     );
+    if (mode !== 'insert')
+      for (const { schema, block } of ready)
+        copies.tables.audit(`${mode} ${block.batch.rows} rows of ${printTableName(schema)}`);
     const tooOld = expired === 0 ? '' : `they are older than its keep ${keep[2]}`;
     const reason = first === undefined ? tooOld : `${first.table}: ${first.reason}`;
     return { conflicts, rows, rejected: expired + refused, reason };

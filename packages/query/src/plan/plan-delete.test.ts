@@ -56,7 +56,6 @@ test.each([
   'ts is not null',
   'ts in (1, 2)',
   'ts',
-  'ts > v',
 ])('where %s is no range', (where) => {
   expect(plan(`delete from st where ${where}`)).toBeUndefined();
 });

@@ -5,6 +5,7 @@ import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseExpression } from './expression.ts';
 import { parseName, parseTableName } from './name.ts';
+import { parseSubquery } from './select.ts';
 
 const EXPECTED_WHERE = 'where (write "where true" for all rows)';
 
@@ -12,6 +13,7 @@ const EXPECTED_WHERE = 'where (write "where true" for all rows)';
 export function parseDelete(cursor: Cursor): Delete {
   const start = cursor.start;
   cursor.next();
+  cursor.parseSubquery = parseSubquery;
   cursor.expectKeyword('from');
   const table = parseTableName(cursor);
   cursor.expectKeyword('where');
@@ -23,6 +25,7 @@ export function parseDelete(cursor: Cursor): Delete {
 export function parseUpdate(cursor: Cursor): Update {
   const start = cursor.start;
   cursor.next();
+  cursor.parseSubquery = parseSubquery;
   const table = parseTableName(cursor);
   cursor.expectKeyword('set');
   const assignments = cursor.list(parseAssignment);

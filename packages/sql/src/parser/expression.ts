@@ -381,7 +381,8 @@ function parseAny(cursor: Cursor, op: Comparison, operand: Expression): Expressi
 /** subquery ::= '(' query ')' */
 function parseSubquery(cursor: Cursor): Subquery {
   const { start } = cursor;
-  if (cursor.parseSubquery === undefined) cursor.fail('a value (only select takes subqueries)');
+  if (cursor.parseSubquery === undefined)
+    cursor.fail('a value (this statement takes no subqueries)');
   countOperation(cursor);
   const select = cursor.parseSubquery(cursor);
   const end = cursor.previousEnd;

@@ -76,7 +76,7 @@ function parseWith(cursor: Cursor): void {
 }
 
 /** subquery ::= '(' query ')' */
-function parseSubquery(cursor: Cursor): ast.SelectStatement {
+export function parseSubquery(cursor: Cursor): ast.SelectStatement {
   cursor.expect(TokenKind.LEFT_PAREN, '(');
   if (++cursor.selects > MAX_SELECT_DEPTH)
     throw invalidOperation('too many nested subqueries', `at most ${MAX_SELECT_DEPTH}`);

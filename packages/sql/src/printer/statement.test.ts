@@ -132,6 +132,7 @@ test.each([
   'show create view d.v',
   'create table c using s tags (1) comment using s tags (2)',
   'delete from t where a = 1 or b = 2',
+  'update d.t set a = a + 1, `B` = null where a > 1 or b = 2',
   'select distinct "A", \'b"\' as "X y", t.* from t where (a = 1 or b = 2) and (c = 1) = true',
   'select * from (select a from t union all (select b from u)) x, (select 1) where x.a > 1',
   'select count(*) from t interval(1d, 1h) fill(value, -1, null) group by tbname, t.g order by 1 desc having count(*) > 1 slimit 1 soffset 2 limit 3, 4',

@@ -24,7 +24,7 @@ export function splitCondition(where: Expression, table: PlanTable): SplitCondit
   for (const part of conjunctsOf(where)) {
     const names = namesIn(part);
     const hasOnlyTags = names.length > 0 && names.every((name) => isTagName(name, table));
-    (hasOnlyTags && table.kind === 'stable' ? tables : rows).push(part);
+    (hasOnlyTags && !hasSubquery(part) && table.kind === 'stable' ? tables : rows).push(part);
   }
   return { tables: allOf(tables), rows: allOf(rows) };
 }
@@ -36,9 +36,13 @@ export function isTagName(name: string, { schema }: PlanTable): boolean {
 
 /** The columns besides the timestamp that a condition may read. A subquery may read any. */
 export function columnsRead(condition: Expression, { schema }: PlanTable): readonly Column[] {
-  const hasSubquery = someExpression(condition, (part) => 'select' in part);
+  const readsAny = hasSubquery(condition);
   const names = new Set(namesIn(condition));
-  return schema.columns.slice(1).filter(({ name }) => hasSubquery || names.has(name));
+  return schema.columns.slice(1).filter(({ name }) => readsAny || names.has(name));
+}
+
+function hasSubquery(condition: Expression): boolean {
+  return someExpression(condition, (part) => 'select' in part);
 }
 
 /**

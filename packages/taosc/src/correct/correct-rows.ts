@@ -18,6 +18,7 @@ import {
 import { Level } from '@tdnode/contracts';
 import { concatBatches, takeBatch } from '@tdnode/query';
 import { printExpression, printName, type Expression } from '@tdnode/sql';
+import { tableGone, type TableRef } from '../tables/send-changes.ts';
 import { failureOf } from '../write/write-errors.ts';
 import { cutIntoSteps, encodeStep, rowKeys, type RowLayout, type Step } from './correction-step.ts';
 import { selectFrom, type Correction } from './correction.ts';
@@ -131,13 +132,18 @@ class RowCorrector {
       const times = wanted.get(step.uids[row]!) ?? new Set();
       wanted.set(step.uids[row]!, times.add(step.times[row]!));
     }
+    const tables = this.#tablesOf(step);
     const found: Batch[] = [];
-    for await (const matches of readMatches(this.#correction, this.#query(this.#around(step)))) {
+    for await (const matches of readMatches(
+      this.#correction,
+      this.#query(this.#around(step, tables)),
+    )) {
       const { uids, times } = rowKeys(matches, precision);
       const rows = Uint32Array.from(times.keys());
       const own = rows.filter((row) => wanted.get(uids[row]!)?.has(times[row]!));
       if (own.length > 0) found.push(takeBatch(matches, own));
     }
+    await this.#requireNames(tables);
     if (found.length === 0) return [];
     const { read, assigned } = this.#layout;
     const keys = [SqlType.DOUBLE, SqlType.DOUBLE, SqlType.BINARY, SqlType.TIMESTAMP];
@@ -145,15 +151,28 @@ class RowCorrector {
     return [...this.#steps(concatBatches(found, columns))];
   }
 
+  #tablesOf({ matches, uids, order }: Step): TableRef[] {
+    const rowByUid = new Map(Array.from(order, (row) => [uids[row]!, row]));
+    return Array.from(rowByUid.values(), (row) => matchedTable(this.#correction, matches, row));
+  }
+
+  /** A read by names misses a renamed table, whose rows must not pass for ones that no longer match. */
+  async #requireNames(tables: readonly TableRef[]): Promise<void> {
+    const { db } = this.#correction.table;
+    const names = tables.map(({ name }) => name);
+    const metas = await this.#correction.environment.mnode.tables(db, names);
+    const gone = tables.find(({ uid }, i) => metas[i]?.uid !== uid);
+    if (gone !== undefined) throw tableGone(db, gone.name);
+  }
+
   /** Further conditions that all rows of a step pass, and few others. */
-  #around({ matches, times, order }: Step): string {
+  #around({ times, order }: Step, tables: readonly TableRef[]): string {
     const own = Array.from(order, (row) => times[row]!);
     const from = ticksOfStored(Math.min(...own));
     const to = ticksOfStored(Math.max(...own));
     const range = `and ${this.#timeColumn} between ${from} and ${to}`;
     if (this.#correction.table.kind !== 'stable') return range;
-    const names = Array.from(order, (row) => matchedTable(this.#correction, matches, row).name);
-    const literals = Array.from(new Set(names), (value) =>
+    const literals = tables.map(({ name: value }) =>
       printExpression({ kind: 'string', value, start: 0, end: 0 }),
     );
     return `${range} and tbname in (${literals.join(', ')})`;

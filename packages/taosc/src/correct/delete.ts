@@ -8,8 +8,7 @@ import { retryAfterSplit } from '@tdnode/client';
 import { vectorValue, type Batch, type VgId } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import { deletedRange } from '@tdnode/query';
-import { tablesOf, type Expression } from '@tdnode/sql';
-import { requireRights } from '../access/rights.ts';
+import type { Expression } from '@tdnode/sql';
 import { readScalarNumber } from '../select/scalar-query.ts';
 import { executeSelect } from '../select/select.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
@@ -88,14 +87,10 @@ async function deleteFromTables(
   return deleted;
 }
 
-/**
- * Runs a select on the statement's table. The write right that the delete needed is enough for it,
- * unless the condition has subqueries, which need the usual read rights.
- */
+/** Runs a select on the statement's table. It reveals no values, so the write right is enough. */
 async function* query(deletion: Correction, items: string, rest = ''): AsyncGenerator<Batch> {
   const { session, environment, account } = deletion;
   const select = selectFrom(deletion, items, rest);
-  if (tablesOf(select).length > 1) await requireRights(select, session, environment.mnode);
   yield* (await executeSelect(select, session, environment, account)).batches;
   account.throwIfAborted(); // a cancelled query ends like a complete one
 }

@@ -81,6 +81,11 @@ export class TableAccess {
     return new TableAccess({ ...this.#scope, copiedFrom, audit }, this.#rights);
   }
 
+  /** Logs a change that was made by a write of rows. */
+  audit(text: string): void {
+    this.#scope.audit?.(text);
+  }
+
   get user(): string {
     return this.#scope.session.user;
   }

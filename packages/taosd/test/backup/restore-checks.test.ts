@@ -277,7 +277,13 @@ test('with a schedule, a recovered cluster and its new databases are archived at
     'backup cluster',
   );
   await run(lost, 'drop database gone', ...withRow('power', 1));
-  await until(async () => (await backedUp(lost, 'power')) > 0);
+  // The first backup may begin before the insert, which then reaches only the archive.
+  const written = await moment();
+  await until(async () => {
+    const { head = [], data = [] } = await lost.sql('show backups', '/rest/sqlt');
+    const end = head.indexOf('restorable_until');
+    return data.some((row) => row[1] === 'power' && Number(row[end]) >= written);
+  });
   await lost.stop('SIGKILL');
   const fresh = await server(backupTarget, settings);
   const before = await backedUp(fresh, 'power');

@@ -151,6 +151,41 @@ describe.concurrent('a pipe', () => {
     });
   });
 
+  test.each([
+    [0, 'with deletes'],
+    [1, 'with deletes'],
+    [2, ''],
+  ])('copies corrections in order, with update %d %s', async (update, deletes) => {
+    const db = `correct${update}`;
+    await databases(db, `update ${update}`);
+    await run(
+      plant,
+      db,
+      rows('a', [1, 2, 3, 5]),
+      `create pipe ${db} from stable m to centre ${deletes}`,
+    );
+    await same(`select * from ${db}.m`, 4);
+    await run(centre, db, rows('a', [4]));
+    await run(
+      plant,
+      db,
+      `pause pipe ${db}`,
+      'update m set v = v + 10 where v < 4',
+      'update m set v = nullif(v + 10, 21) where v > 10',
+      'delete from m where v > 0',
+      rows('a', [2], () => 7),
+      `resume pipe ${db}`,
+    );
+    const left = deletes === '' ? [null, 7, 23, 4, 5] : [null, 7, 4];
+    await has(
+      centre,
+      `select v from ${db}.a`,
+      left.map((v) => [v]),
+    );
+    await waitForLog(plant, /user root at \S+: update m set v = v \+ 10/);
+    if (deletes !== '') await waitForLog(centre, new RegExp(`pipe ${db}: erase 3 rows of ${db}.m`));
+  });
+
   test.each([0, 1, 2])('follows rows, tags, schemas and splits with update %d', async (update) => {
     const db = `follow${update}`;
     await databases(db, `update ${update}`);
