@@ -3,7 +3,7 @@ import type { Session, TableMeta, TaggedSupertable } from '@tdnode/contracts';
 import { noSuchTable, requireDb, requireUser, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { addChildren, missingOf, namesOf, type NewChild } from './child-tables.ts';
-import { checkTableName, requireTable, awaitDelivery } from './tables.ts';
+import { checkTableName, nameTaken, requireTable, awaitDelivery } from './tables.ts';
 
 /** A request for child tables of one supertable. */
 export interface ChildTableRequest {
@@ -88,6 +88,8 @@ export class ChildTableBatcher {
     // A vgroup that has not received its new table cannot take the rows that follow.
     if (reason !== undefined) throw reason;
     if (missing.length > 0) context.sdb.requireLeader(); // Throws if leadership was lost: the change may then not have been sent, and the new leader delivers it.
+    // A table that existed has expired, or was dropped or renamed, during the wait.
+    if (children.some(({ name }) => !nameTaken(db, name))) return this.#ensureOne(wanted);
     return wanted.tables.map(({ name }) => requireTable(db, name));
   }
 
