@@ -204,3 +204,20 @@ test('the feed, views and schemaless writes take the new type', async () => {
   }
   expect(values).toEqual([-10, null, 0.5]);
 });
+
+test('line protocol keeps writing the old kind of number', async () => {
+  const { server } = await open();
+  await server.sql(
+    'create table p (ts timestamp, i int, u int unsigned, w tinyint unsigned) tags (g int)',
+  );
+  await server.writeLines(`p,g=1 i=-1i,u=2u,w=3u ${NOW}`);
+  for (const column of ['i double', 'u bigint', 'w float'])
+    await server.sql(`alter table p modify column ${column}`);
+  await server.writeLines(`p,g=1 i=${2n ** 60n}i,u=${2n ** 60n + 1n}u,w=6u ${NOW + 1}`);
+  expect((await server.sql('select i, u, w from p')).map(String)).toEqual([
+    '-1,2,3',
+    `${2 ** 60},${2n ** 60n + 1n},6`,
+  ]);
+  await expect(server.writeLines(`p,g=1 i=${2n ** 53n + 1n}i`)).rejects.toThrow('cannot hold');
+  await expect(server.writeLines(`p,g=1 u=${2n ** 63n}u`)).rejects.toThrow('takes');
+});

@@ -147,3 +147,28 @@ test('a hole disappears when its rows are deleted or expire', () => {
     expect(model.store.healer.damagedFiles).toEqual([]);
   }
 });
+
+test('a patch keeps the values of a widened column, whichever type its last block has', () => {
+  const [damaged, sound] = [new Replica(0), new Replica(0)];
+  // A compaction leaves such an order if late rows follow a widening.
+  const writes = [
+    [SqlType.DOUBLE, 0.1],
+    [SqlType.INT, 7],
+  ] as const;
+  for (const { model } of [damaged, sound])
+    for (const [i, [type, value]] of writes.entries()) {
+      const columns = [column(2, type)];
+      model.columns = [model.columns[0]!, ...columns];
+      const rows = [0, 2, 6].map((at) => ({ ts: BASE + at + i, values: [value * at * at] }));
+      model.write({ columns, segments: [{ tid: 1, rows }] });
+      model.store.flush();
+    }
+  damaged.disk.damage(`${DIR}/18000-1.seg`, (bytes) => bytes.subarray(0, 20));
+  const { healer } = damaged.model.store;
+  Array.from(healer.scrub());
+  damaged.work();
+  const request = healer.request()!;
+  sound.sendPatch(request, damaged);
+  expect(healer.applyPatch(request, (name) => `/patch/${name}`)).toBe(true);
+  damaged.check('after the patch');
+});

@@ -65,6 +65,10 @@ export class FieldColumn {
    */
   accepts(kind: FieldKind): boolean {
     if (kind === this.kind) return true;
+    if (this.column === undefined) return false;
+    // The column may have been widened under its writers. `checkNumbers` refuses what does not fit.
+    if (kind === 'integer' && this.kind === 'float') return true;
+    if (kind === 'unsigned' && (this.kind === 'integer' || this.kind === 'float')) return true;
     return this.type === SqlType.TIMESTAMP && kind !== 'string' && kind !== 'boolean';
   }
 
