@@ -71,6 +71,8 @@ export class RowOrder {
   #tagHashOf = new Int32Array(16);
   #rowsOf = new Uint32Array(16);
   #placeOf = new Uint32Array(16);
+  /** Each table's next index in `order`. */
+  #nextOf = new Uint32Array(16);
   /** The table of each row. */
   #tableOf = new Uint32Array(64);
   /**
@@ -204,7 +206,7 @@ export class RowOrder {
       for (let row = 0; row < rows; row++) order[row] = row;
       return;
     }
-    const next = this.#slotOf; // reused as each table's next output index
+    const next = this.#nextOf;
     for (let table = 0; table < this.#tables; table++)
       next[table] = rowFrom[this.#placeOf[table]!]!;
     const tableOf = this.#tableOf;
@@ -230,6 +232,7 @@ export class RowOrder {
     this.#vgIdOf = grown(this.#vgIdOf, new Int32Array(size));
     this.#rowsOf = grown(this.#rowsOf, new Uint32Array(size));
     this.#placeOf = new Uint32Array(size);
+    this.#nextOf = new Uint32Array(size);
     this.#slotOf = new Uint32Array(size);
     this.#slots = new Uint32Array(size * 4);
     for (let table = 0; table < this.#tables; table++) {
