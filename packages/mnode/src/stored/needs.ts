@@ -8,6 +8,7 @@ import {
   queryOfStored,
   tablesOf,
   type ColumnUse,
+  type Expression,
   type SelectStatement,
   type TableName,
 } from '@tdnode/sql';
@@ -104,6 +105,13 @@ export class Needs {
   /** The columns that hold its results. Those after them were added by a user. */
   writes(): Need[] {
     const { target } = this;
+    const columns = this.results().map(({ column }) => column);
+    return target === undefined ? [] : needsOf(target, 'column', columns);
+  }
+
+  /** The results of a continuous query, each with its column. Empty for `last(*)` or the like. */
+  results(): { readonly expression: Expression; readonly column: Column }[] {
+    const { target } = this;
     if (target === undefined || this.starMatching !== undefined) return [];
     const { items, partitionBy } = this.#select!.branches[0]!;
     const tags = (this.sources[0] ?? target).schema.tags.map(({ name }) => name);
@@ -111,7 +119,8 @@ export class Needs {
     const results = items.filter(
       ({ expression }) => expression.kind !== 'column' || !keys.includes(expression.name),
     );
-    return needsOf(target, 'column', target.schema.columns.slice(1, 1 + results.length));
+    const columns = target.schema.columns.slice(1, 1 + results.length);
+    return columns.map((column, at) => ({ expression: results[at]!.expression, column }));
   }
 
   /** Views that cannot be expanded cannot be read either, so nothing is needed through them. */

@@ -1,5 +1,5 @@
 /** The lookups and DDL for a write of points: its database, supertables and child tables. */
-import { ErrorCode, TaosError, errorMessageOf, type Logger } from '@tdnode/common';
+import { ErrorCode, TaosError, type Logger } from '@tdnode/common';
 import {
   NO_TAG_HASH,
   tagHashOf,
@@ -16,7 +16,7 @@ import {
   type SeriesEnvironment,
 } from '../../tables/series-tables.ts';
 import type { SeriesTables } from '../rows/row-order.ts';
-import { isPermanent } from '../write-errors.ts';
+import { tryDdl } from '../../tables/ensure-schema.ts';
 import type { KnownSeries } from './known-series.ts';
 import type { PointDatabase } from './point-database.ts';
 import type { NewSeries } from './schema-growth.ts';
@@ -135,16 +135,8 @@ export class PointCatalog {
    */
   async runDdl(statements: readonly string[]): Promise<void> {
     for (const statement of statements) {
-      try {
-        await this.#environment.mnode.execute(statement, this.#session);
-      } catch (error) {
-        if (!(error instanceof TaosError) || !isPermanent(error)) throw error;
-        const hasDetail = error.detail !== undefined && error.detail !== error.message;
-        this.failedStatements.set(
-          statement,
-          `${statement}: ${hasDetail ? `${error.message}: ` : ''}${errorMessageOf(error)}`,
-        );
-      }
+      const refusal = await tryDdl(statement, this.#session, this.#environment.mnode);
+      if (refusal !== undefined) this.failedStatements.set(statement, `${statement}: ${refusal}`);
     }
   }
 
