@@ -64,7 +64,7 @@ export async function deleteFromSupertable(
   { from, to }: TimeRange,
 ): Promise<void> {
   await announceDelete(scope, { schemaUid: uid, tables: undefined, from, to }, () =>
-    sendToSupertable(scope, name, { kind: 'deleteRows', uid, isStable: true, from, to }),
+    sendToSupertable(scope, { name, uid }, { kind: 'deleteRows', uid, isStable: true, from, to }),
   );
   auditDelete(scope, name, [{ from, to }]);
 }

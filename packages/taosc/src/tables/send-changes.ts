@@ -48,7 +48,7 @@ export async function sendToTables<Edit extends TableEdit>(
 /** Applies a change to all child tables of a supertable, atomically within each vgroup. */
 export async function sendToSupertable(
   scope: TableScope,
-  name: string,
+  { name, uid }: Pick<TableRef, 'name' | 'uid'>,
   change: Change,
 ): Promise<void> {
   const { environment, db, account } = scope;
@@ -56,7 +56,7 @@ export async function sendToSupertable(
   const done = new Set<VgId>();
   await retryAfterSplit(async () => {
     const found = await environment.mnode.lookUp(db, [name]);
-    if (found === undefined) throw tableGone(db, name);
+    if (found?.tables[0]?.uid !== uid) throw tableGone(db, name);
     account.throwIfAborted();
     const vnodes = placedVnodes(environment.vnodes, [found.database]);
     const sendTo = async (vgId: VgId): Promise<void> => {
