@@ -223,19 +223,26 @@ test('result columns follow widened numbers, but an integer sum cannot become a 
   await run(
     'create table n (ts timestamp, v smallint, w int)',
     'insert into n values (now, 1, 1)',
-    'create table r as select max(v) as v, sum(v) as total, max(w) as w from n interval(1s)',
+    'create table r as select max(v) as v, sum(v) as total, max(w) as w, count(w) as c from n interval(1s)',
   );
   await run(
     'alter table n modify column v int',
-    'alter table r modify column w bigint',
+    'alter table r modify column w double',
     'insert into n values (now, 70000, 2)',
   );
   expect(await fields(server, 'r', '')).toContain('v INT 4');
-  await run('alter table n modify column v double', 'insert into n values (now, 0.5, 3)');
-  expect((await stateOf(server))['error']).toContain('no column total of type DOUBLE');
+  await expect(server.sql('alter table n modify column v double')).rejects.toMatchObject({
+    detail: expect.stringContaining('d.r computes its column total from v, and BIGINT cannot'),
+  });
+  await run(
+    'alter table n modify column v bigint',
+    'alter table n modify column w double',
+    'insert into n values (now, 5000000000, 0.5)',
+  );
   expect(await server.sql('select v, total, w from r')).toEqual([
     [1, 1, 1],
     [70_000, 70_000, 2],
+    [5e9, 5e9, 0.5],
   ]);
   await server.close();
 });

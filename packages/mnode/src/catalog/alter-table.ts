@@ -34,7 +34,7 @@ import type {
 import { unavailabilityOf } from '../cluster/view.ts';
 import { commit, requireDb, type Context } from '../context.ts';
 import { vgroupOf, type DbState, type SchemaState } from '../sdb/db-state.ts';
-import { protectStored } from '../stored/protect.ts';
+import { protectResults, protectStored } from '../stored/protect.ts';
 import {
   checkJsonTag,
   columnTypeOf,
@@ -82,6 +82,8 @@ export async function alterTable(
   const entry = db.schemaByUid.get(table.schemaUid)!;
   const change = changeSchema(context, action, entry);
   if ('name' in action) protectStored(context, table, action, session);
+  if (action.kind === 'modifyColumn')
+    protectResults(context, table, change.resultColumns[0]!, session);
   await replaceSchema(context, db, entry, change);
   return {
     kind: 'affected',

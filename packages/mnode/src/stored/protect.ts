@@ -1,11 +1,20 @@
-import { invalidOperation, type Column } from '@tdnode/common';
+import {
+  invalidOperation,
+  isNumberType,
+  isWideType,
+  sqlTypes,
+  typeName,
+  type Column,
+} from '@tdnode/common';
 import { NO_STREAM_OWNER, type Session, type TableMeta } from '@tdnode/contracts';
 import {
   describeStored,
   isTransferKind,
+  partsOf,
   printName,
   printTableName,
   type ColumnUse,
+  type Expression,
   type StoredKind,
 } from '@tdnode/sql';
 import { requireUser, stateOf, type Context } from '../context.ts';
@@ -34,16 +43,56 @@ export function protectStored(
   removal: Removal,
   session: Session,
 ): void {
-  const state = stateOf(context);
-  const all = storedStatements(state)
-    .filter((entry) => entry.user !== NO_STREAM_OWNER && !isTransferKind(entry.kind))
-    .map((entry) => new Needs(state, entry));
+  const all = allNeeds(context);
   const tables = affectedTables(all, table, removal);
   const conflicts = all.flatMap((needs) => {
     const reason = tables.map((one) => conflictOf(needs, one, removal)).find(Boolean);
     return reason === undefined ? [] : [{ needs, reason }];
   });
   refuseConflicts(context, conflicts, session);
+}
+
+/**
+ * Throws like `protectStored` if a continuous query could not follow a column's new type. The sum of
+ * an INT is stored as a BIGINT, which cannot be widened when the INT becomes a DOUBLE.
+ */
+export function protectResults(
+  context: Context,
+  table: TableMeta,
+  widened: Column,
+  session: Session,
+): void {
+  const { family } = sqlTypes[widened.type];
+  const before = table.schema.columns.find(({ colId }) => colId === widened.colId)!;
+  if (sqlTypes[before.type].family === family) return;
+  const isStuck = ({ type }: Column): boolean =>
+    isNumberType(type) && isWideType(type) && sqlTypes[type].family !== family;
+  const conflicts = allNeeds(context).flatMap((needs) => {
+    if (needs.sources[0]?.schemaUid !== table.schemaUid) return [];
+    const stuck = needs
+      .results()
+      .find(({ column, expression }) => isStuck(column) && mayTakeType(expression, widened.name));
+    if (stuck === undefined) return [];
+    const { name, type } = stuck.column;
+    const reason = `computes its column ${name} from ${widened.name}, and ${typeName(type)} cannot be widened`;
+    return [{ needs, reason }];
+  });
+  refuseConflicts(context, conflicts, session);
+}
+
+/** Whether an expression's type may depend on a column's. The mnode has no planner to be sure. */
+function mayTakeType(expression: Expression, column: string): boolean {
+  if (expression.kind === 'column') return expression.name === column;
+  if (expression.kind === 'cast') return false;
+  if (expression.kind === 'call' && expression.name === 'count') return false;
+  return partsOf(expression).some((part) => mayTakeType(part, column));
+}
+
+function allNeeds(context: Context): Needs[] {
+  const state = stateOf(context);
+  return storedStatements(state)
+    .filter((entry) => entry.user !== NO_STREAM_OWNER && !isTransferKind(entry.kind))
+    .map((entry) => new Needs(state, entry));
 }
 
 /** A stored statement that prevents a change. In a message, `reason` follows its name. */
