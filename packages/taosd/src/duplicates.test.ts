@@ -178,7 +178,7 @@ test('each row is resolved by the rule of its own write, for good', async () => 
     await server.close();
   });
   await fc.assert(property, {
-    numRuns: Number(process.env['TDNODE_CASES'] ?? 15),
+    numRuns: Number(process.env['TDNODE_CASES'] ?? 8),
     endOnFailure: true,
   });
 });

@@ -76,11 +76,11 @@ export class SocketClient {
   }
 }
 
-/** The values bound to one `?`, with their type and width (0 for strings). */
+/** The values bound to one `?`, with their type and width (0 for strings). Undefined is NONE. */
 export type Bound = readonly [
   type: number,
   width: 0 | 4 | 8,
-  values: readonly (number | string | Uint8Array | null)[],
+  values: readonly (number | string | Uint8Array | null | undefined)[],
 ];
 
 /** Builds a message that binds values for several tables, without the 24-byte header. */
@@ -119,7 +119,9 @@ export function bindMessage(
 }
 
 function boundColumn([type, width, values]: Bound): Buffer {
-  const nulls = Buffer.from(values.map((value) => (value === null ? 1 : 0)));
+  const nulls = Buffer.from(
+    values.map((value) => (value === undefined ? 2 : Number(value === null))),
+  );
   const parts = values.map((value) => {
     if (value instanceof Uint8Array) return value;
     if (width === 0) return Buffer.from(String(value ?? ''));

@@ -57,6 +57,17 @@ beforeAll(async () => {
 afterAll(() => client.end());
 
 describe('insert', () => {
+  test('of duplicates erases with NULL, but not with default', async () => {
+    await client.query(`create table twice (ts timestamp, a int, b int, c int);
+      insert into twice values ('2024-01-01', 1, 2, 3);
+      insert into twice (ts, a, b) values ('2024-01-01', null, default)`);
+    const ignored = await client.query(
+      "insert or ignore into twice values ('2024-01-01', 7, 7, 7)",
+    );
+    expect(ignored.rowCount).toBe(0);
+    expect(await rows('select a, b, c from twice')).toEqual([[null, '2', '3']]);
+  });
+
   test('stores literals and parameters of every type', async () => {
     expect(
       (await rows('select * from typed order by ts')).map((row) => row.map(String).join('|')),

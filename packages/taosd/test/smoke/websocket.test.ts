@@ -130,6 +130,30 @@ test('values bound to an insert become rows of automatically created tables', as
   expect(await execute(id)).toMatchObject({ code: 512 });
 });
 
+test('a bound NULL erases a stored value, and NONE keeps it', async () => {
+  const times = [1_700_000_000_000, 1_700_000_000_001];
+  await rows('create table ws3.twice (ts timestamp, a int)');
+  await rows(`insert into ws3.twice values (${times[0]}, 1) (${times[1]}, 2)`);
+  const { id } = await prepare('insert or replace into twice values (?, ?)');
+  await client.send(
+    9,
+    id,
+    bindMessage([
+      {
+        name: 'twice',
+        tags: [],
+        columns: [
+          [9, 8, times],
+          [4, 4, [null, undefined]],
+        ],
+      },
+    ]),
+  );
+  expect(await execute(id)).toMatchObject({ code: 0, affected: 2 });
+  expect(await rows('select a from ws3.twice')).toEqual([[null], [2]]);
+  await rows('drop table ws3.twice');
+});
+
 test('a value that does not fit its column is refused by name, and the statement can be bound again', async () => {
   const { id } = await prepare('insert into meters (tbname, ts, s, n) values (?, ?, ?, ?)');
   const one = (text: string, type = 10): Buffer =>

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '../awkward-values.ts';
 import { taosd } from '../shared-server.ts';
 import { ShellUser } from '../shell-harness.ts';
+import { runTool } from '../run-tool.ts';
 
 const user = new ShellUser(taosd);
 
@@ -73,7 +74,7 @@ test('a file with many devices: repeats are reported, and tags keep every row', 
   expect(flat.err).toContain('3 row(s) read, 1 written, 2 repeated, 0 refused');
   const sql = `insert into csv.many file '${file}' with (tags='site,device', types='device int, v float')`;
   expect((await shell(`${sql}; insert into csv.many file '${file}'`)).out).toMatch(
-    /(3 of 3 row[^]*){2}/,
+    /3 of 3 row[^]*0 of 3 row/,
   );
   expect(await rows('select site, device, v from csv.many order by site, device')).toEqual([
     ['n', 1, 1.5],
@@ -231,4 +232,35 @@ INSERT INTO m.t${i} VALUES (2, '\xe5\x8c\x97\x01', '北\xc3\xa9') ${'\n'}`,
   const failed = await user.run(['-D', dump]);
   expect(failed.status).toBe(1);
   expect(failed.err).toMatch(/at line 4 of .*m\.tables\.1\.sql/);
+});
+
+test('duplicates of stored rows are reported as discarded, or overwrite them', async () => {
+  await post('create table csv.fixed (ts timestamp, v int, other int)');
+  await post("insert into csv.fixed values ('2024-01-31T08:00:00Z', 999, 5)");
+  const dump = path.join(user.home, 'fixed');
+  mkdirSync(dump);
+  const taosdump = (...words: string[]) =>
+    runTool('taosdump', ['-h', 'localhost', '-P', String(taosd.port), ...words], user.home);
+  await taosdump('-o', dump, 'csv', 'fixed');
+  const file = save('fixed.csv', 'ts,v\n2024-01-31T08:00:00Z,9\n2024-01-31T09:00:00Z,1\n');
+  const said = JSON.stringify(
+    await shell(
+      `insert into csv.fixed file '${file}'; insert into csv.fixed select * from csv.fixed; insert or replace into csv.fixed file '${file}'`,
+    ),
+  );
+  expect(said).toContain('2 row(s) read, 1 written, 1 discarded');
+  expect(said).toContain('2 row(s) were discarded');
+  expect(await rows('select v, other from csv.fixed limit 1')).toEqual([[9, 5]]);
+  expect((await taosdump('-i', dump)).err).toContain('discarded 1 row(s)');
+  await taosdump('-i', dump, '--overwrite');
+  expect(await rows('select v from csv.fixed')).toEqual([[999], [1]]);
+});
+
+test('rows that a partly refused statement has stored are not duplicates', async () => {
+  await post('create database csv_parts keep 36500 vgroups 2');
+  const file = save('parts.csv', 'ts,site,v\n2024-01-31,a,1\n2024-01-31,b,2\n2200-01-31,b,3\n');
+  const said = await shell(
+    `insert into csv_parts.s file '${file}' with (create='yes', tags='site')`,
+  );
+  expect(JSON.stringify(said)).toContain('3 row(s) read, 2 written, 0 repeated, 1 refused');
 });

@@ -114,6 +114,27 @@ const fails = (server: Taosd, pipe: string, error: string, status = 'failing') =
   untilPipe(server, pipe, { status, last_error: expect.stringContaining(error) });
 
 describe.concurrent('a pipe', () => {
+  test('copies the outcome of duplicates while update is altered', async () => {
+    await databases('altered');
+    await run(centre, 'altered', 'alter database altered update 2');
+    await run(
+      plant,
+      'altered',
+      rows('t', [0, 1]),
+      'create pipe altered from database altered to centre',
+    );
+    await same('select * from altered.t', 2);
+    await run(
+      plant,
+      'altered',
+      rows('t', [0], () => 7),
+      'alter database altered update 1',
+      rows('t', [1, 2], () => 8),
+    );
+    await has(centre, 'select v from altered.t', [[0], [8], [8]]);
+    await sql(plant, 'drop pipe altered');
+  });
+
   test.each(['ms', 'us', 'ns'])('copies every type exactly, stored and new, in %s', async (db) => {
     await databases(db, `precision '${db}' keep 36500`);
     const tags =
