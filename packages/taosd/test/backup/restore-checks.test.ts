@@ -282,7 +282,8 @@ test('with a schedule, a recovered cluster and its new databases are archived at
   await until(async () => {
     const { head = [], data = [] } = await lost.sql('show backups', '/rest/sqlt');
     const end = head.indexOf('restorable_until');
-    return data.some((row) => row[1] === 'power' && Number(row[end]) >= written);
+    const taken = head.indexOf('taken_time');
+    return data.some((row) => row[1] === 'power' && Number(row[end]) > Math.max(written, Number(row[taken])));
   });
   await lost.stop('SIGKILL');
   const fresh = await server(backupTarget, settings);
