@@ -280,10 +280,13 @@ test('with a schedule, a recovered cluster and its new databases are archived at
   // The first backup may begin before the insert, which then reaches only the archive.
   const written = await moment();
   await until(async () => {
+    await run(lost, 'insert into power.t values (now, 1)'); // an idle archive advances rarely
     const { head = [], data = [] } = await lost.sql('show backups', '/rest/sqlt');
     const end = head.indexOf('restorable_until');
     const taken = head.indexOf('taken_time');
-    return data.some((row) => row[1] === 'power' && Number(row[end]) > Math.max(written, Number(row[taken])));
+    return data.some(
+      (row) => row[1] === 'power' && Number(row[end]) > Math.max(written, Number(row[taken])),
+    );
   });
   await lost.stop('SIGKILL');
   const fresh = await server(backupTarget, settings);
