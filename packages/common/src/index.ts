@@ -100,6 +100,7 @@ export {
 export type { DecodeOptions } from './text/decode.ts';
 export { matchesLike, withEscape, withEscapedWildcards } from './names/like.ts';
 export { InFlightMap } from './in-flight/in-flight-map.ts';
+export { RecentValues } from './names/recent-values.ts';
 export { NameMap } from './names/name-map.ts';
 export type { NameList } from './names/name-map.ts';
 export { tableKey } from './names/table-key.ts';

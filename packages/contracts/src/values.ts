@@ -23,7 +23,7 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import {
-  TAGS_MAX,
+  RecentValues, TAGS_MAX,
   decodeBatch,
   encodeBatch,
   isSqlType,
@@ -117,9 +117,20 @@ function readTagValue(reader: ByteReader): TagValue {
   if (tag === ValueTag.number) return reader.f64();
   if (tag === ValueTag.negative) return reader.i64();
   if (tag === ValueTag.unsigned) return BigInt.asUintN(64, reader.i64());
-  if (tag === ValueTag.bytes) return new Uint8Array(reader.bytes(reader.varint()));
+  if (tag === ValueTag.bytes) return sharedCopy(reader.bytes(reader.varint()));
   if (tag !== ValueTag.null) reader.fail(`unknown kind of value ${tag}`);
   return null;
+}
+
+const recentTags = new RecentValues<Uint8Array>();
+
+/** Tag values are never modified, so thousands of new tables can share the equal ones. */
+function sharedCopy(value: Uint8Array): Uint8Array {
+  const recent = recentTags.find(value, 0, value.length);
+  if (recent !== undefined) return recent;
+  const copy = new Uint8Array(value);
+  recentTags.add(value, 0, value.length, copy);
+  return copy;
 }
 
 /** The columns or the tags of a table. */

@@ -7,6 +7,7 @@
  * stored as NULL. So is any other NaN, and the column `_nan` is then true.
  */
 import { isUtf8 } from 'node:buffer';
+import { RecentValues } from '@tdnode/common';
 import type { PointBatch, SeriesKey } from '@tdnode/taosc';
 import { PbfReader } from 'pbf';
 import { setField } from '../add-point.ts';
@@ -33,6 +34,9 @@ const TIME_TAG = 0x10;
  * bytes.
  */
 const PLAIN_BYTES = 1 + 8 + 1 + 6;
+
+type Label = readonly [name: string, value: string];
+const recentLabels = new RecentValues<Label>();
 
 /** Counts of the parts of a request that are not stored, apart from refused samples. */
 export interface Unstored {
@@ -142,7 +146,7 @@ export class SampleReader {
 export function readLabels(bytes: Uint8Array, from: number, to: number): SeriesKey | string {
   const reader = new PbfReader(bytes);
   reader.pos = from;
-  const labels: [string, string][] = [];
+  const labels: Label[] = [];
   for (let field = reader.nextField(to); field !== 0; field = reader.nextField(to)) {
     if (field !== 1) {
       reader.skip(reader.type);
@@ -152,16 +156,31 @@ export function readLabels(bytes: Uint8Array, from: number, to: number): SeriesK
     if (label === undefined) return 'a label is not valid UTF-8';
     if (label[1] !== '') labels.push(label);
   }
-  labels.sort(([a], [b]) => (a < b ? -1 : 1));
-  const measurement = labels.find(([name]) => name === NAME)?.[1];
+  const isAscending = labels.every((label, i) => i === 0 || labels[i - 1]![0] < label[0]);
+  if (!isAscending) labels.sort(([a], [b]) => (a < b ? -1 : 1));
+  const measurement = labels.find((label) => label[0] === NAME)?.[1];
   if (measurement === undefined) return `a series without the label ${NAME}`;
-  const repeated = labels.find(([name], i) => i > 0 && name === labels[i - 1]![0]);
+  const repeated = isAscending
+    ? undefined
+    : labels.find(([name], i) => i > 0 && name === labels[i - 1]![0]);
   if (repeated !== undefined)
     return `a series of ${measurement} has the label "${repeated[0]}" twice`;
-  return { measurement, tags: labels.filter(([name]) => name !== NAME) };
+  return { measurement, tags: labels.filter((label) => label[0] !== NAME) };
 }
 
-function readLabel(reader: PbfReader, end: number): [name: string, value: string] | undefined {
+function readLabel(reader: PbfReader, end: number): Label | undefined {
+  const { buf, pos } = reader;
+  const recent = recentLabels.find(buf, pos, end);
+  if (recent !== undefined) {
+    reader.pos = end;
+    return recent;
+  }
+  const label = decodeLabel(reader, end);
+  if (label !== undefined && reader.pos === end) recentLabels.add(buf, pos, end, label);
+  return label;
+}
+
+function decodeLabel(reader: PbfReader, end: number): Label | undefined {
   const label: [string, string] = ['', ''];
   for (let part = reader.nextField(end); part !== 0; part = reader.nextField(end)) {
     if (part > 2) {

@@ -3,6 +3,8 @@ import { BadRequestError } from '../failure.ts';
 
 /** Maximum decompressed size. It is checked against the block's header before decompressing. */
 const MAX_DECOMPRESSED_BYTES = 32 * 1024 * 1024;
+/** Up to this size, a block takes under a millisecond, and is parsed from this core's cache. */
+const SYNC_BYTES = 1024 * 1024;
 
 /**
  * The native addon. It is loaded at the start, because an upgrade may replace its files under the running server. On a platform
@@ -13,15 +15,18 @@ snappy.catch(() => undefined); // reported to each request that awaits it
 
 /** Decompresses a snappy block. Throws BadRequestError. */
 export async function decompressSnappy(body: Uint8Array): Promise<Uint8Array> {
-  if (decompressedLength(body) > MAX_DECOMPRESSED_BYTES)
+  const length = decompressedLength(body);
+  if (length > MAX_DECOMPRESSED_BYTES)
     throw new BadRequestError(
       `the body is larger than ${MAX_DECOMPRESSED_BYTES} bytes after decompression`,
     );
-  const { uncompress } = await snappy;
+  const { uncompress, uncompressSync } = await snappy;
   try {
     const compressed = Buffer.from(body.buffer, body.byteOffset, body.length);
     // Copying the output costs half as much as keeping the library's buffer.
-    return (await uncompress(compressed, { copyOutputData: true })) as Uint8Array;
+    const options = { copyOutputData: true };
+    if (length <= SYNC_BYTES) return uncompressSync(compressed, options) as Uint8Array;
+    return (await uncompress(compressed, options)) as Uint8Array;
   } catch (error) {
     throw new BadRequestError('the body is not snappy-compressed, or is corrupt', { cause: error });
   }

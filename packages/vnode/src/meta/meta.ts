@@ -287,7 +287,7 @@ export class Meta {
       if (tags.length > tagIds.length) return false;
       this.restoreTable(schema, {
         uid,
-        name: encoder.encode(name),
+        name: Buffer.from(name),
         tags: encodeTags(tagIds, tags),
       });
     }

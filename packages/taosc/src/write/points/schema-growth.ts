@@ -51,7 +51,7 @@ function mayNeedGrowth({ filled, column, maxTextBytes }: FieldColumn): boolean {
  */
 export function planGrowth(rows: PointRows, { table, keyOf, frozenReason }: GrowthContext): Growth {
   const stored = rows.stored!;
-  const draft = new SchemaDraft(rows.name, stored);
+  let draft: SchemaDraft | undefined;
   const growing = rows.fields.filter(mayNeedGrowth);
   const admitted = new Map<number, NewSeries | undefined>();
   for (let row = 0; row < rows.rows; row++) {
@@ -63,13 +63,19 @@ export function planGrowth(rows: PointRows, { table, keyOf, frozenReason }: Grow
       rows.refuse(row, tags);
       continue;
     }
+    if (growing.length === 0 && key === undefined) continue;
+    if (growing.length === 0 && typeof key === 'object' && tags !== undefined) {
+      admitted.set(series, { series, key, tags });
+      continue;
+    }
+    draft ??= new SchemaDraft(rows.name, stored);
     const needs = fieldNeeds(growing, row, draft);
     if (typeof key === 'object' && tags === undefined) addTagNeeds(needs, key, draft);
     const problem = needs.length === 0 ? undefined : (frozenReason ?? draft.admit(needs));
     if (problem !== undefined) rows.refuse(row, problem);
     else if (typeof key === 'object') admitted.set(series, tags && { series, key, tags });
   }
-  const statements = draft.statements(table);
+  const statements = draft?.statements(table) ?? [];
   const series =
     statements.length > 0 ? [] : [...admitted.values()].filter((one) => one !== undefined);
   return { statements, series };

@@ -1,5 +1,12 @@
 /** The supertable of a measurement, as points are matched against it. */
-import { TABLE_NAME_MAX, hasLength, type Column, type Schema, type TagValue } from '@tdnode/common';
+import {
+  SqlType,
+  TABLE_NAME_MAX,
+  hasLength,
+  type Column,
+  type Schema,
+  type TagValue,
+} from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
 import { convertTag } from '../rows/conversion.ts';
 import type { StoredFields } from '../rows/stored-fields.ts';
@@ -15,6 +22,11 @@ export interface Supertable extends StoredFields {
 }
 
 const NO_SCHEMA: Schema = { version: 0, columns: [], tags: [] };
+
+/** The bytes of recent tag values, which many series share, and the limits of that cache. */
+const recentValues = new Map<string, Uint8Array>();
+const RECENT_VALUES = 2048;
+const RECENT_LENGTH = 256;
 
 /** Describes what the mnode has under a measurement's name. */
 export function supertableOf(name: string, table: TableMeta | undefined): Supertable {
@@ -62,8 +74,13 @@ export function tagValuesOf(
 ): TagValue[] | string | undefined {
   const values: TagValue[] = schema.tags.map(() => null);
   let fits = schemaUid !== 0;
-  for (const [name, text] of key.tags) {
-    const tag = tags.get(name);
+  for (const pair of key.tags) {
+    const tag = tags.get(pair[0]);
+    const text = pair[1];
+    if (tag?.type === SqlType.NCHAR && text.length <= Math.min(tag.bytes, RECENT_LENGTH)) {
+      values[schema.tags.indexOf(tag)] = encoded(text);
+      continue;
+    }
     const converted = tag && convertTag(text, tag);
     if (converted !== undefined && 'value' in converted)
       values[schema.tags.indexOf(tag!)] = converted.value;
@@ -71,4 +88,13 @@ export function tagValuesOf(
     else return converted!.reason;
   }
   return fits ? values : undefined;
+}
+
+function encoded(text: string): Uint8Array {
+  let bytes = recentValues.get(text);
+  if (bytes !== undefined) return bytes;
+  if (recentValues.size === RECENT_VALUES) recentValues.clear();
+  bytes = Buffer.from(text);
+  recentValues.set(text, bytes);
+  return bytes;
 }
