@@ -23,7 +23,8 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import {
-  RecentValues, TAGS_MAX,
+  RecentValues,
+  TAGS_MAX,
   decodeBatch,
   encodeBatch,
   isSqlType,

@@ -1,5 +1,5 @@
 /** Remote write 1.0 and 2.0, from Prometheus, vmagent, Grafana Alloy and others (docs/protocol/prometheus.md). */
-import { TaosError } from '@tdnode/common';
+import { TaosError, freeBuffers } from '@tdnode/common';
 import type { WebRequest, WebResponse, WebRoute } from '@tdnode/http';
 import type { PointBatch } from '@tdnode/taosc';
 import { databaseOf } from '../database-name.ts';
@@ -51,6 +51,7 @@ async function write(
     ({ exemplars } = readRequest(message, body, batch));
   };
   const { rows, refusals } = await data.writePoints(db, read, { user: request.user });
+  freeBuffers([body]);
   noteUnstored('Prometheus exemplars', exemplars);
   const headers = {
     'X-Prometheus-Remote-Write-Samples-Written': String(rows),

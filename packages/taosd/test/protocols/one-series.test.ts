@@ -1,5 +1,5 @@
 /** Every interface that writes by tags finds the one table that has them, whatever has changed. */
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { seededRandom, timeZone } from '@tdnode/common';
 import { importCsv, parseImportOptions } from '@tdnode/csv';
 import { until } from '@tdnode/testkit';
@@ -197,6 +197,9 @@ test('writes through all interfaces, between changes of tags and tables, fill on
     await run(`create table d.own${++serial} using d.m (floor, ${tag}) tags (7, '${room}')`);
     model.set(room, []);
   };
+  const rename = async (room: string): Promise<void> => {
+    await run(`alter table ${await tableOf(room)} rename to renamed${++serial}`);
+  };
   const renameTag = async (): Promise<void> => {
     await run(`alter table d.m rename tag ${tag} room${++serial}`);
     tag = `room${serial}`;
@@ -211,7 +214,17 @@ test('writes through all interfaces, between changes of tags and tables, fill on
   };
   for (let step = 0; step < STEPS; step++) {
     const room = pick(ROOMS);
-    const changes = [exchange, exchange, exchange, drop, drop, drop, renameTag, addAndDropTag];
+    const changes = [
+      exchange,
+      exchange,
+      exchange,
+      drop,
+      drop,
+      drop,
+      rename,
+      renameTag,
+      addAndDropTag,
+    ];
     await (model.has(room) ? pick(changes) : create)(room);
     const rooms = [pick(ROOMS), pick(ROOMS)];
     await Promise.all([write(rooms), write(rooms)]);
@@ -236,6 +249,32 @@ test('of tables with equal tags, each writer keeps its own, and others take the 
   await csv(write(cluster.dnodes[1]!, 'lab', 3));
   const stored = await run('select value, tbname from equal.m order by value');
   expect(stored.map(([, table]) => table)).toEqual([hashed, hashed, 'oldest']);
+  await line(write(cluster.first, 'hall', 4));
+  const page = readFileSync(new URL('../../../../docs/sql/data-model.md', import.meta.url), 'utf8');
+  const query = /^select name, site[^;]*/m.exec(page)![0];
+  const equal = await run(query.replace('plant.meters', 'equal.m').replaceAll('site', 'room'));
+  expect(new Set(equal.map(([name]) => name))).toEqual(new Set([hashed, 'oldest']));
+});
+
+test('tags of every type match those that SQL has converted, also after a split', async () => {
+  const types =
+    'a bool, b bigint, c bigint unsigned, d float, e double, f binary(4), g varbinary(4)';
+  await run(
+    'create database typed vgroups 1',
+    `create table typed.m (ts timestamp, value double) tags (${types})`,
+    "create table typed.big using typed.m tags (true, -9007199254740993, 18000000000000000000, 0.1, 1e20, 'x', 'y')",
+    'create table typed.small using typed.m (b, c, e) tags (5, 6, -0.0)',
+  );
+  const lines = [
+    'm,a=t,b=-9007199254740993,c=18000000000000000000,d=0.10,e=100000000000000000000,f=x,g=y value=1',
+    'm,b=+5,c=6.0,e=0 value=1',
+  ];
+  const client = new ProtocolClient(cluster.dnodes[1]!);
+  expect(await client.write('typed', lines)).toEqual([]);
+  await run('alter database typed vgroups 2');
+  await until(async () => (await run('show typed.vgroups')).length === 2);
+  expect(await client.write('typed', lines)).toEqual([]);
+  expect(await run('select count(tbname) from typed.m')).toEqual([[2]]);
 });
 
 test('concurrent writers on two dnodes reach the series limit exactly', async () => {

@@ -49,6 +49,9 @@ export interface PointCounts {
  */
 const WARNING_INTERVAL_MS = 3_600_000;
 
+/** Cached series beyond a small `maxSeries`, which SQL's tables are not limited by. */
+const SPARE_SERIES = 1_000_000;
+
 /** Writes points, and keeps each database's series cache up to date with the mnode. */
 export class PointWriter {
   readonly #options: PointWriterOptions;
@@ -104,15 +107,18 @@ export class PointWriter {
     } finally {
       source.end();
       account.close();
-      if (database.known.byteSize > cachedBytes) this.#evictIfFull();
+      if (database.known.byteSize > cachedBytes) this.#evictIfFull(database);
     }
   }
 
-  /** Every database gives way, so that those which are dropped or idle shrink to nothing. */
-  #evictIfFull(): void {
+  #evictIfFull(grown: PointDatabase): void {
+    // Far more series than tables are mostly refused or dropped ones, which deserve no more memory.
+    const { size } = grown.known.series;
+    if (size > this.#options.maxSeries * 2 + SPARE_SERIES) grown.evict();
     let bytes = 0;
     for (const { known } of this.#databases.values()) bytes += known.byteSize;
     if (bytes <= this.#options.cacheBytes) return;
+    // Every database gives way, so that those which are dropped or idle shrink to nothing.
     for (const database of this.#databases.values()) database.evict();
   }
 
