@@ -130,6 +130,8 @@ beforeAll(async () => {
     ...WITH_POSTGRES,
     mqttBroker,
     numOfMnodes: 1,
+    mnodeEqualVnodeNum: 0,
+    balance: 0,
     smlMaxSeries: MAX_SERIES,
   });
   await cluster.join({ httpWorkers: 2 });
@@ -148,9 +150,9 @@ beforeAll(async () => {
 const run = (...statements: string[]): Promise<unknown[][]> =>
   new ProtocolClient(cluster.first).sql(...statements);
 
-function createDatabase(db: string): Promise<unknown> {
+function createDatabase(db: string, vgroups = 2): Promise<unknown> {
   return run(
-    `create database ${db} vgroups 2`,
+    `create database ${db} vgroups ${vgroups}`,
     `create table ${db}.m (ts timestamp, value double) tags (floor int, room nchar(16))`,
   );
 }
@@ -184,7 +186,9 @@ test('writes through all interfaces, between changes of tags and tables, fill on
     const displaced = model.get(other);
     if (displaced)
       statements.push(`alter table ${await tableOf(other)} set tag ${tag} = '${room}'`);
-    await run(...statements);
+    const swapped = `case when ${tag} = '${room}' then '${other}' else '${room}' end`;
+    const update = `update d.m set ${tag} = ${swapped} where ${tag} in ('${room}', '${other}')`;
+    await run(...pick([statements, [update]]));
     model.set(other, model.get(room)!);
     if (displaced) model.set(room, displaced);
     else model.delete(room);
@@ -288,16 +292,19 @@ test('concurrent writers on two dnodes reach the series limit exactly', async ()
 });
 
 test('an offline vgroup stops only the new series that it may have under another name', async () => {
-  await createDatabase('outage');
+  await createDatabase('outage', ROOMS.length);
   const client = new ProtocolClient(cluster.first);
   await run(
-    "create table outage.a using outage.m tags (1, 'a') outage.b using outage.m tags (1, 'b')",
+    ...ROOMS.map((room, i) => `create table outage.t${i} using outage.m tags (1, '${room}')`),
   );
-  await client.write('outage', ['hashed,n=1 value=1', 'hashed,n=2 value=1']);
+  await client.write(
+    'outage',
+    ROOMS.map((room) => `hashed,n=${room} value=1`),
+  );
   await cluster.dnodes[1]!.stop();
   await until(async () => String(await run('show dnodes')).includes('offline'));
   expect(await client.write('outage', ['hashed,n=3 value=1'])).toEqual([]);
-  const writes = ['a', 'b'].map((room) =>
+  const writes = ROOMS.map((room) =>
     client.post('/write?db=outage', `m,floor=1,room=${room} value=1`),
   );
   expect(new Set((await Promise.all(writes)).map(({ status }) => status))).toEqual(
