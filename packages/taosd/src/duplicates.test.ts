@@ -195,6 +195,15 @@ test.each([0, 1, 2])('concurrent writes with update %i meet each other', async (
   await server.close();
 });
 
+test('a row that is written many times keeps the columns that are omitted', async () => {
+  const server = await open(2);
+  await run(server, `insert into t1 (ts, s) values (${NOW}, 'x')`);
+  for (let i = 1; i <= 70; i++)
+    await run(server, `insert into t1 (ts, a, f) values (${NOW}, ${i}, null)`, 3);
+  expect(await server.sql('select a, f, s from t1')).toEqual([[70, null, 'x']]);
+  await server.close();
+});
+
 test('insert … select counts what it discards, and can fill a column', async () => {
   const server = await open(0);
   await server.sql(`insert into t1 (ts, a, s) values (${NOW}, 7, 'x') (${NOW + 1}, 8, 'y')`);

@@ -33,6 +33,15 @@ export interface RowLocation {
 /** What a cursor reads of a memtable. */
 export type MemTableView = Pick<MemTable, 'pool' | 'tombstones' | 'mayHave' | 'runs'>;
 
+/** Some rows of one table. */
+export interface NarrowedView extends MemTableView {
+  /** The row ranges that hold them, before duplicates are resolved. */
+  readonly runCount: number;
+}
+
+/** Reused for the chains that are too short to cache. */
+const shortSpans = new SegmentSpans();
+
 interface CachedRuns {
   readonly list: RunList;
   /** The chain's last segment that is in the list. */
@@ -55,6 +64,8 @@ export class MemTable {
   readonly tombstones = new PendingTombstones();
   readonly #span: PartitionSpan;
   readonly #cachedRuns = new Map<number, CachedRuns>();
+  /** Reused by `narrowedTo`. */
+  readonly #found = new RunList(1);
   readonly #cachedSpans = new Map<number, SegmentSpans>();
   /** Partitions that rows fall into. */
   readonly #partitions = new Set<number>();
@@ -311,26 +322,29 @@ export class MemTable {
     };
   }
 
-  /** A view of only the rows that have one of the ascending `times`, valid until the next write. */
-  narrowedTo(times: Float64Array): MemTableView {
+  /** A view of a table's rows with one of the ascending `times`, valid until the next call or write. */
+  narrowedTo(tid: number, times: Float64Array): NarrowedView {
     const { pool, tombstones } = this;
+    const found = this.#found;
+    found.count = 0;
+    if (this.mayHave(tid, { from: times[0]!, to: times[times.length - 1]! }))
+      this.#spansOf(tid).find(pool, times, found);
     return {
       pool,
       tombstones,
-      mayHave: (tid, range) => this.mayHave(tid, range),
-      runs: (tid, duplicates) => {
-        const found = this.#spansOf(tid).runsAt(pool, times);
-        return found.count > 1 ? sortRuns(pool, found, duplicates) : found;
-      },
+      runCount: found.count,
+      mayHave: () => found.count > 0,
+      runs: (_tid, duplicates) => (found.count > 1 ? sortRuns(pool, found, duplicates) : found),
     };
   }
 
   #spansOf(tid: number): SegmentSpans {
-    const spans = this.#cachedSpans.get(tid) ?? new SegmentSpans();
+    if (this.#count[tid]! >= MIN_CACHED_RUNS && !this.#cachedSpans.has(tid))
+      this.#cachedSpans.set(tid, new SegmentSpans());
+    const spans = this.#cachedSpans.get(tid) ?? shortSpans.clear();
     const { lastSegment, segments } = spans;
     this.#appendRuns(segments, lastSegment === 0 ? this.#first[tid]! : this.#next[lastSegment]!);
     spans.lastSegment = this.#last[tid]!;
-    if (segments.count >= MIN_CACHED_RUNS) this.#cachedSpans.set(tid, spans);
     return spans;
   }
 

@@ -8,7 +8,7 @@ import { RunList } from './run-list.ts';
  * the rows at given times without sorting the table, which a write could not afford.
  */
 export class SegmentSpans {
-  /** The memtable appends the segments, and `runsAt` measures the new ones. */
+  /** The memtable appends the segments, and `find` measures the new ones. */
   readonly segments = new RunList(1);
   /** The memtable's number of the last one. */
   lastSegment = 0;
@@ -18,10 +18,17 @@ export class SegmentSpans {
   /** The newest time up to each segment. It ascends, so a slightly late row skips most segments. */
   #newest = new Float64Array(1);
 
-  /** Returns the rows that have one of the ascending `times`, in write order. */
-  runsAt(pool: GroupPool, times: Float64Array): RunList {
+  /** Forgets the segments, to serve another table. */
+  clear(): this {
+    this.segments.count = 0;
+    this.lastSegment = 0;
+    this.#measured = 0;
+    return this;
+  }
+
+  /** Appends the rows that have one of the ascending `times` to `found`, in write order. */
+  find(pool: GroupPool, times: Float64Array, found: RunList): void {
     this.#measure(pool);
-    const found = new RunList(1);
     const { count } = this.segments;
     const from = times[0]!;
     const to = times[times.length - 1]!;
@@ -29,7 +36,6 @@ export class SegmentSpans {
     const last = this.#last;
     for (let i = lowerBound(this.#newest, from, 0, count); i < count; i++)
       if (Math.max(first[i]!, from) <= Math.min(last[i]!, to)) this.#collect(pool, i, times, found);
-    return found;
   }
 
   #collect(pool: GroupPool, segment: number, times: Float64Array, found: RunList): void {

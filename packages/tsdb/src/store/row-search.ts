@@ -8,9 +8,11 @@ export interface WantedValues {
   readonly columns: readonly Column[];
   /** Called with the bytes of each row's values. It may throw to end the search. */
   readonly charge: (bytes: number) => void;
+  /** Called with the least number of unmerged rows per time in the memtables, on average. */
+  readonly onCopies?: (copies: number) => void;
 }
 
-/** For each time, the values of the row that has it, or undefined if there is none. */
+/** For each time, the values of the row that has it, or undefined if there is none. It may end early. */
 export type FoundRows = readonly (readonly Cell[] | undefined)[];
 
 /**

@@ -474,16 +474,20 @@ export class Store {
 
   /** Finds a table's rows with the ascending `times`. Throws like `cursor`. */
   rowsAt(tid: number, times: Float64Array, wanted: WantedValues): FoundRows {
+    const range = { from: times[0]!, to: times[times.length - 1]! };
+    if (this.newest.isInitial(tid) && !this.mayHave(tid, { from: range.from, to: Infinity })) {
+      // The table is behind the others, so its next rows need no search either.
+      this.newest.set(tid, nextTime(range.from, -1));
+      return [];
+    }
+    this.healer.requireComplete(tid, range);
+    const memtables = this.#memtables().map((memtable) => memtable.narrowedTo(tid, times));
+    const runs = memtables.reduce((sum, { runCount }) => sum + runCount, 0);
+    if (runs === 0 && this.#files.lanesOf(tid, range).length === 0) return [];
+    wanted.onCopies?.(runs / times.length);
     const duplicates = this.#duplicates;
     const search = new RowSearch(times, wanted, duplicates);
     const { spec } = search;
-    if (this.newest.isInitial(tid) && !this.mayHave(tid, { from: spec.from, to: Infinity })) {
-      // The table is behind the others, so its next rows need no search either.
-      this.newest.set(tid, nextTime(spec.from, -1));
-      return search.found;
-    }
-    this.healer.requireComplete(tid, spec);
-    const memtables = this.#memtables().map((memtable) => memtable.narrowedTo(times));
     const sources = { files: this.#files, memtables };
     const lanes = fileLanes(sources, tid, spec);
     lanes.push(

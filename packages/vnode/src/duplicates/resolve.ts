@@ -40,13 +40,16 @@ export interface Resolution {
   readonly rewritten?: { readonly payload: Uint8Array; readonly mode: SubmitMode };
 }
 
+/** Each search reads all unmerged copies of a row. Beyond this many, they are replaced by one. */
+const MAX_COPIES = 64;
+
 const NO_VALUES: WantedValues = { columns: [], charge: () => {} };
 
 /** Throws if the store cannot be read, or the result would be too large. */
 export function resolveDuplicates(comparison: Comparison): Resolution {
   if (comparison.wanted === 'first') return discard(comparison);
   // Replacing hides rows in files, which slows reads until a compaction.
-  if (!comparison.groups.some((group) => differs(group, comparison))) return { discarded: 0 };
+  if (!comparison.groups.some((group) => mustReplace(group, comparison))) return { discarded: 0 };
   return { discarded: 0, rewritten: { payload: combine(comparison), mode: 'replace' } };
 }
 
@@ -59,10 +62,15 @@ function discard({ groups, store, policy }: Comparison): Resolution {
   return { discarded, rewritten: { payload: writer.view(), mode: 'insert' } };
 }
 
-/** Whether the store's policy might give some row of the group a value that is not wanted. */
-function differs(group: SentGroup, { store, policy, wanted }: Comparison): boolean {
+/** Whether the store's policy might give some row of the group a value that is not wanted, or has too many copies. */
+function mustReplace(group: SentGroup, { store, policy, wanted }: Comparison): boolean {
   const columns = group.namedColumns;
-  const stored = group.findIn(store, { columns, charge: sizeLimit(0) });
+  let mostCopies = 0;
+  const onCopies = (copies: number): void => {
+    mostCopies = Math.max(mostCopies, copies);
+  };
+  const stored = group.findIn(store, { columns, charge: sizeLimit(0), onCopies });
+  if (mostCopies > MAX_COPIES) return true;
   const { duplicates } = partition(stored);
   if (duplicates.length === 0) return false;
   // Only `last` erases the columns that a row omits.
