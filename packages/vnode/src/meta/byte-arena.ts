@@ -2,14 +2,18 @@
  * From this length on, `Uint8Array.set` copies faster than a loop. Most names and tags are shorter.
  */
 const LONG = 64;
+/** The arena grows by chunks, so that it never holds two copies of many values. A value is smaller. */
+const CHUNK_BITS = 21;
+const CHUNK_BYTES = 1 << CHUNK_BITS;
 
 /**
- * Stores many small values, such as table names and tags, in one buffer, addressed by offset.
+ * Stores many small values, such as table names and tags, in few buffers, addressed by offset.
  * Values are never modified in place; a replaced value is garbage until the owner copies the live
  * ones into a new arena.
  */
 export class ByteArena {
-  #bytes = new Uint8Array(1024);
+  /** The first one starts small. No value spans two. */
+  readonly #chunks = [new Uint8Array(1024)];
   #end = 0;
 
   /** Bytes used. */
@@ -19,23 +23,32 @@ export class ByteArena {
 
   /** Bytes allocated. */
   get byteSize(): number {
-    return this.#bytes.byteLength;
+    return this.#chunks[0]!.length + (this.#chunks.length - 1) * CHUNK_BYTES;
   }
 
   /** Stores a value; returns its offset. */
   add(value: Uint8Array): number {
+    this.#reserve(value.length);
     const at = this.#end;
-    const needed = at + value.length;
-    if (needed > this.#bytes.length) {
-      const grown = new Uint8Array(Math.max(needed, Math.ceil(this.#bytes.length * 1.5)));
-      grown.set(this.#bytes.subarray(0, at));
-      this.#bytes = grown;
-    }
-    const bytes = this.#bytes;
-    if (value.length >= LONG) bytes.set(value, at);
-    else for (let i = 0; i < value.length; i++) bytes[at + i] = value[i]!;
-    this.#end = needed;
+    const bytes = this.#chunks[at >>> CHUNK_BITS]!;
+    const from = at & (CHUNK_BYTES - 1);
+    if (value.length >= LONG) bytes.set(value, from);
+    else for (let i = 0; i < value.length; i++) bytes[from + i] = value[i]!;
+    this.#end += value.length;
     return at;
+  }
+
+  #reserve(length: number): void {
+    const chunks = this.#chunks;
+    const needed = this.#end + length;
+    if (needed >= chunks.length * CHUNK_BYTES) {
+      this.#end = chunks.length * CHUNK_BYTES;
+      chunks.push(new Uint8Array(CHUNK_BYTES));
+    } else if (chunks.length === 1 && needed > chunks[0]!.length) {
+      const grown = new Uint8Array(Math.min(CHUNK_BYTES, Math.ceil(needed * 1.5)));
+      grown.set(chunks[0]!);
+      chunks[0] = grown;
+    }
   }
 
   /**
@@ -43,13 +56,15 @@ export class ByteArena {
    * modified.
    */
   view(at: number, length: number): Uint8Array {
-    return this.#bytes.subarray(at, at + length);
+    const from = at & (CHUNK_BYTES - 1);
+    return this.#chunks[at >>> CHUNK_BITS]!.subarray(from, from + length);
   }
 
   /** Whether the bytes at an offset equal `value`. */
   hasAt(at: number, value: Uint8Array): boolean {
-    const bytes = this.#bytes;
-    for (let i = 0; i < value.length; i++) if (bytes[at + i] !== value[i]) return false;
+    const bytes = this.#chunks[at >>> CHUNK_BITS]!;
+    const from = at & (CHUNK_BYTES - 1);
+    for (let i = 0; i < value.length; i++) if (bytes[from + i] !== value[i]) return false;
     return true;
   }
 }

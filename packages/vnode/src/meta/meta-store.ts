@@ -298,6 +298,7 @@ export function versionBeforeMetaLog(fs: FileSystem, folder: string): number {
 function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
   const { tables } = meta;
   const schemas = [...meta.schemas()];
+  const body = new ByteWriter(1024);
   let tid = 1;
   do {
     const header = new ByteWriter(1024);
@@ -312,7 +313,7 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
         schemaShape.write(header, schema, 0);
       }
     }
-    const body = new ByteWriter(PIECE_BYTES);
+    body.reset();
     let count = 0;
     for (; tid < tables.end && body.length < PIECE_BYTES; tid++) {
       if (!tables.has(tid)) continue;
@@ -320,6 +321,8 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
       writeTable(body, meta, tid);
     }
     header.varint(count);
+    // With room for the usual end of a piece, which would otherwise double the buffer.
+    header.reserve(body.length + Float64Array.BYTES_PER_ELEMENT);
     header.bytes(body.view());
     const hasSealed = tid >= tables.end && meta.marks.sealed.size > 0;
     const hasSenders = hasSealed || (tid >= tables.end && !meta.senders.isEmpty);

@@ -1,8 +1,13 @@
-import type { Column, TagValue } from '@tdnode/common';
+import type { Column, Schema, TagValue } from '@tdnode/common';
 import { NO_TAG_HASH, tagHashOf } from '@tdnode/contracts';
-import type { MetaSchema } from './meta.ts';
 import type { TableMap } from './table-map.ts';
 import { findTag } from './tag-codec.ts';
+import type { TidList } from './tid-list.ts';
+
+interface Supertable {
+  readonly schema: Schema;
+  readonly tids: TidList;
+}
 
 /** A hash table of one supertable's child tables, whose buckets are linked lists of tids. */
 interface Buckets {
@@ -21,7 +26,7 @@ const MIN_BUCKETS = 16;
  */
 export class SeriesIndex {
   readonly #tables: TableMap;
-  readonly #buckets = new WeakMap<MetaSchema, Buckets>();
+  readonly #buckets = new WeakMap<Supertable, Buckets>();
   /** By tid: the hash, if it is known, and the next older table of the bucket. */
   #hashes = new Int32Array(0);
   #older = new Int32Array(0);
@@ -47,7 +52,7 @@ export class SeriesIndex {
    * Links the supertable's remaining tables, computing at most `budget` hashes. Returns the unused
    * budget; if that is 0, tables may remain.
    */
-  extend(schema: MetaSchema, budget: number): number {
+  extend(schema: Supertable, budget: number): number {
     const buckets = this.#bucketsOf(schema);
     const { heads } = buckets;
     const tids = schema.tids.all();
@@ -67,7 +72,7 @@ export class SeriesIndex {
   }
 
   /** The linked live tables with this hash, oldest first. */
-  candidates(schema: MetaSchema, hash: number): number[] {
+  candidates(schema: Supertable, hash: number): number[] {
     const { heads } = this.#bucketsOf(schema);
     const tids: number[] = [];
     for (let tid = heads[hash & (heads.length - 1)]!; tid !== 0; tid = this.#older[tid]!)
@@ -76,13 +81,13 @@ export class SeriesIndex {
   }
 
   /** Discards a supertable's links, and the hashes of the tables whose tags have changed. */
-  invalidate(schema: MetaSchema, tids: Iterable<number>): void {
+  invalidate(schema: Supertable, tids: Iterable<number>): void {
     this.#buckets.delete(schema);
     for (const tid of tids) if (tid < this.#hashes.length) this.#hashes[tid] = NO_TAG_HASH;
   }
 
   /** Starts again with more buckets when the tables outnumber them. */
-  #bucketsOf(schema: MetaSchema): Buckets {
+  #bucketsOf(schema: Supertable): Buckets {
     const known = this.#buckets.get(schema);
     if (known !== undefined && known.heads.length >= schema.tids.size) return known;
     let count = MIN_BUCKETS;
