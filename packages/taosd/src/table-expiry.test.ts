@@ -81,6 +81,24 @@ test('a series returns after all tables have gone by the keep of their supertabl
   expect(await tables()).toHaveLength(1);
 });
 
+test('a continuous query follows a series whose source and result tables have gone', async () => {
+  const { server, passDays, sweepTo } = await open('keep 2 days 1 expire_tables 1');
+  await server.sql('create table r as select max(v) as v from m partition by tbname interval(1h)');
+  const writeAndExpect = async (v: number): Promise<void> => {
+    await server.sql(`insert into a using m tags (1) (ts, v) values (now, ${v})`);
+    await server.advance(2 * HOUR_MS);
+    await until(async () => {
+      await server.advance(20_000);
+      expect(await server.sql('select v from r')).toEqual([[v]]);
+    });
+  };
+  await writeAndExpect(1);
+  await passDays(4);
+  await until(async () => expect(await server.sql('select ts, v from r')).toEqual([]));
+  await sweepTo([]);
+  await writeAndExpect(2);
+});
+
 test('nothing goes for a day after keep has changed, or with the option off', async () => {
   const { server, passDays, sweepTo } = await open();
   await server.sql('create table first using m tags (3) ttl 1 second using m tags (4) ttl 13');
