@@ -1,12 +1,20 @@
-import type { ResourcePool, Clock, Logger, SqlDialect, TimeZone } from '@tdnode/common';
+import type { Account, Clock, Logger, ResourcePool, SqlDialect, TimeZone } from '@tdnode/common';
 import type { MnodeService, VnodeService } from '@tdnode/contracts';
 import type { Audit } from './access/audit.ts';
-import type { PipeCheck } from './statements/long-statements.ts';
 import type { MergeThreads } from './merge/merge-threads.ts';
+import type { SelectEnvironment } from './select/select.ts';
 import type { StatementObserver } from './sessions/observe.ts';
 import type { RunningWork } from './sessions/running-work.ts';
 import type { CurrentDatabases } from './sessions/current-databases.ts';
+import type { SqlResult } from './sql-service.ts';
 import type { PointSettings } from './write/points/point-writer.ts';
+
+/** Compares the two ends of the named pipe. */
+export type PipeCheck = (
+  name: string,
+  environment: SelectEnvironment,
+  account: Account,
+) => Promise<SqlResult>;
 
 /** The dependencies and settings of a coordinator. */
 export interface CoordinatorOptions {

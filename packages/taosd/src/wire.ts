@@ -68,9 +68,8 @@ export async function startServices(
   { remotes, isOpenToNetwork, ...start }: StartOptions,
 ): Promise<Services> {
   const settings = new Settings(config, file);
-  const monitor = new Monitor({ logger: file, clock: systemClock });
+  const monitor = newMonitor(file);
   const { logger } = monitor;
-  watchThreads((piece) => monitor.stalls.note(piece));
   const { dropped, lost, ...endCallbacks } = shutdownPromises();
   const { cores, engines, pool, memory } = divideResources(config, logger);
   const disks = new WatchedDisks({ config, secondaryDirs, engines, logger, ...endCallbacks });
@@ -217,4 +216,11 @@ function coordinatorOf(
 
 async function closeInOrder(parts: readonly ({ close(): unknown } | undefined)[]): Promise<void> {
   for (const part of parts) await part?.close();
+}
+
+/** A monitor that also notes when a thread is blocked. */
+function newMonitor(logger: FileLogger): Monitor {
+  const monitor = new Monitor({ logger, clock: systemClock });
+  watchThreads((piece) => monitor.stalls.note(piece));
+  return monitor;
 }

@@ -1,5 +1,5 @@
 /** Statements other than queries that the coordinator runs itself, over many vgroups and for any length of time. */
-import { ErrorCode, TaosError, type Account, type TimeZone } from '@tdnode/common';
+import { ErrorCode, TaosError, type TimeZone } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import type {
   CheckDatabase,
@@ -12,13 +12,13 @@ import type {
   Update,
 } from '@tdnode/sql';
 import { checkDatabase } from '../check/check-database.ts';
+import type { PipeCheck } from '../coordinator-options.ts';
 import { executeInsertSelect, type CopyEnvironment } from '../copy/insert-select.ts';
 import { openCorrection } from '../correct/correction.ts';
 import { executeDelete } from '../correct/delete.ts';
 import { executeUpdate } from '../correct/update.ts';
 import { flushReplicas } from '../flush/flush-replicas.ts';
 import { vgroupsById, vgroupsOfDatabase } from '../flush/named-vgroups.ts';
-import type { SelectEnvironment } from '../select/select.ts';
 import type { SqlResult } from '../sql-service.ts';
 
 /** A statement that `executeLongStatement` runs. */
@@ -31,13 +31,6 @@ export type LongStatement =
   | CompactVnodes
   | CheckDatabase
   | CheckPipe;
-
-/** Compares the two ends of the named pipe. */
-export type PipeCheck = (
-  name: string,
-  environment: SelectEnvironment,
-  account: Account,
-) => Promise<SqlResult>;
 
 /** Runs a statement whose rights have been checked. Throws TaosError. */
 export async function executeLongStatement(
