@@ -110,7 +110,7 @@ const LITERALS = {
   float: ['0.1', '-3.3e10'],
   double: ['1e300', '9007199254740993'],
   timestamp: ["'2023-05-06 07:08:09.123'", 'now - 1h'],
-  'binary(4)': ["'a''b'", '12'],
+  'binary(4)': ["'a''b'", '007'],
   'nchar(2)': ["'温度'", "''"],
   'varbinary(4)': ["'\\x00ff'", "'\\x80'"],
 };
@@ -144,6 +144,7 @@ test('a statement that is refused changes nothing', async () => {
   const { run, server } = await open();
   await run(`insert into a values ${values(0, 9000)}`);
   await run('alter table m add column big bigint');
+  await run('alter table m add column seen timestamp');
   await run(`update a set big = 9007199254740993 where ts = ${T}`);
   const state = () => run('select sum(v), max(big), count(*), last(s), max(g) from m');
   const before = await state();
@@ -154,6 +155,8 @@ test('a statement that is refused changes nothing', async () => {
     ['update m set big = big + 1 where true', /may be rounded/],
     ['update m set ts = ts + 1s where true', /identifies a row/],
     ['update m set v = 1, v = 2 where true', /set twice/],
+    ['update m set v = 5 and f = 2 where true', /by commas/],
+    ['update m set seen = 2021-01-01 where true', /date in quotes/],
     ['update m set w = 1 where true', /no column or tag "w"/],
     ['update m set v = max(v) where true', /from one row/],
     ['update a set v = diff(v) where true', /from one row/],
@@ -168,6 +171,7 @@ test('a statement that is refused changes nothing', async () => {
     'invalid condition',
   );
   expect(await runner(server.coordinator, 3)('delete from m where s = 0')).toBe(0);
+  expect(await runner(server.coordinator, 3)('delete from m where s not in (0) and v = 0')).toBe(0);
   await expect(
     runner(server.newCoordinator({ featureLevel: () => 36 }))('delete from m where v = 1'),
   ).rejects.toMatchObject({ detail: expect.stringContaining('37') });
@@ -199,6 +203,13 @@ test.each([2, 3] as const)(
     ]);
   },
 );
+
+test('a string may equal the name of a column', async () => {
+  const { run } = await open();
+  await run(`insert into a values ${values(0, 1)}`);
+  await run("update a set s = 'v' where true");
+  expect(await run('select s from a')).toEqual([['v']]);
+});
 
 test('concurrent increments all count', async () => {
   const { run } = await open("precision 'ns' vgroups 2");

@@ -72,7 +72,7 @@ function isSameValue(left: Vector, leftRow: number, right: Vector, rightRow: num
   if (a instanceof Uint8Array || b instanceof Uint8Array)
     return Buffer.compare(a as Uint8Array, b as Uint8Array) === 0;
   // The same integer is a number in one vector and a bigint in another.
-  return a <= b && a >= b;
+  return typeof a === typeof b ? a === b : BigInt(a) === BigInt(b);
 }
 
 /** Throws while replacing or erasing rows has to wait for a compaction. */

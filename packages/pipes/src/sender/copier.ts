@@ -203,7 +203,7 @@ export class Copier {
     const written = await target.correct({ mode, blocks });
     if (written !== undefined) return written;
     this.#run.noteError(
-      `the target is older than release 0.4.0, so it may keep rows of ${blocks[0]!.layout.name} that were overwritten or deleted by value`,
+      'the target is older than release 0.4.0, so it may keep rows that were overwritten or deleted by value; check pipe finds them',
     );
     // Replacing rows may be new to the target, and stopping would hold up all others.
     return target.write(mode === 'replace' ? blocks : []);

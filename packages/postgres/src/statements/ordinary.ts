@@ -6,8 +6,15 @@ import {
   type Precision,
   type StopSignal,
 } from '@tdnode/common';
-import { parseStatement, printStatement, type Parameter, type Statement } from '@tdnode/sql';
+import {
+  parseStatement,
+  printStatement,
+  type Parameter,
+  type Statement,
+  type Update,
+} from '@tdnode/sql';
 import type { SqlResult } from '@tdnode/taosc';
+import { Targets } from '../insert/target.ts';
 import { isArray } from '../translate/joined-arrays.ts';
 import type { TranslationSession } from '../translate/scope.ts';
 import { translateStatement } from '../translate/translate.ts';
@@ -16,6 +23,7 @@ import { publicSchemaOf } from './public-schema.ts';
 import { fillerOf, type SelectFiller } from './select-filler.ts';
 import { withShape } from './select-shapes.ts';
 import type { Outcome, PreparedStatement, ResultShape, StatementHost } from './statement.ts';
+import { withInputForms } from './update-values.ts';
 
 /** The statements that only the coordinator reads, and that can therefore have parameters. */
 const RUN_AS_TREES: ReadonlySet<Statement['kind']> = new Set([
@@ -149,7 +157,9 @@ class OrdinaryStatement implements PreparedStatement {
     const { written, statement } = filled
       ? { written: last!.written, statement: filled }
       : await this.#bind(parameters);
-    const result = await this.#run(statement, signal);
+    const ready =
+      statement.kind === 'update' ? await this.#withInputForms(statement, signal) : statement;
+    const result = await this.#run(ready, signal);
     if (
       result.kind === 'rows' &&
       !READS_ROWS.test(statement.kind) &&
@@ -195,6 +205,12 @@ class OrdinaryStatement implements PreparedStatement {
       hasPlaceholder,
       precision: this.#precision,
     });
+  }
+
+  async #withInputForms(statement: Update, signal: StopSignal): Promise<Update> {
+    const { user } = this.#host.context(signal);
+    const targets = await Targets.find([statement.table], this.#host, user);
+    return withInputForms(statement, targets.get(statement.table));
   }
 
   #run(statement: Statement, signal: StopSignal): Promise<SqlResult> {

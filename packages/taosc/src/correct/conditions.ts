@@ -46,11 +46,17 @@ function hasSubquery(condition: Expression): boolean {
 }
 
 /**
- * The condition with the numbers that a string column or tag must equal as strings. Throws if it
- * compares one with a number in another way. Dialect 3 would compare numbers, so that `site = 0` would
- * delete from every site whose name is a word.
+ * Dialect 3 compares a string with a number as numbers, so that `site = 0` holds for every site whose
+ * name is a word. Returns a condition that must also hold with those numbers as strings.
  */
-export function withoutNumbersForStrings(condition: Expression, table: PlanTable): Expression {
+export function narrowedForStrings(condition: Expression, table: PlanTable): Expression {
+  const asStrings = withoutNumbersForStrings(condition, table);
+  const isSame = printExpression(asStrings) === printExpression(condition);
+  return isSame ? condition : allOf([condition, asStrings])!;
+}
+
+/** Throws if a string is compared with a number in another way than by `=` or `in`. */
+function withoutNumbersForStrings(condition: Expression, table: PlanTable): Expression {
   const parts = partsOf(condition);
   const isString = (part: Expression): boolean =>
     part.kind === 'column' &&

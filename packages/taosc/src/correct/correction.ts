@@ -13,7 +13,7 @@ import { parseSelect } from '../select/parse-select.ts';
 import { planEnvironmentOf, type SelectEnvironment } from '../select/select.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
 import { TableAccess } from '../tables/table-access.ts';
-import { withoutNumbersForStrings } from './conditions.ts';
+import { narrowedForStrings } from './conditions.ts';
 
 /** One running `update` or `delete`. */
 export interface Correction {
@@ -42,7 +42,7 @@ export async function openCorrection(
   const table = storedTable(name, planEnvironment);
   return {
     table,
-    where: session.dialect === 3 ? withoutNumbersForStrings(where, table) : where,
+    where: session.dialect === 3 ? narrowedForStrings(where, table) : where,
     session,
     environment,
     planEnvironment,

@@ -1,12 +1,20 @@
 /** `update t set … where …`, of columns or of tags. */
 import {
   ErrorCode,
+  SqlType,
   invalidOperation,
+  isTextType,
   vectorValue,
   type Column,
   type TagValue,
 } from '@tdnode/common';
-import { printExpression, someExpression, type Expression, type Update } from '@tdnode/sql';
+import {
+  conjunctsOf,
+  printExpression,
+  someExpression,
+  type Expression,
+  type Update,
+} from '@tdnode/sql';
 import { planOnly } from '../select/select.ts';
 import { convertTag } from '../write/rows/conversion.ts';
 import { failureOf } from '../write/write-errors.ts';
@@ -47,9 +55,32 @@ function bindAssignments({ assignments }: Update, { table }: Correction): NewVal
       );
     if (values.has(target))
       throw invalidOperation('duplicated column name', `"${name}" is set twice`);
-    values.set(target, expression);
+    values.set(target, checkedValue(target, expression));
   }
   return values;
+}
+
+/** Refuses the slips that are valid expressions, and keeps a number for a string as it was written. */
+function checkedValue({ name, type }: Column, value: Expression): Expression {
+  const text = printExpression(value);
+  if (conjunctsOf(value).slice(1).some(looksLikeAssignment))
+    throw refused(
+      `${name} would get the truth of "${text}"; separate assignments by commas, or use case`,
+    );
+  const hasOnlyNumbers = !someExpression(
+    value,
+    ({ kind }) => !['number', 'unary', 'binary'].includes(kind),
+  );
+  if (!hasOnlyNumbers) return value;
+  const isArithmetic = someExpression(value, ({ kind }) => kind === 'binary');
+  if (isArithmetic && type === SqlType.TIMESTAMP)
+    throw refused(`${name} = ${text} is arithmetic; write a date in quotes`);
+  if (isArithmetic || !isTextType(type)) return value;
+  return { kind: 'string', value: text, start: value.start, end: value.end };
+}
+
+function looksLikeAssignment(part: Expression): boolean {
+  return part.kind === 'binary' && part.op === '=' && part.left.kind === 'column';
 }
 
 /**

@@ -1,0 +1,33 @@
+import { typeName, type Precision, type SqlType } from '@tdnode/common';
+import type { Expression, Update } from '@tdnode/sql';
+import { constantOfText } from '../insert/input-forms.ts';
+import type { Target } from '../insert/target.ts';
+import { PostgresError, SqlState } from '../wire/errors.ts';
+
+/** Reads the strings that an `update` assigns as `insert` does, such as `'f'` for a BOOL. Pure. */
+export function withInputForms(statement: Update, { table, options }: Target): Update {
+  const { columns, tags } = table.schema;
+  const types = new Map([...columns, ...tags].map(({ name, type }) => [name, type]));
+  const assignments = statement.assignments.map(({ name, expression }) => {
+    const type = types.get(name);
+    // The coordinator refuses an unknown name.
+    if (type === undefined) return { name, expression };
+    return { name, expression: inputValue(expression, type, options.precision) };
+  });
+  return { ...statement, assignments };
+}
+
+function inputValue(expression: Expression, type: SqlType, precision: Precision): Expression {
+  if (expression.kind !== 'string') return expression;
+  const { value, start, end } = expression;
+  const constant = constantOfText(value, type, precision);
+  if (constant === undefined)
+    throw new PostgresError(
+      SqlState.invalidTextRepresentation,
+      `'${value}' is no valid ${typeName(type)}`,
+    );
+  const { form, text } = constant;
+  if (form === 'null') return { kind: 'null', start, end };
+  if (form === 'integer') return { kind: 'number', form, text, start, end };
+  return { ...expression, value: text };
+}
