@@ -3,9 +3,10 @@
  * changes.
  */
 import { TaosError, type VgId } from '@tdnode/common';
-import { encodeChanges, taggedSupertable } from '@tdnode/contracts';
+import { encodeChanges, taggedSupertable, versionWithLevel } from '@tdnode/contracts';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
+import { defaultMnodeConfig } from '../config.ts';
 import { responseOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
 import { expectAgreement } from '../testing/visible.ts';
 
@@ -79,6 +80,32 @@ test.each([
   await expectAgreement(harness.mnode, vnodes);
   expect(await tagsOf(harness, 't1')).toBe(tags);
   expect([await tagsOf(harness, 't0'), await tagsOf(harness, 't2')]).toEqual(['1,2', '7,8']);
+});
+
+test('a resync repeats lost renames, and those of tables that it creates', async () => {
+  const first = await withTables();
+  const { vnodes } = first;
+  await first.mnode.onStatus({
+    dnodeId: 1,
+    clusterId: first.mnode.clusterId,
+    endPoint: 'localhost:6030',
+    version: versionWithLevel('2.1.2.0'),
+    cores: 2,
+    role: 0,
+    load: { cpu: 0, memory: 0, disk: 0, bandwidth: 0 },
+    parameters: defaultMnodeConfig.cluster,
+    vnodes: [],
+  });
+  const earlier = structuredClone(vnodes.vnodes.get(2)!);
+  await run(first, 'alter table t0 rename to t1', 'alter table old rename to t0');
+  const harness = await reopened(first);
+  vnodes.failure = new Error('its host is away');
+  await run(harness, 'create table t2 using s tags (5, 6)', 'alter table t2 rename to t3');
+  vnodes.failure = undefined;
+  vnodes.vnodes.set(2, earlier);
+  await run(harness, 'alter table s add column w int');
+  const names = Array.from(vnodes.vnodes.get(2)!.tables.values(), ({ name }) => name);
+  expect(names).toEqual(['t1', 't0', 't3']);
 });
 
 test('a vnode that is ahead of the metadata gets later changes and keeps its unknown tables', async () => {

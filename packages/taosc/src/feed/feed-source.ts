@@ -140,7 +140,7 @@ async function tableOf(
   const detail =
     uid === undefined
       ? `there is no table ${db}.${name}`
-      : `the subscribed table ${db}.${name} was dropped; undrop it, or create the topic again`;
+      : `the subscribed table ${db}.${name} was dropped or renamed; undrop it, or create the topic or subscription again`;
   throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, { detail });
 }
 

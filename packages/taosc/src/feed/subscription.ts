@@ -111,6 +111,6 @@ async function currentLayout(
   const layout = await sharedLookup(mnode, ['layout', db], () => mnode.feed.layout({ db }));
   if (layout.created === created) return layout;
   throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
-    detail: `database ${db} was dropped`,
+    detail: `database ${db} was dropped or renamed`,
   });
 }

@@ -79,6 +79,26 @@ test('every thread writes to the table that has the name now', async () => {
   await waitForLog(first, /user root at .*: alter table d.spare rename to b/);
 });
 
+test('schemaless writes follow a renamed child table, and not a renamed supertable', async () => {
+  const write = async (value: number): Promise<void> => {
+    const url = `${second.rest}/influxdb/v1/write?db=d&u=root&p=taosdata&precision=ms`;
+    const response = await fetch(url, {
+      method: 'POST',
+      body: `cpu,host=a v=${value} ${++lastTime}`,
+    });
+    expect(await response.text()).toBe('');
+  };
+  await write(1);
+  const [child] = (await sql(first, 'select tbname from d.cpu')).flat();
+  await run('alter stable d.cpu rename to old');
+  await write(2);
+  expect(await valuesOf('d.cpu')).toEqual([2]);
+  await swap('stable', 'd.', 'cpu', 'old');
+  await run(`alter table d.${String(child)} rename to host_a`);
+  await write(3);
+  expect(await valuesOf('d.host_a')).toEqual([1, 3]);
+});
+
 test("a prepared insert of PostgreSQL's protocol goes to a new table of the old name", async () => {
   const client = new Client(second.postgresUrl('d'));
   await client.connect();

@@ -13,8 +13,7 @@ const MAX_VGROUPS = 4;
 /** How long the pipes may take to catch up after the last fault. */
 const CATCH_UP_MS = 240_000;
 
-/** A copy of rows that a failover has lost stays, so the other database could not end up equal. */
-const copied = ({ model }: World): Database[] => model.databases.filter((db) => db.isDurable);
+const copied = ({ model }: World): Database[] => model.databases.filter((db) => db.isCopied);
 
 /** It has one dnode, which is killed, split and altered while the pipes write. */
 export class Centre {

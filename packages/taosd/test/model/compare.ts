@@ -50,10 +50,10 @@ async function compare(
     client.query(`select ${items.join()} from ${st.path} where tbname like ${pattern}`, via);
   const inCatalog = await client.query(`show ${st.db.name}.tables like ${pattern}`, via);
   const inVnodes = await select(['tbname', 'g', ...tags.map(({ name }) => name)]);
-  const rows = await select(['tbname', 'ts', 'v', ...columns.map(({ name }) => name)]);
+  const rows = await select(['tbname', 'ts', 'n', 'v', ...columns.map(({ name }) => name)]);
   if (inCatalog === undefined || inVnodes === undefined || rows === undefined) return undefined;
   const tables = st.tables.filter(({ owner }) => owner === client.id);
-  const added = described.filter(([name]) => !['ts', 'v', 'pad', 'g'].includes(String(name)));
+  const added = described.filter(([name]) => !['ts', 'v', 'n', 'pad', 'g'].includes(String(name)));
   const mayExpire = (ts: number): boolean =>
     (st.mayExpire || st.db.mayExpire) && client.model.isOld(ts);
   const differences = [
@@ -72,6 +72,7 @@ async function compare(
     differences.push(
       ...compareTags(table, tags, tagValues),
       ...compareRows(table, columns, own, mayExpire),
+      ...compareUpdates(table, own),
     );
   }
   const known = new Set(inVnodes.map(([name]) => name));
@@ -121,7 +122,7 @@ function compareRows(
       row.id,
       ...columns.map((column) => (row.columns.includes(column) ? column.valueAt(row.id) : null)),
     ]);
-  const stored = new Map(found.map(([, ts, ...values]) => [Number(ts), JSON.stringify(values)]));
+  const stored = new Map(found.map(([, ts, , ...values]) => [Number(ts), JSON.stringify(values)]));
   const differences = stored.size < found.length ? [`${table.name} has a timestamp twice`] : [];
   for (const ts of new Set([...table.rows.keys(), ...stored.keys()])) {
     const candidates = table.rows.get(ts)?.candidates.map(print) ?? [undefined];
@@ -131,4 +132,15 @@ function compareRows(
     differences.push(`${table.name} at ${ts} has ${row ?? 'no row'}, expected ${expected}`);
   }
   return differences;
+}
+
+function compareUpdates(table: Table, found: Rows): string[] {
+  return found.flatMap(([, ts, n, v]) => {
+    const row = table.rows.get(Number(ts))?.candidates.find((one) => one?.id === v);
+    // `compareRows` reports a row that the model does not have.
+    if (row === undefined) return [];
+    const { least, most } = row.updates;
+    if (typeof n === 'number' && least <= n && n <= most) return [];
+    return `${table.name} at ${Number(ts)} has ${String(n)} updates, expected ${least} to ${most}`;
+  });
 }

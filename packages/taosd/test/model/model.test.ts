@@ -158,7 +158,7 @@ test(
     });
     onTestFinished(() => cluster.dispose());
     const { world, clients } = await setUp(cluster);
-    const replicated = world.model.databases.filter(({ replica }) => replica > 1);
+    const replicated = world.model.databases.filter((db) => db.replica > 1 && !db.isRenamed);
     const groups = await Promise.all(replicated.map((db) => Consumers.start(world.dnodes, db)));
     const stopGroups = async () => {
       await Promise.all(groups.map((group) => group.stop()));

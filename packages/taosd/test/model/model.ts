@@ -3,7 +3,8 @@
  *
  * A failed statement may have taken effect, or may do so at any later time. To keep that
  * manageable, names are never reused and every value has one writer: a table belongs to one client,
- * and a client marks a shared object unusable before dropping it.
+ * and a client marks a shared object unusable before dropping it. A rename is repeated until its
+ * outcome is known.
  */
 
 /** A value with one writer. It holds the last acknowledged write, or any write whose outcome is unknown. */
@@ -13,6 +14,11 @@ export class Register<T> {
 
   constructor(initial: T) {
     this.#acknowledged = initial;
+  }
+
+  /** The last write that is known to have taken effect. */
+  get acknowledged(): T {
+    return this.#acknowledged;
   }
 
   /** The values that a read may return. */
@@ -29,7 +35,9 @@ export class Register<T> {
 
 /** Something that is created once and dropped at most once. */
 export class Entity {
-  readonly name: string;
+  name: string;
+  /** Only one client at a time renames it. */
+  isRenaming = false;
   readonly exists = new Register(false);
   /** Whether its creation was acknowledged and no client has started to drop it. */
   isUsable = false;
@@ -63,6 +71,8 @@ export const FIELD_TYPES = ['int', 'bigint', 'double', 'binary(16)', 'nchar(16)'
 /** A column or a tag. */
 export class Field extends Entity {
   readonly type: (typeof FIELD_TYPES)[number];
+  /** Writes after this id have values that only the widened column can hold. */
+  widenedAt = Infinity;
   readonly #id: number;
 
   constructor(prefix: string, id: number, type: Field['type']) {
@@ -77,6 +87,7 @@ export class Field extends Entity {
    */
   valueAt(id: number): Value {
     const value = (id % 100_000) * 10_000 + (this.#id % 10_000);
+    if (id > this.widenedAt) return value + 2 ** 32;
     return this.type.endsWith(')') ? `s${value}` : value;
   }
 }
@@ -85,6 +96,8 @@ export class Field extends Entity {
 export interface Row {
   readonly id: number;
   readonly columns: readonly Field[];
+  /** The bounds of the permanent column `n`, which begins at 0 and counts the row's updates. */
+  readonly updates: { least: number; most: number };
 }
 
 /** A child table. */
@@ -102,7 +115,7 @@ export class Table extends Entity {
   }
 }
 
-/** A supertable with the permanent columns `ts`, `v` and `pad` and the permanent tag `g`. */
+/** A supertable with the permanent columns `ts`, `v`, `n` and `pad` and the permanent tag `g`. */
 export class Supertable extends Entity {
   readonly db: Database;
   readonly columns: Field[] = [];
@@ -124,15 +137,19 @@ export class Supertable extends Entity {
 
 /** A database with `update 1`. */
 export class Database {
-  readonly name: string;
+  name: string;
+  isRenaming = false;
+  /** Such a database has no topic and no pipe, which would prevent renames. */
+  readonly isRenamed: boolean;
   readonly replica: number;
   readonly quorum: number;
   readonly supertables: Supertable[] = [];
   /** Whether it has ever been given a `keep` that old rows exceed. */
   mayExpire = false;
 
-  constructor(replica: number, quorum: number) {
-    this.name = `r${replica}q${quorum}`;
+  constructor(replica: number, quorum: number, { isRenamed = false } = {}) {
+    this.name = isRenamed ? 'renamed' : `r${replica}q${quorum}`;
+    this.isRenamed = isRenamed;
     this.replica = replica;
     this.quorum = quorum;
   }
@@ -140,6 +157,11 @@ export class Database {
   /** Whether acknowledged rows, deletes and tag values survive a failover. Tables and schemas always must. */
   get isDurable(): boolean {
     return this.replica === 1 || this.quorum > 1;
+  }
+
+  /** Whether it has a pipe. A copy of rows that a failover has lost stays, so it must be durable. */
+  get isCopied(): boolean {
+    return this.isDurable && !this.isRenamed;
   }
 }
 
@@ -162,7 +184,12 @@ export const AGE_DAYS = { recent: 2, old: 20 } as const;
 
 /** All databases, and the source of names and timestamps. */
 export class Model {
-  readonly databases = [new Database(3, 2), new Database(3, 1), new Database(1, 1)] as const;
+  readonly databases = [
+    new Database(3, 2),
+    new Database(3, 1),
+    new Database(1, 1),
+    new Database(3, 2, { isRenamed: true }),
+  ] as const;
   /** All rows that were sent. */
   readonly writes: Write[] = [];
   /** The timestamps that a delete was sent for. */

@@ -5,6 +5,7 @@
 import { pause } from '@tdnode/testkit';
 import type { Client } from './client.ts';
 import { expectModel } from './compare.ts';
+import { deleteByValue, updateRows, widenColumn } from './corrections.ts';
 import type { Weighted } from './dice.ts';
 import {
   AGE_DAYS,
@@ -19,6 +20,7 @@ import {
   type Value,
   type Write,
 } from './model.ts';
+import { renameDatabase, renameSupertable, renameTable } from './renames.ts';
 
 /** Sends statements about a usable supertable and records their outcome in the model. */
 export interface Operation extends Weighted {
@@ -54,6 +56,24 @@ export const OPERATIONS: readonly Operation[] = [
   { name: 'add column', weight: 40, run: (client, st) => addField(client, st, 'column') },
   { name: 'drop column', weight: 30, run: (client, st) => dropField(client, st, 'column') },
   { name: 'delete', weight: 60, run: deleteRows },
+  {
+    name: 'delete by value',
+    weight: 40,
+    run: (client, st) => deleteByValue(client, st, ownTables(client, st)),
+  },
+  {
+    name: 'update',
+    weight: 100,
+    run: (client, st) => updateRows(client, st, ownTables(client, st)),
+  },
+  { name: 'widen column', weight: 40, run: widenColumn },
+  {
+    name: 'rename table',
+    weight: 80,
+    run: (client, st) => renameTable(client, st, ownTables(client, st)),
+  },
+  { name: 'rename supertable', weight: 30, run: renameSupertable },
+  { name: 'rename database', weight: 10, run: renameDatabase },
   { name: 'alter keep', weight: 10, run: alterKeep },
   { name: 'replace supertable', weight: 2, run: replaceSupertable },
   { name: 'drop and undrop', weight: 30, run: dropAndUndrop },
@@ -72,7 +92,7 @@ export async function createSupertable(client: Client, db: Database): Promise<bo
   db.supertables.push(st);
   await st.create(
     client.execute(
-      `create table ${st.path} (ts timestamp, v int, pad binary(${PAD_BYTES})) tags (g int)`,
+      `create table ${st.path} (ts timestamp, v int, n int, pad binary(${PAD_BYTES})) tags (g int)`,
     ),
   );
   return st.isUsable;
@@ -104,14 +124,14 @@ export async function insert(
     const overwritten = dice.pick([...table.rows.keys()]);
     if (overwritten !== undefined && !model.isOld(overwritten)) times.push(overwritten);
     const values = times.map((ts) => {
-      const row = { id: model.nextId(), columns };
+      const row = { id: model.nextId(), columns, updates: { least: 0, most: 0 } };
       if (!table.rows.has(ts)) table.rows.set(ts, new Register<Row | undefined>(undefined));
       const write = { supertable: st, table, ts, id: row.id, statement, isCertain: false };
       model.writes.push(write);
       written.push([table.rows.get(ts)!, row, write]);
-      return literals([ts, row.id, pad, ...columns.map((column) => column.valueAt(row.id))]);
+      return literals([ts, row.id, 0, pad, ...columns.map((column) => column.valueAt(row.id))]);
     });
-    const names = ['ts', 'v', 'pad', ...columns.map(({ name }) => name)].join();
+    const names = ['ts', 'v', 'n', 'pad', ...columns.map(({ name }) => name)].join();
     return `${st.db.name}.${table.name} ${i === 0 ? using : ''} (${names}) values ${values.join('')}`;
   });
   const isAcknowledged = await client.execute(`insert into ${clauses.join(' ')}`);

@@ -6,7 +6,7 @@ import { expect } from 'vitest';
 import { sql } from '../cluster-harness.ts';
 import type { Dice, Weighted } from '../model/dice.ts';
 import { startTool } from '../run-tool.ts';
-import { rowsOf, type History, type Table } from './history.ts';
+import { USUAL_NAMES, rowsOf, type History, type Table } from './history.ts';
 import type { MinuteCounts, Subscriber } from './readers.ts';
 import { FIRST_MS, storedRows, type Site } from './site.ts';
 
@@ -27,14 +27,25 @@ type Run = (world: World) => Promise<boolean>;
 
 /** The tables stay few, so that vgroups often lose their last one. */
 const MAX_TABLES = 4;
+/** What the column `w` becomes, and a value that its old type cannot hold. */
+const WIDER: Readonly<Record<string, { readonly type: string; readonly value: number }>> = {
+  TINYINT: { type: 'smallint', value: 1000 },
+  SMALLINT: { type: 'int', value: 100_000 },
+  INT: { type: 'double', value: 0.5 },
+};
 
 /** Writes rows with one statement each, so that each is a WAL record. */
-async function write(world: World, table: Table, count: number): Promise<void> {
+async function write(
+  world: World,
+  table: Table,
+  count: number,
+  { db, supertable } = USUAL_NAMES,
+): Promise<void> {
   for (let i = 0; i < count; i++) {
     const row = ++world.lastNumber;
     await sql(
       world.site.main,
-      `insert into power.${table.name} using power.m tags (1) values (${FIRST_MS + row * 1000}, ${row})`,
+      `insert into ${db}.${table.name} using ${db}.${supertable} tags (1) values (${FIRST_MS + row * 1000}, ${row}, 0)`,
     );
     table.rows.push(row);
     world.counts.shown([row]);
@@ -44,7 +55,12 @@ async function write(world: World, table: Table, count: number): Promise<void> {
 const insert: Run = async (world) => {
   const { dice, history } = world;
   if (history.live.length === 0 || (history.live.length < MAX_TABLES && dice.oneIn(3)))
-    history.tables.push({ name: `d${++world.lastNumber}`, rows: [], isDropped: false });
+    history.tables.push({
+      name: `d${++world.lastNumber}`,
+      rows: [],
+      updated: new Map(),
+      isDropped: false,
+    });
   const last = history.live.at(-1)!;
   await write(world, last.rows.length === 0 ? last : dice.pick(history.live)!, 1 + dice.below(5));
   return true;
@@ -58,6 +74,79 @@ const deleteRows: Run = async ({ dice, history, site, counts }) => {
     `delete from power.${table.name} where ts < ${FIRST_MS + table.rows[1]! * 1000}`,
   );
   counts.hidden(table.rows.splice(0, 1));
+  return true;
+};
+
+/** Rows of all tables whose `v` is in a random range, and the condition that finds them. */
+function pickRows(
+  { dice, history }: World,
+  maxSpan: number,
+): { readonly where: string; readonly rowsIn: (table: Table) => number[] } {
+  const last = dice.pick(history.live.flatMap(({ rows }) => rows)) ?? 0;
+  const after = last - 1 - dice.below(maxSpan);
+  return {
+    where: `where v > ${after} and v <= ${last}`,
+    rowsIn: ({ rows }) => rows.filter((row) => row > after && row <= last),
+  };
+}
+
+async function addToRows(world: World, amount: number): Promise<boolean> {
+  const { live } = world.history;
+  const { where, rowsIn } = pickRows(world, 20);
+  const result = await sql(world.site.main, `update power.m set w = w + ${amount} ${where}`);
+  expect(result).toEqual([[live.flatMap(rowsIn).length]]);
+  for (const table of live)
+    for (const row of rowsIn(table)) table.updated.set(row, (table.updated.get(row) ?? 0) + amount);
+  return true;
+}
+
+const deleteByValue: Run = async (world) => {
+  const { live } = world.history;
+  const { where, rowsIn } = pickRows(world, 4);
+  const deleted = live.flatMap(rowsIn);
+  expect(await sql(world.site.main, `delete from power.m ${where}`)).toEqual([[deleted.length]]);
+  for (const table of live) table.rows = table.rows.filter((row) => !deleted.includes(row));
+  world.counts.hidden(deleted);
+  return true;
+};
+
+const widen: Run = async (world) => {
+  const [, type] = (await sql(world.site.main, 'describe power.m')).find(([name]) => name === 'w')!;
+  const wider = WIDER[String(type)];
+  if (wider === undefined) return false;
+  await sql(world.site.main, `alter stable power.m modify column w ${wider.type}`);
+  await world.history.mark();
+  return addToRows(world, wider.value);
+};
+
+/** One table gets a new name, and another one, if there is any, takes its old name. */
+const renameTables: Run = async (world) => {
+  const tables = world.dice.shuffled(world.history.live).slice(0, 2);
+  let free = `d${++world.lastNumber}`;
+  for (const table of tables) {
+    await sql(world.site.main, `alter table power.${table.name} rename to ${free}`);
+    [table.name, free] = [free, table.name];
+  }
+  return tables.length > 0;
+};
+
+/** Writes while the supertable and the database have other names. The readers would prevent that. */
+const renameAndBack: Run = async (world) => {
+  const { dice, site, history, subscriber } = world;
+  const table = dice.pick(history.live);
+  if (table === undefined || site.isTargetAway || world.copy !== undefined) return false;
+  const names = { db: 'energy', supertable: 'n' };
+  await sql(site.main, 'drop topic power_rows');
+  await sql(site.main, 'drop table results.minutes');
+  await sql(site.main, 'alter stable power.m rename to n');
+  await history.mark({ ...names, db: 'power' });
+  await site.renameDatabase('power', 'energy');
+  await write(world, table, 2, names);
+  await history.mark(names);
+  await site.renameDatabase('energy', 'power');
+  await sql(site.main, 'alter stable power.n rename to m');
+  await site.createReaders();
+  await subscriber.begin(site.main, history.tables);
   return true;
 };
 
@@ -182,7 +271,7 @@ const repair: Run = async (world) => {
       .result;
   });
   // An automatic backup may have flushed the row.
-  if (!(await storedRows(site.main, 'power')).includes(`${table.name}:${row}`)) table.rows.pop();
+  if (!(await storedRows(site.main, 'power')).includes(`${table.name}:${row}:0`)) table.rows.pop();
   await afterRewind(world, time);
   return true;
 };
@@ -215,6 +304,11 @@ const checkReaders: Run = async ({ site, history, subscriber, counts }) => {
 export const EVENTS: readonly (Weighted & { readonly name: string; readonly run: Run })[] = [
   { name: 'insert', weight: 30, run: insert },
   { name: 'delete', weight: 4, run: deleteRows },
+  { name: 'delete by value', weight: 4, run: deleteByValue },
+  { name: 'update', weight: 8, run: (world) => addToRows(world, 1) },
+  { name: 'widen', weight: 2, run: widen },
+  { name: 'rename tables', weight: 5, run: renameTables },
+  { name: 'rename and back', weight: 1, run: renameAndBack },
   { name: 'drop', weight: 10, run: drop },
   { name: 'drop all', weight: 1, run: dropAll },
   { name: 'undrop', weight: 6, run: undrop },
@@ -239,4 +333,5 @@ export const OPENING: readonly string[] = [
   // Versions are used again before the archive can notice that the log is shorter.
   ['copy or put back', 'insert', 'restore', 'readers', 'target away or back', 'copy or put back'],
   ['target away or back', 'restore', 'readers', 'backup', 'repair', 'restore', 'readers'],
+  ['update', 'widen', 'delete by value', 'restore', 'rename tables', 'rename and back', 'restore'],
 ].flat();

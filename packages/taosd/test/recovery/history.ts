@@ -3,13 +3,24 @@ import { until } from '@tdnode/testkit';
 
 /** A child table. Each row is a number that no other row has. */
 export interface Table {
-  readonly name: string;
+  name: string;
   rows: number[];
+  /** The column `w` of the rows that have been updated; in the others it is 0. */
+  readonly updated: Map<number, number>;
   isDropped: boolean;
 }
 
+/** What the database and its supertable are called. */
+export interface Names {
+  readonly db: string;
+  readonly supertable: string;
+}
+
+/** The names between two events. */
+export const USUAL_NAMES: Names = { db: 'power', supertable: 'm' };
+
 /** A time between two statements. */
-export interface Moment {
+export interface Moment extends Names {
   readonly time: number;
   /** As `rowsOf` returns them. */
   readonly rows: readonly string[];
@@ -17,10 +28,14 @@ export interface Moment {
   isArchived: boolean;
 }
 
-/** The rows that queries see, as sorted `table:number`. */
+/** The rows that queries see, as sorted `table:number:w`. */
 export function rowsOf(tables: readonly Table[]): string[] {
   const live = tables.filter(({ isDropped }) => !isDropped);
-  return live.flatMap(({ name, rows }) => rows.map((row) => `${name}:${row}`)).sort();
+  return live
+    .flatMap(({ name, rows, updated }) =>
+      rows.map((row) => `${name}:${row}:${updated.get(row) ?? 0}`),
+    )
+    .sort();
 }
 
 /** The model. */
@@ -35,8 +50,8 @@ export class History {
   }
 
   /** Records the present, and waits until the clock has left it. */
-  async mark(): Promise<void> {
-    const moment = { time: Date.now() + 1, rows: rowsOf(this.tables), isArchived: false };
+  async mark(names = USUAL_NAMES): Promise<void> {
+    const moment = { ...names, time: Date.now() + 1, rows: rowsOf(this.tables), isArchived: false };
     this.moments.push(moment);
     this.#pending?.push(moment);
     await until(() => Date.now() > moment.time + 1);

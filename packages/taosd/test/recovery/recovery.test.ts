@@ -1,9 +1,9 @@
 /**
- * The restore oracle. One client writes, drops, undrops and splits at random, while the backup target
- * comes and goes, a second cluster shares it, and the dnode is repaired or put back from a copy
- * (`events.ts`). A restore of a past moment, into either cluster, must give exactly that
- * moment's rows, and may be refused only where the archive can have a gap. A subscriber must get all
- * rows or an error, and a continuous query must agree with the model.
+ * The restore oracle. One client writes, corrects, widens, renames, drops, undrops and splits at
+ * random, while the backup target comes and goes, a second cluster shares it, and the dnode is
+ * repaired or put back from a copy (`events.ts`). A restore of a past moment, into either cluster,
+ * must give exactly that moment's rows, and may be refused only where the archive can have a gap. A
+ * subscriber must get all rows or an error, and a continuous query must agree with the model.
  *
  * TDNODE_MODEL_SEED chooses one seed, which fixes the events, and TDNODE_MODEL_SECONDS a duration.
  */
@@ -26,11 +26,10 @@ async function setUp(seed: number): Promise<World> {
   for (const statement of [
     'create database power',
     'create database results update 1',
-    'create table power.m (ts timestamp, v int) tags (g int)',
-    'create topic power_rows as select ts, v from power.m',
-    'create stream counts fill_history 1 into results.minutes as select count(*) as n from power.m interval(1m)',
+    'create table power.m (ts timestamp, v int, w tinyint) tags (g int)',
   ])
     await sql(site.main, statement);
+  await site.createReaders();
   const [history, subscriber, counts] = [new History(), new Subscriber(), new MinuteCounts()];
   await subscriber.begin(site.main, []);
   await site.backUp();

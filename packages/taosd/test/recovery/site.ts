@@ -65,14 +65,32 @@ export class Site {
     return message;
   }
 
+  /** Creates the topic and the continuous query. */
+  async createReaders(): Promise<void> {
+    await sql(this.main, 'create topic power_rows as select ts, v from power.m');
+    await sql(
+      this.main,
+      'create stream counts fill_history 1 into results.minutes as select count(*) as n from power.m interval(1m)',
+    );
+  }
+
+  /** Waits until no job prevents the rename. */
+  async renameDatabase(name: string, newName: string): Promise<void> {
+    await until(async () => {
+      const response = await this.main.sql(`alter database ${name} rename to ${newName}`);
+      expect(response.desc).toBeUndefined();
+    });
+  }
+
   async backUp(): Promise<void> {
     this.#tag = /-(\w+) of/u.exec(await this.job('backup database power'))![1]!;
   }
 
   /** Restores a moment, and compares the rows. Only a moment that is not archived may be refused. */
-  async expectRestore(server: Taosd, { time, rows, isArchived }: Moment): Promise<void> {
+  async expectRestore(server: Taosd, moment: Moment): Promise<void> {
+    const { db, supertable, time, rows, isArchived } = moment;
     const restore = (from = '') =>
-      server.sql(`restore database power as probe ${from} until ${time}`);
+      server.sql(`restore database ${db} as probe ${from} until ${time}`);
     let response = await restore();
     const choice = new RegExp(`from '\\w+-${this.#tag}'`, 'u').exec(response.desc ?? '');
     if (choice !== null) response = await restore(choice[0]);
@@ -84,7 +102,7 @@ export class Site {
       });
       return;
     }
-    expect(await storedRows(server, 'probe'), `as of ${time}`).toEqual(rows);
+    expect(await storedRows(server, 'probe', supertable), `as of ${time}`).toEqual(rows);
     expect(response.data![0]!.at(-1)).toContain(`with ${rows.length} rows`);
     await sql(server, 'drop database probe');
     await sql(server, 'purge database probe');
@@ -92,7 +110,7 @@ export class Site {
 }
 
 /** A database's rows, in the form of `rowsOf`. */
-export async function storedRows(server: Taosd, db: string): Promise<string[]> {
-  const rows = await sql(server, `select tbname, v from ${db}.m`);
+export async function storedRows(server: Taosd, db: string, supertable = 'm'): Promise<string[]> {
+  const rows = await sql(server, `select tbname, v, w from ${db}.${supertable}`);
   return rows.map((row) => row.join(':')).sort();
 }

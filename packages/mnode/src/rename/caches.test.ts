@@ -1,0 +1,32 @@
+import { ErrorCode } from '@tdnode/common';
+import { NetworkError } from '@tdnode/contracts';
+import { expect, test } from 'vitest';
+import type { Context } from '../context.ts';
+import { invalidateCaches, requireReachableCaches } from './caches.ts';
+
+/** The calls to dnode 2 fail with these codes in turn, and then succeed. */
+function contextWith(...codes: string[]): Context {
+  const dnodes = new Map([1, 2].map((id) => [id, { id, hasJoined: true }]));
+  const invalidate = async (): Promise<void> => {
+    const code = codes.shift();
+    if (code !== undefined)
+      throw new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, false, code, { code });
+  };
+  const parts = { sdb: { state: { dnodes } }, dnode: { id: 1 }, caches: () => ({ invalidate }) };
+  return parts as unknown as Context;
+}
+
+test('a dnode that stops is not waited for', async () => {
+  await expect(
+    invalidateCaches(contextWith('ECONNRESET', 'ECONNREFUSED'), []),
+  ).resolves.toBeUndefined();
+});
+
+test.each([
+  ['before', requireReachableCaches, /nothing was renamed.*Dnode 2/],
+  ['after', invalidateCaches, /the rename is done.*Dnode 2/],
+])('a dnode that is cut off %s a rename is reported', async (_, call, detail) => {
+  await expect(call(contextWith('ETIMEDOUT', 'EHOSTUNREACH'), [])).rejects.toMatchObject({
+    detail: expect.stringMatching(detail),
+  });
+});
